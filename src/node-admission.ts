@@ -4,12 +4,15 @@ import type { AdmissionConfig } from './config-admission.ts'
 import { statusOf } from './handlers/answer.ts'
 import type { Services } from './handlers/services.ts'
 import { readText } from './k8s/node-files.ts'
+import type { Limits } from './node-limits.ts'
 import { type Serving, serve } from './node-server.ts'
 import { openTls } from './node-tls.ts'
 import type { App } from './router.ts'
 
 type Settings = Pick<Config, 'group' | 'listenAddress' | 'drainMs'>
 
+/** Few callers with large bodies: the bytes fit the largest allowed review and its parsed form. */
+const LIMITS: Limits = { connections: 100, requests: 80, bytes: 32 * 2 ** 20 }
 /** The kubelet replaces files of a Secret within a minute or so of the change. */
 const FILES_AGAIN_MS = 5000
 
@@ -42,6 +45,7 @@ export async function openAdmission(
     port,
     address,
     drainMs,
+    limits: LIMITS,
     log,
     tls,
     event: 'admission_listening',

@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
 import type { Log } from './core/deps.ts'
 import type { Metrics } from './core/metrics.ts'
+import { cutOff } from './node-limits.ts'
 
 interface MetricsOptions {
   /** 0: any that is free. */
@@ -26,6 +27,7 @@ const BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20, 50
 const RECEIVE_MS = 10_000
 /** What a CRD may call a kind: a DNS-1035 label but for its case (apiextensions-apiserver, `validation.go`). */
 const KIND = /^[A-Za-z]([-A-Za-z0-9]{0,61}[A-Za-z0-9])?$/
+const MAX_CONNECTIONS = 32
 const MAX_KINDS = 100
 
 /**
@@ -39,12 +41,16 @@ export async function openMetrics({ port, address, version, log }: MetricsOption
   const server = createServer(
     { requestTimeout: RECEIVE_MS, headersTimeout: RECEIVE_MS },
     (asked, outgoing) => {
+      asked.resume()
+      // A pipelined response has no socket yet. Scrapers do not pipeline, and each response would wait in memory.
+      if (outgoing.socket === null) return cutOff(asked.socket)
       answer(registry, asked, outgoing).catch((error: unknown) => {
         log('error', 'metrics_failed', { error: error instanceof Error ? error.name : 'thrown value' })
         outgoing.destroy()
       })
     },
   )
+  server.maxConnections = MAX_CONNECTIONS
   server.listen({ port, ...(address === undefined ? {} : { host: address }) })
   await once(server, 'listening')
   server.unref()

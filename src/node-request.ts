@@ -1,7 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { fieldsOf, linesOf } from './core/headers.ts'
 import type { HttpAnswer, HttpRequest } from './core/http.ts'
-import { bytesOf } from './k8s/node-bytes.ts'
 
 /** How long what a caller goes on sending is thrown away after its answer: who is cut off while it sends may not read that. */
 const UNREAD_BODY_MS = 500
@@ -12,7 +11,7 @@ const WITHOUT_LENGTH: ReadonlySet<number> = new Set([204, 304])
 export function requestOf(
   incoming: IncomingMessage,
   outgoing: ServerResponse,
-  more: Pick<HttpRequest, 'afterResponse' | 'clientCertificate'>,
+  more: Pick<HttpRequest, 'readBody' | 'reserve' | 'afterResponse' | 'clientCertificate'>,
 ): HttpRequest {
   const { method = '', url = '', rawHeaders } = incoming
   const [path = ''] = url.split('?', 1)
@@ -24,7 +23,6 @@ export function requestOf(
     query: new URLSearchParams(query),
     headers: fieldsOf(headerLines),
     headerLines,
-    readBody: (maxBytes, signal) => bytesOf(incoming, maxBytes, signal),
     signal: whenGone(outgoing),
     ...more,
   }

@@ -42,6 +42,7 @@ export function createRouter(
     )
     if (route === undefined) return statusOf({ reason: 'route_unknown' }, group)
     noted.verb = route.verb ?? 'other'
+    if (!request.reserve(0)) return statusOf({ reason: 'overloaded' }, group)
     return route.handler({
       request,
       param: (name) => String(params?.[name] ?? ''),

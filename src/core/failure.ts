@@ -64,6 +64,8 @@ export type Failure =
   /** `served` when it is not what a get or list serves. */
   | { readonly reason: 'not_acceptable'; readonly served?: readonly string[] }
   | { readonly reason: 'body_too_large'; readonly maxBytes: number }
+  /** The port has reached its limit of requests or memory. Nothing was done. */
+  | { readonly reason: 'overloaded' }
   | { readonly reason: 'route_unknown' }
   | { readonly reason: 'method_not_allowed'; readonly allow: readonly string[]; readonly message: string }
   // Who asked.

@@ -20,6 +20,8 @@ export function fromFetch(request: Request, afterResponse: Later): HttpRequest {
     headerLines: joinedLinesOf(headers),
     // Not looked at before somebody asks: a stream costs more than all checks of a mint.
     readBody: (maxBytes, signal) => readBytes(request.body, maxBytes, signal),
+    // The runtime enforces its own memory limits.
+    reserve: () => true,
     signal,
     afterResponse,
   }

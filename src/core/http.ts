@@ -14,10 +14,12 @@ export interface HttpRequest {
   /** Every header field, one by one where the runtime shows them so. */
   readonly headerLines: HeaderLines
   /**
-   * All bytes of the body, for whoever asks once; undefined when there are more than `maxBytes`. Rejects when it breaks off, or
-   * when `signal` fires while it waits for more.
+   * Reads the whole body; call it once. Undefined above `maxBytes`. Rejects when the body breaks off, when `signal` fires first, and
+   * with `NoRoom`.
    */
   readonly readBody: (maxBytes: number, signal: AbortSignal) => Promise<Uint8Array<ArrayBuffer> | undefined>
+  /** Reserves memory until the request's work ends. False when none is left; false even for 0 if the request was not admitted. */
+  readonly reserve: (bytes: number) => boolean
   /** Fires when the caller has gone before the answer was sent. */
   readonly signal: AbortSignal
   /**
@@ -28,6 +30,9 @@ export interface HttpRequest {
   /** What the caller showed in the TLS handshake: verified against the request-header CA just now, or not here. */
   readonly clientCertificate?: ClientCertificate
 }
+
+/** The body does not fit in the memory that other requests have left. */
+export class NoRoom extends Error {}
 
 export type Later = (work: () => Promise<unknown>) => void
 

@@ -38,6 +38,36 @@ export function parseJson(text: string): unknown {
   }
 }
 
+/**
+ * Measures JSON without parsing it: its depth, and an upper bound on its keys and values. The result is meaningless for invalid JSON.
+ */
+export function shapeOf(bytes: Uint8Array): { readonly depth: number; readonly values: number } {
+  let [depth, deepest, values] = [0, 0, 0]
+  for (let at = 0; at < bytes.length; at += 1) {
+    const byte = bytes[at]
+    if (byte === QUOTE) at = endOfString(bytes, at)
+    else if (byte === COMMA || byte === COLON) values += 1
+    else if (byte === BRACKET || byte === BRACE) {
+      values += 1
+      depth += 1
+      deepest = Math.max(deepest, depth)
+    } else if (byte === BRACKET + 2 || byte === BRACE + 2) depth -= 1
+  }
+  return { depth: deepest, values }
+}
+
+const [QUOTE, BACKSLASH, COMMA, COLON, BRACKET, BRACE] = [0x22, 0x5c, 0x2c, 0x3a, 0x5b, 0x7b] as const
+
+/** Finds the closing quote: the first one that follows an even number of backslashes. */
+function endOfString(bytes: Uint8Array, start: number): number {
+  for (let end = bytes.indexOf(QUOTE, start + 1); end > 0; end = bytes.indexOf(QUOTE, end + 1)) {
+    let other = end - 1
+    while (bytes[other] === BACKSLASH) other -= 1
+    if ((end - other) % 2 === 1) return end
+  }
+  return bytes.length
+}
+
 /** JSON with sorted keys: equal for equal values. Undefined for what is no JSON. */
 export const canonicalJson = (value: unknown): string | undefined =>
   JSON.stringify(value, (_key, part: unknown) =>

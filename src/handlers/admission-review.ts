@@ -1,4 +1,5 @@
-import { isObject, type Json, own, parseJson, textAt } from '../core/json.ts'
+import type { HttpRequest } from '../core/http.ts'
+import { isObject, type Json, own, parseJson, shapeOf, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { fromUtf8 } from '../core/text.ts'
 import type { Review } from '../credentials/verdict.ts'
@@ -17,6 +18,10 @@ export interface AskedReview {
 
 /** Values are compared and walked through by recursion; nobody's values are as deep. */
 const MAX_DEPTH = 500
+/** Keys count too. Large charts need a fraction of this. */
+const MAX_VALUES = 250_000
+/** The memory that V8 needs for one parsed value. */
+const VALUE_BYTES = 64
 const MAX_UID_LENGTH = 128
 const UID = /^[A-Za-z0-9._:-]+$/
 
@@ -24,16 +29,16 @@ const UID = /^[A-Za-z0-9._:-]+$/
  * `AdmissionReview` of `k8s.io/api/admission/v1`, as far as it is looked at. Anybody may have sent it: what becomes a
  * part of a URL or a mark on an object is checked here. Fails with `request_malformed`, and quotes nothing. `isNamed`
  * refuses one without a name: a generated one is there before a validating webhook is asked
- * (`k8s.io/apiserver/pkg/registry/generic/registry/store.go`, `create`), and not before a mutating one is.
+ * (`k8s.io/apiserver/pkg/registry/generic/registry/store.go`, `create`), and not before a mutating one is. Also fails
+ * with `overloaded`.
  */
 export function parseReview(
   bytes: Uint8Array,
-  { isNamed }: { readonly isNamed: boolean },
+  { isNamed, reserve }: { readonly isNamed: boolean } & Pick<HttpRequest, 'reserve'>,
 ): Result<AskedReview> {
-  const text = fromUtf8(bytes)
-  const sent = text === undefined ? undefined : parseJson(text)
-  if (text === undefined || !isObject(sent)) return malformed('is no JSON object')
-  if (isTooDeep(text)) return malformed(`nests deeper than ${MAX_DEPTH}`)
+  const parsed = parseWithin(bytes, reserve)
+  if (!parsed.ok) return parsed
+  const sent = parsed.value
   if (textAt(sent, 'apiVersion') !== REVIEW_VERSION || textAt(sent, 'kind') !== 'AdmissionReview') {
     return malformed(`is no AdmissionReview of ${REVIEW_VERSION}`)
   }
@@ -45,6 +50,16 @@ export function parseReview(
   const review = reviewOf(request, operation)
   if (review.ok && isNamed && review.value.name === '') return malformed('names no object')
   return review.ok ? ok({ uid, review: review.value }) : review
+}
+
+/** Reserves memory before parsing, because an object can be thirty times as large as its JSON. */
+function parseWithin(bytes: Uint8Array, reserve: HttpRequest['reserve']): Result<Json> {
+  const { depth, values } = shapeOf(bytes)
+  if (depth > MAX_DEPTH) return malformed(`nests deeper than ${MAX_DEPTH}`)
+  if (values > MAX_VALUES) return malformed(`has more than ${MAX_VALUES} values`)
+  if (!reserve(bytes.length + values * VALUE_BYTES)) return fail({ reason: 'overloaded' })
+  const sent = parseJson(fromUtf8(bytes) ?? '')
+  return isObject(sent) ? ok(sent) : malformed('is no JSON object')
 }
 
 const malformed = (what: string) =>
@@ -120,15 +135,4 @@ function releaseIn(
   if (!isRelease) return malformed(`has no HelmRelease of its namespace in request.${field}`)
   const release: ObjectMeta = { name: textAt(metadata, 'name') ?? '', namespace }
   return ok({ metadata: { ...(metadata as unknown as ObjectMeta), ...release, uid }, spec })
-}
-
-/** Whether brackets outside of strings nest too deep. The text must have passed `JSON.parse`, or this is not linear. */
-function isTooDeep(text: string): boolean {
-  let depth = 0
-  for (const [token] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]]/gs)) {
-    if (token === '{' || token === '[') depth += 1
-    else if (token === '}' || token === ']') depth -= 1
-    if (depth > MAX_DEPTH) return true
-  }
-  return false
 }

@@ -50,7 +50,7 @@ async function respond(
   const startedAt = services.deps.now()
   const body = await readBody(exchange.request, signal, MAX_REVIEW_BYTES)
   if (!body.ok) return statusOf(body.failure, services.group)
-  const asked = parseReview(body.value, { isNamed })
+  const asked = parseReview(body.value, { isNamed, reserve: exchange.request.reserve })
   if (!asked.ok) return statusOf(asked.failure, services.group)
   const { uid, review } = asked.value
   if (review === undefined) return answerReview(uid, ALLOWED, services.group)

@@ -1,4 +1,4 @@
-import type { HttpRequest } from '../core/http.ts'
+import { type HttpRequest, NoRoom } from '../core/http.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 
 /** What there is to know of a body. */
@@ -27,8 +27,8 @@ export async function readBody(
 
 /**
  * The bytes of a body of any type, counted as they arrive: a declared length may lie. Fails with `body_too_large`, with
- * `media_type_unsupported` when they are encoded, with `request_malformed` when the body breaks off, and with
- * `caller_gone` when `signal` fires before its end.
+ * `overloaded` when there is no memory for it, with `media_type_unsupported` when they are encoded, with `request_malformed` when
+ * the body breaks off, and with `caller_gone` when `signal` fires before its end.
  */
 export async function readRawBody(
   request: Sent,
@@ -61,7 +61,8 @@ async function collect(
   try {
     const bytes = await request.readBody(maxBytes, signal)
     return bytes === undefined ? fail({ reason: 'body_too_large', maxBytes }) : ok(bytes)
-  } catch {
+  } catch (error) {
+    if (error instanceof NoRoom) return fail({ reason: 'overloaded' })
     if (signal.aborted) return fail({ reason: 'caller_gone' })
     return fail({ reason: 'request_malformed', message: 'the body broke off' })
   }

@@ -1,22 +1,30 @@
 import type { HttpAnswer } from '../core/http.ts'
+import { createShare } from '../core/share.ts'
+import type { Kube } from '../k8s/kube.ts'
 import { json, text } from './answer.ts'
 import type { Exchange, Services } from './services.ts'
+
+/** Longer than the timeout of the call itself. */
+const PING_MS = 10_000
 
 /** The process answers. */
 export const livez = (): HttpAnswer => text('ok')
 
 /** The Kubernetes API answers too, and what the runtime needs is there: without it nothing can be minted. */
-export const readyz =
-  ({ kube, waitsFor }: Services) =>
-  async (exchange: Exchange): Promise<HttpAnswer> => {
+export function readyz({ kube, waitsFor, deps: { now } }: Services) {
+  // Probes are exempt from the request limit, so concurrent ones share one call.
+  const share = createShare<Awaited<ReturnType<Kube['ping']>>>({ now, timeoutMs: PING_MS })
+  return async (exchange: Exchange): Promise<HttpAnswer> => {
     const missing = waitsFor()
     if (missing !== undefined) return text(`not ready: ${missing}\n`, 503)
-    const ping = await kube.ping({ signal: exchange.request.signal })
+    const ping = await share(() => kube.ping({}), exchange.request.signal)
+    if (ping === undefined) return text('not ready: the Kubernetes API did not answer\n', 503)
     if (ping.ok) return text('ok')
     const { failure } = ping
     const why = failure.reason === 'kube_unreachable' ? ` (${failure.why})` : ''
     return text(`not ready: the Kubernetes API: ${failure.reason}${why}\n`, 503)
   }
+}
 
 export const versionRoute =
   ({ version }: Services) =>

@@ -38,7 +38,7 @@ const FAILURES = {
   413: 'The body is larger than 64 KiB.',
   415: 'The body is no JSON.',
   422: 'A precondition or the username is invalid.',
-  429: 'The Kubernetes API is overloaded. Nothing was stored.',
+  429: 'This server or the Kubernetes API is overloaded. Nothing was stored.',
   500: 'A mistake of the platform, or the answer to the write was lost: when the message says that the password may have been replaced, mint again.',
   503: 'The Kubernetes API or an issuer of tokens did not answer. Nothing was stored.',
   504: 'The time was over. Nothing was stored.',

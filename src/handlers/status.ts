@@ -32,6 +32,13 @@ const requestRows = {
     message: `the body is larger than ${maxBytes} bytes`,
     headers: { Connection: 'close' },
   }),
+  overloaded: () => ({
+    code: 429,
+    reason: 'TooManyRequests',
+    message: 'too many requests at once: nothing was done, try again',
+    details: { retryAfterSeconds: 1 },
+    headers: { 'Retry-After': '1' },
+  }),
   route_unknown: () => ({
     code: 404,
     reason: 'NotFound',

@@ -159,12 +159,12 @@ describe('the table of settings', () => {
 
 test('the table of errors has every code that the function answers, and no other', async () => {
   const sources = await Promise.all(
-    ['handlers/status.ts', 'handlers/status-kube.ts', 'handlers/status-answer.ts', 'node-server.ts'].map(
+    ['handlers/status.ts', 'handlers/status-kube.ts', 'handlers/status-answer.ts', 'node-refusals.ts'].map(
       (name) => text(`src/${name}`),
     ),
   )
   const answered = sources.flatMap((source) =>
-    [...source.matchAll(/code: (\d{3})\b|\? (4\d\d) :|: (4\d\d)\b/g)].map(([, ...codes]) =>
+    [...source.matchAll(/code: (\d{3})\b|\? (4\d\d) :|(?::|group,) (4\d\d)\b/g)].map(([, ...codes]) =>
       codes.find(Boolean),
     ),
   )

@@ -88,6 +88,16 @@ const conflict = { code: 409, reason: 'Conflict' }
 
 /** Everything else. Type-checked to be complete, too. */
 export const table: { readonly [R in Exclude<Failure['reason'], KubeFailure['reason']>]: Row<Of<R>> } = {
+  overloaded: {
+    failure: { reason: 'overloaded' },
+    answer: {
+      code: 429,
+      reason: 'TooManyRequests',
+      details: { retryAfterSeconds: 1 },
+      headers: { 'Retry-After': '1' },
+    },
+    says: /nothing was done, try again/,
+  },
   request_malformed: {
     failure: { reason: 'request_malformed', message: 'the body must be a JSON object' },
     answer: { code: 400, reason: 'BadRequest' },
