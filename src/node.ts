@@ -13,6 +13,7 @@ import { inClusterSend } from './k8s/node-in-cluster.ts'
 import { createIssuerGet } from './k8s/node-issuer.ts'
 import { createWebhookClient } from './k8s/node-webhook.ts'
 import { openFront } from './node-front.ts'
+import { openLogOutput } from './node-log.ts'
 import type { MetricsServing } from './node-metrics.ts'
 import { type Serving, serve } from './node-server.ts'
 import { createServices } from './services.ts'
@@ -27,8 +28,8 @@ async function main(): Promise<void> {
   })
   await requireFiles(config)
   const now = () => Date.now()
-  // At once: a line is the evidence of a mint, and is out before the password is.
-  const log = createLog(config.logLevel, now, (line) => process.stdout.write(`${line}\n`))
+  const output = openLogOutput()
+  const log = createLog(config.logLevel, now, output.write)
   const measuring = await openMetrics(config, log)
   const metrics = measuring?.metrics ?? noMetrics
   const deps = { now, randomBytes: (length: number) => new Uint8Array(random(length)), log, metrics }
@@ -49,7 +50,7 @@ async function main(): Promise<void> {
     ...front,
   }
   const services = createServices(config, runtime)
-  const app = createApp(services)
+  const app = output.guard(createApp(services))
   const { group, port, listenAddress: address, drainMs } = config
   const admission = await openAdmission(config, services)
   const serving = serve({ app, group, port, address, drainMs, log, tls })
@@ -59,7 +60,7 @@ async function main(): Promise<void> {
     await measuring?.stop()
   }
   // Before it listens: whoever sees that may already end it.
-  stopOnSignal(stop, config)
+  arrangeStop(stop, output.broken, config)
   await serving
 }
 
@@ -97,14 +98,30 @@ async function openMetrics(
   return open({ port, address, version: VERSION, log })
 }
 
-function stopOnSignal(stop: () => Promise<void>, { drainMs, deadlineMs }: Config): void {
+/** Stops on a signal, or with exit code 1 when the log breaks. */
+function arrangeStop(
+  stop: () => Promise<void>,
+  logBroken: Promise<string>,
+  { drainMs, deadlineMs }: Config,
+): void {
+  let isStopping = false
   const end = () => {
+    if (isStopping) return
+    isStopping = true
     // Longer than anything in flight may take: a connection that hangs does not hold the process.
-    setTimeout(() => process.exit(0), drainMs + deadlineMs + 5000).unref()
-    void stop().then(() => process.exit(0))
+    setTimeout(() => process.exit(), drainMs + deadlineMs + 5000).unref()
+    void stop().then(() => process.exit())
   }
   process.once('SIGTERM', end)
   process.once('SIGINT', end)
+  void logBroken.then((code) => {
+    // Standard error may be broken too.
+    process.stderr
+      .on('error', () => undefined)
+      .write(`mintonce: stopping: the log cannot be written (${code})\n`)
+    process.exitCode = 1
+    end()
+  })
 }
 
 /** Who issued this process's own ServiceAccount token: that issuer's tokens are for TokenReview. */

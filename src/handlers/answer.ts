@@ -32,8 +32,11 @@ export function statusOf(failure: Failure, group: string): HttpAnswer {
 }
 
 /** An error that nobody foresaw. */
-export const crashed = (): HttpAnswer =>
-  json({ ...STATUS, message: 'internal error', reason: 'InternalError', code: 500 }, 500)
+export const crashed = (): HttpAnswer => plainStatus(500, 'InternalError', 'internal error')
+
+/** A Status for a failure outside any handler. */
+export const plainStatus = (code: number, reason: string, message: string): HttpAnswer =>
+  json({ ...STATUS, message, reason, code }, code)
 
 const STATUS = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure' } as const
 
