@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+import './node-required.ts'
 import { readFile } from 'node:fs/promises'
 import { parse } from 'yaml'
 import { runAdopt } from './cli/adopt.ts'

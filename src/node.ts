@@ -1,3 +1,4 @@
+import './node-required.ts'
 import { randomBytes as random } from 'node:crypto'
 import { hostname } from 'node:os'
 import { createApp } from './app.ts'

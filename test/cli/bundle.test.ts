@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -35,6 +35,18 @@ describe('the bundles that ship', { timeout: TIMEOUT_MS }, () => {
     const { version } = JSON.parse(await readFile(file('package.json'), 'utf8'))
     const { stdout } = await runCommand(['--version'], { entry: file('dist/cli.js') })
     expect(stdout).toBe(`mintonce ${version}\n`)
+  })
+
+  test.each(['dist/node.js', 'dist/cli.js'])('%s refuses to start on an old Node', (entry) => {
+    const old =
+      '--import=data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1.0"})'
+    expect(
+      spawnSync(process.execPath, [old, file(entry)], { encoding: 'utf8', timeout: TIMEOUT_MS }),
+    ).toMatchObject({
+      status: 1,
+      stdout: '',
+      stderr: expect.stringContaining('needs Node.js 24 or newer'),
+    })
   })
 
   describe('a start of the server', () => {
