@@ -41,7 +41,7 @@ const FAILURES = {
   429: 'This server or the Kubernetes API is overloaded. Nothing was stored.',
   500: 'A mistake of the platform, or the answer to the write was lost: when the message says that the password may have been replaced, mint again.',
   503: 'The Kubernetes API or an issuer of tokens did not answer. Nothing was stored.',
-  504: 'The time was over. Nothing was stored.',
+  504: 'A timeout. If this server reports it, nothing was stored. If kube-apiserver or a proxy does, a mint or revoke may have replaced the password: repeat it.',
   default: 'Another failure.',
 } as const
 
