@@ -33,6 +33,8 @@ export interface AccountSecretOf {
   readonly secretLabels: Readonly<Record<string, string>>
   /** `CredentialRules.declaredBy`. */
   readonly declaredBy?: string | undefined
+  /** Keep the labels and marks: they decide whether and when a sync deletes the Secret. */
+  readonly isUndeclared?: true | undefined
 }
 
 /** The username that an account Secret holds; undefined when it is missing or no UTF-8. */
@@ -192,6 +194,7 @@ export function changedSecret(
 }
 
 function metaOf(of: AccountSecretOf, record: AccountRecord, current: ObjectMeta): ObjectMeta {
+  if (of.isUndeclared) return { ...current, annotations: { ...current.annotations, ...writeRecord(record) } }
   const { [ADOPT]: _adopted, [UNDECLARED_SINCE]: _undeclared, ...annotations } = current.annotations ?? {}
   return {
     ...current,

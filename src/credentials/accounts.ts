@@ -1,6 +1,8 @@
 import { fail, ok, type Result } from '../core/result.ts'
 import type { Declarations } from '../definitions/resolve.ts'
 import type { Declared } from '../definitions/rules.ts'
+import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
+import { holderOf, usernameIn } from './account-secret.ts'
 import { accountNameOf, type CredentialName, credentialNameOf } from './naming.ts'
 
 /**
@@ -12,7 +14,7 @@ import { accountNameOf, type CredentialName, credentialNameOf } from './naming.t
 export function findAccount(declared: Declarations, name: CredentialName): Result<Declared> {
   const credential = credentialNameOf(name)
   const here = declared.accounts.filter(({ username }) => accountNameOf(username) === name.account)
-  if (here.some(({ owner }) => owner === 'platform')) {
+  if (isPlatformAccount(declared, name)) {
     return fail({ reason: 'credential_not_found', name: credential })
   }
 
@@ -31,8 +33,24 @@ export function findAccount(declared: Declarations, name: CredentialName): Resul
   return fail({ reason: 'credential_not_found', name: credential, why: whyUndeclared(declared, name) })
 }
 
+export const isPlatformAccount = ({ accounts }: Declarations, { account }: CredentialName): boolean =>
+  accounts.some(({ username, owner }) => owner === 'platform' && accountNameOf(username) === account)
+
 function whyUndeclared({ valuesFrom }: Declarations, { release, account }: CredentialName): string {
   const undeclared = `HelmRelease ${JSON.stringify(release)} declares no account ${JSON.stringify(account)}`
   if (valuesFrom.length === 0) return undeclared
   return `${undeclared} in its spec.values; values that it takes from references (${valuesFrom.join(', ')}) are not read`
+}
+
+/** The username in a Secret, if the Secret belongs to this release and the username maps to its name. */
+export function ownUsername(
+  secret: StoredSecret,
+  name: CredentialName,
+  { metadata }: HelmRelease,
+): string | undefined {
+  const username = usernameIn(secret)
+  if (name.release !== metadata.name || username === undefined) return undefined
+  const isOwn =
+    accountNameOf(username) === name.account && holderOf(secret, username, metadata.uid).is === 'ours'
+  return isOwn ? username : undefined
 }

@@ -1,5 +1,6 @@
 import type { Result } from '../core/result.ts'
 import { type Declarations, resolveDeclared } from '../definitions/resolve.ts'
+import { MAX_ACCOUNTS } from '../definitions/rules.ts'
 import type { CallOptions, WriteOptions } from '../k8s/kube.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import { readAhead } from './admit-ahead.ts'
@@ -15,6 +16,8 @@ import {
 import { type NamedAccount, nameAccounts } from './declared.ts'
 import { type ReadSecrets, readHolders } from './holders.ts'
 import { judge, type Seeding } from './judge.ts'
+import { credentialNameOf } from './naming.ts'
+import { mayBeKnown } from './record.ts'
 import { refusedSeeding, seedAccounts } from './seeding.ts'
 import { ALLOWED, allowed, type Review, refused, type Verdict } from './verdict.ts'
 import { problemsOf, ratchet, said } from './written.ts'
@@ -54,7 +57,10 @@ export async function admitUpdate(
     problemsOf(rules, declaredBefore, before),
   )
   if (introduced.length > 0) return refused(invalid(served.value, introduced))
-  const warnings = found.map(({ cause }) => said(cause))
+  const warnings = [
+    ...(await removalWarnings(services, release, { declared, declaredBefore }, options)),
+    ...found.map(({ cause }) => said(cause)),
+  ]
   // Nobody knows then which names a source would have reserved.
   if (declared.causes.length > 0) return allowed({ warnings })
   return admitAccounts(
@@ -62,6 +68,26 @@ export async function admitUpdate(
     { served: served.value, declared, declaredBefore, warnings, stored, ahead },
     options,
   )
+}
+
+/** Many operators only stop managing a removed user, so its password keeps working. */
+async function removalWarnings(
+  services: AdmissionServices,
+  release: HelmRelease,
+  { declared, declaredBefore }: Pick<Changed, 'declared' | 'declaredBefore'>,
+  options: CallOptions,
+): Promise<readonly string[]> {
+  if (declared.causes.length > 0) return []
+  const staying = usernamesOf(declared)
+  const { accounts } = nameAccounts(declaredBefore, release.metadata.name)
+  // The old object may be forged, so the number of reads needs a bound.
+  const removed = accounts.filter(({ username }) => !staying.has(username)).slice(0, MAX_ACCOUNTS)
+  const held = await readHolders(services, { release }, removed, options)
+  return removed.flatMap((account) => {
+    const holder = held.get(account)
+    if (holder?.ok && (holder.value.is !== 'ours' || !mayBeKnown(holder.value.record.origin))) return []
+    return `the password of a removed user may still work: run "kubectl revoke ${credentialNameOf(account.name)}"; if the engine no longer manages the user, add it back, revoke, then remove it`
+  })
 }
 
 const EMPTY: HelmRelease = { metadata: { name: '', uid: '' }, spec: {} }

@@ -67,7 +67,7 @@ export async function issue(
   state: State,
   order: Order,
 ): Promise<Result<Issued>> {
-  const { release, application, username } = state
+  const { release, application, username, isUndeclared } = state
   const secretName = secretNameOf(name)
   const holder = holderOf(state.secret, username, release.metadata.uid)
   const free = checkHolder(holder, credentialNameOf(name), order)
@@ -89,7 +89,7 @@ export async function issue(
 
   const issuedAt = toTimestamp(deps.now())
   const intent = intentOf(
-    { name: secretName, namespace, username, application, release, secretLabels, declaredBy },
+    { name: secretName, namespace, username, application, release, secretLabels, declaredBy, isUndeclared },
     holder,
     stored.value,
     recordOf(order, holder, issuedAt),
@@ -172,9 +172,15 @@ function intentOf(
   return { ...common, write: { kind: 'create', secret } }
 }
 
-const warningsOf = ({ release }: State): readonly string[] =>
-  isSuspended(release)
+const warningsOf = ({ release, username, isUndeclared }: State): readonly string[] => [
+  ...(isUndeclared
+    ? [
+        `user ${JSON.stringify(username)} has no valid declaration, so the engine may no longer read its Secret: check that the old password is refused`,
+      ]
+    : []),
+  ...(isSuspended(release)
     ? [
         `HelmRelease ${release.metadata.name} is suspended: an engine that is wired through Helm values applies the new password when it is resumed`,
       ]
-    : []
+    : []),
+]

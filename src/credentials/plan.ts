@@ -12,8 +12,8 @@ import {
   isAdopted,
   storedValueIn,
   undeclaredSince,
-  usernameIn,
 } from './account-secret.ts'
+import { ownUsername } from './accounts.ts'
 import { applicationOf, KIND_LABEL, NAME_LABEL } from './application.ts'
 import { type NamedAccount, nameAccounts } from './declared.ts'
 import { accountNameOf, type CredentialName, credentialOfSecret, secretNameOf } from './naming.ts'
@@ -182,7 +182,7 @@ function undeclaredSteps(input: PlanInput): readonly Step[] {
   return [...secrets.values()].flatMap((secret): readonly Step[] => {
     if (spoken.has(secret.metadata.name)) return []
     const name = credentialOfSecret(secret.metadata.name)
-    if (name === undefined || !isOwn(secret, name, release)) return []
+    if (name === undefined || ownUsername(secret, name, release) === undefined) return []
     if (isTerminating(secret) || takesValuesFrom(release, secret.metadata.name)) return []
     const why = whyKept(secret, input)
     if (why === undefined) return looksAt(secret, name, input)
@@ -208,11 +208,4 @@ function whyKept(secret: StoredSecret, { release, rules }: PlanInput): string | 
   return rules.declaredBy !== undefined && declaredByIn(secret) === rules.declaredBy
     ? undefined
     : `the account sources of ApplicationDefinition ${rules.definition} have changed since it was declared`
-}
-
-/** Whether an account Secret of this name is this release's. One whose user does not make its name is not. */
-function isOwn(secret: StoredSecret, name: CredentialName, { metadata }: HelmRelease): boolean {
-  const username = usernameIn(secret)
-  if (name.release !== metadata.name || username === undefined) return false
-  return accountNameOf(username) === name.account && holderOf(secret, username, metadata.uid).is === 'ours'
 }

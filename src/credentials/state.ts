@@ -1,11 +1,12 @@
+import { textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import type { DefinitionLookup, Definitions } from '../definitions/lookup.ts'
 import { resolveDeclared } from '../definitions/resolve.ts'
 import type { CredentialRules } from '../definitions/rules.ts'
 import type { CallOptions, Kube } from '../k8s/kube.ts'
 import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
-import { findAccount } from './accounts.ts'
-import { type Application, applicationOf } from './application.ts'
+import { findAccount, isPlatformAccount, ownUsername } from './accounts.ts'
+import { type Application, applicationOf, KIND_LABEL } from './application.ts'
 import { type CredentialName, credentialNameOf, secretNameOf } from './naming.ts'
 
 /** Where a Credential is. */
@@ -22,6 +23,8 @@ export interface State {
   /** The name of the user as the application declares it. */
   readonly username: string
   readonly secret: StoredSecret | undefined
+  /** Only for a revoke: the account was found by its Secret, not by a valid declaration. */
+  readonly isUndeclared?: true
 }
 
 interface Readers {
@@ -37,14 +40,14 @@ interface Readers {
 export async function readState(
   { kube, definitions }: Readers,
   { namespace, name }: Target,
-  options: CallOptions,
+  { isRevoke = false, ...options }: CallOptions & { readonly isRevoke?: boolean },
 ): Promise<() => Promise<Result<State>>> {
   const [release, known, secret] = await Promise.all([
     kube.getHelmRelease(namespace, name.release, options),
     definitions.load(options),
     kube.getSecret(namespace, secretNameOf(name), options),
   ])
-  return () => resolveState(name, { release, known, secret })
+  return () => resolveState(name, { release, known, secret }, isRevoke)
 }
 
 interface Read {
@@ -53,7 +56,11 @@ interface Read {
   readonly secret: Result<StoredSecret | undefined>
 }
 
-async function resolveState(name: CredentialName, { release, known, secret }: Read): Promise<Result<State>> {
+async function resolveState(
+  name: CredentialName,
+  { release, known, secret }: Read,
+  isRevoke: boolean,
+): Promise<Result<State>> {
   const credential = credentialNameOf(name)
   const unknown = (why: string) => fail({ reason: 'credential_not_found', name: credential, why })
 
@@ -72,10 +79,25 @@ async function resolveState(name: CredentialName, { release, known, secret }: Re
   if (rules.value === undefined) {
     return unknown(`applications of kind ${application.kind} have no minted credentials`)
   }
-  const account = findAccount(await resolveDeclared(rules.value, release.value), name)
-  if (!account.ok) return account
-  if (!secret.ok) return secret
+  const served = { application, release: release.value, rules: rules.value }
+  return resolveAccount(name, served, secret, isRevoke)
+}
 
-  const { username } = account.value
-  return ok({ application, release: release.value, rules: rules.value, username, secret: secret.value })
+/** A mint needs a declared account. For a revoke, an account Secret of this release is enough. */
+async function resolveAccount(
+  name: CredentialName,
+  served: Pick<State, 'application' | 'release' | 'rules'>,
+  read: Read['secret'],
+  isRevoke: boolean,
+): Promise<Result<State>> {
+  const declared = await resolveDeclared(served.rules, served.release)
+  const account = findAccount(declared, name)
+  if (!account.ok && (!isRevoke || isPlatformAccount(declared, name))) return account
+  if (!read.ok) return read
+  const secret = read.value
+  if (account.ok) return ok({ ...served, username: account.value.username, secret })
+  // A Secret made for another kind needs that kind's format.
+  if (textAt(secret, 'metadata', 'labels', KIND_LABEL) !== served.application.kind) return account
+  const username = secret && ownUsername(secret, name, served.release)
+  return username === undefined ? account : ok({ ...served, username, secret, isUndeclared: true })
 }

@@ -2,7 +2,14 @@ import type { Cause, Failure } from '../core/failure.ts'
 import { isObject, own, textAt } from '../core/json.ts'
 import { cutBytes } from '../core/text.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
-import { type CredentialRules, type Declared, type SourceAnswer, usernameProblem } from './rules.ts'
+import {
+  type CredentialRules,
+  countTenants,
+  type Declared,
+  MAX_ACCOUNTS,
+  type SourceAnswer,
+  usernameProblem,
+} from './rules.ts'
 import { misshapen } from './values.ts'
 
 /** The accounts that a release declares, by username; names are not compared yet. */
@@ -20,7 +27,6 @@ export interface Declarations {
   readonly valuesFrom: readonly string[]
 }
 
-const MAX_ACCOUNTS = 256
 const MAX_SHOWN_BYTES = 80
 
 /** The union of all sources. The same username twice is one account, the platform's when one of them is. */
@@ -32,7 +38,7 @@ export async function resolveDeclared(rules: CredentialRules, release: HelmRelea
   const accounts = unite(found.flatMap((answer) => answer.accounts))
   const entries = found.flatMap((answer) => answer.malformed)
   const misnamed = accounts.flatMap(({ username }) => malformedName(username))
-  const causes = accounts.length + entries.length > MAX_ACCOUNTS ? [...failed, TOO_MANY] : failed
+  const causes = countTenants(accounts) + entries.length > MAX_ACCOUNTS ? [...failed, TOO_MANY] : failed
   const wrong = new Set(misnamed.map(({ username }) => username))
   return {
     accounts: accounts.filter(({ username }) => !wrong.has(username)),

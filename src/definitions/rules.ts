@@ -11,6 +11,12 @@ export interface Declared {
   readonly owner: Owner
 }
 
+/** Tenant accounts per release. Platform accounts get no Secret and do not count. */
+export const MAX_ACCOUNTS = 256
+
+export const countTenants = (accounts: readonly Declared[]): number =>
+  accounts.filter(({ owner }) => owner === 'tenant').length
+
 const MAX_USERNAME_BYTES = 63
 
 /** What makes a username unusable whatever the engine; undefined when nothing does. */

@@ -96,7 +96,7 @@ async function attempt(
       signal,
       isAskedUpstream: true,
     }),
-    asked.ok ? readState(services, target, { signal }) : async () => asked,
+    asked.ok ? readState(services, target, { signal, isRevoke: operation === 'Revoke' }) : async () => asked,
   ])
   if (request.signal.aborted) return { ...known, result: fail({ reason: 'caller_gone' }) }
   // Nothing that was read counts before the review has allowed the request.

@@ -132,15 +132,14 @@ describe('a review that nobody but its sender knows of', () => {
       Object.fromEntries(Array.from({ length: count }, (_, index) => [`u${index}`, {}]))
     const madeUp = async () =>
       (await accountSecrets()).filter(({ metadata }) => /^postgres-made-up\./.test(metadata.name))
-    // Four of the 256 accounts that a release may have are the platform’s.
-    await both(wireOf(createOf(newRelease('Postgres', 'made-up', { users: usersOf(253) }))))
+    await both(wireOf(createOf(newRelease('Postgres', 'made-up', { users: usersOf(257) }))))
     expect(await madeUp()).toEqual([])
-    await both(wireOf(createOf(newRelease('Postgres', 'made-up', { users: usersOf(252) }))))
+    await both(wireOf(createOf(newRelease('Postgres', 'made-up', { users: usersOf(256) }))))
     const made = await madeUp()
-    expect(made).toHaveLength(252)
+    expect(made).toHaveLength(256)
     for (const { metadata } of made) expect(metadata.annotations[ORIGIN]).toBe('NotIssued')
     expect(await sweepIn(GRACE_MS - 60_000)).toMatchObject({ orphansDeleted: 0, deleted: 0, failures: 0 })
-    expect(await sweepIn(GRACE_MS + 1000)).toMatchObject({ orphansDeleted: 252, failures: 0 })
+    expect(await sweepIn(GRACE_MS + 1000)).toMatchObject({ orphansDeleted: 256, failures: 0 })
   })
 })
 

@@ -159,7 +159,7 @@ const KEPT: readonly (readonly [string, () => Promise<unknown>])[] = [
   ['the users are a list', values({ users: ['web'] })],
   ['the values are a text', values('users')],
   ['a sibling has a name of 64 bytes', values({ users: { ['x'.repeat(64)]: {} } })],
-  ['there are more than 256 accounts', values(users(...Array.from({ length: 253 }, (_, n) => `u${n}`)))],
+  ['there are more than 256 accounts', values(users(...Array.from({ length: 257 }, (_, n) => `u${n}`)))],
   ['a user of another case is declared', values(users('OLD'))],
   ['two users of its name are declared', values(users('OLD', 'Old'))],
 ]

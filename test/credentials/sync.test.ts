@@ -95,14 +95,13 @@ describe('a release that was never deployed', () => {
 
   test('with 256 accounts is seeded whole', async () => {
     const names = Array.from({ length: 256 }, (_, index) => `u${index}`)
-    // Those of the platform count too.
-    await place.orders(users(...names.slice(4)))
-    expect((await place.sync()).created).toHaveLength(252)
+    await place.orders(users(...names))
+    expect((await place.sync()).created).toHaveLength(256)
     expect(await isSettled()).toBe(true)
   })
 
   test('with one account more is left alone, and says so', async () => {
-    await place.orders(users(...Array.from({ length: 253 }, (_, index) => `u${index}`)))
+    await place.orders(users(...Array.from({ length: 257 }, (_, index) => `u${index}`)))
     expect(await place.sync()).toEqual({ ...NOTHING, warnings: 1 })
     expect(place.events).toMatchObject([
       { reason: 'AccountRefused', note: 'spec.values: declares more than 256 accounts' },

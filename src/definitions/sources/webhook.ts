@@ -1,11 +1,9 @@
 import { isObject, type Json, own } from '../../core/json.ts'
-import { type Declared, usernameProblem } from '../rules.ts'
+import { countTenants, type Declared, MAX_ACCOUNTS, usernameProblem } from '../rules.ts'
 import { PATH_PATTERN, type Reading, readPath } from '../values.ts'
 import { readWebhook } from '../webhook.ts'
 import { ownerOf } from './owner.ts'
 import type { SourceKind } from './source.ts'
-
-const MAX_ACCOUNTS = 256
 
 /**
  * `{kind: Webhook, webhook: {clientConfig, timeoutSeconds, values: [users]}}`: what a server answers. It is sent the
@@ -65,14 +63,13 @@ function valuesAt(values: Json, paths: readonly string[]): Reading {
 /** The accounts of an answer, or what is wrong with it, without a word of it. */
 function accountsIn(answered: unknown): readonly Declared[] | string {
   if (!Array.isArray(answered)) return 'answered no list of accounts'
-  if (answered.length > MAX_ACCOUNTS) return `answered more than ${MAX_ACCOUNTS} accounts`
   const accounts: Declared[] = []
   for (const entry of answered) {
     const account = accountIn(entry)
     if (typeof account === 'string') return account
     accounts.push(account)
   }
-  return accounts
+  return countTenants(accounts) > MAX_ACCOUNTS ? `answered more than ${MAX_ACCOUNTS} accounts` : accounts
 }
 
 /** Of `{name, username?, owner?}`: the username is the name when it is left out. */

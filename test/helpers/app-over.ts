@@ -1,0 +1,29 @@
+import { createApp } from '../../src/app.ts'
+import { readConfig } from '../../src/config.ts'
+import { noMetrics } from '../../src/core/metrics.ts'
+import { sendOver } from '../../src/k8s/send.ts'
+import { createServices } from '../../src/services.ts'
+import type { Anything } from '../contract/kube.ts'
+import { callApp } from './call-app.ts'
+import { type SyncCluster, TENANT } from './sync-cluster.ts'
+
+/** Calls the whole function as an administrator, in front of a test's sandbox. */
+export async function callOver(
+  { sandbox, way, services }: Pick<SyncCluster, 'sandbox' | 'way' | 'services'>,
+  method: string,
+  path: string,
+  namespace = TENANT,
+): Promise<{ status: number; body: Anything; warning: string | null }> {
+  sandbox.addToken('root', { username: 'root', groups: ['system:masters'], audiences: ['mintonce'] })
+  const app = createApp(
+    createServices(await readConfig({}), {
+      deps: { ...services.deps, metrics: noMetrics },
+      kube: sendOver(way.fetch),
+      getFor: () => () => Promise.reject(new Error('no issuer is configured')),
+      instance: 'test',
+    }),
+  )
+  const url = `http://mintonce.test/apis/core.cozystack.io/v1alpha1/namespaces/${namespace}/${path}`
+  const answer = await callApp(app, new Request(url, { method, headers: { Authorization: 'Bearer root' } }))
+  return { status: answer.status, body: await answer.json(), warning: answer.headers.get('warning') }
+}
