@@ -81,3 +81,10 @@ export function parseTimestamp(text: string): number | undefined {
 export const toMicroTimestamp = (milliseconds: number): string =>
   // biome-ignore lint/style/noRestrictedGlobals: formats a given time, reads no clock
   new Date(milliseconds).toISOString().replace('Z', '000Z')
+
+/** An IMF-fixdate (RFC 9110, section 5.6.7) in milliseconds since the epoch; undefined for anything else. */
+export function parseHttpDate(text: string): number | undefined {
+  // biome-ignore lint/style/noRestrictedGlobals: parses a given time, reads no clock
+  const date = new Date(text)
+  return text.endsWith(' GMT') && date.toUTCString() === text ? date.getTime() : undefined
+}

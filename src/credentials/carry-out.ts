@@ -35,7 +35,7 @@ type Carried = { readonly done: readonly Done[] } & (
 )
 
 interface Services {
-  readonly kube: Pick<Kube, 'createSecret' | 'updateSecret' | 'deleteSecret' | 'getHelmRelease'>
+  readonly kube: Pick<Kube, 'createSecret' | 'updateSecret' | 'deleteSecret' | 'getHelmRelease' | 'serverNow'>
   readonly deps: Pick<Deps, 'now' | 'randomBytes' | 'log'>
 }
 
@@ -115,7 +115,7 @@ async function carryOutStep(
       return did('adopted', step.account, await services.kube.updateSecret(adopted, options))
     }
     case 'mark': {
-      const marked = undeclaredSecret(step.secret, toTimestamp(services.deps.now()))
+      const marked = undeclaredSecret(step.secret, toTimestamp(services.kube.serverNow()))
       return did('marked', step, await services.kube.updateSecret(marked, options))
     }
     case 'delete':

@@ -56,6 +56,7 @@ export interface PlanInput {
   readonly declared: Declarations
   /** What stands at the names of account Secrets in the namespace, by name. */
   readonly secrets: ReadonlyMap<string, StoredSecret>
+  /** By the API server's clock. */
   readonly now: number
   /** From the first look at an undeclared account to the second, in milliseconds. */
   readonly graceMs: number

@@ -67,7 +67,7 @@ export async function sweep(
   const orphans = orphansIn(secrets.value, {
     living: new Set(seen.value.map(({ uid }) => uid)),
     isServed: (kind) => served.has(kind),
-    now: services.deps.now(),
+    now: services.kube.serverNow(),
     graceMs: services.graceMs,
   }).filter(({ secret, release }) => !claimed.has(releaseKey(secret.metadata.namespace, release)))
   const synced = await syncAll(services, inNeed, { by, concurrency, ...options })
@@ -129,7 +129,7 @@ async function lookAtReleases(
 }
 
 async function lookAt(
-  { deps, graceMs }: SyncServices,
+  { kube, graceMs }: SyncServices,
   rules: CredentialRules,
   secrets: ListedSecrets,
   release: HelmRelease,
@@ -143,7 +143,7 @@ async function lookAt(
     rules,
     declared: await resolveDeclared(rules, release),
     secrets: new Map(ofRelease.map(({ secret }) => [secret.metadata.name, secret])),
-    now: deps.now(),
+    now: kube.serverNow(),
     graceMs,
   })
   return steps.length === 0 ? { uid } : { uid, target: { namespace, release: name } }

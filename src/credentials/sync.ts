@@ -107,7 +107,7 @@ async function readPlan(
   { namespace, release: name }: SyncTarget,
   options: Options,
 ): Promise<Result<Read | Exclude<SyncOutcome, { is: 'synced' }>>> {
-  const { kube, definitions, deps, graceMs } = services
+  const { kube, definitions, graceMs } = services
   if (!isDnsLabel(namespace) || !isDnsSubdomain(name)) return ok({ is: 'absent' })
   // At the first dot the names of Credentials and of their Secrets end to speak of a release.
   if (!isDnsLabel(name)) return ok({ is: 'unserved', why: 'the name of the HelmRelease is no DNS label' })
@@ -132,7 +132,8 @@ async function readPlan(
   if (declared.failure !== undefined) return fail(declared.failure)
   const secrets = await withOthers(services, listed.value, nameAccounts(declared, name), namespace, options)
   if (!secrets.ok) return secrets
-  const input = { release, rules: rules.value, declared, secrets: secrets.value, now: deps.now(), graceMs }
+  const now = kube.serverNow()
+  const input = { release, rules: rules.value, declared, secrets: secrets.value, now, graceMs }
   const steps = await withLegacy(services, await stepsOf(input), { release, rules: rules.value }, options)
   return steps.ok ? ok({ release, application, rules: rules.value, steps: steps.value }) : steps
 }

@@ -1,6 +1,7 @@
 import type { Deps } from '../core/deps.ts'
 import { isObject, type Json, own } from '../core/json.ts'
 import { ok } from '../core/result.ts'
+import { parseHttpDate } from '../core/text.ts'
 import { listDefinitions, listHelmReleases, listSecrets, releaseOf } from './adapter-lists.ts'
 import { guard, optional, releasePath, stored, writeOf } from './adapter-objects.ts'
 import { projectionsOf } from './adapter-projections.ts'
@@ -25,8 +26,16 @@ interface KubeOptions extends Pick<Deps, 'now' | 'metrics'> {
  * validated by callers: a TypeError says that one was not. Fails with the arms of `KubeFailure`; each call is sent once.
  */
 export function createKube({ send, timeoutMs, reportingInstance, ...deps }: KubeOptions): Kube {
-  const call = measured(createCaller(send, timeoutMs), deps)
+  let date: string | null = null
+  const dated: Send = async (request) => {
+    const answer = await send(request)
+    // An error may come from a proxy, with the proxy's clock.
+    if (answer.status < 300) date = answer.header('date')
+    return answer
+  }
+  const call = measured(createCaller(dated, timeoutMs), deps)
   return {
+    serverNow: () => parseHttpDate(date ?? '') ?? deps.now(),
     ...readsOf(call),
     ...writesOf(call),
     ...projectionsOf(call),

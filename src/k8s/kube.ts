@@ -62,6 +62,11 @@ export interface Subject {
 
 /** What this function asks of a cluster, and nothing else. A write is sent once and never again. */
 export interface Kube {
+  /**
+   * The API server's time at its latest successful response, in milliseconds; call it right after a read. Replicas agree on
+   * it whatever their own clocks say. Falls back to the local clock if the response had no `Date` header.
+   */
+  readonly serverNow: () => number
   /** Undefined when the API server says NotFound about this very name. */
   readonly getHelmRelease: (
     namespace: string,

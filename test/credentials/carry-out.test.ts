@@ -61,6 +61,7 @@ const remove = (name: string): Step => ({ do: 'delete', name: account(name).name
 function carrying(steps: readonly Step[], script: Partial<Kube> = {}) {
   const stored = async (secret: Secret) => ok(secret as StoredSecret)
   const scripted = scriptedKube({
+    serverNow: () => NOW,
     createSecret: stored,
     updateSecret: stored,
     deleteSecret: async () => ok(undefined),

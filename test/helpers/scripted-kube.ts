@@ -44,7 +44,10 @@ export function scriptedKube(script: Partial<Kube>): ScriptedKube {
     }
   }
   return {
-    kube: Object.fromEntries(METHODS.map((method) => [method, record(method)])) as unknown as Kube,
+    kube: {
+      serverNow: script.serverNow ?? Date.now,
+      ...Object.fromEntries(METHODS.map((method) => [method, record(method)])),
+    } as unknown as Kube,
     called: () => calls.map(({ method }) => method),
     argumentsOf: <M extends Method>(wanted: M) =>
       calls.filter(({ method }) => method === wanted).map(({ given }) => given as unknown as Arguments<M>),

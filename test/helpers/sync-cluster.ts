@@ -73,7 +73,8 @@ export function syncServicesOver(fetch: Fetch, { graceMs, ...deps }: WatchedOpti
   const events: KubeEvent[] = []
   const logged: { event: string; fields: Readonly<Record<string, unknown>> }[] = []
   const services: SyncServices = {
-    kube,
+    // Tests skip ahead in time, and a real API server's clock cannot follow.
+    kube: { ...kube, serverNow: now },
     definitions: createDefinitionLookup({ kube, now, maxAgeMs: 30_000, timeoutMs }),
     deps: { ...deps, log: (_level, event, fields) => void logged.push({ event, fields }) },
     emit: (event) => void events.push(event),
