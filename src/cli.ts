@@ -13,6 +13,7 @@ import { readDocuments } from './cli/documents.ts'
 import { openExample } from './cli/example.ts'
 import { HELP, HINT } from './cli/help.ts'
 import { createDeps, originOf, runApp } from './cli/run-app.ts'
+import { runSeed } from './cli/seed.ts'
 import { runSweep } from './cli/sweep.ts'
 import { type Config, readConfig } from './config.ts'
 import { readWebhookHosts } from './config-webhooks.ts'
@@ -56,7 +57,8 @@ async function main(args: readonly string[]): Promise<number | undefined> {
     case 'sweep':
       return (await sweep(command.cluster)) ? 0 : 1
     case 'adopt':
-      return (await adopt(command)) ? 0 : 1
+    case 'seed':
+      return (await adoptOrSeed(command)) ? 0 : 1
     case 'definition-check':
       return checkDefinitions(command)
     case 'convert': {
@@ -118,12 +120,19 @@ async function sweep(cluster: ClusterOptions | undefined): Promise<boolean> {
   })
 }
 
-/** As whom the kubeconfig says. */
-async function adopt({ cluster, allNamespaces, ...command }: AdoptCommand): Promise<boolean> {
+/** Runs as the user in the kubeconfig. */
+async function adoptOrSeed({
+  is,
+  cluster,
+  allNamespaces,
+  ...command
+}: AdoptCommand & { is: 'adopt' | 'seed' }): Promise<boolean> {
   const config = await readSettings()
   const access = await openKubeconfig(cluster)
   const namespace = allNamespaces ? undefined : (command.namespace ?? access.namespace)
-  return runAdopt(servicesFor(config, access.send).kube, { ...command, namespace, print, complain })
+  const services = servicesFor(config, access.send)
+  const options = { ...command, namespace, print, complain }
+  return is === 'seed' ? runSeed(services, options) : runAdopt(services.kube, options)
 }
 
 /** Offline, with the one setting that says which definitions are right. */

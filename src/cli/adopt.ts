@@ -1,9 +1,10 @@
 import { type AdoptTarget, adopt, type Given } from '../credentials/adopt.ts'
+import type { SeedRow } from '../credentials/seed-missing.ts'
 import type { Kube } from '../k8s/kube.ts'
 import { wordsOf } from './sweep.ts'
 import { tableOf } from './table.ts'
 
-interface AdoptCommandOptions extends AdoptTarget {
+export interface AdoptCommandOptions extends AdoptTarget {
   readonly dryRun: boolean
   readonly output: 'table' | 'json'
   readonly print: (text: string) => void
@@ -37,7 +38,7 @@ export async function runAdopt(
 }
 
 /** A list in a namespace that is not there is empty and no failure: a slip would look like success. */
-async function problemWith(
+export async function problemWith(
   { getNamespace }: Pick<Kube, 'getNamespace'>,
   { namespace }: AdoptTarget,
 ): Promise<string | undefined> {
@@ -47,7 +48,7 @@ async function problemWith(
   return found.value === undefined ? `there is no namespace ${namespace}` : undefined
 }
 
-const tableOfGiven = (given: readonly Given[]): string =>
+export const tableOfGiven = (given: readonly (Given | SeedRow)[]): string =>
   tableOf([
     ['NAMESPACE', 'SECRET', 'RESULT'],
     ...given.map(({ namespace, secret, result, failure }) => [

@@ -7,7 +7,7 @@ export type Command =
   | { readonly is: 'help' | 'version' | 'demo' }
   /** Without a cluster: the sandbox for `dev`, and for `sweep` the one that the process is a pod of. */
   | { readonly is: 'dev' | 'sweep'; readonly cluster: ClusterOptions | undefined }
-  | ({ readonly is: 'adopt' } & AdoptCommand)
+  | ({ readonly is: 'adopt' | 'seed' } & AdoptCommand)
   | ({ readonly is: 'convert' } & ConvertCommand)
   | {
       readonly is: 'definition-check'
@@ -27,7 +27,7 @@ export interface AdoptCommand {
   readonly output: 'table' | 'json'
 }
 
-const COMMANDS = ['demo', 'dev', 'sweep', 'adopt', 'definition'] as const
+const COMMANDS = ['demo', 'dev', 'sweep', 'adopt', 'seed', 'definition'] as const
 type Name = (typeof COMMANDS)[number]
 
 const ONLY_ADOPT = {
@@ -72,9 +72,9 @@ function commandOf(name: Name, rest: readonly string[], values: Given['values'])
   if (name === 'definition') return definitionOf(rest, values)
   const [path, ...more] = kubeconfig ? rest : [undefined, ...rest]
   if (more.length > 0) return mistake(`${name} does not know what "${more[0]}" is`)
-  if (name === 'adopt') return adoptOf({ path, context }, values)
+  if (name === 'adopt' || name === 'seed') return adoptOf(name, { path, context }, values)
   const stray = Object.keys(ONLY_ADOPT).find((option) => Object.hasOwn(values, option))
-  if (stray !== undefined) return mistake(`${name} does not know --${stray}: it is for adopt`)
+  if (stray !== undefined) return mistake(`${name} does not know --${stray}: it is for adopt and seed`)
   if (name === 'demo') return { is: 'demo' }
   return { is: name, cluster: isCluster ? { path, context } : undefined }
 }
@@ -88,15 +88,15 @@ function definitionOf([verb, ...files]: readonly string[], values: Given['values
   return { is: 'definition-check', files, release: values.release }
 }
 
-function adoptOf(cluster: ClusterOptions, values: Given['values']): Command {
+function adoptOf(is: 'adopt' | 'seed', cluster: ClusterOptions, values: Given['values']): Command {
   const { namespace, release, output = 'table', 'all-namespaces': allNamespaces = false } = values
-  if (namespace !== undefined && allNamespaces) return mistake('adopt takes --namespace or --all-namespaces')
+  if (namespace !== undefined && allNamespaces) return mistake(`${is} takes --namespace or --all-namespaces`)
   for (const name of [namespace, release]) {
-    if (name !== undefined && !isDnsLabel(name)) return mistake(`adopt: "${name}" is no name`)
+    if (name !== undefined && !isDnsLabel(name)) return mistake(`${is}: "${name}" is no name`)
   }
-  if (output !== 'table' && output !== 'json') return mistake('adopt prints as -o table or -o json')
+  if (output !== 'table' && output !== 'json') return mistake(`${is} prints as -o table or -o json`)
   const dryRun = values['dry-run'] ?? false
-  return { is: 'adopt', cluster, namespace, allNamespaces, release, dryRun, output }
+  return { is, cluster, namespace, allNamespaces, release, dryRun, output }
 }
 
 const mistake = (message: string): Command => ({ is: 'mistake', message })

@@ -9,6 +9,9 @@ Usage:
   mintonce adopt [-n NAMESPACE | -A]       before a backup: mark account Secrets for the next releases of their names
                  [--release NAME]          (docs/restore.md), in the cluster that kubectl would take
                  [--dry-run] [-o table|json]
+  mintonce seed [-n NAMESPACE | -A]        after an outage: create the missing account Secrets of deployed releases, with
+                 [--release NAME]          passwords that nobody knows (docs/keeping-in-step.md)
+                 [--dry-run] [-o table|json]
   mintonce convert hook --definitions FILE...
                  --platform-namespace NS   before the charts of a kind change: write account Secrets from the passwords
                  [-n NAMESPACE]            that its applications have (docs/converting.md), as a Job does in its own

@@ -5,7 +5,7 @@ import { fail, ok, type Result } from '../core/result.ts'
 import { toTimestamp } from '../core/text.ts'
 import type { CredentialRules } from '../definitions/rules.ts'
 import { deriveStored } from '../formats/derive.ts'
-import type { CallOptions, Kube } from '../k8s/kube.ts'
+import type { CallOptions, Kube, WriteOptions } from '../k8s/kube.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import {
   type AccountSecretOf,
@@ -146,7 +146,12 @@ export const createdBy = (by: string, now: number, impersonator?: string): Histo
   ...(impersonator === undefined ? {} : { impersonator }),
 })
 
-async function seed({ kube, deps }: Services, planned: Planned, account: NamedAccount, options: Options) {
+export async function seed(
+  { kube, deps }: Services,
+  planned: Planned,
+  account: NamedAccount,
+  options: WriteOptions & Asker,
+) {
   const stored = await seedValue(planned.rules, account.username, deps)
   if (!stored.ok) return stored
   const record = {

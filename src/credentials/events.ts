@@ -92,7 +92,7 @@ function warningEvent(release: HelmRelease, warning: Warning): KubeEvent {
       return {
         ...standing,
         reason: 'AccountSecretMissing',
-        note: `user ${warning.account.username} has no Secret ${warning.account.secretName}, and the release has been deployed: mint its password, or convert the one it has`,
+        note: `user ${warning.account.username} has no Secret ${warning.account.secretName}, and the release has been deployed: mint its password, or convert the one it has; if it never had one, run "mintonce seed -n ${namespaceOf(release)} --release ${release.metadata.name}"`,
       }
     case 'leftover':
       return {

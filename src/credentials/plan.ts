@@ -17,15 +17,16 @@ import { ownUsername } from './accounts.ts'
 import { applicationOf, KIND_LABEL, NAME_LABEL } from './application.ts'
 import { type NamedAccount, nameAccounts } from './declared.ts'
 import { accountNameOf, type CredentialName, credentialOfSecret, secretNameOf } from './naming.ts'
-import { mayBeKnown } from './record.ts'
-import { hasLanded, takesUnreadValues, takesValuesFrom, wasDeployed } from './release-state.ts'
+import { mayBeKnown, readRecord } from './record.ts'
+import { hasLanded, isNewSince, takesUnreadValues, takesValuesFrom, wasDeployed } from './release-state.ts'
 import { referencesTo, valuesFromOf, wired } from './wiring.ts'
+import { entriesOf } from './written.ts'
 
 type Held<Is extends Holder['is']> = Extract<Holder, { readonly is: Is }>
 
 /** One thing to be done for a release, or to be said about it. */
 export type Step =
-  /** There is none, and the engine has never seen the account: a value that nobody knows. */
+  /** The Secret is missing: create it with a password that nobody knows. */
   | { readonly do: 'seed'; readonly account: NamedAccount }
   /** The same where a leftover stands whose password nobody knows. */
   | { readonly do: 'replace'; readonly account: NamedAccount; readonly holder: Held<'leftover'> }
@@ -60,6 +61,8 @@ export interface PlanInput {
   readonly now: number
   /** From the first look at an undeclared account to the second, in milliseconds. */
   readonly graceMs: number
+  /** An administrator asked to seed the release, however old it is. */
+  readonly seedsDeployed?: boolean
 }
 
 /**
@@ -115,7 +118,7 @@ function stepsFor(account: NamedAccount, input: PlanInput): readonly Step[] {
   switch (holder.is) {
     case 'absent':
       return [
-        wasDeployed(release) ? { do: 'warn', about: { is: 'missing', account } } : { do: 'seed', account },
+        maySeed(account, input) ? { do: 'seed', account } : { do: 'warn', about: { is: 'missing', account } },
       ]
     case 'foreign':
       return [{ do: 'warn', about: { is: 'foreign', account, why: holder.why } }]
@@ -128,6 +131,25 @@ function stepsFor(account: NamedAccount, input: PlanInput): readonly Step[] {
     case 'ours':
       return stepsForOurs(account, holder, input)
   }
+}
+
+/** A seed would replace a password that works. The sync checks the legacy Secret later, because that takes a read. */
+function maySeed({ username }: NamedAccount, input: PlanInput): boolean {
+  const { release, rules, seedsDeployed } = input
+  if (!wasDeployed(release)) return true
+  if (!seedsDeployed && !isNew(input)) return false
+  // Without the schema, a password that the schema requires counts too.
+  const entries = entriesOf({ ...rules, schema: undefined }, release)
+  return !entries.some((entry) => entry.username === username && entry.hasPassword)
+}
+
+/** Without admission, Flux deploys before the first sync. An older record in another Secret reveals a restore. */
+function isNew({ release, secrets, now, graceMs }: PlanInput): boolean {
+  const since = now - graceMs
+  if (!isNewSince(release, since) || takesUnreadValues(release)) return false
+  return [...secrets.values()]
+    .flatMap(({ metadata }) => readRecord(metadata.annotations)?.history ?? [])
+    .every(({ at }) => (parseTimestamp(at) ?? since) > since)
 }
 
 /** Of another create of this name: its value may even be the one that the chart has rendered. */

@@ -1,4 +1,5 @@
 import { isObject, own, textAt } from '../core/json.ts'
+import { parseTimestamp } from '../core/text.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import { isSuspended } from './application.ts'
 
@@ -18,6 +19,17 @@ export function wasDeployed({ status }: HelmRelease): boolean {
     isTrue('Ready') ||
     isTrue('Released')
   )
+}
+
+/**
+ * Whether the HelmRelease was created, and Helm first installed it, after this time. Both are needed: a restore renews
+ * `creationTimestamp`, and a reinstall renews `firstDeployed`. A missing time counts as old.
+ */
+export function isNewSince({ metadata, status }: HelmRelease, since: number): boolean {
+  const history = own(status, 'history')
+  if (!Array.isArray(history) || history.length === 0) return false
+  const times = [metadata.creationTimestamp, ...history.map((each) => textAt(each, 'firstDeployed'))]
+  return times.every((time) => (parseTimestamp(time ?? '') ?? since) > since)
 }
 
 /**

@@ -102,10 +102,10 @@ function reportOf({ emit }: SyncServices, { release, steps }: Read, done: readon
 type Options = { readonly signal?: AbortSignal }
 
 /** A release that is written after it was read here is noticed before anything is deleted: it is read once more then. */
-async function readPlan(
+export async function readPlan(
   services: SyncServices,
   { namespace, release: name }: SyncTarget,
-  options: Options,
+  { seedsDeployed = false, ...options }: Options & { readonly seedsDeployed?: boolean },
 ): Promise<Result<Read | Exclude<SyncOutcome, { is: 'synced' }>>> {
   const { kube, definitions, graceMs } = services
   if (!isDnsLabel(namespace) || !isDnsSubdomain(name)) return ok({ is: 'absent' })
@@ -133,7 +133,7 @@ async function readPlan(
   const secrets = await withOthers(services, listed.value, nameAccounts(declared, name), namespace, options)
   if (!secrets.ok) return secrets
   const now = kube.serverNow()
-  const input = { release, rules: rules.value, declared, secrets: secrets.value, now, graceMs }
+  const input = { release, rules: rules.value, declared, secrets: secrets.value, now, graceMs, seedsDeployed }
   const steps = await withLegacy(services, await stepsOf(input), { release, rules: rules.value }, options)
   return steps.ok ? ok({ release, application, rules: rules.value, steps: steps.value }) : steps
 }

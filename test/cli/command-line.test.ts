@@ -108,8 +108,8 @@ test.each([
   [`${HOOK} --definitions a.yaml --concurrency many`, 'convert hook takes a --concurrency from 1 to 64'],
   [`${HOOK} --definitions a.yaml --deadline 5`, 'convert hook does not know --deadline'],
   [`${HOOK} --definitions a.yaml --release x`, "Unknown option '--release'"],
-  ['sweep --dry-run', 'sweep does not know --dry-run: it is for adopt'],
-  ['dev -n tenant-acme', 'dev does not know --namespace: it is for adopt'],
+  ['sweep --dry-run', 'sweep does not know --dry-run: it is for adopt and seed'],
+  ['dev -n tenant-acme', 'dev does not know --namespace: it is for adopt and seed'],
   ['demo --kubeconfig', 'demo runs in a sandbox only: dev takes a kubeconfig'],
 ])('"mintonce %s" is a mistake that is named', (line, message) => {
   expect(parseCommandLine(line.split(' '))).toEqual({ is: 'mistake', message })

@@ -112,6 +112,35 @@ describe('sweep and adopt as commands', { timeout: TIMEOUT_MS }, () => {
     const { stderr, code } = await adopt('-A', '--context', 'nobody')
     expect({ code, stderr }).toEqual({ code: 1, stderr: 'mintonce: the kubeconfig has no context nobody\n' })
   })
+
+  test('seed creates what a deployed release lacks, except for users with a password', async () => {
+    const releases = '/apis/helm.toolkit.fluxcd.io/v2/namespaces/tenant-acme/helmreleases'
+    const users = { web: {}, inline: { password: 'old' }, legacy: {} }
+    await admin.create(releases, releaseOf('Postgres', 'late', { users }))
+    await admin.create(releases, releaseOf('Postgres', 'other', { users }))
+    await admin.change(`${releases}/postgres-late/status`, (release) => {
+      release.status = { history: [{ version: 1, firstDeployed: '2020-01-01T00:00:00Z' }] }
+    })
+    await admin.create(SECRETS, {
+      kind: 'Secret',
+      metadata: { name: 'postgres-late-credentials' },
+      data: { legacy: 'b2xk' },
+    })
+    const seed = (...args: readonly string[]) =>
+      runCommand(['seed', '--kubeconfig', kubeconfig, '--release', ...args], { env: {} })
+    const count = async () => (await admin.get(SECRETS)).items.length
+    const before = await count()
+    expect((await seed('postgres-late', '-A', '--dry-run')).stderr).toContain(
+      '1 would be seeded (dry run), 2 skipped, 0 failed',
+    )
+    expect(await count()).toBe(before)
+    expect(await seed('postgres-late', '-n', 'tenant-acme')).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/postgres-late.web.account +seeded/),
+    })
+    expect(await count()).toBe(before + 1)
+    expect((await seed('postgres-typo')).code).toBe(1)
+  })
 })
 
 describe('a sweep at a terminal', () => {

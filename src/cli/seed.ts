@@ -1,0 +1,37 @@
+import { type SeedRow, seedMissing } from '../credentials/seed-missing.ts'
+import type { Services } from '../handlers/services.ts'
+import { syncServicesWith } from '../handlers/sync-services.ts'
+import { type AdoptCommandOptions, problemWith, tableOfGiven } from './adopt.ts'
+import { wordsOf } from './sweep.ts'
+
+/** Seeds missing account Secrets and prints the result for each. Returns whether nothing failed. */
+export async function runSeed(
+  services: Services,
+  { dryRun, output, print, complain, ...target }: AdoptCommandOptions,
+): Promise<boolean> {
+  const failed = (why: string) => {
+    complain(why)
+    return false
+  }
+  const problem = await problemWith(services.kube, target)
+  if (problem !== undefined) return failed(problem)
+  const self = await services.self()
+  if (!self.ok) return failed(`cannot identify the caller: ${wordsOf(self.failure)}`)
+  const releases = await seedMissing(
+    syncServicesWith(services, () => undefined),
+    target,
+    { by: self.value, dryRun },
+  )
+  if (!releases.ok) return failed(`cannot list HelmReleases: ${wordsOf(releases.failure)}`)
+  if (releases.value.length === 0 && target.release !== undefined) {
+    return failed(`there is no release ${target.release} with minted credentials`)
+  }
+  const rows = releases.value.flat()
+  const named = rows.map((row) => ({ ...row, secret: row.secret || `${row.release}.*` }))
+  print(output === 'json' ? JSON.stringify(rows, null, 2) : tableOfGiven(named))
+  const count = (wanted: SeedRow['result']) => rows.filter(({ result }) => result === wanted).length
+  complain(
+    `${count('seeded')} ${dryRun ? 'would be seeded (dry run)' : 'seeded'}, ${count('skipped')} skipped, ${count('failed')} failed`,
+  )
+  return count('failed') === 0
+}
