@@ -1,7 +1,7 @@
 import { isObject, own, textAt } from '../core/json.ts'
 import { ok } from '../core/result.ts'
 import { applicationOf } from '../credentials/application.ts'
-import { nameAccounts } from '../credentials/declared.ts'
+import { nameAccounts, reservedNames } from '../credentials/declared.ts'
 import { credentialNameOf } from '../credentials/naming.ts'
 import { createDefinitionLookup, type Definitions } from '../definitions/lookup.ts'
 import { resolveDeclared } from '../definitions/resolve.ts'
@@ -150,7 +150,7 @@ async function accountsOf(
   }
   const isAsked = rules.sources.some(({ kind }) => kind === 'Webhook')
   if (isAsked) print(`${NOT_ASKED}: the accounts that a Webhook source would answer are not shown`)
-  return [...problems.map(({ cause }) => cause), ...declared.causes]
+  return [...[...problems, ...reservedNames(declared)].map(({ cause }) => cause), ...declared.causes]
     .filter(({ message }) => !message.endsWith(NOT_ASKED))
     .map(({ field, message }) => (field === undefined ? message : `${field}: ${message}`))
 }

@@ -1,9 +1,8 @@
-import { isObject, own } from '../core/json.ts'
 import { type NamedAccount, type NameProblem, nameAccounts } from '../credentials/declared.ts'
 import { takesUnreadValues } from '../credentials/release-state.ts'
 import { said } from '../credentials/written.ts'
 import { type Declarations, resolveDeclared } from '../definitions/resolve.ts'
-import { type CredentialRules, usernameProblem } from '../definitions/rules.ts'
+import { usernameProblem } from '../definitions/rules.ts'
 import { isDnsLabel } from '../k8s/names.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import { type CauseName, type Skip, skip } from './causes.ts'
@@ -36,7 +35,7 @@ export async function accountsOf(
     return { accounts: [], skips: [skip('ValuesUnreadable', about, why)] }
   }
   const { accounts, problems } = nameAccounts(declared, name)
-  const reserved = await reservedIn(rules, release)
+  const { reserved = [] } = declared
   return {
     accounts,
     skips: [
@@ -65,20 +64,4 @@ function causeOf(usernames: readonly string[], { accounts }: Declarations): Caus
   if (usernames.length > 1) return 'NamesCollide'
   const isDeclared = accounts.some((account) => account.username === username)
   return isDeclared || usernameProblem(username) !== undefined ? 'NameInvalid' : 'ValuesUnreadable'
-}
-
-/** Usernames that the tenant has given to accounts of the platform: there the platform's one counts. */
-async function reservedIn(
-  { sources, schema }: CredentialRules,
-  { metadata: { namespace = '', name, labels = {} }, spec }: HelmRelease,
-): Promise<readonly string[]> {
-  const values = own(spec, 'values') ?? {}
-  if (!isObject(values)) return []
-  const input = { values, schema, metadata: { namespace, name, labels } }
-  const answers = await Promise.all(sources.map((source) => source.resolve(input)))
-  const all = answers.flatMap((answer) => (answer.ok ? answer.value.accounts : []))
-  const usernamesOf = (owner: string) =>
-    new Set(all.filter((account) => account.owner === owner).map(({ username }) => username))
-  const platform = usernamesOf('platform')
-  return [...usernamesOf('tenant')].filter((username) => platform.has(username))
 }

@@ -72,3 +72,14 @@ function problemOf(name: CredentialName, usernames: readonly string[], hasPlatfo
   }
   return `the username ${named} makes no valid name: ${JSON.stringify(secretNameOf(name))} must be at most 253 characters, each part beginning and ending with a letter or digit`
 }
+
+/** Separate from `nameAccounts`: a sync has nothing to report about a release that already has such a user. */
+export const reservedNames = ({ reserved = [] }: Declarations): readonly NameProblem[] =>
+  reserved.map((username) => ({
+    usernames: [username],
+    cause: {
+      reason: 'FieldValueInvalid',
+      field: 'spec.values',
+      message: `the username ${JSON.stringify(username)} is reserved for a platform account: choose another name`,
+    },
+  }))

@@ -4,7 +4,7 @@ import { cutBytes } from '../core/text.ts'
 import type { Declarations } from '../definitions/resolve.ts'
 import type { CredentialRules, Entry } from '../definitions/rules.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
-import { type NameProblem, nameAccounts } from './declared.ts'
+import { type NameProblem, nameAccounts, reservedNames } from './declared.ts'
 
 /**
  * Something wrong in what a release declares, in the words of whoever wrote the application. About no username when it
@@ -39,7 +39,7 @@ export function problemsOf(
   const { problems } = nameAccounts(declared, release.metadata.name)
   return [
     ...declared.causes.map((cause) => ({ usernames: [], cause: asWritten(cause) })),
-    ...problems.map(({ usernames, cause }) => {
+    ...[...problems, ...reservedNames(declared)].map(({ usernames, cause }) => {
       const place = usernames.map((username) => places.get(username)).find((field) => field !== undefined)
       return { usernames, cause: asWritten(cause, place) }
     }),

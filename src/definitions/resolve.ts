@@ -17,6 +17,8 @@ export interface Declarations {
   readonly accounts: readonly Declared[]
   /** Entries that are wrong by themselves; the others stand. */
   readonly malformed: SourceAnswer['malformed']
+  /** Platform usernames that the tenant declares too. They stay platform accounts. */
+  readonly reserved?: readonly string[]
   /** What makes the answer as a whole untrustworthy. */
   readonly causes: readonly Cause[]
   /** Of a source that failed through no fault of the release; it has a cause, too. */
@@ -44,6 +46,7 @@ export async function resolveDeclared(rules: CredentialRules, release: HelmRelea
     accounts: accounts.filter(({ username }) => !wrong.has(username)),
     malformed: [...entries, ...misnamed],
     causes,
+    ...reservedOf(rules, answers, accounts),
     ...failureOf(answers),
     complete: causes.length === 0 && entries.length === 0 && misnamed.length === 0,
     valuesFrom: referencesOf(release),
@@ -51,6 +54,25 @@ export async function resolveDeclared(rules: CredentialRules, release: HelmRelea
 }
 
 type Answers = Awaited<ReturnType<typeof answersOf>>
+
+/** Static sources are left out: a tenant cannot rename those accounts. */
+function reservedOf(
+  { sources }: CredentialRules,
+  answers: Answers,
+  united: readonly Declared[],
+): Pick<Declarations, 'reserved'> {
+  const written = new Set(
+    answers
+      .flatMap((answer, index) =>
+        answer.ok && sources[index]?.kind !== 'Static' ? answer.value.accounts : [],
+      )
+      .flatMap(({ username, owner }) => (owner === 'tenant' ? username : [])),
+  )
+  const reserved = united.flatMap(({ username, owner }) =>
+    owner === 'platform' && written.has(username) ? username : [],
+  )
+  return reserved.length === 0 ? {} : { reserved }
+}
 
 function failureOf(answers: Answers): Pick<Declarations, 'failure'> {
   const failure = answers

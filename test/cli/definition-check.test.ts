@@ -236,3 +236,11 @@ test('a definition comes from standard input as well', async () => {
   expect(code).toBe(0)
   expect(stdout).toContain('-: ApplicationDefinition "postgres": ')
 })
+
+test('a user with the name of a platform account is reported', async () => {
+  const releases = await file(release({ users: { postgres: {} } }))
+  expect(await check(await file(definition(postgres)), '--release', releases)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('"postgres" is reserved for a platform account'),
+  })
+})

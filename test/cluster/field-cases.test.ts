@@ -181,7 +181,10 @@ describe('what is declared', () => {
     ['ClickHouse', ['default', 'backup']],
   ])('ACC-10: accounts of the engine itself get no Secret of a %s, and others do', async (kind, reserved) => {
     const users = Object.fromEntries([...reserved, 'web'].map((name) => [name, {}]))
-    expect((await create(kind, 'orders', { users })).status).toBe(201)
+    expect((await create(kind, 'orders', { users })).body.message).toContain(
+      'reserved for a platform account',
+    )
+    expect((await create(kind, 'orders', { users: { web: {} } })).status).toBe(201)
     await sweeps()
     expect(await usernames()).toEqual(['web'])
     const [first = ''] = reserved
