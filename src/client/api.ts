@@ -13,7 +13,7 @@ export interface Credential {
     readonly user: string
   }
   readonly status: {
-    /** `origin`: `NotIssued`, `Migrated`, `Minted` or `Revoked`. */
+    /** `origin`: `NotIssued`, `Migrated`, `Minted` or `Revoked`. For any other value, assume that somebody knows the password. */
     readonly password: { readonly origin: string; readonly at?: string; readonly by?: string }
     /** The newest ten operations, the newest first. */
     readonly history: readonly { readonly operation: string; readonly at: string; readonly by: string }[]

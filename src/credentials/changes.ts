@@ -2,7 +2,7 @@ import { textAt } from '../core/json.ts'
 import type { Secret } from '../k8s/objects.ts'
 import { readRecord } from './record.ts'
 
-const WORDS = { Mint: 'issued', Revoke: 'revoked', Migrate: 'migrated' } as const
+const WORDS = { Mint: 'password issued', Revoke: 'password revoked', Migrate: 'password migrated' }
 
 /**
  * Why a precondition did not hold, in words that name who was faster. `before` is the Secret as it was read earlier in the
@@ -14,7 +14,7 @@ export function describeChange(name: string, now: Secret | undefined, before?: S
   if (newest === undefined || holdsTheSame(now, before)) return `credential ${name} changed: read it again`
   const { operation, by, at } = newest
   if (operation === 'Create') return `credential ${name} created at ${at}`
-  return `credential ${name} changed: password ${WORDS[operation]} by ${by} at ${at}`
+  return `credential ${name} changed: ${textAt(WORDS, operation) ?? operation} by ${by} at ${at}`
 }
 
 const holdsTheSame = (now: Secret, before: Secret | undefined): boolean =>

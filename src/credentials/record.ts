@@ -1,9 +1,9 @@
-import { isObject, parseJson, textAt } from '../core/json.ts'
+import { isObject, type Json, parseJson, textAt } from '../core/json.ts'
 import { cutBytes } from '../core/text.ts'
 
-/** Who can know the live password. */
-export type Origin = 'NotIssued' | 'Migrated' | 'Minted' | 'Revoked'
-export type Operation = 'Create' | 'Migrate' | 'Mint' | 'Revoke'
+/** Who can know the live password. A later version may write other origins and operations: they are shown and kept. */
+export type Origin = 'NotIssued' | 'Migrated' | 'Minted' | 'Revoked' | (string & {})
+export type Operation = 'Create' | 'Migrate' | 'Mint' | 'Revoke' | (string & {})
 
 export interface HistoryEntry {
   readonly operation: Operation
@@ -24,16 +24,15 @@ type Annotations = Readonly<Record<string, string>>
 const ORIGIN = 'credentials.cozystack.io/origin'
 const HISTORY = 'credentials.cozystack.io/history'
 
-const ORIGINS: ReadonlySet<string> = new Set<Origin>(['NotIssued', 'Migrated', 'Minted', 'Revoked'])
-const OPERATIONS: ReadonlySet<string> = new Set<Operation>(['Create', 'Migrate', 'Mint', 'Revoke'])
+const MAX_UNKNOWN_BYTES = 1024
 const MAX_ENTRIES = 10
 const MAX_BY_BYTES = 256
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/
 
-/** Undefined when the annotations carry no origin of ours: then the object is no account Secret. */
+/** Undefined when the annotations carry no origin: then the object is no account Secret. */
 export function readRecord(annotations: Annotations | undefined): AccountRecord | undefined {
   const origin = textAt(annotations, ORIGIN)
-  if (!isOrigin(origin)) return undefined
+  if (!isTerm(origin)) return undefined
   return { origin, history: readHistory(textAt(annotations, HISTORY)) }
 }
 
@@ -47,12 +46,11 @@ export function addEntry(history: readonly HistoryEntry[], entry: HistoryEntry):
   return [trim(entry), ...history].slice(0, MAX_ENTRIES)
 }
 
-/** Whether somebody may hold the password that works now. */
-export const mayBeKnown = (origin: Origin): boolean => origin === 'Minted' || origin === 'Migrated'
+/** Whether somebody may hold the password that works now. For an unknown origin, assume so. */
+export const mayBeKnown = (origin: Origin): boolean => origin !== 'NotIssued' && origin !== 'Revoked'
 
-const isOrigin = (value: string | undefined): value is Origin => value !== undefined && ORIGINS.has(value)
-const isOperation = (value: string | undefined): value is Operation =>
-  value !== undefined && OPERATIONS.has(value)
+/** Origins and operations appear in tables and messages, so they must be short and printable. */
+const isTerm = (value: string | undefined): value is string => /^[ -~]{1,64}$/.test(value ?? '')
 
 /** People edit annotations: what is no history reads as an empty one, and the next write repairs it. */
 function readHistory(text: string | undefined): readonly HistoryEntry[] {
@@ -69,9 +67,21 @@ function readEntry(value: unknown): HistoryEntry | undefined {
   const operation = textAt(value, 'operation')
   const at = textAt(value, 'at')
   const by = textAt(value, 'by')
-  if (!isOperation(operation) || at === undefined || !TIMESTAMP.test(at) || by === undefined) return undefined
+  if (!isTerm(operation) || at === undefined || !TIMESTAMP.test(at) || by === undefined) return undefined
   const impersonator = textAt(value, 'impersonator')
-  return trim({ operation, at, by, ...(impersonator === undefined ? {} : { impersonator }) })
+  const known = trim({ operation, at, by, ...(impersonator === undefined ? {} : { impersonator }) })
+  return { ...known, ...unknownFields(value) }
+}
+
+/** Fields from a later version, unless they are large enough to crowd out other annotations. */
+function unknownFields({ operation: _operation, at: _at, by: _by, impersonator: _as, ...rest }: Json): Json {
+  try {
+    const text = JSON.stringify(rest)
+    return cutBytes(text, MAX_UNKNOWN_BYTES) === text ? rest : {}
+  } catch {
+    // Nested too deeply to serialize.
+    return {}
+  }
 }
 
 /** Field by field: an annotation is read by many tools, and nothing gets into it by the way. */

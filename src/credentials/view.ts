@@ -32,7 +32,7 @@ export const SHOWN_LABELS: readonly string[] = [GROUP_LABEL, KIND_LABEL, NAME_LA
 export const ACCOUNT_SELECTOR = `${ACCOUNT_LABEL}=true`
 
 /**
- * Undefined for a Secret that is no account Secret: our label, a known origin, and a name that agrees with the labels
+ * Undefined for a Secret that is no account Secret: our label, an origin, and a name that agrees with the labels
  * and the username. No definition is asked, so a broken one hides nothing.
  */
 export function viewOf(secret: StoredSecret): CredentialView | undefined {

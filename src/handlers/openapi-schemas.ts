@@ -25,7 +25,8 @@ export function schemasOf(group: string): Schemas {
 
 const ORIGIN =
   'Who can know the password that works now. NotIssued: nobody, it was made up and thrown away. Migrated: whoever knew ' +
-  'the password from before passwords were minted. Minted: whom it was shown to, once. Revoked: nobody any more.'
+  'the password from before passwords were minted. Minted: whom it was shown to, once. Revoked: nobody any more. ' +
+  'Later versions may add values: assume that somebody knows the password.'
 
 function credentialSchemas(group: string): Schemas {
   return {
@@ -109,7 +110,7 @@ function historySchemas(group: string): Schemas {
     PasswordStatus: object(
       'PasswordStatus says where a password comes from. It is never shown here.',
       {
-        origin: text(ORIGIN, { enum: ['NotIssued', 'Migrated', 'Minted', 'Revoked'] }),
+        origin: text(ORIGIN),
         at: time('When it last changed, in UTC. Absent when that is not on record.'),
         by: text('Who changed it last. Absent when that is not on record.'),
       },
@@ -118,7 +119,7 @@ function historySchemas(group: string): Schemas {
     HistoryEntry: object(
       'HistoryEntry is one operation on the password.',
       {
-        operation: text('What was done.', { enum: ['Create', 'Migrate', 'Mint', 'Revoke'] }),
+        operation: text('What was done: Create, Migrate, Mint or Revoke. Later versions may add values.'),
         at: time('When, in UTC.'),
         by: text('Who asked for it.'),
         impersonator: text('Who really asked, when it was somebody who acted as another user.'),

@@ -193,7 +193,7 @@ describe('kubectl', () => {
     ],
     [
       ['credentials.status.history', `--api-version=${GROUP}/v1alpha1`],
-      ['FIELD: history <[]HistoryEntry>', 'operation\t<string>', 'enum: Create, Migrate, Mint, Revoke'],
+      ['FIELD: history <[]HistoryEntry>', 'operation\t<string>', 'Create, Migrate, Mint or Revoke'],
     ],
     [
       ['credentials.spec.application', '--output=plaintext-openapiv2'],

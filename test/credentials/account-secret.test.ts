@@ -22,7 +22,7 @@ import {
   release,
 } from '../helpers/orders.ts'
 
-const ORIGINS = ['NotIssued', 'Migrated', 'Minted', 'Revoked', 'Unknown', undefined] as const
+const ORIGINS = ['NotIssued', 'Migrated', 'Minted', 'Revoked', '', undefined] as const
 const TYPES = ['kubernetes.io/basic-auth', 'Opaque', undefined] as const
 const USERNAMES = ['web', 'Web', undefined] as const
 const UIDS = [RELEASE_UID, OTHER_RELEASE_UID, undefined] as const
@@ -87,7 +87,7 @@ describe('of every combination of origin, type, username, owner, annotation and 
 
   test('without one of our origins and our type it is foreign, with them it never is', () => {
     for (const { origin, type } of of('foreign')) {
-      expect(origin === undefined || origin === 'Unknown' || type !== 'kubernetes.io/basic-auth').toBe(true)
+      expect(origin === undefined || origin === '' || type !== 'kubernetes.io/basic-auth').toBe(true)
     }
     for (const { origin, type } of [...of('ours'), ...of('leftover')]) {
       expect(['NotIssued', 'Migrated', 'Minted', 'Revoked']).toContain(origin)

@@ -214,7 +214,7 @@ describe('what is foreign', () => {
     ['of another type', held({ type: 'Opaque' })],
     ['of no type', held({ type: undefined } as never)],
     ['without an origin', held({ metadata: { annotations: {} } })],
-    ['of an origin that is none', unknown('Stolen')],
+    ['of an empty origin', unknown('')],
   ])('is named and left alone: %s', (_, secret) => {
     for (const of of [release, landed]) expect(plan([secret], { release: of })).toEqual(['warn foreign web'])
     // Nor is it taken away when nobody declares the name.

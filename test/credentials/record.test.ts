@@ -46,8 +46,8 @@ test.each([
   {},
   { [HISTORY]: '[]' },
   annotated('[]', ''),
-  annotated('[]', 'minted'),
-  annotated('[]', 'constructor'),
+  annotated('[]', 'x'.repeat(65)),
+  annotated('[]', 'two\nlines'),
 ])('the annotations %j are no record', (annotations) => {
   expect(readRecord(annotations)).toBeUndefined()
 })
@@ -64,7 +64,7 @@ test.each([
   '"Mint"',
   '[',
   '[null,1,"x",[],{}]',
-  '[{"operation":"Delete","at":"2026-10-02T09:14:07Z","by":"x"}]',
+  '[{"operation":"","at":"2026-10-02T09:14:07Z","by":"x"}]',
   '[{"operation":"Mint","at":"yesterday","by":"x"}]',
   '[{"operation":"Mint","at":"2026-10-02T09:14:07.123Z","by":"x"}]',
   '[{"operation":"Mint","at":"2026-10-02T09:14:07Z"}]',
@@ -73,8 +73,11 @@ test.each([
   expect(readRecord(annotated(history, 'Migrated'))).toEqual({ origin: 'Migrated', history: [] })
 })
 
-test('of an entry only its own four fields are read', () => {
-  const history = JSON.stringify([{ ...entry(1), password: 'P', verifier: 'V' }])
+test.each([
+  ['too long', `"${'x'.repeat(1024)}"`],
+  ['too deep', '['.repeat(100_000) + ']'.repeat(100_000)],
+])('unknown fields of an entry are dropped when they are %s', (_, field) => {
+  const history = JSON.stringify([entry(1)]).replace('}', `,"more":${field}}`)
   expect(readRecord(annotated(history))?.history).toEqual([entry(1)])
 })
 

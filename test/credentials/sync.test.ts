@@ -328,7 +328,7 @@ describe('the Secret of this release', () => {
 describe('what others have at the name of an account Secret', () => {
   test.each<[string, Parameters<SyncPlace['put']>[1]]>([
     ['of another type', { more: { type: 'Opaque' } }],
-    ['of an origin that is none', { origin: 'Stolen' }],
+    ['of an empty origin', { origin: '' }],
     ['without our label too', { origin: '', labels: { 'credentials.cozystack.io/account': 'false' } }],
   ])('stays as it is, with a warning: %s', async (_, change) => {
     await place.orders(users('web'))

@@ -91,9 +91,9 @@ test.each<[what: string, secret: StoredSecret]>([
   ],
   ['without an origin', accountSecret({ metadata: { annotations: {} } })],
   [
-    'of an unknown origin',
+    'of an empty origin',
     accountSecret({
-      metadata: { annotations: accountAnnotations({ 'credentials.cozystack.io/origin': 'Bought' }) },
+      metadata: { annotations: accountAnnotations({ 'credentials.cozystack.io/origin': '' }) },
     }),
   ],
   [

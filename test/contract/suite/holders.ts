@@ -214,7 +214,7 @@ export function holders({ tenant }: Contract): void {
   describe('a foreign Secret at the name', () => {
     test.each([
       ['without an origin', {}],
-      ['with an origin that does not exist', { metadata: { annotations: { [ORIGIN]: 'Stolen' } } }],
+      ['with an empty origin', { metadata: { annotations: { [ORIGIN]: '' } } }],
       ['SEC-04: of another type', { type: 'Opaque', metadata: { annotations: { [ORIGIN]: 'Minted' } } }],
     ])('%s is never touched', async (_name, more) => {
       const acme = await tenant()

@@ -54,8 +54,8 @@ export function preconditions({ tenant }: Contract): void {
     test.each([
       ['Create', 'credential postgres-orders.web created at 2026-01-02T03:04:05Z'],
       ['Migrate', 'changed: password migrated by jane@example.org at 2026-01-02T03:04:05Z'],
-      ['nothing', 'credential postgres-orders.web changed: read it again'],
-    ])('that is stale after %s says so', async (operation, message) => {
+      ['', 'credential postgres-orders.web changed: read it again'],
+    ])('that is stale after %j says so', async (operation, message) => {
       const acme = await tenant()
       await acme.release('Postgres', 'orders', { users: { web: {} } })
       await acme.mint('postgres-orders.web')

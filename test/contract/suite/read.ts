@@ -202,7 +202,7 @@ export function read({ tenant }: Contract): void {
 
     test.each([
       ['with no label of ours', { labels: null }],
-      ['with an unknown origin', { annotations: { 'credentials.cozystack.io/origin': 'Stolen' } }],
+      ['with an empty origin', { annotations: { 'credentials.cozystack.io/origin': '' } }],
       ['with another user', { data: { username: Buffer.from('other').toString('base64') } }],
       ['with the label of another application', { name: 'billing' }],
     ])('does not show a Secret %s', async (_name, change: Anything) => {
