@@ -34,14 +34,10 @@ export async function declarationsBeside(
   return ok([...rivals.value, ...all.value.filter(({ leg }) => leg !== 'projection')])
 }
 
-async function rivalsIn(
-  { kube, legs }: AnchorServices,
-  namespace: string,
-  options: CallOptions,
-): Promise<Found> {
+async function rivalsIn({ kube }: AnchorServices, namespace: string, options: CallOptions): Promise<Found> {
   const list = (page: ListOptions) => kube.listTenantProjections(namespace, page)
   const listed = await listAll(list, options, (each) => (isLive(each) ? each : undefined))
-  if (!listed.ok) return isNotServed(listed.failure) && hasOtherLegs(legs) ? ok([]) : listed
+  if (!listed.ok) return isNotServed(listed.failure) ? ok([]) : listed
   const speakers = Map.groupBy(listed.value.filter(claimsCa), releaseOfProjection)
   const isContested = (each: TenantProjection): boolean => {
     const release = releaseOfProjection(each)

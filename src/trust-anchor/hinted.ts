@@ -8,7 +8,7 @@ import { labelledOf } from './contenders.ts'
 import type { Declaration } from './declaration.ts'
 import { releaseFor } from './names.ts'
 import { isNotServed } from './selectors-digest.ts'
-import { type AnchorServices, hasOtherLegs } from './services.ts'
+import type { AnchorServices } from './services.ts'
 import { releaseOfTarget } from './target.ts'
 
 interface About {
@@ -51,7 +51,7 @@ async function byProjection(
     if (!isLive(projection) || !(isSource || isTarget)) return undefined
     return { leg: 'projection', namespace, name: projection.metadata.name }
   })
-  return !found.ok && isNotServed(found.failure) && hasOtherLegs(services.legs) ? ok([]) : found
+  return !found.ok && isNotServed(found.failure) ? ok([]) : found
 }
 
 async function byLabels(

@@ -10,7 +10,7 @@ import { type Declaration, declaredName } from './declaration.ts'
 import type { AnchorOutcome } from './outcome.ts'
 import { reconcile } from './reconcile.ts'
 import { isNotServed } from './selectors-digest.ts'
-import { type AnchorServices, hasOtherLegs } from './services.ts'
+import type { AnchorServices } from './services.ts'
 
 /** What a sweep found and did, in numbers. */
 export interface AnchorSweepReport {
@@ -80,7 +80,7 @@ const placeOf = ({ declaration, release }: Listed): string => `${declaration.nam
 const namespaceOf = ({ metadata }: { readonly metadata: ObjectMeta }): string => metadata.namespace ?? ''
 
 async function listProjections(
-  { kube, legs }: AnchorServices,
+  { kube }: AnchorServices,
   place: string | undefined,
   options: CallOptions,
 ): Promise<Lists> {
@@ -91,7 +91,7 @@ async function listProjections(
     const release = releaseOfProjection(each)
     return { declaration, release, claims: release !== undefined && claimsCa(each) }
   })
-  return !listed.ok && isNotServed(listed.failure) && hasOtherLegs(legs) ? ok([]) : listed
+  return !listed.ok && isNotServed(listed.failure) ? ok([]) : listed
 }
 
 async function listLabelled(

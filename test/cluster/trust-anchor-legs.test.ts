@@ -304,6 +304,5 @@ test('on a platform without the kind, names and labels are heard all the same', 
   const { code, stderr } = await runCommand(['sweep', '--kubeconfig', anchored.plane.kubeconfig], {
     env: { MINTONCE_TRUST_ANCHORS: 'on' },
   })
-  expect(code).toBe(1)
-  expect(stderr).toContain('the sweep failed: kube_not_served (internal.cozystack.io/v1alpha1)')
+  expect(code, stderr).toBe(0)
 })

@@ -138,10 +138,10 @@ describe('where the platform has no TenantProjections', () => {
     expect(await about(SOURCE)).toEqual([LABELLED, NAMED])
   })
 
-  test('and nothing else is switched on, that is a failure: somebody meant to have them', async () => {
+  test('and nothing else is switched on, there is nothing to do', async () => {
     place = await anchorPlace()
     unserve()
-    await expect(about(SOURCE)).rejects.toThrow('kube_not_served')
+    expect(await about(SOURCE)).toEqual([])
   })
 })
 

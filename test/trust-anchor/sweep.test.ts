@@ -196,9 +196,9 @@ describe('where the platform has no TenantProjections', () => {
     expect((await place.target()).metadata.ownerReferences).toMatchObject([{ name: RELEASE }])
   })
 
-  test('and nothing else is switched on, that is a failure', async () => {
+  test('and nothing else is switched on, there is nothing to do', async () => {
     const place = await anchorPlace()
     unserve(place)
-    await expect(swept(place)).rejects.toThrow('kube_not_served')
+    expect(await swept(place)).toEqual({ declarations: 0, ready: 0, written: 0, failures: 0 })
   })
 })
