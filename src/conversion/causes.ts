@@ -132,11 +132,11 @@ export interface Skip {
   readonly message: string
 }
 
-export const isCauseName = (name: unknown): name is CauseName =>
-  typeof name === 'string' && Object.hasOwn(CAUSES, name)
-
 /** What to do about it. */
-export const hintOf = (cause: CauseName): string => CAUSES[cause].hint
+export const hintOf = (cause: CauseName): string =>
+  Object.hasOwn(CAUSES, cause)
+    ? CAUSES[cause].hint
+    : 'another version of mintonce recorded this: see its documentation'
 
 /** In the general words of its cause, about something: `user "web"`. */
 export const skip = <Cause extends CauseName>(

@@ -1,6 +1,6 @@
 import { isObject, parseJson, textAt } from '../core/json.ts'
 import { utf8 } from '../core/text.ts'
-import { type CauseName, isCauseName, type Skip } from './causes.ts'
+import type { CauseName, Skip } from './causes.ts'
 
 /** What the record says of a release. Fields that another version has added are kept. */
 export interface RecordedRelease {
@@ -126,9 +126,10 @@ export function readEntry(value: unknown): RecordedRelease | undefined {
   }
 }
 
+/** Accepts a cause from a later version too. It stays until the release is converted again. */
 const isSkip = (value: unknown): value is RecordedSkip =>
   isObject(value) &&
-  isCauseName(value.cause) &&
+  /^[A-Z]\w{0,39}$/.test(textAt(value, 'cause') ?? '') &&
   typeof value.message === 'string' &&
   typeof value.at === 'string'
 
