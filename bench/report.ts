@@ -1,6 +1,6 @@
-import { readFile } from 'node:fs/promises'
 import { availableParallelism, cpus, loadavg, release, totalmem, type } from 'node:os'
-import { join } from 'node:path'
+import { succeed } from '../test/control-plane/command.ts'
+import { controlPlanePrograms } from '../test/control-plane/programs.ts'
 import type { Finding } from './rows/row.ts'
 
 export interface Section {
@@ -16,7 +16,6 @@ export interface Results {
 }
 
 const HEAD = ['what', 'measured', 'the least', 'measured', '×', 'goal', 'met', 'rounds']
-const GO_MODULES = join(import.meta.dirname, '../test/control-plane/go.mod')
 
 /** As Markdown, which is also what a terminal shows. */
 export function tableOf(findings: readonly Finding[]): string {
@@ -43,14 +42,15 @@ function metOf({ isMet, stoppedBy }: Finding): string {
 /** What the figures are of. */
 export async function describeMachine(): Promise<readonly string[]> {
   const [cpu] = cpus()
-  const modules = await readFile(GO_MODULES, 'utf8')
-  const versionOf = (module: string) => modules.match(new RegExp(`${module} (v\\S+)`))?.[1] ?? 'unknown'
+  const { kubeApiserver, etcd } = await controlPlanePrograms()
+  const versionOf = async (program: string) =>
+    /\d+\.\d+\.\d+/.exec(await succeed(program, ['--version']))?.[0]
   const load = loadavg().map((each) => each.toFixed(1))
   return [
     `CPU: ${availableParallelism()} × ${cpu?.model.trim()}`,
     `memory: ${(totalmem() / 2 ** 30).toFixed(1)} GiB`,
     `system: ${type()} ${release()}; load after the run ${load.join(', ')} (1, 5, 15 minutes)`,
-    `Node ${process.versions.node}, kube-apiserver ${versionOf('k8s.io/kubernetes')}, etcd ${versionOf('go.etcd.io/etcd/server/v3')} without fsync`,
+    `Node ${process.versions.node}, kube-apiserver ${await versionOf(kubeApiserver)}, etcd ${await versionOf(etcd)} without fsync`,
     'everything, the API server and who calls, on this one machine',
   ]
 }

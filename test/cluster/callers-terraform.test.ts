@@ -3,8 +3,8 @@ import { delimiter, dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type Admin, type Anything, adminOf, decode } from '../contract/kube.ts'
 import { accepts } from '../contract/verify.ts'
-import { buildOpenTofu, type OpenTofu } from '../control-plane/build-opentofu.ts'
 import { command, type Finished } from '../control-plane/command.ts'
+import { goTools } from '../control-plane/go.ts'
 import { type ApiProxy, startApiProxy } from '../helpers/api-proxy.ts'
 import { type Aggregated, GROUP, startAggregated } from './aggregated.ts'
 import { createAggregatedTenant } from './aggregated-tenant.ts'
@@ -23,13 +23,13 @@ const MANNERS = { TF_CLI_CONFIG_FILE: '/dev/null', TF_CLI_ARGS: '-no-color', TF_
 let aggregated: Aggregated
 let admin: Admin
 let page: Followed
-let openTofu: OpenTofu
+let openTofu: string
 let proxy: ApiProxy | undefined
 /** Every password that the Secret has held. */
 const passwords = new Set<string>()
 
 beforeAll(async () => {
-  openTofu = await buildOpenTofu()
+  openTofu = await goTools('opentofu')
   aggregated = await startAggregated()
   admin = adminOf(aggregated.plane.adminFetch)
   const tenant = await createAggregatedTenant(aggregated, 'tenant-acme')
@@ -38,7 +38,7 @@ beforeAll(async () => {
   page = await follow(
     'docs/callers/terraform.md',
     aggregated.plane,
-    (block) => `PATH=${openTofu.bin}:$PATH\n${set.join('')}${block}`,
+    (block) => `PATH=${openTofu}:$PATH\n${set.join('')}${block}`,
   )
 })
 afterAll(async () => {
@@ -51,9 +51,9 @@ const tofuIn =
   (folder: string, more: Readonly<Record<string, string>> = {}) =>
   async (...args: readonly string[]): Promise<Finished> => {
     const { binaries, kubeconfig } = aggregated.plane
-    const PATH = [openTofu.bin, dirname(binaries.kubectl), process.env.PATH].join(delimiter)
+    const PATH = [openTofu, dirname(binaries.kubectl), process.env.PATH].join(delimiter)
     const env = { ...MANNERS, PATH, KUBECONFIG: kubeconfig, ...more }
-    return command(join(openTofu.bin, 'tofu'), args, { cwd: join(page.folder, folder), env })
+    return command(join(openTofu, 'tofu'), args, { cwd: join(page.folder, folder), env })
   }
 const tofu = (...args: readonly string[]) => tofuIn('examples/terraform')(...args)
 
@@ -183,7 +183,7 @@ describe('what the page warns of, with a provider of our own that POSTs', () => 
     const { plane } = aggregated
     proxy ??= await startApiProxy(plane.adminFetch)
     await mkdir(join(page.folder, folder))
-    const overrides = `dev_overrides { "example.org/test/caller" = "${openTofu.provider}" }`
+    const overrides = `dev_overrides { "example.org/test/caller" = "${openTofu}" }`
     await writeFile(join(page.folder, folder, 'tofurc'), `provider_installation {\n  ${overrides}\n}\n`)
     const url = `${proxy.url}/apis/${GROUP}/v1alpha1/namespaces/tenant-acme/credentials/postgres-orders.web/mint`
     const head = `terraform {

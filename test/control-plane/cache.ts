@@ -4,7 +4,7 @@ import { homedir } from 'node:os'
 import { basename, join } from 'node:path'
 
 /** Where built things are kept: outside the checkout, so that a clean one needs no second build. */
-function cacheFolder(env: NodeJS.ProcessEnv = process.env): string {
+export function cacheFolder(env: NodeJS.ProcessEnv = process.env): string {
   return env.MINTONCE_CACHE ?? join(env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'mintonce')
 }
 
@@ -53,7 +53,7 @@ export async function removeAbandoned(root: string, prefix: string): Promise<voi
   }
 }
 
-function isRunning(pid: number): boolean {
+export function isRunning(pid: number): boolean {
   try {
     return process.kill(pid, 0)
   } catch (error) {
@@ -66,4 +66,9 @@ async function exists(path: string): Promise<boolean> {
     () => true,
     () => false,
   )
+}
+
+/** Tells the person who waits what is going on. */
+export function report(step: string): void {
+  process.stderr.write(`test cluster: ${step}\n`)
 }

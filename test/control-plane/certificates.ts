@@ -22,7 +22,8 @@ export interface Certificates {
 
 const VALID_DAYS = '2'
 const EMPTY_CONFIG = '[req]\ndistinguished_name = none\n[none]\n'
-const API_SERVER_HOSTS = ['localhost', '127.0.0.1', 'kubernetes.default.svc', 'kubernetes']
+/** Pods reach the API server at the first address of the Services' range. */
+const API_SERVER_HOSTS = ['localhost', '127.0.0.1', '10.0.0.1', 'kubernetes.default.svc', 'kubernetes']
 
 /** Somebody who signs certificates. */
 export interface Authority extends KeyPair {

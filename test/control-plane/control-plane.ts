@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Binaries } from './build.ts'
 import type { Certificates, KeyPair } from './certificates.ts'
 import { certificateFetch, writeKubeconfig } from './client.ts'
 import { command, type Finished } from './command.ts'
 import { compactEtcd, dumpEtcd, readEtcdLog } from './etcd.ts'
+import type { Binaries } from './programs.ts'
 import { ISSUER, type Ports } from './settings.ts'
 
 export interface ControlPlane {

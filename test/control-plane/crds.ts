@@ -5,9 +5,16 @@ import { fluxNotificationCrds } from './build-flux-notification.ts'
 import { succeed } from './command.ts'
 import type { ControlPlane } from './control-plane.ts'
 import { definitionsAreServed } from './established.ts'
+import { goSource } from './go.ts'
 
-/** Its go.mod says which version, its go.sum what that is. */
-const KNATIVE_MODULE = join(import.meta.dirname, 'knative')
+/** The definitions of HelmRelease, ApplicationDefinition and TenantProjection, as YAML. */
+export async function platformCrds(): Promise<string> {
+  return readManifests(
+    await goSource('helm-controller', 'github.com/fluxcd/helm-controller', 'config/crd/bases'),
+    join(import.meta.dirname, 'crd-applicationdefinition.yaml'),
+    join(import.meta.dirname, 'crd-tenantprojection.yaml'),
+  )
+}
 
 /** No module here builds it, so that its version and its checksum, as in a go.sum, stand here. */
 const CERT_MANAGER = 'github.com/cert-manager/cert-manager@v1.21.0'
@@ -25,23 +32,25 @@ export async function applyForeignCrds({
   apply,
   kubectl,
 }: Pick<ControlPlane, 'apply' | 'kubectl'>): Promise<void> {
-  const folders = [
-    join(await knativeServing(), 'config/core/300-resources'),
-    join(await released(CERT_MANAGER, CERT_MANAGER_SUM), 'deploy/crds'),
-    await fluxNotificationCrds(),
-  ]
-  const texts = await Promise.all([...folders.map(readManifests), readFile(KNATIVE_EVENTING, 'utf8')])
-  await apply(texts.flat().join('\n---\n'))
+  const serving = await goSource('knative', 'knative.dev/serving', 'config/core/300-resources')
+  await apply(
+    await readManifests(serving, await certManagerCrds(), await fluxNotificationCrds(), KNATIVE_EVENTING),
+  )
   await definitionsAreServed({ kubectl })
 }
 
-async function readManifests(folder: string): Promise<readonly string[]> {
-  const names = (await readdir(folder)).filter((name) => name.endsWith('.yaml')).sort()
-  return Promise.all(names.map((name) => readFile(join(folder, name), 'utf8')))
-}
+export const certManagerCrds = async (): Promise<string> =>
+  join(await released(CERT_MANAGER, CERT_MANAGER_SUM), 'deploy/crds')
 
-const knativeServing = async (): Promise<string> =>
-  (await download('knative.dev/serving', KNATIVE_MODULE)).Dir
+/** YAML files, and the YAML files in folders, as one text. */
+export async function readManifests(...paths: readonly string[]): Promise<string> {
+  const texts = paths.map(async (path) => {
+    if (path.endsWith('.yaml')) return readFile(path, 'utf8')
+    const names = (await readdir(path)).filter((name) => name.endsWith('.yaml')).sort()
+    return readManifests(...names.map((name) => join(path, name)))
+  })
+  return (await Promise.all(texts)).join('\n---\n')
+}
 
 /** The folder of a module's files, of one version. Throws when the files are not those of the checksum. */
 export async function released(module: string, sum: string): Promise<string> {

@@ -1,16 +1,17 @@
 import { rmSync } from 'node:fs'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Binaries, buildControlPlane } from './build.ts'
 import { removeAbandoned } from './cache.ts'
 import { type Certificates, createCertificates } from './certificates.ts'
 import { writeKubeconfig } from './client.ts'
 import { type ControlPlane, connect } from './control-plane.ts'
+import { platformCrds } from './crds.ts'
 import { type Daemon, onProcessEnd, startDaemon } from './daemon.ts'
 import { definitionsAreServed } from './established.ts'
 import { freePorts } from './ports.ts'
+import { controlPlanePrograms } from './programs.ts'
 import { AUDIT_POLICY, apiServerFlags, controllerManagerFlags, etcdFlags, type Ports } from './settings.ts'
 
 export type { ControlPlane } from './control-plane.ts'
@@ -18,19 +19,17 @@ export type { ControlPlane } from './control-plane.ts'
 interface StartOptions {
   /** Added to those of kube-apiserver, and stronger. */
   readonly apiServerFlags?: readonly string[]
+  /** The same for kube-controller-manager. */
+  readonly controllerManagerFlags?: readonly string[]
 }
 
-/** The platform's own. */
-const PLATFORM_CRDS = ['crd-applicationdefinition.yaml', 'crd-tenantprojection.yaml'].map((name) =>
-  join(import.meta.dirname, name),
-)
 const FOLDER_PREFIX = 'mintonce-control-plane.'
 const READY_TIMEOUT_MS = 60_000
 const POLL_MS = 50
 
 /** etcd, kube-apiserver and kube-controller-manager on loopback, with the definitions of Flux and the platform. */
 export async function startControlPlane(options: StartOptions = {}): Promise<ControlPlane> {
-  const binaries = await buildControlPlane()
+  const binaries = await controlPlanePrograms()
   await removeAbandoned(tmpdir(), FOLDER_PREFIX)
   const folder = await mkdtemp(join(tmpdir(), `${FOLDER_PREFIX}${process.pid}.`))
   const daemons: Daemon[] = []
@@ -81,27 +80,26 @@ async function startParts(
   await until('kube-apiserver is ready', answers('/readyz'), daemons)
 
   // The garbage collector looks for new kinds when it starts, and then every 30 s only.
-  await applyDefinitions(plane, binaries)
+  await plane.apply(await platformCrds())
+  await definitionsAreServed(plane)
 
   const file = join(folder, 'controller-manager.kubeconfig')
   const kubeconfig = await writeKubeconfig(file, url, plane.caFile, certificates.controllerManager)
-  const managerFlags = controllerManagerFlags(kubeconfig, certificates)
+  const managerFlags = [
+    ...controllerManagerFlags(kubeconfig, certificates),
+    ...(options.controllerManagerFlags ?? []),
+  ]
   await start('kube-controller-manager', binaries.kubeControllerManager, managerFlags)
   const firstWork = answers('/api/v1/namespaces/default/serviceaccounts/default')
   await until('kube-controller-manager works', firstWork, daemons)
 }
 
-async function applyDefinitions(
-  { apply, kubectl }: Omit<ControlPlane, 'stop'>,
-  binaries: Binaries,
+/** Waits for `check`. Fails with their logs when a daemon ends or the time is over. */
+export async function until(
+  what: string,
+  check: () => Promise<boolean>,
+  daemons: readonly Daemon[],
 ): Promise<void> {
-  const files = [binaries.helmReleaseCrd, ...PLATFORM_CRDS]
-  const manifests = await Promise.all(files.map((file) => readFile(file, 'utf8')))
-  await apply(manifests.join('\n---\n'))
-  await definitionsAreServed({ kubectl })
-}
-
-async function until(what: string, check: () => Promise<boolean>, daemons: readonly Daemon[]): Promise<void> {
   const deadline = performance.now() + READY_TIMEOUT_MS
   for (;;) {
     if (await check().catch(() => false)) return

@@ -50,7 +50,7 @@ const WANTED: Readonly<Record<keyof Programs, readonly [program: string, debianP
 export async function installEngines(): Promise<Programs> {
   const before = await find()
   if (isComplete(before)) return before
-  await install(packagesOf(before))
+  await fromDebian(packagesOf(before))
   const after = await find()
   if (isComplete(after)) return after
   throw new Error(`installed, and yet nowhere to be found: ${missing(after).join(', ')}`)
@@ -91,7 +91,8 @@ const packagesOf = (found: Found): readonly string[] => [
   ...new Set(missing(found).map((name) => WANTED[name][1])),
 ]
 
-async function install(packages: readonly string[]): Promise<void> {
+/** Installs Debian packages without starting their services. */
+export async function fromDebian(packages: readonly string[]): Promise<void> {
   if (process.getuid?.() !== 0) throw new Error(`as root: apt-get install ${packages.join(' ')}`)
   const env = { DEBIAN_FRONTEND: 'noninteractive', NEEDRESTART_SUSPEND: '1' }
   const options = ['-o', 'DPkg::Lock::Timeout=300', '-qq', '-y']

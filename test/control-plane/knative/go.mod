@@ -6,6 +6,8 @@ go 1.26.0
 godebug default=go1.22
 
 tool (
+	knative.dev/serving/cmd/activator
+	knative.dev/serving/cmd/autoscaler
 	knative.dev/serving/cmd/controller
 	knative.dev/serving/cmd/queue
 	knative.dev/serving/cmd/webhook

@@ -2,7 +2,10 @@ module mintonce.test/control-plane/opentofu
 
 go 1.26.6
 
-tool github.com/opentofu/opentofu/cmd/tofu
+tool (
+	github.com/opentofu/opentofu/cmd/tofu
+	mintonce.test/control-plane/opentofu/terraform-provider-caller
+)
 
 require github.com/hashicorp/terraform-plugin-framework v1.16.1
 

@@ -1,0 +1,67 @@
+import { existsSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { report } from './cache.ts'
+import { fromCondaForge } from './conda.ts'
+import { goTools } from './go.ts'
+
+const KUBERNETES = '1.34.3'
+
+const kubernetes = (part: string, name: string) =>
+  [`kubernetes-${part}=${KUBERNETES}`, `k8s.io/kubernetes/cmd/${name}`] as const
+
+/** The package on conda-forge, and the tool in `kubernetes/go.mod`. */
+const SOURCES = {
+  etcd: ['etcd=3.4.16', 'go.etcd.io/etcd/server/v3'],
+  'kube-apiserver': kubernetes('server', 'kube-apiserver'),
+  'kube-controller-manager': kubernetes('server', 'kube-controller-manager'),
+  'kube-scheduler': kubernetes('server', 'kube-scheduler'),
+  kubelet: kubernetes('node', 'kubelet'),
+  'kube-proxy': kubernetes('node', 'kube-proxy'),
+  kubectl: kubernetes('client', 'kubectl'),
+  coredns: ['coredns=1.8.4'],
+  helm: ['kubernetes-helm=4.2.0'],
+  vault: ['vault=2.0.1'],
+} as const
+
+const VERSION = 'k8s.io/component-base/version'
+const NEWEST = `-X ${VERSION}.gitVersion=v1.36.3 -X ${VERSION}.gitMajor=1 -X ${VERSION}.gitMinor=36`
+
+/** The path of a program in `KUBEBUILDER_ASSETS` or on `PATH`. */
+export const installed = (name: string): string | undefined =>
+  [process.env.KUBEBUILDER_ASSETS ?? '', ...(process.env.PATH ?? '').split(delimiter)]
+    .filter((folder) => folder !== '')
+    .map((folder) => join(folder, name))
+    .find((path) => existsSync(path))
+
+const reported = new Set<string>()
+
+/** Finds a program on this machine, on conda-forge or in Go modules, in that order, and reports which it took. */
+export async function program(name: keyof typeof SOURCES): Promise<string> {
+  const [path, source] = await find(name)
+  if (!reported.has(name)) report(`${name} from ${source}`)
+  reported.add(name)
+  return path
+}
+
+async function find(name: keyof typeof SOURCES): Promise<readonly [path: string, source: string]> {
+  const [conda, tool] = SOURCES[name]
+  // Only Go modules have the newest Kubernetes.
+  if (tool === undefined || process.env.TEST_KUBERNETES !== 'newest') {
+    // Most machines have some kubectl, but its version must match the API server's.
+    const here = name === 'kubectl' && !installed('kube-apiserver') ? undefined : installed(name)
+    if (here !== undefined) return [here, here]
+    if (installed('micromamba')) return [join(await fromCondaForge(conda), name), `conda-forge (${conda})`]
+  }
+  if (tool === undefined) throw new Error(`${name} is missing: put it on PATH, or install micromamba`)
+  // Go names a program after its package.
+  return [join(await goTools('kubernetes', tool, NEWEST), name === 'etcd' ? 'server' : name), 'Go modules']
+}
+
+export type Binaries = Awaited<ReturnType<typeof controlPlanePrograms>>
+
+export const controlPlanePrograms = async () => ({
+  etcd: await program('etcd'),
+  kubeApiserver: await program('kube-apiserver'),
+  kubeControllerManager: await program('kube-controller-manager'),
+  kubectl: await program('kubectl'),
+})
