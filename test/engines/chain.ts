@@ -18,6 +18,7 @@ interface Logins {
   readonly mintedAfterTheNext: boolean
   readonly next: boolean
   readonly nextUntilTheRevocationIsApplied: boolean
+  readonly mintedAfterRevoke: boolean
   readonly nextAfterRevoke: boolean
 }
 
@@ -28,6 +29,7 @@ export const EXPECTED_LOGINS: Logins = {
   mintedAfterTheNext: false,
   next: true,
   nextUntilTheRevocationIsApplied: true,
+  mintedAfterRevoke: false,
   nextAfterRevoke: false,
 }
 
@@ -51,6 +53,7 @@ export async function chain(engine: Engine, minting: Minting): Promise<Logins> {
   await revoke()
   const nextUntilTheRevocationIsApplied = await login(second)
   await applyStored()
+  const mintedAfterRevoke = await login(first)
   const nextAfterRevoke = await login(second)
   return {
     minted,
@@ -59,6 +62,7 @@ export async function chain(engine: Engine, minting: Minting): Promise<Logins> {
     mintedAfterTheNext,
     next,
     nextUntilTheRevocationIsApplied,
+    mintedAfterRevoke,
     nextAfterRevoke,
   }
 }

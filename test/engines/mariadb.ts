@@ -27,7 +27,7 @@ export async function startMariadb(): Promise<Engine> {
       name: 'MariaDB',
       version: await asAdmin('SELECT VERSION()'),
       apply: async (username, stored) => void (await asAdmin(userStatements(username, stored))),
-      login: (username, password) => login(programs.mariadb, port, username, password),
+      login: createLogin(programs.mariadb, port, '--skip-ssl'),
       stop: place.close,
     }
   })
@@ -43,7 +43,7 @@ async function initialise(place: Place, { mariadbInstallDb }: Programs, data: st
   ])
 }
 
-const serverFlags = (data: string, socket: string, port: number): readonly string[] => [
+export const serverFlags = (data: string, socket: string, port: number): readonly string[] => [
   '--no-defaults',
   `--datadir=${data}`,
   `--socket=${socket}`,
@@ -64,17 +64,20 @@ function userStatements(username: string, stored: string): string {
   return `CREATE USER IF NOT EXISTS ${user} ${identified};\nALTER USER ${user} ${identified};`
 }
 
-const literal = (text: string): string => `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`
+export const literal = (text: string): string => `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`
 
 /** `ER_ACCESS_DENIED_ERROR`, and `ER_HOST_NOT_PRIVILEGED` as long as nobody at all may come by TCP. */
 const ACCESS_DENIED = /^ERROR (1045 \(28000\)|1130 \(HY000\))/m
 
-async function login(mariadb: string, port: number, username: string, password: string): Promise<boolean> {
-  const address = ['--protocol=tcp', '--host=127.0.0.1', `--port=${port}`, `--user=${username}`]
-  const args = ['--no-defaults', '--skip-ssl', ...address, '--batch', '--skip-column-names']
-  const stdin = 'SELECT CURRENT_USER()'
-  const answer = await command(mariadb, args, { env: { MYSQL_PWD: password }, stdin })
-  if (answer.code === 0) return answer.stdout.trim() === `${username}@%`
-  if (ACCESS_DENIED.test(answer.stderr)) return false
-  throw new Error(`mariadb: ${answer.stderr}`)
-}
+/** The clients of MariaDB and MySQL take the same flags, except for TLS. */
+export const createLogin =
+  (client: string, port: number, tlsFlag: string): Engine['login'] =>
+  async (username, password) => {
+    const address = ['--protocol=tcp', '--host=127.0.0.1', `--port=${port}`, `--user=${username}`]
+    const args = ['--no-defaults', tlsFlag, ...address, '--batch', '--skip-column-names']
+    const stdin = 'SELECT CURRENT_USER()'
+    const answer = await command(client, args, { env: { MYSQL_PWD: password }, stdin })
+    if (answer.code === 0) return answer.stdout.trim() === `${username}@%`
+    if (ACCESS_DENIED.test(answer.stderr)) return false
+    throw new Error(`${client}: ${answer.stderr}`)
+  }

@@ -1,22 +1,32 @@
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Backend } from '../contract/backend.ts'
 import { nodeProcess } from '../contract/backends/node-process.ts'
 import { startRealApiServer } from '../contract/backends/real-api-server.ts'
-import { decode } from '../contract/kube.ts'
+import { adminOf, decode } from '../contract/kube.ts'
 import { createTenant, type Tenant } from '../contract/tenant.ts'
+import { type Running, startProgram } from '../helpers/program.ts'
+import { localConfig, withFormatWebhook } from '../helpers/webhook-blocks.ts'
+import { type TestAuthority, testAuthority } from '../helpers/webhook-server.ts'
 import { chain, EXPECTED_LOGINS, type Minting } from './chain.ts'
 import { startClickhouse } from './clickhouse.ts'
 import { startMariadb } from './mariadb.ts'
+import { installMongodb, startMongodb } from './mongodb.ts'
+import { installMysql, startMysql } from './mysql.ts'
 import { startNats } from './nats.ts'
 import { startNginx } from './nginx.ts'
 import { startPostgres } from './postgres.ts'
 import { startRabbitmq } from './rabbitmq.ts'
 import { startRedis, startRedisAcl } from './redis.ts'
 
+const WEBHOOK = join(import.meta.dirname, '../../examples/mongodb-format-webhook/server.ts')
+
 /** Application, values, Credential, user, and the real engine of that kind. */
 const CASES = [
   ['Postgres', 'orders', { users: { web: {} } }, 'postgres-orders.web', 'web', startPostgres],
   ['MariaDB', 'shop', { users: { app: {} } }, 'mariadb-shop.app', 'app', startMariadb],
+  ['MySQL', 'wiki', { users: { web: {} } }, 'wiki.web', 'web', startMysql],
+  ['MongoDB', 'catalog', { users: { web: {} } }, 'catalog.web', 'web', startMongodb],
   ['ClickHouse', 'events', { users: { etl: {} } }, 'clickhouse-events.etl', 'etl', startClickhouse],
   ['Redis', 'cache', { authEnabled: true }, 'redis-cache.default', 'default', startRedis],
   ['RabbitMQ', 'queue', { users: { web: {} } }, 'queue.web', 'web', startRabbitmq],
@@ -30,11 +40,38 @@ const CASES = [
 describe('what the function minted against a real kube-apiserver', () => {
   let backend: Backend
   let tenant: Tenant
+  let authority: TestAuthority
+  let webhook: Running
   beforeAll(async () => {
-    backend = await nodeProcess(await startRealApiServer())
+    // A first download may take longer than a test's timeout.
+    await installMysql()
+    await installMongodb()
+    authority = await testAuthority()
+    const { certFile, keyFile } = await authority.serverFor(['localhost'])
+    webhook = await startProgram([process.execPath, WEBHOOK], {
+      env: { PORT: '0', HOST: '127.0.0.1', TLS_CERT_FILE: certFile, TLS_KEY_FILE: keyFile },
+      ready: /listening on (\d+)/,
+    })
+    backend = await nodeProcess(await startRealApiServer(), { MINTONCE_WEBHOOK_HOSTS: 'localhost' })
+    await adminOf(backend.admin).create('/apis/cozystack.io/v1alpha1/applicationdefinitions', {
+      apiVersion: 'cozystack.io/v1alpha1',
+      kind: 'ApplicationDefinition',
+      metadata: { name: 'mongodb' },
+      spec: {
+        application: { kind: 'MongoDB', singular: 'mongodb', plural: 'mongodbs', openAPISchema: '{}' },
+        release: {
+          prefix: '',
+          chartRef: { kind: 'ExternalArtifact', name: 'mongodb', namespace: 'cozy-system' },
+        },
+        credentials: withFormatWebhook({
+          clientConfig: localConfig(Number(webhook.found[1]), authority.caBundle),
+          timeoutSeconds: 10,
+        }),
+      },
+    })
     tenant = await createTenant(backend)
   })
-  afterAll(() => backend?.stop())
+  afterAll(() => Promise.all([backend?.stop(), webhook?.stop('SIGTERM'), authority?.remove()]))
 
   test.each(CASES)(
     'logs in to a real %s, until the next mint or a revoke',
@@ -42,7 +79,14 @@ describe('what the function minted against a real kube-apiserver', () => {
       await tenant.release(kind, name, values)
       const engine = await start()
       try {
-        expect(await chain(engine, mintingOf(tenant, credential, username))).toEqual(EXPECTED_LOGINS)
+        const minting = mintingOf(tenant, credential, username)
+        expect(await chain(engine, minting)).toEqual(EXPECTED_LOGINS)
+
+        // The stored value does not log in, except for the kind Redis, which stores the password itself.
+        await minting.mint()
+        const stored = await minting.storedValue()
+        await engine.apply(username, stored)
+        expect(await engine.login(username, stored)).toBe(kind === 'Redis')
       } finally {
         await engine.stop()
       }

@@ -36,7 +36,7 @@ const POLL_MS = 50
 /** PostgreSQL and MariaDB refuse to run as root. This user, which owns nothing, is everywhere. */
 const UNPRIVILEGED = { name: 'nobody', uid: 65_534, gid: 65_534 }
 
-async function openPlace(name: string): Promise<Place> {
+async function openPlace(name: string, dropsRoot: boolean): Promise<Place> {
   const prefix = `mintonce-${name}.`
   await removeAbandoned(tmpdir(), prefix)
   const folder = await mkdtemp(join(tmpdir(), `${prefix}${process.pid}.`))
@@ -47,13 +47,12 @@ async function openPlace(name: string): Promise<Place> {
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
   })
 
-  const isRoot = process.getuid?.() === 0
   const give = async (path: string) => {
-    if (isRoot) await chown(path, UNPRIVILEGED.uid, UNPRIVILEGED.gid)
+    if (dropsRoot) await chown(path, UNPRIVILEGED.uid, UNPRIVILEGED.gid)
   }
   const asOwner = [
     ...['env', `--chdir=${folder}`],
-    ...(isRoot ? ['setpriv', ...dropTo(UNPRIVILEGED), '--'] : []),
+    ...(dropsRoot ? ['setpriv', ...dropTo(UNPRIVILEGED), '--'] : []),
   ] as const
   await give(folder)
 
@@ -113,8 +112,14 @@ async function until(answers: () => Promise<unknown>, daemon: Daemon): Promise<v
 }
 
 /** Opens a place, fills it, and closes it again when that fails. */
-export async function inPlace<T>(name: string, fill: (place: Place) => Promise<T>): Promise<T> {
-  const place = await openPlace(name)
+export const inPlace = async <T>(name: string, fill: (place: Place) => Promise<T>): Promise<T> =>
+  fillOrClose(await openPlace(name, process.getuid?.() === 0), fill)
+
+/** The same for a server in the cache: the user `nobody` cannot read root's home folder. */
+export const inPlaceAsCurrentUser: typeof inPlace = async (name, fill) =>
+  fillOrClose(await openPlace(name, false), fill)
+
+async function fillOrClose<T>(place: Place, fill: (place: Place) => Promise<T>): Promise<T> {
   try {
     return await fill(place)
   } catch (error) {
