@@ -42,13 +42,11 @@ spec:
               value: "5"
             - name: MINTONCE_LOG_LEVEL
               value: info
-          # With a period, the kubelet asks through the queue proxy, which then gives an answer the time that is set. Without
-          # one it has 100 ms: too short when the Kubernetes API is far away.
+          # Without a period, the queue proxy asks every few milliseconds, and a start from zero does not wait for the next second.
+          # Each answer then has 100 ms, which is too little for /readyz when the Kubernetes API is far away.
           readinessProbe:
             httpGet:
-              path: /readyz
-            periodSeconds: 1
-            timeoutSeconds: 3
+              path: /livez
           livenessProbe:
             httpGet:
               path: /livez

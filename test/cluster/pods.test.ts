@@ -100,7 +100,8 @@ describe('every container that is shipped', () => {
         const isTls = env.some(({ name }) => name === 'MINTONCE_TLS_CERT_FILE')
         const asks = (path: string) => ({ httpGet: { path, ...(isTls && { scheme: 'HTTPS' }) } })
         expect(livenessProbe, owner).toMatchObject(asks('/livez'))
-        expect(readinessProbe, owner).toMatchObject(asks('/readyz'))
+        // Knative's probe has no period, and too little time to ask the Kubernetes API.
+        expect(readinessProbe, owner).toMatchObject(asks(isTls ? '/readyz' : '/livez'))
         if (startupProbe) expect(startupProbe, owner).toMatchObject(asks('/livez'))
         // One slow answer must not end a process in which passwords are on their way.
         expect(livenessProbe?.failureThreshold, owner).toBeGreaterThan(1)

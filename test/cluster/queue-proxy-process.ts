@@ -10,11 +10,7 @@ import { freePorts } from '../control-plane/ports.ts'
 interface Revision {
   readonly containerConcurrency: number
   readonly timeoutSeconds: number
-  readonly readinessProbe: {
-    readonly httpGet: { readonly path: string }
-    readonly periodSeconds: number
-    readonly timeoutSeconds: number
-  }
+  readonly readinessProbe: { readonly httpGet: { readonly path: string } }
 }
 
 export interface QueueProxy {
@@ -114,14 +110,8 @@ export function queueProxyEnvironment(
     ENABLE_HTTP_FULL_DUPLEX: 'false',
     ENABLE_MULTI_CONTAINER_PROBES: 'false',
     TRACING_CONFIG_BACKEND: 'none',
-    // The thresholds are defaults: Knative's and Kubernetes'.
-    SERVING_READINESS_PROBE: JSON.stringify({
-      httpGet,
-      timeoutSeconds: readinessProbe.timeoutSeconds,
-      periodSeconds: readinessProbe.periodSeconds,
-      successThreshold: 1,
-      failureThreshold: 3,
-    }),
+    // The threshold is Knative's default.
+    SERVING_READINESS_PROBE: JSON.stringify({ ...readinessProbe, httpGet, successThreshold: 1 }),
   }
 }
 

@@ -112,7 +112,7 @@ test('a mint through the queue-proxy is a 201, and the password fits what is sto
   expect(direct.logged()).not.toContain(passwordOf(minted))
 })
 
-test('RUN-05: the queue-proxy calls the pod ready only while function and API server answer', async () => {
+test('RUN-05: the queue-proxy calls the pod ready as soon as the function listens, with or without the API server', async () => {
   const [port = 0] = await freePorts(1)
   const queue = await queueProxyTo(port)
   // Each refusal takes ten seconds: Knative asks again and again for so long.
@@ -125,9 +125,8 @@ test('RUN-05: the queue-proxy calls the pod ready only while function and API se
   await between.leave()
   try {
     const both = [queue.probe('Knative-Activator-Probe'), queue.probe('kube-probe/1.36')]
-    expect(await Promise.all(both)).toEqual([503, 503])
-    const alive = await backend.call('/livez')
-    expect(alive.status).toBe(200)
+    expect(await Promise.all(both)).toEqual([200, 200])
+    expect((await backend.call('/readyz')).status).toBe(503)
   } finally {
     await between.comeBack()
   }
@@ -136,7 +135,7 @@ test('RUN-05: the queue-proxy calls the pod ready only while function and API se
 
 test('RUN-05: the probe finds the pod ready when the API server is 150 ms away', async () => {
   const [port = 0] = await freePorts(1)
-  // Without a period, Knative would give each probe 100 ms (knative.dev/serving, pkg/queue/readiness/probe.go).
+  // Without a period, Knative gives each probe 100 ms (knative.dev/serving, pkg/queue/readiness/probe.go).
   const queue = await queueProxyTo(port)
   const nearAgain = between.slow(() => true, 150)
   try {
