@@ -1,4 +1,4 @@
-# The tag is for people. Who builds this for others pins the digest that the tag has on that day:
+# If you build this for others, pin the digest that the tag has on that day:
 # docker buildx imagetools inspect node:24-slim
 ARG NODE=node:24-slim
 
@@ -12,14 +12,27 @@ COPY dev dev
 COPY src src
 RUN npm run build
 
-FROM ${NODE}
+# Node and the libraries that it loads, with their licences and the package records that vulnerability scanners read.
+FROM ${NODE} AS runtime
+RUN set -e; mkdir -p /runtime/etc /runtime/var/lib/dpkg/status.d; \
+    cp -L --parents /usr/local/bin/node $(ldd /usr/local/bin/node | grep -o '/[^ ]*') /etc/os-release /etc/debian_version /runtime; \
+    find /usr/local -maxdepth 1 -name LICENSE -exec cp --parents {} /runtime \; ; \
+    for package in libc6 libgcc-s1 libstdc++6; do \
+      dpkg-query --status $package > /runtime/var/lib/dpkg/status.d/$package; \
+      install -D -m 644 /usr/share/doc/$package/copyright /runtime/usr/share/doc/$package/copyright; \
+    done; \
+    echo 'nonroot:x:65532:65532::/nonexistent:/sbin/nologin' > /runtime/etc/passwd
+
+# No shell and no package manager.
+FROM scratch
+COPY --from=runtime /runtime /
 WORKDIR /app
 # The bundle is all there is: package.json only says that it is made of modules.
 COPY package.json LICENSE ./
 COPY --from=build /src/dist dist
 # In 256Mi Node makes do with so little space for new objects that a mint costs a seventh more: docs/performance.md. The entry point
 # gives it at once: until the first password nothing is collected then (docs/adr/0005-cold-start.md). NODE_OPTIONS may not say that.
-ENV NODE_ENV=production NODE_OPTIONS=--max-semi-space-size=8 PORT=8080
+ENV PATH=/usr/local/bin NODE_ENV=production NODE_OPTIONS=--max-semi-space-size=8 PORT=8080
 EXPOSE 8080
 # By number, so that the kubelet can see that it is not root.
 USER 65532:65532

@@ -20,6 +20,8 @@ export default defineConfig({
       project('contract', ['contract/**/*'], { testTimeout: 30_000 }),
       project('runtime', ['runtime/**/*'], { testTimeout: 60_000, hookTimeout: 60_000 }),
       project('cluster', ['cluster/**/*'], REAL),
+      project('pods', ['pods/**/*'], { ...REAL, testTimeout: 400_000, globalSetup: 'test/pods/platform.ts' }),
+      project('node', ['node/**/*'], { testTimeout: 1_800_000 }),
       project('engines', ['engines/**/*'], REAL),
     ],
   },

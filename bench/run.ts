@@ -2,7 +2,7 @@
  * What it costs: `npm run bench` measures all that there is, prints a table and writes bench/results.md. Everything is
  * beside the least that it could be, in the same run and in interleaved rounds. `-- --quick` does each once or twice, to
  * see that it runs, and writes nothing; `-- --only mint,sizes` does some. It fails when a row cannot run, or when
- * something that is counted is not as it must be; never by time. Linux. Needs Go, as `npm run test:cluster` does.
+ * something that is counted is not as it must be; never by time. Linux. Needs what `npm run test:pods` needs.
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -4,6 +4,7 @@ import { admission, sweep } from './in-step.ts'
 import { large } from './large.ts'
 import { memory } from './memory.ts'
 import { mint } from './mint.ts'
+import { pods } from './pods.ts'
 import { queueProxy } from './queue-proxy.ts'
 import { roundTrips } from './round-trips.ts'
 import type { Row } from './row.ts'
@@ -27,6 +28,7 @@ const rows: readonly Row[] = [
   admission,
   formatCosts,
   sizes,
+  pods,
 ]
 
 /** All of them, or those that are named. Throws when one of those is none. */

@@ -4,6 +4,8 @@
 # spec.credentials, in an overlay. While no pod is ready, creating an application of these kinds and changing its values
 # fails; everything else goes on, other HelmReleases too.
 #
+# For that reason a first installation applies this file last, by the label credentials.cozystack.io/stage.
+#
 # The function answers within eight seconds, with the reason when it is too late; kube-apiserver gives up after ten.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
@@ -12,6 +14,7 @@ metadata:
   labels:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: apiserver
+    credentials.cozystack.io/stage: webhooks
   annotations:
     # cert-manager's cainjector fills in every caBundle from the Secret of this Certificate.
     cert-manager.io/inject-ca-from: mintonce/mintonce-apiserver
@@ -88,6 +91,7 @@ metadata:
   labels:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: apiserver
+    credentials.cozystack.io/stage: webhooks
   annotations:
     cert-manager.io/inject-ca-from: mintonce/mintonce-apiserver
 webhooks:

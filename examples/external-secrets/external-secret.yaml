@@ -16,7 +16,7 @@ spec:
       data:
         username: "{{ .username }}"
         password: "{{ .password }}"
-        uri: postgresql://{{ .username }}:{{ .password }}@orders-rw:5432/orders
+        uri: postgresql://{{ .username }}:{{ .password }}@postgres-orders-rw:5432/app
   dataFrom:
     - sourceRef:
         generatorRef:

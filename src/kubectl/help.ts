@@ -39,13 +39,13 @@ Examples:
 
   # Straight into psql
   password=$(kubectl mint postgres-orders.web -o password) &&
-    PGPASSWORD=$password psql -h orders-rw -U web orders
+    PGPASSWORD=$password psql -h postgres-orders-rw -U web app
 
   # Into a file that nobody else may read: DB_USERNAME='…' and DB_PASSWORD='…', for a shell to source
   (umask 077 && kubectl mint postgres-orders.web -o env > orders.env)
 
   # As a URI, with everything encoded that needs to be
-  kubectl mint postgres-orders.web -o uri --template 'postgresql://{username}:{password}@orders-rw:5432/orders'
+  kubectl mint postgres-orders.web -o uri --template 'postgresql://{username}:{password}@postgres-orders-rw:5432/app'
 
   # Would it work? Nothing changes
   kubectl mint postgres-orders.web --dry-run=server

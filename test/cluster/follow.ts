@@ -3,12 +3,11 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { CURL, ROOT } from '../cli/command.ts'
 import { command } from '../control-plane/command.ts'
-import type { ControlPlane } from '../control-plane/start.ts'
 import { type Fence, fencesIn, readPage } from '../docs/blocks.ts'
 import { BUILD_FILES } from '../helpers/build-files.ts'
 
-/** `cluster`: the API server is enough. `served`: the function answers as well. */
-type Mark = 'cluster' | 'served'
+/** `cluster`: the API server is enough. `served`: the function answers as well. `pods`: it needs a node. */
+type Mark = 'cluster' | 'served' | 'pods'
 
 /** A page of the documentation, followed by somebody with a terminal of their own. */
 export interface Followed {
@@ -26,26 +25,26 @@ export interface Followed {
 
 const COPIED = ['deploy', 'knative', 'docs', 'bin', 'examples', 'src', 'dev', ...BUILD_FILES]
 const LINKED = ['node_modules']
-const isMark = (mark: string | undefined): mark is Mark => mark === 'cluster' || mark === 'served'
 
 /** `replace`: changes what a block says, where this machine has something else in its place. */
 export async function follow(
   path: string,
-  plane: ControlPlane,
+  plane: { readonly kubeconfig: string; readonly binaries: { readonly kubectl: string } },
   replace: (block: string) => string = (block) => block,
+  followed: readonly Mark[] = ['cluster', 'served'],
 ): Promise<Followed> {
   const { text } = await readPage(path)
   const folder = await mkdtemp(join(tmpdir(), 'mintonce-clone.'))
   for (const name of COPIED) await cp(join(ROOT, name), join(folder, name), { recursive: true })
   for (const name of LINKED) await symlink(join(ROOT, name), join(folder, name))
-  const fences = fencesIn(text).filter(({ mark }) => isMark(mark))
+  const fences = fencesIn(text).filter(({ mark }) => followed.some((each) => each === mark))
   const done = new Set<Fence>()
   const env = {
     KUBECONFIG: plane.kubeconfig,
     KUBECACHEDIR: join(folder, '.kube/cache'),
     KUBERC: 'off',
     npm_config_update_notifier: 'false',
-    PATH: `${dirname(plane.binaries.kubectl)}:${process.env.PATH}`,
+    PATH: `${dirname(process.execPath)}:${dirname(plane.binaries.kubectl)}:${process.env.PATH}`,
   }
   return {
     folder,

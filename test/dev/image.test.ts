@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { imageFlags } from '../../bench/image-flags.ts'
 import { ended, ROOT } from '../cli/command.ts'
 
-/** No image is built here: what its Dockerfile says is done in a folder. */
+/** Quick checks of the Dockerfile. `npm run test:pods` builds the image and runs it. */
 const read = (name: string) => readFile(join(ROOT, name), 'utf8')
 
 /** What the Dockerfile takes from the checkout. */

@@ -41,6 +41,11 @@ describe('an application that the page walks through', () => {
   })
 })
 
+test('the roles are those of the chart that runs in pods', async () => {
+  const template = await readFile(join(ROOT, 'examples/postgres-chart/templates/roles.yaml'), 'utf8')
+  expect(page.blocks('roles')).toEqual([template])
+})
+
 test('the table names every format, and every source', () => {
   for (const name of formats.keys()) expect(page.text, name).toContain(`| \`${name}\` |`)
   for (const kind of sourceKinds.keys()) expect(page.text, kind).toContain(`| \`{kind: ${kind}, `)

@@ -197,14 +197,14 @@ describe('docs/callers/curl.md', () => {
     const usable = async () => (await readFile(join(folder, 'psql.out'), 'utf8')).split('|')
     expect(await paste(TOKEN, CALL, MINT, USE)).toMatchObject({ code: 0, stdout: '', stderr: '' })
     const [args = '', inEnvironment = ''] = await usable()
-    expect(args).toBe('-h orders-rw -U web orders -c SELECT 1')
+    expect(args).toBe('-h postgres-orders-rw -U web app -c SELECT 1')
     expect(inEnvironment).toMatch(PASSWORD)
 
     expect(await paste(TOKEN, CALL, MINT, FILE)).toMatchObject({ code: 0, stdout: '', stderr: '' })
     const [, none, file = ''] = await usable()
     const [host, port, database, user, password = ''] = file.split(':')
     // https://www.postgresql.org/docs/current/libpq-pgpass.html
-    expect([host, port, database, user]).toEqual(['orders-rw', '5432', 'orders', 'web'])
+    expect([host, port, database, user]).toEqual(['postgres-orders-rw', '5432', 'app', 'web'])
     expect(password).toMatch(PASSWORD)
     expect([none, password === inEnvironment]).toEqual(['', false])
     const { mode } = await stat(join(folder, 'orders.pgpass'))

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { ROOT } from '../cli/command.ts'
 import { exampleDefinitions } from '../contract/backends/manifests.ts'
-import { fencesIn, isForShell } from './blocks.ts'
+import { fencesIn, isForShell, markedForCi, readPage, runByCi, scriptsIn } from './blocks.ts'
 
 const text = (path: string): Promise<string> => readFile(join(ROOT, path), 'utf8')
 
@@ -62,24 +62,33 @@ test('an overlay that a page shows names the version that there is', async () =>
   }
 })
 
+test('CI runs every suite of docs/testing.md', async () => {
+  const page = await readPage('docs/testing.md')
+  const suites = scriptsIn(page)
+    .filter((name) => name.startsWith('test:'))
+    .map((name) => `npm run ${name}`)
+  expect(await runByCi()).toEqual(expect.arrayContaining([...suites, ...markedForCi(page)]))
+})
+
 describe('commands are run, or the page says why they are not', () => {
   /** Who runs the blocks with these marks: the test asks for each mark by its name. */
   const RUN_BY: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'README.md': {
       ci: 'test/docs/readme.test.ts',
       sandbox: 'test/docs/readme.test.ts',
-      cluster: 'test/cluster/docs.test.ts',
-      served: 'test/cluster/docs.test.ts',
+      cluster: 'test/pods/knative.test.ts',
+      served: 'test/pods/install.test.ts',
     },
     'docs/worker.md': {
       ci: 'test/docs/worker.test.ts',
       sandbox: 'test/docs/worker.test.ts',
       worker: 'test/docs/worker.test.ts',
       beside: 'test/docs/worker.test.ts',
-      cluster: 'test/cluster/docs.test.ts',
+      cluster: 'test/pods/knative.test.ts',
       workerd: 'test/cluster/worker.test.ts',
       'workerd-certificate': 'test/cluster/worker.test.ts',
     },
+    'docs/testing.md': { ci: 'test/docs/pages.test.ts' },
     'docs/kubectl.md': { served: 'test/cluster/kubectl-plugins.test.ts' },
     'docs/keeping-in-step.md': {
       cluster: 'test/cluster/keeping-in-step.test.ts',
@@ -110,12 +119,13 @@ describe('commands are run, or the page says why they are not', () => {
       package: 'test/runtime/client-package.test.ts',
       install: 'test/runtime/client-package.test.ts',
     },
-    ...Object.fromEntries(
-      ['install-apiservice', 'install-knative', 'upgrade-and-uninstall'].map((name) => [
-        `docs/${name}.md`,
-        { cluster: 'test/cluster/docs.test.ts', served: 'test/cluster/docs.test.ts' },
-      ]),
-    ),
+    'docs/install-apiservice.md': { pods: 'test/pods/install.ts' },
+    'docs/install-knative.md': { pods: 'test/pods/install.ts', 'in a pod': 'test/pods/knative.test.ts' },
+    'docs/upgrade-and-uninstall.md': {
+      cluster: 'test/cluster/docs.test.ts',
+      served: 'test/cluster/docs.test.ts',
+      pods: 'test/pods/disruption.test.ts',
+    },
   }
   const shellBlocksOf = async (page: string) => fencesIn(await text(page)).filter(isForShell)
 
@@ -144,6 +154,6 @@ describe('commands are run, or the page says why they are not', () => {
       expect(fencesIn(await text(page)).length * 2, page).toBe(fences.length)
     }
     const [first] = fencesIn(await text('docs/install-apiservice.md'))
-    expect(first).toMatchObject({ heading: '1. What you need', mark: 'cluster', language: 'sh' })
+    expect(first).toMatchObject({ heading: '1. What you need', mark: 'pods', language: 'sh' })
   })
 })

@@ -165,7 +165,7 @@ test('on Knative: the operator mints, and the Secret logs in', async () => {
   expect(await page.run('4. The Secret')).toMatch(/^web$/m)
   const login = await loggedIn()
   expect(login).toMatchObject({ username: 'web', password: expect.stringMatching(/^[A-Za-z0-9]{32}$/) })
-  expect(login.uri).toBe(`postgresql://web:${login.password}@orders-rw:5432/orders`)
+  expect(login.uri).toBe(`postgresql://web:${login.password}@postgres-orders-rw:5432/app`)
   expectMintedOnceOrTwice(0)
   const { metadata } = await admin.get(`${SECRETS}/postgres-orders.web.account`)
   const history = JSON.parse(metadata.annotations['credentials.cozystack.io/history'])

@@ -47,7 +47,7 @@ beforeAll(async () => {
     [
       ['http://mintonce.mintonce.svc.cluster.local', `http://127.0.0.1:${served.entry.port}`],
       ['/var/run/secrets/mintonce/token', tokenFile],
-      ['psql -h orders-rw -d orders', `${engine.psql} ${engine.address}`],
+      ['psql -h postgres-orders-rw -d app', `${engine.psql} ${engine.address}`],
       // Whom they end, ends at once.
       [' && sleep 30', ''],
       [FIRST, isGiven ? '' : FIRST],

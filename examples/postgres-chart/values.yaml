@@ -1,0 +1,4 @@
+image: ghcr.io/cloudnative-pg/postgresql:15
+size: 1Gi
+# One key for each user, such as web: {}
+users: {}

@@ -1,0 +1,149 @@
+import { cp, glob, mkdtemp, readdir, realpath, rm, writeFile } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { getCACertificates } from 'node:tls'
+import { cachedFolder, cacheFolder, removeAbandoned, report } from '../control-plane/cache.ts'
+import { succeed } from '../control-plane/command.ts'
+import { goTools } from '../control-plane/go.ts'
+import { installed } from '../control-plane/programs.ts'
+import { BUILD_FILES } from '../helpers/build-files.ts'
+
+/** The test node builds these images itself. They carry their public names, so that any other cluster can pull them instead. */
+export const IMAGES = {
+  node: 'docker.io/library/node:24',
+  postgres: 'ghcr.io/cloudnative-pg/postgresql:15',
+  mariadb: 'docker.io/library/mariadb:10.11',
+  cloudNativePg: 'ghcr.io/cloudnative-pg/cloudnative-pg:1.30.0',
+  helmController: 'ghcr.io/fluxcd/helm-controller:v1.4.0',
+  mariadbOperator: 'ghcr.io/mariadb-operator/mariadb-operator:0.38.1',
+  knative: (part: string) => `gcr.io/knative-releases/knative.dev/serving/cmd/${part}:v1.15.2`,
+  pause: 'dev.local/pause:1',
+  smallest: 'dev.local/smallest:1',
+  /** The name in the install pages. */
+  mintonce: 'registry.example.org/mintonce:0.1.0',
+} as const
+
+export interface Archive {
+  readonly file: string
+  /** The archive holds the first name; the others are tags of the same image. */
+  readonly names: readonly [string, ...string[]]
+}
+
+const ROOT = join(import.meta.dirname, '../..')
+const SCRATCH = ['/dev/shm', 'mintonce-image.'] as const
+
+/** Builds every image that is not in the cache yet. */
+export async function buildImages(): Promise<readonly Archive[]> {
+  const base = await debian()
+  const archives = [base, await mintonce(base)]
+  const knative = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
+  const programs: readonly (readonly [image: string, module: string, tool: string, ...paths: string[]])[] = [
+    [IMAGES.pause, 'small', 'pause'],
+    [IMAGES.smallest, 'small', 'ok'],
+    [
+      IMAGES.cloudNativePg,
+      'cloudnative-pg',
+      'manager',
+      `/operator/manager_${process.arch.replace('x64', 'amd64')}`,
+    ],
+    [IMAGES.helmController, 'helm-controller', 'helm-controller'],
+    [IMAGES.mariadbOperator, 'mariadb-operator', 'controller'],
+    ...knative.map((part) => [IMAGES.knative(part), 'knative', part] as const),
+  ]
+  for (const [image, module, tool, ...paths] of programs) {
+    archives.push(await ofProgram(image, join(await goTools(module), tool), paths))
+  }
+  return archives
+}
+
+/** The project's own Dockerfile, on the base that was made here. */
+async function mintonce(base: Archive): Promise<Archive> {
+  const folders = ['src', 'dev'].map((name) =>
+    readdir(join(ROOT, name), { recursive: true, withFileTypes: true }),
+  )
+  const sources = (await Promise.all(folders)).flat().filter((entry) => entry.isFile())
+  const inputs = [
+    ...['Dockerfile', 'package-lock.json', ...BUILD_FILES].map((name) => join(ROOT, name)),
+    ...sources.map(({ parentPath, name }) => join(parentPath, name)).toSorted(),
+  ]
+  const image = await build([IMAGES.mintonce], inputs, async (scratch) => {
+    await buildah(scratch, 'pull', `docker-archive:${base.file}`)
+    return ['--build-arg', `NODE=${IMAGES.node}`, ROOT]
+  })
+  // Every change of the source makes another one.
+  for await (const older of glob(join(cacheFolder(), 'image-mintonce-*-*'))) {
+    if (older !== dirname(image.file)) await rm(older, { recursive: true, force: true })
+  }
+  return image
+}
+
+function debian(): Promise<Archive> {
+  const recipe = join(import.meta.dirname, 'debian.Containerfile')
+  const entrypoint = join(import.meta.dirname, 'mariadb-entrypoint.sh')
+  const inputs = [recipe, entrypoint, process.execPath]
+  return build([IMAGES.node, IMAGES.postgres, IMAGES.mariadb], inputs, async (scratch) => {
+    const root = join(scratch, 'context/root')
+    await contained('debootstrap', '--variant=minbase', 'bookworm', root)
+    await rm(join(root, 'dev'), { recursive: true })
+    const npm = join(await realpath(process.env.npm_execpath ?? installed('npm') ?? 'npm'), '../..')
+    await cp(npm, join(root, 'usr/local/lib/node_modules/npm'), { recursive: true })
+    for (const file of [process.execPath, entrypoint])
+      await cp(file, join(root, 'usr/local/bin', basename(file)))
+    await writeFile(join(root, 'usr/local/share/host-ca.crt'), getCACertificates().join('\n'))
+    return ['--file', recipe, dirname(root)]
+  })
+}
+
+/** An image of one static program, which is also copied to `paths`. */
+const ofProgram = (image: string, program: string, paths: readonly string[]): Promise<Archive> =>
+  build([image], [program], async (scratch) => {
+    const name = basename(program)
+    const copies = [`/${name}`, ...paths].map((path) => `COPY ${name} ${path}`)
+    const recipe = join(scratch, 'Containerfile')
+    await writeFile(
+      recipe,
+      ['FROM scratch', ...copies, 'USER 65532:65532', `ENTRYPOINT ["/${name}"]`].join('\n'),
+    )
+    return ['--file', recipe, dirname(program)]
+  })
+
+/** `prepare` gets a folder in memory, and returns the arguments of `buildah build`. */
+async function build(
+  names: Archive['names'],
+  inputs: readonly string[],
+  prepare: (scratch: string) => Promise<readonly string[]>,
+): Promise<Archive> {
+  const [name] = names
+  const folder = await cachedFolder(
+    `image-${basename(name).replace(':', '-')}`,
+    inputs,
+    async (unfinished) => {
+      report(`building the image ${name}`)
+      await removeAbandoned(...SCRATCH)
+      const scratch = await mkdtemp(`${join(...SCRATCH)}${process.pid}.`)
+      try {
+        const options = ['--pull-never', '--isolation=chroot', '--network=host', '--tag', name]
+        await buildah(scratch, 'build', ...options, ...(await prepare(scratch)))
+        await buildah(scratch, 'push', name, `docker-archive:${join(unfinished, 'image.tar')}:${name}`)
+      } finally {
+        await rm(scratch, { recursive: true, force: true })
+      }
+    },
+  )
+  return { file: join(folder, 'image.tar'), names }
+}
+
+const buildah = (scratch: string, ...args: readonly string[]) =>
+  contained(
+    'env',
+    `TMPDIR=${scratch}`,
+    'buildah',
+    '--storage-driver=overlay',
+    `--root=${scratch}/storage`,
+    `--runroot=${scratch}/run`,
+    ...args,
+  )
+
+/** Arguments of `setpriv`: the mounts and processes of the command that follows end with it, or with this process. */
+export const CONTAINED = '--pdeathsig KILL unshare --mount --pid --fork --mount-proc --kill-child'.split(' ')
+
+const contained = (...command: readonly string[]) => succeed('setpriv', [...CONTAINED, ...command])

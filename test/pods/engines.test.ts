@@ -1,0 +1,192 @@
+import { hash } from 'node:crypto'
+import { appendFile, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { exampleDefinitions } from '../contract/backends/manifests.ts'
+import type { Anything } from '../contract/kube.ts'
+import { readPage } from '../docs/blocks.ts'
+import {
+  apply,
+  get,
+  inToolbox,
+  kubectl,
+  logsIn,
+  mint,
+  psql,
+  retry,
+  revoke,
+  secretValue,
+  TENANT,
+} from './cluster.ts'
+import { installApiService, prepareApiService, sweep, uninstall } from './install.ts'
+import { deployed, installMariadbOperator, order } from './platform.ts'
+
+const REFUSED = 'password authentication failed'
+const shown: string[] = []
+
+async function minted(credential: string): Promise<string> {
+  const password = await mint(credential)
+  shown.push(password)
+  return password
+}
+
+const originOf = async (credential: string) =>
+  (await get(`-n ${TENANT} credential ${credential}`)).status.password.origin
+
+beforeAll(async () => {
+  const page = await prepareApiService()
+  await appendFile(
+    join(page.folder, 'overlay/apiserver/kustomization.yaml'),
+    'components: [../../deploy/trust-anchor]\n',
+  )
+  await apply(exampleDefinitions())
+  await Promise.all([installApiService(page).finally(page.remove), installMariadbOperator()])
+  await kubectl('-n mintonce set env cronjob/mintonce-sweep MINTONCE_GRACE_SECONDS=1')
+  await order('MariaDB', 'shop', ['web'])
+})
+afterAll(async () => {
+  await kubectl(`-n ${TENANT} delete --ignore-not-found helmrelease mariadb-shop clickhouse-events`)
+  await uninstall('deploy/apiserver')
+})
+
+describe('CloudNativePG, with examples/postgres-chart', () => {
+  const [JANE, CREDENTIAL] = ['Jane.Doe', 'postgres-orders.jane-doe']
+  const roles = () =>
+    kubectl(`-n ${TENANT} exec postgres-orders-1 -c postgres -- psql -Atc`, 'select rolname from pg_roles')
+  let password: string
+
+  test('an ordered user is seeded, and exists in PostgreSQL before any mint', async () => {
+    await order('Postgres', 'orders', ['web', JANE])
+    expect(await originOf(CREDENTIAL)).toBe('NotIssued')
+    await retry(async () => expect(await roles()).toContain(JANE))
+  })
+
+  test('a minted password logs in and can work; the stored verifier does not log in', async () => {
+    password = await minted(CREDENTIAL)
+    await logsIn(JANE, password)
+    expect(await psql(JANE, password, { sql: 'create table t (); drop table t; select 1' })).toBe('1')
+    expect(await psql(JANE, await secretValue(`${CREDENTIAL}.account`))).toContain(REFUSED)
+  })
+
+  test('a second mint ends the first password, and a revoke the second', async () => {
+    const second = await minted(CREDENTIAL)
+    await logsIn(JANE, second)
+    expect(await psql(JANE, password)).toContain(REFUSED)
+    await revoke(CREDENTIAL)
+    await retry(async () => expect(await psql(JANE, second)).toContain(REFUSED))
+  })
+
+  test('removing a user warns of the live password, drops the role, and later the Secret', async () => {
+    password = await minted(CREDENTIAL)
+    await logsIn(JANE, password)
+    expect(await order('Postgres', 'orders', ['web'])).toContain(`kubectl revoke ${CREDENTIAL}`)
+    await revoke(CREDENTIAL)
+    await retry(async () => expect(await roles()).not.toContain(JANE))
+    expect(await psql(JANE, password)).toContain(REFUSED)
+    await retry(async () => {
+      await sweep()
+      await expect(originOf(CREDENTIAL)).rejects.toThrow(/NotFound/)
+    })
+  })
+
+  test('a user who owns a table cannot be dropped, but stays locked out when revoked first', async () => {
+    await order('Postgres', 'orders', ['web', 'owner'])
+    password = await minted('postgres-orders.owner')
+    await logsIn('owner', password)
+    expect(await psql('owner', password, { sql: 'create table if not exists kept ()' })).toBe('')
+    await revoke('postgres-orders.owner')
+    await retry(async () => expect(await psql('owner', password)).toContain(REFUSED))
+    expect(await order('Postgres', 'orders', ['web'])).not.toContain('kubectl revoke')
+    await retry(async () =>
+      expect((await get(`-n ${TENANT} databaserole postgres-orders.owner`)).status.message).toContain(
+        'cannot be dropped',
+      ),
+    )
+    expect(await psql('owner', password)).toContain(REFUSED)
+    await kubectl(
+      `-n ${TENANT} exec postgres-orders-1 -c postgres -- psql app -c`,
+      'reassign owned by owner to app',
+    )
+  })
+
+  test.each(['postgres', 'app'])("a tenant's user called %s is refused", async (user) => {
+    await expect(order('Postgres', 'orders', ['web', user])).rejects.toThrow(/platform/)
+  })
+
+  test('a Secret of format 1 is restored: its password logs in, and a mint replaces it', async () => {
+    const { items } = JSON.parse(
+      await readFile(join(import.meta.dirname, '../fixtures/format-1/account-secrets.json'), 'utf8'),
+    )
+    const old = items.find(({ credential }: Anything) => credential === 'postgres-orders.report')
+    const { name, labels, annotations } = old.object.metadata
+    const { uid } = (await get(`-n ${TENANT} helmrelease postgres-orders`)).metadata
+    await apply([
+      {
+        ...old.object,
+        metadata: {
+          name,
+          namespace: TENANT,
+          labels,
+          annotations: { ...annotations, 'credentials.cozystack.io/release-uid': uid },
+        },
+      },
+    ])
+    await order('Postgres', 'orders', ['web', 'report'])
+    expect(await originOf(old.credential)).toBe('Migrated')
+    await logsIn('report', old.password)
+    await logsIn('report', await minted(old.credential))
+  })
+
+  test("the operator's CA is published without its key, and verifies a TLS login", async () => {
+    await apply((await readPage('docs/trust-anchor.md')).blocks('declaration').join('---\n'))
+    await sweep()
+    const { data } = await get(`-n ${TENANT} secret postgres-orders.tenant-ca`)
+    expect(Object.keys(data)).toEqual(['ca.crt'])
+    await inToolbox('psql', 'sh', '-c', 'echo "$0" > /tmp/ca.crt', atob(data['ca.crt']))
+    password = await minted('postgres-orders.web')
+    await logsIn('web', password)
+    const trusting = (file: string) =>
+      psql('web', password, { options: `sslmode=verify-full sslrootcert=${file}` })
+    expect(await trusting('/tmp/ca.crt')).toBe('web')
+    expect(await trusting('/var/run/secrets/kubernetes.io/serviceaccount/ca.crt')).toContain(
+      'certificate verify failed',
+    )
+  })
+})
+
+test('helm-controller renders the seed, and then each minted value, through valuesFrom', async () => {
+  await order('ClickHouse', 'events', ['Jane.Doe'])
+  await deployed('clickhouse-events')
+  const rendered = () => secretValue('clickhouse-events-users', 'Jane.Doe')
+  expect(await rendered()).toBe(await secretValue('clickhouse-events.jane-doe.account'))
+  const password = await minted('clickhouse-events.jane-doe')
+  await retry(async () => expect(await rendered()).toBe(hash('sha256', password)))
+})
+
+test('mariadb-operator applies a mint, a second one and a revoke', async () => {
+  const logIn = (password: string) =>
+    kubectl(
+      `-n ${TENANT} exec mariadb-shop-0 -- env MYSQL_PWD=${password} mariadb -h mariadb-shop -u web -Ne`,
+      'select current_user()',
+    ).catch(String)
+  const first = await minted('mariadb-shop.web')
+  await retry(async () => expect(await logIn(first)).toBe('web@%\n'))
+  const second = await minted('mariadb-shop.web')
+  await retry(async () => expect(await logIn(second)).toBe('web@%\n'))
+  expect(await logIn(first)).toContain('Access denied')
+  await revoke('mariadb-shop.web')
+  await retry(async () => expect(await logIn(second)).toContain('Access denied'))
+})
+
+test('no password is in any log, Event or Secret', async () => {
+  const { items } = await get('pods,secrets,events,helmreleases --all-namespaces')
+  const texts = items.map(({ kind, metadata, data = {}, status }: Anything) =>
+    kind === 'Pod' && status.phase === 'Running' && metadata.deletionTimestamp === undefined
+      ? kubectl(`-n ${metadata.namespace} logs ${metadata.name} --all-containers`)
+      : Object.values<string>(data).map(atob).join(),
+  )
+  const everything = [JSON.stringify(items), ...(await Promise.all(texts))].join()
+  expect(everything.includes('"operation":"Mint","namespace"')).toBe(true)
+  expect(shown).not.toEqual([])
+  expect(shown.filter((password) => everything.includes(password))).toEqual([])
+})

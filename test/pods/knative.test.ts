@@ -1,0 +1,77 @@
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import type { Followed } from '../cluster/follow.ts'
+import { letSync } from '../cluster/seed.ts'
+import { readPage } from '../docs/blocks.ts'
+import { apply, get, inToolbox, kubectl, logsIn, passwordsIn, patch, retry, TENANT } from './cluster.ts'
+import { installOnKnative, open, uninstall } from './install.ts'
+import { deployed, installKnativeServing, order } from './platform.ts'
+import { failuresDuring } from './stream.ts'
+
+const API = `http://mintonce.mintonce.svc.cluster.local/apis/core.cozystack.io/v1alpha1/namespaces/${TENANT}`
+
+let page: Followed
+let token: string
+
+const curl = (bearer: string, ...args: readonly string[]) =>
+  inToolbox('node', 'curl', '-sS', '-H', `Authorization: Bearer ${bearer}`, ...args)
+const noPodOf = (revision: string) =>
+  retry(async () =>
+    expect(await kubectl(`-n mintonce get pods -o name -l serving.knative.dev/revision=${revision}`)).toBe(
+      '',
+    ),
+  )
+
+async function tokenOf(path: string, heading: string): Promise<string> {
+  const other = await open(path, (block) => `${block}\nprintf %s "$TOKEN"`)
+  return other.run(heading).finally(other.remove)
+}
+
+beforeAll(async () => {
+  await installKnativeServing()
+  page = await installOnKnative()
+  token = await tokenOf('docs/install-knative.md', '8. The first password')
+})
+afterAll(async () => {
+  await page?.remove()
+  await uninstall('knative')
+})
+
+test("it scales to zero, and the page's first call brings a pod and a password that logs in", async () => {
+  await noPodOf('mintonce-00001')
+  const [block = ''] = (await readPage('docs/install-knative.md')).blocks('in a pod')
+  const output = await inToolbox('node', 'env', `TOKEN=${token}`, 'bash', '-ec', block)
+  expect(passwordsIn(output), output).toHaveLength(1)
+  expect(output).toContain(`"by":"system:serviceaccount:${TENANT}:pipeline"`)
+  await logsIn('web', passwordsIn(output)[0] ?? '')
+})
+
+test.each([
+  ['README.md', 'Calling it'],
+  ['docs/worker.md', 'Miniflare, on a kubeconfig'],
+])('the token of %s is accepted', async (path, heading) => {
+  expect(await curl(await tokenOf(path, heading), `${API}/credentials`)).toContain('"kind":"CredentialList"')
+})
+
+test('a new application is seeded although Flux deployed it first', async () => {
+  await letSync({ apply: async (manifests) => void (await apply(manifests)) }, TENANT, {
+    kind: 'ServiceAccount',
+    name: 'pipeline',
+  })
+  await order('Postgres', 'quick', ['web'])
+  onTestFinished(async () => void (await kubectl(`-n ${TENANT} delete helmrelease postgres-quick`)))
+  await deployed('postgres-quick')
+  expect(await curl(token, '-X', 'POST', `${API}/helmreleases/postgres-quick/sync`)).toContain('created 1,')
+})
+
+test('a new revision under load loses no answer', async () => {
+  const failures = await failuresDuring(`${API}/credentials`, token, async () => {
+    await patch('-n mintonce ksvc mintonce', {
+      spec: { template: { metadata: { annotations: { 'example.org/again': 'yes' } } } },
+    })
+    await noPodOf('mintonce-00001')
+  })
+  expect(failures).toEqual([])
+  expect((await get('-n mintonce ksvc mintonce')).status.traffic).toMatchObject([
+    { revisionName: 'mintonce-00002' },
+  ])
+})
