@@ -19,7 +19,12 @@ export default defineConfig({
       ]),
       project('contract', ['contract/**/*'], { testTimeout: 30_000 }),
       project('runtime', ['runtime/**/*'], { testTimeout: 60_000, hookTimeout: 60_000 }),
-      project('cluster', ['cluster/**/*'], REAL),
+      // The conversion's stand-in for a kubelet speaks only WebSocket, which needs kube-apiserver 1.36.
+      project('cluster', ['cluster/**/*'], { ...REAL, exclude: ['test/cluster/convert-*'] }),
+      project('newest', ['cluster/{convert-*,aggregation-layer,kube-api}'], {
+        ...REAL,
+        env: { TEST_KUBERNETES: 'newest' },
+      }),
       project('pods', ['pods/**/*'], { ...REAL, testTimeout: 400_000, globalSetup: 'test/pods/platform.ts' }),
       project('node', ['node/**/*'], { testTimeout: 1_800_000 }),
       project('engines', ['engines/**/*'], REAL),

@@ -9,7 +9,7 @@ const ITERATIONS = '005'
 const ROUNDS = 5000
 
 /**
- * MySQL 8's `caching_sha2_password`: `$A$005$`, 20 bytes of salt, and the 43 characters of a SHA-256 crypt over them
+ * MySQL 8 and 9's `caching_sha2_password`: `$A$005$`, 20 bytes of salt, and the 43 characters of a SHA-256 crypt over them
  * (`sql/auth/sha2_password.cc`, `sql-common/crypt_genhash_impl.cc`). Stored as SQL takes it, a hexadecimal literal:
  * `IDENTIFIED WITH caching_sha2_password AS 0x…`. MySQL's salts are bytes that need be no text; ours are of crypt(3)'s
  * alphabet, 120 random bits, so that none is a NUL, where C ends a text, or a `$`, where MySQL ends the salt.

@@ -376,7 +376,9 @@ describe('docs/kubectl.md', () => {
   afterAll(() => page?.remove())
 
   test('the plug-ins are built, and found', async () => {
-    expect(await run('Install')).toMatch(/^kubectl-mint\nkubectl-revoke\nkubectl-mint \d+\.\d+\.\d+\n$/m)
+    expect(await run('Install')).toMatch(
+      /^kubectl-mint\nkubectl-revoke\n(kubectl-\S+\n)*kubectl-mint \d+\.\d+\.\d+\n$/m,
+    )
   })
 
   test('what is minted is printed where it should be: the newest one is stored', async () => {

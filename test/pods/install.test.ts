@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Followed } from '../cluster/follow.ts'
 import type { Anything } from '../contract/kube.ts'
+import { succeed } from '../control-plane/command.ts'
+import { readPage } from '../docs/blocks.ts'
 import { get, kubectl, logsIn, mint, passwordsIn, psql, retry, TENANT } from './cluster.ts'
 import {
   API_PODS,
@@ -25,7 +27,7 @@ beforeAll(async () => {
 afterAll(() => page?.remove())
 
 describe('docs/install-apiservice.md', () => {
-  test('pods that cannot start block nothing, even if the next blocks are pasted too early', async () => {
+  test('pods that cannot start block nothing, even if the webhooks are applied too early', async () => {
     const pods = page.run('The pods')
     await retry(async () => expect((await get(API_PODS)).items).toHaveLength(2))
     await expect(page.run('The webhooks')).rejects.toThrow()
@@ -59,6 +61,11 @@ describe('docs/install-apiservice.md', () => {
     expect(await kubectl('-n mintonce exec deployment/mintonce-apiserver -- node -p', script)).toBe(
       '/usr/local/bin/node\n',
     )
+  })
+
+  test('the command line works in a pod, as docs/restore.md says', async () => {
+    const script = (await readPage('docs/restore.md')).blocks('pods').join('')
+    expect(await succeed('bash', ['-ec', script])).toContain('postgres-orders.web.account')
   })
 
   test("the README's plug-ins mint, log in and revoke", async () => {

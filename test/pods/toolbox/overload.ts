@@ -1,4 +1,4 @@
-/** Sends one pod of the function bodies in one-byte chunks, then large reviews. Prints the status codes of each round. */
+/** Sends one pod of the function bodies in one-byte chunks, large reviews and a crowd of calls, all at once. Prints the status codes of each. */
 import { connect } from 'node:tls'
 
 const [host = '', credentials] = process.argv.slice(2)
@@ -27,4 +27,6 @@ const head = (path: string) => `POST ${path} HTTP/1.1\r\nHost: mintonce\r\nAutho
 const chunks = `${head(`${credentials}/postgres-orders.web/mint`)}Transfer-Encoding: chunked\r\n\r\n${'1\r\n \r\n'.repeat(65_000)}0\r\n\r\n`
 // The last byte never comes, so that all of them are under way at once.
 const review = `${head('/admission/validate')}Content-Length: 8280001\r\n\r\n${' '.repeat(8_280_000)}`
-console.log(JSON.stringify([await send(8443, 32, chunks), await send(9443, 40, review)]))
+const call = `${head(`${credentials}/postgres-orders.web/mint`)}Content-Length: 60000\r\n\r\n${' '.repeat(60_000)}`
+const all = [send(8443, 100, chunks), send(9443, 40, review), send(8443, 1000, call)]
+console.log(JSON.stringify(await Promise.all(all)))

@@ -20,7 +20,11 @@ interface Ingress {
 
 const API = '/apis/networking.internal.knative.dev/v1alpha1'
 const HERE = { ingress: [{ domainInternal: 'toolbox.toolbox.svc.cluster.local' }] }
-const READY = ['LoadBalancerReady', 'NetworkConfigured', 'Ready'].map((type) => ({ type, status: 'True' }))
+const READY = ['LoadBalancerReady', 'NetworkConfigured', 'Ready'].map((type) => ({
+  type,
+  status: 'True',
+  lastTransitionTime: new Date(),
+}))
 const routes = new Map<string | undefined, Split>()
 const ignore = () => undefined
 
