@@ -19,7 +19,7 @@ export const pods: Row = {
       findings,
       await program('vault'),
       psql,
-      isQuick ? '1' : '11',
+      isQuick ? '1' : '9',
     ]
     await succeed(process.execPath, ['test/node/run.ts', ...inside], { cwd: ROOT, env: { TEST_IMAGE: '' } })
     return JSON.parse(await readFile(findings, 'utf8'))

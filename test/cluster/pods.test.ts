@@ -94,8 +94,7 @@ describe('every container that is shipped', () => {
   })
 
   test('that serves is probed over what it speaks', () => {
-    for (const { owner, serves, spec } of templates) {
-      if (!serves) continue
+    for (const { owner, spec } of templates.filter(({ serves }) => serves)) {
       for (const { env = [], livenessProbe, readinessProbe, startupProbe } of spec.containers) {
         const isTls = env.some(({ name }) => name === 'MINTONCE_TLS_CERT_FILE')
         const asks = (path: string) => ({ httpGet: { path, ...(isTls && { scheme: 'HTTPS' }) } })

@@ -2,6 +2,8 @@ import { hash } from 'node:crypto'
 import { appendFile, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { createExec } from '../../src/k8s/node-exec.ts'
+import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 import { exampleDefinitions } from '../contract/backends/manifests.ts'
 import type { Anything } from '../contract/kube.ts'
 import { readPage } from '../docs/blocks.ts'
@@ -176,6 +178,13 @@ test('mariadb-operator applies a mint, a second one and a revoke', async () => {
   expect(await logIn(first)).toContain('Access denied')
   await revoke('mariadb-shop.web')
   await retry(async () => expect(await logIn(second)).toContain('Access denied'))
+})
+
+test("the conversion's exec client reaches a real kubelet", async () => {
+  const exec = createExec(await openKubeconfig({}), { timeoutMs: 60_000, maxBytes: 1000 })
+  const command = ['sh', '-c', 'read line; echo "got $line"; exit 3']
+  const answer = await exec({ namespace: 'toolbox', pod: 'toolbox', container: 'psql', command }, 'this\n')
+  expect(answer).toEqual({ ok: true, value: { stdout: 'got this\n', stderr: '', exitCode: 3 } })
 })
 
 test('no password is in any log, Event or Secret', async () => {
