@@ -33,6 +33,8 @@ COPY --from=build /src/dist dist
 # In 256Mi Node makes do with so little space for new objects that a mint costs a seventh more: docs/performance.md. The entry point
 # gives it at once: until the first password nothing is collected then (docs/adr/0005-cold-start.md). NODE_OPTIONS may not say that.
 ENV PATH=/usr/local/bin NODE_ENV=production NODE_OPTIONS=--max-semi-space-size=8 PORT=8080
+# glibc would raise this threshold by itself, and then keep the memory of large request bodies after they are freed.
+ENV MALLOC_MMAP_THRESHOLD_=131072
 EXPOSE 8080
 # By number, so that the kubelet can see that it is not root.
 USER 65532:65532

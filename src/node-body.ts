@@ -1,6 +1,5 @@
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
-import { type Collector, createCollector } from './core/bytes.ts'
 import { type HttpRequest, NoRoom } from './core/http.ts'
 import { whenAborted } from './core/time-limit.ts'
 import { MAX_BODY_BYTES } from './handlers/body.ts'
@@ -9,10 +8,12 @@ import { MAX_BODY_BYTES } from './handlers/body.ts'
 const FREE_CHUNKS = 4096
 const BYTES_PER_CHUNK = 64
 const TOO_FRAGMENTED = new Error('the body has too many chunks')
+/** Small, because the budget does not count a buffer's spare room. */
+const GROWTH = 1.25
 
 interface Body {
   readonly read: HttpRequest['readBody']
-  /** Frees what was collected, and discards the rest as it arrives. */
+  /** Frees what was collected, including the bytes that `read` returned, and discards the rest as it arrives. */
   readonly discard: () => void
 }
 
@@ -23,7 +24,7 @@ interface Body {
 export function receiveBody(incoming: IncomingMessage, reserve: HttpRequest['reserve']): Body {
   const setPaused = pauserOf(incoming.socket)
   const ended = Promise.withResolvers<Error | undefined>()
-  let kept: Collector | undefined = createCollector(Number.POSITIVE_INFINITY)
+  let kept: Uint8Array<ArrayBuffer> | undefined = new Uint8Array()
   let limit: number | undefined
   let length = 0
   let chunks = 0
@@ -34,6 +35,7 @@ export function receiveBody(incoming: IncomingMessage, reserve: HttpRequest['res
     resume()
   }
   const discard = (error?: Error) => {
+    if (kept !== undefined) free(kept)
     kept = undefined
     end(error)
   }
@@ -44,10 +46,11 @@ export function receiveBody(incoming: IncomingMessage, reserve: HttpRequest['res
     if (kept === undefined) return
     if (limit !== undefined && length > limit) return discard()
     if (!reserve(chunk.length)) return discard(new NoRoom())
-    kept.take(chunk)
+    kept = withRoomFor(length, kept)
+    kept.set(chunk, length - chunk.length)
     if (limit === undefined && length > MAX_BODY_BYTES) setPaused(true)
   }
-  incoming.on('data', take).once('end', end).once('error', end)
+  incoming.on('data', take).on('data', free).once('end', end).once('error', end)
   return {
     discard,
     async read(maxBytes, signal) {
@@ -57,9 +60,18 @@ export function receiveBody(incoming: IncomingMessage, reserve: HttpRequest['res
       resume()
       const error = await Promise.race([ended.promise, whenAborted(signal)])
       if (error !== undefined) throw error
-      return kept?.bytes()
+      return kept?.subarray(0, length)
     },
   }
+}
+
+const withRoomFor = (length: number, bytes: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> =>
+  length <= bytes.length ? bytes : new Uint8Array(bytes.buffer.transfer(Math.ceil(length * GROWTH)))
+
+/** Returns the memory at once. The garbage collector would let tens of MiB of buffers pile up first. */
+function free({ buffer, length }: Uint8Array<ArrayBuffer>): void {
+  // A part of a buffer shares it with other data.
+  if (length === buffer.byteLength) buffer.transfer(0)
 }
 
 /** Pauses the socket, because a paused message buffers chunks. The message keeps trying to resume the socket. */

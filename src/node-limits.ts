@@ -11,6 +11,8 @@ export interface Limits {
 }
 
 export const MAIN_LIMITS: Limits = { connections: 512, requests: 256, bytes: 16 * 2 ** 20 }
+/** A TLS connection takes more memory, and the admission port usually runs in the same process. */
+export const TLS_LIMITS: Limits = { connections: 256, requests: 200, bytes: 8 * 2 ** 20 }
 
 /** An ordinary request fits in this, so it still works when large ones have used up the shared bytes. */
 const OWN_BYTES = 16 * 1024

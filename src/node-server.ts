@@ -11,6 +11,7 @@ import {
   limitConnections,
   MAIN_LIMITS,
   peerOf,
+  TLS_LIMITS,
 } from './node-limits.ts'
 import { refusalOf, refuseBytes } from './node-refusals.ts'
 import { answerWith, requestOf } from './node-request.ts'
@@ -65,7 +66,7 @@ const SETTINGS = {
 
 /** Serves the app over HTTP/1.1. Rejects when the address cannot be listened on. */
 export async function serve(options: ServeOptions): Promise<Serving> {
-  const { log, group, tls, limits = MAIN_LIMITS } = options
+  const { log, group, tls, limits = tls === undefined ? MAIN_LIMITS : TLS_LIMITS } = options
   const unanswered = new Set<ServerResponse>()
   const later = createLater(unanswered)
   const listener = createListener(options, limits, later)

@@ -15,7 +15,7 @@ export interface HttpRequest {
   readonly headerLines: HeaderLines
   /**
    * Reads the whole body; call it once. Undefined above `maxBytes`. Rejects when the body breaks off, when `signal` fires first, and
-   * with `NoRoom`.
+   * with `NoRoom`. The bytes are valid only until the handler returns.
    */
   readonly readBody: (maxBytes: number, signal: AbortSignal) => Promise<Uint8Array<ArrayBuffer> | undefined>
   /** Reserves memory until the request's work ends. False when none is left; false even for 0 if the request was not admitted. */

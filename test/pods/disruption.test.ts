@@ -75,11 +75,14 @@ test('after SIGKILL, calls to that pod fail with 503, and every password that wa
 test('bodies from unknown callers do not get a pod killed for its memory', async () => {
   const [pod] = await pods()
   const before = await containerOf(pod)
-  const [, reviews, calls] = JSON.parse(
-    await inToolbox('node', 'node', '/toolbox/overload.ts', pod.status.podIP, CREDENTIALS),
-  )
-  expect(Object.keys(calls)).not.toEqual([])
-  expect(Object.keys(reviews)).toContain('429')
+  // Memory that one round leaves behind counts in the next.
+  for (let round = 0; round < 3; round += 1) {
+    const [, reviews, calls] = JSON.parse(
+      await inToolbox('node', 'node', '/toolbox/overload.ts', pod.status.podIP, CREDENTIALS),
+    )
+    expect(Object.keys(calls)).not.toEqual([])
+    expect(Object.keys(reviews)).toContain('429')
+  }
   await logsIn('web', await retry(() => mint('postgres-orders.web')))
   expect((await containerOf(pod)).state).toEqual(before.state)
 })

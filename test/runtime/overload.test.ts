@@ -44,6 +44,8 @@ async function start({ isTls = false } = {}) {
   const { pid, port, output, stop } = await startEntry(
     { forProcess: async () => ({ url: proxy.url, tokenFile: join(folder, 'token') }) },
     {
+      // As in the Dockerfile.
+      MALLOC_MMAP_THRESHOLD_: '131072',
       MINTONCE_METRICS_PORT: '0',
       MINTONCE_EVENTS_KEYS: 'a-key-for-the-events-route',
       MINTONCE_FLUX_KEYS: 'a-key-for-the-flux-hook',
