@@ -10,7 +10,7 @@ Usage:
                  [--release NAME]          (docs/restore.md), in the cluster that kubectl would take
                  [--dry-run] [-o table|json]
   mintonce seed [-n NAMESPACE | -A]        after an outage: create the missing account Secrets of deployed releases, with
-                 [--release NAME]          passwords that nobody knows (docs/keeping-in-step.md)
+                 [--release NAME]          passwords that nobody knows. Restore a lost Secret first: a seed ends its password
                  [--dry-run] [-o table|json]
   mintonce convert hook --definitions FILE...
                  --platform-namespace NS   before the charts of a kind change: write account Secrets from the passwords

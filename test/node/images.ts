@@ -1,4 +1,4 @@
-import { cp, glob, mkdtemp, readdir, realpath, rm, writeFile } from 'node:fs/promises'
+import { cp, glob, mkdtemp, readdir, realpath, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { getCACertificates } from 'node:tls'
 import { cachedFolder, cacheFolder, removeAbandoned, report } from '../control-plane/cache.ts'
@@ -69,9 +69,10 @@ async function mintonce(base: Archive): Promise<Archive> {
     await buildah(scratch, 'pull', `docker-archive:${base.file}`)
     return ['--build-arg', `NODE=${IMAGES.node}`, ROOT]
   })
-  // Every change of the source makes another one.
+  // Every change of the source makes another one. Recent ones may belong to another checkout.
   for await (const older of glob(join(cacheFolder(), 'image-mintonce-*-*'))) {
-    if (older !== dirname(image.file)) await rm(older, { recursive: true, force: true })
+    const isStale = Date.now() - (await stat(older)).mtimeMs > 24 * 60 * 60 * 1000
+    if (isStale && older !== dirname(image.file)) await rm(older, { recursive: true, force: true })
   }
   return image
 }

@@ -132,7 +132,7 @@ await plane.apply(await Promise.all(volumes))
 const isReady = async () => (await plane.kubectl(['wait', '--for=condition=Ready', 'node/test'])).code === 0
 await until('the node is ready', isReady, daemons)
 report(
-  `the node is ready after ${Math.round(process.uptime())} s, with the image ${IMAGES.mintonce}; logs are in ${FOLDER}`,
+  `the node is ready after ${Math.round(process.uptime())} s, with the image ${IMAGES.mintonce}; logs are in ${FOLDER} and ${plane.folder}`,
 )
 
 const env = {
@@ -140,7 +140,12 @@ const env = {
   KUBECONFIG: plane.kubeconfig,
   KUBECACHEDIR: join(FOLDER, 'kubectl-cache'),
   TEST_IMAGE: IMAGES.mintonce,
-  PATH: [dirname(process.execPath), dirname(plane.binaries.kubectl), process.env.PATH].join(':'),
+  PATH: [
+    dirname(process.execPath),
+    dirname(plane.binaries.kubectl),
+    dirname(await program('helm')),
+    process.env.PATH,
+  ].join(':'),
 }
 const [code] = await once(spawn(name, args, { stdio: 'inherit', env }), 'exit')
 process.exit(code ?? 1)

@@ -156,6 +156,11 @@ describe('CloudNativePG, with examples/postgres-chart', () => {
   })
 })
 
+test('the cluster accepts the manifests of docs/adding-an-engine.md', async () => {
+  const { blocks } = await readPage('docs/adding-an-engine.md')
+  await apply([...blocks('definition'), ...blocks('release')].join('---\n'), '--dry-run=server')
+})
+
 test('helm-controller renders the seed, and then each minted value, through valuesFrom', async () => {
   await order('ClickHouse', 'events', ['Jane.Doe'])
   await deployed('clickhouse-events')

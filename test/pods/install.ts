@@ -13,8 +13,7 @@ export const API_PODS = '-n mintonce pods -l app.kubernetes.io/component=apiserv
 /** A page, with the image under test in place of the example's, and with the real curl. */
 export function open(path: string, replace = (block: string) => block): Promise<Followed> {
   const { KUBECONFIG: kubeconfig = '', TEST_IMAGE: image = '' } = process.env
-  const [, name, tag] = /^(.+\/.+):([\w.-]+)$/.exec(image) ?? []
-  if (name === undefined) throw new Error(`TEST_IMAGE must be REGISTRY/NAME:TAG, not ${image}`)
+  const [name, tag] = image.split(/:(?=[^:]+$)/)
   const withImage = (block: string) =>
     block
       .replace(IMAGES.mintonce, image)

@@ -45,8 +45,7 @@ export async function inTemporaryFolder<T>(work: (folder: string) => Promise<T>)
 
 /** Flux's helm-controller, CloudNativePG, and the application "orders" with a user "web". */
 export async function setup(): Promise<void> {
-  if (!process.env.TEST_IMAGE || !process.env.KUBECONFIG)
-    throw new Error('run these tests with npm run test:pods')
+  await requireDisposableCluster()
   const { platform, certManager, cloudNativePg } = await downloadManifests()
   const operator = (await readManifests(cloudNativePg)).replace(
     'imagePullPolicy: Always',
@@ -65,6 +64,20 @@ export async function setup(): Promise<void> {
   await Promise.all(['cnpg-system', 'toolbox'].map(rolledOut))
   await kubectl('-n toolbox wait --for=condition=Ready --timeout=5m pod/toolbox')
   await order('Postgres', 'orders', ['web'])
+}
+
+async function requireDisposableCluster(): Promise<void> {
+  const { TEST_IMAGE: image, KUBECONFIG: kubeconfig } = process.env
+  if (!image || !kubeconfig)
+    throw new Error('no test cluster: use npm run test:pods, or the shell of npm run node')
+  if (!/^[^@]+\/[^@]+:[\w.-]+$/.test(image))
+    throw new Error(`TEST_IMAGE must be REGISTRY/NAME:TAG, not ${image}`)
+  const expected =
+    /^(kube-.*|default|local-path-storage|cnpg-system|knative-serving|mintonce|tenant-acme|toolbox)$/
+  const names = await kubectl('get namespaces -o jsonpath={.items[*].metadata.name}')
+  const others = names.split(' ').filter((name) => !expected.test(name))
+  if (others.length > 0)
+    throw new Error(`this cluster is in use (namespace ${others[0]}): these tests need a new one`)
 }
 
 const SOURCES = {
