@@ -32,7 +32,10 @@ export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
   [EXIT.notFound, 'no such account, or the cluster has no such API (404)'],
   [EXIT.conflict, 'it has changed meanwhile, or something is in the way (409); nothing was changed'],
   [EXIT.unknown, 'nobody knows whether it was stored, or the answer was lost: do it again'],
-  [EXIT.unavailable, 'not reached, or overloaded (408, 429, 503, 504 from mintonce); nothing was try later'],
+  [
+    EXIT.unavailable,
+    'not reached, or overloaded (408, 429, 503, 504 from mintonce); nothing was changed: try later',
+  ],
 ]
 
 export interface Outcome {
