@@ -45,7 +45,7 @@ Examples:
   (umask 077 && kubectl mint postgres-orders.web -o env > orders.env)
 
   # As a URI, with everything encoded that needs to be
-  kubectl mint postgres-orders.web -o uri --template 'postgresql://{username}:{password}@postgres-orders-rw:5432/app'
+  kubectl mint postgres-orders.web -o uri --template 'postgresql://{username}:{password}@postgres-orders-rw/app'
 
   # Would it work? Nothing changes
   kubectl mint postgres-orders.web --dry-run=server
