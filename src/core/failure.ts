@@ -91,6 +91,7 @@ export type Failure =
       readonly name: string
       readonly secret: string
       readonly why: string
+      readonly advice?: string | undefined
     }
   | { readonly reason: 'secret_terminating'; readonly name: string; readonly secret: string }
   | { readonly reason: 'secret_immutable'; readonly name: string; readonly secret: string }

@@ -2,6 +2,7 @@ import { own, textAt } from '../core/json.ts'
 import { decodeData, encodeData } from '../core/text.ts'
 import type { HelmRelease, ObjectMeta, OwnerReference, Secret, StoredSecret } from '../k8s/objects.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
+import { belongsToTemplate, OF_TEMPLATE } from './credential-template.ts'
 import { type AccountRecord, mayBeKnown, readRecord, writeRecord } from './record.ts'
 
 export const ACCOUNT_LABEL = 'credentials.cozystack.io/account'
@@ -21,7 +22,7 @@ export type Holder =
   | { readonly is: 'absent' }
   | { readonly is: 'ours'; readonly secret: StoredSecret; readonly record: AccountRecord }
   | { readonly is: 'leftover'; readonly secret: StoredSecret; readonly record: AccountRecord }
-  | { readonly is: 'foreign'; readonly secret: StoredSecret; readonly why: string }
+  | { readonly is: 'foreign'; readonly secret: StoredSecret; readonly why: string; readonly advice?: string }
 
 /** What an account Secret is written for. */
 export interface AccountSecretOf {
@@ -55,6 +56,7 @@ export const holdsValue = (secret: Secret, stored: string): boolean =>
  */
 export function holderOf(secret: StoredSecret | undefined, username: string, releaseUid: string): Holder {
   if (secret === undefined) return { is: 'absent' }
+  if (belongsToTemplate(secret)) return { is: 'foreign', secret, ...OF_TEMPLATE }
   const record = readRecord(secret.metadata.annotations)
   if (record === undefined) return { is: 'foreign', secret, why: 'it was not written by mintonce' }
   if (!hasOurType(secret)) {

@@ -5,6 +5,7 @@ import type { CallOptions, Kube, ListOptions } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { adoptableSecret, hasOurType } from './account-secret.ts'
+import { belongsToTemplate } from './credential-template.ts'
 import { credentialOfSecret } from './naming.ts'
 import { ACCOUNT_SELECTOR, viewOf } from './view.ts'
 
@@ -64,7 +65,8 @@ export async function adopt(
 }
 
 /** Whatever release it is of: a leftover of a restore is meant as well. */
-const isOurs = (secret: StoredSecret): boolean => hasOurType(secret) && viewOf(secret) !== undefined
+const isOurs = (secret: StoredSecret): boolean =>
+  hasOurType(secret) && !belongsToTemplate(secret) && viewOf(secret) !== undefined
 
 const releaseOf = ({ metadata }: StoredSecret): string => credentialOfSecret(metadata.name)?.release ?? ''
 

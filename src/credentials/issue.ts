@@ -112,7 +112,13 @@ function checkHolder(holder: Holder, credential: string, { preconditions }: Orde
   const { secret } = holder
   const { name, deletionTimestamp } = secret.metadata
   if (holder.is === 'foreign') {
-    return fail({ reason: 'secret_foreign', name: credential, secret: name, why: holder.why })
+    return fail({
+      reason: 'secret_foreign',
+      name: credential,
+      secret: name,
+      why: holder.why,
+      advice: holder.advice,
+    })
   }
   if (deletionTimestamp !== undefined) {
     return fail({ reason: 'secret_terminating', name: credential, secret: name })

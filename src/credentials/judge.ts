@@ -48,7 +48,9 @@ export function judge(holder: Holder, { username }: NamedAccount, seeding: Seedi
     why: `Secret ${JSON.stringify(secret.metadata.name)} holds the name of the one for user ${JSON.stringify(username)}: ${why}`,
   })
   if (holder.is === 'foreign') {
-    return refuse(`${holder.why}; it is left alone: delete it or rename the user, then try again`)
+    return refuse(
+      `${holder.why}; it is left alone: ${holder.advice ?? 'delete it or rename the user, then try again'}`,
+    )
   }
   if (secret.metadata.deletionTimestamp !== undefined) {
     return refuse('it is being deleted: try again when it is gone')

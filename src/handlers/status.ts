@@ -107,9 +107,9 @@ const credentialRows = {
     }))
     return conflict(message, name, group, causes.length === 0 ? undefined : causes)
   },
-  secret_foreign: ({ name, secret, why }, group) =>
+  secret_foreign: ({ name, secret, why, advice = 'delete it to mint' }, group) =>
     conflict(
-      `Secret "${secret}" is not an account Secret of this credential and is left alone: ${why}; delete it to mint`,
+      `Secret "${secret}" is not an account Secret of this credential and is left alone: ${why}; ${advice}`,
       name,
       group,
     ),
