@@ -2,9 +2,9 @@
 import { goTools } from './go.ts'
 import { controlPlanePrograms } from './programs.ts'
 
-const FOR_CLUSTER = ['flux-notification', 'knative', 'flux-values', 'opentofu', 'external-secrets']
-const FOR_PODS = ['cloudnative-pg', 'helm-controller', 'mariadb-operator']
+const FOR_PODS = ['cloudnative-pg', 'helm-controller', 'mariadb-operator', 'knative']
+const FOR_OTHERS = ['external-secrets', 'flux-notification', 'flux-values', 'opentofu']
 
-for (const module of [...FOR_CLUSTER, ...FOR_PODS]) await goTools(module)
+for (const module of [...FOR_PODS, ...FOR_OTHERS]) await goTools(module)
 process.env.TEST_KUBERNETES = 'newest'
 await controlPlanePrograms()

@@ -1,9 +1,10 @@
-import { readdir, readFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { buildExternalSecrets } from '../control-plane/build-external-secrets.ts'
 import type { ControlPlane } from '../control-plane/control-plane.ts'
+import { readManifests } from '../control-plane/crds.ts'
 import { type Daemon, startDaemon } from '../control-plane/daemon.ts'
 import { definitionsAreServed } from '../control-plane/established.ts'
+import { goSource, goTools } from '../control-plane/go.ts'
 import { freePorts } from '../control-plane/ports.ts'
 
 /** External Secrets Operator in one namespace. */
@@ -27,11 +28,12 @@ const OFF = [
 export async function applySecretsOperatorCrds(
   plane: Pick<ControlPlane, 'apply' | 'kubectl'>,
 ): Promise<void> {
-  const { crds } = await buildExternalSecrets()
-  const names = await readdir(crds)
-  await plane.apply(
-    (await Promise.all(names.map((name) => readFile(join(crds, name), 'utf8')))).join('\n---\n'),
+  const crds = await goSource(
+    'external-secrets',
+    'github.com/external-secrets/external-secrets',
+    'deploy/crds',
   )
+  await plane.apply(await readManifests(crds))
   await definitionsAreServed(plane)
 }
 
@@ -40,7 +42,7 @@ export async function startSecretsOperator(
   plane: Pick<ControlPlane, 'folder' | 'kubeconfig' | 'apply' | 'kubectl'>,
   namespace: string,
 ): Promise<SecretsOperator> {
-  const { operator } = await buildExternalSecrets()
+  const operator = join(await goTools('external-secrets'), 'external-secrets')
   await applySecretsOperatorCrds(plane)
   const logFile = join(plane.folder, 'external-secrets.log')
   const start = async (): Promise<Daemon> => {
