@@ -19,8 +19,8 @@ export default defineConfig({
       ]),
       project('contract', ['contract/**/*'], { testTimeout: 30_000 }),
       project('runtime', ['runtime/**/*'], { testTimeout: 60_000, hookTimeout: 60_000 }),
-      // The conversion's stand-in for a kubelet speaks only WebSocket, which needs kube-apiserver 1.36.
-      project('cluster', ['cluster/**/*'], { ...REAL, exclude: ['test/cluster/convert-*'] }),
+      // Two need kube-apiserver 1.36: the sandbox imitates that version, and the conversion's kubelet speaks only WebSocket.
+      project('cluster', ['cluster/**/*'], { ...REAL, exclude: ['test/cluster/{convert-*,kube-api.*}'] }),
       project('newest', ['cluster/{convert-*,aggregation-layer,kube-api}'], {
         ...REAL,
         env: { TEST_KUBERNETES: 'newest' },

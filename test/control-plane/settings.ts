@@ -14,6 +14,7 @@ const CONTROLLERS = [
   'garbage-collector-controller',
   'namespace-controller',
   'serviceaccount-controller',
+  'serviceaccount-token-controller',
   'clusterrole-aggregation-controller',
   'root-ca-certificate-publisher-controller',
   'resourcequota-controller',
