@@ -58,7 +58,7 @@ const kubeconfigs = { jane: '', victor: '', bob: '' }
 beforeAll(async () => {
   await requirePython()
   aggregated = await startAggregated()
-  wire = await startCutProxy(aggregated.entry.port)
+  wire = await startCutProxy(aggregated)
   await registerApiService(aggregated.plane, wire.port, GROUP)
   admin = adminOf(aggregated.plane.adminFetch)
   tenant = await createAggregatedTenant(aggregated, 'tenant-acme')

@@ -34,8 +34,8 @@ beforeAll(async () => {
     between = await startApiProxy(createHttpsClient(plane.url, { ca: plane.ca }).fetch)
     return { MINTONCE_KUBE_URL: between.url }
   })
-  const { plane, entry } = aggregated
-  wire = await startCutProxy(entry.port)
+  const { plane } = aggregated
+  wire = await startCutProxy(aggregated)
   await registerApiService(plane, wire.port, GROUP)
   admin = adminOf(plane.adminFetch)
   tenant = await createAggregatedTenant(aggregated, 'tenant-acme')

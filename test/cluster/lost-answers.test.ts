@@ -24,7 +24,7 @@ beforeAll(async () => {
     return { MINTONCE_KUBE_URL: between.url, MINTONCE_DRAIN_SECONDS: '1' }
   })
   admin = adminOf(aggregated.plane.adminFetch)
-  wire = await startCutProxy(aggregated.entry.port)
+  wire = await startCutProxy(aggregated)
   await registerApiService(aggregated.plane, wire.port, GROUP)
   tenant = await createAggregatedTenant(aggregated, 'tenant-acme')
   const users = Object.fromEntries(['web', ...USERS].map((name) => [name, {}]))

@@ -1,39 +1,37 @@
 import { once } from 'node:events'
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { readFile } from 'node:fs/promises'
+import type { AddressInfo, Socket } from 'node:net'
+import { connect, createServer } from 'node:tls'
+import type { Aggregated } from '../cluster/aggregated.ts'
+import { SERVICE_HOST } from '../cluster/api-service.ts'
 
-/** Somebody on the wire between a client and a server on this machine, who can cut it. */
+/** Sits between kube-apiserver and the function, and can cut the wire. */
 export interface CutProxy {
   readonly port: number
-  /** Connections that were ever made. */
-  readonly connections: () => number
-  /** The next thing that the server sends back is lost, and its connection with it. Answers when that has happened. */
+  /** Drops the next `201` and its connection. Resolves when that has happened. */
   readonly cutNextAnswer: () => Promise<void>
   readonly stop: () => Promise<void>
 }
 
-export async function startCutProxy(port: number): Promise<CutProxy> {
+/** It ends TLS itself, to tell a mint's answer from the answers to the aggregator's own checks. */
+export async function startCutProxy({ plane, entry }: Aggregated): Promise<CutProxy> {
+  const pair = async (cert: string, key: string) => ({ cert: await readFile(cert), key: await readFile(key) })
+  const { certFile, keyFile } = await plane.serverCertificateFor([SERVICE_HOST, 'localhost'])
+  const frontProxy = await pair(plane.requestHeader.clientCertFile, plane.requestHeader.clientKeyFile)
   const sockets = new Set<Socket>()
-  let connections = 0
   let cut: (() => void) | undefined
-  const server = createServer((client) => {
-    connections += 1
-    const upstream = connect(port, '127.0.0.1')
-    for (const socket of [client, upstream]) {
-      sockets.add(socket)
-      socket
-        .on('error', () => undefined)
-        .once('close', () => {
-          sockets.delete(socket)
-          client.destroy()
-          upstream.destroy()
-        })
-    }
+  const server = createServer(await pair(certFile, keyFile), (client) => {
+    const upstream = connect(entry.port, '127.0.0.1', {
+      ...frontProxy,
+      ca: plane.ca,
+      servername: 'localhost',
+    })
+    sockets.add(client)
+    client.on('error', () => undefined).once('close', () => upstream.destroy())
+    upstream.on('error', () => undefined).once('close', () => client.destroySoon())
     client.pipe(upstream)
     upstream.on('data', (chunk: Buffer) => {
-      if (cut === undefined) {
-        client.write(chunk)
-        return
-      }
+      if (cut === undefined || !chunk.includes('HTTP/1.1 201')) return void client.write(chunk)
       cut()
       cut = undefined
       client.destroy()
@@ -42,15 +40,13 @@ export async function startCutProxy(port: number): Promise<CutProxy> {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return {
     port: (server.address() as AddressInfo).port,
-    connections: () => connections,
     cutNextAnswer: () =>
       new Promise((resolve) => {
         cut = resolve
       }),
     stop: async () => {
-      const closed = once(server.close(), 'close')
+      server.close()
       for (const socket of sockets) socket.destroy()
-      await closed
     },
   }
 }
