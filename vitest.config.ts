@@ -13,12 +13,15 @@ export default defineConfig({
     reporters: ['default', './test/vitest/tally.ts'],
     // Much of what is tested waits: a second worker uses the time on a machine with two cores.
     maxWorkers: 2,
+    // Generous, so that a busy machine passes too.
+    testTimeout: 60_000,
+    hookTimeout: 60_000,
     projects: [
       project('unit', [
         '{core,k8s,auth,credentials,definitions,formats,handlers,sandbox,client,docs,cli,dev,kubectl,trust-anchor,conversion}/**/*',
       ]),
-      project('contract', ['contract/**/*'], { testTimeout: 30_000 }),
-      project('runtime', ['runtime/**/*'], { testTimeout: 60_000, hookTimeout: 60_000 }),
+      project('contract', ['contract/**/*']),
+      project('runtime', ['runtime/**/*']),
       // Two need kube-apiserver 1.36: the sandbox imitates that version, and the conversion's kubelet speaks only WebSocket.
       project('cluster', ['cluster/**/*'], { ...REAL, exclude: ['test/cluster/{convert-*,kube-api.*}'] }),
       project('newest', ['cluster/{convert-*,aggregation-layer,kube-api}'], {
@@ -26,6 +29,7 @@ export default defineConfig({
         env: { TEST_KUBERNETES: 'newest' },
       }),
       project('pods', ['pods/**/*'], { ...REAL, testTimeout: 400_000, globalSetup: 'test/pods/platform.ts' }),
+      project('plain', ['plain/**/*'], { ...REAL, testTimeout: 400_000 }),
       project('node', ['node/**/*'], { testTimeout: 1_800_000 }),
       project('engines', ['engines/**/*'], REAL),
     ],

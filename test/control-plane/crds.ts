@@ -7,11 +7,12 @@ import type { ControlPlane } from './control-plane.ts'
 import { definitionsAreServed } from './established.ts'
 import { goSource } from './go.ts'
 
-/** The definitions of HelmRelease, ApplicationDefinition and TenantProjection, as YAML. */
+/** The definitions of HelmRelease, ApplicationDefinition, CredentialTemplate and TenantProjection, as YAML. */
 export async function platformCrds(): Promise<string> {
   return readManifests(
     await goSource('helm-controller', 'github.com/fluxcd/helm-controller', 'config/crd/bases'),
     join(import.meta.dirname, 'crd-applicationdefinition.yaml'),
+    join(import.meta.dirname, 'crd-credentialtemplate.yaml'),
     join(import.meta.dirname, 'crd-tenantprojection.yaml'),
   )
 }

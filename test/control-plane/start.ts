@@ -17,6 +17,8 @@ import { AUDIT_POLICY, apiServerFlags, controllerManagerFlags, etcdFlags, type P
 export type { ControlPlane } from './control-plane.ts'
 
 interface StartOptions {
+  /** Leave out the kinds of Flux and the platform. */
+  readonly isPlain?: boolean
   /** Added to those of kube-apiserver, and stronger. */
   readonly apiServerFlags?: readonly string[]
   /** The same for kube-controller-manager. */
@@ -80,8 +82,10 @@ async function startParts(
   await until('kube-apiserver is ready', answers('/readyz'), daemons)
 
   // The garbage collector looks for new kinds when it starts, and then every 30 s only.
-  await plane.apply(await platformCrds())
-  await definitionsAreServed(plane)
+  if (!options.isPlain) {
+    await plane.apply(await platformCrds())
+    await definitionsAreServed(plane)
+  }
 
   const file = join(folder, 'controller-manager.kubeconfig')
   const kubeconfig = await writeKubeconfig(file, url, plane.caFile, certificates.controllerManager)

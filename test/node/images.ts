@@ -3,6 +3,7 @@ import { basename, dirname, join } from 'node:path'
 import { getCACertificates } from 'node:tls'
 import { cachedFolder, cacheFolder, removeAbandoned, report } from '../control-plane/cache.ts'
 import { succeed } from '../control-plane/command.ts'
+import { fromCondaForge } from '../control-plane/conda.ts'
 import { goTools } from '../control-plane/go.ts'
 import { installed } from '../control-plane/programs.ts'
 import { BUILD_FILES } from '../helpers/build-files.ts'
@@ -12,6 +13,8 @@ export const IMAGES = {
   node: 'docker.io/library/node:24',
   postgres: 'ghcr.io/cloudnative-pg/postgresql:15',
   mariadb: 'docker.io/library/mariadb:10.11',
+  nginx: 'docker.io/library/nginx:stable',
+  traefik: 'docker.io/library/traefik:v3.7.1',
   cloudNativePg: 'ghcr.io/cloudnative-pg/cloudnative-pg:1.30.0',
   helmController: 'ghcr.io/fluxcd/helm-controller:v1.4.0',
   mariadbOperator: 'ghcr.io/mariadb-operator/mariadb-operator:0.38.1',
@@ -34,7 +37,8 @@ const SCRATCH = ['/dev/shm', 'mintonce-image.'] as const
 /** Builds every image that is not in the cache yet. */
 export async function buildImages(): Promise<readonly Archive[]> {
   const base = await debian()
-  const archives = [base, await mintonce(base)]
+  const traefik = join(await fromCondaForge('traefik=3.7.1'), 'traefik')
+  const archives = [base, await mintonce(base), await ofProgram(IMAGES.traefik, traefik, [])]
   const knative = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
   const programs: readonly (readonly [image: string, module: string, tool: string, ...paths: string[]])[] = [
     [IMAGES.pause, 'small', 'pause'],
@@ -81,7 +85,7 @@ function debian(): Promise<Archive> {
   const recipe = join(import.meta.dirname, 'debian.Containerfile')
   const entrypoint = join(import.meta.dirname, 'mariadb-entrypoint.sh')
   const inputs = [recipe, entrypoint, process.execPath]
-  return build([IMAGES.node, IMAGES.postgres, IMAGES.mariadb], inputs, async (scratch) => {
+  return build([IMAGES.node, IMAGES.postgres, IMAGES.mariadb, IMAGES.nginx], inputs, async (scratch) => {
     const root = join(scratch, 'context/root')
     await contained('debootstrap', '--variant=minbase', 'bookworm', root)
     await rm(join(root, 'dev'), { recursive: true })

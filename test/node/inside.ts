@@ -76,6 +76,7 @@ async function startContainerd(): Promise<void> {
 
 const [plane] = await Promise.all([
   startControlPlane({
+    isPlain: true,
     apiServerFlags: [
       // This network namespace has only its loopback and the bridge.
       '--bind-address=0.0.0.0',
