@@ -10,6 +10,7 @@ import type { Webhooks } from '../definitions/webhook.ts'
 import { toStatus } from '../handlers/status.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import { definitionOf, type Found, metadataOf, readAll } from './definition-files.ts'
+import { checkSecret, isMeantAsAccount } from './secret-check.ts'
 import { tableOf } from './table.ts'
 
 interface DefinitionCheckOptions {
@@ -31,9 +32,10 @@ const NOT_ASKED = 'a check asks no webhook'
  */
 export async function runDefinitionCheck(options: DefinitionCheckOptions): Promise<0 | 1 | 2> {
   const { files, release, print, complain } = options
-  const found = await readAll(options, files, 'ApplicationDefinition')
+  const read = await readAll(options, files, 'ApplicationDefinition', 'Secret')
   const releases = release === undefined ? [] : await readAll(options, [release], 'HelmRelease')
-  if (found === undefined || releases === undefined) return 2
+  if (read === undefined || releases === undefined) return 2
+  const found = read.filter(({ object }) => object.kind !== 'Secret')
   const definitions = await definitionsOf(found, options.hosts)
   let problems = 0
   const wrong = (where: string, problem: string) => {
@@ -46,11 +48,23 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
     if (problem === undefined) print(`${where}: ${summaryOf(each, definitions)}`)
     else wrong(where, problem)
   }
+  for (const each of secretsToCheck(read)) {
+    const where = `${each.file}: Secret ${nameOf(each)}`
+    const checked = checkSecret(each.object)
+    for (const note of checked.notes) print(`${where}: ${note}`)
+    checked.problems.forEach((problem) => void wrong(where, problem))
+  }
   for (const each of releases) {
     const where = `${each.file}: HelmRelease ${nameOf(each)}`
     for (const problem of await showAccounts(each, definitions, print)) wrong(where, problem)
   }
   return problems === 0 ? 0 : 1
+}
+
+/** Ordinary Secrets are checked only when there is nothing else: the answer then says what they lack. */
+function secretsToCheck(read: readonly Found[]): readonly Found[] {
+  const meant = read.filter(({ object }) => object.kind !== 'Secret' || isMeantAsAccount(object))
+  return meant.length === 0 ? read : meant.filter(({ object }) => object.kind === 'Secret')
 }
 
 const nameOf = ({ object }: Found): string => JSON.stringify(textAt(object, 'metadata', 'name') ?? '')

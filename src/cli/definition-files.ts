@@ -18,7 +18,7 @@ export interface Found {
 export async function readAll(
   { readDocuments, complain }: ReadOptions,
   files: readonly string[],
-  kind: string,
+  ...kinds: readonly string[]
 ): Promise<readonly Found[] | undefined> {
   const found: Found[] = []
   let isWhole = true
@@ -27,10 +27,12 @@ export async function readAll(
       error instanceof Error ? error.message : 'cannot be read',
     )
     const objects =
-      typeof read === 'string' ? [] : read.flatMap(itemsOf).filter((each) => own(each, 'kind') === kind)
+      typeof read === 'string'
+        ? []
+        : read.flatMap(itemsOf).filter((each) => kinds.includes(textAt(each, 'kind') ?? ''))
     if (objects.length === 0) {
       isWhole = false
-      complain(`${file}: ${typeof read === 'string' ? read : `holds no ${kind}`}`)
+      complain(`${file}: ${typeof read === 'string' ? read : `holds no ${kinds.join(' or ')}`}`)
     }
     found.push(...objects.map((object) => ({ file, object })))
   }

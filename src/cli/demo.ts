@@ -1,6 +1,7 @@
+import { stringify } from 'yaml'
 import { type Answer, type Credential, createClient, type Issued, type Synced } from '../client/client.ts'
 import type { Fetch } from '../core/deps.ts'
-import { orderedRelease } from '../sandbox/example.ts'
+import { exampleSecret, orderedRelease } from '../sandbox/example.ts'
 import { createRecorder, type Exchange, readable } from './recorder.ts'
 import { scramAccepts } from './verifier.ts'
 
@@ -30,7 +31,7 @@ interface Demo extends Pick<DemoOptions, 'storeRelease' | 'readStored' | 'print'
 }
 
 const LEDGER = { namespace: 'tenant-acme', release: 'postgres-ledger' } as const
-const WEB = { namespace: LEDGER.namespace, name: `${LEDGER.release}.web` } as const
+const WEB = { namespace: LEDGER.namespace, name: 'orders.web' } as const
 const SECRET = `${WEB.name}.account`
 const PIPELINE = 'system:serviceaccount:tenant-acme:pipeline'
 const PASSWORD = /^[A-Za-z0-9]{32}$/
@@ -76,47 +77,18 @@ const indented = (text: string): string => text.replace(/^(?=.)/gm, '   ')
 
 const STEPS: readonly Step[] = [
   {
-    title: 'A tenant orders the Postgres "ledger" with a user "web": the platform stores a HelmRelease.',
-    run: async ({ storeRelease, print }) => {
-      const release = orderedRelease()
-      print(`${readable(JSON.stringify(release))}\n`)
-      const isStored = await storeRelease(release)
-      return {
-        proves: 'the cluster has it; nothing of it is deployed yet',
-        problem: isStored ? undefined : 'the cluster did not take it',
-      }
-    },
-  },
-  {
-    title: "Jane, the tenant's administrator, lists the credentials: there are none yet.",
-    run: async ({ as }) => {
-      const listed = await as('tenant-admin').list(WEB.namespace)
-      const isEmpty = listed.ok && listed.value.items.length === 0
-      return { proves: 'nobody holds a password', problem: isEmpty ? undefined : unexpected(listed) }
-    },
-  },
-  {
-    title: 'She asks for a sync. Events and ticks bring one about too, and so does an admission webhook.',
-    run: async ({ as }) => {
-      const synced = await as('tenant-admin').sync(LEDGER)
-      return {
-        proves: 'the account has a Secret before its chart needs one',
-        problem: createdIn(synced) === '1' ? undefined : unexpected(synced),
-      }
-    },
-  },
-  {
-    title: 'She reads the credential: it is there, and nobody has its password.',
-    run: async ({ as }) => {
+    title: 'A Secret declares the PostgreSQL user "web": a label, an annotation, and no password.',
+    run: async ({ as, print }) => {
+      print(stringify(exampleSecret))
       const read = await as('tenant-admin').get(WEB)
       return {
-        proves: 'its origin is NotIssued: a random password was thrown away unseen',
+        proves: 'it is the credential orders.web, and nobody has its password',
         problem: originOf(read) === 'NotIssued' ? undefined : unexpected(read),
       }
     },
   },
   {
-    title: 'She mints a password for the user "web" of her Postgres "ledger".',
+    title: 'Jane, an administrator of the namespace, mints its password.',
     run: async ({ as, seen }) => {
       const minted = await as('tenant-admin').mint(WEB)
       seen.password = passwordIn(minted)
@@ -138,7 +110,7 @@ const STEPS: readonly Step[] = [
     },
   },
   {
-    title: `What the cluster holds (data.password of Secret ${SECRET}), checked by code of its own.`,
+    title: `What the cluster holds (data.password of Secret ${SECRET}), checked as PostgreSQL would.`,
     run: async ({ readStored, print, seen }) => {
       const stored = await show(readStored, print)
       return {
@@ -191,6 +163,38 @@ const STEPS: readonly Step[] = [
         proves: 'it refuses every password that was handed out',
         problem:
           stored !== '' && isVoid ? undefined : 'it accepts a password that was revoked, or is missing',
+      }
+    },
+  },
+  {
+    title: 'On a platform nobody writes the Secret. Jane orders a Postgres with a user "web": a HelmRelease.',
+    run: async ({ storeRelease, print }) => {
+      const release = orderedRelease()
+      print(`${readable(JSON.stringify(release))}\n`)
+      const isStored = await storeRelease(release)
+      return {
+        proves: 'the cluster has it; nothing of it is deployed yet',
+        problem: isStored ? undefined : 'the cluster did not take it',
+      }
+    },
+  },
+  {
+    title: 'She asks for a sync. In a cluster, an admission webhook, an event or a timer does that.',
+    run: async ({ as }) => {
+      const synced = await as('tenant-admin').sync(LEDGER)
+      return {
+        proves: 'the account has a Secret before its chart needs one',
+        problem: createdIn(synced) === '1' ? undefined : unexpected(synced),
+      }
+    },
+  },
+  {
+    title: 'She reads the credential: it is there, and nobody has its password.',
+    run: async ({ as }) => {
+      const read = await as('tenant-admin').get({ ...WEB, name: `${LEDGER.release}.web` })
+      return {
+        proves: 'its origin is NotIssued: a random password was thrown away unseen',
+        problem: originOf(read) === 'NotIssued' ? undefined : unexpected(read),
       }
     },
   },

@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { parseAllDocuments } from 'yaml'
 import type { Deps } from '../core/deps.ts'
 import { isObject } from '../core/json.ts'
-import { exampleFunction, exampleTenant, exampleUsers } from '../sandbox/example.ts'
+import { exampleFunction, exampleSecret, exampleTenant, exampleUsers } from '../sandbox/example.ts'
 import { createSandbox, type Sandbox } from '../sandbox/sandbox.ts'
 
 interface ExampleOptions {
@@ -19,7 +19,7 @@ export async function openExample({
   rolesFolder,
   audiences,
 }: ExampleOptions): Promise<Pick<Sandbox, 'admin'> & { readonly kube: Sandbox['admin'] }> {
-  const manifests = [...(await readRoles(rolesFolder)), ...exampleTenant()]
+  const manifests = [...(await readRoles(rolesFolder)), ...exampleTenant(), exampleSecret]
   const sandbox = createSandbox({ ...deps, manifests })
   for (const { token, ...user } of exampleUsers) sandbox.addToken(token, { ...user, audiences })
   return { admin: sandbox.admin, kube: sandbox.fetchAs(exampleFunction) }

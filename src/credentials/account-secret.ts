@@ -2,11 +2,10 @@ import { own, textAt } from '../core/json.ts'
 import { decodeData, encodeData } from '../core/text.ts'
 import type { HelmRelease, ObjectMeta, OwnerReference, Secret, StoredSecret } from '../k8s/objects.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
-import { belongsToTemplate, OF_TEMPLATE } from './credential-template.ts'
+import { declarerOf, isHelmRelease, RELEASE_UID, releaseUidsOf } from './ownership.ts'
 import { type AccountRecord, mayBeKnown, readRecord, writeRecord } from './record.ts'
 
 export const ACCOUNT_LABEL = 'credentials.cozystack.io/account'
-const RELEASE_UID = 'credentials.cozystack.io/release-uid'
 /** An operator's mark from around a backup and restore: the next release of this name may take the Secret over. */
 const ADOPT = 'credentials.cozystack.io/adopt'
 /** By which rules the account was declared when that was looked at last. */
@@ -14,8 +13,16 @@ const DECLARED_BY = 'credentials.cozystack.io/declared-by'
 /** When the account was first seen undeclared. */
 const UNDECLARED_SINCE = 'credentials.cozystack.io/undeclared-since'
 
-const SECRET_TYPE = 'kubernetes.io/basic-auth'
-const FLUX_GROUP = 'helm.toolkit.fluxcd.io'
+export const BASIC_AUTH = 'kubernetes.io/basic-auth'
+
+/** A definition never replaces a Secret that is declared in another way. */
+const DECLARED_ELSEWHERE = {
+  template: {
+    why: 'it belongs to a CredentialTemplate of the platform',
+    advice: "use the platform's own API for this account",
+  },
+  secret: { why: 'it declares an account itself, but a definition serves the application of this name' },
+}
 
 /** What stands at an account Secret's name. Only `ours` is updated and only a `leftover` is replaced. */
 export type Holder =
@@ -38,6 +45,14 @@ export interface AccountSecretOf {
   readonly isUndeclared?: true | undefined
 }
 
+export const hasAccountLabel = ({ metadata }: Secret): boolean =>
+  textAt(metadata.labels, ACCOUNT_LABEL) === 'true'
+
+export function withoutReleaseMarks(annotations: ObjectMeta['annotations'] = {}): Record<string, string> {
+  const marks = [RELEASE_UID, ADOPT, DECLARED_BY, UNDECLARED_SINCE]
+  return Object.fromEntries(Object.entries(annotations).filter(([key]) => !marks.includes(key)))
+}
+
 /** The username that an account Secret holds; undefined when it is missing or no UTF-8. */
 export const usernameIn = (secret: Secret): string | undefined =>
   decodeData(textAt(secret, 'data', 'username'))
@@ -56,13 +71,14 @@ export const holdsValue = (secret: Secret, stored: string): boolean =>
  */
 export function holderOf(secret: StoredSecret | undefined, username: string, releaseUid: string): Holder {
   if (secret === undefined) return { is: 'absent' }
-  if (belongsToTemplate(secret)) return { is: 'foreign', secret, ...OF_TEMPLATE }
+  const declarer = declarerOf(secret) ?? 'definition'
+  if (declarer !== 'definition') return { is: 'foreign', secret, ...DECLARED_ELSEWHERE[declarer] }
   const record = readRecord(secret.metadata.annotations)
   if (record === undefined) return { is: 'foreign', secret, why: 'it was not written by mintonce' }
   if (!hasOurType(secret)) {
-    return { is: 'foreign', secret, why: `its type is not ${SECRET_TYPE}, and a type cannot change` }
+    return { is: 'foreign', secret, why: `its type is not ${BASIC_AUTH}, and a type cannot change` }
   }
-  const marks = marksOf(secret.metadata)
+  const marks = releaseUidsOf(secret.metadata)
   const marked = marks.length > 0 ? marks.every((uid) => uid === releaseUid) : isAdoptable(secret)
   return { is: marked && usernameIn(secret) === username ? 'ours' : 'leftover', secret, record }
 }
@@ -85,7 +101,7 @@ export function isAdopted({ metadata }: StoredSecret, releaseUid: string): boole
 
 /** The UID of the release that a Secret says it is of; undefined when it says nothing, or two things. */
 export function releaseUidIn({ metadata }: StoredSecret): string | undefined {
-  const uids = new Set(marksOf(metadata))
+  const uids = new Set(releaseUidsOf(metadata))
   const [uid] = uids
   return uids.size === 1 && typeof uid === 'string' ? uid : undefined
 }
@@ -95,7 +111,7 @@ export const hasOwner = ({ metadata }: StoredSecret): boolean =>
   Array.isArray(metadata.ownerReferences) && metadata.ownerReferences.some(isHelmRelease)
 
 /** Whether it is of the one type that account Secrets have. */
-export const hasOurType = ({ type }: Secret): boolean => type === SECRET_TYPE
+export const hasOurType = ({ type }: Secret): boolean => type === BASIC_AUTH
 
 /** Whether an operator has marked it for the next release of its name. */
 export const isAdoptable = ({ metadata }: StoredSecret): boolean =>
@@ -172,7 +188,7 @@ export function newSecret(of: AccountSecretOf, stored: string, record: AccountRe
   return {
     apiVersion: 'v1',
     kind: 'Secret',
-    type: SECRET_TYPE,
+    type: BASIC_AUTH,
     metadata: metaOf(of, record, { name: of.name, namespace: of.namespace }),
     data: { username: encodeData(of.username), password: encodeData(stored) },
   }
@@ -224,30 +240,10 @@ const ownersWith = (current: ObjectMeta, release: HelmRelease): readonly OwnerRe
 ]
 
 const ownerOf = ({ metadata }: HelmRelease): OwnerReference => ({
-  apiVersion: `${FLUX_GROUP}/v2`,
+  apiVersion: 'helm.toolkit.fluxcd.io/v2',
   kind: 'HelmRelease',
   name: metadata.name,
   uid: metadata.uid,
   controller: false,
   blockOwnerDeletion: false,
 })
-
-function isHelmRelease(reference: unknown): boolean {
-  const version = textAt(reference, 'apiVersion')
-  return (
-    own(reference, 'kind') === 'HelmRelease' &&
-    (version === FLUX_GROUP || version?.startsWith(`${FLUX_GROUP}/`) === true)
-  )
-}
-
-/** Every UID that says which release the Secret belongs to. */
-function marksOf(metadata: ObjectMeta): readonly unknown[] {
-  const { ownerReferences, annotations } = metadata
-  const marks: unknown[] = []
-  for (const reference of Array.isArray(ownerReferences) ? ownerReferences : []) {
-    if (isHelmRelease(reference)) marks.push(own(reference, 'uid'))
-  }
-  const annotated = textAt(annotations, RELEASE_UID)
-  if (annotated !== undefined) marks.push(annotated)
-  return marks
-}

@@ -5,8 +5,8 @@ import type { CallOptions, Kube, ListOptions } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { adoptableSecret, hasOurType } from './account-secret.ts'
-import { belongsToTemplate } from './credential-template.ts'
 import { credentialOfSecret } from './naming.ts'
+import { declarerOf } from './ownership.ts'
 import { ACCOUNT_SELECTOR, viewOf } from './view.ts'
 
 /** Which account Secrets: of a namespace or of all, of one release or of all. */
@@ -66,7 +66,7 @@ export async function adopt(
 
 /** Whatever release it is of: a leftover of a restore is meant as well. */
 const isOurs = (secret: StoredSecret): boolean =>
-  hasOurType(secret) && !belongsToTemplate(secret) && viewOf(secret) !== undefined
+  hasOurType(secret) && (declarerOf(secret) ?? 'definition') === 'definition' && viewOf(secret) !== undefined
 
 const releaseOf = ({ metadata }: StoredSecret): string => credentialOfSecret(metadata.name)?.release ?? ''
 

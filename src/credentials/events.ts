@@ -4,11 +4,9 @@ import type { Warning } from './plan.ts'
 
 type Regarding = KubeEvent['regarding']
 
-/** About an application: what its owner sees in `kubectl describe`. */
 export function issuedEvent(
   operation: 'Mint' | 'Revoke',
-  application: Application,
-  release: HelmRelease,
+  regarding: Regarding,
   { username, by }: { readonly username: string; readonly by: string },
 ): KubeEvent {
   const done = operation === 'Mint' ? 'issued' : 'revoked'
@@ -17,32 +15,37 @@ export function issuedEvent(
     reason: operation === 'Mint' ? 'CredentialIssued' : 'CredentialRevoked',
     action: operation,
     note: `password of user ${username} ${done} by ${by}`,
-    regarding: {
-      apiVersion: `${application.group}/v1alpha1`,
-      kind: application.kind,
-      namespace: namespaceOf(release),
-      name: application.name,
-      uid: release.metadata.uid,
-    },
+    regarding,
   }
 }
 
+export const regardingApplication = (
+  { group, kind, name }: Application,
+  release: HelmRelease,
+): Regarding => ({
+  apiVersion: `${group}/v1alpha1`,
+  kind,
+  namespace: namespaceOf(release),
+  name,
+  uid: release.metadata.uid,
+})
+
 /** A Secret that is not ours holds the name of an account Secret. */
-export const foreignEvent = (release: HelmRelease, secret: string, why: string): KubeEvent => ({
+export const foreignEvent = (regarding: Regarding, secret: string, why: string): KubeEvent => ({
   type: 'Warning',
   reason: 'AccountSecretForeign',
   action: 'Refuse',
   note: `Secret ${secret} holds the name of an account Secret and is left alone: ${why}`,
-  regarding: regardingRelease(release),
+  regarding,
 })
 
 /** A password that somebody may know was replaced together with the Secret of an earlier release. */
-export const leftoverEvent = (release: HelmRelease, secret: string): KubeEvent => ({
+export const leftoverEvent = (regarding: Regarding, secret: string): KubeEvent => ({
   type: 'Warning',
   reason: 'AccountSecretReplaced',
   action: 'Replace',
   note: `Secret ${secret} of an earlier release or user was replaced; its password, which somebody may know, is void`,
-  regarding: regardingRelease(release),
+  regarding,
 })
 
 /** How many of the others an Event names. */
@@ -101,7 +104,10 @@ function warningEvent(release: HelmRelease, warning: Warning): KubeEvent {
         note: `Secret ${warning.account.secretName} is of an earlier release or user and is left alone: mint or revoke the password of user ${warning.account.username} to replace it, or adopt it`,
       }
     case 'foreign':
-      return { ...foreignEvent(release, warning.account.secretName, warning.why), isStanding: true }
+      return {
+        ...foreignEvent(standing.regarding, warning.account.secretName, warning.why),
+        isStanding: true,
+      }
     case 'unsound':
       return {
         ...standing,

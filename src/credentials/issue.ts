@@ -3,22 +3,14 @@ import { fail, ok, type Result } from '../core/result.ts'
 import { toTimestamp } from '../core/text.ts'
 import { deriveStored } from '../formats/derive.ts'
 import type { Kube } from '../k8s/kube.ts'
-import type { KubeEvent, StoredSecret } from '../k8s/objects.ts'
-import {
-  type AccountSecretOf,
-  changedSecret,
-  type Holder,
-  holderOf,
-  isKnown,
-  newSecret,
-} from './account-secret.ts'
-import { isSuspended } from './application.ts'
+import type { KubeEvent, Secret, StoredSecret } from '../k8s/objects.ts'
+import type { Account, Target } from './account.ts'
+import { type Holder, isKnown } from './account-secret.ts'
 import { describeChange } from './changes.ts'
 import { foreignEvent, issuedEvent, leftoverEvent } from './events.ts'
-import { credentialNameOf, secretNameOf } from './naming.ts'
+import { SECRET_SUFFIX } from './naming.ts'
 import { generatePassword } from './password.ts'
 import { type AccountRecord, addEntry } from './record.ts'
-import type { State, Target } from './state.ts'
 import { type Intent, store } from './store.ts'
 
 /** What a caller may demand of the Secret that is about to be replaced. */
@@ -64,20 +56,18 @@ interface Services {
 export async function issue(
   { kube, deps, emit }: Services,
   { namespace, name }: Target,
-  state: State,
+  account: Account,
   order: Order,
 ): Promise<Result<Issued>> {
-  const { release, application, username, isUndeclared } = state
-  const secretName = secretNameOf(name)
-  const holder = holderOf(state.secret, username, release.metadata.uid)
-  const free = checkHolder(holder, credentialNameOf(name), order)
+  const { username, format, valuesPath, declaration, holder, key, warnings } = account
+  const secretName = `${name}${SECRET_SUFFIX}`
+  const free = checkHolder(holder, name, order)
   if (!free.ok) {
-    if (holder.is === 'foreign' && !order.dryRun) emit(foreignEvent(release, secretName, holder.why))
+    if (holder.is === 'foreign' && !order.dryRun) emit(foreignEvent(declaration, secretName, holder.why))
     return free
   }
 
   const password = generatePassword(deps)
-  const { format, valuesPath, secretLabels, declaredBy } = state.rules
   const stored = await deriveStored(
     format,
     { username, password },
@@ -88,22 +78,18 @@ export async function issue(
   if (!stored.ok) return stored
 
   const issuedAt = toTimestamp(deps.now())
-  const intent = intentOf(
-    { name: secretName, namespace, username, application, release, secretLabels, declaredBy, isUndeclared },
-    holder,
-    stored.value,
-    recordOf(order, holder, issuedAt),
-    credentialNameOf(name),
-  )
+  const write = writeOf(holder, account.secretWith(stored.value, recordOf(order, holder, issuedAt)))
+  const before = holder.is === 'absent' ? undefined : holder.secret
+  const intent = { credential: name, namespace, secretName, key, write, before }
   const written = await store(kube, intent, { dryRun: order.dryRun, signal: order.deadline })
   if (!written.ok) return written
 
   if (!order.dryRun) {
-    emit(issuedEvent(order.operation, application, release, { username, by: order.by }))
-    if (isKnown(holder)) emit(leftoverEvent(release, secretName))
+    emit(issuedEvent(order.operation, account.regarding ?? declaration, { username, by: order.by }))
+    if (isKnown(holder)) emit(leftoverEvent(declaration, secretName))
   }
   const shown = order.operation === 'Mint' && !order.dryRun
-  return ok({ username, password: shown ? password : undefined, issuedAt, warnings: warningsOf(state) })
+  return ok({ username, password: shown ? password : undefined, issuedAt, warnings })
 }
 
 /** Whether the name is free for a write of ours, and is still what the caller saw. */
@@ -152,41 +138,9 @@ function recordOf(order: Order, holder: Holder, at: string): AccountRecord {
   return { origin: operation === 'Mint' ? 'Minted' : 'Revoked', history: addEntry(history, entry) }
 }
 
-function intentOf(
-  of: AccountSecretOf,
-  holder: Holder,
-  stored: string,
-  record: AccountRecord,
-  credential: string,
-): Intent {
-  const { namespace, name: secretName } = of
-  const common = {
-    credential,
-    namespace,
-    secretName,
-    stored,
-    before: holder.is === 'absent' ? undefined : holder.secret,
-  }
-  const secret = newSecret(of, stored, record)
-  if (holder.is === 'ours') {
-    const write = { kind: 'update', secret: changedSecret(of, holder.secret, stored, record) } as const
-    return { ...common, write }
-  }
-  if (holder.is === 'leftover') {
-    return { ...common, write: { kind: 'replace', leftover: holder.secret, secret } }
-  }
-  return { ...common, write: { kind: 'create', secret } }
+function writeOf(holder: Holder, secret: Secret): Intent['write'] {
+  if (holder.is === 'leftover') return { kind: 'replace', leftover: holder.secret, secret }
+  if (holder.is !== 'ours') return { kind: 'create', secret }
+  const { uid, resourceVersion } = holder.secret.metadata
+  return { kind: 'update', secret: { ...secret, metadata: { ...secret.metadata, uid, resourceVersion } } }
 }
-
-const warningsOf = ({ release, username, isUndeclared }: State): readonly string[] => [
-  ...(isUndeclared
-    ? [
-        `user ${JSON.stringify(username)} has no valid declaration, so the engine may no longer read its Secret: check that the old password is refused`,
-      ]
-    : []),
-  ...(isSuspended(release)
-    ? [
-        `HelmRelease ${release.metadata.name} is suspended: an engine that is wired through Helm values applies the new password when it is resumed`,
-      ]
-    : []),
-]

@@ -1,12 +1,12 @@
 import { isDnsSubdomain } from '../k8s/names.ts'
 
-/** `<release>.<account>`: what a Credential is called. */
+/** The two parts of a Credential's name on a platform: `<release>.<account>`. */
 export interface CredentialName {
   readonly release: string
   readonly account: string
 }
 
-const SECRET_SUFFIX = '.account'
+export const SECRET_SUFFIX = '.account'
 const PLAIN = /^[a-z0-9-]*$/
 
 /**
@@ -29,8 +29,11 @@ export function parseCredentialName(name: string): CredentialName | undefined {
   return { release: name.slice(0, dot), account: name.slice(dot + 1) }
 }
 
-/** The Credential that an account Secret's name stands for; undefined for the name of another Secret. */
-export function credentialOfSecret(secretName: string): CredentialName | undefined {
-  if (!secretName.endsWith(SECRET_SUFFIX)) return undefined
-  return parseCredentialName(secretName.slice(0, -SECRET_SUFFIX.length))
-}
+/** The Credential's name in a Secret's name; undefined if it is not the name of an account Secret. */
+export const credentialNamedBy = (secretName: string): string | undefined =>
+  secretName.endsWith(SECRET_SUFFIX) && isDnsSubdomain(secretName)
+    ? secretName.slice(0, -SECRET_SUFFIX.length)
+    : undefined
+
+export const credentialOfSecret = (secretName: string): CredentialName | undefined =>
+  parseCredentialName(credentialNamedBy(secretName) ?? '')

@@ -1,8 +1,8 @@
 import type { Failure, KubeFailure } from '../core/failure.ts'
+import { textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import type { Kube, WriteOptions } from '../k8s/kube.ts'
 import type { Secret, StoredSecret } from '../k8s/objects.ts'
-import { holdsValue } from './account-secret.ts'
 import { describeChange } from './changes.ts'
 
 /** One conditional write, and what must be known to tell how it ended. */
@@ -11,7 +11,8 @@ export interface Intent {
   readonly credential: string
   readonly namespace: string
   readonly secretName: string
-  readonly stored: string
+  /** The key of `data` that holds the stored value. */
+  readonly key: string
   readonly write:
     | { readonly kind: 'create'; readonly secret: Secret }
     | { readonly kind: 'update'; readonly secret: StoredSecret }
@@ -43,7 +44,7 @@ export async function store(
       : await kube.createSecret(write.secret, options)
 
   // An admission plug-in that changes the value would leave the caller with a password that opens nothing.
-  if (written.ok) return holdsValue(written.value, intent.stored) ? written : altered(intent, options)
+  if (written.ok) return holdsOurValue(intent, written.value) ? written : altered(intent, options)
   return settle(kube, intent, written.failure, options)
 }
 
@@ -90,20 +91,24 @@ async function settle(
 
 /** Somebody was faster. Names who, when the object can still be read. */
 function changed(
-  { credential, secretName, before }: Intent,
+  { credential, secretName, before, key }: Intent,
   now: Result<StoredSecret | undefined>,
 ): Result<never> {
   if (now.ok && now.value?.metadata.deletionTimestamp !== undefined) {
     return fail({ reason: 'secret_terminating', name: credential, secret: secretName })
   }
   const message = now.ok
-    ? describeChange(credential, now.value, before)
+    ? describeChange(credential, now.value, before, key)
     : `credential ${credential} changed: read it again`
   return fail({ reason: 'credential_changed', name: credential, message, fields: [] })
 }
 
-const isWhatWeWrote = ({ stored, write }: Intent, now: StoredSecret): boolean =>
-  holdsValue(now, stored) && (write.kind !== 'update' || now.metadata.uid === write.secret.metadata.uid)
+const holdsOurValue = ({ key, write }: Intent, { data }: Secret): boolean =>
+  textAt(data, key) === textAt(write.secret.data, key)
+
+const isWhatWeWrote = (intent: Intent, now: StoredSecret): boolean =>
+  holdsOurValue(intent, now) &&
+  (intent.write.kind !== 'update' || now.metadata.uid === intent.write.secret.metadata.uid)
 
 /** A 4xx answer, or a request that never left: nothing was stored. */
 const isCertain = (failure: Failure): boolean => {

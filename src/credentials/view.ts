@@ -1,9 +1,11 @@
 import { textAt } from '../core/json.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
-import { ACCOUNT_LABEL, usernameIn } from './account-secret.ts'
+import { ACCOUNT_LABEL, hasAccountLabel, usernameIn } from './account-secret.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
-import { accountNameOf, credentialNameOf, credentialOfSecret } from './naming.ts'
-import { type HistoryEntry, type Origin, readRecord } from './record.ts'
+import { readDeclaration, recordIn } from './declared-by-secret.ts'
+import { accountNameOf, credentialNamedBy, credentialOfSecret } from './naming.ts'
+import { declarerOf } from './ownership.ts'
+import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from './record.ts'
 
 /** What the API shows of an account Secret: never its data, nor labels that are the operators'. */
 export interface CredentialView {
@@ -16,7 +18,8 @@ export interface CredentialView {
     readonly labels: Readonly<Record<string, string>>
   }
   readonly spec: {
-    readonly application: { readonly apiGroup: string; readonly kind: string; readonly name: string }
+    /** Only on a platform. */
+    readonly application?: { readonly apiGroup: string; readonly kind: string; readonly name: string }
     readonly user: string
   }
   readonly status: {
@@ -31,45 +34,44 @@ export const SHOWN_LABELS: readonly string[] = [GROUP_LABEL, KIND_LABEL, NAME_LA
 /** The selector for Secrets that may be account Secrets; `viewOf` decides. */
 export const ACCOUNT_SELECTOR = `${ACCOUNT_LABEL}=true`
 
-/**
- * Undefined for a Secret that is no account Secret: our label, an origin, and a name that agrees with the labels
- * and the username. No definition is asked, so a broken one hides nothing.
- */
+/** Undefined if this is not an account Secret. Only the Secret is read, so a broken definition hides nothing. */
 export function viewOf(secret: StoredSecret): CredentialView | undefined {
-  const { metadata } = secret
-  const record = readRecord(metadata.annotations)
-  const name = credentialOfSecret(metadata.name)
-  const user = usernameIn(secret)
-  const application = applicationIn(metadata)
-  if (textAt(metadata, 'labels', ACCOUNT_LABEL) !== 'true') return undefined
-  if (record === undefined || name === undefined || user === undefined || application === undefined)
-    return undefined
-  if (accountNameOf(user) !== name.account || !name.release.endsWith(application.name)) return undefined
+  const { namespace = '', uid, resourceVersion, creationTimestamp } = secret.metadata
+  const name = credentialNamedBy(secret.metadata.name)
+  const account = hasAccountLabel(secret) ? accountIn(secret) : undefined
+  if (name === undefined || account === undefined) return undefined
 
-  const { origin, history } = record
-  const [newest] = history
+  const { user, application: app, record } = account
+  const [newest] = record.history
+  const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
   return {
-    metadata: {
-      name: credentialNameOf(name),
-      namespace: metadata.namespace ?? '',
-      uid: metadata.uid,
-      resourceVersion: metadata.resourceVersion,
-      creationTimestamp: metadata.creationTimestamp,
-      labels: {
-        [GROUP_LABEL]: application.group,
-        [KIND_LABEL]: application.kind,
-        [NAME_LABEL]: application.name,
-      },
-    },
-    spec: {
-      application: { apiGroup: application.group, kind: application.kind, name: application.name },
-      user,
-    },
+    metadata: { name, namespace, uid, resourceVersion, creationTimestamp, labels },
+    spec: { ...(app && { application: { apiGroup: app.group, kind: app.kind, name: app.name } }), user },
     status: {
-      password: { origin, ...(newest === undefined ? {} : { at: newest.at, by: newest.by }) },
-      history,
+      password: { origin: record.origin, ...(newest && { at: newest.at, by: newest.by }) },
+      history: record.history,
     },
   }
+}
+
+function accountIn(
+  secret: StoredSecret,
+): { user: string; record: AccountRecord; application?: Application | undefined } | undefined {
+  const declarer = declarerOf(secret)
+  if (declarer === 'secret') {
+    const declared = readDeclaration(secret)
+    return declared.ok
+      ? { user: declared.value.username, record: recordIn(secret, declared.value.key) }
+      : undefined
+  }
+  const record = readRecord(secret.metadata.annotations)
+  const user = usernameIn(secret)
+  if (record === undefined || user === undefined) return undefined
+  const application = applicationIn(secret.metadata)
+  const name = credentialOfSecret(secret.metadata.name)
+  const fitsItsName =
+    application && accountNameOf(user) === name?.account && name.release.endsWith(application.name)
+  return declarer === 'template' || fitsItsName ? { user, record, application } : undefined
 }
 
 function applicationIn(metadata: StoredSecret['metadata']): Application | undefined {

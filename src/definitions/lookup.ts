@@ -27,6 +27,8 @@ export interface DefinitionLookup {
   readonly read: (options?: CallOptions) => Promise<Result<Definitions>>
   /** What `load` would answer without a call: for guesses, of what to read beside a read of them. */
   readonly atHand: () => Definitions | undefined
+  /** Whether the last list, however old, was empty. */
+  readonly wereNone: () => boolean
 }
 
 interface LookupOptions {
@@ -63,8 +65,8 @@ export function createDefinitionLookup({
   async function read(options?: CallOptions): Promise<Result<Definitions>> {
     const listedAt = now()
     const listed = await kube.listDefinitions(options)
-    if (!listed.ok) return listed
-    const definitions = index(listed.value, webhooks)
+    if (!listed.ok && listed.failure.reason !== 'kube_not_served') return listed
+    const definitions = index(listed.ok ? listed.value : [], webhooks)
     // One that was asked for later may have come earlier.
     if (kept === undefined || !isFresh(kept.listedAt) || kept.listedAt <= listedAt) {
       kept = { listedAt, definitions }
@@ -77,6 +79,7 @@ export function createDefinitionLookup({
   return {
     read,
     atHand,
+    wereNone: () => kept?.definitions.kinds.length === 0,
     async load({ signal } = {}) {
       const known = atHand()
       if (known !== undefined) return ok(known)

@@ -1,7 +1,7 @@
 import { fail, ok, type Result } from '../core/result.ts'
-import { parseCredentialName } from '../credentials/naming.ts'
-import type { Target } from '../credentials/state.ts'
-import { isDnsLabel } from '../k8s/names.ts'
+import type { Target } from '../credentials/account.ts'
+import { SECRET_SUFFIX } from '../credentials/naming.ts'
+import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 
 /** The namespace of a path. Fails with `request_malformed`. */
 export function parseNamespace(namespace: string): Result<string> {
@@ -13,11 +13,10 @@ export function parseNamespace(namespace: string): Result<string> {
 export function parseTarget(namespace: string, name: string): Result<Target> {
   const checked = parseNamespace(namespace)
   if (!checked.ok) return checked
-  const parsed = parseCredentialName(name)
-  if (parsed !== undefined) return ok({ namespace, name: parsed })
+  if (isDnsSubdomain(`${name}${SECRET_SUFFIX}`)) return ok({ namespace, name })
   return fail({
     reason: 'request_malformed',
     message:
-      'the name in the path is no credential: expected <release>.<account>, a DNS-1123 subdomain such as "postgres-orders.web"',
+      'the name in the path must be a DNS-1123 subdomain of at most 245 characters, such as "postgres-orders.web"',
   })
 }

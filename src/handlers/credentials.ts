@@ -1,7 +1,10 @@
 import type { Access, Failure } from '../core/failure.ts'
 import type { HttpAnswer } from '../core/http.ts'
 import { fail, ok, type Result } from '../core/result.ts'
-import { credentialNameOf, secretNameOf } from '../credentials/naming.ts'
+import { hasAccountLabel } from '../credentials/account-secret.ts'
+import { howToDeclare } from '../credentials/declared-by-secret.ts'
+import { SECRET_SUFFIX } from '../credentials/naming.ts'
+import { declarerOf } from '../credentials/ownership.ts'
 import { ACCOUNT_SELECTOR, type CredentialView, viewOf } from '../credentials/view.ts'
 import type { ListOptions } from '../k8s/kube.ts'
 import { parseNamespace, parseTarget } from './addressed.ts'
@@ -19,7 +22,7 @@ export const getRoute =
     const read = await get(services, exchange)
     if (!read.ok) return refuse(services, exchange, read.failure)
     const { view, as } = read.value
-    exchange.setKind(view.spec.application.kind)
+    if (view.spec.application) exchange.setKind(view.spec.application.kind)
     if (as === 'object') return json({ ...typeOf(services, 'Credential'), ...view })
     return json(table(services, exchange, [view], { resourceVersion: view.metadata.resourceVersion }))
   }
@@ -54,19 +57,23 @@ async function get(
   const target = parseTarget(exchange.param('namespace'), exchange.param('name'))
   if (!target.ok) return target
   const { namespace, name } = target.value
-  const credential = credentialNameOf(name)
-  const allowed = await allow(services, exchange, { verb: 'get', namespace, name: credential })
+  const allowed = await allow(services, exchange, { verb: 'get', namespace, name })
   if (!allowed.ok) return allowed
   const as = representationOf(exchange)
   if (!as.ok) return as
 
-  const secret = await services.kube.getSecret(namespace, secretNameOf(name), {
+  const secret = await services.kube.getSecret(namespace, `${name}${SECRET_SUFFIX}`, {
     signal: exchange.request.signal,
   })
   if (!secret.ok) return secret
   const view = secret.value === undefined ? undefined : viewOf(secret.value)
-  if (view === undefined) return fail({ reason: 'credential_not_found', name: credential })
-  return ok({ view, as: as.value })
+  if (view !== undefined) return ok({ view, as: as.value })
+  const isFaulty = secret.value && hasAccountLabel(secret.value) && declarerOf(secret.value) === 'secret'
+  return fail({
+    reason: 'credential_not_found',
+    name,
+    ...(isFaulty && { why: howToDeclare(name, secret.value) }),
+  })
 }
 
 interface Listed {

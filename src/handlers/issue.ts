@@ -2,9 +2,9 @@ import type { Caller } from '../auth/authenticator.ts'
 import type { HttpAnswer, HttpRequest } from '../core/http.ts'
 import { fail, type Result } from '../core/result.ts'
 import { timeLimit } from '../core/time-limit.ts'
+import type { Target } from '../credentials/account.ts'
+import { readAccount } from '../credentials/find-account.ts'
 import { type Issued, issue, type Order } from '../credentials/issue.ts'
-import { credentialNameOf } from '../credentials/naming.ts'
-import { readState, type Target } from '../credentials/state.ts'
 import { parseTarget } from './addressed.ts'
 import { json, statusOf, warningHeader } from './answer.ts'
 import { readBody } from './body.ts'
@@ -96,20 +96,22 @@ async function attempt(
       signal,
       isAskedUpstream: true,
     }),
-    asked.ok ? readState(services, target, { signal, isRevoke: operation === 'Revoke' }) : async () => asked,
+    asked.ok
+      ? readAccount(services, target, { signal, isRevoke: operation === 'Revoke' })
+      : async () => asked,
   ])
   if (request.signal.aborted) return { ...known, result: fail({ reason: 'caller_gone' }) }
   // Nothing that was read counts before the review has allowed the request.
   if (!allowed.ok) return { ...known, result: allowed }
   if (!asked.ok) return { ...known, result: asked }
   const { dryRun } = asked.value
-  const state = await resolve()
-  if (!state.ok) return { ...known, dryRun, result: state }
-  exchange.setKind(state.value.application.kind)
+  const account = await resolve()
+  if (!account.ok) return { ...known, dryRun, result: account }
+  if (account.value.application) exchange.setKind(account.value.application.kind)
 
   const order = { operation, ...orderOf(asked.value, caller.value), signal, deadline }
   const emit = emitterOf(services, exchange)
-  const result = await issue({ kube: services.kube, deps: services.deps, emit }, target, state.value, order)
+  const result = await issue({ kube: services.kube, deps: services.deps, emit }, target, account.value, order)
   return { ...known, dryRun, result, warnings: asked.value.warnings }
 }
 
@@ -124,7 +126,7 @@ async function readRequest(
   const apiVersion = `${group}/${API_VERSION}`
   return parseCredentialRequest(request.query, body.value, {
     apiVersion,
-    name: credentialNameOf(name),
+    name,
     namespace,
   })
 }
@@ -142,7 +144,7 @@ const accessOf = ({ group }: Services, operation: Operation, { namespace, name }
   resource: 'credentials',
   subresource: operation === 'Mint' ? 'mint' : 'revoke',
   namespace,
-  name: credentialNameOf(name),
+  name,
 })
 
 function answerOf({ group }: Services, { result, target, warnings = [] }: Outcome): HttpAnswer {
@@ -153,7 +155,7 @@ function answerOf({ group }: Services, { result, target, warnings = [] }: Outcom
   const body = {
     apiVersion: `${group}/${API_VERSION}`,
     kind: 'CredentialRequest',
-    metadata: { name: credentialNameOf(target.name), namespace: target.namespace },
+    metadata: { name: target.name, namespace: target.namespace },
     status: { username, ...(password === undefined ? {} : { password }), issuedAt },
   }
   const said = [...warnings, ...result.value.warnings].map(warningHeader).join(', ')

@@ -6,9 +6,11 @@ export const kubeRows: { readonly [R in KubeFailure['reason']]: Row<R> } = {
   kube_conflict: () => internal('the Kubernetes API answered a conflict to a read'),
   kube_exists: () => internal('the Kubernetes API answered AlreadyExists to a read'),
   kube_absent: () => internal('the Kubernetes API did not find what was to be written'),
-  kube_forbidden: ({ call }) =>
+  kube_forbidden: ({ call, closedNamespace }) =>
     internal(
-      `the Kubernetes API does not let this function ${call}: check its ClusterRole and admission policies`,
+      closedNamespace
+        ? `the Kubernetes API does not let this function ${call}: mintonce is not installed for namespace "${closedNamespace}"; an administrator can bind the ClusterRole mintonce:accounts to its ServiceAccount there`
+        : `the Kubernetes API does not let this function ${call}: check its ClusterRole and admission policies`,
     ),
   kube_quota_exceeded: ({ quota }) => internal(`resource quota ${quota} is exceeded`),
   kube_namespace_terminating: ({ namespace }) => internal(`namespace ${namespace} is being terminated`),

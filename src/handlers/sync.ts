@@ -42,8 +42,8 @@ async function updateAccess(
     kube.getHelmRelease(namespace, name, options),
     definitions.load(options),
   ])
-  if (!release.ok) return release
-  if (release.value === undefined) return fail({ reason: 'release_not_found', release: name })
+  if (!release.ok && release.failure.reason !== 'kube_not_served') return release
+  if (!release.ok || release.value === undefined) return fail({ reason: 'release_not_found', release: name })
   const application = applicationOf(release.value)
   if (application === undefined) {
     return fail({ reason: 'release_not_found', release: name, why: 'it is no application' })

@@ -43,7 +43,8 @@ export function tableOf(
 function cellsOf({ metadata, spec, status }: CredentialView, now: number): readonly string[] {
   const { origin, at = '<none>', by = '<none>' } = status.password
   const age = ageOf(metadata.creationTimestamp, now)
-  return [metadata.name, spec.application.name, spec.user, origin, age, spec.application.kind, at, by]
+  const { name = '<none>', kind = '<none>' } = spec.application ?? {}
+  return [metadata.name, name, spec.user, origin, age, kind, at, by]
 }
 
 function objectOf(view: CredentialView, { apiVersion, includeObject }: TableOptions): { object?: unknown } {

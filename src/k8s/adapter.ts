@@ -10,7 +10,7 @@ import { type Caller, createCaller, type KubeResult, measured } from './call.ts'
 import { eventOf } from './event.ts'
 import type { CallOptions, Kube } from './kube.ts'
 import { pathOf } from './names.ts'
-import type { Namespace, Secret, StoredSecret } from './objects.ts'
+import type { CredentialTemplate, Namespace, Secret, StoredSecret } from './objects.ts'
 import type { Send } from './send.ts'
 
 interface KubeOptions extends Pick<Deps, 'now' | 'metrics'> {
@@ -39,6 +39,7 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     ...readsOf(call),
     ...writesOf(call),
     ...projectionsOf(call),
+    getCredentialTemplate: templateReader(call, deps.now),
     listDefinitions: (options) => listDefinitions(call, options?.signal),
     listSecrets: (namespace, options) => listSecrets(call, namespace, options),
     listHelmReleases: (namespace, options) => listHelmReleases(call, namespace, options),
@@ -88,6 +89,33 @@ function readsOf(call: Caller): Reads {
       const data = own(answer.value, 'data')
       return ok(isObject(data) ? data : {})
     },
+  }
+}
+
+/** How long a cluster without CredentialTemplates is not asked again. */
+const MISSING_KIND_MS = 30_000
+
+function templateReader(call: Caller, now: Deps['now']): Kube['getCredentialTemplate'] {
+  let missedAt = Number.NEGATIVE_INFINITY
+  return async (namespace, name, options) => {
+    if (Math.abs(now() - missedAt) < MISSING_KIND_MS) return ok(undefined)
+    const path = pathOf(
+      'apis',
+      'cozystack.io',
+      'v1alpha1',
+      'namespaces',
+      namespace,
+      'credentialtemplates',
+      name,
+    )
+    const what = 'get CredentialTemplate'
+    const answer = optional(
+      stored(await call({ method: 'GET', path, what, ...options }), 'CredentialTemplate', what),
+    )
+    if (answer.ok) return ok(answer.value as unknown as CredentialTemplate | undefined)
+    const { reason } = answer.failure
+    if (reason === 'kube_not_served') missedAt = now()
+    return reason === 'kube_not_served' || reason === 'kube_forbidden' ? ok(undefined) : answer
   }
 }
 

@@ -2,6 +2,7 @@ import type { Access } from '../core/failure.ts'
 import type { Result } from '../core/result.ts'
 import type {
   ApplicationDefinition,
+  CredentialTemplate,
   HelmRelease,
   KubeEvent,
   Namespace,
@@ -75,6 +76,12 @@ export interface Kube {
   ) => Promise<Result<HelmRelease | undefined>>
   /** All of them, page by page; one failed page fails the call. */
   readonly listDefinitions: (options?: CallOptions) => Promise<Result<readonly ApplicationDefinition[]>>
+  /** Undefined also when the cluster lacks the kind, or the function's role does not include it. */
+  readonly getCredentialTemplate: (
+    namespace: string,
+    name: string,
+    options?: CallOptions,
+  ) => Promise<Result<CredentialTemplate | undefined>>
   readonly getSecret: (
     namespace: string,
     name: string,

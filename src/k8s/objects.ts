@@ -55,6 +55,12 @@ export interface ApplicationDefinition {
   readonly spec: Readonly<Record<string, unknown>>
 }
 
+/** `cozystack.io/v1alpha1`. */
+export interface CredentialTemplate {
+  readonly metadata: ObjectMeta & { readonly uid: string }
+  readonly spec?: unknown
+}
+
 /** `internal.cozystack.io/v1alpha1`. */
 export interface TenantProjection {
   readonly apiVersion: 'internal.cozystack.io/v1alpha1'

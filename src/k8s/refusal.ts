@@ -67,7 +67,12 @@ function forbidden({ call, status }: Refusal): KubeFailure {
   if (isTerminating && namespace !== undefined) return { reason: 'kube_namespace_terminating', namespace }
   const quota = /exceeded quota: ([a-z0-9.-]{1,253})/.exec(message)?.[1]
   if (quota !== undefined) return { reason: 'kube_quota_exceeded', quota }
-  return { reason: 'kube_forbidden', call: call.what }
+  const readsSecrets = call.what === 'get Secret' || call.what === 'list Secrets'
+  return {
+    reason: 'kube_forbidden',
+    call: call.what,
+    ...(readsSecrets && namespace && { closedNamespace: namespace }),
+  }
 }
 
 /**

@@ -52,6 +52,20 @@ export const exampleTenant = (): readonly object[] => [
   binding('tenant-acme-admin-applications', 'applications', [group('tenant-acme-admin'), pipeline], 'Role'),
 ]
 
+/** An account as it is declared on any cluster. */
+export const exampleSecret = {
+  apiVersion: 'v1',
+  kind: 'Secret',
+  type: 'kubernetes.io/basic-auth',
+  metadata: {
+    name: 'orders.web.account',
+    namespace: TENANT,
+    labels: { 'credentials.cozystack.io/account': 'true', 'cnpg.io/reload': 'true' },
+    annotations: { 'credentials.cozystack.io/format': 'scram-sha-256' },
+  },
+  stringData: { username: 'web' },
+} as const
+
 /** What the platform stores when a tenant orders one more application: nothing of it is deployed yet. */
 export function orderedRelease(): object {
   const { status: _, ...ordered } = release('Postgres', 'ledger', { users: { web: {} } })

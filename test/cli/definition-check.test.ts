@@ -196,7 +196,7 @@ describe('mintonce definition check', () => {
     ['is not there', undefined, /cannot be read \(ENOENT\)/],
     ['is no YAML', 'a: b: c', /is no YAML: \w+ at line 1, column \d+/],
     ['says a thing twice', 'kind: A\nkind: B\n', /is no YAML: DUPLICATE_KEY at line 2, column 1/],
-    ['holds something else', 'kind: Secret\n', /holds no ApplicationDefinition/],
+    ['holds something else', 'kind: Pod\n', /holds no ApplicationDefinition/],
     ['is empty', '', /holds no ApplicationDefinition/],
   ])('ends with 2 when a file %s', async (_, text, says) => {
     const path = text === undefined ? join(folder, 'missing.yaml') : await file(text)

@@ -54,7 +54,7 @@ async function demoWith({ fetch = (to) => to, takes = true, stored = (value) => 
     readStored: async (namespace, name) => {
       const url = `https://kubernetes.test/api/v1/namespaces/${namespace}/secrets/${name}`
       const secret = (await (await admin(new Request(url))).json()) as { data?: { password: string } }
-      if (secret.data === undefined) return undefined
+      if (secret.data?.password === undefined) return undefined
       const password = /"password":"(\w+)"/.exec(printed.join('\n'))?.[1] ?? ''
       return stored(Buffer.from(secret.data.password, 'base64').toString(), password)
     },
@@ -103,15 +103,10 @@ describe('fails, and names the step, when', () => {
   test.each<[string, Fault, string]>([
     [
       'somebody has a password before it begins',
-      {
-        fetch: answering(
-          ({ url }) => url.endsWith('/credentials'),
-          (body) => body.replace('[]', '[{}]'),
-        ),
-      },
-      'Jane, the',
+      { fetch: answering(isRead, (body) => body.replaceAll('NotIssued', 'Minted')) },
+      'A Secret declares',
     ],
-    ['the cluster does not take the HelmRelease', { takes: false }, 'A tenant orders'],
+    ['the cluster does not take the HelmRelease', { takes: false }, 'On a platform'],
     ['there is no such release', { takes: false }, 'She asks for a sync'],
     [
       'a sync creates nothing',
@@ -131,9 +126,9 @@ describe('fails, and names the step, when', () => {
     [
       'a mint shows no password',
       { fetch: answering(isMint, (body) => body.replace('"password"', '"x"')) },
-      'She mints',
+      'Jane, an admin',
     ],
-    ['a mint shows a short password', { fetch: answering(isMint, () => minted('short')) }, 'She mints'],
+    ['a mint shows a short password', { fetch: answering(isMint, () => minted('short')) }, 'Jane, an admin'],
     ['the password can be read again', { fetch: leaking }, 'She reads the credential: who'],
     [
       'the cluster holds the password itself',
@@ -182,7 +177,11 @@ describe('fails, and names the step, when', () => {
       },
       'What the cluster holds now',
     ],
-    ['nobody answers', { fetch: () => () => Promise.reject(new Error('connection refused')) }, 'She mints'],
+    [
+      'nobody answers',
+      { fetch: () => () => Promise.reject(new Error('connection refused')) },
+      'Jane, an admin',
+    ],
   ])('%s', async (_what, fault, title) => {
     const { passed, text } = await demoWith(fault)
     expect(passed).toBe(false)
@@ -230,18 +229,18 @@ describe('as it is shipped', { timeout: TIMEOUT_MS }, () => {
     expect(run.stdout.trim().split('\n').at(-1)).toBe('All steps went as they should.')
   })
 
-  test('shows a sync, a list, a mint, a read, a conflict, a refusal and a revoke, each with its curl and its answer', () => {
+  test('shows a read, a mint, a conflict, a refusal, a revoke and a sync, each with its curl and its answer', () => {
     const calls = [...run.stdout.matchAll(/\$ curl [\s\S]*?tenant-acme(\/\S*)\n\n +HTTP\/1\.1 (.*)/g)]
     expect(calls.map(([, path, status]) => `${path} ${status}`)).toEqual([
-      '/credentials 200 OK',
+      '/credentials/orders.web 200 OK',
+      '/credentials/orders.web/mint 201 Created',
+      '/credentials/orders.web 200 OK',
+      '/credentials/orders.web/mint 201 Created',
+      '/credentials/orders.web/mint 409 Conflict',
+      '/credentials/orders.web/mint 403 Forbidden',
+      '/credentials/orders.web/revoke 201 Created',
       '/helmreleases/postgres-ledger/sync 200 OK',
       '/credentials/postgres-ledger.web 200 OK',
-      '/credentials/postgres-ledger.web/mint 201 Created',
-      '/credentials/postgres-ledger.web 200 OK',
-      '/credentials/postgres-ledger.web/mint 201 Created',
-      '/credentials/postgres-ledger.web/mint 409 Conflict',
-      '/credentials/postgres-ledger.web/mint 403 Forbidden',
-      '/credentials/postgres-ledger.web/revoke 201 Created',
     ])
   })
 })

@@ -222,8 +222,9 @@ describe('nothing is deleted', () => {
     })
     await eventually('it is not served', async () => !(await isServed()))
     const [sweeps, syncs] = await nothingIsWritten()
-    expect(sweeps).toMatchObject({ ok: false, failure: { reason: 'kube_not_served' } })
-    expect(syncs).toBe('kube_not_served')
+    // Without definitions there is nothing to do. Without HelmReleases every Secret would look like an orphan.
+    expect(sweeps).toMatchObject({ ok: crd === DEFINITION_CRD })
+    expect(syncs).toBe(crd === DEFINITION_CRD ? 'unserved' : 'kube_not_served')
     await admin.change(`${CRDS}/${crd}`, ({ spec }) => Object.assign(spec, { versions: before }))
     await eventually('it is served again', isServed)
     await isDeletedNow()
@@ -231,12 +232,18 @@ describe('nothing is deleted', () => {
 
   // The last one: all definitions go with it.
   test('while the API group of ApplicationDefinitions is not installed at all', async () => {
-    await succeed(api.plane, ['delete', 'crd', DEFINITION_CRD, '--timeout=60s'])
+    await succeed(api.plane, [
+      'delete',
+      'crd',
+      DEFINITION_CRD,
+      'credentialtemplates.cozystack.io',
+      '--timeout=60s',
+    ])
     const path = `${api.plane.url}/apis/cozystack.io/v1alpha1`
     await eventually('the group is gone', async () => (await api.admin(new Request(path))).status === 404)
     const [sweeps, syncs] = await nothingIsWritten()
-    expect(sweeps).toMatchObject({ ok: false, failure: { reason: 'kube_not_served' } })
-    expect(syncs).toBe('kube_not_served')
+    expect(sweeps).toMatchObject({ ok: true, value: { releases: 0 } })
+    expect(syncs).toBe('unserved')
     await api.plane.apply(await readFile(CRD_FILE, 'utf8'))
     await kubectlPatch(await readFile(PATCH_FILE, 'utf8'))
     await eventually('definitions are accepted', async () => {

@@ -13,10 +13,12 @@ import { preconditions } from './suite/preconditions.ts'
 import { read } from './suite/read.ts'
 import { requests } from './suite/requests.ts'
 import { secrecy } from './suite/secrecy.ts'
+import { selfDeclared } from './suite/self-declared.ts'
 import { sources } from './suite/sources.ts'
 import { surroundings } from './suite/surroundings.ts'
 import { sync } from './suite/sync.ts'
 import { syncUndeclared } from './suite/sync-undeclared.ts'
+import { templates } from './suite/templates.ts'
 import { trustAnchors } from './suite/trust-anchors.ts'
 import { createTenant, type Tenant } from './tenant.ts'
 
@@ -50,6 +52,8 @@ function objects(context: Contract): void {
   mint(context)
   preconditions(context)
   holders(context)
+  selfDeclared(context)
+  templates(context)
   surroundings(context)
   read(context)
   definitions(context)

@@ -6,11 +6,11 @@ metadata:
 spec:
   group: cozystack.io
   scope: Namespaced
-  names: {kind: CredentialTemplate, plural: credentialtemplates}
+  names: { kind: CredentialTemplate, plural: credentialtemplates }
   versions:
     - name: v1alpha1
       served: true
       storage: true
-      subresources: {status: {}}
+      subresources: { status: {} }
       schema:
-        openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}
+        openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true }

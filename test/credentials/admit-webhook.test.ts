@@ -40,6 +40,7 @@ function admission(block: object, stored: HelmRelease | undefined) {
     definitions: {
       load: async () => ok(definitions),
       read: async () => ok(definitions),
+      wereNone: () => false,
       atHand: () => definitions,
     },
     deps: { now: () => 0, randomBytes: (length) => new Uint8Array(length), log: () => undefined },

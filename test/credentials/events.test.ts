@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { NamedAccount } from '../../src/credentials/declared.ts'
-import { foreignEvent, warningEvents } from '../../src/credentials/events.ts'
+import { foreignEvent, regardingRelease, warningEvents } from '../../src/credentials/events.ts'
 import type { Warning } from '../../src/credentials/plan.ts'
 import type { KubeEvent } from '../../src/k8s/objects.ts'
 import { NAMESPACE, RELEASE_UID, release } from '../helpers/orders.ts'
@@ -75,7 +75,7 @@ describe('what a sync found', () => {
   test('of what is foreign is what a mint says of it, but standing', () => {
     const { isStanding, ...event } = warningEvent(WARNINGS.foreign)
     expect(isStanding).toBe(true)
-    expect(event).toEqual(foreignEvent(release, account.secretName, 'its type is Opaque'))
+    expect(event).toEqual(foreignEvent(regardingRelease(release), account.secretName, 'its type is Opaque'))
   })
 })
 

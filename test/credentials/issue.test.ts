@@ -2,14 +2,15 @@ import { randomBytes } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import { ok } from '../../src/core/result.ts'
 import { decodeData, encodeData } from '../../src/core/text.ts'
+import type { Account } from '../../src/credentials/account.ts'
 import { issue, type Order } from '../../src/credentials/issue.ts'
 import { readRecord } from '../../src/credentials/record.ts'
-import type { State } from '../../src/credentials/state.ts'
 import type { Kube } from '../../src/k8s/kube.ts'
 import type { KubeEvent, Secret, StoredSecret } from '../../src/k8s/objects.ts'
 import {
   accountAnnotations,
   accountSecret,
+  accountWith,
   CREDENTIAL,
   mintedByJane,
   NOW,
@@ -17,10 +18,10 @@ import {
   OTHER_RELEASE_UID,
   ownerReference,
   RELEASE_UID,
+  release,
   reversing,
   rules,
   SECRET,
-  stateWith,
   target,
 } from '../helpers/orders.ts'
 import { scriptedKube } from '../helpers/scripted-kube.ts'
@@ -50,7 +51,7 @@ const storedAs = (secret: Secret, uid: string, resourceVersion: string): StoredS
 })
 
 /** Issues over this state, and answers what came of it. */
-async function run(state: State, order: Partial<Order> = {}, script: Partial<Kube> = taking) {
+async function run(state: Account, order: Partial<Order> = {}, script: Partial<Kube> = taking) {
   const scripted = scriptedKube(script)
   const events: KubeEvent[] = []
   const result = await issue(
@@ -83,7 +84,7 @@ const leftoverOf = (origin: string) =>
 
 describe('a mint', () => {
   test('of an account that has no Secret creates one and answers the password whose value it stored', async () => {
-    const { result, called, written } = await run(stateWith(undefined))
+    const { result, called, written } = await run(accountWith(undefined))
     expect(result).toEqual({
       ok: true,
       value: { username: 'web', password: expect.stringMatching(P32), issuedAt: NOW_TEXT, warnings: [] },
@@ -97,7 +98,7 @@ describe('a mint', () => {
   })
 
   test('of an account that has one updates it and keeps its history', async () => {
-    const { result, called, written } = await run(stateWith(accountSecret()), { impersonator: 'root' })
+    const { result, called, written } = await run(accountWith(accountSecret()), { impersonator: 'root' })
     expect(result).toMatchObject({ ok: true, value: { password: expect.stringMatching(P32) } })
     expect(called).toEqual(['updateSecret'])
     expect(written?.metadata).toMatchObject({ uid: 'secret-uid-1', resourceVersion: '10' })
@@ -108,16 +109,15 @@ describe('a mint', () => {
   })
 
   test('gives a new password each time', async () => {
-    const runs = await Promise.all(Array.from({ length: 50 }, () => run(stateWith(accountSecret()))))
+    const runs = await Promise.all(Array.from({ length: 50 }, () => run(accountWith(accountSecret()))))
     const passwords = runs.map(({ result }) => (result.ok ? result.value.password : undefined))
     expect(new Set(passwords).size).toBe(50)
     expect(passwords).not.toContain(undefined)
   })
 
   test('of a suspended release warns that the engine will take it later', async () => {
-    const { release } = stateWith(undefined)
     const suspended = { ...release, spec: { ...release.spec, suspend: true } }
-    const { result } = await run(stateWith(undefined, { release: suspended }))
+    const { result } = await run(accountWith(undefined, { release: suspended }))
     expect(result).toMatchObject({
       ok: true,
       value: { warnings: [expect.stringMatching(/postgres-orders is suspended/)] },
@@ -128,7 +128,7 @@ describe('a mint', () => {
     const spoilt = accountSecret({
       metadata: { annotations: accountAnnotations({ 'credentials.cozystack.io/history': '{' }) },
     })
-    const { written } = await run(stateWith(spoilt))
+    const { written } = await run(accountWith(spoilt))
     expect(readRecord(written?.metadata.annotations)?.history).toEqual([
       { operation: 'Mint', at: NOW_TEXT, by: 'jane@example.org' },
     ])
@@ -139,7 +139,7 @@ describe('a revoke', () => {
   test.each([undefined, accountSecret()])(
     'stores the value of a password that it does not answer',
     async (secret) => {
-      const { result, written, events } = await run(stateWith(secret), { operation: 'Revoke' })
+      const { result, written, events } = await run(accountWith(secret), { operation: 'Revoke' })
       expect(result).toEqual({
         ok: true,
         value: { username: 'web', password: undefined, issuedAt: NOW_TEXT, warnings: [] },
@@ -160,7 +160,7 @@ test.each(['Mint', 'Revoke'] as const)(
   async (operation) => {
     const edited = { ...rules, declaredBy: '00000000000000f9' }
     for (const secret of [undefined, accountSecret(), leftoverOf('Minted')]) {
-      const { written } = await run(stateWith(secret, { rules: edited }), { operation })
+      const { written } = await run(accountWith(secret, { rules: edited }), { operation })
       expect(written?.metadata.annotations).toMatchObject({
         'credentials.cozystack.io/declared-by': '00000000000000f9',
       })
@@ -170,7 +170,7 @@ test.each(['Mint', 'Revoke'] as const)(
 
 test('a dry run is sent as one, answers no password and is no event', async () => {
   for (const secret of [undefined, accountSecret(), leftoverOf('Minted')]) {
-    const { result, events, scripted } = await run(stateWith(secret), { dryRun: true })
+    const { result, events, scripted } = await run(accountWith(secret), { dryRun: true })
     expect(result).toMatchObject({ ok: true, value: { username: 'web', password: undefined } })
     expect(scripted.called()).toHaveLength(1)
     const options = [
@@ -189,7 +189,7 @@ describe('what holds the name', () => {
       accountSecret({ type: 'Opaque' }),
       accountSecret({ metadata: { annotations: {} } }),
     ]) {
-      const { result, called, events } = await run(stateWith(secret))
+      const { result, called, events } = await run(accountWith(secret))
       expect(result).toMatchObject({
         ok: false,
         failure: { reason: 'secret_foreign', name: CREDENTIAL, secret: SECRET },
@@ -202,12 +202,12 @@ describe('what holds the name', () => {
           regarding: { kind: 'HelmRelease', uid: RELEASE_UID },
         },
       ])
-      expect((await run(stateWith(secret), { dryRun: true })).events).toEqual([])
+      expect((await run(accountWith(secret), { dryRun: true })).events).toEqual([])
     }
   })
 
   test('SEC-03: when immutable is left alone and not created anew behind anybody’s back', async () => {
-    const { result, called } = await run(stateWith(accountSecret({ immutable: true })))
+    const { result, called } = await run(accountWith(accountSecret({ immutable: true })))
     expect(result).toEqual({
       ok: false,
       failure: { reason: 'secret_immutable', name: CREDENTIAL, secret: SECRET },
@@ -220,7 +220,7 @@ describe('what holds the name', () => {
       ...secret,
       metadata: { ...secret.metadata, deletionTimestamp: '2026-10-02T09:14:00Z' },
     }
-    const { result, called } = await run(stateWith(terminating))
+    const { result, called } = await run(accountWith(terminating))
     expect(result).toEqual({
       ok: false,
       failure: { reason: 'secret_terminating', name: CREDENTIAL, secret: SECRET },
@@ -236,7 +236,7 @@ describe('what holds the name', () => {
   ])(
     'when a leftover of origin %s is replaced and its history dropped; a warning: %s',
     async (origin, warned) => {
-      const { result, called, written, events } = await run(stateWith(leftoverOf(origin)))
+      const { result, called, written, events } = await run(accountWith(leftoverOf(origin)))
       expect(result).toMatchObject({ ok: true, value: { password: expect.stringMatching(P32) } })
       expect(called).toEqual(['deleteSecret', 'createSecret'])
       expect(readRecord(written?.metadata.annotations)?.history).toHaveLength(1)
@@ -248,7 +248,7 @@ describe('what holds the name', () => {
 
   test('when it is the Secret of a user who is no longer declared is replaced and never updated', async () => {
     const other = accountSecret({ data: { username: encodeData('WEB'), password: encodeData('theirs') } })
-    const { called } = await run(stateWith(other))
+    const { called } = await run(accountWith(other))
     expect(called).toEqual(['deleteSecret', 'createSecret'])
   })
 })
@@ -267,7 +267,7 @@ describe('preconditions', () => {
   ])(
     '%j that do not hold write nothing and say what happened',
     async (preconditions, secret, message, fields) => {
-      const { result, called, events } = await run(stateWith(secret), { preconditions })
+      const { result, called, events } = await run(accountWith(secret), { preconditions })
       expect(result).toEqual({
         ok: false,
         failure: { reason: 'credential_changed', name: CREDENTIAL, message, fields },
@@ -282,14 +282,14 @@ describe('preconditions', () => {
     { uid: 'secret-uid-1' },
     { uid: 'secret-uid-1', resourceVersion: '10' },
   ])('%j that hold let the mint through', async (preconditions) => {
-    expect((await run(stateWith(accountSecret()), { preconditions })).result).toMatchObject({ ok: true })
+    expect((await run(accountWith(accountSecret()), { preconditions })).result).toMatchObject({ ok: true })
   })
 })
 
 describe('nothing is written', () => {
   test('when the caller has gone, or the time is over, before the write', async () => {
     for (const secret of [undefined, accountSecret(), leftoverOf('Minted')]) {
-      const { result, called, events } = await run(stateWith(secret), { signal: gone })
+      const { result, called, events } = await run(accountWith(secret), { signal: gone })
       expect(result).toEqual({ ok: false, failure: { reason: 'caller_gone' } })
       expect(called).toEqual([])
       expect(events).toEqual([])
@@ -305,7 +305,7 @@ describe('nothing is written', () => {
         return reversing.derive(...given)
       },
     }
-    const { result, called } = await run(stateWith(undefined, { rules: { ...rules, format: slow } }), {
+    const { result, called } = await run(accountWith(undefined, { rules: { ...rules, format: slow } }), {
       signal: caller.signal,
     })
     expect(result).toEqual({ ok: false, failure: { reason: 'caller_gone' } })
@@ -320,7 +320,7 @@ describe('nothing is written', () => {
   ])('when the derived value %s', async (_, derive) => {
     const wrong = { ...reversing, name: 'wrong', derive }
     const { result, called, events } = await run(
-      stateWith(accountSecret(), { rules: { ...rules, format: wrong } }),
+      accountWith(accountSecret(), { rules: { ...rules, format: wrong } }),
     )
     expect(result).toEqual({ ok: false, failure: { reason: 'value_not_canonical', format: 'wrong' } })
     expect(called).toEqual([])
@@ -329,7 +329,7 @@ describe('nothing is written', () => {
 })
 
 test('OBS-02: the event is in the namespace of the application that it is about, and names who and which account', async () => {
-  const { events } = await run(stateWith(undefined))
+  const { events } = await run(accountWith(undefined))
   expect(events).toEqual([
     {
       type: 'Normal',
@@ -357,7 +357,7 @@ test('OBS-01: no failure and no event carries the password or the stored value',
     },
   }
   const state = (secret: StoredSecret | undefined) =>
-    stateWith(secret, { rules: { ...rules, format: watching } })
+    accountWith(secret, { rules: { ...rules, format: watching } })
   const failing: Partial<Kube> = {
     createSecret: async () => ({ ok: false, failure: { reason: 'kube_invalid', call: 'create Secret' } }),
     updateSecret: async () => ({ ok: false, failure: { reason: 'kube_timeout', call: 'update Secret' } }),

@@ -39,7 +39,7 @@ const intentFor = (write: Intent['write']): Intent => ({
   credential: CREDENTIAL,
   namespace: NAMESPACE,
   secretName: SECRET,
-  stored: STORED,
+  key: 'password',
   write,
   before: current,
 })

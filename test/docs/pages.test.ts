@@ -53,6 +53,13 @@ test('the blocks of engines are those that the engines are tested with', async (
   expect(shown).toEqual(definitions.map(({ credentials }) => ({ credentials })))
 })
 
+test.each([
+  ['README.md', 'postgres'],
+  ['docs/accounts.md', 'traefik'],
+])('%s shows the Secret of its example', async (page, example) => {
+  expect(await text(page)).toContain((await text(`examples/any-cluster/${example}.yaml`)).split('---')[0])
+})
+
 test('an overlay that a page shows names the version that there is', async () => {
   const { version } = JSON.parse(await text('package.json'))
   for (const page of ['docs/install-apiservice.md', 'docs/install-knative.md']) {
@@ -78,7 +85,9 @@ describe('commands are run, or the page says why they are not', () => {
       sandbox: 'test/docs/readme.test.ts',
       cluster: 'test/pods/knative.test.ts',
       served: 'test/pods/install.test.ts',
+      pods: 'test/plain/accounts.test.ts',
     },
+    'docs/accounts.md': { pods: 'test/plain/accounts.test.ts' },
     'docs/worker.md': {
       ci: 'test/docs/worker.test.ts',
       sandbox: 'test/docs/worker.test.ts',

@@ -51,7 +51,7 @@ describe('commands', { timeout: TIMEOUT_MS }, () => {
     const answers = await answersTo(script)
     expect(answers).toMatchObject([
       { status: { username: 'web', password: expect.stringMatching(/^[A-Za-z0-9]{32}$/) } },
-      { kind: 'CredentialList', items: [{ metadata: { name: 'postgres-orders.web' } }] },
+      { kind: 'CredentialList', items: [{ metadata: { name: 'orders.web' } }] },
       { kind: 'CredentialRequest', status: { username: 'web' } },
       { kind: 'Status', code: 409 },
       { kind: 'CredentialRequest', status: { username: 'web' } },

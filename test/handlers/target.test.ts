@@ -67,10 +67,10 @@ test('a target of 100,000 segments costs little', () => {
   expect(performance.now() - startedAt).toBeLessThan(500)
 })
 
-test('a path names a namespace and a credential, which splits at its first dot', () => {
+test('a path names a namespace and a credential', () => {
   expect(parseTarget('tenant-acme', 'postgres-orders.web')).toEqual({
     ok: true,
-    value: { namespace: 'tenant-acme', name: { release: 'postgres-orders', account: 'web' } },
+    value: { namespace: 'tenant-acme', name: 'postgres-orders.web' },
   })
 })
 
@@ -87,7 +87,6 @@ test.each([
   '',
   '.',
   '..',
-  'web',
   '.web',
   'orders.',
   'orders..web',

@@ -1,7 +1,8 @@
 import { encodeData } from '../../src/core/text.ts'
+import type { Target } from '../../src/credentials/account.ts'
 import type { AccountSecretOf } from '../../src/credentials/account-secret.ts'
 import type { Application } from '../../src/credentials/application.ts'
-import type { State, Target } from '../../src/credentials/state.ts'
+import { accountOf, type Served } from '../../src/credentials/declared-by-definition.ts'
 import type { CredentialRules } from '../../src/definitions/rules.ts'
 import type { Format } from '../../src/formats/format.ts'
 import type { HelmRelease, ObjectMeta, StoredSecret } from '../../src/k8s/objects.ts'
@@ -19,7 +20,7 @@ export const OTHER_RELEASE_UID = 'release-uid-0'
 export const NOW = Date.UTC(2026, 9, 2, 9, 14, 7, 123)
 export const NOW_TEXT = '2026-10-02T09:14:07Z'
 
-export const target: Target = { namespace: NAMESPACE, name: { release: 'postgres-orders', account: 'web' } }
+export const target: Target = { namespace: NAMESPACE, name: CREDENTIAL }
 
 export const application: Application = { group: 'apps.cozystack.io', kind: 'Postgres', name: 'orders' }
 
@@ -74,14 +75,15 @@ export const rules: CredentialRules = {
   declaredBy: DECLARED_BY,
 }
 
-export const stateWith = (secret: StoredSecret | undefined, more: Partial<State> = {}): State => ({
-  application,
-  release,
-  rules,
-  username: 'web',
-  secret,
-  ...more,
-})
+export const accountWith = (
+  secret: StoredSecret | undefined,
+  { username = 'web', ...more }: Partial<Served> & { username?: string } = {},
+) =>
+  accountOf(
+    { name: { release: 'postgres-orders', account: 'web' }, application, release, rules, ...more },
+    username,
+    secret,
+  )
 
 interface SecretChange extends Partial<Omit<StoredSecret, 'metadata'>> {
   readonly metadata?: Partial<ObjectMeta & { uid: string; resourceVersion: string }>

@@ -106,6 +106,7 @@ export function scriptedApp(
     definitions: {
       load: async () => ok(definitions),
       read: async () => ok(definitions),
+      wereNone: () => false,
       atHand: () => definitions,
     },
     graceMs: 600_000,

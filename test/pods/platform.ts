@@ -43,16 +43,22 @@ export async function inTemporaryFolder<T>(work: (folder: string) => Promise<T>)
   return work(folder).finally(() => rm(folder, { recursive: true, force: true }))
 }
 
+export async function installCloudNativePg(): Promise<void> {
+  await requireDisposableCluster()
+  const operator = await readManifests((await downloadManifests()).cloudNativePg)
+  await apply(operator.replace('imagePullPolicy: Always', 'imagePullPolicy: IfNotPresent'))
+}
+
 /** Flux's helm-controller, CloudNativePG, and the application "orders" with a user "web". */
 export async function setup(): Promise<void> {
-  await requireDisposableCluster()
-  const { platform, certManager, cloudNativePg } = await downloadManifests()
-  const operator = (await readManifests(cloudNativePg)).replace(
-    'imagePullPolicy: Always',
-    'imagePullPolicy: IfNotPresent',
+  await installCloudNativePg()
+  const { platform, certManager } = await downloadManifests()
+  await apply([platform, await readManifests(certManager)].join('\n---\n'))
+  // source-controller does not run, so the tests write the status of its objects.
+  const sources = ['OCIRepository', 'HelmChart', 'ExternalArtifact'].map((kind) =>
+    crdWithoutSchema('source.toolkit.fluxcd.io/v1', kind),
   )
-  await apply([operator, platform, await readManifests(certManager)].join('\n---\n'))
-  await apply([namespace('toolbox'), namespace(TENANT), ...Object.entries(SOURCES).map(sourceCrd)])
+  await apply([namespace('toolbox'), namespace(TENANT), ...sources])
   await established()
   await inTemporaryFolder(serveCharts)
   await apply(
@@ -73,24 +79,18 @@ async function requireDisposableCluster(): Promise<void> {
   if (!/^[^@]+\/[^@]+:[\w.-]+$/.test(image))
     throw new Error(`TEST_IMAGE must be REGISTRY/NAME:TAG, not ${image}`)
   const expected =
-    /^(kube-.*|default|local-path-storage|cnpg-system|knative-serving|mintonce|tenant-acme|toolbox)$/
+    /^(kube-.*|default|local-path-storage|cnpg-system|knative-serving|mintonce|tenant-.*|toolbox|traefik)$/
   const names = await kubectl('get namespaces -o jsonpath={.items[*].metadata.name}')
   const others = names.split(' ').filter((name) => !expected.test(name))
   if (others.length > 0)
     throw new Error(`this cluster is in use (namespace ${others[0]}): these tests need a new one`)
 }
 
-const SOURCES = {
-  OCIRepository: 'ocirepositories',
-  HelmChart: 'helmcharts',
-  ExternalArtifact: 'externalartifacts',
-}
-
-/** source-controller does not run, so the tests write the status of its objects. */
-function sourceCrd([kind, plural]: readonly [string, string]) {
-  const group = 'source.toolkit.fluxcd.io'
+export function crdWithoutSchema(apiVersion: string, kind: string) {
+  const [group, name] = apiVersion.split('/')
+  const plural = `${kind.toLowerCase().replace(/y$/, 'ie')}s`
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
-  const versions = [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }]
+  const versions = [{ name, served: true, storage: true, schema, subresources: { status: {} } }]
   const spec = { group, scope: 'Namespaced', names: { kind, plural }, versions }
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -152,6 +152,7 @@ export const deployed = (release: string): Promise<string> =>
 
 export async function installMariadbOperator(): Promise<void> {
   const { mariadb } = await downloadManifests()
+  await apply([namespace('toolbox')])
   await apply(await readManifests(join(mariadb, 'crds')))
   await established()
   const [repository, tag] = IMAGES.mariadbOperator.split(':')

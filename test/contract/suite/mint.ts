@@ -246,7 +246,7 @@ export function mint({ tenant }: Contract): void {
       await acme.release('Postgres', 'orders-system', { users: { web: {} } }, { labels })
       const answer = await acme.mint('postgres-orders-system.web')
       expect(answer.status).toBe(404)
-      expect(answer.body.message).toContain('"postgres-orders-system" is no application')
+      expect(answer.body.message).toContain('"postgres-orders-system" is not an application')
     })
 
     test('goes by the labels and not by the prefix of the name', async () => {

@@ -246,7 +246,6 @@ export function requests({ backend, tenant }: Contract): void {
       ['NAM-07: upper case', '/postgres-orders.Web/mint', 400],
       ['NAM-07: no account', '/postgres-orders./mint', 400],
       ['NAM-07: no release', '/.web/mint', 400],
-      ['NAM-07: no dot', '/postgres-orders/mint', 400],
       ['NAM-07: a dash in front', '/postgres-orders.-web/mint', 400],
       ['NAM-07: a dash behind', '/postgres-orders.web-/mint', 400],
       ['NAM-07: two dots', '/postgres-orders..web/mint', 400],

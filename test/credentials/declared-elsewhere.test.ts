@@ -51,3 +51,24 @@ describe.each([
     expect(place.reasons()).toEqual(['AccountSecretForeign'])
   })
 })
+
+test.each(['web', 'other'])(
+  'a sync, a sweep and adopt never write a Secret that declares itself (%s)',
+  async (user) => {
+    const place = await syncPlace()
+    await place.orders(users('web'))
+    if (user !== 'web') await place.sync()
+    await place.put(user, { origin: 'Revoked', owner: null, annotation: null })
+    await place.changeSecret(user, ({ metadata }) => {
+      metadata.annotations['credentials.cozystack.io/format'] = 'scram-sha-256'
+    })
+    const before = await place.secret(user)
+    await place.sync()
+    await place.deployed()
+    await place.sync()
+    place.pass(GRACE_MS)
+    await sweep(place.services, { by: BY })
+    await adopt(place.services.kube, { namespace: undefined, release: undefined }, { dryRun: false })
+    expect(await place.secret(user)).toEqual(before)
+  },
+)

@@ -1,19 +1,11 @@
 import { expect, test } from 'vitest'
 import { fail, ok, type Result } from '../../src/core/result.ts'
-import { readState } from '../../src/credentials/state.ts'
+import { readAccount } from '../../src/credentials/find-account.ts'
 import { createDefinitionLookup } from '../../src/definitions/lookup.ts'
 import type { Kube } from '../../src/k8s/kube.ts'
 import type { ApplicationDefinition, HelmRelease } from '../../src/k8s/objects.ts'
 import { definitionWith } from '../definitions/definition.ts'
-import {
-  accountSecret,
-  applicationLabels,
-  CREDENTIAL,
-  NAMESPACE,
-  release,
-  SECRET,
-  target,
-} from '../helpers/orders.ts'
+import { accountSecret, applicationLabels, CREDENTIAL, release, target } from '../helpers/orders.ts'
 import { scriptedKube } from '../helpers/scripted-kube.ts'
 
 const block = {
@@ -34,7 +26,7 @@ async function read(script: Partial<Kube> = {}) {
     maxAgeMs: 0,
     timeoutMs: 5000,
   })
-  const resolve = await readState({ kube: scripted.kube, definitions }, target, {})
+  const resolve = await readAccount({ kube: scripted.kube, definitions }, target, {})
   return { state: await resolve(), scripted }
 }
 
@@ -44,42 +36,17 @@ const changed = (metadata: Partial<HelmRelease['metadata']>, spec: object = rele
 })
 const reading = (found: HelmRelease | undefined): Partial<Kube> => ({ getHelmRelease: async () => ok(found) })
 
-test('the state of an account is its release, its rules, its user and its Secret, by their names', async () => {
-  const { state, scripted } = await read()
-  expect(state).toMatchObject({
-    ok: true,
-    value: {
-      application: { group: 'apps.cozystack.io', kind: 'Postgres', name: 'orders' },
-      release,
-      rules: { definition: 'postgres' },
-      username: 'web',
-      secret: { metadata: { name: SECRET } },
-    },
-  })
-  expect(scripted.argumentsOf('getHelmRelease')).toEqual([[NAMESPACE, 'postgres-orders', {}]])
-  expect(scripted.argumentsOf('getSecret')).toEqual([[NAMESPACE, SECRET, {}]])
-})
-
-test('an account without a Secret has a state too', async () => {
-  const { state } = await read({ getSecret: async () => ok(undefined) })
-  expect(state).toMatchObject({ ok: true, value: { secret: undefined } })
-})
-
 test.each<[what: string, script: Partial<Kube>, why: RegExp]>([
   ['there is no release', reading(undefined), /no HelmRelease "postgres-orders"/],
-  ['the release is no application', reading(changed({ labels: {} })), /is no application/],
+  ['the release is not an application', reading(changed({ labels: {} })), /is not an application/],
   [
     'the release is of another group',
     reading(
       changed({ labels: { ...applicationLabels, 'apps.cozystack.io/application.group': 'example.org' } }),
     ),
-    /is no application/,
+    /is not an application/,
   ],
-  [
-    'its kind has no definition',
-    { listDefinitions: async () => ok([]) },
-    /kind Postgres have no minted credentials/,
-  ],
+  ['its kind has no definition', { listDefinitions: async () => ok([]) }, /it belongs to a HelmRelease/],
   [
     'its definition has no block',
     { listDefinitions: async () => ok([definitionWith(undefined)]) },
@@ -148,7 +115,7 @@ test('CLI-09: an account that a definition no longer has is refused once the lis
     listDefinitions: async () => ok([definitionWith({ ...block, accounts })]),
   })
   const definitions = createDefinitionLookup({ kube, now: () => now, maxAgeMs: 30_000, timeoutMs: 5000 })
-  const stateNow = async () => (await readState({ kube, definitions }, target, {}))()
+  const stateNow = async () => (await readAccount({ kube, definitions }, target, {}))()
   expect(await stateNow()).toMatchObject({ ok: true })
   accounts = [{ kind: 'Static', name: 'other' }]
   now += 30_000

@@ -1,0 +1,30 @@
+import type { NamedFormat } from '../formats/format.ts'
+import type { KubeEvent, Secret } from '../k8s/objects.ts'
+import type { Holder } from './account-secret.ts'
+import type { Application } from './application.ts'
+import type { AccountRecord } from './record.ts'
+
+/** Names a Credential. */
+export interface Target {
+  readonly namespace: string
+  readonly name: string
+}
+
+/** What a mint needs to know about an account, however it is declared: see `declared-by-*.ts`. */
+export interface Account {
+  readonly username: string
+  readonly format: NamedFormat
+  /** Set when the stored value reaches the chart as a Helm value. */
+  readonly valuesPath?: string | undefined
+  readonly application?: Application | undefined
+  /** The object that declares the account. Warning events go there. */
+  readonly declaration: KubeEvent['regarding']
+  /** Where the event for a mint or revoke goes, if not to the declaration. */
+  readonly regarding?: KubeEvent['regarding'] | undefined
+  readonly holder: Holder
+  /** The key of `data` that gets the stored value. */
+  readonly key: string
+  /** The Secret to write: the holder changed if it is ours, otherwise a new one. */
+  readonly secretWith: (stored: string, record: AccountRecord) => Secret
+  readonly warnings: readonly string[]
+}

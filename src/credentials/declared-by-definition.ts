@@ -1,0 +1,79 @@
+/** Accounts that `spec.credentials` of an ApplicationDefinition finds in a HelmRelease. */
+import { textAt } from '../core/json.ts'
+import { ok, type Result } from '../core/result.ts'
+import { resolveDeclared } from '../definitions/resolve.ts'
+import type { CredentialRules } from '../definitions/rules.ts'
+import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
+import type { Account } from './account.ts'
+import { changedSecret, holderOf, newSecret } from './account-secret.ts'
+import { findAccount, isPlatformAccount, ownUsername } from './accounts.ts'
+import { type Application, isSuspended, KIND_LABEL } from './application.ts'
+import { regardingApplication, regardingRelease } from './events.ts'
+import { type CredentialName, secretNameOf } from './naming.ts'
+
+/** A Credential's name, and the application that it points to. */
+export interface Served {
+  readonly name: CredentialName
+  readonly application: Application
+  readonly release: HelmRelease
+  readonly rules: CredentialRules
+}
+
+/** A mint needs a declared account. For a revoke, an account Secret of this release is enough. */
+export async function declaredByDefinition(
+  served: Served,
+  secret: StoredSecret | undefined,
+  isRevoke: boolean,
+): Promise<Result<Account>> {
+  const { name, application, release, rules } = served
+  const declared = await resolveDeclared(rules, release)
+  const found = findAccount(declared, name)
+  if (found.ok) return ok(accountOf(served, found.value.username, secret))
+  if (!isRevoke || isPlatformAccount(declared, name)) return found
+  // A Secret made for another kind needs that kind's format.
+  if (textAt(secret, 'metadata', 'labels', KIND_LABEL) !== application.kind) return found
+  const username = secret && ownUsername(secret, name, release)
+  return username === undefined ? found : ok(accountOf(served, username, secret, true))
+}
+
+export function accountOf(
+  { name, application, release, rules }: Served,
+  username: string,
+  secret: StoredSecret | undefined,
+  isUndeclared?: true,
+): Account {
+  const { format, valuesPath, secretLabels, declaredBy } = rules
+  const { namespace = '', uid } = release.metadata
+  const of = {
+    name: secretNameOf(name),
+    namespace,
+    username,
+    application,
+    release,
+    secretLabels,
+    declaredBy,
+    isUndeclared,
+  }
+  const holder = holderOf(secret, username, uid)
+  const undeclared = `user ${JSON.stringify(username)} has no valid declaration, so the engine may no longer read its Secret: check that the old password is refused`
+  return {
+    username,
+    format,
+    valuesPath,
+    application,
+    declaration: regardingRelease(release),
+    regarding: regardingApplication(application, release),
+    holder,
+    key: 'password',
+    secretWith: (stored, record) =>
+      holder.is === 'ours' ? changedSecret(of, holder.secret, stored, record) : newSecret(of, stored, record),
+    warnings: [...(isUndeclared ? [undeclared] : []), ...suspensionWarnings(release)],
+  }
+}
+
+export const suspensionWarnings = (release: HelmRelease): readonly string[] =>
+  isSuspended(release)
+    ? [
+        `HelmRelease ${release.metadata.name} is suspended: an engine that is wired through Helm values applies the new password when it is resumed`,
+      ]
+    : []

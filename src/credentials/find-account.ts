@@ -1,0 +1,86 @@
+import { fail, ok, type Result } from '../core/result.ts'
+import type { DefinitionLookup, Definitions } from '../definitions/lookup.ts'
+import type { CallOptions, Kube } from '../k8s/kube.ts'
+import type { HelmRelease } from '../k8s/objects.ts'
+import type { Account, Target } from './account.ts'
+import { applicationOf } from './application.ts'
+import { declaredByDefinition, type Served } from './declared-by-definition.ts'
+import { declaredBySecret } from './declared-by-secret.ts'
+import { declaredByTemplate } from './declared-by-template.ts'
+import { parseCredentialName, SECRET_SUFFIX } from './naming.ts'
+
+interface Readers {
+  readonly kube: Pick<Kube, 'getCredentialTemplate' | 'getHelmRelease' | 'getSecret'>
+  readonly definitions: DefinitionLookup
+}
+
+/**
+ * Reads everything that can declare an account, in one round trip. Call the returned function only after the access
+ * review has allowed the request: it may call webhooks, and its failures describe the cluster.
+ *
+ * A template wins over a definition, and a definition over the Secret. So creating a Secret never gives access to an
+ * account of the platform.
+ */
+export async function readAccount(
+  { kube, definitions }: Readers,
+  target: Target,
+  { isRevoke = false, ...options }: CallOptions & { readonly isRevoke?: boolean },
+): Promise<() => Promise<Result<Account>>> {
+  const { namespace, name } = target
+  const loading = definitions.load(options)
+  const [release, known, secret, template] = await Promise.all([
+    readRelease({ kube, definitions }, target, loading, options),
+    loading,
+    kube.getSecret(namespace, `${name}${SECRET_SUFFIX}`, options),
+    kube.getCredentialTemplate(namespace, name, options),
+  ])
+  return async () => {
+    if (!secret.ok) return secret
+    if (!template.ok) return template
+    if (template.value)
+      return declaredByTemplate(template.value, secret.value, release.ok ? release.value : undefined)
+    if (!known.ok) return known
+    const served = findServed(name, release, known.value)
+    if (!served.ok) return served
+    if ('rules' in served.value) return declaredByDefinition(served.value, secret.value, isRevoke)
+    return declaredBySecret(name, secret.value, served.value.whyNot)
+  }
+}
+
+/** A cluster without definitions gives the function no right to read HelmReleases, so it does not keep asking. */
+async function readRelease(
+  { kube, definitions }: Readers,
+  { namespace, name }: Target,
+  loading: Promise<Result<Definitions>>,
+  options: CallOptions,
+): Promise<Result<HelmRelease | undefined>> {
+  const release = parseCredentialName(name)?.release
+  if (release === undefined) return ok(undefined)
+  if (definitions.wereNone() && (await loading.then((known) => known.ok && known.value.kinds.length === 0)))
+    return ok(undefined)
+  const read = await kube.getHelmRelease(namespace, release, options)
+  return !read.ok && read.failure.reason === 'kube_not_served' ? ok(undefined) : read
+}
+
+/** The application that a definition serves under this name. A wrong definition fails: it must not leave the decision to a Secret. */
+function findServed(
+  credential: string,
+  read: Result<HelmRelease | undefined>,
+  { kinds, rulesFor }: Definitions,
+): Result<Served | { readonly whyNot?: string }> {
+  const name = parseCredentialName(credential)
+  if (name === undefined || kinds.length === 0) return ok({})
+  if (!read.ok) return kinds.map(rulesFor).every((each) => each.ok && !each.value) ? ok({}) : read
+  const release = read.value
+  if (release === undefined) return ok({ whyNot: `there is no HelmRelease "${name.release}"` })
+  const application = applicationOf(release)
+  if (application === undefined) return ok({ whyNot: `HelmRelease "${name.release}" is not an application` })
+  const rules = rulesFor(application.kind)
+  if (!rules.ok) return rules
+  if (!rules.value)
+    return ok({ whyNot: `applications of kind ${application.kind} have no minted credentials` })
+  if (release.metadata.deletionTimestamp !== undefined) {
+    return fail({ reason: 'release_terminating', name: credential, release: name.release })
+  }
+  return ok({ name, application, release, rules: rules.value })
+}

@@ -1,0 +1,30 @@
+/** Who an account Secret belongs to: a HelmRelease, a CredentialTemplate, or whoever deployed it. */
+import { own, textAt } from '../core/json.ts'
+import type { ObjectMeta, OwnerReference, Secret } from '../k8s/objects.ts'
+
+export const RELEASE_UID = 'credentials.cozystack.io/release-uid'
+/** Set on Secrets that declare themselves and on those of templates, never on those of a definition. */
+export const FORMAT = 'credentials.cozystack.io/format'
+
+const isOfKind = (group: string, kind: string) => (owner: unknown) =>
+  own(owner, 'kind') === kind && textAt(owner, 'apiVersion')?.split('/')[0] === group
+
+export const isHelmRelease = isOfKind('helm.toolkit.fluxcd.io', 'HelmRelease')
+export const isTemplate = isOfKind('cozystack.io', 'CredentialTemplate')
+
+export const ownersOf = ({ ownerReferences }: ObjectMeta): readonly OwnerReference[] =>
+  Array.isArray(ownerReferences) ? ownerReferences : []
+
+/** Every UID that says which release the Secret belongs to. */
+export function releaseUidsOf(metadata: ObjectMeta): readonly unknown[] {
+  const owners = ownersOf(metadata).filter(isHelmRelease)
+  const annotated = textAt(metadata.annotations, RELEASE_UID)
+  return [...owners.map(({ uid }) => uid), ...(annotated === undefined ? [] : [annotated])]
+}
+
+/** Undefined when the Secret does not say. */
+export function declarerOf({ metadata }: Secret): 'template' | 'definition' | 'secret' | undefined {
+  if (ownersOf(metadata).some(isTemplate)) return 'template'
+  if (releaseUidsOf(metadata).length > 0) return 'definition'
+  return own(metadata.annotations, FORMAT) === undefined ? undefined : 'secret'
+}

@@ -1,0 +1,127 @@
+/** The README and docs/accounts.md, word for word, on a cluster without Cozystack, Flux or cert-manager. */
+import { cp, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { Followed } from '../cluster/follow.ts'
+import { succeed } from '../control-plane/command.ts'
+import { apply, get, kubectl, retry } from '../pods/cluster.ts'
+import { open } from '../pods/install.ts'
+import {
+  crdWithoutSchema,
+  installCloudNativePg,
+  installMariadbOperator,
+  inTemporaryFolder,
+} from '../pods/platform.ts'
+
+const EXAMPLES = 'examples/any-cluster'
+const TRAEFIK_KINDS =
+  'IngressRoute IngressRouteTCP IngressRouteUDP Middleware MiddlewareTCP ServersTransport ServersTransportTCP TLSOption TLSStore TraefikService'
+
+let readme: Followed
+let accounts: Followed
+
+const plugin = async (verb: string, ...args: readonly string[]) =>
+  (await succeed(join(readme.folder, `bin/kubectl-${verb}`), args)).trim()
+const mint = (name: string, ...more: readonly string[]) => plugin('mint', name, '-o', 'password', ...more)
+const psql = (password: string) =>
+  kubectl(
+    'exec orders-1 -c postgres -- psql',
+    `host=orders-rw user=web dbname=app password=${password}`,
+    '-Atc',
+    'select user',
+  ).catch(String)
+const curl = (password: string, address: string) =>
+  kubectl(
+    `exec wiki -- curl -s -o /dev/null -w %{http_code} -H Host:localhost -u admin:${password} http://${address}/`,
+  )
+const addressOf = async (pods: string, port: number) => `${(await get(pods)).items[0].status.podIP}:${port}`
+
+beforeAll(async () => {
+  await installCloudNativePg()
+  readme = await open('README.md')
+  // The reader is still in the same shell.
+  accounts = await open('docs/accounts.md', (block) => `cd ${readme.folder}; PATH=$PWD/bin:$PATH\n${block}`)
+})
+
+afterAll(async () => {
+  await kubectl('delete --ignore-not-found -k deploy/standalone')
+  await Promise.all([readme?.remove(), accounts?.remove()])
+})
+
+test('from an empty cluster to a login to PostgreSQL', async () => {
+  expect(await kubectl('api-versions')).not.toMatch(/^cozystack|fluxcd|cert-manager/m)
+  const printed = await readme.run('On a cluster')
+  expect(printed).toMatch(/^web$/m)
+  expect(await kubectl('get credentials')).toMatch(/orders\.web +<none> +web +Minted/)
+})
+
+test('the check accepts every example, without a warning', async () => {
+  expect(await accounts.run('A Secret that declares itself')).toMatch(/^(.*: ok: .*\n){4}$/)
+})
+
+test('a login through Traefik', async () => {
+  await apply(TRAEFIK_KINDS.split(' ').map((kind) => crdWithoutSchema('traefik.io/v1alpha1', kind)))
+  await apply(await readFile(join(import.meta.dirname, 'traefik.yaml'), 'utf8'))
+  await retry(() => kubectl('get middlewares,ingressroutes'))
+  expect(await accounts.run('Traefik')).toContain('Welcome to nginx')
+})
+
+test('a login to nginx', async () => {
+  expect(await accounts.run('nginx')).toContain('Welcome to nginx')
+  expect(await curl('wrong', await addressOf('pods --field-selector=metadata.name=site', 8080))).toBe('401')
+})
+
+test('kubectl apply, server-side apply and helm upgrade keep the passwords; a revoke ends them', async () => {
+  const traefik = await addressOf('-n traefik pods', 8000)
+  const [database, web] = [await mint('orders.web'), await mint('wiki.admin')]
+  const logins = async () => [await psql(database), await curl(web, traefik)]
+  await retry(async () => expect(await logins()).toEqual(['web\n', '200']))
+  const stored = () =>
+    kubectl(
+      'get secret orders.web.account wiki.admin.account site.admin.account -o jsonpath={..data}{..credentials\\.cozystack\\.io/history}',
+    )
+  const before = await stored()
+  expect(before).toMatch(/password.*users.*auth.*Mint/)
+
+  await inTemporaryFolder(async (chart) => {
+    const templates = join(chart, 'templates')
+    await cp(EXAMPLES, templates, { recursive: true, filter: (file) => !file.includes('mariadb') })
+    await writeFile(join(chart, 'Chart.yaml'), '{apiVersion: v2, name: examples, version: 1.0.0}')
+    const helm = `helm upgrade --install --take-ownership examples ${chart}`
+    for (const line of [
+      `kubectl apply -f ${templates}`,
+      `kubectl apply --server-side -f ${templates}`,
+      helm,
+      helm,
+      `${helm} --server-side=false`,
+    ]) {
+      await succeed('sh', ['-c', line])
+      expect([await stored(), await logins()], line).toEqual([before, ['web\n', '200']])
+    }
+  })
+
+  const [, hash = ''] = atob((await get('secret wiki.admin.account')).data.users)
+    .trim()
+    .split(':')
+  expect(await curl(hash, traefik)).toBe('401')
+  for (const name of ['orders.web', 'wiki.admin']) await plugin('revoke', name)
+  await retry(async () =>
+    expect(await logins()).toEqual([expect.stringContaining('authentication failed'), '401']),
+  )
+})
+
+test("Kubernetes' role admin may mint; edit may write Secrets, but not mint", async () => {
+  for (const role of ['view', 'edit', 'admin'])
+    await kubectl(`create rolebinding ${role} --clusterrole=${role} --user=${role}`)
+  expect(await kubectl('get credentials --as=view')).toContain('orders.web')
+  await kubectl('create secret generic other.account --from-literal=username=web --as=edit')
+  await expect(mint('orders.web', '--as=edit')).rejects.toThrow('cannot create resource')
+  await expect(mint('other', '--as=admin')).rejects.toThrow('create a Secret "other.account" with the label')
+  expect(await mint('orders.web', '--as=admin')).toHaveLength(32)
+})
+
+test('a login to MariaDB', async () => {
+  await installMariadbOperator()
+  expect(await accounts.run('MariaDB')).toContain('web@%')
+  expect(accounts.left()).toEqual([])
+})
