@@ -215,7 +215,7 @@ describe('docs/callers/curl.md', () => {
   test('the other calls say what their comments say', async () => {
     const done = await paste(TOKEN, CALL, MINT, `mint ${WEB} > /dev/null`, OTHERS, REVOKE)
     expect(done).toMatchObject({ code: 0, stderr: '' })
-    const [row = '', newest = ''] = done.stdout.split('\n')
+    const [, row = '', newest = ''] = done.stdout.split('\n')
     expect(row.split('\t')).toEqual([WEB, 'Minted', expect.stringMatching(/Z$/), 'jane@example.org'])
     expect(newest).toMatch(/^\d{4}-.*Z Mint by jane@example\.org$/)
     expect(done.stdout.trim().split('\n').slice(-2)).toEqual(['web', expect.stringMatching(/^\d{4}-.*Z$/)])
@@ -310,7 +310,7 @@ describe('docs/callers/curl.md', () => {
     asked = []
     const done = await paste(TOKEN, CALL, PAGES)
     expect(done).toMatchObject({ code: 0, stderr: '' })
-    expect(done.stdout.trim().split('\n')).toEqual(['postgres-orders.report', WEB])
+    expect(done.stdout.trim().split('\n')).toEqual(['orders.web', 'postgres-orders.report', WEB])
     expect(asked).toHaveLength(2)
   })
 })

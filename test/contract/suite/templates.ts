@@ -105,8 +105,8 @@ export function templates({ tenant, backend }: Contract): void {
       await render(acme)
       const platform = (operation?: 'Mint' | 'Revoke') =>
         platformWrites(backend().admin, acme, WEB, operation)
-      const ours = async (verb: 'mint' | 'revoke') => {
-        const { status, body } = await acme[verb](WEB)
+      const ours = async (round: number) => {
+        const { status, body } = await acme[round % 7 === 0 ? 'revoke' : 'mint'](WEB)
         expect([201, 409]).toContain(status)
         return { wrote: status === 201, password: body.status.password }
       }
@@ -123,7 +123,7 @@ export function templates({ tenant, backend }: Contract): void {
         const theirs = () =>
           round % 2 === 0 ? relabel(round) : platform(round % 5 === 0 ? 'Revoke' : 'Mint')
         const [we, they] = await Promise.all([
-          ours(round % 7 === 0 ? 'revoke' : 'mint'),
+          ours(round),
           sleep((round % 9) * 3).then(theirs),
         ])
         // Only a changed template gives the controller work, and only once.
