@@ -4,17 +4,16 @@ import type { CallOptions, Kube, Subject } from '../k8s/kube.ts'
 import type { Caller } from './authenticator.ts'
 
 export interface AuthorizeOptions extends CallOptions {
-  /** kube-apiserver has asked the very same before it forwarded the request. */
+  /** kube-apiserver authorized the same access before it forwarded the request. */
   readonly isAskedUpstream?: boolean
 }
 
-/** Allowed everything, by every authorizer of kube-apiserver (`k8s.io/apiserver/pkg/authentication/user`). */
+/** kube-apiserver allows this group everything (`k8s.io/apiserver/pkg/authentication/user`). */
 const MASTERS = 'system:masters'
 
 /**
- * Asks the cluster whether the caller, with its uid, all of its groups and its extra, may do this
- * (`authorization.k8s.io/v1` SubjectAccessReview). Asked anew every time: no answer is kept. Fails with `forbidden`
- * unless the answer is yes; a failure of the review itself is passed on, and is no answer.
+ * Authorizes a caller with a SubjectAccessReview. Answers are never cached. Fails with `forbidden` unless
+ * access is allowed; if the review itself fails, that failure is passed on.
  */
 export const createAuthorize =
   ({ kube }: { readonly kube: Pick<Kube, 'reviewAccess'> }) =>
@@ -31,9 +30,9 @@ export const createAuthorize =
   }
 
 /**
- * White space around a header's value is lost on the way (RFC 9110, section 5.5): the harmless group " system:masters"
- * of a certificate arrives as the mightiest there is. So it counts only where kube-apiserver, which saw the name
- * as it was, has allowed the same already.
+ * HTTP trims header values (RFC 9110, section 5.5), so the harmless group " system:masters" arrives from the
+ * front proxy as the real one. It therefore counts only if kube-apiserver, which saw the original name, has
+ * already allowed the same access.
  */
 function subjectOf(caller: Caller, isAskedUpstream: boolean): Subject {
   const { username, uid, groups, extra } = caller

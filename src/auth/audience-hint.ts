@@ -1,6 +1,6 @@
 import { at, textsOf } from '../core/json.ts'
 
-/** Tells the holder of a token for someone else what to ask its issuer for. */
+/** The hint for a caller whose token has the wrong audience. */
 export function askForAudience(audiences: readonly string[]): string {
   const quoted = audiences.map((audience) => JSON.stringify(audience))
   return quoted.length === 1
@@ -8,11 +8,10 @@ export function askForAudience(audiences: readonly string[]): string {
     : `ask for a token with one of the audiences ${quoted.join(', ')}`
 }
 
-/** The same for a ServiceAccount, with the command that gets one. */
 export const askForServiceAccountToken = (audiences: readonly string[]): string =>
   `${askForAudience(audiences)}: kubectl create token NAME --audience ${audiences[0]}`
 
-/** `aud` of a claims set (RFC 7519, section 4.1.3): a text or a list of texts. */
+/** `aud` is a string or a list of strings (RFC 7519, section 4.1.3). */
 export function audiencesOf(claims: unknown): readonly string[] {
   const audience = at(claims, 'aud')
   return typeof audience === 'string' ? [audience] : textsOf(audience)

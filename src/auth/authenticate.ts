@@ -4,8 +4,8 @@ import type { Authenticator, Caller, Presented } from './authenticator.ts'
 import { refuse } from './refuse.ts'
 
 /**
- * Asks one authenticator after the other who is calling. The first that knows, or refuses, has the last word. Fails
- * with `unauthenticated` when nobody knows: there is no anonymous caller.
+ * Tries the authenticators in order, until one accepts or refuses. If none does, fails with
+ * `unauthenticated`: there are no anonymous callers.
  */
 export const createAuthenticate =
   (authenticators: readonly Authenticator[]) =>
@@ -14,18 +14,18 @@ export const createAuthenticate =
       const asked = await authenticate(presented)
       if (!asked.ok) return asked
       if (asked.value === undefined) continue
-      // An access review about nobody in a mighty group is allowed.
+      // An access review could allow an empty username because of its groups.
       return asked.value.username === '' ? refuse(`${name}: an empty username`) : ok(asked.value)
     }
     return refuse(presented.token === undefined ? 'no credentials' : 'nobody knows the token')
   }
 
-/** RFC 9110, section 11.1: the scheme in any case. A token is visible ASCII; a comma is where headers were joined. */
+/** The scheme is case-insensitive (RFC 9110, section 11.1). A comma means that headers were joined. */
 const BEARER = /^bearer +([!-+\--~]+)$/i
 
 /**
- * The bearer token of a request (RFC 6750, section 2.1), or none when it has no Authorization header. A header of
- * another kind is `refused`: its sender believes to have said who they are.
+ * Reads the bearer token (RFC 6750, section 2.1). Any other Authorization header is refused rather than
+ * ignored, because its sender expects to be identified by it.
  */
 export function presentedBy(headers: HeaderFields): Pick<Presented, 'token' | 'refused'> {
   const header = headers.get('Authorization')
@@ -38,7 +38,7 @@ export function presentedBy(headers: HeaderFields): Pick<Presented, 'token' | 'r
   return { token: undefined, refused: refuse(why, 'send one header "Authorization: Bearer TOKEN"') }
 }
 
-/** Ends the search when there is an Authorization header that nobody could read. */
+/** Stops the chain when the Authorization header is malformed. */
 export const authorizationHeader: Authenticator = {
   name: 'authorization-header',
   authenticate: async ({ refused }) => refused ?? ok(undefined),

@@ -14,24 +14,23 @@ import {
 } from './config-field.ts'
 import { hasCredentials, isClusterHost, isSecure, urlOf, withoutSlash } from './issuer-url.ts'
 
-/** An issuer of tokens that are checked here, without asking the cluster. */
+/** An issuer whose tokens are verified locally, without a TokenReview. */
 export interface IssuerConfig extends ClaimRules {
-  /** Compared with a token's `iss` character by character. */
+  /** Must equal a token's `iss` exactly. */
   readonly url: string
-  /** Where the discovery document is read when it is not at its well-known place. */
+  /** Overrides the well-known URL of the discovery document. */
   readonly discoveryUrl: string | undefined
-  /** Where the keys are read, whatever a discovery document says. */
+  /** The URL of the key set. When set, discovery is skipped. */
   readonly keySetUrl: string | undefined
-  /** PEM. Undefined: the authorities that the runtime trusts. */
+  /** PEM. Defaults to the CAs that the runtime trusts. */
   readonly certificateAuthority: string | undefined
-  /** A token must be for one of these. */
   readonly audiences: readonly string[]
 }
 
 export interface AuthenticationConfigOptions {
-  /** Addresses of key sets, by `jwt[].issuer.url`. The upstream shape has no field for one. */
+  /** Key set URLs by `jwt[].issuer.url`. Upstream has no such field. */
   readonly keySetUrls?: ReadonlyMap<string, string>
-  /** Issuers whose tokens are the cluster's to check, beside the names that every cluster gives itself. */
+  /** The cluster's own issuers, in addition to the default `kubernetes.default` names. */
   readonly serviceAccountIssuers?: readonly string[]
   /** Accepts `http` on loopback addresses. For tests and local development. */
   readonly allowLoopbackHttp?: boolean
@@ -45,10 +44,10 @@ const API_VERSIONS = ['apiserver.config.k8s.io/v1', 'apiserver.config.k8s.io/v1b
 const MAX_ISSUERS = 64
 
 /**
- * Reads a kube-apiserver `AuthenticationConfiguration` with upstream's rules
- * (`k8s.io/apiserver/pkg/apis/apiserver/validation`), so that one file means the same people in both places. Refused,
- * where upstream accepts: CEL, anonymous access, prefixes in `system:`, and the cluster's own ServiceAccount issuer,
- * whose tokens only a TokenReview can know to be revoked. Every mistake is named, by its path.
+ * Parses kube-apiserver's `AuthenticationConfiguration` (`k8s.io/apiserver/pkg/apis/apiserver/validation`),
+ * and reports every problem with its path. Unlike upstream it refuses CEL, anonymous access,
+ * `egressSelectorType`, `system:` prefixes and the cluster's ServiceAccount issuer, whose revoked tokens only
+ * a TokenReview detects.
  */
 export function parseAuthenticationConfig(
   document: unknown,
@@ -81,7 +80,7 @@ function checkType(root: Field): void {
   }
 }
 
-/** No credential is ever served to an unnamed caller, so a file that asks for it is not read as if it did not. */
+/** Anonymous callers are never served, so refuse the setting rather than ignore it. */
 function checkAnonymous(field: Field): void {
   checkKeys(field, ['enabled', 'conditions'])
   const enabled = childOf(field, 'enabled')

@@ -3,19 +3,18 @@ import type { ClientCertificate } from '../core/http.ts'
 import type { Failed, Result } from '../core/result.ts'
 import type { Subject } from '../k8s/kube.ts'
 
-/** Who is calling, as an access review wants it. `username` is never empty. */
+/** An authenticated caller. `username` is never empty. */
 export interface Caller extends Subject {
-  /** Who it really was, when the caller acts as another (Kubernetes impersonation). */
+  /** The real user, under Kubernetes impersonation. */
   readonly impersonator?: string
-  /** kube-apiserver has authenticated the caller, and told so through its front proxy. */
+  /** Set when kube-apiserver authenticated the caller and forwarded the request. */
   readonly vouchedBy?: 'front-proxy'
 }
 
-/** What a request brought that may say who is calling. */
+/** The credentials that came with a request. */
 export interface Presented {
-  /** The bearer token (RFC 6750), if there is one. */
   readonly token: string | undefined
-  /** Why the Authorization header says nobody's name, if it does not. */
+  /** Set when the Authorization header is malformed. */
   readonly refused?: Failed
   readonly headers?: HeaderLines
   readonly clientCertificate?: ClientCertificate
@@ -23,8 +22,7 @@ export interface Presented {
 }
 
 /**
- * One way to know a caller. A failure is final: no later authenticator is asked. Undefined means "not mine": the
- * next one is asked.
+ * One way to identify a caller. A failure is final; undefined passes the request to the next authenticator.
  */
 export interface Authenticator {
   readonly name: string

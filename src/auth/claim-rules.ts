@@ -13,17 +13,17 @@ import {
 
 interface PrefixedClaim {
   readonly claim: string
-  /** Put before every value. May be empty. */
+  /** May be empty. */
   readonly prefix: string
 }
 
-/** What a token's claims must be and mean. */
+/** How a token's claims are validated and mapped to a user. */
 export interface ClaimRules {
   readonly username: PrefixedClaim
   readonly groups: PrefixedClaim | undefined
   /** The claim that holds the uid. */
   readonly uid: string | undefined
-  /** Claims that must be there with exactly this text. */
+  /** Claims that must have exactly these values. */
   readonly requiredClaims: ReadonlyMap<string, string>
 }
 
@@ -41,7 +41,7 @@ export function readClaimRules(entry: Field): ClaimRules {
   const username = childOf(mappings, 'username')
   const userRules = childOf(entry, 'userValidationRules')
   const extra = childOf(mappings, 'extra')
-  // An extra mapping has nothing but a `valueExpression`.
+  // Both fields consist of CEL expressions.
   for (const field of [extra, userRules]) {
     if (itemsOf(field).length > 0) forbidden(field, NO_CEL)
   }
@@ -89,7 +89,7 @@ function readRequiredClaims(rules: Field): ReadonlyMap<string, string> {
     if (!hasEither(rule)) required(rule, 'claim is required')
     if (!claim) continue
     if (claims.has(claim)) duplicate(claimField)
-    // Upstream: with no requiredValue the claim must be there, and be the empty string.
+    // As upstream: without `requiredValue`, the claim must be the empty string.
     claims.set(claim, textOf(childOf(rule, 'requiredValue')) ?? '')
   }
   return claims

@@ -9,9 +9,9 @@ import { refuse } from './refuse.ts'
 type Rules = Pick<IssuerConfig, keyof ClaimRules>
 
 /**
- * Who the verified claims of a token say is calling, by kube-apiserver's rules (`k8s.io/apiserver`, the `oidc`
- * authenticator), and stricter in two: no name of Kubernetes' own (`system:`), and none that reads differently
- * elsewhere. What is wrong with one group is wrong with the token: a caller never has only some of its groups.
+ * Maps verified claims to a caller, like kube-apiserver's `oidc` authenticator. It also refuses `system:`
+ * names and names that fail `isCleanName`. One bad group rejects the token, so a caller never has only some
+ * of its groups.
  */
 export function callerFrom(claims: Json, rules: Rules): Result<Caller> {
   if (isServiceAccountToken(claims)) {
@@ -34,8 +34,8 @@ export function callerFrom(claims: Json, rules: Rules): Result<Caller> {
 }
 
 /**
- * `kubernetes.io`, or `kubernetes.io/serviceaccount/…` in the tokens of Secrets. They are revoked by deleting what
- * they are bound to, and a signature knows nothing of that (KEP-1205).
+ * A ServiceAccount token is revoked by deleting the object that it is bound to (KEP-1205), which a signature
+ * check cannot detect. Legacy tokens have `kubernetes.io/serviceaccount/…` claims.
  */
 const isServiceAccountToken = (claims: Json): boolean =>
   Object.keys(claims).some((claim) => claim === 'kubernetes.io' || claim.startsWith('kubernetes.io/'))
@@ -46,13 +46,13 @@ const missingClaim = (claims: Json, required: ReadonlyMap<string, string>): stri
 function usernameFrom(claims: Json, { claim, prefix }: Rules['username']): Result<string> {
   const value = own(claims, claim)
   if (typeof value !== 'string' || value === '') return refuse(`the claim ${claim} holds no username`)
-  // OpenID Connect Core 1.0, section 5.1: only then has the issuer made sure that the address is the caller's.
+  // An unverified address may belong to someone else (OpenID Connect Core 1.0, section 5.1).
   const isUnverified = Object.hasOwn(claims, 'email_verified') && own(claims, 'email_verified') !== true
   if (claim === 'email' && isUnverified) return refuse('email_verified is not true')
   return named(claim, prefix, value)
 }
 
-/** Some issuers send one group as a text and not as a list. */
+/** Some issuers send a single group as a string. */
 function groupsFrom(claims: Json, mapping: Rules['groups']): Result<readonly string[]> {
   if (mapping === undefined) return ok([])
   const { claim, prefix } = mapping
@@ -75,7 +75,7 @@ function uidFrom(claims: Json, claim: string | undefined): Result<string | undef
   return isCleanName(value) ? ok(value) : refuse(`the claim ${claim} has white space or control characters`)
 }
 
-/** The value itself must be clean too: a prefix would hide white space at its beginning. */
+/** Checks the bare value too, because a prefix would hide leading white space. */
 function named(claim: string, prefix: string, value: string): Result<string> {
   const name = `${prefix}${value}`
   if (!isCleanName(value) || !isCleanName(name)) {

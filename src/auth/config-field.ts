@@ -1,14 +1,13 @@
 import { isObject, own } from '../core/json.ts'
 
 /**
- * One field of a configuration document while it is read. Reading goes on after a mistake, so that one run names all
- * of them, worded as `k8s.io/apimachinery/pkg/util/validation/field` words them.
+ * A field of a configuration document. Problems are collected, so that one run reports them all, in the
+ * wording of `k8s.io/apimachinery/pkg/util/validation/field`.
  */
 export interface Field {
   readonly path: string
-  /** Undefined when the field is absent or null: Kubernetes makes no difference. */
+  /** Undefined when the field is absent or null, which Kubernetes treats alike. */
   readonly value: unknown
-  /** Where mistakes are collected. */
   readonly problems: string[]
 }
 
@@ -35,7 +34,7 @@ export function forbidden({ path, problems }: Field, detail: string): void {
   problems.push(`${path}: Forbidden: ${detail}`)
 }
 
-/** Names every key that is not in `known`. False when the field is no object. An absent one passes. */
+/** Reports unknown keys. Returns false if the field is present but not an object. */
 export function checkKeys(field: Field, known: readonly string[]): boolean {
   const { value } = field
   if (value === undefined) return true
@@ -49,14 +48,14 @@ export function checkKeys(field: Field, known: readonly string[]): boolean {
   return true
 }
 
-/** The text of a field; undefined when it is absent, and when it is something else, which is named. */
+/** Reports a value that is not a string, and treats it as absent. */
 export function textOf(field: Field): string | undefined {
   if (field.value === undefined || typeof field.value === 'string') return field.value
   invalid(field, 'must be a string', '<omitted>')
   return undefined
 }
 
-/** The items of a list; none when it is absent, and when it is something else, which is named. */
+/** Reports a value that is not a list, and treats it as empty. */
 export function itemsOf(field: Field): readonly Field[] {
   const { path, value, problems } = field
   if (value === undefined) return []
@@ -71,6 +70,5 @@ export function itemsOf(field: Field): readonly Field[] {
   return []
 }
 
-/** A list or a text with something in it. */
 export const isFilled = ({ value }: Field): boolean =>
   value !== undefined && value !== '' && !(Array.isArray(value) && value.length === 0)

@@ -6,16 +6,16 @@ import type { CallOptions, Kube } from '../k8s/kube.ts'
 import { refuse } from './refuse.ts'
 import { createTokenReviewAuthenticator } from './token-review.ts'
 
-/** Who may send events and ticks: whoever has one of the keys, or a token of one of these users for this audience. */
+/** A sender of events and ticks needs one of the keys, or a token of one of these users for this audience. */
 export interface EventSenders {
   readonly keys: readonly string[]
   readonly oidc: { readonly audience: string; readonly usernames: readonly string[] } | undefined
 }
 
-/** What came with a request: a bearer token (RFC 6750), and keys from the attribute `mintoncekey` of its events. */
+/** The request's bearer token, and the `mintoncekey` attribute of each of its events. */
 export interface SentWith {
   readonly token: string | undefined
-  /** Why the Authorization header says nothing, if it does not. */
+  /** Set when the Authorization header is malformed. */
   readonly refused?: Failed
   readonly keys: readonly string[]
   readonly signal?: AbortSignal
@@ -28,8 +28,8 @@ interface Options extends Pick<Deps, 'log'> {
 }
 
 /**
- * Undefined when nobody may send. Else fails with `unauthenticated` for whoever proves nothing, and as a TokenReview
- * does when it has no answer. All keys that came must be right, since each event of a batch has its own.
+ * Returns undefined when no senders are configured. Each event of a batch carries its own key, and all of
+ * them must be valid.
  */
 export function createEventSender(
   { keys, oidc }: EventSenders,
@@ -50,7 +50,6 @@ export function createEventSender(
 
 const noIdentity = async (): Promise<Result<undefined>> => refuse('the token is no key of an event source')
 
-/** By a token that the cluster has issued to the source itself, for this audience. */
 function createByIdentity(
   { audience, usernames }: NonNullable<EventSenders['oidc']>,
   { kube, log }: Options,

@@ -1,11 +1,11 @@
 import { utf8 } from '../core/text.ts'
 
-/** As notification-controller writes it (`internal/notifier/forwarder.go`): the algorithm, and the hash in hex. */
+/** The format that Flux's notification-controller writes (`internal/notifier/forwarder.go`). */
 const SIGNATURE = /^sha256=([0-9a-f]{64})$/
 
 /**
- * Whether one of these keys has signed these very bytes: HMAC-SHA256 (RFC 2104) in the header `X-Signature` of a Flux
- * Provider `generic-hmac`. Compared in constant time, by WebCrypto.
+ * Verifies the `X-Signature` header of a Flux `generic-hmac` Provider: an HMAC-SHA256 of the body. WebCrypto
+ * compares in constant time.
  */
 export async function isSignedByOneOf(
   keys: readonly string[],

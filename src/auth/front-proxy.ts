@@ -8,17 +8,17 @@ import { refuse } from './refuse.ts'
 import type { RequestHeaderConfig } from './request-header.ts'
 
 interface FrontProxyOptions extends Pick<Deps, 'log'> {
-  /** As it is now; undefined while none could be read: then nobody is a front proxy. */
+  /** The current configuration. While it is undefined, no front proxy is trusted. */
   readonly requestHeader: () => RequestHeaderConfig | undefined
 }
 
 const MAX_NAME_BYTES = 128
 
 /**
- * The caller whom kube-apiserver's front proxy names (`k8s.io/apiserver/pkg/authentication/request/headerrequest`):
- * only with a client certificate of the request-header authority, in one of the allowed names. From anybody else the
- * headers mean nothing. Behind a front proxy nothing else counts, an Authorization header least of all: a
- * request without a name, or with one that reads in two ways, is refused.
+ * Identifies the caller by the headers of kube-apiserver's front proxy
+ * (`k8s.io/apiserver/pkg/authentication/request/headerrequest`). They count only with a client certificate
+ * from the request-header CA that has an allowed name. Such a request never falls back to its Authorization
+ * header: a missing or ambiguous username is refused.
  */
 export function createFrontProxyAuthenticator({ requestHeader, log }: FrontProxyOptions): Authenticator {
   return {
@@ -30,7 +30,7 @@ export function createFrontProxyAuthenticator({ requestHeader, log }: FrontProxy
       }
       const { commonName } = clientCertificate
       if (!config.allowedNames.includes(commonName)) {
-        // To the caller it looks as if they had no credentials: whoever runs this has to learn more.
+        // The caller sees a plain 401, so log the cause for the administrator.
         log('warn', 'front_proxy_not_allowed', { commonName: cutBytes(commonName, MAX_NAME_BYTES) })
         return ok(undefined)
       }
@@ -56,13 +56,13 @@ function callerIn(headers: HeaderLines, config: RequestHeaderConfig): Result<Cal
   return ok({ username, uid: uid || undefined, groups: [...new Set(known)], extra, vouchedBy: 'front-proxy' })
 }
 
-/** Of the first header that is there, its one value: empty when none is, undefined when there are several. */
+/** The value of the first of these headers that is present. Empty if none is; undefined if it is repeated. */
 function onlyValue(headers: HeaderLines, names: readonly string[]): string | undefined {
   const values = names.map((name) => valuesOf(headers, name)).find((each) => each.length > 0) ?? ['']
   return values.length > 1 ? undefined : decodeUtf8Value(values[0] ?? '')
 }
 
-/** `X-Remote-Extra-<key>`: the key percent-encoded, in lower case. Undefined when a value is no UTF-8. */
+/** Reads `X-Remote-Extra-<key>`, whose key is percent-encoded. Undefined if a value is not UTF-8. */
 function extraIn({ lines }: HeaderLines, prefixes: readonly string[]): Caller['extra'] | undefined {
   const extra = new Map<string, string[]>()
   for (const [name, value] of lines) {

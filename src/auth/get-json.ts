@@ -3,13 +3,12 @@ import { fromUtf8 } from '../core/text.ts'
 
 export type FetchedJson =
   | { readonly ok: true; readonly value: unknown }
-  /** `why` is in our own words or a runtime's error code: never what the other side wrote. */
+  /** `why` never quotes the response. */
   | { readonly ok: false; readonly why: string }
 
-/** A key set of a large provider has some tens of keys of under 2 KiB. */
+/** Even a large provider has only dozens of keys, each under 2 KiB. */
 const MAX_BYTES = 256 * 1024
 
-/** What is at an address, whoever answers there. */
 export async function getJson(get: Get, url: string, signal: AbortSignal): Promise<FetchedJson> {
   try {
     const { status, bytes } = await get(url, { signal, maxBytes: MAX_BYTES })
@@ -25,14 +24,14 @@ function parsed(text: string | undefined): FetchedJson {
   try {
     if (text !== undefined) return { ok: true, value: JSON.parse(text) }
   } catch {
-    // Said below, without the text that the error would quote.
+    // The parser's error would quote the response.
   }
   return { ok: false, why: 'answered no JSON' }
 }
 
 const CODE = /^[A-Z][A-Z0-9_]+$/
 
-/** `ENOTFOUND`, `CERT_HAS_EXPIRED`, … where the runtime has one, or else the kind of error. */
+/** The error's code, such as `ENOTFOUND`, or else its name. */
 function wordFor(error: unknown): string {
   if (!(error instanceof Error)) return 'failed'
   for (const candidate of [error, error.cause]) {

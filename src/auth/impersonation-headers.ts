@@ -3,7 +3,7 @@ import { fail, ok, type Result } from '../core/result.ts'
 import { cutBytes } from '../core/text.ts'
 import { isAnonymous, isCleanName } from './identity.ts'
 
-/** Whom a request asks to act as. Nothing of it is allowed yet. */
+/** The identity that a request asks to impersonate. Not yet authorized. */
 export interface Wanted {
   readonly username: string
   readonly uid: string | undefined
@@ -17,7 +17,7 @@ const UID = 'impersonate-uid'
 const GROUP = 'impersonate-group'
 const EXTRA = 'impersonate-extra-'
 
-/** Each value costs a call to the API server, on behalf of somebody who may not be allowed any. */
+/** Each value costs an access review, even for a caller without any permission. */
 const MAX_VALUES = 32
 const MAX_SHOWN_BYTES = 128
 const ASCII = /^[\x20-\x7e]*$/
@@ -25,11 +25,10 @@ const ASCII = /^[\x20-\x7e]*$/
 type Line = HeaderLines['lines'][number]
 
 /**
- * Reads the headers of Kubernetes impersonation (`k8s.io/api/authentication/v1`): `Impersonate-User`, `-Uid`, `-Group`
- * (repeated) and `-Extra-<key>` (repeated, the key in lower case and percent-encoded). Undefined when there is none.
+ * Reads `Impersonate-User`, `-Uid`, `-Group` and `-Extra-<key>`. Returns undefined if there are none.
  *
- * Upstream passes over an empty header, the second user, and a name that it does not know. Here they fail, for their
- * sender would act as somebody else than they believe: `impersonation_unknown`, else `request_malformed`.
+ * Upstream ignores an empty header, a second user and an unknown header name. We refuse them, because the
+ * caller would act under an identity that it did not intend.
  */
 export function wantedBy({ lines: all, areJoined }: HeaderLines): Result<Wanted | undefined> {
   const lines = all.filter(([name]) => name.startsWith(PREFIX))
@@ -46,7 +45,6 @@ export function wantedBy({ lines: all, areJoined }: HeaderLines): Result<Wanted 
   return wantedIn({ lines: read, areJoined: false })
 }
 
-/** From values as they were meant. */
 function wantedIn(headers: HeaderLines): Result<Wanted> {
   const groups = valuesOf(headers, GROUP)
   const [username, ...otherUsers] = valuesOf(headers, USER)
@@ -61,7 +59,7 @@ function wantedIn(headers: HeaderLines): Result<Wanted> {
 
 const isKnown = (name: string): boolean => [USER, UID, GROUP].includes(name) || name.startsWith(EXTRA)
 
-/** What a header's value says, when it says one thing only. */
+/** Decodes a header's value, and refuses an ambiguous one. */
 function readValue([name, value]: Line, areJoined: boolean): Result<string> {
   if (value === '') return malformed(`${shown(name)} is empty`)
   if (areJoined && value.includes(',')) {
@@ -89,7 +87,7 @@ function extraIn({ lines }: HeaderLines): Result<Wanted['extra']> {
   return ok(extra)
 }
 
-/** Upstream keeps a key with half an escape as it is. Undefined here: it would be another key elsewhere. */
+/** Upstream keeps a key with a broken escape as it is. We refuse it as ambiguous. */
 function decodeKey(encoded: string): string | undefined {
   try {
     const key = decodeURIComponent(encoded)
@@ -99,7 +97,6 @@ function decodeKey(encoded: string): string | undefined {
   }
 }
 
-/** Values are told to nobody: only where they stood. */
 const shown = (name: string): string => cutBytes(name, MAX_SHOWN_BYTES)
 
 const malformed = (message: string) => fail({ reason: 'request_malformed', message })

@@ -7,7 +7,7 @@ import type { Caller } from './authenticator.ts'
 import { withAuthenticated } from './identity.ts'
 import { type Wanted, wantedBy } from './impersonation-headers.ts'
 
-/** Fails with `forbidden` unless an access review says yes. */
+/** Fails with `forbidden` unless access is allowed. */
 type Authorize = (caller: Caller, access: Access, options: CallOptions) => Promise<Result<undefined>>
 
 interface ServiceAccount {
@@ -18,13 +18,11 @@ interface ServiceAccount {
 const SERVICE_ACCOUNT = /^system:serviceaccount:([^:]*):([^:]*)$/
 
 /**
- * As whom a caller acts: itself, or whom its impersonation headers name, when the caller may `impersonate` each of the
- * values (`k8s.io/apiserver/pkg/endpoints/filters/impersonation`, the mode without constraints: KEP-5284's verbs grant
- * nothing here). Uid, groups and extra are the impersonated one's alone. Fails with `forbidden` for the
- * first value that the caller may not have, with what was wrong with the headers, or with why a review had no answer.
+ * Applies the impersonation headers, if any. The caller needs the `impersonate` verb for every value
+ * (`k8s.io/apiserver/pkg/endpoints/filters/impersonation`); the constrained verbs of KEP-5284 grant nothing
+ * here.
  *
- * Not for a caller whom a front proxy vouches for: kube-apiserver has impersonated already, and what is left of such
- * headers means nothing.
+ * Do not call this behind the front proxy, where kube-apiserver has already applied them.
  */
 export async function impersonated(
   caller: Caller,
@@ -40,7 +38,7 @@ export async function impersonated(
   return refused ?? ok(callerAs(wanted.value, caller))
 }
 
-/** What has to be allowed, in upstream's order, which decides what a refusal names. */
+/** In upstream's order, so that a refusal names the same value. */
 function accessesOf({ username, uid, groups, extra }: Wanted): readonly Access[] {
   return [
     userAccess(username),
@@ -71,13 +69,13 @@ const authenticationAccess = (resource: string, name: string): Access => ({
   group: 'authentication.k8s.io',
 })
 
-/** Undefined for a username that only looks like one (`k8s.io/apiserver/pkg/authentication/serviceaccount`). */
+/** Undefined unless namespace and name are valid (`k8s.io/apiserver/pkg/authentication/serviceaccount`). */
 function serviceAccountOf(username: string): ServiceAccount | undefined {
   const [, namespace = '', name = ''] = SERVICE_ACCOUNT.exec(username) ?? []
   return isDnsLabel(namespace) && isDnsSubdomain(name) ? { namespace, name } : undefined
 }
 
-/** Nothing of the caller's own goes along but its name, for the record. */
+/** Keeps only the real caller's name, for the record. */
 function callerAs({ username, uid, groups, extra }: Wanted, caller: Caller): Caller {
   const account = groups.length === 0 ? serviceAccountOf(username) : undefined
   const own = account === undefined ? groups : groupsOf(account)
@@ -90,7 +88,7 @@ function callerAs({ username, uid, groups, extra }: Wanted, caller: Caller): Cal
   }
 }
 
-/** The groups that every ServiceAccount has. A request that names groups has those only. */
+/** A ServiceAccount's default groups, used when the request names none. */
 const groupsOf = ({ namespace }: ServiceAccount): readonly string[] => [
   'system:serviceaccounts',
   `system:serviceaccounts:${namespace}`,

@@ -13,14 +13,17 @@ import { refuse } from './refuse.ts'
 
 export interface JwtAuthenticatorOptions extends Pick<Deps, 'now' | 'log'> {
   readonly issuers: readonly IssuerConfig[]
-  /** A way to servers that this CA (PEM) vouches for; undefined: those that the runtime trusts. */
+  /** Returns an HTTP client that trusts this CA (PEM), or by default the runtime's CAs. */
   readonly getFor: (certificateAuthority: string | undefined) => Get
-  /** For `exp` and `nbf` alike. More than two minutes are cut to two minutes. */
+  /** Applies to `exp` and `nbf`. Capped at two minutes. */
   readonly clockToleranceSeconds?: number
   readonly timeoutMs?: number
 }
 
-/** Asymmetric ones only (RFC 8725, sections 2.1 and 3.1): a published key verifies and can never sign. */
+/**
+ * Asymmetric only, so that a public key can never sign (RFC 8725, sections 2.1 and 3.1). Unlike
+ * kube-apiserver, we accept EdDSA and do not accept ML-DSA.
+ */
 const ALGORITHMS = [
   ...['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'],
   ...['ES256', 'ES384', 'ES512', 'EdDSA', 'Ed25519'],
@@ -29,9 +32,8 @@ const MAX_CLOCK_TOLERANCE_SECONDS = 120
 const TIMEOUT_MS = 5000
 
 /**
- * Knows the tokens of configured issuers by their signatures. Such a token is accepted or refused here, for good.
- * A token of any other issuer, and one that is no JWT, is left to the next authenticator. Keys come from the
- * configured addresses only: what a token's header says about keys (`jku`, `x5u`, `jwk`) is never looked at.
+ * Verifies JWTs of the configured issuers, and leaves all other tokens to the next authenticator. Keys come
+ * only from the configured URLs: `jku`, `x5u` and `jwk` in a token's header are ignored.
  */
 export function createJwtAuthenticator(options: JwtAuthenticatorOptions): Authenticator {
   const { issuers, getFor, now, log, timeoutMs = TIMEOUT_MS } = options
@@ -61,7 +63,7 @@ export function createJwtAuthenticator(options: JwtAuthenticatorOptions): Authen
   }
 }
 
-/** `iss` as the token has it, verified by nobody; undefined for what is no JWT. */
+/** The unverified `iss`. Undefined if the token is not a JWT. */
 function claimedIssuer(token: string): string | undefined {
   try {
     return textAt(decodeJwt(token), 'iss')
@@ -80,7 +82,7 @@ interface Verification {
 
 async function verify(token: string, verification: Verification): Promise<Result<Caller>> {
   const { issuer, keySet, signal } = verification
-  // Before any keys are read: a token that can never pass costs nobody a request.
+  // Checked first, so that such a token causes no request to the issuer.
   if (!ALGORITHMS.includes(textAt(headerOf(token), 'alg') ?? ''))
     return refuse('its algorithm is not accepted')
 
@@ -128,7 +130,7 @@ async function check(token: string, keys: Keys, verification: Verification): Pro
   }
 }
 
-/** RFC 7515, section 4.1.4: `kid` is optional. Without one every key that fits may be the one. */
+/** `kid` is optional (RFC 7515, section 4.1.4). Without it, try every matching key. */
 async function tryEach(
   candidates: InstanceType<typeof errors.JWKSMultipleMatchingKeys>,
   token: string,
@@ -142,20 +144,20 @@ async function tryEach(
       return { ok: true, claims: payload }
     } catch (error) {
       last = error
-      // Claims are looked at only after a signature that holds.
+      // A claim error means that this key verified the signature.
       if (isClaimError(error)) break
     }
   }
   return refusal(last, token, issuer)
 }
 
-/** Whatever jose throws refuses the token: its own errors, and the runtime's about a key that it cannot import. */
+/** Any error refuses the token, including the runtime's error for a key that it cannot import. */
 function refusal(error: unknown, token: string, { audiences }: IssuerConfig): Checked {
   const code = error instanceof errors.JOSEError ? error.code : 'its key cannot be used'
   const claim = isClaimError(error) ? error.claim : undefined
   const hint = claim === 'aud' ? askForAudience(audiences) : undefined
   const isUnknownKey = error instanceof errors.JWKSNoMatchingKey
-  // Without `kid` nothing says that the key was replaced, except that no key verifies.
+  // Without `kid`, a failed signature is the only sign of a rotated key.
   const isUnnamedKey =
     error instanceof errors.JWSSignatureVerificationFailed && textAt(headerOf(token), 'kid') === undefined
   return {

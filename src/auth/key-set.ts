@@ -10,11 +10,10 @@ import { hasCredentials, isSecure, urlOf, wellKnownUrl } from './issuer-url.ts'
 
 export type Keys = ReturnType<typeof createLocalJWKSet>
 
-/** The keys of one issuer, read when they are first needed. */
 export interface KeySet {
-  /** Fails with `issuer_unavailable` when there are none to be had, `caller_gone` when the caller stopped waiting. */
+  /** Fetches the keys on first use. Fails with `issuer_unavailable` or `caller_gone`. */
   readonly current: (signal?: AbortSignal) => Promise<Result<Keys>>
-  /** Keys read after these: for a token whose key is not among them. Undefined when these are fresh. */
+  /** Refreshes the keys for a token that matches none of them. Undefined if they were only just fetched. */
   readonly newerThan: (keys: Keys, signal?: AbortSignal) => Promise<Result<Keys | undefined>>
 }
 
@@ -27,9 +26,9 @@ export interface KeySetOptions extends Pick<Deps, 'now' | 'log'> {
 
 /** A key that an issuer withdraws is accepted for this long at most. */
 const MAX_AGE_MS = 10 * 60 * 1000
-/** Tokens that name unknown keys make the set be read again at most this often. */
+/** Tokens with unknown keys trigger at most one refresh in this time. */
 const UNKNOWN_KEY_COOL_DOWN_MS = 30 * 1000
-/** An issuer that failed is left alone for this long. */
+/** How long to wait before retrying an issuer that failed. */
 const FAILURE_COOL_DOWN_MS = 5 * 1000
 
 interface Loaded {
@@ -43,8 +42,8 @@ interface State {
 }
 
 /**
- * Keeps an issuer's keys in memory. Not jose's own remote set: that one reads the system's clock, discovers nothing,
- * and leaves redirects and sizes to its fetch. Stale keys are never used, not even while the issuer is away.
+ * Caches an issuer's keys. Stale keys are never used, even while the issuer is down. jose's remote key set
+ * does not fit: it reads the system clock, has no discovery, and leaves redirects and size limits to `fetch`.
  */
 export function createKeySet(options: KeySetOptions): KeySet {
   const { issuer, now, log, timeoutMs } = options
@@ -52,7 +51,7 @@ export function createKeySet(options: KeySetOptions): KeySet {
   const share = createShare<Result<Keys>>({ now, timeoutMs })
   const unavailable = (why: string) =>
     fail({ reason: 'issuer_unavailable', issuer: issuer.url, why }) satisfies Result<Keys>
-  /** A clock that was set back makes nothing younger. */
+  /** If the clock was set back, the entry counts as expired. */
   const isWithin = (since: number, ageMs: number): boolean => now() >= since && now() < since + ageMs
 
   async function read(since: number): Promise<Result<Keys>> {
@@ -101,13 +100,13 @@ async function readKeys({ issuer, get, timeoutMs }: KeySetOptions): Promise<Foun
   return { ok: true, keys: createLocalJWKSet(answer.value) }
 }
 
-/** RFC 7517, section 5. Keys of kinds that we do not know are left to jose, which ignores them. */
+/** RFC 7517, section 5. jose ignores unknown key types. */
 const isKeySet = (value: unknown): value is JSONWebKeySet => {
   const keys = at(value, 'keys')
   return Array.isArray(keys) && keys.every(isObject)
 }
 
-/** OpenID Connect Discovery 1.0, section 4.3: the issuer in the document must be exactly the one that was asked. */
+/** The document must name exactly this issuer (OpenID Connect Discovery 1.0, section 4.3). */
 async function discover(
   { issuer, get }: Pick<KeySetOptions, 'issuer' | 'get'>,
   signal: AbortSignal,

@@ -7,13 +7,13 @@ interface ReaderOptions {
   readonly log: Log
 }
 
-/** Keeps what kube-apiserver publishes about its front proxy. */
+/** Caches the front proxy configuration. */
 export interface RequestHeaderReader {
-  /** Undefined while there is nothing that may be believed: nobody is a front proxy then. */
+  /** Undefined until a valid configuration has been read. */
   readonly current: () => RequestHeaderConfig | undefined
   /**
-   * Reads it again. Kept through an API server that does not answer, as any cache of it would be; dropped when it is
-   * gone or must not be believed. Answers what is wrong with it, by key.
+   * Reloads the ConfigMap and returns its problems. The last configuration survives a failed read, but is
+   * dropped if the ConfigMap is missing or invalid.
    */
   readonly read: () => Promise<readonly string[]>
 }

@@ -2,11 +2,11 @@ import { parseJson, textAt, textsOf } from '../core/json.ts'
 import { certificatesIn } from '../core/pem.ts'
 
 /**
- * Whom kube-apiserver's front proxy is known by and how it names a caller: what it publishes in the ConfigMap
- * `kube-system/extension-apiserver-authentication`. Header names are in lower case.
+ * kube-apiserver's front proxy settings, from the ConfigMap `kube-system/extension-apiserver-authentication`.
+ * Header names are in lower case.
  */
 export interface RequestHeaderConfig {
-  /** PEM: who vouches for the front proxy's client certificate. */
+  /** The CA (PEM) of the front proxy's client certificate. */
   readonly authority: string
   /** Common names that such a certificate may have. Never empty. */
   readonly allowedNames: readonly string[]
@@ -26,9 +26,9 @@ const ALLOWED_NAMES = 'requestheader-allowed-names'
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/
 
 /**
- * Reads the ConfigMap's `data` (keys of `k8s.io/kubernetes/pkg/controlplane/controller/clusterauthenticationtrust`).
- * Stricter than upstream in two points, where the headers of a stranger would be believed: no allowed name means "any"
- * there, and an authority that also signs the certificates of people lets each of them be anybody.
+ * Parses the ConfigMap's `data`. Refuses two settings that upstream accepts, because they could let any
+ * certificate holder pose as any user: an empty list of allowed names, and a CA that also signs users'
+ * certificates.
  */
 export function parseRequestHeader(data: unknown): ParsedRequestHeader {
   const problems: string[] = []
@@ -63,7 +63,7 @@ function readAuthority(values: unknown, problems: string[]): string {
   return text
 }
 
-/** A JSON list of texts; a key that is absent is an empty one. */
+/** Reads a JSON list of strings. A missing key is an empty list. */
 function readTexts(values: unknown, key: string, problems: string[]): readonly string[] {
   const text = textIn(values, key)
   if (text === '') return []

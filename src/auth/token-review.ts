@@ -11,18 +11,17 @@ import { refuse } from './refuse.ts'
 
 export interface TokenReviewAuthenticatorOptions extends Pick<Deps, 'log'> {
   readonly kube: Pick<Kube, 'reviewToken'>
-  /** Sent with every review; a token for none of them is refused. */
+  /** A token must have one of these audiences. */
   readonly audiences: readonly string[]
 }
 
 const MAX_ERROR_BYTES = 512
-/** Shorter parts of a token tell nothing, and would be found in any text. */
+/** Shorter parts of a token reveal nothing, and would match ordinary text. */
 const MIN_PART_LENGTH = 8
 
 /**
- * Asks the cluster whose bearer token this is (`authentication.k8s.io/v1` TokenReview): so deleted ServiceAccounts
- * and tokens bound to deleted pods are noticed. Knows every token or refuses it; when the API server cannot answer,
- * that failure is the result, and nobody has been refused.
+ * Authenticates a bearer token with a TokenReview, which also detects deleted ServiceAccounts and pods. It
+ * never passes a token to the next authenticator. An API server failure is returned as such, not as a 401.
  */
 export function createTokenReviewAuthenticator(options: TokenReviewAuthenticatorOptions): Authenticator {
   const { kube, audiences, log } = options
@@ -39,7 +38,7 @@ export function createTokenReviewAuthenticator(options: TokenReviewAuthenticator
   }
 }
 
-/** An API server that knows nothing of audiences answers without any, for a token that was meant for someone else. */
+/** Checks the audiences too: an API server that ignores them accepts tokens meant for other services. */
 function callerIn(status: TokenReviewStatus, token: string, wanted: readonly string[]): Result<Caller> {
   if (status.authenticated !== true) return refuse('the TokenReview says no', hintFor(token, wanted))
   if (!wanted.some((audience) => status.audiences.includes(audience))) {
@@ -56,7 +55,7 @@ function callerIn(status: TokenReviewStatus, token: string, wanted: readonly str
   return ok({ username, uid: uid || undefined, groups: withAuthenticated(groups), extra })
 }
 
-/** A hint only where the token itself says that it is for someone else: it helps with no other refusal. */
+/** Gives the audience hint only when the token's `aud` is the problem. */
 function hintFor(token: string, wanted: readonly string[]): string | undefined {
   const claims = claimsOf(token)
   const isForUs = audiencesOf(claims).some((audience) => wanted.includes(audience))
@@ -68,7 +67,7 @@ const hintOf = (token: string, wanted: readonly string[]): string =>
     ? askForServiceAccountToken(wanted)
     : askForAudience(wanted)
 
-/** Claims that nobody has verified: good for a hint to their holder, and for nothing else. */
+/** Unverified claims. Use them only for hints. */
 function claimsOf(token: string): unknown {
   try {
     return decodeJwt(token)
@@ -77,7 +76,7 @@ function claimsOf(token: string): unknown {
   }
 }
 
-/** The API server's words, without any part of the token that they may quote. */
+/** Redacts the token from the API server's error. */
 function withoutToken(error: string, token: string): string {
   const parts = [token, ...token.split('.').filter((part) => part.length >= MIN_PART_LENGTH)]
   const redacted = parts.reduce((text, part) => text.replaceAll(part, '[token]'), error)

@@ -8,7 +8,6 @@ import type { HelmRelease } from '../k8s/objects.ts'
 import { type CauseName, type Skip, skip } from './causes.ts'
 import type { ConvertedKind } from './definitions.ts'
 
-/** The tenant accounts of a release that can be converted, and what cannot. */
 interface AccountsOf {
   readonly accounts: readonly NamedAccount[]
   readonly skips: readonly Skip[]
@@ -17,8 +16,9 @@ interface AccountsOf {
 const NO_LABEL = 'its name has a dot, or is longer than 63 bytes'
 
 /**
- * No account of a release whose accounts are not all known: one that nobody sees might be of the platform. Else those
- * with names of their own; the others are left out one by one.
+ * Lists the tenant accounts that can be converted. If the account sources cannot be resolved, the whole
+ * release is skipped, because an unseen account might belong to the platform. Accounts with bad names are
+ * skipped one by one.
  */
 export async function accountsOf(
   { rules, needsWebhook }: Pick<ConvertedKind, 'rules' | 'needsWebhook'>,
@@ -26,7 +26,7 @@ export async function accountsOf(
 ): Promise<AccountsOf> {
   const { name } = release.metadata
   const about = `release ${JSON.stringify(name)}`
-  // A Credential is split at the first dot.
+  // Credential names are split at the first dot, so a release name must not contain one.
   if (!isDnsLabel(name)) return { accounts: [], skips: [skip('NameInvalid', about, NO_LABEL)] }
   if (needsWebhook) return { accounts: [], skips: [skip('WebhookNeeded', about)] }
   const declared = await resolveDeclared(rules, release)
@@ -46,7 +46,7 @@ export async function accountsOf(
   }
 }
 
-/** Accounts may stand where nobody here looks. Those that are seen are converted all the same. */
+/** `valuesFrom` may declare accounts that we cannot see. The visible ones are still converted. */
 const unread = (about: string, { valuesFrom }: Declarations): Skip =>
   skip('ValuesUnreadable', about, `it takes values from ${valuesFrom.join(', ')}`)
 

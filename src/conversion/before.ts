@@ -7,7 +7,9 @@ import type { StoredSecret } from '../k8s/objects.ts'
 import type { Convertible, ConvertOptions, ConvertServices } from './convertible.ts'
 import { writtenIn } from './leftovers.ts'
 
-/** The Secret with the passwords from before; undefined when it is not there. Fails as reads do. */
+/**
+ * Reads the legacy Secret, in which the old chart kept plaintext passwords. Undefined if it does not exist.
+ */
 export async function readBefore(
   { kube }: Pick<ConvertServices, 'kube'>,
   { release, rules }: Pick<Convertible, 'release' | 'rules'>,
@@ -19,20 +21,20 @@ export async function readBefore(
   return kube.getSecret(namespace, secretName, signal === undefined ? {} : { signal })
 }
 
-/** The password of a user in that Secret, as it stands in `data`; empty when there is none. */
+/** A user's password in the legacy Secret, still in base64. Empty if there is none. */
 export const encodedIn = (
   { rules }: Pick<Convertible, 'rules'>,
   before: StoredSecret | undefined,
   username: string,
 ): string => textAt(own(before, 'data'), rules.legacy.key(username)) ?? ''
 
-/** Whether the values of the release have a password in the clear of this user. */
+/** Whether the release's values hold a plaintext password for this user. */
 export const isInValues = ({ rules, release }: Convertible, username: string): boolean =>
   writtenIn(rules, release).some((each) => each.username === username)
 
 /**
- * Where another password than that of a stored value stands for an account: in the Secret, or in the values where the
- * Secret has none. Undefined when it is the same, and where neither has any: then nothing is there to be lost.
+ * Says where the account has a password that does not match `stored`: in the legacy Secret or, if that has
+ * none, in the values. Undefined if the password matches or there is none.
  */
 export async function otherPasswordIn(
   of: Convertible,

@@ -8,29 +8,27 @@ import { keepPassword } from './kept-password.ts'
 import { type Free, type MigratedSecret, writeMigrated } from './migrated-secret.ts'
 import type { Note } from './notes.ts'
 
-/** An account, and what stands at the name of its Secret. */
 export interface Found {
   readonly account: NamedAccount
   readonly free: Free
 }
 
-/** What became of one account, or of several that have the same in common. */
+/** The result for one account, or for several that are skipped for the same cause. */
 export interface Outcome {
   readonly converted?: ConvertedAccount
   readonly skips?: readonly Skip[]
   readonly note?: Note
-  /** Username, and the password from before as it stood in the Secret's `data`. */
+  /** An entry of `Conversion.checked`. */
   readonly checked?: readonly [string, string]
 }
 
-/** What was carried over for an account, and from which value. */
 interface Carried {
   readonly account: NamedAccount
   readonly encoded: string
   readonly written: MigratedSecret
 }
 
-/** Against a password that changes while it is carried over. */
+/** Limits the retries for a password that keeps changing. */
 const MAX_ROUNDS = 5
 
 const OTHER_IN = {
@@ -46,8 +44,8 @@ const accountOf = (
 ): ConvertedAccount => ({ username, secret: secretName, result })
 
 /**
- * Of an account Secret that is left alone: whether its value is still that of the password from before. What was minted
- * since counts whatever the Secret from before says. Nothing for an account that is to be carried over, or is held.
+ * Checks that an account converted earlier still matches its legacy password. An account that was minted
+ * since is not compared.
  */
 export async function settledOutcome(
   of: Convertible,
@@ -64,7 +62,7 @@ export async function settledOutcome(
     : { skips: [skip('PasswordChanged', aboutUser(account), OTHER_IN[other])] }
 }
 
-/** Writes the account Secrets of those that have none, and of seeds, from the passwords of the Secret from before. */
+/** Stores the legacy passwords of accounts that have no account Secret, or only a seed. */
 export async function carryOver(
   services: ConvertServices,
   of: Convertible,
@@ -89,7 +87,7 @@ export async function carryOver(
   return ok([...outcomes, ...checked, { skips: settled.value.skips }])
 }
 
-/** A seed without a password from before is of an application that never had one. */
+/** A seeded account without a legacy password never had one, so there is nothing to convert. */
 const isOfNoPassword = (of: Convertible, { account, free }: Found): boolean =>
   free.is === 'unissued' && !isInValues(of, account.username)
 
@@ -132,14 +130,13 @@ async function carryOne(
 }
 
 interface Settled {
-  /** As it was carried over last. */
   readonly carried: readonly Carried[]
   readonly skips: readonly Skip[]
 }
 
 /**
- * Reads the passwords once more: one that has changed since it was read is carried over again, so that what is stored is
- * the value of the password that works. One that is gone by now was it at that moment.
+ * Reads the legacy Secret again, and converts any password that changed in the meantime. If a password has
+ * disappeared, the stored value stays.
  */
 async function settle(
   services: ConvertServices,
@@ -176,7 +173,7 @@ async function settle(
     : rest
 }
 
-/** Nothing is skipped when somebody else has made something of the account Secret meanwhile, such as a mint. */
+/** Reports no skip if another writer, such as a mint, has changed the account Secret. */
 async function carryAgain(
   services: ConvertServices,
   of: Convertible,

@@ -1,4 +1,3 @@
-/** Why a release, or an account of it, was left out: what is so, in general words, and what to do about it. */
 interface CauseWords {
   readonly what: string
   readonly hint: string
@@ -6,7 +5,7 @@ interface CauseWords {
 
 const AGAIN = 'then run the conversion again'
 
-/** Each cause of a skip by its name, under which the record, the log and the Event give it. */
+/** Why a release or an account is skipped, and what to do. The names appear in the record, log and Events. */
 export const CAUSES = {
   CredentialsMissing: {
     what: 'the Secret with the passwords from before is not there',
@@ -122,23 +121,22 @@ const OF_JOB: ReadonlySet<CauseName> = new Set<CauseName>([
   'RotationAbandoned',
 ])
 
-/** Whether the hook finds it, and the job only when it does the hook's work. */
+/** Whether the cause comes from converting accounts, which the hook does and the job repeats. */
 export const isHookCause = (cause: CauseName): boolean => !OF_JOB.has(cause)
 
-/** One thing that was left out of a release. */
+/** Something in a release that was not converted. */
 export interface Skip {
   readonly cause: CauseName
-  /** About these names, without the hint. Never a password, nor a value that is stored. */
+  /** Excludes the hint. Never contains a password or a stored value. */
   readonly message: string
 }
 
-/** What to do about it. */
 export const hintOf = (cause: CauseName): string =>
   Object.hasOwn(CAUSES, cause)
     ? CAUSES[cause].hint
     : 'another version of mintonce recorded this: see its documentation'
 
-/** In the general words of its cause, about something: `user "web"`. */
+/** `about` names the subject, such as `user "web"`. */
 export const skip = <Cause extends CauseName>(
   cause: Cause,
   about: string,

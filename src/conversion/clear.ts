@@ -15,12 +15,12 @@ interface Whose {
   readonly converted: ReadonlySet<string>
 }
 
-/** Reads of one object that others are changing, one after the other. */
+/** Limits the retries after a write conflict. */
 const MAX_TRIES = 10
 
 /**
- * Takes the passwords in the clear of these users out of the values of a release, by a patch of the very version that was
- * read. Answers how many there were; undefined when the release is gone. Fails as calls do.
+ * Removes the converted users' plaintext passwords from the release's values. Returns how many it removed, or
+ * undefined if the release is gone.
  */
 export async function clearValues(
   { kube, conversionKube }: Services,
@@ -50,17 +50,14 @@ export async function clearValues(
 }
 
 export interface ClearedSecret {
-  /** Of tenants' passwords that were deleted. */
+  /** The keys that were deleted. */
   readonly keys: readonly string[]
   readonly isDeleted: boolean
-  /** As it is now. Undefined when there is none. */
+  /** The Secret after the change, if it still exists. */
   readonly secret: StoredSecret | undefined
 }
 
-/**
- * Deletes the passwords of tenants from the Secret from before, or the whole of it when nobody needs any of it, by a
- * write of the very version that was read. Fails as writes do.
- */
+/** Deletes tenants' passwords from the legacy Secret, or the whole Secret if nothing else in it is needed. */
 export async function clearSecret(
   { kube }: Services,
   read: StoredSecret | undefined,
@@ -68,7 +65,7 @@ export async function clearSecret(
 ): Promise<Result<ClearedSecret>> {
   let secret = read
   for (let tries = 0; tries < MAX_TRIES; tries += 1) {
-    // What is stored is not the value of the password that works: the release is looked at from the beginning.
+    // A password changed after it was converted, so the release must be converted again.
     if (secret !== undefined && leftIn(secret).changed.length > 0) break
     const cleared = await clearOnce({ kube }, secret, leftIn)
     if (!isRace(cleared) || secret === undefined) return cleared

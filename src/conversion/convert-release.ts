@@ -9,21 +9,20 @@ import { hasAppliedPasswords, hasLastApplied } from './leftovers.ts'
 import { findFree } from './migrated-secret.ts'
 import type { Note } from './notes.ts'
 
-/** What was done, and what it was done by. Not in one object: nobody is to print a password by mistake. */
+/** `checked` holds passwords. It is separate from `converted`, so that it is not printed by mistake. */
 export interface Conversion {
   readonly converted: Converted
   /**
-   * By username: the password from before, as it stood in the Secret's `data` (empty where there was none), that the
-   * account Secret was made from or compared with. Without those that were minted since.
+   * By username, the legacy password (base64, or empty) that the account Secret was made from or compared
+   * with. Excludes accounts that were minted since.
    */
   readonly checked: ReadonlyMap<string, string>
 }
 
 /**
- * Gives each tenant account of a release that has no account Secret one with the value of the password that it has from
- * before, and the same to a seed that was never minted. One that has such a value already is compared with the password
- * that the Secret from before has now. Nothing that a chart reads is touched. Fails when the API server does not answer, or
- * refuses us: what was written stays, and another run goes on from there.
+ * Converts the legacy password of each tenant account that has no account Secret, or only a seed. Accounts
+ * converted earlier are compared with their current legacy password. The legacy Secret and the values stay
+ * unchanged. After a failure, the next run continues from what was written.
  */
 export async function convertRelease(
   services: ConvertServices,
@@ -73,7 +72,6 @@ function notesOf(
   ]
 }
 
-/** Whether the same call may succeed later. */
 export const isPassing = ({ reason }: Failure): boolean =>
   reason === 'kube_overloaded' ||
   reason === 'kube_timeout' ||

@@ -22,15 +22,14 @@ export interface Convertible {
 export interface ConvertedAccount {
   readonly username: string
   readonly secret: string
-  readonly result: /** It has the value of the password from before. */
+  readonly result: /** The account Secret was created from the legacy password. */
     | 'converted'
-    /** So it has now, and had one that nobody knew. */
+    /** A seed was replaced with the legacy password's stored value. */
     | 'replaced'
-    /** It was ours before. */
+    /** The account Secret already existed. */
     | 'unchanged'
 }
 
-/** What became of the accounts of a release. */
 export interface Converted {
   readonly accounts: readonly ConvertedAccount[]
   readonly skips: readonly Skip[]
@@ -38,6 +37,6 @@ export interface Converted {
 }
 
 export interface ConvertOptions extends WriteOptions {
-  /** Whom records name. */
+  /** The username to record in the history. */
   readonly by: string
 }

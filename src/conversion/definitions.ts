@@ -6,24 +6,22 @@ import type { CredentialRules } from '../definitions/rules.ts'
 import type { Webhooks } from '../definitions/webhook.ts'
 import type { ApplicationDefinition } from '../k8s/objects.ts'
 
-/** A definition out of a file. */
 export interface FileDefinition {
   readonly file: string
   readonly definition: ApplicationDefinition
 }
 
-/** A kind that is to be converted, and by which rules. */
 export interface ConvertedKind {
   readonly kind: string
   readonly rules: CredentialRules
-  /** Its format or one of its sources is a webhook: nothing of it can be converted here. */
+  /** The format or an account source is a webhook, so the kind cannot be converted. */
   readonly needsWebhook: boolean
 }
 
 /**
- * The kinds of definitions that come out of files, since a cluster that is to be converted has no block yet. Where it
- * has one it is that which counts, and it must say the same. Fails with `definition_wrong` or `definitions_ambiguous`
- * with the file or the definition that is wrong: nobody could tell what the charts will read.
+ * Reads the kinds to convert from definition files, because the cluster's definitions usually have no
+ * credentials block yet. If one does, it must match the file. Fails with `definition_wrong` or
+ * `definitions_ambiguous`.
  */
 export function kindsToConvert(
   files: readonly FileDefinition[],
@@ -72,13 +70,15 @@ function kindOfFile(
   return ok({ kind, rules: rules.value, needsWebhook: needsWebhook(block.value) })
 }
 
-/** With the file in what is said of it. */
+/** Adds the file to the name, for error messages. */
 const named = (ofFile: FileDefinition): ApplicationDefinition => ({
   ...ofFile.definition,
   metadata: { ...ofFile.definition.metadata, name: placeOf(ofFile) },
 })
 
-/** The cluster's own definition of a kind, when it has a block that says the same. Undefined when none has one. */
+/**
+ * The cluster's definition of a kind, if it has a credentials block. Fails if that differs from the file's.
+ */
 function servedIn(
   kind: string,
   inCluster: readonly ApplicationDefinition[],

@@ -2,10 +2,9 @@ import { regardingRelease } from '../credentials/events.ts'
 import type { HelmRelease, KubeEvent } from '../k8s/objects.ts'
 import { type CauseName, hintOf, type Skip } from './causes.ts'
 
-/** How many of the others an Event names. */
 const NAMED = 3
 
-/** What was left out of a release: one Event for each cause, said as long as it is so. */
+/** One Event for each cause. */
 export const skipEvents = (release: HelmRelease, skips: readonly Skip[]): readonly KubeEvent[] =>
   [...Map.groupBy(skips, ({ cause }) => cause)].map(([cause, same]) => ({
     type: 'Warning',

@@ -22,9 +22,9 @@ interface RecordOptions {
 }
 
 /**
- * Records which chart version each release is on, unless that is recorded already. Before anything else is written: it
- * must be known when the charts have switched. One that is of a chart that has switched is not recorded: what stands there
- * of an earlier release of its name is taken out.
+ * Records each release's chart version, once. This must come before any other write, because the job needs it
+ * to detect the switch. A release that is already on the new chart is not recorded, and any entry of an
+ * earlier release of that name is removed.
  */
 export async function recordReleases(
   services: Services & ConvertServices,
@@ -34,7 +34,7 @@ export async function recordReleases(
 ): Promise<Result<undefined>> {
   const call: CallOptions = signal === undefined ? {} : { signal }
   const at = toTimestamp(services.deps.now())
-  // One of no valid key would spoil the write for all of them.
+  // One invalid key would make the whole write fail.
   const todo = releases.filter(({ key, release }) => {
     const entry = recorded.get(key)
     return isRecordKey(key) && (entry?.uid !== release.metadata.uid || entry.chartVersion === '')
@@ -79,7 +79,7 @@ interface Left {
   readonly isDone: boolean
 }
 
-/** Records what the hook has left out, by one write for all of them. */
+/** Records the hook's skips in one batch. */
 export async function recordSkips(services: Services, releases: readonly Left[]): Promise<Result<undefined>> {
   const at = toTimestamp(services.deps.now())
   const changes = new Map<string, EntryChange>()
@@ -89,7 +89,7 @@ export async function recordSkips(services: Services, releases: readonly Left[])
   return changes.size === 0 ? ok(undefined) : changeRecord(services, changes)
 }
 
-/** What the job has left out stays until the job says otherwise. */
+/** Replaces the hook's skips and keeps the job's. */
 function leftOut(
   current: RecordedRelease | undefined,
   { release }: KindRelease,

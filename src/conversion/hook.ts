@@ -23,29 +23,26 @@ export interface HookServices extends RecordPlace {
     'getSecret' | 'createSecret' | 'updateSecret' | 'listHelmReleases' | 'createEvent' | 'whoAmI'
   >
   readonly deps: Pick<Deps, 'now' | 'randomBytes' | 'log'>
-  /** Resolves after so many milliseconds. */
   readonly wait: (milliseconds: number) => Promise<void>
 }
 
 export interface HookOptions {
   readonly kinds: readonly ConvertedKind[]
-  /** Undefined: all. */
+  /** Undefined means all namespaces. */
   readonly namespace: string | undefined
   readonly dryRun: boolean
-  /** How many releases at a time. */
   readonly concurrency: number
-  /** What has begun ends, and nothing more begins. */
+  /** Lets work in progress finish, and starts nothing new. */
   readonly signal?: AbortSignal
   readonly onProgress?: (done: number, total: number) => void
 }
 
-/** What became of a release. */
 export interface HookedRelease extends Converted {
   readonly namespace: string
   readonly release: string
   readonly kind: string
   readonly chartVersion: string
-  /** The job was done with it before: it was left alone. */
+  /** The job had already finished this release, so it was left alone. */
   readonly isDone: boolean
 }
 
@@ -55,15 +52,15 @@ export type HookOutcome =
       readonly releases: readonly HookedRelease[]
       readonly total: number
     }
-  /** What concerns the whole fleet: `what` could not be done. What was written stays. */
+  /** A failure that affects every release. `what` names the step. Earlier writes remain. */
   | { readonly is: 'failed'; readonly what: string; readonly failure: Failure }
-  /** Keys of the record that somebody has made unreadable: what they said must not be guessed. */
+  /** The record has corrupt entries under these keys. */
   | { readonly is: 'unreadable'; readonly keys: readonly string[] }
 
 /**
- * Before any chart changes: records which chart version each release of these kinds is on, once, and writes the account
- * Secrets of their tenant accounts from the passwords that they have. A release that cannot be converted, as a whole or in
- * part, is named in the log, the record and an Event, and stops no other. Another run goes on where this one ended.
+ * The first step of a conversion, run before the charts change. Records each release's chart version, and
+ * writes account Secrets from the existing passwords. A release that cannot be fully converted is reported in
+ * the log, the record and an Event, and does not stop the others. Safe to run again.
  */
 export async function hook(services: HookServices, options: HookOptions): Promise<HookOutcome> {
   const { signal, dryRun } = options
@@ -81,7 +78,7 @@ export async function hook(services: HookServices, options: HookOptions): Promis
   const { kube, always } = watchRefusals(services.kube)
   const all = { ...services, kube }
   const done = await convertAll(all, listed.value, recorded, { ...options, by: self.value })
-  // Without the signal: what is known by now is worth its write.
+  // Ignores the signal, so that an interrupted run still saves its results.
   const written = dryRun
     ? ok(undefined)
     : await recordSkips(
@@ -97,7 +94,7 @@ export async function hook(services: HookServices, options: HookOptions): Promis
 
 const failed = (what: string, failure: Failure): HookOutcome => ({ is: 'failed', what, failure })
 
-/** A call that fails once the signal has fired was cut off by it. */
+/** A failure after the signal fired counts as an interruption. */
 const unbegun = (what: string, failure: Failure, signal: AbortSignal | undefined): HookOutcome =>
   signal?.aborted ? { is: 'interrupted', releases: [], total: 0 } : failed(what, failure)
 
@@ -110,7 +107,7 @@ interface Hooked {
 
 interface All {
   readonly releases: readonly Hooked[]
-  /** What would be the same for every other release. */
+  /** A failure that would repeat for every release. */
   readonly fatal: Failure | undefined
 }
 
@@ -150,7 +147,7 @@ async function convertAll(
 const MAX_TRIES = 4
 const FIRST_WAIT_MS = 500
 
-/** Fails only with what concerns every release. */
+/** Fails only if every release is affected. Other failures become skips. */
 async function convertOne(
   services: HookServices,
   of: KindRelease,
@@ -177,7 +174,7 @@ async function convertOne(
   return ok({ ...about, ...nothing, skips, isDone: false })
 }
 
-/** Our own credentials, or something that changes what we write: the same for every other release. */
+/** Our credentials are refused, or an admission plug-in alters what we write. */
 const isOfFleet = ({ reason }: Failure): boolean =>
   reason === 'kube_unauthenticated' || reason === 'value_altered'
 
@@ -186,7 +183,7 @@ const waitAfter = (failure: Failure, tries: number): number =>
     ? failure.retryAfterSeconds * 1000
     : FIRST_WAIT_MS * 2 ** (tries - 1)
 
-/** In the log, and by Events, of which a lost one is said again by the next run. */
+/** Reports a release's result in the log and in Events. */
 async function tell(
   { kube, deps }: HookServices,
   { release }: KindRelease,
@@ -212,7 +209,7 @@ async function tell(
   for (const event of skipEvents(release, hooked.skips)) await sendEvent(kube, deps, event)
 }
 
-/** One try: what is so is said again by the next run. */
+/** Does not retry: the next run reports the same state again. */
 export async function sendEvent(
   { createEvent }: Pick<Kube, 'createEvent'>,
   { now, log }: Pick<Deps, 'now' | 'log'>,

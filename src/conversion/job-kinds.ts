@@ -6,9 +6,8 @@ import type { ApplicationDefinition } from '../k8s/objects.ts'
 import { type ConvertedKind, type FileDefinition, kindsToConvert } from './definitions.ts'
 
 /**
- * How the credentials of recorded kinds are made, by kind: as a file says, and for a kind without one as the cluster's own
- * definition does, which may have come with the charts. A kind that neither knows is left out. Fails as
- * `kindsToConvert` does, for what is recorded only: no other definition concerns a conversion.
+ * Finds the rules of the recorded kinds, in the files or else in the cluster's definitions. A kind that
+ * neither has is omitted. Cluster definitions of other kinds are not validated.
  */
 export function kindsOfRecord(
   recorded: ReadonlySet<string>,
@@ -29,7 +28,7 @@ export function kindsOfRecord(
 
 const kindOf = ({ spec }: ApplicationDefinition): string => textAt(spec, 'application', 'kind') ?? ''
 
-/** One that cannot be read is a block. */
+/** An unreadable block counts, so that its error is reported. */
 function hasBlock(definition: ApplicationDefinition): boolean {
   const wrong: Wrong = (field, problem) => ({
     ok: false,

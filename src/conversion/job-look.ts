@@ -18,18 +18,16 @@ import { aboutOf, notSwitched } from './switched.ts'
 
 export type LookServices = PassServices
 
-/** A release that is to be looked at, and what earlier looks have found. */
 export interface Look {
   readonly of: JobRelease
-  /** Milliseconds since the epoch; from the first look on. */
+  /** Milliseconds since the epoch. Set by the first poll. */
   readonly deadline?: number
-  /** What was done with its accounts before its chart switched. */
+  /** What was done before the chart switched. */
   readonly jobbed?: Jobbed
-  /** Looks in which a call has failed. */
+  /** The number of polls that failed. */
   readonly tries: number
 }
 
-/** What became of a release. */
 export interface Looked extends JobResult, Jobbed {}
 
 type Next =
@@ -37,13 +35,16 @@ type Next =
   | { readonly is: 'looked'; readonly looked: Looked; readonly release: HelmRelease | undefined }
   /** The signal has fired. */
   | { readonly is: 'ended' }
-  /** Our own credentials: it would be the same for every other release. */
+  /** Our credentials were refused, which affects every release. */
   | { readonly is: 'fatal'; readonly failure: Failure }
 
-/** Looks of one release in which a call may fail in a way that passes. */
+/** Limits the transient failures of one release. */
 const MAX_TRIES = 4
 
-/** One look at a release. It is looked at again until its deadline, and then told what it is. A dry run waits for nothing. */
+/**
+ * Polls a release once. Returns `again` while it is waiting and its deadline has not passed. A dry run never
+ * waits.
+ */
 export async function lookAt(
   services: LookServices,
   look: Look,
@@ -94,7 +95,7 @@ async function nextOf(
   }
 }
 
-/** What is to become of the other one nobody has said: it was not there when the hook ran. */
+/** The hook has not seen the new release, so the job must not touch it. */
 async function replaced(services: LookServices, of: JobRelease, release: HelmRelease): Promise<Next> {
   const next = await withoutRelease(services, of, 'that another one has replaced')
   const isGone = next.is === 'looked' && next.looked.is === 'gone'
@@ -103,9 +104,9 @@ async function replaced(services: LookServices, of: JobRelease, release: HelmRel
 }
 
 /**
- * Its engine may live on: Flux uninstalls nothing of a release that was suspended when it was deleted
- * (helm-controller, `internal/controller/helmrelease_controller.go`, reconcileDelete), and another release may have its
- * volumes. What is pending may then be its only password.
+ * Reports a pending password that a deleted release left behind: it may be the engine's only one. The engine
+ * can outlive its release, because Flux does not uninstall a suspended release (helm-controller,
+ * `reconcileDelete`), and another release may reuse the volumes.
  */
 async function withoutRelease(
   { kube, platformNamespace }: LookServices,
@@ -117,14 +118,14 @@ async function withoutRelease(
   const pending = pendingNameOf(uid)
   const read = await kube.getSecret(platformNamespace, pending)
   if (read.ok && read.value === undefined) return gone()
-  // Its name first: records cut what is long.
+  // The name comes first, because the record truncates long messages.
   const about = `Secret ${pending} of a release ${JSON.stringify(name)} ${which}`
   const left = read.ok ? skip('RotationAbandoned', about) : skipOf(read.failure, of)
   const release: HelmRelease = { metadata: { namespace, name, uid }, spec: {} }
   return lookedAt({ ...NOTHING, skips: [left] }, { isConverted: true, release })
 }
 
-/** A suspension that a run of ours has left behind must not last, whatever hinders the rest. Best effort. */
+/** Lifts a suspension that an earlier run left behind. Best effort. */
 async function resume(services: LookServices, release: HelmRelease, dryRun: boolean): Promise<void> {
   const { namespace = '', name } = release.metadata
   if (!dryRun && isOurs(release)) await lift(services, { namespace, release: name })
@@ -141,7 +142,7 @@ const lookedAt = (
   { isConverted, release }: { readonly isConverted: boolean; readonly release?: HelmRelease },
 ): Next => ({ is: 'looked', looked: { ...jobbed, is: 'looked', isConverted }, release })
 
-/** In our own words: what was called, and how it failed. */
+/** Names the call and the reason, without quoting the API server. */
 function skipOf(failure: Failure, { release }: JobRelease): Skip {
   const call = 'call' in failure ? failure.call : ''
   const why = call === '' ? failure.reason : `${failure.reason} (${call})`

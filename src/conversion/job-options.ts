@@ -15,22 +15,20 @@ export interface JobServices extends RecordPlace, Omit<PassServices, 'definition
 }
 
 export interface JobOptions {
-  /** Definitions out of files. A kind without one is converted as the cluster's own definition says. */
+  /** A kind without a file uses the cluster's definition. */
   readonly files: readonly FileDefinition[]
   readonly hosts: Webhooks['hosts']
-  /** Undefined: all. */
+  /** Undefined means all namespaces. */
   readonly namespace: string | undefined
   readonly dryRun: boolean
-  /** How many releases at a time. */
   readonly concurrency: number
   /** How long one release may wait for its chart, and then for its rotation. */
   readonly timeoutMs: number
-  /** What has begun ends, and nothing more begins. */
+  /** Lets work in progress finish, and starts nothing new. */
   readonly signal?: AbortSignal
   readonly onProgress?: (done: number, total: number) => void
 }
 
-/** What became of a release. */
 export interface JobbedRelease extends Looked {
   readonly namespace: string
   readonly release: string

@@ -10,17 +10,15 @@ interface Services extends RecordPlace {
   readonly deps: Pick<Deps, 'now'>
 }
 
-/** What became of a release. */
 export interface JobResult {
-  /** `gone`: there is no such release any more. */
+  /** `gone`: the release no longer exists. */
   readonly is: 'looked' | 'gone'
   readonly skips: readonly Skip[]
   readonly notRotated: readonly string[]
-  /** What the hook had left out was tried again: only what is left out now counts. */
+  /** The accounts were converted again, so these skips replace the hook's. */
   readonly isConverted: boolean
 }
 
-/** Many releases are recorded by one write. */
 export function recordResults(
   services: Services,
   results: readonly { readonly of: JobRelease; readonly result: JobResult }[],
@@ -28,7 +26,7 @@ export function recordResults(
   const at = toTimestamp(services.deps.now())
   const changes = new Map<string, EntryChange>()
   for (const { of, result } of results) {
-    // Somebody may have recorded another release of this name meanwhile.
+    // Another release of this name may have been recorded in the meantime.
     changes.set(of.key, (current) =>
       current?.uid === of.recorded.uid ? entryOf(current, result, at) : current,
     )

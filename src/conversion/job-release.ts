@@ -20,58 +20,56 @@ export interface PassServices extends RotationServices, ReadableServices {
   readonly conversionKube: RotationServices['conversionKube'] & ReadableServices['conversionKube']
 }
 
-/** A release that the hook has recorded. */
 export interface JobRelease {
   readonly key: string
   readonly namespace: string
   readonly release: string
   readonly recorded: RecordedRelease
-  /** Undefined when no definition says how its credentials are made. */
+  /** Undefined when no definition has a credentials block for the kind. */
   readonly kind: ConvertedKind | undefined
 }
 
 export interface PassOptions {
-  /** Whom records name. */
+  /** The username to record in the history. */
   readonly by: string
   readonly dryRun: boolean
-  /** Milliseconds that may go by from now on until its passwords are rotated. */
+  /** The time allowed for the rotation. */
   readonly timeoutMs: number
-  /** Its accounts have not been looked at yet. */
+  /** This run has not converted the release's accounts yet. */
   readonly isFirst: boolean
-  /** Ends waiting. A call that has begun ends by itself. */
+  /** Stops waiting, but does not cancel a call in progress. */
   readonly signal?: AbortSignal
 }
 
-/** What was done with a release; in a dry run what would be. */
+/** What the job did to a release, or would do in a dry run. */
 export interface Jobbed extends Converted {
-  /** That it is on now. */
+  /** The current version, not the recorded one. */
   readonly chartVersion: string
-  /** Passwords in the clear that were taken out of its values. */
+  /** How many plaintext passwords were removed from the values. */
   readonly passwords: number
-  /** Of tenants' passwords that were deleted from the Secret from before. */
+  /** The keys that were deleted from the legacy Secret. */
   readonly keys: readonly string[]
   readonly isSecretDeleted: boolean
   /** Usernames of platform accounts that have a new password. */
   readonly rotated: readonly string[]
-  /** Usernames of those that no rotator knows. */
+  /** Usernames of platform accounts that have no rotator. */
   readonly notRotated: readonly string[]
 }
 
 export type Pass =
-  /** Nothing is left to do but what is skipped. */
+  /** Finished, apart from any skips. */
   | { readonly is: 'passed'; readonly release: HelmRelease; readonly jobbed: Jobbed }
-  /** Its chart has not switched. Without `jobbed` when its accounts were looked at before. */
+  /** The chart has not switched. Only the first pass has a report. */
   | { readonly is: 'waiting'; readonly release: HelmRelease; readonly jobbed: Jobbed | undefined }
-  /** There is no such release any more. */
   | { readonly is: 'gone' }
-  /** Nor is there this one, and another one has its name. */
+  /** The recorded release is gone, and another one has its name. */
   | { readonly is: 'replaced'; readonly release: HelmRelease }
   /** The signal has fired. */
   | { readonly is: 'ended' }
 
 /**
- * One look at a release, and all that is to be done when its chart has switched: it may be cut off anywhere and done
- * again. Fails as calls do; what was written stays.
+ * Converts a release's accounts and, once its chart has switched, clears and rotates the old passwords. Safe
+ * to interrupt at any point and run again.
  */
 export async function passRelease(
   services: PassServices,
@@ -105,7 +103,7 @@ async function passFound(
   const isSwitched = hasSwitched(release, of.recorded)
   const waits = !isSwitched && !isElsewhere(release)
   if (waits && !options.isFirst) return ok({ is: 'waiting', release, jobbed: undefined })
-  // Before the chart switches, too: it may take the passwords with it.
+  // Do not wait for the switch: the new chart may delete the legacy passwords.
   const convertible: Convertible = { release, application, ...of.kind }
   const conversion = await convertRelease(services, convertible, { by, dryRun })
   if (!conversion.ok) return conversion
@@ -118,7 +116,6 @@ async function passFound(
   return settle(services, { ...convertible, recorded: of.recorded, checked }, jobbed, options)
 }
 
-/** Of a release with which nothing was done. */
 export const NOTHING = {
   chartVersion: '',
   accounts: [],
@@ -137,7 +134,7 @@ const passed = (release: HelmRelease, jobbed: Jobbed, ...skips: readonly Skip[])
   jobbed: { ...jobbed, skips: [...jobbed.skips, ...skips] },
 })
 
-/** What is in the clear goes, and what tenants could read is rotated. */
+/** Removes plaintext passwords, and rotates the platform passwords that tenants could read. */
 async function settle(
   services: PassServices,
   of: Convertible & Pick<JobRelease, 'recorded'> & Pick<Conversion, 'checked'>,

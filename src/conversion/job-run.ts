@@ -18,16 +18,16 @@ interface Fatal {
 }
 
 interface RunOptions extends JobOptions {
-  /** Whom records name. */
+  /** The username to record in the history. */
   readonly by: string
 }
 
-/** Between two looks at those that wait for their charts: at most 50 reads a second, however many they are. */
+/** Averages at most 50 reads a second, however many releases are waiting. */
 const pollMs = (releases: number): number => Math.max(5_000, 20 * releases)
-/** By one write: etcd keeps a copy of the whole record for each. */
+/** Results are batched, because etcd keeps a copy of the whole record for each write. */
 const RECORDED_AT_ONCE = 25
 
-/** Looks at all releases, in rounds: one whose chart does not switch holds up no other. */
+/** Polls the releases in rounds, so that one whose chart never switches does not hold up the others. */
 export async function runAll(
   services: JobServices,
   releases: readonly JobRelease[],
@@ -62,14 +62,14 @@ export async function runAll(
   return { releases: releases.flatMap((of) => ledger.find(of) ?? []), fatal }
 }
 
-/** Results, recorded some at a time. A run that is killed before loses what no next run will miss. */
+/** Records results in batches. If the run is killed, the next one repeats the unrecorded releases. */
 function createLedger(services: JobServices, { dryRun, onProgress }: RunOptions, total: number) {
   const done = new Map<JobRelease, JobbedRelease>()
   const unwritten: { readonly of: JobRelease; readonly result: Looked }[] = []
   const write = async (): Promise<Fatal | undefined> => {
     const batch = unwritten.splice(0)
     if (batch.length === 0 || dryRun) return undefined
-    // Without the signal: what is known by now is worth its write.
+    // Ignores the signal, so that an interrupted run still saves its results.
     const written = await recordResults(services, batch)
     return written.ok ? undefined : { what: 'write the record', failure: written.failure }
   }
@@ -89,7 +89,7 @@ function createLedger(services: JobServices, { dryRun, onProgress }: RunOptions,
 
 const DEFINITIONS_AGE_MS = 15_000
 
-/** They are long, and change with the charts. */
+/** Caches the definitions briefly: they are large, but they change with the charts. */
 function recentDefinitions({ kube, deps }: JobServices): PassServices['definitions'] {
   let kept: { readonly at: number; readonly listed: ReturnType<Kube['listDefinitions']> } | undefined
   return async () => {

@@ -16,11 +16,11 @@ interface Services {
 
 interface Told {
   readonly looked: Looked
-  /** Undefined when it is gone, or could not be read. */
+  /** Undefined when the release is gone or could not be read. */
   readonly release: HelmRelease | undefined
 }
 
-/** Tells what became of a release: in the log, and by Events, of which a lost one is said again by the next run. */
+/** Reports a release's result in the log and in Events. */
 export async function tellResult(
   { kube, deps }: Services,
   { namespace, release: name, recorded: { kind } }: JobRelease,

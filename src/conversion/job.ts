@@ -13,18 +13,18 @@ export type JobOutcome =
   | {
       readonly is: 'finished' | 'interrupted'
       readonly releases: readonly JobbedRelease[]
-      /** That were to be looked at. */
+      /** Releases that this run had to process. */
       readonly total: number
-      /** That another run was done with. */
+      /** Releases that an earlier run finished. */
       readonly doneBefore: number
-      /** That are not done and were not to be looked at, since they are of other namespaces. */
+      /** Unfinished releases in other namespaces. */
       readonly elsewhere: number
-      /** What is recorded as left out now, of releases that were not looked at too, such as those of other namespaces. */
+      /** All skips in the record, including those of other namespaces. */
       readonly skipped: readonly RecordedSkipOf[]
     }
-  /** What concerns the whole fleet: `what` could not be done. What was written stays. */
+  /** A failure that affects every release. `what` names the step. Earlier writes remain. */
   | { readonly is: 'failed'; readonly what: string; readonly failure: Failure }
-  /** Keys of the record that somebody has made unreadable: what they said must not be guessed. */
+  /** The record has corrupt entries under these keys. */
   | { readonly is: 'unreadable'; readonly keys: readonly string[] }
 
 interface RecordedSkipOf extends Skip {
@@ -34,16 +34,17 @@ interface RecordedSkipOf extends Skip {
 
 const failed = (what: string, failure: Failure): JobOutcome => ({ is: 'failed', what, failure })
 
-/** A call that fails once the signal has fired was cut off by it. */
+/** A failure after the signal fired counts as an interruption. */
 const unbegun = (what: string, failure: Failure, signal: AbortSignal | undefined): JobOutcome =>
   signal?.aborted
     ? { is: 'interrupted', releases: [], total: 0, doneBefore: 0, elsewhere: 0, skipped: [] }
     : failed(what, failure)
 
 /**
- * After the charts have switched: of every release that the hook has recorded, waits until it is on another chart version,
- * takes away what is left in the clear and rotates what tenants could read. A release that cannot be finished is named in
- * the log, the record and an Event, and stops no other. Another run goes on where this one ended.
+ * The second step of a conversion. Waits for each recorded release to switch to a new chart version, removes
+ * the remaining plaintext, and rotates the platform passwords that tenants could read. A release that cannot
+ * be finished is reported in the log, the record and an Event, and does not stop the others. Safe to run
+ * again.
  */
 export async function job(services: JobServices, options: JobOptions): Promise<JobOutcome> {
   const { signal, dryRun } = options
@@ -101,8 +102,8 @@ const skippedIn = (releases: readonly JobbedRelease[]): readonly RecordedSkipOf[
   )
 
 /**
- * As the record has it, which is short: what this run has said of a release is told in full. Without the signal: the exit
- * status depends on it.
+ * Lists the record's skips, with this run's full messages in place of the truncated ones. Ignores the signal,
+ * because the exit code depends on the result.
  */
 async function recordedSkips(services: JobServices, releases: readonly JobbedRelease[]) {
   const read = await readRecord(services)
@@ -113,7 +114,7 @@ async function recordedSkips(services: JobServices, releases: readonly JobbedRel
       const of = releaseOfKey(key) ?? { namespace: '', release: key }
       const now = looked.get(key) ?? []
       const isSaid = ({ cause }: Skip) => now.some((each) => each.cause === cause)
-      // Another run may be done with it by now.
+      // Another run may have finished the release by now.
       const all = skipped.some(isSaid) ? [...now, ...skipped.filter((each) => !isSaid(each))] : skipped
       return all.map(({ cause, message }): RecordedSkipOf => ({ ...of, cause, message }))
     }),

@@ -4,22 +4,19 @@ import type { CredentialRules } from '../definitions/rules.ts'
 import { deriveStored } from '../formats/derive.ts'
 import type { CauseName } from './causes.ts'
 
-/** What becomes of a password from before. */
 export type Kept =
   | {
       readonly is: 'stored'
-      /** For the very bytes of the password. */
       readonly stored: string
-      /** Whoever made the Secret may not have meant the line break that it ends in. */
+      /** The trailing line break may be unintended. */
       readonly endsInNewline: boolean
     }
   | { readonly is: 'left'; readonly cause: CauseName; readonly why?: string }
 
 /**
- * The value to store for a password that stands in a Secret, byte for byte: nothing is trimmed, decoded, or normalised
- * but by the standard of the format. Every password that an engine would take for another one is left: no text, a NUL,
- * which ends a text in C, what the format cannot take whole, and what the engine itself takes for a stored value.
- * `encoded` is a value of the Secret's `data`.
+ * Derives the stored value from a legacy password (`encoded` is its base64), without trimming it. Skips a
+ * password that the engine would read differently: one that is not UTF-8, contains a NUL, does not fit the
+ * format, or looks like a stored value.
  */
 export async function keepPassword(
   { format, valuesPath }: Pick<CredentialRules, 'format' | 'valuesPath'>,
@@ -38,7 +35,7 @@ export async function keepPassword(
     if (stored.ok) return { is: 'stored', stored: stored.value, endsInNewline: /[\r\n]$/.test(password) }
     return unconvertible(`${format.name} takes no such characters, or not as many`)
   } catch (error) {
-    // What a format throws for a password that it cannot encode, in words of its own.
+    // The format cannot encode this password. Its message never quotes it.
     if (error instanceof TypeError) return unconvertible(error.message)
     throw error
   }

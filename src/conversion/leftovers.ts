@@ -8,21 +8,21 @@ import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
 import type { Note } from './notes.ts'
 import { rotatorOf } from './rotate/index.ts'
 
-/** What `kubectl apply` leaves on an object: the whole of it, passwords in the clear included. */
+/** `kubectl apply` copies the whole object into this annotation, passwords included. */
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
-/** A password in the clear in the values of a release. */
+/** A plaintext password in a release's values. */
 interface Written {
   readonly username: string
   /** A JSON pointer. */
   readonly path: string
-  /** Undefined for what is no text. */
+  /** Undefined if the value is not a string. */
   readonly password: string | undefined
 }
 
 /**
- * Those of the places that its sources read, and `users.*.password` where no source says what that map is. One that the
- * schema requires is left out: Helm would refuse the values without it.
+ * Finds plaintext passwords where the account sources read, and in `users.*.password` if no source covers
+ * that map. Omits a password that the schema requires, because Helm would reject the values without it.
  */
 export function writtenIn(rules: CredentialRules, release: HelmRelease): readonly Written[] {
   const entries = entriesOf(rules, release)
@@ -41,7 +41,6 @@ function writtenAt({ spec }: HelmRelease, username: string, within: readonly str
   return { username, path: pointerTo('spec', ...place), password }
 }
 
-/** Of a map, or of a list. */
 const childOf = (parent: unknown, key: string): unknown =>
   Array.isArray(parent) ? parent[Number(key)] : own(parent, key)
 
@@ -53,10 +52,7 @@ function unreadUsers(release: HelmRelease): readonly Written[] {
     .map((name) => writtenAt(release, name, ['users', name]))
 }
 
-/**
- * Takes the passwords in the clear of these users out of the values of a release, and no other: what was not converted may
- * stand nowhere else. Empty when there is none.
- */
+/** A patch that removes the converted users' passwords. Any other may be the only copy, and stays. */
 export const withoutPasswords = (
   rules: CredentialRules,
   release: HelmRelease,
@@ -66,37 +62,32 @@ export const withoutPasswords = (
     .filter(({ username }) => converted.has(username))
     .map(({ path }) => ({ op: 'remove', path }))
 
-/** Whose passwords stand in the Secret from before, and which of them are still needed. */
+/** What is needed to decide which legacy passwords can be deleted. */
 export interface Known {
   readonly rules: CredentialRules
-  /** Of the application. */
   readonly kind: string
   readonly release: HelmRelease
   readonly declared: Declarations
   /** Tenant accounts that have an account Secret of ours. */
   readonly converted: ReadonlySet<string>
-  /**
-   * What the passwords of some of them were when their account Secrets were compared with them, as they stood in `data`.
-   * The others were minted since, and no password from before counts.
-   */
+  /** See `Conversion.checked`. */
   readonly checked: ReadonlyMap<string, string>
 }
 
 export interface KeysLeft {
-  /** To be deleted: passwords of tenants, which their account Secrets have replaced. */
+  /** Keys to delete: tenants' passwords that account Secrets have replaced. */
   readonly keys: readonly string[]
-  /** Nothing stands beside them: the Secret itself is to be deleted. */
+  /** There are no other keys, so the Secret itself can be deleted. */
   readonly isAll: boolean
-  /** Of no account that anybody has named: they stay. */
+  /** Keys that belong to no known account. They stay. */
   readonly unknown: readonly string[]
-  /** Usernames of those whose password is another one by now than their account Secret was compared with. */
+  /** Users whose password changed after it was compared with their account Secret. */
   readonly changed: readonly string[]
 }
 
 /**
- * The keys of tenants in the Secret from before. Those of accounts that could not be converted stay, since nothing else
- * says what their passwords are; so do those of the platform, and those that belong to no account: whoever reads them
- * (an address, another password) is not known here.
+ * Classifies the keys of the legacy Secret. Three kinds stay: those of unconverted accounts, which have no
+ * other copy; those of the platform; and unknown keys, which something else may read.
  */
 export function keysLeft(secret: StoredSecret, known: Known): KeysLeft {
   const { rules, kind, release, declared, converted, checked } = known
@@ -124,7 +115,7 @@ export function keysLeft(secret: StoredSecret, known: Known): KeysLeft {
   }
 }
 
-/** What stays in the clear, in the Secret as it is now and in the values, though no account that was left out says so. */
+/** Reports remaining plaintext that no skip accounts for. */
 export function notesOfKept(known: Known, secret: StoredSecret | undefined): readonly Note[] {
   const { rules, release, declared, converted } = known
   const keys = secret === undefined ? [] : keysLeft(secret, known).unknown
@@ -140,7 +131,7 @@ export function notesOfKept(known: Known, secret: StoredSecret | undefined): rea
   ]
 }
 
-/** The Secret that was read, without these keys and without what `kubectl apply` has kept of them. */
+/** Also drops the last-applied annotation, which holds a copy of the keys. */
 export function withoutKeys(secret: StoredSecret, keys: readonly string[]): StoredSecret {
   const { [LAST_APPLIED]: _applied, ...annotations } = secret.metadata.annotations ?? {}
   return {
@@ -153,7 +144,7 @@ export function withoutKeys(secret: StoredSecret, keys: readonly string[]): Stor
 export const hasLastApplied = ({ metadata }: StoredSecret): boolean =>
   textAt(metadata.annotations, LAST_APPLIED) !== undefined
 
-/** Whether `kubectl apply` has left passwords in the clear on the HelmRelease itself. */
+/** Whether the HelmRelease's last-applied annotation holds plaintext passwords. */
 export function hasAppliedPasswords(rules: CredentialRules, release: HelmRelease): boolean {
   const applied = parseJson(textAt(release.metadata.annotations, LAST_APPLIED) ?? '')
   const spec = own(applied, 'spec')

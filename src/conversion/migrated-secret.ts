@@ -17,14 +17,14 @@ import type { StoredSecret } from '../k8s/objects.ts'
 import { type Skip, skip } from './causes.ts'
 import type { Convertible, ConvertOptions, ConvertServices } from './convertible.ts'
 
-/** What stands at the name of an account's Secret, as far as a conversion is concerned. */
+/** The state of an account's Secret. */
 export type Free =
   | { readonly is: 'absent' }
   /** A seed that was never minted: nobody knows its password. */
   | { readonly is: 'unissued'; readonly secret: StoredSecret; readonly history: readonly HistoryEntry[] }
-  /** What this conversion has written a moment ago. */
+  /** Just written by this run. */
   | MigratedSecret
-  /** It is ours: left alone. `migrated`: the stored value, where it is still that of a password from before. */
+  /** Already issued, and left alone. `migrated` is the stored value, if it came from a conversion. */
   | { readonly is: 'settled'; readonly migrated: string | undefined }
   | { readonly is: 'held'; readonly skip: Skip }
 
@@ -32,13 +32,13 @@ export interface MigratedSecret {
   readonly is: 'written'
   readonly secret: StoredSecret
   readonly stored: string
-  /** What its record held before. */
+  /** The history before this write. */
   readonly history: readonly HistoryEntry[]
 }
 
 type Written = MigratedSecret | Extract<Free, { is: 'settled' | 'held' }>
 
-/** Against others who write at the same time, such as a mint. */
+/** Limits the retries after a race, for example with a mint. */
 const MAX_TRIES = 5
 
 export async function findFree(
@@ -71,7 +71,7 @@ function freeOf(holder: Holder, { username }: NamedAccount): Free {
   return secret.immutable === true ? held('SecretImmutable') : { is: 'unissued', secret, history }
 }
 
-/** Whatever cannot be read is no value of any password. */
+/** An unreadable value becomes the empty string, which matches no password. */
 const migratedIn = (secret: StoredSecret, { origin, history }: AccountRecord): string | undefined =>
   origin === 'Migrated' && history[0]?.operation === 'Migrate' ? (storedValueIn(secret) ?? '') : undefined
 
@@ -82,9 +82,8 @@ interface Order {
 }
 
 /**
- * One guarded write. When somebody was faster it is looked at again: what they made of it counts, such as a mint. Fails
- * with what another try may mend, or what concerns more than this account; what the API server refuses for this one is
- * `held`.
+ * Writes the account Secret with a precondition. After a lost race it reads again, and a concurrent mint
+ * wins. A refusal that affects only this account returns `held`; any other failure is passed on.
  */
 export async function writeMigrated(
   services: ConvertServices,
@@ -98,7 +97,7 @@ export async function writeMigrated(
   const history = free.is === 'absent' ? [] : free.history
   const written = await writeOnce(services, of, { ...order, free, history }, options)
   if (written.ok) {
-    // Whatever changes one value on its way changes them all: an admission plug-in of the platform.
+    // An admission plug-in that alters this value would alter them all, so this is fatal.
     return holdsValue(written.value, order.stored)
       ? ok({ is: 'written', secret: written.value, stored: order.stored, history })
       : altered(account, options)
@@ -123,7 +122,7 @@ interface Writing extends Order {
   readonly history: readonly HistoryEntry[]
 }
 
-/** What we have written ourselves stays ours to write, as long as it has the value that we gave it. */
+/** We may overwrite our own write, as long as the Secret still has that value. */
 async function findAgain(
   services: ConvertServices,
   of: Convertible,

@@ -9,14 +9,14 @@ import { writtenIn } from './leftovers.ts'
 import { findFree } from './migrated-secret.ts'
 import { readableBy } from './tenant-readable.ts'
 
-/** Of the label alone: whoever asks has no more. */
+/** The hook checks only the label, not definitions or Roles. */
 const NO_ROUTES = { definitions: [], roles: [] }
 
 /**
- * Whether a release is one of a chart that has switched already, as far as can be seen: each of its tenant accounts has an
- * account Secret, and no password of theirs stands in the clear. A job would wait in vain for such a one to switch. In doubt
- * it is not: a release without tenant accounts, whose platform's passwords tenants may have read, one that no chart was
- * tried for yet, and one that cannot be read. Fails when our credentials are refused.
+ * Whether a release already uses the new chart: every tenant account has an account Secret and no plaintext
+ * password. The job would wait in vain for such a release to switch. Returns false when in doubt: the release
+ * has no tenant accounts, has no chart version yet, or cannot be read. Fails only if our credentials are
+ * refused.
  */
 export async function isOfSwitchedChart(
   services: ConvertServices,
@@ -35,7 +35,7 @@ export async function isOfSwitchedChart(
   return haveSecrets(services, of, accounts, call)
 }
 
-/** Seeds count: an application that came with its chart has them. */
+/** Seeds count, because an application created with the new chart starts with them. */
 async function haveSecrets(
   services: ConvertServices,
   of: Convertible,

@@ -1,21 +1,19 @@
-/** Worth a look, and no reason to leave anything out. Names only, never a value. */
+/** A warning that does not prevent conversion. Contains names, never values. */
 export type Note =
   | { readonly is: 'EndsInNewline'; readonly username: string }
-  /** What `kubectl apply` has left in an annotation of the Secret from before: passwords in the clear. */
+  /** The legacy Secret's last-applied annotation holds plaintext passwords. */
   | { readonly is: 'LastApplied'; readonly secret: string }
-  /** The same in an annotation of the HelmRelease. */
+  /** The HelmRelease's last-applied annotation holds plaintext passwords. */
   | { readonly is: 'ReleaseLastApplied'; readonly release: string }
-  /** Keys of the Secret from before that are of no account: nobody here knows who needs them. */
+  /** The legacy Secret has keys that belong to no account. */
   | { readonly is: 'KeysKept'; readonly secret: string; readonly keys: readonly string[] }
-  /** Users whose passwords in the values are of no account that was converted. */
+  /** The values hold passwords of users that were not converted. */
   | { readonly is: 'ValuesKept'; readonly release: string; readonly usernames: readonly string[] }
-  /** What comes of a rotation, by the words of its rotator. */
+  /** A side effect of a rotation, as its rotator describes it. */
   | { readonly is: 'Restarts'; readonly username: string; readonly what: string }
 
-/** Names beyond are counted. */
 const NAMED = 20
 
-/** By name. */
 export const listed = (names: readonly string[]): string => {
   const more = names.length > NAMED ? ` and ${names.length - NAMED} more` : ''
   return `${names
@@ -24,7 +22,6 @@ export const listed = (names: readonly string[]): string => {
     .join(', ')}${more}`
 }
 
-/** In words. */
 export function wordsOfNote(note: Note): string {
   switch (note.is) {
     case 'EndsInNewline':

@@ -11,25 +11,23 @@ import { rotate } from './rotate/rotate.ts'
 import { rotatedIn } from './rotate/rotated.ts'
 import type { Patience, RotationServices } from './rotate/rotator.ts'
 
-/** The accounts of the platform in a Secret that tenants could read. */
 interface PlatformOf {
   readonly release: HelmRelease
   readonly rules: Pick<CredentialRules, 'legacy'>
-  /** Of the application. */
   readonly kind: string
   readonly declared: Declarations
 }
 
 interface PlatformAccounts {
-  /** Those that somebody here can rotate, whether it is done already or not. */
+  /** Accounts that have a rotator, including those already rotated. */
   readonly rotatable: readonly DueAccount[]
-  /** Usernames of those of them that still have the password that tenants could read. */
+  /** Users that have a rotator and still have their old password. */
   readonly due: readonly string[]
-  /** Usernames of the others that have it. */
+  /** Users that have no rotator and still have their old password. */
   readonly notRotated: readonly string[]
 }
 
-/** Whoever has rotated one by hand says so by the mark that a rotation leaves on the Secret. */
+/** A password that was rotated by hand counts once the administrator sets the `rotated` annotation. */
 export function platformAccounts(
   secret: StoredSecret | undefined,
   { rules, kind, declared }: PlatformOf,
@@ -52,20 +50,20 @@ export function platformAccounts(
   }
 }
 
-/** What who runs these engines must know when they have been rotated. */
+/** Tells the administrator about the side effects of these rotations. */
 export const notesOfRotated = (kind: string, usernames: readonly string[]): readonly Note[] =>
   usernames.flatMap((username) => {
     const rotator = rotatorOf(kind, username)
     return rotator?.by === 'exec' ? [{ is: 'Restarts', username, what: rotator.after }] : []
   })
 
-/** `gone`: there is no such release any more. `ended`: the signal has fired. */
+/** `gone`: the release no longer exists. `ended`: the signal has fired. */
 export type PlatformRotated =
   | { readonly is: 'rotated'; readonly usernames: readonly string[] }
   | { readonly is: 'skipped'; readonly skip: Skip }
   | { readonly is: 'gone' | 'ended' }
 
-/** Rotates them, and goes on with what another run has begun; a suspension of ours is lifted in any case. Fails as calls do. */
+/** Rotates the accounts, and turns anything that prevents it into a skip. */
 export async function rotatePlatform(
   services: RotationServices,
   { release, rules, recheck }: PlatformOf & Pick<RotationOf, 'recheck'>,

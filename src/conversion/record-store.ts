@@ -4,34 +4,32 @@ import type { ConversionKube, StoredConfigMap } from '../k8s/conversion-kube.ts'
 import type { CallOptions } from '../k8s/kube.ts'
 import { type RecordedRelease, readEntry, releaseOfKey, writeEntry } from './record.ts'
 
-/** In the platform's namespace; more of them, `credential-conversion-1` and so on, when one is full. */
+/** A ConfigMap in the platform's namespace. It overflows into `credential-conversion-1`, and so on. */
 const RECORD_NAME = 'credential-conversion'
 
-/** So many fit into the 1 MiB of a ConfigMap, whatever is said of them (`MAX_ENTRY_BYTES`); as a rule they are 100 KB. */
+/** This many entries of `MAX_ENTRY_BYTES` fit into a ConfigMap's 1 MiB. */
 export const MAX_ENTRIES = 700
-/** So few that a Role can name them all. 7,000 releases: of the kinds that are converted, a platform has hundreds. */
+/** Few enough for a Role to name them all, and enough for 7,000 releases. */
 const MAX_SHARDS = 10
-/** Against those who write at the same time. */
+/** Limits the retries after a write conflict. */
 const MAX_TRIES = 10
 
-/** Where the record is kept. */
 export interface RecordPlace {
   readonly conversionKube: Pick<ConversionKube, 'getConfigMap' | 'createConfigMap' | 'updateConfigMap'>
   readonly platformNamespace: string
 }
 
-/** The record as it was read. */
 export interface ConversionRecord {
   /** By `recordKeyOf`. */
   readonly releases: ReadonlyMap<string, RecordedRelease>
-  /** Keys that are of no release, or whose value is no entry, as `ConfigMap/key`: what they said must not be guessed. */
+  /** Entries with a corrupt key or value, as `ConfigMap/key`. */
   readonly unreadable: readonly string[]
 }
 
-/** Of a release: its new entry from the one that is there now. Asked again when somebody else has written: idempotent. */
+/** Computes a release's new entry. Must be idempotent, because it runs again after a conflict. */
 export type EntryChange = (current: RecordedRelease | undefined) => RecordedRelease | undefined
 
-/** Everything that is recorded; nothing when there is no ConfigMap yet. Fails as reads do. */
+/** The record is empty until its first ConfigMap exists. */
 export async function readRecord(
   place: RecordPlace,
   options: CallOptions = {},
@@ -44,7 +42,7 @@ export async function readRecord(
     for (const [key, value] of Object.entries(data)) {
       const entry = readEntry(value)
       if (entry === undefined || releaseOfKey(key) === undefined) unreadable.push(`${metadata.name}/${key}`)
-      // One that stands twice was written by two at once: the first is the older.
+      // Concurrent runs can record a key twice. The first entry is the older one.
       else if (!releases.has(key)) releases.set(key, entry)
     }
   }
@@ -52,9 +50,8 @@ export async function readRecord(
 }
 
 /**
- * Changes entries, each from what it is at that moment, by one guarded write for each ConfigMap that changes: etcd keeps
- * a copy of the whole object for each write, so that many changes belong into one call. An entry that cannot be read is
- * not touched. Fails as writes do, with `kube_conflict` when others are always faster.
+ * Applies the changes with one conditional write per ConfigMap, and leaves corrupt entries alone. Batch the
+ * changes: etcd keeps a copy of the whole object for each write.
  */
 export async function changeRecord(
   place: RecordPlace,
@@ -127,7 +124,6 @@ function roomIn(shards: Map<string, string>[]): Map<string, string> {
 
 const nameOf = (shard: number): string => (shard === 0 ? RECORD_NAME : `${RECORD_NAME}-${shard}`)
 
-/** All that there may be, in their order. */
 export const RECORD_NAMES: readonly string[] = Array.from({ length: MAX_SHARDS }, (_, shard) => nameOf(shard))
 
 async function readShards(
@@ -144,7 +140,7 @@ async function readShards(
   return ok(shards)
 }
 
-/** `data` is what somebody may have written into it. */
+/** The ConfigMap may have been edited by hand. */
 const withTexts = (shard: StoredConfigMap): StoredConfigMap => ({
   ...shard,
   data: Object.fromEntries(

@@ -2,44 +2,40 @@ import { isObject, parseJson, textAt } from '../core/json.ts'
 import { utf8 } from '../core/text.ts'
 import type { CauseName, Skip } from './causes.ts'
 
-/** What the record says of a release. Fields that another version has added are kept. */
+/** A release's entry in the record. Fields added by another version are preserved. */
 export interface RecordedRelease {
-  /** Of the HelmRelease: another release of the same name is recorded anew. */
+  /** The HelmRelease's UID. A new release of the same name gets a new entry. */
   readonly uid: string
-  /** Of the application. */
   readonly kind: string
-  /** The chart version that it was on when it was recorded (`chartVersionOf`). Never overwritten. */
+  /** The chart version at the time of recording. Never overwritten once known. */
   readonly chartVersion: string
   /** When it was recorded, RFC 3339. */
   readonly at: string
-  /** What was left out of it. Absent when nothing was. */
+  /** Absent when nothing was skipped. */
   readonly skipped?: readonly RecordedSkip[]
-  /** When the job was done with it, RFC 3339. */
+  /** When the job finished the release, RFC 3339. */
   readonly done?: string
-  /** Usernames of platform accounts that no rotator knows. */
+  /** Usernames of platform accounts that have no rotator. */
   readonly notRotated?: readonly string[]
 }
 
 export interface RecordedSkip extends Skip {
-  /** When it was seen last, RFC 3339. */
+  /** When it was last seen, RFC 3339. */
   readonly at: string
 }
 
 const MAX_SKIPS = 3
-/** As JSON, where a quotation mark takes two. */
+/** Measured as JSON, including escapes. */
 const MAX_MESSAGE_BYTES = 200
 const MAX_NOT_ROTATED_BYTES = 200
 
-/**
- * The key of a release in the record: a namespace has no dot, a release may have some. At most 117 bytes for the releases of
- * the platform (63 and 53).
- */
+/** Unambiguous, because a namespace cannot contain a dot. */
 export const recordKeyOf = (namespace: string, release: string): string => `${namespace}.${release}`
 
-/** Whether a ConfigMap takes it (`k8s.io/apimachinery/pkg/util/validation`, IsConfigMapKey). */
+/** `IsConfigMapKey` in `k8s.io/apimachinery/pkg/util/validation`. */
 export const isRecordKey = (key: string): boolean => /^[-._a-zA-Z0-9]{1,253}$/.test(key)
 
-/** The release of a key. Undefined for a key that is none. */
+/** The inverse of `recordKeyOf`. Undefined for a malformed key. */
 export function releaseOfKey(
   key: string,
 ): { readonly namespace: string; readonly release: string } | undefined {
@@ -49,7 +45,7 @@ export function releaseOfKey(
     : { namespace: key.slice(0, dot), release: key.slice(dot + 1) }
 }
 
-/** A value of the ConfigMap: at most `MAX_ENTRY_BYTES`, and some 150 bytes as a rule. */
+/** Serialises an entry: typically 150 bytes, and at most `MAX_ENTRY_BYTES`. */
 export function writeEntry(entry: RecordedRelease): string {
   const { skipped = [], notRotated = [], ...rest } = entry
   return JSON.stringify({
@@ -59,12 +55,12 @@ export function writeEntry(entry: RecordedRelease): string {
   })
 }
 
-/** What is written here, and a chart version of its longest. */
+/** The size of an entry with every field at its limit. */
 export const MAX_ENTRY_BYTES = 1490
 
 const jsonBytes = (value: unknown): number => utf8(JSON.stringify(value)).length
 
-/** The longest beginning that is not longer than that as JSON. */
+/** The longest prefix whose JSON fits into `maxBytes`. */
 export function cutJson(text: string, maxBytes: number): string {
   let bytes = '""'.length
   let cut = ''
@@ -79,13 +75,13 @@ export function cutJson(text: string, maxBytes: number): string {
 const thatFit = (usernames: readonly string[]): readonly string[] =>
   usernames.filter((_, index) => jsonBytes(usernames.slice(0, index + 1)) <= MAX_NOT_ROTATED_BYTES)
 
-/** What the last that an entry holds says of the others. */
+/** The suffix of an entry's last skip, which counts the omitted ones. */
 const MORE = / \(and (\d+) more\)$/
 const MAX_MORE_BYTES = 24
 
 /**
- * As many as an entry holds, of each cause one first: what is mended by the same hint need not be told in full. The last
- * says how many more there are, of those that were short already, too.
+ * Shortens the skips to fit an entry, preferring one of each cause. The last one counts the omitted skips,
+ * including those omitted earlier.
  */
 export function shortSkips<S extends Skip>(skips: readonly S[]): readonly S[] {
   const first = new Map<CauseName, S>()
@@ -104,7 +100,7 @@ export function shortSkips<S extends Skip>(skips: readonly S[]): readonly S[] {
   }))
 }
 
-/** Undefined for what is no entry: somebody has edited it, and what it said is lost. */
+/** Undefined for a corrupt entry. */
 export function readEntry(value: unknown): RecordedRelease | undefined {
   const entry = typeof value === 'string' ? parseJson(value) : undefined
   if (!isObject(entry)) return undefined
@@ -133,10 +129,7 @@ const isSkip = (value: unknown): value is RecordedSkip =>
   typeof value.message === 'string' &&
   typeof value.at === 'string'
 
-/**
- * The entry for a release that is first seen: what was recorded of this very release stays as it is. Only the chart version
- * is added where Flux had tried none.
- */
+/** Keeps an existing entry of the same release, and only fills in a missing chart version. */
 export const recordedOnce = (
   current: RecordedRelease | undefined,
   seen: Pick<RecordedRelease, 'uid' | 'kind' | 'chartVersion' | 'at'>,
@@ -145,7 +138,7 @@ export const recordedOnce = (
   return current.chartVersion === '' ? { ...current, chartVersion: seen.chartVersion } : current
 }
 
-/** The entry with what is left out of it now, and of what was before only what is `kept`. */
+/** Replaces the entry's skips with `skips` and `kept`. */
 export function withSkips(
   entry: RecordedRelease,
   skips: readonly Skip[],

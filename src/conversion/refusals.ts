@@ -5,9 +5,8 @@ import type { ConvertServices } from './convertible.ts'
 type SecretCalls = ConvertServices['kube']
 
 /**
- * The same calls, counted. `always` is the failure of calls that were forbidden every time, reads or writes: then it is
- * our rights that are wrong, or a policy of the platform, and no tenant's doing. A quota and a namespace that goes away
- * are failures of their own. Undefined when some call went through, or none was made.
+ * Wraps the Secret calls. `always` returns a failure if every read, or every write, was forbidden. That
+ * points to our RBAC or a platform policy, not to one tenant.
  */
 export function watchRefusals<Calls extends SecretCalls>(
   kube: Calls,

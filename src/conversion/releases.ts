@@ -12,10 +12,10 @@ export interface KindRelease extends Convertible {
   readonly key: string
 }
 
-/** Of a label: no release can be of any other kind (`k8s.io/apimachinery/pkg/util/validation`, IsValidLabelValue). */
+/** A kind that is not a valid label value cannot have releases. */
 const LABEL_VALUE = /^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/
 
-/** All releases of these kinds, kind by kind, without those that are being deleted. Fails when a list fails. */
+/** Lists the releases of these kinds, except those that are being deleted. */
 export async function listReleases(
   { listHelmReleases }: Pick<Kube, 'listHelmReleases'>,
   kinds: readonly ConvertedKind[],
@@ -35,7 +35,7 @@ export async function listReleases(
 
 type Managed = ObjectMeta & { readonly uid: string; readonly managedFields?: unknown }
 
-/** Without its managed fields, which are as long as all the rest. */
+/** Drops `managedFields`, which doubles the size of a release in memory. */
 function releaseOf(release: HelmRelease, { rules, needsWebhook }: ConvertedKind): KindRelease | undefined {
   const application = applicationOf(release)
   if (application === undefined || release.metadata.deletionTimestamp !== undefined) return undefined

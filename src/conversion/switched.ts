@@ -15,15 +15,15 @@ import { readableBy } from './tenant-readable.ts'
 
 export interface ReadableServices {
   readonly conversionKube: Pick<ConversionKube, 'listRoles'>
-  /** All of the cluster, of some seconds ago at most. */
+  /** All definitions in the cluster, cached for a few seconds. */
   readonly definitions: () => Promise<Result<readonly ApplicationDefinition[]>>
 }
 
 export const aboutOf = ({ metadata }: HelmRelease): string => `release ${JSON.stringify(metadata.name)}`
 
 /**
- * Whether its chart is another one than the recorded one. A release that had none when it was recorded may be on the chart
- * from before by now. One that is suspended by us had switched before.
+ * Whether the release runs a different chart version from the recorded one. False if none was recorded,
+ * because it may now be on the old chart. We suspend a release only after it has switched.
  */
 export const hasSwitched = (
   release: HelmRelease,
@@ -33,7 +33,6 @@ export const hasSwitched = (
   chartVersionOf(release) !== chartVersion &&
   (hasLanded(release) || (isSuspended(release) && isOurs(release)))
 
-/** Of a release that has not switched in time. */
 export const notSwitched = (
   release: HelmRelease,
   { chartVersion }: Pick<RecordedRelease, 'chartVersion'>,
@@ -58,7 +57,7 @@ function readyOf({ status }: HelmRelease): string {
   return textAt(ready, 'status') === 'True' ? '' : ', not Ready'
 }
 
-/** Why what is written into the Secret of a release would be read by tenants. Undefined when they cannot, or it is not there. */
+/** Returns a skip if tenants can still read the legacy Secret. */
 export async function stillReadable(
   { conversionKube, definitions }: ReadableServices,
   secret: StoredSecret | undefined,
@@ -77,8 +76,8 @@ export async function stillReadable(
 }
 
 /**
- * The same once more of a release that is held: it may have waited for long until Flux let it go, and charts, definitions
- * and Roles change meanwhile. Answers why it must not be given a new password.
+ * Repeats both checks once the release is suspended: charts, definitions and Roles may have changed during
+ * the wait. Returns the reason not to rotate, if any.
  */
 export async function recheckHeld(
   services: ReadableServices & { readonly kube: Pick<Kube, 'getSecret'> },

@@ -4,19 +4,18 @@ import { type SelectedSecret, selectsSecret } from '../definitions/secret-select
 import type { Role } from '../k8s/conversion-kube.ts'
 import type { ApplicationDefinition, HelmRelease, StoredSecret } from '../k8s/objects.ts'
 
-/** What the platform puts on what it shows to tenants. */
+/** The platform sets this label on objects that tenants can see. */
 const TENANT_RESOURCE = 'internal.cozystack.io/tenantresource'
 
 interface Routes {
   readonly definitions: readonly ApplicationDefinition[]
-  /** All of the namespace. */
+  /** All Roles in the namespace. */
   readonly roles: readonly Role[]
 }
 
 /**
- * How tenants can still read this Secret of a release; undefined when no route that the platform opens is open: its label,
- * what a definition shows (`spec.secrets`), a Role that names it. Whoever may read every Secret of the namespace is
- * no tenant.
+ * Says how tenants can read this Secret, if they can: through its label, a definition's `spec.secrets`, or a
+ * Role that names it. A Role that covers every Secret is assumed not to be a tenant's.
  */
 export function readableBy(
   secret: StoredSecret,
@@ -42,7 +41,7 @@ const selectedOf = (
   application: { name: application?.name ?? '', kind: application?.kind ?? '' },
 })
 
-/** `rbac.authorization.k8s.io/v1` PolicyRule. What it may do with the Secret does not count. */
+/** Any verb counts. */
 function namesSecret({ rules }: Role, name: string): boolean {
   const list = Array.isArray(rules) ? rules : []
   return list.some((rule) => {

@@ -7,9 +7,8 @@ const MAGIC = '$apr1$'
 const ROUNDS = 1000
 
 /**
- * Apache's MD5 (`crypto/apr_md5.c` in apr-util, `htpasswd -m`, `openssl passwd -apr1`): `$apr1$<salt>$<digest>` with
- * 1,000 rounds, for basic authentication in Apache and nginx. MD5 is cheap to guess at, which only a password of high
- * entropy can afford.
+ * Apache's MD5 crypt (`htpasswd -m`): `$apr1$<salt>$<digest>` with 1,000 rounds, for basic authentication in
+ * Apache and nginx. MD5 is fast to brute-force, so this is safe only for high-entropy passwords.
  */
 export const apr1: Format = {
   name: 'apr1',

@@ -2,15 +2,14 @@ import { passwordBytes } from './crypt64.ts'
 import type { Format } from './format.ts'
 
 const SALT_BYTES = 16
-/** A tenth of a second of a core. More would buy nothing for 190 random bits, and engines pay it at each login. */
+/** About 100 ms of CPU, which engines pay at each login. A higher cost adds nothing to 190 random bits. */
 const COST = 10
-/** What is beyond is not hashed, and any end would do. */
+/** bcrypt ignores everything after this length. */
 const MAX_BYTES = 72
 
 /**
- * bcrypt (Provos and Mazières, "A Future-Adaptable Password Scheme", 1999) as OpenBSD marks it since 5.5:
- * `$2b$10$<22 characters of salt><31 of digest>`. For ASCII `$2a$` and `$2y$` are the same; crypt(3) of libxcrypt and
- * nats-server take all three. A password of more than 72 bytes is a TypeError.
+ * bcrypt: `$2b$10$<22 characters of salt><31 of digest>`. For ASCII passwords, `$2a$` and `$2y$` are
+ * equivalent. Throws a TypeError for a password longer than 72 bytes.
  */
 export const bcrypt: Format = {
   name: 'bcrypt',

@@ -1,16 +1,16 @@
 import { utf8 } from '../core/text.ts'
 
-/** What crypt(3) and its relatives share: an alphabet, and an order of bits that is not base64's. */
+/** The encoding of crypt(3) differs from base64 in both alphabet and bit order. */
 
 export const ALPHABET = './0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 
-/** Bytes of a digest by their place, the highest first, and how many characters they make. */
+/** Three indexes into a digest, and the number of characters that encode those bytes. */
 export type Group = readonly [high: number, middle: number, low: number, characters: number]
 
-/** For a group that is not full: a place that no digest has, and so a zero. */
+/** Pads an incomplete group: this index reads as zero. */
 export const NONE = -1
 
-/** Each group is a number of 24 bits, written from its lowest six bits on (`b64_from_24bit` in SHA-crypt.txt). */
+/** Writes each 24-bit group, lowest six bits first (`b64_from_24bit` in SHA-crypt.txt). */
 export function encodeGroups(digest: Uint8Array, groups: readonly Group[]): string {
   const byte = (place: number): number => digest[place] ?? 0
   return groups
@@ -26,8 +26,8 @@ export const saltText = (random: Uint8Array): string =>
   Array.from(random, (byte) => ALPHABET[byte & 63]).join('')
 
 /**
- * The bytes of a password. Engines take the UTF-8 that a client sends. C ends a text at a NUL, and would then check
- * another password than this one: a TypeError.
+ * Encodes a password as UTF-8. Throws a TypeError for a NUL, at which an engine written in C would truncate
+ * it.
  */
 export function passwordBytes(password: string, format: string): Uint8Array<ArrayBuffer> {
   if (password.includes('\0')) throw new TypeError(`${format} takes no password with a NUL in it`)

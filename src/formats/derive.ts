@@ -3,25 +3,25 @@ import { toBase64, utf8 } from '../core/text.ts'
 import type { DeriveDeps, FormatInput, NamedFormat } from './format.ts'
 
 const MAX_STORED_BYTES = 8 * 1024
-/** Flux reads a value at a `targetPath` as `helm --set` does: commas, braces and backslashes mean something. */
+/** Flux parses a `targetPath` value like `helm --set`, where commas, braces and backslashes are special. */
 const SAFE_IN_VALUES = /^[A-Za-z0-9+/=.$:*_-]+$/
-/** As Helm does, which ignores case here and takes a sign (`pkg/strvals/parser.go`, `typedVal`). */
+/** Values that Helm converts to a boolean, null or number (`typedVal` in `pkg/strvals/parser.go`). */
 const READ_AS_ANOTHER_TYPE = /^(true|false|null|[+-]?\d+)$/i
 
 interface DeriveOptions {
   /** Set when the value reaches the chart as a Helm value. Required, so that no caller forgets it. */
   readonly valuesPath: string | undefined
   /**
-   * Somebody has chosen the password: it may be so short that a value contains it by chance. Only for formats that are
-   * built in, which do not put it there.
+   * The password was not minted, and may be short enough to appear in the value by chance. Skips that check,
+   * so use it only with built-in formats.
    */
   readonly isChosen?: boolean
 }
 
 /**
- * The value to store for a password, checked against everything that makes an engine take it for something else. Fails
- * with `value_not_canonical`, or `webhook_failed` when a webhook gave it; then nothing may be written. An empty password fails too: the hash of nothing is a
- * password that anyone can type. Throws what the format throws (a TypeError for a password that it cannot encode).
+ * Derives the value to store, and checks that the engine will read it correctly. Fails with
+ * `value_not_canonical` (also for an empty password) or `webhook_failed`. A format throws a TypeError for a
+ * password that it cannot encode.
  */
 export async function deriveStored(
   format: NamedFormat,
@@ -38,7 +38,7 @@ export async function deriveStored(
   return format.refuse?.(problem) ?? refused
 }
 
-/** Why a value may not be stored, without the value. */
+/** Why a value must not be stored. Never quotes the value. */
 function problemOf(
   { canonical, storesPlaintext }: NamedFormat,
   stored: string,
@@ -55,7 +55,7 @@ function problemOf(
   return undefined
 }
 
-/** As it is, and as an honest mistake would wrap it: base64 without what its end depends on, and hex. */
+/** The forms in which a faulty format might leak the password: plain, base64 (whole groups only) and hex. */
 function disguises(password: string): readonly string[] {
   const bytes = utf8(password)
   const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')

@@ -7,31 +7,28 @@ export interface FormatInput {
 }
 
 /**
- * A named function from (username, password) to the value that the engine stores. It computes and never fetches.
- * `derive` is asynchronous: in a worker PBKDF2 is, and what is rare is loaded when it is needed.
+ * Computes the value that an engine stores for a password, without any network call. `derive` is asynchronous
+ * because WebCrypto is, and because rarely used code is loaded on demand.
  */
 export interface Format {
   readonly name: string
   /** True when the stored value is the password itself. */
   readonly storesPlaintext: boolean
-  /** What the engine takes as this format; anything else some engines take for a plaintext password. */
+  /** Matches a well-formed value. Some engines treat anything else as a plaintext password. */
   readonly canonical: RegExp
-  /** Set when its values hold a character that Helm does not take as it is: such a format goes with no `valuesPath`. */
+  /** The values contain a character that Helm would alter, so the format cannot be used with `valuesPath`. */
   readonly neverInValues?: true
-  /**
-   * Passwords that the engine takes for a value that it stores, and stores as they are: what logs in then is another
-   * password than this text.
-   */
+  /** Matches passwords that the engine mistakes for a verifier and stores without hashing. */
   readonly takenForStored?: RegExp
   readonly derive: (input: FormatInput, deps: Pick<Deps, 'randomBytes'>) => Promise<string>
 }
 
-/** What a format may use. `signal` fires when nobody waits for the value any more. */
+/** `signal` fires when the caller stops waiting. */
 export type DeriveDeps = Pick<Deps, 'randomBytes'> & { readonly signal?: AbortSignal }
 
-/** The format that a definition names: a built-in one, or one that somebody else computes and that may fail. */
+/** The format that a definition names: a built-in one, or a webhook, which can fail. */
 export interface NamedFormat extends Omit<Format, 'derive'> {
   readonly derive: (input: FormatInput, deps: DeriveDeps) => Promise<string | Failed>
-  /** The failure of a value that may not be stored, where it is somebody else's. `why` is never the value. */
+  /** Builds the failure for a webhook's unusable value. `why` never quotes the value. */
   readonly refuse?: (why: string) => Failed
 }

@@ -2,20 +2,20 @@ import { fromBase64 } from '../core/text.ts'
 import { ALPHABET } from './crypt64.ts'
 import type { FormatInput, NamedFormat } from './format.ts'
 
-/** The random bytes that a value was made with, out of the value: for a format without a salt there are none. */
+/** Recovers from a stored value the random bytes that produce its salt. */
 type SaltIn = (stored: string) => Uint8Array<ArrayBuffer> | undefined | Promise<Uint8Array<ArrayBuffer>>
 
 const NONE = new Uint8Array(0)
 const noSalt: SaltIn = () => NONE
 
-/** Any byte with these six low bits makes the same character (`saltText`). */
+/** The inverse of `saltText`, which uses only the low six bits of each byte. */
 const ofText = (salt: string): Uint8Array<ArrayBuffer> =>
   Uint8Array.from(salt, (character) => ALPHABET.indexOf(character))
 
 /** `$id$salt$digest`. */
 const ofCrypt: SaltIn = (stored) => ofText(stored.split('$')[2] ?? '')
 
-/** Behind `0x` and the seven bytes of `$A$005$`, in hexadecimal. */
+/** The salt follows `0x` and the hex of `$A$005$`. */
 const HEX_SALT = { from: 16, to: 56 } as const
 
 function ofHexLiteral(stored: string): Uint8Array<ArrayBuffer> {
@@ -28,7 +28,7 @@ async function ofBcrypt(stored: string): Promise<Uint8Array<ArrayBuffer>> {
   return Uint8Array.from(decodeBase64(stored.slice('$2b$10$'.length), 16))
 }
 
-/** By the format's name; a built-in format without a line here fails its test. */
+/** Every built-in format needs an entry. A test checks this. */
 const SALTS: Readonly<Record<string, SaltIn>> = {
   'scram-sha-256': (stored) => fromBase64(stored.split(/[:$]/)[2] ?? ''),
   'mysql-native': noSalt,
@@ -43,9 +43,8 @@ const SALTS: Readonly<Record<string, SaltIn>> = {
 }
 
 /**
- * Whether a stored value is that of this password: derived once more, with the salt that the value has. False for a value
- * that is none of the format, for a password that the format cannot encode, and for a format that is not built in. Of no
- * use to a login: it takes no care of how long it takes. Whoever needs it loads this file.
+ * Whether a stored value matches a password. False for a malformed value, a password that cannot be encoded,
+ * and a webhook format. Not constant-time: do not use it for logins.
  */
 export async function matches(format: NamedFormat, stored: string, input: FormatInput): Promise<boolean> {
   const saltIn = SALTS[format.name]
@@ -55,7 +54,7 @@ export async function matches(format: NamedFormat, stored: string, input: Format
   try {
     return (await format.derive(input, { randomBytes: () => salt })) === stored
   } catch (error) {
-    // What a format throws for a password that it cannot encode.
+    // The format cannot encode this password.
     if (error instanceof TypeError) return false
     throw error
   }

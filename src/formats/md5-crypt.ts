@@ -11,10 +11,7 @@ const GROUPS: readonly Group[] = [
   [NONE, NONE, 11, 2],
 ]
 
-/**
- * The digest of Poul-Henning Kamp's MD5 crypt as text. What marks the scheme is hashed as well. Formats load this file
- * when they need it.
- */
+/** Poul-Henning Kamp's MD5 crypt. Returns the encoded digest. */
 export function md5Crypt(magic: string, password: Uint8Array, salt: Uint8Array, rounds: number): string {
   const hash = (...parts: readonly Uint8Array[]) => md5(join(...parts))
   const other = hash(password, salt, password)
@@ -34,7 +31,7 @@ export function md5Crypt(magic: string, password: Uint8Array, salt: Uint8Array, 
 
 const EMPTY = new Uint8Array(0)
 
-/** For each bit of the length, from the lowest on: a NUL for a one, the password's first byte for a zero. */
+/** For each bit of the length, lowest first: a NUL for a one, the password's first byte for a zero. */
 function byBits(password: Uint8Array): Uint8Array {
   const bytes: number[] = []
   for (let length = password.length; length > 0; length >>= 1) bytes.push(length & 1 ? 0 : (password[0] ?? 0))

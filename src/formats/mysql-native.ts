@@ -4,8 +4,8 @@ import type { Format } from './format.ts'
 import { toHex } from './hex.ts'
 
 /**
- * MariaDB's `mysql_native_password` (`PASSWORD()` in its documentation): `*` and SHA1(SHA1(password)) in upper-case
- * hex. MariaDB takes an empty string for "no password", which is why the pattern is checked before every write.
+ * MariaDB's `mysql_native_password`: `*` and SHA1(SHA1(password)) in upper-case hex. MariaDB reads an empty
+ * string as "no password", so the pattern is checked before every write.
  */
 export const mysqlNative: Format = {
   name: 'mysql-native',

@@ -1,8 +1,8 @@
 import { createHmac, hash, pbkdf2Sync } from 'node:crypto'
 import type * as Digests from './digests.ts'
 
-/*
- * What `digests.ts` exports, by OpenSSL: a start has less to load and to run, and of crypt(3) it saves a fifth to a half
+/**
+ * The OpenSSL version of `digests.ts`. It loads faster, and saves the crypt formats 20 to 50% of their time
  * (docs/adr/0003-password-hashing.md).
  */
 const digestBy =
@@ -18,6 +18,8 @@ export const sha512 = digestBy('sha512')
 export const hmacSha256: typeof Digests.hmacSha256 = (key, data) =>
   createHmac('sha256', key).update(data).digest()
 
-/** At once: 4,096 rounds take half a millisecond, and to another thread and back takes half as long again (docs/performance.md). */
+/**
+ * Synchronous: 4,096 rounds take 0.5 ms, and the thread pool would add half of that (docs/performance.md).
+ */
 export const pbkdf2Sha256: typeof Digests.pbkdf2Sha256 = async (password, salt, iterations) =>
   pbkdf2Sync(password, salt, iterations, 32, 'sha256')

@@ -1,6 +1,6 @@
 import type { Format } from './format.ts'
 
-/** For engines that take nothing else (Redis behind its operator): the platform can read the password. */
+/** For engines that accept no hash, such as Redis behind its operator. The platform can read the password. */
 export const plaintext: Format = {
   name: 'plaintext',
   storesPlaintext: true,

@@ -2,8 +2,8 @@ import type { Format } from './format.ts'
 import { sha256 } from './sha256.ts'
 
 /**
- * A password's hash as Redis' ACL rules take it (`ACL SETUSER`): `#` and the lower-case SHA-256 in hex. Unsalted, which
- * only a password of high entropy can afford. A rule adds a password to those that there are: `resetpass` goes before it.
+ * A hash for Redis' `ACL SETUSER`: `#` and SHA-256 in lower-case hex. Unsalted, so it is safe only for
+ * high-entropy passwords. The rule adds to the existing passwords, so put `resetpass` before it.
  */
 export const redisAcl: Format = {
   name: 'redis-acl',

@@ -8,7 +8,7 @@ import {
 
 type Has = (codePoint: number) => boolean
 
-/** A table, read: first and last code points, in order. */
+/** Decodes a table of `stringprep-tables.ts`. */
 function tableOf(text: string): Has {
   let last = 0
   const ranges = text.split(' ').map((range) => {
@@ -27,10 +27,10 @@ const isRandAl = tableOf(RAND_AL)
 const isLeftToRight = tableOf(LEFT_TO_RIGHT)
 
 /**
- * A password as SASLprep makes it (RFC 4013, a stored string: code points that Unicode 3.2 does not assign are
- * forbidden). Undefined when it is forbidden. As PostgreSQL does it (`src/common/saslprep.c`, `pg_saslprep`), which looks
- * for what is forbidden before it normalises and not after: a code point whose normal form alone is forbidden passes.
- * Pure ASCII it takes as it is, control characters included.
+ * SASLprep for stored strings (RFC 4013). Returns undefined for a prohibited password.
+ *
+ * Follows PostgreSQL's `pg_saslprep`, which checks for prohibited characters before normalising rather than
+ * after, and leaves pure ASCII unchanged, including control characters.
  */
 export function saslprep(text: string): string | undefined {
   if (!text.isWellFormed()) return undefined

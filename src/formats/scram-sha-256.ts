@@ -7,11 +7,12 @@ const ITERATIONS = 4096
 const SALT_BYTES = 16
 
 /**
- * PostgreSQL's SCRAM verifier (RFC 5802, RFC 7677; `src/common/scram-common.c`):
- * `SCRAM-SHA-256$<iterations>:<salt>$<StoredKey>:<ServerKey>`, everything in padded standard base64. CloudNativePG and
- * PostgreSQL take a near-miss for a plaintext password, and the login then fails in silence.
- * The password goes through SASLprep (RFC 4013) where that allows it, and else as it is, as PostgreSQL and its clients do
- * it (`pg_be_scram_build_secret`). A NUL, where C ends a text, is a TypeError.
+ * PostgreSQL's SCRAM verifier (RFC 5802, RFC 7677):
+ * `SCRAM-SHA-256$<iterations>:<salt>$<StoredKey>:<ServerKey>`, in padded base64. CloudNativePG and PostgreSQL
+ * silently treat a malformed verifier as a plaintext password.
+ *
+ * As in `pg_be_scram_build_secret`, a password that SASLprep prohibits is used unchanged. A NUL throws a
+ * TypeError.
  */
 export const scramSha256: Format = {
   name: 'scram-sha-256',
@@ -19,7 +20,7 @@ export const scramSha256: Format = {
   // The last character before the padding carries unused bits, which a canonical encoding leaves zero (RFC 4648, 3.5).
   canonical:
     /^SCRAM-SHA-256\$4096:[A-Za-z0-9+/]{21}[AQgw]==\$[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=:[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/,
-  // As `get_password_type` (`src/backend/libpq/crypt.c`) tells them, and some more: an exact parser would gain nothing.
+  // Slightly broader than `get_password_type` in `src/backend/libpq/crypt.c`.
   takenForStored: /^(md5[0-9a-f]{32}$|SCRAM-SHA-256\$)/,
   async derive({ password }, { randomBytes }) {
     const bytes = await preparedBytes(password)
@@ -31,7 +32,7 @@ export const scramSha256: Format = {
   },
 }
 
-/** Those that are minted are ASCII, which is prepared already. */
+/** Minted passwords are ASCII, so they never load SASLprep. */
 async function preparedBytes(password: string): Promise<Uint8Array<ArrayBuffer>> {
   const bytes = passwordBytes(password, 'scram-sha-256')
   if (bytes.length === 0) throw new TypeError('scram-sha-256 takes no empty password')

@@ -3,7 +3,7 @@ import { utf8 } from '../core/text.ts'
 import type { Format } from './format.ts'
 import { toHex } from './hex.ts'
 
-/** ClickHouse's `password_sha256_hex`: unsalted, which only a password of high entropy can afford. */
+/** ClickHouse's `password_sha256_hex`. Unsalted, so it is safe only for high-entropy passwords. */
 export const sha256: Format = {
   name: 'sha256',
   storesPlaintext: false,

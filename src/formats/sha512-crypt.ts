@@ -3,13 +3,10 @@ import { passwordBytes, saltText } from './crypt64.ts'
 import type { Format } from './format.ts'
 
 const SALT_CHARACTERS = 16
-/** What crypt(3) takes when a value names no rounds (SHA-crypt.txt, "ROUNDS_DEFAULT"). */
+/** `ROUNDS_DEFAULT` in SHA-crypt.txt, so the value need not state it. */
 const ROUNDS = 5000
 
-/**
- * crypt(3)'s `$6$` (Ulrich Drepper, SHA-crypt.txt): `$6$<salt>$<digest>` with 5,000 rounds and a salt of 16 characters,
- * for whatever checks passwords by crypt(3), such as nginx's basic authentication.
- */
+/** SHA-512 crypt: `$6$<salt>$<digest>`. For servers that check passwords with crypt(3), such as nginx. */
 export const sha512Crypt: Format = {
   name: 'sha512-crypt',
   storesPlaintext: false,

@@ -1,7 +1,6 @@
 /**
- * Tables of stringprep (RFC 3454, appendices A to D, which are of Unicode 3.2) as ranges: how far the first code point of
- * each is from the last of the one before, and after a dash how many follow it, in base 36. Whoever needs one loads this
- * file.
+ * The stringprep tables (RFC 3454, appendices A to D; Unicode 3.2). Each range is `gap` or `gap-more` in base
+ * 36: the distance from the end of the previous range, and the number of further code points.
  */
 
 /** C.1.2. */

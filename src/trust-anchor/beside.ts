@@ -11,16 +11,16 @@ import { declarationsIn } from './sweep.ts'
 
 interface About {
   readonly namespace: string
-  /** Whether one of its TenantProjections is gone: which release it spoke for, nobody can say any more. */
+  /** A TenantProjection was deleted, so its release is no longer known. */
   readonly isGone: boolean
 }
 
 type Found = Result<readonly Declaration[]>
 
 /**
- * Whom else a change of a TenantProjection concerns, once it was looked at itself: the others whose status says that they are
- * contested and are not any more, or the other way round; and when it is gone, what speaks for releases without one. Fails with a
- * `kube_*` reason.
+ * Finds the other declarations to reconcile after a TenantProjection changed: projections whose
+ * `ReleaseContested` status is out of date and, after a deletion, the label and name declarations that may
+ * take over.
  */
 export async function declarationsBeside(
   services: AnchorServices,

@@ -1,4 +1,3 @@
-/** As arguments of one call. */
 const CHUNK = 4096
 
 /** A character a byte, whatever the encoding: for formats in which all that matters is ASCII. */

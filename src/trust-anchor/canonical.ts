@@ -7,9 +7,9 @@ import { CA_KEY, CA_TYPE, isPublishedFor, releaseOfTarget } from './target.ts'
 import { type Verdict, verdict } from './verdict.ts'
 
 /**
- * A source that stands where its projection would go: nothing is written there. One with a private key in it is an
- * accident; one without counts as published whatever it holds (as in `reconcileSourceAtCanonicalName` of
- * `internal/controller/cacert/reconciler.go`, `cozystack/cozystack`), and Event and message say in what it is not as it should be.
+ * Checks a source that already has the target's name, and writes nothing. Unless it holds a private key it
+ * counts as published, as in Cozystack (`reconcileSourceAtCanonicalName` in
+ * `internal/controller/cacert/reconciler.go`). An Event lists how it differs from a proper target.
  */
 export async function judgeCanonical(secret: StoredSecret): Promise<Verdict> {
   const { publishable } = await import('./certificates.ts')

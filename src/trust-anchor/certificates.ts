@@ -5,41 +5,34 @@ import { whyNoPem } from './pem-advice.ts'
 import { hidesPrivateKey, holdsPrivateKey } from './private-key.ts'
 import { certificateReader } from './x509.ts'
 
-/** What may be published of a source's value: its certificates re-encoded, or why not. */
 export interface Publishable {
-  /** PEM, 64 columns, LF, a final newline: nothing but CERTIFICATE blocks, in the order of the source. */
+  /** Only CERTIFICATE blocks, in source order: 64 columns, LF, a final newline. */
   readonly pem: string
   readonly certificates: readonly CertificateFacts[]
 }
 
 export type Refused =
-  /** It holds what somebody's reader might take for a private key. */
+  /** The value contains something that looks like a private key. */
   | { readonly is: 'private-key' }
-  /** Nothing but white space. */
+  /** The value is empty or only white space. */
   | { readonly is: 'blank' }
-  /** `why`: words for a person, with what to do about it; never bytes of the value. */
+  /** `why` says what to do. It never quotes the value. */
   | { readonly is: 'invalid'; readonly why: string }
 
 export type Published =
   | { readonly ok: true; readonly value: Publishable }
   | { readonly ok: false; readonly failure: Refused }
 
-/**
- * What a Secret holds at most, all its values together (`MaxSecretSize` in `k8s.io/api/core/v1/types.go`): of the source,
- * and of what is published, which is longer when the source had longer lines.
- */
+/** `MaxSecretSize` in `k8s.io/api/core/v1`. The output is checked too: wrapping lines can make it longer. */
 const MAX_BYTES = 1024 * 1024
 
 const refuse = (failure: Refused): Published => ({ ok: false, failure })
 const invalid = (why: string): Published => refuse({ is: 'invalid', why })
 
 /**
- * The only place where bytes of a source become bytes to publish. They leave it as what `toPem` writes of certificates that
- * `certificateReader` knows byte for byte, so that whatever else the value holds, and however it is hidden, stays behind. A
- * private key refuses the value all the same, before anything else is looked at: it should not be there. Nor should it be in
- * a certificate itself, as an extension or a signature, where only somebody who has it can put it.
- *
- * Not looked for: a key that is encrypted, compressed or otherwise written so that nobody takes it for one.
+ * Turns a source value into the PEM to publish. The output is encoded from the parsed certificates, so
+ * nothing around them can leak. A private key still rejects the whole value, because the administrator must
+ * hear of it.
  */
 export async function publishable(value: Uint8Array): Promise<Published> {
   const text = byteText(value)
@@ -58,7 +51,7 @@ const TOO_LONG =
   'it is longer than the 1 MiB that a Secret holds: leave only the authorities that sign for this release'
 
 async function encoded(ders: readonly Uint8Array[]): Promise<Published> {
-  // In the bytes themselves as well: who reads a name or a comment of the certificate would find it.
+  // A certificate is published whole, and an extension or a signature has room for a key.
   if (ders.some((der) => hidesPrivateKey(der) || holdsPrivateKey(byteText(der))))
     return refuse({ is: 'private-key' })
   const read = await certificateReader()

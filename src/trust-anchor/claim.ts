@@ -5,7 +5,7 @@ import { PUBLISH_KEY_ANNOTATION, PUBLISH_LABEL, PUBLISH_RELEASE_LABEL, RELEASE_L
 import { DEFAULT_KEY } from './names.ts'
 import { isPublishedFor, targetName } from './target.ts'
 
-/** A key of a Secret in the namespace of whoever names it: as it was written, which may be no name at all. */
+/** A key of a Secret in the declaration's namespace. Not yet validated. */
 export interface Source {
   readonly name: string
   readonly key: string
@@ -15,9 +15,9 @@ export interface Source {
 export type Claim =
   | { readonly is: 'one'; readonly source: Source; readonly others: boolean }
   | { readonly is: 'many' }
-  /** No CA, in so many words. `others`: something else, which nobody here knows. */
+  /** No `CACert` entry. `others`: there are entries of unsupported types. */
   | { readonly is: 'none'; readonly others: boolean }
-  /** It does not say: a CRD that lost its schema hides what is stored. */
+  /** `spec.projections` is malformed, for example because the CRD lost its schema. */
   | { readonly is: 'unreadable' }
 
 const CA = 'CACert'
@@ -33,25 +33,24 @@ export function claimOf({ spec }: Pick<TenantProjection, 'spec'>): Claim {
   return { is: 'one', source: sourceIn(first), others: projections.length > 1 }
 }
 
-/** `api/internalapi/v1alpha1/tenantprojection_types.go`: white space around a key is none of it. */
+/** Trims the key, as Cozystack does (`api/internalapi/v1alpha1/tenantprojection_types.go`). */
 function sourceIn(entry: unknown): Source {
   const key = textAt(entry, 'sourceKey')?.trim()
   return { name: textAt(entry, 'sourceSecretName') ?? '', key: key || DEFAULT_KEY }
 }
 
-/** Whether it asks for a CA, one or more: then no other leg speaks for the release. */
+/** A projection that asks for a CA overrides the label and name declarations of its release. */
 export const claimsCa = (projection: TenantProjection): boolean => {
   const { is } = claimOf(projection)
   return isLive(projection) && (is === 'one' || is === 'many')
 }
 
-/** Undefined when its label names none. */
 export const releaseOfProjection = (projection: TenantProjection): string | undefined =>
   releaseAt(projection.metadata, RELEASE_LABEL)
 
 /**
- * What the labels of a Secret ask for; undefined when they ask for nothing. Those of what is published ask for nothing: it
- * would be its own source, and never renewed.
+ * What a Secret's labels ask for, if anything. Labels on a Secret that we published are ignored: it would
+ * become its own source and never be renewed.
  */
 export function labelledClaim(secret: StoredSecret): LabelledClaim | undefined {
   const { metadata } = secret
@@ -67,7 +66,7 @@ export function labelledClaim(secret: StoredSecret): LabelledClaim | undefined {
 }
 
 export interface LabelledClaim {
-  /** Undefined when the label that names it is missing, or names none. */
+  /** Undefined when the release label is missing or invalid. */
   readonly release: string | undefined
   readonly source: Source
 }
@@ -77,6 +76,6 @@ function releaseAt({ labels }: ObjectMeta, label: string): string | undefined {
   return isDnsSubdomain(release) ? release : undefined
 }
 
-/** One that is being deleted asks for nothing any more. */
+/** False while the object is being deleted. */
 export const isLive = ({ metadata }: { readonly metadata: ObjectMeta }): boolean =>
   isObject(metadata) && metadata.deletionTimestamp === undefined

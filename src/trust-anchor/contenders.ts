@@ -8,7 +8,6 @@ import { labelIs, PUBLISH_LABEL, PUBLISH_RELEASE_LABEL, RELEASE_LABEL } from './
 import { isNotServed } from './selectors-digest.ts'
 import type { AnchorServices } from './services.ts'
 
-/** Which Secrets ask for themselves. */
 export const PUBLISH_SELECTOR = `${PUBLISH_LABEL}=true`
 
 interface Place {
@@ -16,7 +15,7 @@ interface Place {
   readonly release: string
 }
 
-/** The TenantProjections that ask for a CA of this release. Fails with a `kube_*` reason. */
+/** The TenantProjections that ask for this release's CA. */
 export async function projectionsOf(
   { kube }: AnchorServices,
   { namespace, release }: Place,
@@ -28,7 +27,7 @@ export async function projectionsOf(
   return listAll(list, { ...options, labelSelector }, (each) => (claimsCa(each) ? each : undefined))
 }
 
-/** The same where the platform may have no such kind. */
+/** Like `projectionsOf`, but a missing CRD counts as an empty list. */
 export async function projectionsIfServed(
   services: AnchorServices,
   place: Place,
@@ -38,7 +37,7 @@ export async function projectionsIfServed(
   return !found.ok && isNotServed(found.failure) ? ok([]) : found
 }
 
-/** The Secrets that ask to be published for this release; none when labels are not listened to. */
+/** The Secrets that are labelled as this release's CA. Empty when labels are disabled. */
 export async function labelledOf(
   { kube, legs }: AnchorServices,
   { namespace, release }: Place,
@@ -53,6 +52,6 @@ export async function labelledOf(
   )
 }
 
-/** Sorted, so that it is the same text whoever says it. */
+/** Sorted, so that every replica writes the same message. */
 export const namesOf = (objects: readonly (StoredSecret | TenantProjection)[]): string =>
   few(objects.map(({ metadata }) => metadata.name).toSorted())

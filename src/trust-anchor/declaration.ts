@@ -1,19 +1,20 @@
-/** What asks for a CA to be published, by its name: it is read anew whenever something is done for it. */
+/**
+ * Names an object that asks for a CA to be published. `leg` is the way it asks. The legs are listed in order
+ * of precedence.
+ */
 export type Declaration =
-  /** A TenantProjection of this name. */
   | { readonly leg: 'projection'; readonly namespace: string; readonly name: string }
-  /** A Secret whose labels ask for it. */
+  /** A Secret with the publish labels. */
   | { readonly leg: 'label'; readonly namespace: string; readonly secret: string }
-  /** A HelmRelease of a kind that the table of names has a row for. */
+  /** A HelmRelease whose kind has a row in the table of names. */
   | { readonly leg: 'name'; readonly namespace: string; readonly release: string }
 
-/** The same for the same declaration, and for no other. */
+/** Identifies a declaration, for use as a map key. */
 export function declarationKey(declaration: Declaration): string {
   const { leg, namespace } = declaration
   return `${leg}/${namespace}/${declaredName(declaration)}`
 }
 
-/** The name of the object that declares. */
 export function declaredName(declaration: Declaration): string {
   switch (declaration.leg) {
     case 'projection':

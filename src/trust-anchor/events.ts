@@ -6,7 +6,6 @@ import { few } from './few.ts'
 import { targetName } from './target.ts'
 import { isReady, type Verdict } from './verdict.ts'
 
-/** A warning about a Secret, for as long as it is so. */
 export const secretEvent = ({ metadata }: StoredSecret, reason: string, note: string): KubeEvent => ({
   type: 'Warning',
   reason,
@@ -16,7 +15,7 @@ export const secretEvent = ({ metadata }: StoredSecret, reason: string, note: st
   regarding: regardingSecret(metadata),
 })
 
-/** Why a source is refused; undefined for a blank one, which its operator is going to fill. */
+/** A blank source gets no Event: its operator has yet to fill it. */
 export function refusedEvent(source: StoredSecret, key: string, refused: Refused): KubeEvent | undefined {
   const place = `key ${key} of Secret ${source.metadata.name}`
   switch (refused.is) {
@@ -33,7 +32,9 @@ export function refusedEvent(source: StoredSecret, key: string, refused: Refused
   }
 }
 
-/** What is published all the same, and does not do what it is meant for. By their places: they hold anybody's text. */
+/**
+ * Warns of certificates that clients may reject. Names them by position, because subjects are untrusted text.
+ */
 export function certificateEvents(
   source: StoredSecret,
   key: string,
@@ -82,7 +83,7 @@ const LIMIT_MS = 8.64e15
 const timeOf = (milliseconds: number): string =>
   Math.abs(milliseconds) <= LIMIT_MS ? toTimestamp(milliseconds) : 'out of reach'
 
-/** Of legs without a status: what it would say. Nothing is said where nothing is wrong and nothing happened. */
+/** Label and name declarations have no status, so they report changes and problems on the HelmRelease. */
 export function releaseEvent(
   release: HelmRelease,
   done: Verdict,
@@ -98,13 +99,12 @@ export function releaseEvent(
   return { type: 'Warning', reason: `CACert${reason}`, action: 'Publish', note, isStanding: true, regarding }
 }
 
-/** Another leg speaks, or it passes by itself. A row of the table of names is for every release, with TLS or without. */
+/** Reasons that need no action. Neither does a missing source in the name leg: not every release uses TLS. */
 const SILENT: ReadonlySet<Verdict['reason']> = new Set<Verdict['reason']>([
   'Superseded',
   'ProjectionTerminating',
 ])
 
-/** Something stands where the projection goes. */
 export const collisionEvent = (occupant: StoredSecret): KubeEvent =>
   secretEvent(
     occupant,

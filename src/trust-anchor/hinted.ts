@@ -19,8 +19,8 @@ interface About {
 type Found = Result<readonly Declaration[]>
 
 /**
- * The declarations that something that happened to a Secret may be about: as their source, as what they publish, as one
- * that is labelled or has an operator's name. Nothing is believed of the event but the name. Fails with a `kube_*` reason.
+ * Finds the declarations that have this Secret as their source or target. Only the name is taken from the
+ * event; the rest is read from the cluster.
  */
 export async function declarationsAbout(
   services: AnchorServices,
@@ -78,7 +78,7 @@ async function byName(
   options: CallOptions,
 ): Promise<Found> {
   const target = releaseOfTarget(secret)
-  /** Whose Secret it would be, by the kind of the release. */
+  /** For each kind, the release that would own a Secret of this name. */
   const releases = new Map(
     [...services.legs.names].map(([kind, rule]) => [kind, releaseFor(rule, secret)] as const),
   )
@@ -93,7 +93,7 @@ async function byName(
   return ok(all)
 }
 
-/** The kind of a release that is an application, when the table of names has it. */
+/** The release's application kind, if the table of names has it. */
 async function kindOf(
   { kube, legs }: AnchorServices,
   namespace: string,

@@ -1,12 +1,12 @@
-/** What there is to say about a declaration: the reason of the condition Ready. */
+/** The reason of the Ready condition. */
 export type AnchorReason =
-  /** Published, or nothing to publish. The only one that is good. */
+  /** Published, or nothing to publish. The only reason for which Ready is True. */
   | 'Projected'
   | 'NoRelease'
   | 'MultipleCACertProjections'
   | 'UnsupportedProjectionType'
   | 'ReleaseContested'
-  /** A declaration of a stronger leg is there for the release. */
+  /** Another declaration for the release takes precedence. */
   | 'Superseded'
   | 'SourceInvalid'
   | 'SourceNotFound'
@@ -16,20 +16,20 @@ export type AnchorReason =
   | 'ProjectionTerminating'
   | 'ProjectionImmutable'
   | 'CanonicalNameOccupied'
-  /** By the API server: a quota, a policy, a webhook, rights. The look fails as well. */
+  /** The API server refused the write (quota, policy, webhook or RBAC). `reconcile` also fails. */
   | 'WriteRefused'
 
 export type AnchorOutcome =
-  /** There is no such declaration (any more). */
+  /** The declaration does not exist. */
   | { readonly is: 'absent' }
   | {
       readonly is: 'done'
       /** Whether the CA is published, or nothing was asked for. */
       readonly ready: boolean
       readonly reason: AnchorReason
-      /** For people: no byte of any value is in it. */
+      /** Never quotes a Secret's data. */
       readonly message: string
-      /** Undefined when the declaration names none. */
+      /** Undefined when the declaration names no release. */
       readonly release: string | undefined
       /** Whether a Secret was created, updated or deleted. A status does not count. */
       readonly wrote: boolean

@@ -1,12 +1,11 @@
 import { fromBase64 } from '../core/text.ts'
 import { byteText } from './byte-text.ts'
 
-/** What is wrong with a source's value and what to do about it, for an Event: constant words, never those of the value. */
 
 export const SOMETHING_BEHIND =
   'something follows the last certificate: remove it, or move it before the certificates'
 
-/** What a line may say in place of `CERTIFICATE`, and what to do then. */
+/** Other PEM labels, each with its advice. Advice goes into Events, so it never quotes the value. */
 const OTHER_LABELS: readonly (readonly [label: string, advice: string])[] = [
   ['TRUSTED CERTIFICATE', "is in OpenSSL's own form: write it with `openssl x509 -in FILE`"],
   ['X509 CERTIFICATE', 'has an old label: write it with `openssl x509 -in FILE`'],
@@ -36,7 +35,7 @@ export function whyNoBegin(line: string): string {
   return label === undefined ? `begins wrongly: ${SPELT}` : 'is no CERTIFICATE: leave only certificates'
 }
 
-/** `line`: the next with dashes; undefined when there is none. */
+/** `line` is the next line with dashes, if there is one. */
 export function whyNoEnd(line: string | undefined): string {
   if (line === undefined) return 'has no end: it may have been cut off'
   if (/^[ \t]*-+[ \t]*begin/i.test(line)) return 'has no end before the next one begins'
@@ -52,16 +51,16 @@ export const whyNoBase64 = (body: readonly string[]): string =>
 
 const DER = 'it is binary (DER), not PEM: convert it with `openssl x509 -inform der -in FILE`'
 
-/** PFX of RFC 7292, section 4, begins with version 3. */
+/** A PFX begins with version 3 (RFC 7292, section 4). */
 const PKCS12_VERSION = '\x02\x01\x03'
 /** 1.2.840.113549.1.7.2, signedData: RFC 2315, section 14. */
 const PKCS7_SIGNED_DATA = '\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02'
 const JAVA_KEYSTORE = '\xfe\xed\xfe\xed'
 const BYTE_ORDER_MARKS: readonly string[] = ['\xff\xfe', '\xfe\xff']
-/** The first dash, without a byte order mark. */
+/** A leading dash in UTF-16 without a byte order mark. */
 const DASHES: readonly string[] = ['-\0', '\0-']
 
-/** Of a file that is no text, by how it begins. */
+/** Recognises a binary format by its first bytes. */
 function whyBinary(text: string): string | undefined {
   const two = text.slice(0, 2)
   if (BYTE_ORDER_MARKS.includes(two) || DASHES.includes(two)) return 'it is UTF-16: save it as plain text'
@@ -79,7 +78,7 @@ function whyBinary(text: string): string | undefined {
 
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/
 
-/** Of a text of `byteText` in which there is no block at all. */
+/** Explains a value that has no PEM block. */
 export function whyNoPem(text: string): string {
   const binary = whyBinary(text)
   if (binary !== undefined) return binary
@@ -95,7 +94,7 @@ export function whyNoPem(text: string): string {
   return 'it holds no line -----BEGIN CERTIFICATE-----'
 }
 
-/** What is behind a base64 that is nothing else: as bytes, and as text a character a byte. */
+/** Decodes a text that is entirely base64, to one character per byte. */
 export function fromBase64Text(
   text: string,
 ): { readonly bytes: Uint8Array; readonly text: string } | undefined {

@@ -1,7 +1,7 @@
 import { fromBase64, toBase64 } from '../core/text.ts'
 import { SOMETHING_BEHIND, whyNoBase64, whyNoBegin, whyNoEnd } from './pem-advice.ts'
 
-/** The DER of each block in order, or words for a person about the first thing that is wrong. */
+/** The DER of each block in order, or a description of the first problem. */
 export type Blocks =
   | { readonly ok: true; readonly ders: readonly Uint8Array[] }
   | { readonly ok: false; readonly why: string }
@@ -12,31 +12,27 @@ const BEGIN = '-----BEGIN CERTIFICATE-----'
 const END = '-----END CERTIFICATE-----'
 const COLUMNS = /.{1,64}/g
 
-/**
- * The one way in which certificates are written (RFC 7468, section 5): nothing but these bytes, as base64 in lines of 64,
- * ended by LF.
- */
+/** Writes strict PEM (RFC 7468, section 5): lines of 64 characters, ended by LF. */
 export const toPem = (ders: readonly Uint8Array[]): string =>
   ders.map((der) => [BEGIN, ...(toBase64(der).match(COLUMNS) ?? []), END, ''].join('\n')).join('')
 
 /**
- * Four dashes or more and a word at the start of a line: meant as a marker, whatever else is wrong with it. Before them there may
- * be what nobody sees: white space and, in UTF-8, U+0080 to U+00A0, U+00AD, U+200B to U+200F, U+2028 to U+202F, U+2060 to
- * U+206F, U+3000 and U+FEFF. Not zero bytes, as UTF-16 has them.
+ * A line that is meant as a marker, even a malformed one. It may start with white space or the UTF-8 of an
+ * invisible character: U+0080 to U+00A0, U+00AD, U+200B to U+200F, U+2028 to U+202F, U+2060 to U+206F, U+3000
+ * or U+FEFF.
  */
 const MARKER =
   /^(?:[ \t\v\f\x7f]|\xc2[\x80-\xa0\xad]|\xe2(?:\x80[\x8b-\x8f\xa8-\xaf]|\x81[\xa0-\xaf])|\xe3\x80\x80|\xef\xbb\xbf)*-{4,}[ \t]*(BEGIN|END)(?![a-z])/i
 const isBlank = (text: string): boolean => /^[ \t\v\f]*$/.test(text)
 const isExactly = (line: string, marker: string): boolean =>
   line.startsWith(marker) && isBlank(line.slice(marker.length))
-/** Of a file that was put behind another. As `byteText` has it. */
+/** Concatenated files can have one at the start of any line. */
 const BYTE_ORDER_MARK = /^\u00ef\u00bb\u00bf/
 
 /**
- * The blocks of a text of `byteText`. Stricter than RFC 7468 wants parsers to be, so that what is published is what the
- * author of the source meant: every block counts, and one that does not decode refuses all. Text before and between blocks
- * is passed over (section 2), and so is a marker with a `#` or anything else before it in its line; behind the last block
- * there may be nothing, as what stands there is often a block that broke off.
+ * Splits `byteText` into PEM blocks. Stricter than RFC 7468, so that no certificate is silently lost: one bad
+ * block rejects them all. Text before and between blocks is ignored, including commented-out markers. Text
+ * after the last block is rejected, because it is often a truncated block.
  */
 export function blocksIn(text: string): Blocks {
   const lines = text.split(/\r\n|\r|\n/).map((line) => line.replace(BYTE_ORDER_MARK, ''))
@@ -69,7 +65,7 @@ function indexFrom(lines: readonly string[], from: number, is: (line: string) =>
   return lines.length
 }
 
-/** White space is passed over (section 3); padding is not to be missing, nor are bits to be left over (RFC 4648, section 3.5). */
+/** Ignores white space, but requires canonical base64 (RFC 4648, section 3.5). */
 function decoded(body: readonly string[]): Uint8Array | undefined {
   const base64 = body.join('').replace(/[ \t\v\f]+/g, '')
   const bytes = base64 === '' ? undefined : fromBase64(base64)

@@ -10,7 +10,6 @@ import type { AnchorServices } from './services.ts'
 import { isOwnedBy, PROJECTION_KIND, targetName } from './target.ts'
 import { isReady, refused, type Verdict, verdict } from './verdict.ts'
 
-/** A TenantProjection, and what came of it. */
 export interface Judged {
   readonly projection: TenantProjection
   readonly release: string | undefined
@@ -27,7 +26,7 @@ interface Release {
   readonly release: string
 }
 
-/** One look at a TenantProjection; undefined when there is none. Fails as `publish` does. */
+/** Does what a TenantProjection asks for. Returns undefined if it does not exist. Fails as `publish` does. */
 export async function judgeProjection(
   services: AnchorServices,
   { namespace, name }: Named,
@@ -71,7 +70,7 @@ function judgeClaim(
   }
 }
 
-/** What is said about entries of another type, once the CA is dealt with. */
+/** Reports entries of unsupported types, once the CA has been handled. */
 function withOthers(done: Verdict, claim: Claim): Verdict {
   if (!('others' in claim) || !claim.others) return done
   const message = `spec.projections has an entry of a type other than CACert, which is left alone; ${done.message}`
@@ -90,7 +89,7 @@ async function publishClaim(
   const all = await projectionsOf(services, { namespace, release }, options)
   if (!all.ok) return all
   const self = all.value.find(({ metadata }) => metadata.uid === projection.metadata.uid)
-  // It has changed since it was read, and the target was read with the old one in mind.
+  // The projection changed after we read it: start again.
   if (self?.metadata.generation !== projection.metadata.generation) return fail({ reason: 'kube_conflict' })
   if (all.value.length > 1) {
     const why = `more than one TenantProjection asks for the CA of HelmRelease ${release}: ${namesOf(all.value)}; leave one of them`
@@ -117,7 +116,7 @@ async function selectorsFor(
   return selectorsOf(services, found.ok ? found.value : undefined, options)
 }
 
-/** It says that there is no CA any more: what it published goes, and nothing that is of anybody else. */
+/** Deletes the target of a projection that no longer asks for a CA, if that projection owns it. */
 async function withdraw(
   services: AnchorServices,
   projection: TenantProjection,
@@ -130,7 +129,7 @@ async function withdraw(
   const target = await kube.getSecret(namespace, targetName(release), options)
   if (!target.ok) return target
   if (target.value === undefined || !isOurs(target.value, name)) return ok(nothing)
-  // Read after the target: what it asks for since is not deleted.
+  // Read the projection again: it may have asked for a CA in the meantime.
   const again = await kube.getTenantProjection(namespace, name, options)
   if (!again.ok) return again
   const { metadata } = again.value ?? {}

@@ -24,20 +24,19 @@ import {
 } from './target.ts'
 import { refused, type Verdict, verdict } from './verdict.ts'
 
-/** One CA that is to be published. */
 export interface Wanted {
   readonly namespace: string
   readonly release: string
   readonly owner: Owner
   readonly source: Source
-  /** What stands in its place, read before the source was: whoever wrote a newer one since makes this write a conflict. */
+  /** Must be read before the source, so that a concurrent write of a newer CA makes ours conflict. */
   readonly target: StoredSecret | undefined
   readonly selectors: Selectors
 }
 
 /**
- * The one way by which anything is published, whoever declared it. Fails with a `kube_*` reason: with `kube_conflict`,
- * `kube_exists` or `kube_absent` when somebody else was there first, and all has to be read again.
+ * Creates or updates the target, for all three legs. A lost race fails with `kube_conflict`, `kube_exists` or
+ * `kube_absent`, and the caller must read everything again.
  */
 export async function publish(
   services: AnchorServices,
@@ -71,7 +70,6 @@ export async function publish(
 
 type Readable = Publishable & { readonly events: readonly KubeEvent[] }
 
-/** Looks at one key and no other. */
 async function readSource(
   { deps }: AnchorServices,
   secret: StoredSecret,
@@ -80,7 +78,7 @@ async function readSource(
   const { name } = secret.metadata
   const value = textAt(secret.data, key)
   if (value === undefined) return verdict('SourceNotReady', `Secret ${name} has no key ${key} yet`)
-  // Loaded when there is something to read: no mint waits for X.509.
+  // Loaded on demand, to keep it out of a cold start.
   const { publishable } = await import('./certificates.ts')
   const read = await publishable(fromBase64(value) ?? new Uint8Array())
   if (read.ok) {
@@ -95,12 +93,10 @@ async function readSource(
 interface Place {
   readonly target: StoredSecret | undefined
   readonly events: readonly KubeEvent[]
-  /** Of certificates. */
   readonly count: number
   readonly again: Selectors['again']
 }
 
-/** Of every write of a projection: what was done to which. */
 export const logWrite = (
   { deps }: Pick<AnchorServices, 'deps'>,
   what: 'created' | 'updated' | 'deleted',
@@ -150,8 +146,8 @@ async function write(
 }
 
 /**
- * Replicas keep definitions for a while, each from another moment: a digest that is not the one on the target is
- * written by what they say now, or two replicas would write theirs in turn.
+ * Reads the definitions again before changing the digest. Otherwise two replicas with caches of different
+ * ages would keep overwriting each other.
  */
 async function withFreshSelectors(
   target: StoredSecret,

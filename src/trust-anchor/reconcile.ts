@@ -11,10 +11,9 @@ import type { AnchorServices } from './services.ts'
 import { withStatus } from './status.ts'
 import { isReady, type Verdict } from './verdict.ts'
 
-/** Whoever loses a race reads everything again: what it knew is not what is there. */
+/** A lost race starts a new round, which reads everything again. */
 const MAX_ROUNDS = 5
 
-/** Others were there first. */
 const RACED: ReadonlySet<Failure['reason']> = new Set<Failure['reason']>([
   'kube_conflict',
   'kube_exists',
@@ -22,10 +21,9 @@ const RACED: ReadonlySet<Failure['reason']> = new Set<Failure['reason']>([
 ])
 
 /**
- * Publishes the CA that a declaration names as `<release>.tenant-ca`, which holds nothing but certificates. Idempotent: a
- * second one writes nothing. A source that is missing, refused or not ready yet is an outcome and no failure, and leaves
- * what is published as it is. Fails with a `kube_*` reason, `kube_conflict` when others write all the time included; of a
- * write that is refused the declaration says so first.
+ * Publishes a declaration's CA as `<release>.tenant-ca`. Idempotent. A missing, empty or rejected source is
+ * an outcome, not a failure, and leaves the target unchanged. Fails with a `kube_*` reason; a refused write
+ * is first reported on the declaration.
  */
 export async function reconcile(
   services: AnchorServices,
@@ -43,7 +41,7 @@ export async function reconcile(
   return fail({ reason: 'kube_conflict' })
 }
 
-/** What was written stays written when the rest of a round is lost. */
+/** Remembers a write from a round that later lost a race. */
 interface Progress {
   wrote: boolean
 }
@@ -69,7 +67,7 @@ async function once(
 interface Looked {
   readonly release: string | undefined
   readonly verdict: Verdict
-  /** Says what came of it where whoever declared it looks. */
+  /** Reports the verdict, in a status or an Event. */
   readonly conclude: (done: Verdict) => Promise<Result<undefined>>
 }
 

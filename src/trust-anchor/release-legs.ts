@@ -14,10 +14,10 @@ import type { AnchorServices } from './services.ts'
 import { RELEASE_KIND, targetName } from './target.ts'
 import { type Verdict, verdict } from './verdict.ts'
 
-/** What came of a declaration that stands in labels or in a name. */
+/** The result of a label or name declaration. */
 export interface Spoken {
   readonly name: string | undefined
-  /** The release that Events go to; undefined when there is none. */
+  /** The HelmRelease that receives the Events, if it exists. */
   readonly release: HelmRelease | undefined
   readonly verdict: Verdict
 }
@@ -32,7 +32,7 @@ interface Request extends Place {
   readonly source: Source
 }
 
-/** One look at a Secret and its labels; undefined when they ask for nothing. Fails as `publish` does. */
+/** Publishes a labelled Secret. Returns undefined if its labels ask for nothing. Fails as `publish` does. */
 export async function judgeLabelled(
   services: AnchorServices,
   { namespace, secret: name }: Extract<Declaration, { leg: 'label' }>,
@@ -82,14 +82,14 @@ async function publishLabelled(
     const why = `more than one Secret asks to be published for HelmRelease ${place.release}: ${namesOf(all.value)}; take the label off all but one`
     return ok(verdict('ReleaseContested', why))
   }
-  // As it is now: the target was read with the one of before in mind.
+  // Use the labels from the list, which was read after the target.
   const [self] = all.value.filter(({ metadata }) => metadata.uid === uid)
   const claim = self === undefined ? undefined : labelledClaim(self)
   if (claim === undefined) return fail({ reason: 'kube_conflict' })
   return publishFor(services, { ...request, source: claim.source }, options)
 }
 
-/** One look at a release of a kind whose operator has a name for its CA; undefined when there is no such. */
+/** Publishes a release's CA by the table of names. Returns undefined if the release or its row is missing. */
 export async function judgeNamed(
   services: AnchorServices,
   { namespace, release: name }: Extract<Declaration, { leg: 'name' }>,
@@ -128,7 +128,7 @@ const placeOf = ({ namespace, release }: Place) => ({ namespace, release: releas
 const superseded = (by: string, release: string): Verdict =>
   verdict('Superseded', `${by} says which CA of HelmRelease ${release} is published`)
 
-/** The owner is the release and never the source, which its operator replaces as it likes. */
+/** The release owns the target. The source cannot, because operators replace it. */
 async function publishFor(
   services: AnchorServices,
   { release, ...request }: Request,
@@ -141,7 +141,7 @@ async function publishFor(
   return publish(services, { ...request, release: name, owner, selectors: selectors.value }, options)
 }
 
-/** One that is being deleted takes what it owns along. */
+/** Ignores a release that is being deleted: its target would be garbage-collected. */
 async function livingRelease(
   { kube }: AnchorServices,
   namespace: string,

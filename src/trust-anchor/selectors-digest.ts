@@ -9,18 +9,17 @@ import type { CallOptions } from '../k8s/kube.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import type { AnchorServices } from './services.ts'
 
-/** What the definition of a release's kind says about Secrets, in short. */
+/** A digest of `spec.secrets` in the release's definition. */
 export interface Selectors {
   /**
-   * SHA-256 of it in hex: it changes when the platform is to look again at who sees the projection. `""` when there is no
-   * release, no application or no definition that says it. Of definitions that may be as old as they are kept for.
+   * SHA-256 in hex, from cached definitions; empty when there is no `spec.secrets`. When it changes, the
+   * platform must decide again whether tenants see the target.
    */
   readonly digest: string
-  /** The same of definitions that are read now. Fails with a `kube_*` reason. */
+  /** Computes the digest again, bypassing the cache. */
   readonly again: () => Promise<Result<string>>
 }
 
-/** Fails with a `kube_*` reason when it is not known. */
 export async function selectorsOf(
   { definitions }: Pick<AnchorServices, 'definitions'>,
   release: HelmRelease | undefined,
@@ -39,5 +38,5 @@ export async function selectorsOf(
   return digest.ok ? ok({ digest: digest.value, again: () => digestIn(definitions.read) }) : digest
 }
 
-/** The kind is not installed: then there is none of it. */
+/** Whether the call failed because the CRD is not installed. */
 export const isNotServed = ({ reason }: Failure): boolean => reason === 'kube_not_served'

@@ -4,14 +4,13 @@ import type { TenantProjection } from '../k8s/objects.ts'
 import { isReady, type Verdict } from './verdict.ts'
 
 const READY = 'Ready'
-/** As whom every write of ours is made (`src/k8s/adapter-objects.ts`). */
+/** Must match the field manager in `src/k8s/adapter-objects.ts`. */
 const FIELD_MANAGER = 'mintonce'
 
 /**
- * The TenantProjection with the status that says what came of it; undefined when it says so already. One condition is
- * ours and the others are kept; when it changed is known only of its `status` (`meta.SetStatusCondition` of
- * `k8s.io/apimachinery/pkg/api/meta/conditions.go`). The same said in the words of another controller is said: it would
- * take its own words back, and so on for ever (`internal/controller/cacert/reconciler.go` of `cozystack/cozystack`).
+ * Returns the projection with its Ready condition updated as by `meta.SetStatusCondition`, or undefined if
+ * nothing changes. A message from another controller is kept when only the wording differs; otherwise the two
+ * would overwrite each other for ever.
  */
 export function withStatus(
   projection: TenantProjection,
@@ -43,7 +42,6 @@ export function withStatus(
   }
 }
 
-/** The reason of its condition Ready; undefined when it has none. */
 export const readyReason = ({ status }: TenantProjection): string | undefined =>
   textAt(conditionsIn(status).find(isReadyCondition), 'reason')
 
@@ -52,10 +50,7 @@ const conditionsIn = (status: TenantProjection['status']): readonly unknown[] =>
   return Array.isArray(conditions) ? conditions.filter(isObject) : []
 }
 
-/**
- * Whether the message was written by this function (`metav1.ManagedFieldsEntry`, which the API server keeps: a changed field is
- * its who changed it). Only then is it written anew when it alone is another.
- */
+/** Whether `managedFields` says that we wrote the message. */
 function areWordsOurs(metadata: TenantProjection['metadata']): boolean {
   const entries = own(metadata, 'managedFields')
   return (

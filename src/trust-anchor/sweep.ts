@@ -12,39 +12,35 @@ import { reconcile } from './reconcile.ts'
 import { isNotServed } from './selectors-digest.ts'
 import type { AnchorServices } from './services.ts'
 
-/** What a sweep found and did, in numbers. */
 export interface AnchorSweepReport {
-  /** That it looked at. */
   readonly declarations: number
-  /** Whose CA is published. */
+  /** Declarations whose CA is published. */
   readonly ready: number
-  /** For which a Secret was created, updated or deleted. */
+  /** Declarations whose Secret was created, updated or deleted. */
   readonly written: number
-  /** That it could not deal with: each is a line of the log. */
+  /** Each failure is also logged. */
   readonly failures: number
 }
 
 export interface AnchorSweepOptions {
   readonly signal?: AbortSignal
-  /** How many declarations at a time. */
   readonly concurrency?: number
 }
 
 const CONCURRENCY = 8
 
-/** A declaration, and the release that it speaks for; undefined when it names none. */
 interface Listed {
   readonly declaration: Declaration
   readonly release: string | undefined
-  /** Whether it asks for a CA, so that no weaker leg is heard. */
+  /** Whether it asks for a CA, and so overrides the weaker legs. */
   readonly claims: boolean
 }
 
 type Lists = Result<readonly Listed[]>
 
 /**
- * Reconciles all declarations of all namespaces, found by lists in pages. Those whose release a stronger leg speaks for are
- * passed over. A list that fails ends it before anything is written. Fails with a `kube_*` reason or `caller_gone`.
+ * Reconciles the declarations of all namespaces. If a list fails, nothing is written. Fails with a `kube_*`
+ * reason or `caller_gone`.
  */
 export async function sweepAnchors(
   services: AnchorServices,
@@ -59,7 +55,7 @@ export async function sweepAnchors(
   return ok(report)
 }
 
-/** The declarations of a namespace, or of all (undefined), without those whose release a stronger leg speaks for. */
+/** Lists the declarations that are not overridden, in one namespace or (undefined) in all. */
 export async function declarationsIn(
   services: AnchorServices,
   namespace: string | undefined,

@@ -9,20 +9,20 @@ import {
   TENANT_CA_LABEL,
 } from './labels.ts'
 
-/** The one key of a projection, and its type. */
+/** The target is the Secret that we publish. This is its only key. */
 export const CA_KEY = 'ca.crt'
 export const CA_TYPE = 'Opaque'
 
 const SUFFIX = '.tenant-ca'
 
-/** No operator makes up a name with a dot in it: what stands there is ours, or somebody wanted it to look so. */
+/** Operators do not generate names with a dot, so this one cannot collide by accident. */
 export const targetName = (release: string): string => `${release}${SUFFIX}`
 
-/** The release that a projection's name speaks of; undefined for the name of anything else. */
+/** The inverse of `targetName`. Undefined for any other name. */
 export const releaseOfTarget = (name: string): string | undefined =>
   name.endsWith(SUFFIX) && name.length > SUFFIX.length ? name.slice(0, -SUFFIX.length) : undefined
 
-/** Whose object a projection is: the garbage collector takes it when that goes. */
+/** The target is garbage-collected with its owner. */
 export type Owner = Pick<OwnerReference, 'apiVersion' | 'kind' | 'name' | 'uid'>
 
 export const PROJECTION_KIND = {
@@ -31,20 +31,18 @@ export const PROJECTION_KIND = {
 } as const
 export const RELEASE_KIND = { apiVersion: 'helm.toolkit.fluxcd.io/v2', kind: 'HelmRelease' } as const
 
-/** What a projection is to be. */
 export interface Desired {
   readonly namespace: string
   readonly release: string
   readonly owner: Owner
   readonly source: string
-  /** Nothing but certificates. */
   readonly pem: string
   readonly selectors: string
 }
 
 /**
- * By type and owner alone: labels say nothing, everybody who may write Secrets can set them. The UID is not looked at, so
- * that what a recreated owner left is healed.
+ * Compares type and owner, not labels, which any writer of Secrets can set. Ignores the UID, so that a
+ * recreated owner takes over its old target.
  */
 export const isOwnedBy = (
   { type, metadata }: StoredSecret,
@@ -56,10 +54,9 @@ export const isOwnedBy = (
   )
 
 /**
- * Whether it was published for this release by a declaration that speaks for it no more: another leg, or a TenantProjection
- * that is gone, going or of another release by now. Whoever asks has seen, after it read the target, that no other
- * TenantProjection speaks for the release. Beside an owner such as we write it needs the marks of a projection; without both it
- * is somebody else's.
+ * Whether an earlier declaration published this target, so that it can be taken over. Requires both our kind
+ * of owner and our marks. The caller must have checked, after reading the target, that no other
+ * TenantProjection claims the release.
  */
 export function isLeftOver(target: StoredSecret, release: string): boolean {
   const { type, metadata } = target
@@ -69,18 +66,16 @@ export function isLeftOver(target: StoredSecret, release: string): boolean {
   return type === CA_TYPE && isMarked && isPublishedFor(target, release)
 }
 
-/** Whether its owner is one that a projection of this release has. */
+/** Whether the Secret is owned by this HelmRelease or by any TenantProjection. */
 export const isPublishedFor = (secret: StoredSecret, release: string): boolean =>
   isOwnedBy(secret, { ...RELEASE_KIND, name: release }) ||
   (secret.metadata.ownerReferences ?? []).some(
     ({ kind, apiVersion }) => kind === PROJECTION_KIND.kind && apiVersion === PROJECTION_KIND.apiVersion,
   )
 
-/** Whether the platform was last asked to look at it with these selectors in its definition. */
 export const hasSelectors = ({ metadata }: StoredSecret, digest: string): boolean =>
   textAt(metadata.annotations, SELECTORS_ANNOTATION) === digest
 
-/** A projection that is not there yet. */
 export const newTarget = (desired: Desired): Secret => ({
   apiVersion: 'v1',
   kind: 'Secret',
@@ -95,7 +90,7 @@ export const newTarget = (desired: Desired): Secret => ({
   data: dataOf(desired),
 })
 
-/** The projection as it should be, with whatever else others put on it; undefined when it is so already. */
+/** The corrected target, with other writers' labels and annotations kept. Undefined if nothing changes. */
 export function healed(target: StoredSecret, desired: Desired): StoredSecret | undefined {
   const { metadata } = target
   const labels = { ...metadata.labels, ...LABELS }
@@ -113,7 +108,6 @@ export function healed(target: StoredSecret, desired: Desired): StoredSecret | u
   return isSameJson(next, target) ? undefined : next
 }
 
-/** An immutable Secret keeps its data for as long as it lives. */
 export const isStuck = ({ immutable, data }: StoredSecret, next: StoredSecret): boolean =>
   immutable === true && !isSameJson(data, next.data)
 
@@ -126,7 +120,7 @@ const annotationsOf = ({ namespace, source, selectors }: Desired) => ({
 
 const dataOf = ({ pem }: Desired) => ({ [CA_KEY]: encodeData(pem) })
 
-/** Deleting the owner waits for nothing: `blockOwnerDeletion` would need rights over its finalizers besides. */
+/** `blockOwnerDeletion` is off, because it would need permission on the owner's finalizers. */
 const referenceTo = ({ apiVersion, kind, name, uid }: Owner): OwnerReference => ({
   apiVersion,
   kind,

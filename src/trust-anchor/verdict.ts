@@ -3,16 +3,15 @@ import { type Failed, ok, type Result } from '../core/result.ts'
 import type { KubeEvent } from '../k8s/objects.ts'
 import type { AnchorReason } from './outcome.ts'
 
-/** What came of a declaration, and what there is to say to others than whoever declared it. */
+/** The result of one attempt to publish. */
 export interface Verdict {
   readonly reason: AnchorReason
-  /** For people: names and counts, no byte of any value. Nothing in it changes from one time to the next. */
+  /** Names and counts only, never Secret data. Stable, so that an unchanged state causes no write. */
   readonly message: string
   /** Whether a Secret was created, updated or deleted. */
   readonly wrote: boolean
-  /** About Secrets. */
   readonly events: readonly KubeEvent[]
-  /** What the look fails with once this is said: whoever asked is to hear of it, and to try again. */
+  /** Returned to the caller once the verdict is reported, so that it retries. */
   readonly failure?: Failure
 }
 
@@ -22,10 +21,7 @@ export const verdict = (
   { wrote = false, events = [] }: Partial<Pick<Verdict, 'wrote' | 'events'>> = {},
 ): Verdict => ({ reason, message, wrote, events })
 
-/**
- * A write that failed: a verdict when the API server refuses it, and will again until somebody does something about it. What
- * passes by itself is a failure and nothing else.
- */
+/** Turns a failed write into a verdict if an administrator must act. Transient failures are passed on. */
 export function refused(failed: Failed, events: readonly KubeEvent[] = []): Result<Verdict> {
   const { failure } = failed
   const why = whyRefused(failure)

@@ -7,51 +7,51 @@ import type { Patience, ReleaseTarget, RotationServices, Rotator } from './rotat
 import { isStillHeld, lift } from './suspension.ts'
 import { upgrade } from './upgrade.ts'
 
-/** An account whose password somebody could read, and how it is changed. */
+/** An account whose password tenants could read. */
 export interface DueAccount {
   readonly username: string
-  /** Of the Secret that its readers read. */
+  /** The key in the legacy Secret. */
   readonly key: string
   readonly rotator: Rotator
 }
 
-/** Why a release must not get new passwords now, by its cause and in words. */
+/** Why a release must not be rotated now. */
 export interface Unfit {
   readonly cause: 'NotSwitched' | 'StillTenantReadable'
   readonly message: string
 }
 
 export interface RotationOf extends ReleaseTarget {
-  /** Of the HelmRelease. */
+  /** The HelmRelease's UID. */
   readonly uid: string
-  /** The Secret that the readers of the passwords read. */
+  /** The legacy Secret. */
   readonly secretName: string
   readonly accounts: readonly DueAccount[]
-  /** Asked when the release is held, before anything new is made. Undefined when it may go on. */
+  /** Called once the release is suspended, before passwords are generated. Undefined means proceed. */
   readonly recheck: (held: HelmRelease) => Promise<Result<Unfit | undefined>>
 }
 
 export type Rotated =
-  /** Every account has a password that no tenant could read; these got it now. */
+  /** All accounts are rotated. `usernames` lists those that this run rotated. */
   | { readonly is: 'rotated'; readonly usernames: readonly string[] }
   /** Somebody else has suspended the release. */
   | { readonly is: 'elsewhere' }
-  /** What hinders it, in words without a password. What is pending is kept, and a next run goes on with it. */
+  /** `why` never contains a password. The pending passwords are kept for the next run. */
   | { readonly is: 'hindered'; readonly why: string }
-  /** The second look at it, while it was held, said so. */
+  /** `recheck` refused the rotation. */
   | { readonly is: 'unfit'; readonly unfit: Unfit }
   | Ended
 
-/** Undefined: the release was resumed meanwhile, and it begins anew. */
+/** Undefined means that the release changed in the meantime, and the round must be repeated. */
 export type Round = Result<Rotated | undefined>
 
 interface Begun {
   readonly pending: Pending
-  /** The release when it was held. */
+  /** The release as it was when the suspension took effect. */
   readonly held: HelmRelease
 }
 
-/** What the engine and the Secret have is safe when no upgrade can have begun before the Secret had it. */
+/** Completes a rotation only if the release stayed suspended: an upgrade could restore old passwords. */
 export async function finish(
   services: RotationServices,
   of: RotationOf,
@@ -76,7 +76,7 @@ export async function finish(
   return lifted.ok ? ok({ is: 'rotated', usernames }) : lifted
 }
 
-/** The chart takes the passwords from the Secret, and must leave them there. */
+/** Upgrades the release, and checks that the chart left the new passwords in the Secret. */
 async function upgradeTo(
   services: RotationServices,
   of: RotationOf,

@@ -17,6 +17,5 @@ const ROTATORS: ReadonlyMap<string, ReadonlyMap<string, Rotator>> = new Map([
   ['ClickHouse', new Map<string, Rotator>([['backup', { by: 'upgrade' }]])],
 ])
 
-/** Undefined for an account that nobody here can rotate. */
 export const rotatorOf = (kind: string, username: string): Rotator | undefined =>
   ROTATORS.get(kind)?.get(username)

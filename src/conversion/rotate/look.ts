@@ -3,14 +3,13 @@ import { fail, ok, type Result } from '../../core/result.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import type { Patience, ReleaseTarget, RotationServices } from './rotator.ts'
 
-/** Between two looks at a release. */
 const POLL_MS = 2_000
-/** An API server that is restarted is away for some seconds. */
+/** Allows for a restart of the API server. */
 const MAX_FAILED_IN_A_ROW = 5
 
-/** Why it is not looked at any more. */
+/** Why polling stopped without a result. */
 export type Ended =
-  /** There is none of that name, or it is being deleted. */
+  /** The release is missing or being deleted. */
   | { readonly is: 'gone' }
   /** The deadline has passed. */
   | { readonly is: 'late' }
@@ -20,8 +19,8 @@ export type Ended =
 type See<T> = (release: HelmRelease) => Promise<Result<T | undefined>>
 
 /**
- * Looks at a release again and again until `see` answers something. The last look is at the deadline or after it. Fails
- * as `see` does, and when the release cannot be read several times in a row.
+ * Polls a release until `see` returns a value. The last poll is at or after the deadline. Fails if `see`
+ * fails, or if the release cannot be read several times in a row.
  */
 export async function look<T>(
   services: Pick<RotationServices, 'kube' | 'deps' | 'wait'>,

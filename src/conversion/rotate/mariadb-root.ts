@@ -7,16 +7,16 @@ import { listAll } from '../../k8s/list-all.ts'
 import type { OwnerReference } from '../../k8s/objects.ts'
 import type { Passwords, ReleaseTarget, RotationServices } from './rotator.ts'
 
-/** What mariadb-operator puts on the pods of a MariaDB (`pkg/builder/labels/labels.go`), which has the release's name. */
+/** mariadb-operator's pod labels (`pkg/builder/labels`). The MariaDB is named after the release. */
 const selectorOf = (release: string): string =>
   `app.kubernetes.io/name=mariadb,app.kubernetes.io/instance=${release}`
 const ROLE_LABEL = 'k8s.mariadb.com/role'
 const CONTAINER = 'mariadb'
 
 /**
- * The client of the image, by its socket. The first line of the input is the password as an option file has it, and the
- * rest is SQL. The shell takes the line by a builtin (`read` leaves the rest: POSIX) and hands it to the client through a
- * pipe, as an option file of its own: it stands in no command line, no environment and no file.
+ * Runs the image's client over the local socket. The first line of stdin is the quoted password, and the rest
+ * is SQL. Shell builtins pipe the password to the client as an option file, so it never appears in a command
+ * line, the environment or on disk.
  */
 const SCRIPT = `IFS= read -r given || exit 64
 exec 4<&0
@@ -26,10 +26,10 @@ printf '[client]\\npassword=%s\\n' "$given" | {
 }`
 
 const LOGIN = 'SELECT CURRENT_USER();'
-/** What the server says to it, and a client that is none does not. */
+/** Proves that the server answered. Exit code 0 alone does not. */
 const LOGGED_IN = /^root@\S+\s*$/
 
-/** Of every root that has a password, whatever host it comes from. The engine's logs see the hash at most. */
+/** Changes every `root` that has a password, for any host. The engine's logs can see only the hash. */
 const alterTo = (hash: string): string => `SET @alter = (
   SELECT CONCAT('ALTER USER ', GROUP_CONCAT(QUOTE(User), '@', QUOTE(Host), ' IDENTIFIED BY PASSWORD ''${hash}'''))
   FROM mysql.global_priv
@@ -37,7 +37,7 @@ const alterTo = (hash: string): string => `SET @alter = (
 );
 EXECUTE IMMEDIATE @alter;`
 
-/** `root` of MariaDB: by `ALTER USER` in the primary, with whichever of the known passwords it takes. */
+/** Runs `ALTER USER` on the primary, logging in with whichever known password works. */
 export async function changeMariadbRoot(
   services: RotationServices,
   { namespace, release }: ReleaseTarget,
@@ -58,7 +58,7 @@ export async function changeMariadbRoot(
   const altered = await firstTaken(known, (password) => run(password, alterTo(hash)))
   if (!altered.ok) return altered
   if (altered.value !== 'done' && altered.value !== 'denied') return ok(problemIn(altered.value))
-  // Also when it took none of them: another run may have been faster.
+  // Check even if every known password was denied: another run may have changed it first.
   const after = await login()
   if (!after.ok) return after
   if (after.value !== 'denied') return ok(problemIn(after.value))
@@ -96,9 +96,8 @@ async function podsOf(
 }
 
 /**
- * Whether the StatefulSet of the MariaDB, which has its name, has made this pod. Labels alone say nothing: whoever may
- * label a pod of theirs would be given the password (`pkg/statefulset/statefulset.go` of mariadb-operator, PodName;
- * `k8s.io/kubernetes/pkg/controller/statefulset/stateful_set_utils.go`, getPodName).
+ * Whether the pod belongs to the MariaDB's StatefulSet. Labels are not enough, because anyone who can label a
+ * pod would receive the password.
  */
 function isMember({ metadata: { name, ownerReferences } }: Pod, release: string): boolean {
   const isNumbered = name.startsWith(`${release}-`) && /^\d+$/.test(name.slice(release.length + 1))
@@ -109,7 +108,7 @@ function isMember({ metadata: { name, ownerReferences } }: Pod, release: string)
 const isStatefulSet = (owner: OwnerReference, name: string): boolean =>
   owner.apiVersion === 'apps/v1' && owner.kind === 'StatefulSet' && owner.name === name
 
-/** The operator labels a pod when it is ready; of one that stands alone the label may be missing. */
+/** The operator sets the role label once a pod is ready. A standalone pod may not have it. */
 function primaryOf(pods: readonly Pod[]): string | undefined {
   const roleOf = ({ metadata }: Pod) => textAt(metadata.labels, ROLE_LABEL)
   const primaries = pods.filter((pod) => roleOf(pod) === 'primary')
@@ -122,7 +121,7 @@ async function ask(
   target: ExecTarget,
   { password, sql, says }: { readonly password: string; readonly sql: string; readonly says?: RegExp },
 ): Promise<Result<Said>> {
-  // \q: over an older protocol the input never ends.
+  // End with \q, because older exec protocols cannot close stdin.
   const stdin = `${quoted(password)}\n${sql}\n\\q\n`
   const answer = await exec(target, stdin)
   if (!answer.ok) return answer
@@ -131,7 +130,7 @@ async function ask(
   return ok(isAnswer ? said : { problem: 'its client says something else than it was asked' })
 }
 
-/** What the client complains of may quote a statement: its number is all that is told. */
+/** Reports only the error number, because the message may quote a statement. */
 function saidBy({ exitCode, stderr }: ExecAnswer): Said {
   if (exitCode === 0) return 'done'
   const [, number, state] = /^ERROR (\d+) \((\w{5})\)/m.exec(stderr) ?? []
@@ -150,6 +149,6 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\b': '\\b',
 }
 
-/** A value of an option file (MariaDB, "Configuring MariaDB with Option Files", option values and escapes). */
+/** Quotes a value for a MariaDB option file. */
 const quoted = (text: string): string =>
   `"${Array.from(text, (character) => ESCAPES[character] ?? character).join('')}"`

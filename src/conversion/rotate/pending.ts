@@ -4,13 +4,13 @@ import { decodeData, encodeData } from '../../core/text.ts'
 import type { Secret, StoredSecret } from '../../k8s/objects.ts'
 import type { ReleaseTarget, RotationServices } from './rotator.ts'
 
-/** A new password on its way: kept until the engine and the Secret that its readers read both have it. */
+/** A new password, kept until both the engine and the legacy Secret have it. */
 export interface PendingAccount {
   readonly username: string
-  /** Of the Secret that its readers read. */
+  /** The key in the legacy Secret. */
   readonly key: string
   readonly password: string
-  /** What that Secret held before, as it stood in its `data`. */
+  /** The previous password, in base64. */
   readonly previous: string
 }
 
@@ -19,17 +19,17 @@ export interface Pending {
   readonly accounts: readonly PendingAccount[]
 }
 
-/** In the platform's namespace. A UID is one of a DNS name's forms. */
+/** The Secret that holds the pending passwords, in the platform's namespace. */
 export const pendingNameOf = (releaseUid: string): string => `credential-rotation-${releaseUid}`
 
-/** All of it under one key, as JSON. */
+/** Holds all accounts, as JSON. */
 const KEY = 'rotation'
-/** For whoever finds it: of which release it is. */
+/** Tells an administrator which release the Secret belongs to. */
 const OF = 'credentials.cozystack.io/rotation-of'
 
 type Services = Pick<RotationServices, 'kube' | 'platformNamespace'>
 
-/** Undefined when no rotation of the release is under way. `unreadable` when somebody has edited what is kept. */
+/** Undefined if no rotation is in progress; `unreadable` if the Secret is corrupt. */
 export async function readPending(
   { kube, platformNamespace }: Services,
   releaseUid: string,
@@ -40,7 +40,7 @@ export async function readPending(
   return ok(accounts === undefined ? 'unreadable' : { secret: read.value, accounts })
 }
 
-/** Kept before anything is changed by it. What somebody else has begun meanwhile counts, and is answered instead. */
+/** Saves new passwords before they are used. If another run saved its own first, returns those. */
 export async function keepPending(
   { kube, platformNamespace }: Services,
   of: ReleaseTarget & { readonly uid: string; readonly accounts: readonly PendingAccount[] },
@@ -63,12 +63,12 @@ export async function keepPending(
   return read.value === undefined ? fail({ reason: 'kube_absent' }) : ok(read.value)
 }
 
-/** Others label what they find, or back it up: it is another version then, and as done with as before. */
+/** Other tools may label the Secret, which makes the delete conflict. */
 const MAX_TRIES = 10
 
 /**
- * Deletes what has come to its end, by the very version that was read. Gone already is as good. What is pending under
- * that name by now, and says something else, is left alone: `kube_conflict` when it is another value of this rotation.
+ * Deletes the pending Secret of a finished rotation. Succeeds if it is already gone or was recreated. Fails
+ * with `kube_conflict` if its passwords have changed.
  */
 export async function dropPending(
   { kube, platformNamespace }: Services,

@@ -9,15 +9,16 @@ import { holds, missingIn, rotatedIn, rotatedSecret } from './rotated.ts'
 import type { Patience, RotationServices } from './rotator.ts'
 import { hold, lift } from './suspension.ts'
 
-/** Others may resume the release while it is held. */
+/** Someone may resume the release during a rotation, which starts a new round. */
 const MAX_ROUNDS = 5
 const MAX_TRIES = 10
 
 /**
- * Gives accounts new passwords: pending ones are kept first, then the engine takes them, then the Secret has them, with
- * the release suspended all the while. At every moment what the engine takes stands in that Secret or in the pending
- * one. It may be cut off anywhere and run again, and several at a time: no account is given two new passwords. Fails as
- * calls do. Where it does not come to an end, a suspension of ours is lifted; a run that is killed leaves it to the next.
+ * Rotates passwords while the release is suspended: saves them as pending, changes them in the engine, then
+ * writes them to the legacy Secret. One of the two Secrets always holds the password that works.
+ *
+ * Safe to interrupt, repeat and run concurrently: no account is rotated twice. A failed run lifts our
+ * suspension; a killed run leaves that to the next one.
  */
 export async function rotate(
   services: RotationServices,
@@ -26,7 +27,7 @@ export async function rotate(
 ): Promise<Result<Rotated>> {
   const done = await rounds(services, of, patience)
   if (done.ok && (done.value.is === 'rotated' || done.value.is === 'gone')) return done
-  // What is pending stays. Best effort: what hindered the rotation may hinder this.
+  // Best effort. The pending passwords stay for the next run.
   await lift(services, of)
   return done
 }
@@ -78,7 +79,6 @@ async function change(
 const unreadable = ({ uid }: RotationOf): string =>
   `Secret ${pendingNameOf(uid)} in the platform's namespace cannot be read any more: the password of the engine may stand in it`
 
-/** Whether there is something to go on with or to begin. */
 async function hasWork(
   { kube, platformNamespace }: RotationServices,
   of: RotationOf,
@@ -90,21 +90,21 @@ async function hasWork(
   return secret.ok ? ok(dueIn(secret.value, of).length > 0) : secret
 }
 
-/** Of the accounts those that have a password there, and none that a rotation gave it. */
+/** The accounts that have a password in the Secret and are not yet rotated. */
 function dueIn(secret: StoredSecret | undefined, { accounts }: RotationOf): readonly DueAccount[] {
   if (secret === undefined) return []
   const rotated = rotatedIn(secret)
   return accounts.filter(({ username, key }) => !rotated.has(username) && textAt(own(secret, 'data'), key))
 }
 
-/** What has begun already, or else new passwords for what is due. Undefined when nothing is, any more. */
+/** Returns the pending passwords, generating them if needed. Undefined if no account is due. */
 async function pendingOf(
   services: RotationServices,
   of: RotationOf,
 ): Promise<Result<Pending | 'unreadable' | undefined>> {
   const begun = await readPending(services, of.uid)
   if (!begun.ok || begun.value !== undefined) return begun
-  // Read after the release was held: an upgrade may have written it before.
+  // Read after the suspension, because an upgrade may have changed the Secret until then.
   const secret = await services.kube.getSecret(of.namespace, of.secretName)
   if (!secret.ok) return secret
   const accounts = dueIn(secret.value, of).map(
@@ -118,14 +118,14 @@ async function pendingOf(
   return accounts.length === 0 ? ok(undefined) : keepPending(services, { ...of, accounts })
 }
 
-/** Answers what hindered it; undefined when engines and Secret have all that is pending. */
+/** Applies the pending passwords to the engine and the Secret. Returns what prevented it, if anything. */
 async function changeAll(
   services: RotationServices,
   of: RotationOf,
   pending: Pending,
 ): Promise<Result<string | undefined>> {
   for (let tries = 0; tries < MAX_TRIES; tries += 1) {
-    // Read again: the marks of another run that has ended just now say that its passwords count, and not these.
+    // Read again: if another run has just finished, its passwords win.
     const read = await services.kube.getSecret(of.namespace, of.secretName)
     if (!read.ok) return read
     const secret = read.value

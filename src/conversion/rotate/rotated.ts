@@ -4,20 +4,19 @@ import type { StoredSecret } from '../../k8s/objects.ts'
 import type { Pending, PendingAccount } from './pending.ts'
 
 /**
- * On the Secret that its readers read: by username, which rotation gave it the password that it holds (the UID of the
- * pending Secret, or what an operator writes who has done it by hand). Written together with the password, so that no
- * account is rotated twice.
+ * An annotation on the legacy Secret. Maps each rotated username to the pending Secret's UID, or to any text
+ * for a manual rotation. It is written together with the password, so no account is rotated twice.
  */
 const ROTATED = 'credentials.cozystack.io/rotated'
 
-/** What is no JSON object says nothing. */
+/** A malformed annotation counts as empty. */
 export function rotatedIn({ metadata }: StoredSecret): ReadonlyMap<string, string> {
   const said = parseJson(textAt(metadata.annotations, ROTATED) ?? '')
   const entries = isObject(said) ? Object.entries(said) : []
   return new Map(entries.map(([username, by]) => [username, String(by)]))
 }
 
-/** The Secret that was read with other values under these keys, and a mark for each account. */
+/** Sets the new passwords, and marks their accounts as rotated. */
 export function rotatedSecret(
   secret: StoredSecret,
   changed: readonly { readonly username: string; readonly key: string; readonly data: string }[],
@@ -37,7 +36,7 @@ export function rotatedSecret(
   }
 }
 
-/** Those that no other rotation has given a password. */
+/** The pending accounts that no other rotation has changed. */
 export function missingIn(
   secret: StoredSecret,
   { secret: { metadata }, accounts }: Pending,

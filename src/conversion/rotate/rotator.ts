@@ -4,17 +4,16 @@ import type { ConversionKube } from '../../k8s/conversion-kube.ts'
 import type { ExecInPod } from '../../k8s/exec-in-pod.ts'
 import type { Kube } from '../../k8s/kube.ts'
 
-/** Resolves after so many milliseconds, or at once when the signal fires. */
+/** Resolves after the delay, or as soon as the signal fires. */
 export type Wait = (milliseconds: number, signal?: AbortSignal) => Promise<void>
 
-/** What a rotation does its work with. */
 export interface RotationServices {
   readonly kube: Pick<Kube, 'getHelmRelease' | 'getSecret' | 'createSecret' | 'updateSecret' | 'deleteSecret'>
   readonly conversionKube: Pick<ConversionKube, 'patchHelmRelease' | 'listPods'>
   readonly exec: ExecInPod
   readonly deps: Pick<Deps, 'now' | 'randomBytes'>
   readonly wait: Wait
-  /** Where pending passwords are kept: no tenant reads it. */
+  /** Holds the pending passwords. Tenants cannot read it. */
   readonly platformNamespace: string
 }
 
@@ -23,25 +22,24 @@ export interface ReleaseTarget {
   readonly release: string
 }
 
-/** How long a release may take. */
 export interface Patience {
   /** Milliseconds since the epoch. */
   readonly deadline: number
-  /** Ends waiting. A call that has begun ends by itself. */
+  /** Stops waiting, but does not cancel a call in progress. */
   readonly signal?: AbortSignal
 }
 
 export interface Passwords {
   readonly pending: string
-  /** Those that the engine may still have, the likeliest first. */
+  /** Passwords that the engine may still have, most likely first. */
   readonly known: readonly string[]
 }
 
-/** How the engine of an account comes to its new password. */
+/** How an engine receives a new password. */
 export type Rotator =
   /**
-   * By us, before the Secret has it. Done again it does nothing. Answers what hindered it, in words without a password;
-   * undefined when the engine takes the pending password.
+   * We change it in a pod, before updating the Secret. `change` is idempotent. It returns undefined once the
+   * engine accepts the pending password, or else a reason that contains no password.
    */
   | {
       readonly by: 'exec'
@@ -50,8 +48,8 @@ export type Rotator =
         target: ReleaseTarget,
         passwords: Passwords,
       ) => Promise<Result<string | undefined>>
-      /** What happens to the engine then, for those who run it. */
+      /** Describes the side effects to the administrator. */
       readonly after: string
     }
-  /** By its chart, which reads the Secret when it is rendered. */
+  /** The chart reads the Secret during a Helm upgrade. */
   | { readonly by: 'upgrade' }

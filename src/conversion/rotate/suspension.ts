@@ -8,12 +8,12 @@ import type { HelmRelease } from '../../k8s/objects.ts'
 import { type Ended, look } from './look.ts'
 import type { Patience, ReleaseTarget, RotationServices } from './rotator.ts'
 
-/** Ours: a suspension without it is somebody else's. Since when, RFC 3339. */
+/** Marks a suspension as ours. The value is its start, RFC 3339. */
 const SUSPENDED = 'credentials.cozystack.io/suspended-for-rotation'
 const REQUESTED_AT = 'reconcile.fluxcd.io/requestedAt'
 const FORCE_AT = 'reconcile.fluxcd.io/forceAt'
 
-/** Reads of one object that is being changed by others, one after the other. */
+/** Limits the retries after a write conflict. */
 const MAX_TRIES = 10
 
 export const isOurs = ({ metadata }: HelmRelease): boolean =>
@@ -29,10 +29,9 @@ export type Held =
   | Ended
 
 /**
- * Suspends a release that has landed, and waits until Flux knows: `observedGeneration` of a suspended release is written
- * by the reconciliation that found it so, and Flux reconciles an object once at a time (helm-controller,
- * `internal/controller/helmrelease_controller.go`). Only from then on no upgrade is under way that has rendered the
- * passwords from before. One of ours is kept, and one of somebody else's is answered as that.
+ * Suspends a release once it is Ready, and waits for `observedGeneration` to catch up. Flux never reconciles
+ * one object concurrently, so after that no upgrade with the old passwords can be running. Returns
+ * `elsewhere` if someone else suspended the release.
  */
 export function hold(services: Services, target: ReleaseTarget, patience: Patience): Promise<Result<Held>> {
   return look(services, target, patience, async (release): Promise<Result<Held | undefined>> => {
@@ -51,14 +50,14 @@ export function hold(services: Services, target: ReleaseTarget, patience: Patien
 const isObserved = ({ metadata, status }: HelmRelease): boolean =>
   metadata.generation !== undefined && own(status, 'observedGeneration') === metadata.generation
 
-/** Whether nothing of its spec has changed since it was held: no upgrade can have begun. */
+/** Whether the spec is unchanged since the suspension, so that no upgrade can have started. */
 export const isStillHeld = (release: HelmRelease, held: HelmRelease): boolean =>
   isSuspended(release) &&
   isOurs(release) &&
   release.metadata.uid === held.metadata.uid &&
   release.metadata.generation === held.metadata.generation
 
-/** Lifts a suspension of ours, and takes our mark off a release that somebody has resumed. Others are left alone. */
+/** Lifts our suspension and removes our annotation. Leaves other suspensions alone. */
 export async function lift(
   services: Services,
   { namespace, release: name }: ReleaseTarget,
@@ -75,8 +74,8 @@ export async function lift(
 }
 
 /**
- * Takes our mark off a release that is not suspended any more: it would make a later suspension of somebody else's look
- * like ours. Answers the release as it is then, and as it was read when that has changed meanwhile or is as it should be.
+ * Removes our annotation from a release that someone resumed; it would make a later suspension look like
+ * ours. On a conflict, returns the release unchanged.
  */
 export async function dropStaleMark(services: Services, release: HelmRelease): Promise<Result<HelmRelease>> {
   if (isSuspended(release) || !isOurs(release)) return ok(release)
@@ -85,8 +84,9 @@ export async function dropStaleMark(services: Services, release: HelmRelease): P
 }
 
 /**
- * Lifts it and asks for an upgrade in the same patch: a reconciliation that finds the release suspended takes note of
- * `requestedAt` all the same, and a force of that token is then never done (`github.com/fluxcd/pkg/apis/meta`, HandleAnnotationRequest).
+ * Resumes the release and forces an upgrade in one patch. If Flux saw the token while the release was
+ * suspended, it would mark it as handled and never upgrade (`HandleAnnotationRequest` in
+ * `github.com/fluxcd/pkg/apis/meta`).
  */
 export const liftAndForce = (
   services: Services,
@@ -95,7 +95,7 @@ export const liftAndForce = (
 ): Promise<Result<HelmRelease>> =>
   patch(services, release, [...liftOf(release), ...mark(release, forceOf(token))])
 
-/** Asks a release that is not suspended. */
+/** Forces an upgrade of a release that is not suspended. */
 export const force = (
   services: Services,
   release: HelmRelease,
@@ -109,7 +109,7 @@ const liftOf = (release: HelmRelease): readonly JsonPatchOperation[] => [
   { op: 'remove', path: pointerTo('metadata', 'annotations', SUSPENDED) },
 ]
 
-/** An operation beneath what is not there fails (RFC 6902, section 4.1). */
+/** JSON Patch cannot add to a map that does not exist (RFC 6902, section 4.1). */
 const mark = (
   { metadata }: HelmRelease,
   annotations: Readonly<Record<string, string>>,
@@ -131,13 +131,13 @@ function patch(
   return conversionKube.patchHelmRelease(namespace, name, { uid, resourceVersion }, operations)
 }
 
-/** What says that an upgrade was made: the number of the newest Helm release, of `status.history`. */
+/** The newest Helm revision, which every upgrade increases. */
 export function revisionOf({ status }: HelmRelease): number {
   const history = own(status, 'history')
   const newest: unknown = Array.isArray(history) ? history[0] : undefined
   return Number(at(newest, 'version') ?? 0)
 }
 
-/** Whether Flux has dealt with the token, by an upgrade or not. */
+/** Whether Flux has handled the token, with or without an upgrade. */
 export const hasHandled = ({ status }: HelmRelease, token: string): boolean =>
   textAt(status, 'lastHandledReconcileAt') === token

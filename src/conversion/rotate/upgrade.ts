@@ -13,9 +13,9 @@ type Upgraded =
   | Ended
 
 /**
- * Lifts the suspension of a release and has Flux upgrade it, though nothing in it has changed. Whether it did is told by
- * the number of the Helm release: Flux takes note of a token that it did nothing about, too, for example when a dependency
- * is not ready just then. Such a one is asked again. Undefined when the release has changed since it was read.
+ * Resumes a release, forces an upgrade and waits for a new Helm revision. Flux can handle a token without
+ * upgrading, for example while a dependency is not ready; then we send another. Returns undefined if the
+ * release changed after it was read.
  */
 export async function upgrade(
   services: RotationServices,
@@ -40,7 +40,7 @@ export async function upgrade(
   return ok({ is: 'hindered', why: 'Flux has not upgraded it in time' })
 }
 
-/** Another one every time: Flux does each token once. */
+/** Must be unique, because Flux handles each token only once. */
 function tokenOf({ deps }: RotationServices): string {
   const random = Array.from(deps.randomBytes(4), (byte) => byte.toString(16).padStart(2, '0')).join('')
   return `${toTimestamp(deps.now())}-${random}`
