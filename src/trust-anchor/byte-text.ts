@@ -1,9 +1,10 @@
+/** Stays below the limit on a call's arguments. */
 const CHUNK = 4096
 
-/** A character a byte, whatever the encoding: for formats in which all that matters is ASCII. */
+/** One character per byte, so that a regular expression can search binary data. */
 export function byteText(bytes: Uint8Array): string {
   let text = ''
-  // Not by a TextDecoder: its latin1 is windows-1252, which moves some.
+  // TextDecoder's latin1 is really windows-1252, which changes some bytes.
   for (let at = 0; at < bytes.length; at += CHUNK) {
     text += String.fromCharCode(...bytes.subarray(at, at + CHUNK))
   }

@@ -13,14 +13,14 @@ import { type Verdict, verdict } from './verdict.ts'
  */
 export async function judgeCanonical(secret: StoredSecret): Promise<Verdict> {
   const { publishable } = await import('./certificates.ts')
-  const { holdsLockedKey } = await import('./locked-key.ts')
+  const { isLockedKey } = await import('./private-key.ts')
   const bytesOf = (key: string) => fromBase64(textAt(secret.data, key) ?? '') ?? new Uint8Array()
   const { name } = secret.metadata
   const keys = Object.keys(secret.data ?? {})
   for (const key of keys) {
     const value = bytesOf(key)
     const read = await publishable(value)
-    if ((!read.ok && read.failure.is === 'private-key') || holdsLockedKey(value)) {
+    if ((!read.ok && read.failure.is === 'private-key') || isLockedKey(value)) {
       return verdict(
         'CanonicalNameOccupied',
         `the source is Secret ${name} itself, which tenants would read, and it holds a private key, or a keystore that may have one in it`,

@@ -1,9 +1,8 @@
 import { byteText } from './byte-text.ts'
-import type { CertificateFacts } from './certificate-fields.ts'
 import { blocksIn, toPem } from './pem.ts'
 import { whyNoPem } from './pem-advice.ts'
-import { hidesPrivateKey, holdsPrivateKey } from './private-key.ts'
-import { certificateReader } from './x509.ts'
+import { containsKey, hasKeyMarker } from './private-key.ts'
+import { type CertificateFacts, readCertificate } from './x509.ts'
 
 export interface Publishable {
   /** Only CERTIFICATE blocks, in source order: 64 columns, LF, a final newline. */
@@ -36,7 +35,7 @@ const invalid = (why: string): Published => refuse({ is: 'invalid', why })
  */
 export async function publishable(value: Uint8Array): Promise<Published> {
   const text = byteText(value)
-  if (holdsPrivateKey(text)) return refuse({ is: 'private-key' })
+  if (hasKeyMarker(value)) return refuse({ is: 'private-key' })
   if (value.length > MAX_BYTES) return invalid(TOO_LONG)
   if (/^(?:\u00ef\u00bb\u00bf)?[ \t\r\n\v\f]*$/.test(text)) return refuse({ is: 'blank' })
   const blocks = blocksIn(text)
@@ -45,19 +44,17 @@ export async function publishable(value: Uint8Array): Promise<Published> {
 }
 
 const noBlocks = (value: Uint8Array, text: string): Published =>
-  hidesPrivateKey(value) ? refuse({ is: 'private-key' }) : invalid(whyNoPem(text))
+  containsKey(value) ? refuse({ is: 'private-key' }) : invalid(whyNoPem(text))
 
 const TOO_LONG =
   'it is longer than the 1 MiB that a Secret holds: leave only the authorities that sign for this release'
 
 async function encoded(ders: readonly Uint8Array[]): Promise<Published> {
   // A certificate is published whole, and an extension or a signature has room for a key.
-  if (ders.some((der) => hidesPrivateKey(der) || holdsPrivateKey(byteText(der))))
-    return refuse({ is: 'private-key' })
-  const read = await certificateReader()
+  if (ders.some((der) => containsKey(der))) return refuse({ is: 'private-key' })
   const certificates: CertificateFacts[] = []
   for (const der of ders) {
-    const facts = read(der)
+    const facts = await readCertificate(der)
     if (facts === undefined)
       return invalid(`block ${certificates.length + 1} is no certificate, or more than one`)
     certificates.push(facts)

@@ -45,10 +45,10 @@ export function certificateEvents(
   const counted = certificates.map((facts, index) => ({ ...facts, number: index + 1 }))
   const expired = counted
     .filter(({ notAfterMs }) => notAfterMs < now)
-    .map(({ number, notAfterMs }) => `${number} (${timeOf(notAfterMs)})`)
+    .map(({ number, notAfterMs }) => `${number} (${toTimestamp(notAfterMs)})`)
   const early = counted
     .filter(({ notBeforeMs }) => notBeforeMs > now)
-    .map(({ number, notBeforeMs }) => `${number} (${timeOf(notBeforeMs)})`)
+    .map(({ number, notBeforeMs }) => `${number} (${toTimestamp(notBeforeMs)})`)
   const warn = (reason: string, note: string) => secretEvent(source, reason, note)
   return [
     ...(expired.length > 0
@@ -77,11 +77,6 @@ export function certificateEvents(
         ]),
   ]
 }
-
-/** A certificate's dates may be further off than a `Date` reaches. */
-const LIMIT_MS = 8.64e15
-const timeOf = (milliseconds: number): string =>
-  Math.abs(milliseconds) <= LIMIT_MS ? toTimestamp(milliseconds) : 'out of reach'
 
 /** Label and name declarations have no status, so they report changes and problems on the HelmRelease. */
 export function releaseEvent(

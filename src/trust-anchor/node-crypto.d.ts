@@ -1,12 +1,12 @@
-/**
- * Of `node:crypto`, what Node and workerd have alike, for a type check without Node's types. workerd lacks `validToDate`,
- * says `ca` of other certificates than Node does, and writes names in another way.
- */
+/** The part of `node:crypto` that Node and workerd share, for the type check without Node's types. */
 declare module 'node:crypto' {
   export class X509Certificate {
-    /** Throws for what does not parse. */
     constructor(certificate: Uint8Array)
-    /** The DER that the parser would write. */
     readonly raw: Uint8Array
+    readonly ca: boolean
+    readonly issuer: string
+    readonly subject: string
+    readonly validFrom: string
+    readonly validTo: string
   }
 }

@@ -1,7 +1,6 @@
 import { fromBase64 } from '../core/text.ts'
 import { byteText } from './byte-text.ts'
 
-
 export const SOMETHING_BEHIND =
   'something follows the last certificate: remove it, or move it before the certificates'
 
@@ -76,13 +75,11 @@ function whyBinary(text: string): string | undefined {
   return DER
 }
 
-const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/
-
 /** Explains a value that has no PEM block. */
 export function whyNoPem(text: string): string {
   const binary = whyBinary(text)
   if (binary !== undefined) return binary
-  const inner = fromBase64Text(text)?.text
+  const inner = fromBase64Text(text)
   if (inner?.includes('-----BEGIN')) return 'it is base64 of PEM: it was encoded once too often'
   const innerBinary = whyBinary(inner ?? '')
   if (innerBinary !== undefined)
@@ -95,10 +92,7 @@ export function whyNoPem(text: string): string {
 }
 
 /** Decodes a text that is entirely base64, to one character per byte. */
-export function fromBase64Text(
-  text: string,
-): { readonly bytes: Uint8Array; readonly text: string } | undefined {
-  const joined = text.replace(/\s+/g, '')
-  const bytes = BASE64.test(joined) ? fromBase64(joined) : undefined
-  return bytes && { bytes, text: byteText(bytes) }
+function fromBase64Text(text: string): string | undefined {
+  const bytes = fromBase64(text)
+  return bytes && byteText(bytes)
 }

@@ -1,78 +1,89 @@
+import { fromBase64 } from '../core/text.ts'
 import { byteText } from './byte-text.ts'
-import { type Element, firstOf, isConstructed, oneElement, someElement, TAG } from './der.ts'
-import { fromBase64Text } from './pem-advice.ts'
 
-/** What might be a private key, in any spelling and in DER. Texts are those of `byteText`. */
+/** Allows for the remains of an escaped space (`%20`, `&nbsp;`) between the last two words. */
+const MARKER = /---BEGIN[A-Z0-9]*?PRIVATE[ABCNPSUX0-9]{0,9}KEY/i
 
-/**
- * Of three dashes on: RFC 7468 has five, RFC 4716 four. The class has no dash in it, so that a run is looked at once. Between
- * the last words there may be what is left of a space that was escaped: `%20`, `\u0020`, `&nbsp;`, `%C2%A0`.
- */
-const PRIVATE_KEY = /---BEGIN[A-Z0-9]*?PRIVATE[ABCNPSUX0-9]{0,9}KEY/i
-const UNSQUEEZED = /[^A-Za-z0-9-]+/g
-
-/** In UTF-8, what word processors make of dashes: U+2010 to U+2012, U+2212, U+FE58, U+FE63, U+FF0D of one each. */
-const DASHES = /\u00e2\u0080[\u0090-\u0092]|\u00e2\u0088\u0092|\u00ef\u00b9[\u0098\u00a3]|\u00ef\u00bc\u008d/g
-/** U+2013 to U+2015, which stand for two and more. One by itself is a dash of a sentence, which may begin with any words. */
-const LONG_DASHES = /\u00e2\u0080[\u0093-\u0095]/g
-/** U+FF21 to U+FF3A and U+FF41 to U+FF5A, letters as wide as Chinese ones: the last octet counts them in its lower five bits. */
-const WIDE_LETTERS = /\u00ef(?:\u00bc[\u00a1-\u00ba]|\u00bd[\u0081-\u009a])/g
-const toNarrow = (letter: string): string => String.fromCharCode((letter.charCodeAt(2) & 0x1f) + 0x40)
-/** U+212A, the sign of the kelvin: without regard to case it is a K in Unicode, and so to Go's `(?i)`. */
-const KELVIN = /\u00e2\u0084\u00aa/g
-
-/**
- * Whether there is the head of a private key anywhere, in any spelling: PKCS #1, PKCS #8, SEC 1, OpenSSH, SSH2, PGP. What
- * is neither letter, digit nor dash does not count, so that white space, line ends, zero bytes (UTF-16 and UTF-32 have
- * them), byte order marks and invisible characters in the middle of it hide nothing.
- */
-export const holdsPrivateKey = (text: string): boolean =>
-  PRIVATE_KEY.test(
-    text
-      .replace(DASHES, '-')
-      .replace(LONG_DASHES, '--')
-      .replace(WIDE_LETTERS, toNarrow)
-      .replace(KELVIN, 'k')
-      .replace(UNSQUEEZED, ''),
+/** Finds the BEGIN line of a private key, even if an editor or an encoding has mangled it. */
+export const hasKeyMarker = (bytes: Uint8Array): boolean =>
+  MARKER.test(
+    new TextDecoder()
+      .decode(bytes)
+      .normalize('NFKC')
+      .replace(/[\u2013-\u2015]/g, '--')
+      .replace(/[\p{Pd}\u2212]/gu, '-')
+      .replace(/[^A-Za-z0-9-]+/g, ''),
   )
 
-/** Versions of RFC 8017 (A.1.2), RFC 5958 (section 2) and RFC 5915 (section 3): 0, 1 and nothing over it. */
-const VERSIONS: readonly string[] = ['\x00', '\x01']
-/** In octets. A shorter modulus is no secret: it takes a second to factor. */
-const SHORTEST_MODULUS = 16
+/** Deeper base64 has no honest use, and counts as a key. */
+const MAX_DEPTH = 10
 
-/**
- * Whether this is a private key that is not encrypted: PKCS #8, SEC 1 or PKCS #1 (and OpenSSL's form for DSA, which is
- * alike). All are a SEQUENCE that begins with a version. So do other things in certificates, therefore what follows counts:
- * BasicConstraints of `CA:FALSE, pathlen:0` end there, numbers of notices are short (RFC 5280, sections 4.2.1.9 and
- * 4.2.1.4), and behind the version of a curve there are two SEQUENCEs (RFC 3279, section 2.3.5).
- */
-function isKey(element: Element): boolean {
-  const [version, next, third] = element.tag === TAG.sequence ? firstOf(element, 3) : []
-  if (version?.tag !== TAG.integer || !VERSIONS.includes(byteText(version.content))) return false
-  if (next?.tag === TAG.sequence) return third?.tag === TAG.octetString
-  if (next?.tag === TAG.integer) return third?.tag === TAG.integer && next.content.length >= SHORTEST_MODULUS
-  return next?.tag === TAG.octetString
+/** Finds a key marker or an unencrypted DER key at any offset, including inside base64. */
+export function containsKey(bytes: Uint8Array, depth = 0): boolean {
+  if (depth > MAX_DEPTH || hasKeyMarker(bytes)) return true
+  if (bytes.some((byte, at) => byte === SEQUENCE && isKey(fieldsAt(bytes, at)))) return true
+  const runs =
+    byteText(bytes)
+      .replace(/\s+/g, '')
+      .match(/[A-Za-z0-9+/]{24,}/g) ?? []
+  // The bytes before the real base64 may look like base64 too, so try each alignment.
+  return runs.some((run) => [0, 1, 2, 3].some((skip) => containsKey(decoded(run.slice(skip)), depth + 1)))
 }
 
-/** Of the content of one, in octets: SEC 1 with 112 bits, the shortest curve that has a name (SEC 2, section 2.1), has 19. */
-const SHORTEST_KEY = 19
-/** Strings in strings, or base64 of base64. Real certificates have two or three, and more would be there to hide something. */
-const MAX_WRAPPED = 10
+const decoded = (run: string): Uint8Array =>
+  fromBase64(run.length % 4 === 1 ? run.slice(0, -1) : run) ?? new Uint8Array()
 
-/**
- * Whether there is a private key that is not encrypted in these bytes: they are one in DER, or have one as a part or in a
- * string of whatever kind, or are base64 of all that or of PEM.
- */
-export function hidesPrivateKey(bytes: Uint8Array, wrapped = 0): boolean {
-  if (wrapped > MAX_WRAPPED) return true
-  const isHere = (element: Element): boolean =>
-    isConstructed(element.tag) ? isKey(element) : hidesPrivateKey(octetsOf(element), wrapped + 1)
-  if (oneElement(bytes) !== undefined && someElement(bytes, SHORTEST_KEY, isHere)) return true
-  const inner = fromBase64Text(byteText(bytes))
-  return inner !== undefined && (holdsPrivateKey(inner.text) || hidesPrivateKey(inner.bytes, wrapped + 1))
+/** In bytes. secp112r1 has the shortest key of any named curve. */
+const SHORTEST_KEY = 14
+
+/** Keys start with version 0 or 1. So do some parts of a certificate, but their next fields differ. */
+function isKey([version, second, third]: readonly Field[]): boolean {
+  if (!isInteger(version, 0) && !isInteger(version, 1)) return false
+  const isLong = (second?.content.length ?? 0) >= SHORTEST_KEY
+  const isPkcs8 = second?.tag === SEQUENCE && third?.tag === OCTET_STRING
+  const isRsaOrDsa = second?.tag === INTEGER && third?.tag === INTEGER && isLong
+  const isSec1 = second?.tag === OCTET_STRING && isLong
+  return isPkcs8 || isRsaOrDsa || isSec1
 }
 
-/** Of a BIT STRING, whatever tag it has, without the octet that counts the bits that are left over: of a key none are. */
-const octetsOf = ({ tag, content }: Element): Uint8Array =>
-  tag === TAG.bitString || content[0] === 0 ? content.subarray(1) : content
+/** Whether the value, or its base64, is an encrypted key or a keystore, which usually contains a key. */
+export const isLockedKey = (value: Uint8Array): boolean =>
+  [value, fromBase64(byteText(value)) ?? value].some((bytes) => {
+    const [first, second] = fieldsAt(bytes, 0)
+    const isJavaKeystore = /^(\xfe\xed\xfe\xed|\xce{4})/.test(byteText(bytes.subarray(0, 4)))
+    const isPkcs12 = isInteger(first, 3)
+    const isEncryptedPkcs8 = first?.tag === SEQUENCE && second?.tag === OCTET_STRING
+    return isJavaKeystore || isPkcs12 || isEncryptedPkcs8
+  })
+
+const INTEGER = 0x02
+const OCTET_STRING = 0x04
+const SEQUENCE = 0x30
+
+/** An ASN.1 element (X.690, section 8.1). */
+interface Field {
+  readonly tag: number | undefined
+  readonly content: Uint8Array
+  readonly start: number
+  readonly end: number
+}
+
+const isInteger = (field: Field | undefined, value: number): boolean =>
+  field?.tag === INTEGER && field.content.length === 1 && field.content[0] === value
+
+/** Up to three fields of the SEQUENCE at this offset, if there is one. */
+function fieldsAt(bytes: Uint8Array, at: number): readonly Field[] {
+  if (bytes[at] !== SEQUENCE) return []
+  const { start, end } = fieldAt(bytes, at)
+  const isOpenEnded = bytes[at + 1] === 0x80
+  const first = fieldAt(bytes, start)
+  const second = fieldAt(bytes, first.end)
+  return [first, second, fieldAt(bytes, second.end)].filter((field) => isOpenEnded || field.end <= end)
+}
+
+function fieldAt(bytes: Uint8Array, at: number): Field {
+  const size = bytes[at + 1] ?? 0
+  const start = at + 2 + Math.max(size - 0x80, 0)
+  const length = size < 0x80 ? size : bytes.subarray(at + 2, start).reduce((sum, byte) => sum * 256 + byte, 0)
+  return { tag: bytes[at], content: bytes.subarray(start, start + length), start, end: start + length }
+}

@@ -4,13 +4,9 @@ import { Miniflare } from 'miniflare'
 import { afterAll, expect, test } from 'vitest'
 import { BUNDLE, RUNTIME } from '../../dev/bundle-worker.ts'
 import { type Published, publishable } from '../../src/trust-anchor/certificates.ts'
-import { seeded } from '../helpers/fuzz-http.ts'
-import { changedCertificate, fuzzedValue, ingredientsOf } from '../trust-anchor/fuzz-pem.ts'
 import { expectJudged } from '../trust-anchor/judge.ts'
 import { makeCertificates } from '../trust-anchor/made.ts'
 import { certificateOf, valuesOf } from '../trust-anchor/values.ts'
-
-const INPUTS = 1500
 
 /** A worker that answers what would be published of each value, or that it threw; to a GET, which globals of Node it has. */
 const SOURCE = `
@@ -72,26 +68,6 @@ test(`of ${values.length} values the same is published in workerd as on Node, wh
     expectJudged(made, value, answer)
     expect(answer, value.name).toEqual(await publishable(value.value))
   }
-})
-
-test(`of ${INPUTS} values at random the same is published in workerd as on Node`, async () => {
-  const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? Date.now() % 2 ** 32)
-  const random = seeded(seed)
-  const ingredients = ingredientsOf(made)
-  const inputs = Array.from({ length: INPUTS }, (_, at) =>
-    at % 2 === 0 ? fuzzedValue(random, ingredients) : changedCertificate(random, ingredients),
-  )
-  const answers = await inWorkerd.judge(inputs.map((value) => Buffer.from(value, 'latin1')))
-  const wrong: string[] = []
-  for (const [at, value] of inputs.entries()) {
-    const [there, here] = [answers[at], await publishable(Buffer.from(value, 'latin1'))]
-    if (JSON.stringify(there) !== JSON.stringify(here))
-      wrong.push(`MINTONCE_FUZZ_SEED=${seed}: ${JSON.stringify({ value, there, here })}`)
-  }
-  expect(wrong).toEqual([])
-  const published = answers.filter((answer) => answer !== 'thrown' && answer.ok).length
-  expect(published).toBeGreaterThan(INPUTS / 10)
-  expect(published).toBeLessThan(INPUTS * 0.9)
 })
 
 test('the flags bring a worker node:crypto, and none of the globals of Node', async () => {

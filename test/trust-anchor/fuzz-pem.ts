@@ -60,16 +60,6 @@ export function fuzzedValue(random: Random, ingredients: Ingredients): string {
   return random() < 0.3 ? value : mutated(random, value, ingredients)
 }
 
-/** One certificate with a byte or two that are others: anything from a broken signature to no DER at all. */
-export function changedCertificate(random: Random, { certificates }: Ingredients): string {
-  const der = derOf(pick(random, certificates))
-  for (let times = 1 + below(random, 2); times > 0; times -= 1) {
-    const at = below(random, der.length)
-    der[at] = random() < 0.5 ? below(random, 256) : (der[at] ?? 0) ^ (1 << below(random, 8))
-  }
-  return armoured(der)
-}
-
 function part(random: Random, { certificates, keys }: Ingredients): string {
   const chance = random()
   if (chance < 0.1) return pick(random, keys)

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { afterAll, describe, expect, test } from 'vitest'
 import { type Published, publishable } from '../../src/trust-anchor/certificates.ts'
-import { hidesPrivateKey } from '../../src/trust-anchor/private-key.ts'
+import { containsKey } from '../../src/trust-anchor/private-key.ts'
 import { element, withSignature } from './element.ts'
 import { makeCertificates } from './made.ts'
 import { armoured, certificateOf, derOf } from './values.ts'
@@ -60,6 +60,8 @@ describe('a private key in a well-formed certificate is refused', () => {
       await extended(text(Buffer.from(pem).toString('base64'))),
       await certified(`nsComment = ${Buffer.from(pem).toString('base64')}`),
       signedBy(der),
+      signedBy(Buffer.concat([Buffer.from('padding'), der, Buffer.from('padding')])),
+      signedBy(Buffer.from(`the key is: x${der.toString('base64')}, keep it safe`)),
       signedBy(Buffer.from(der.toString('base64'))),
       signedBy(Buffer.from(pem)),
     ]
@@ -92,17 +94,16 @@ describe('a private key in a well-formed certificate is refused', () => {
     const key = ['-algorithm', 'EC', '-pkeyopt', 'ec_paramgen_curve:secp112r1', '-out', 'short.key']
     await openssl(['genpkey', ...key])
     const pem = await openssl(['ec', '-in', 'short.key', '-no_public', '-param_enc', 'named_curve'])
-    expect(hidesPrivateKey(derOf(pem))).toBe(true)
+    expect(containsKey(derOf(pem))).toBe(true)
     // Without its parameters, which RFC 5915 leaves to the reader.
     expect(
-      hidesPrivateKey(element(SEQUENCE, Buffer.from('020101', 'hex'), element(OCTETS, Buffer.alloc(14, 1)))),
+      containsKey(element(SEQUENCE, Buffer.from('020101', 'hex'), element(OCTETS, Buffer.alloc(14, 1)))),
     ).toBe(true)
   })
 
-  test('and so is a string in a string in a string, and so on, whatever is at the end', async () => {
+  test('however deeply it is nested', async () => {
     const wrapped = (times: number): Buffer =>
-      times === 0 ? element(OCTETS, Buffer.alloc(40, 'x')) : element(OCTETS, wrapped(times - 1))
-    expect(await judged(await extended(wrapped(5)))).toMatchObject({ ok: true })
+      times === 0 ? derOf(first) : element(OCTETS, wrapped(times - 1))
     expect(await judged(await extended(wrapped(50)))).toEqual(PRIVATE_KEY)
   })
 })

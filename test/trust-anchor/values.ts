@@ -1,3 +1,4 @@
+import { withSignature } from './element.ts'
 import type { Made } from './made.ts'
 
 /** A source's value, and what is to come of it: the certificates by name, in order, or why none. */
@@ -134,7 +135,7 @@ function inside(made: Made): readonly Row[] {
     [
       'a key behind it in the block',
       armoured(Buffer.concat([der, derOf(made.keys.get('PKCS #8, EC') ?? '')])),
-      none,
+      'private-key',
     ],
     ['an encrypted key in place of it', armoured(derOf(made.keys.get('PKCS #8, encrypted') ?? '')), none],
     [
@@ -249,6 +250,7 @@ function notPem(made: Made): readonly Row[] {
       /it holds no line -----BEGIN CERTIFICATE-----/,
     ],
     ['em dashes before a good one', rsa.replaceAll('-----', '\u2014\u2014-') + rsa, ['rsa']],
+    ['a megabyte of base64', 'x'.repeat(2 ** 20), /it holds no line -----BEGIN CERTIFICATE-----/],
     ['one long line', `${'x'.repeat(900_000)}\n${rsa}`, ['rsa']],
     ['many short lines', `${'-\n'.repeat(450_000)}${rsa}`, ['rsa']],
   ]
@@ -285,6 +287,7 @@ function keys(made: Made): readonly Row[] {
     ['after what is wrong by itself', `-----BEGIN NONSENSE-----\n${key}`, 'private-key'],
     ['in more than a Secret holds', `${' '.repeat(2 ** 20)}${key}`, 'private-key'],
     ...plainKeys(made).flatMap(([name, der]): readonly Row[] => [
+      [`${name}, as a signature`, armoured(withSignature(derOf(rsa), der)), 'private-key'],
       [`${name}, in DER`, der, 'private-key'],
       [`${name}, in base64 of DER`, der.toString('base64'), 'private-key'],
       [`${name}, as a certificate`, rsa + armoured(der), 'private-key'],
