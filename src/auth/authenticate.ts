@@ -17,7 +17,7 @@ export const createAuthenticate =
       // An access review could allow an empty username because of its groups.
       return asked.value.username === '' ? refuse(`${name}: an empty username`) : ok(asked.value)
     }
-    return refuse(presented.token === undefined ? 'no credentials' : 'nobody knows the token')
+    return refuse(presented.token === undefined ? 'no credentials' : 'no authenticator recognises the token')
   }
 
 /** The scheme is case-insensitive (RFC 9110, section 11.1). A comma means that headers were joined. */
@@ -34,7 +34,7 @@ export function presentedBy(headers: HeaderFields): Pick<Presented, 'token' | 'r
   if (token !== undefined) return { token }
   const why = header.includes(',')
     ? 'more than one Authorization header, or a comma in it'
-    : 'the Authorization header is no bearer token'
+    : 'the Authorization header is not a bearer token'
   return { token: undefined, refused: refuse(why, 'send one header "Authorization: Bearer TOKEN"') }
 }
 

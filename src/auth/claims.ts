@@ -59,7 +59,7 @@ function groupsFrom(claims: Json, mapping: Rules['groups']): Result<readonly str
   const value = own(claims, claim) ?? []
   const groups: string[] = []
   for (const group of Array.isArray(value) ? value : [value]) {
-    if (typeof group !== 'string') return refuse(`the claim ${claim} is neither a text nor a list of texts`)
+    if (typeof group !== 'string') return refuse(`the claim ${claim} must be a string or a list of strings`)
     if (group === '') continue
     const name = named(claim, prefix, group)
     if (!name.ok) return name
@@ -81,5 +81,7 @@ function named(claim: string, prefix: string, value: string): Result<string> {
   if (!isCleanName(value) || !isCleanName(name)) {
     return refuse(`the claim ${claim} has white space or control characters`)
   }
-  return name.startsWith('system:') ? refuse(`the claim ${claim} holds a name in system:`) : ok(name)
+  return name.startsWith('system:')
+    ? refuse(`the claim ${claim} holds a name that begins with system:`)
+    : ok(name)
 }

@@ -42,13 +42,13 @@ export function createEventSender(
     if (right.length > 0 && !right.includes(false)) return ok(undefined)
     const { token, refused, signal } = sent
     if (refused !== undefined) return refused
-    if (token === undefined) return refuse('no token, and no right key in an event')
+    if (token === undefined) return refuse('no token, and an event key is missing or wrong')
     if (await isOneOf(keys, token)) return ok(undefined)
     return byIdentity(token, signal === undefined ? {} : { signal })
   }
 }
 
-const noIdentity = async (): Promise<Result<undefined>> => refuse('the token is no key of an event source')
+const noIdentity = async (): Promise<Result<undefined>> => refuse('the token is not an event key')
 
 function createByIdentity(
   { audience, usernames }: NonNullable<EventSenders['oidc']>,
@@ -59,6 +59,8 @@ function createByIdentity(
     const known = await authenticate({ token, ...options })
     if (!known.ok) return known
     const username = known.value?.username ?? ''
-    return usernames.includes(username) ? ok(undefined) : refuse('the token is of no event source')
+    return usernames.includes(username)
+      ? ok(undefined)
+      : refuse('the token does not belong to an event source')
   }
 }

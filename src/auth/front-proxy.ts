@@ -45,11 +45,11 @@ function callerIn(headers: HeaderLines, config: RequestHeaderConfig): Result<Cal
   const groups = config.groupHeaders.flatMap((name) => valuesOf(headers, name)).map(decodeUtf8Value)
   const extra = extraIn(headers, config.extraHeaderPrefixes)
   if (username === undefined || uid === undefined)
-    return refuse('front-proxy: a name is given twice, or is no UTF-8')
+    return refuse('front-proxy: a name is given twice, or is not valid UTF-8')
   if (username === '') return refuse('front-proxy: no username')
   const names = [username, uid, ...groups]
   if (extra === undefined || !names.every((name) => name !== undefined && isCleanName(name))) {
-    return refuse('front-proxy: a name has control characters, or is no UTF-8')
+    return refuse('front-proxy: a name has control characters, or is not valid UTF-8')
   }
   const known = groups.filter((group) => group !== undefined && group !== '') as readonly string[]
   if (isAnonymous({ username, groups: known })) return refuse('front-proxy: an anonymous caller')

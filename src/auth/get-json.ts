@@ -26,7 +26,7 @@ function parsed(text: string | undefined): FetchedJson {
   } catch {
     // The parser's error would quote the response.
   }
-  return { ok: false, why: 'answered no JSON' }
+  return { ok: false, why: 'answered with invalid JSON' }
 }
 
 const CODE = /^[A-Z][A-Z0-9_]+$/

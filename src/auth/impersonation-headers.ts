@@ -50,9 +50,9 @@ function wantedIn(headers: HeaderLines): Result<Wanted> {
   const [username, ...otherUsers] = valuesOf(headers, USER)
   const [uid, ...otherUids] = valuesOf(headers, UID)
   if (username === undefined) return malformed(`impersonation without ${USER}`)
-  if (otherUsers.length > 0) return malformed(`${USER} may be given once only`)
-  if (otherUids.length > 0) return malformed(`${UID} may be given once only`)
-  if (isAnonymous({ username, groups })) return malformed('nobody is anonymous here, and nobody becomes it')
+  if (otherUsers.length > 0) return malformed(`${USER} may be given only once`)
+  if (otherUids.length > 0) return malformed(`${UID} may be given only once`)
+  if (isAnonymous({ username, groups })) return malformed('the anonymous user cannot be impersonated')
   const extra = extraIn(headers)
   return extra.ok ? ok({ username, uid, groups, extra: extra.value }) : extra
 }
@@ -63,16 +63,14 @@ const isKnown = (name: string): boolean => [USER, UID, GROUP].includes(name) || 
 function readValue([name, value]: Line, areJoined: boolean): Result<string> {
   if (value === '') return malformed(`${shown(name)} is empty`)
   if (areJoined && value.includes(',')) {
-    return malformed(
-      `${shown(name)} is repeated, or has a comma: where this function runs, the two cannot be told apart`,
-    )
+    return malformed(`${shown(name)} is repeated, or has a comma: this runtime cannot tell the two apart`)
   }
   if (areJoined && !ASCII.test(value)) {
-    return malformed(`${shown(name)} is not ASCII: where this function runs, it can be read in two ways`)
+    return malformed(`${shown(name)} is not ASCII: its encoding is ambiguous in this runtime`)
   }
   const text = decodeUtf8Value(value)
-  if (text === undefined) return malformed(`${shown(name)} is no UTF-8`)
-  if (!isCleanName(text)) return malformed(`${shown(name)} has outer white space or control characters`)
+  if (text === undefined) return malformed(`${shown(name)} is not valid UTF-8`)
+  if (!isCleanName(text)) return malformed(`${shown(name)} has surrounding white space or control characters`)
   return ok(text)
 }
 
@@ -81,7 +79,7 @@ function extraIn({ lines }: HeaderLines): Result<Wanted['extra']> {
   for (const [name, value] of lines) {
     if (!name.startsWith(EXTRA)) continue
     const key = decodeKey(name.slice(EXTRA.length))
-    if (key === undefined) return malformed(`${shown(name)} names no key that can be read`)
+    if (key === undefined) return malformed(`${shown(name)} has an empty or malformed key`)
     extra.set(key, [...(extra.get(key) ?? []), value])
   }
   return ok(extra)

@@ -55,7 +55,7 @@ export function createJwtAuthenticator(options: JwtAuthenticatorOptions): Authen
       if (known !== undefined) return verify(token, { ...known, now, tolerance, signal })
       const alike = issuers.find(({ url }) => withoutSlash(url) === withoutSlash(claimed))
       if (alike !== undefined) {
-        const hint = `tokens name it ${alike.url.endsWith('/') ? 'without' : 'with'} a slash at the end: configure it so`
+        const hint = `tokens name it ${alike.url.endsWith('/') ? 'without' : 'with'} a slash at the end: configure the same URL`
         log('warn', 'issuer_slash_differs', { issuer: alike.url, hint })
       }
       return ok(undefined)

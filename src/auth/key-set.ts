@@ -96,7 +96,7 @@ async function readKeys({ issuer, get, timeoutMs }: KeySetOptions): Promise<Foun
   if (typeof address !== 'string') return address
   const answer = await getJson(get, address, signal)
   if (!answer.ok) return { ok: false, why: `key set: ${answer.why}` }
-  if (!isKeySet(answer.value)) return { ok: false, why: 'key set: is no JSON Web Key Set' }
+  if (!isKeySet(answer.value)) return { ok: false, why: 'key set: is not a JSON Web Key Set' }
   return { ok: true, keys: createLocalJWKSet(answer.value) }
 }
 
@@ -114,13 +114,13 @@ async function discover(
   const answer = await getJson(get, issuer.discoveryUrl ?? wellKnownUrl(issuer.url), signal)
   if (!answer.ok) return { ok: false, why: `discovery: ${answer.why}` }
   if (textAt(answer.value, 'issuer') !== issuer.url) {
-    return { ok: false, why: 'discovery: the document is of another issuer' }
+    return { ok: false, why: 'discovery: the document names another issuer' }
   }
   const address = textAt(answer.value, 'jwks_uri') ?? ''
   const url = urlOf(address)
   const allowLoopbackHttp = issuer.url.startsWith('http:')
   if (url === undefined || !isSecure(url, allowLoopbackHttp)) {
-    return { ok: false, why: 'discovery: jwks_uri is no https address' }
+    return { ok: false, why: 'discovery: jwks_uri is not an https URL' }
   }
   if (hasCredentials(url)) return { ok: false, why: 'discovery: jwks_uri has a username or password' }
   return address

@@ -70,7 +70,7 @@ function readTexts(values: unknown, key: string, problems: string[]): readonly s
   const parsed = parseJson(text)
   const texts = textsOf(parsed)
   if (!Array.isArray(parsed) || texts.length < parsed.length || texts.includes('')) {
-    problems.push(`${key}: must be a JSON list of texts`)
+    problems.push(`${key}: must be a JSON list of strings`)
   }
   return texts
 }

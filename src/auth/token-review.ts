@@ -40,12 +40,13 @@ export function createTokenReviewAuthenticator(options: TokenReviewAuthenticator
 
 /** Checks the audiences too: an API server that ignores them accepts tokens meant for other services. */
 function callerIn(status: TokenReviewStatus, token: string, wanted: readonly string[]): Result<Caller> {
-  if (status.authenticated !== true) return refuse('the TokenReview says no', hintFor(token, wanted))
+  if (status.authenticated !== true)
+    return refuse('the TokenReview rejected the token', hintFor(token, wanted))
   if (!wanted.some((audience) => status.audiences.includes(audience))) {
     return refuse('the token is for another audience', hintOf(token, wanted))
   }
   const { username, groups, uid, extra } = status.user
-  if (username === '') return refuse('the TokenReview names nobody')
+  if (username === '') return refuse('the TokenReview has no username')
   if (isAnonymous({ username, groups })) {
     return refuse('the TokenReview names the anonymous user')
   }

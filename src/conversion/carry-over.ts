@@ -32,8 +32,8 @@ interface Carried {
 const MAX_ROUNDS = 5
 
 const OTHER_IN = {
-  Secret: 'the Secret from before has another one',
-  values: 'the Secret from before has none, and the values have another one, which cannot be carried over',
+  Secret: 'the legacy Secret has a different one',
+  values: 'the legacy Secret has none, and the values have a different one, which cannot be converted',
 } as const
 
 const aboutUser = ({ username }: NamedAccount): string => `user ${JSON.stringify(username)}`

@@ -8,7 +8,7 @@ const AGAIN = 'then run the conversion again'
 /** Why a release or an account is skipped, and what to do. The names appear in the record, log and Events. */
 export const CAUSES = {
   CredentialsMissing: {
-    what: 'the Secret with the passwords from before is not there',
+    what: 'the legacy Secret with the passwords does not exist',
     hint: 'mint the passwords of its accounts after the chart has switched, or restore the Secret, then run the conversion again',
   },
   PasswordMissing: {
@@ -16,31 +16,31 @@ export const CAUSES = {
     hint: `let the chart write it (a change of the application makes it render again), ${AGAIN}; or mint the password after the switch`,
   },
   PasswordUnreadable: {
-    what: 'the password is no UTF-8 text',
+    what: 'the password is not valid UTF-8',
     hint: 'mint the password of the account after the chart has switched',
   },
   PasswordUnconvertible: {
     what: 'the format cannot store exactly this password',
-    hint: 'mint the password of the account after the chart has switched, or set a plainer one in the application and run the conversion again',
+    hint: 'mint the password of the account after the chart has switched, or set a simpler one in the application and run the conversion again',
   },
   PasswordLooksStored: {
-    what: 'the password has the form of a stored value, and the engine has taken it for one: what logs in is not this text',
+    what: 'the password looks like a verifier and the engine stored it as one, so it does not work as a password',
     hint: 'mint the password of the account after the chart has switched',
   },
   PasswordChanging: {
-    what: 'the password changed again and again while it was read',
-    hint: `see who writes the Secret, ${AGAIN}`,
+    what: 'the password kept changing during the conversion',
+    hint: `find out what writes the Secret, ${AGAIN}`,
   },
   PasswordChanged: {
     what: 'the password has changed since its value was stored, and the engine would be given the value of the old one',
-    hint: 'delete the account Secret and run the conversion again, which carries over what the Secret from before has; where that has none, take the one out of the values if nobody uses it; or mint the password',
+    hint: 'delete the account Secret and run the conversion again, which converts the password in the legacy Secret; if that has none, remove the password from the values if nobody uses it; or mint the password',
   },
   SecretForeign: {
-    what: "a Secret that is not mintonce's holds the name of an account Secret",
+    what: 'a Secret that mintonce did not write has the name of the account Secret',
     hint: `delete it or rename the user, ${AGAIN}`,
   },
   SecretLeftover: {
-    what: 'the account Secret is of an earlier release or of another user',
+    what: 'the account Secret belongs to an earlier release or another user',
     hint: `adopt it (mintonce adopt) or delete it, ${AGAIN}`,
   },
   SecretTerminating: {
@@ -56,15 +56,15 @@ export const CAUSES = {
     hint: `rename one of the users, ${AGAIN}`,
   },
   NameInvalid: {
-    what: 'the username, or the name of the release, makes no valid name of an account',
-    hint: `rename the user, ${AGAIN}; an application whose own name is the reason has to move to one of another name`,
+    what: 'the username or the release name does not map to a valid account name',
+    hint: `rename the user, ${AGAIN}; if the release name is the cause, move to an application with another name`,
   },
   NameReserved: {
-    what: 'the username is that of an account of the platform, or maps to its name',
+    what: 'the username collides with a platform account',
     hint: `rename the user, ${AGAIN}`,
   },
   ValuesUnreadable: {
-    what: 'the values of the release cannot be read as its definition says, or not all of them',
+    what: 'some values of the release cannot be read as its definition describes',
     hint: `put the accounts into the values of the application in the form that the definition reads, ${AGAIN}`,
   },
   WebhookNeeded: {
@@ -72,24 +72,24 @@ export const CAUSES = {
     hint: 'convert the applications of this kind with the migration that its engine ships, or mint their passwords after the switch',
   },
   ReadFailed: {
-    what: 'the Kubernetes API did not answer what was asked',
+    what: 'a read from the Kubernetes API failed',
     hint: 'run the conversion again',
   },
   WriteRefused: {
-    what: 'the Kubernetes API did not store what was written',
-    hint: `see what refuses it (a quota, a policy, a namespace that goes away), ${AGAIN}`,
+    what: 'a write to the Kubernetes API failed',
+    hint: `check for a quota, a policy or a terminating namespace, ${AGAIN}`,
   },
   DefinitionMissing: {
     what: 'no definition of its kind says how credentials are made',
     hint: 'name the file of the definition (--definitions) or apply it, then run the job again',
   },
   NotSwitched: {
-    what: 'the release is not Ready on another chart version than the recorded one',
+    what: 'the release is not Ready on a new chart version',
     hint: 'see why Flux has not upgraded it, then run the job again',
   },
   StillTenantReadable: {
     what: 'tenants can still read the Secret with the passwords',
-    hint: 'upgrade the chart that closes it, then run the job again; a label that the chart does not render as "false" stays until kubectl label --overwrite',
+    hint: 'upgrade to a chart that hides it from tenants, then run the job again; a label that the chart does not render as "false" stays until kubectl label --overwrite',
   },
   SuspendedElsewhere: {
     what: 'somebody else has suspended the release',
@@ -97,15 +97,15 @@ export const CAUSES = {
   },
   RotationFailed: {
     what: 'a password of the platform could not be changed in the engine',
-    hint: 'see that the engine is up, then run the job again: it goes on with the password that it has begun with',
+    hint: 'check that the engine is up, then run the job again: it continues with the same pending password',
   },
   ReleaseReplaced: {
-    what: 'the release that was recorded is gone, and another one has its name: nothing of it was touched',
-    hint: 'run the hook again, which records the one that is there now, or takes the entry out where nothing is to be converted; then run the job again',
+    what: 'the release that was recorded is gone, and another one has its name: the new release was not changed',
+    hint: 'run the hook again, which records the new release, or removes the entry if there is nothing to convert; then run the job again',
   },
   RotationAbandoned: {
-    what: 'the release went away during a rotation, and its engine may live on with the password that is kept there',
-    hint: 'give what the engine takes, the password that is kept or the one from before, to whoever runs it, or see that it is gone; then delete the Secret that is kept in the namespace of the platform, and run the job again',
+    what: 'the release was deleted during a rotation, and its engine may still use the pending password',
+    hint: 'if the engine still runs, give its owner the password that works (the pending or the previous one); then delete the pending Secret in the platform namespace, and run the job again',
   },
 } as const satisfies Readonly<Record<string, CauseWords>>
 

@@ -59,7 +59,10 @@ function kindOfFile(
   const block = readBlock(ofFile.definition, wrong)
   if (!block.ok) return block
   if (block.value === undefined) return wrong(ROOT, 'required: it says what is to be converted')
-  const webhooks: Webhooks = { hosts, ask: async () => ({ ok: false, why: 'a conversion asks no webhook' }) }
+  const webhooks: Webhooks = {
+    hosts,
+    ask: async () => ({ ok: false, why: 'a conversion does not call webhooks' }),
+  }
   const ownRules = parseRules(named(ofFile), webhooks)
   if (!ownRules.ok) return ownRules
   const served = servedIn(kind, inCluster, block.value, ofFile)

@@ -63,7 +63,7 @@ function notRotatedEvents(release: HelmRelease, { notRotated }: Looked): readonl
       type: 'Warning',
       reason: 'NotRotated',
       action: 'Convert',
-      note: `nobody here can rotate the password of ${users}; ${NOT_ROTATED_HINT}`,
+      note: `mintonce cannot rotate the password of ${users}; ${NOT_ROTATED_HINT}`,
       isStanding: true,
       regarding: regardingRelease(release),
     },

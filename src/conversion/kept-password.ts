@@ -33,7 +33,7 @@ export async function keepPassword(
   try {
     const stored = await deriveStored(format, { username, password }, deps, { valuesPath, isChosen: true })
     if (stored.ok) return { is: 'stored', stored: stored.value, endsInNewline: /[\r\n]$/.test(password) }
-    return unconvertible(`${format.name} takes no such characters, or not as many`)
+    return unconvertible(`${format.name} does not accept its characters or its length`)
   } catch (error) {
     // The format cannot encode this password. Its message never quotes it.
     if (error instanceof TypeError) return unconvertible(error.message)

@@ -173,10 +173,10 @@ function whyRefused(failure: Failure): string {
     case 'kube_namespace_terminating':
       return `namespace ${JSON.stringify(failure.namespace)} is being terminated`
     case 'kube_forbidden':
-      return 'forbidden, by our rights or by an admission policy'
+      return 'forbidden by RBAC or an admission policy'
     case 'kube_invalid':
-      return 'a policy or the API server finds it wrong'
+      return 'a policy or the API server rejects it as invalid'
     default:
-      return 'somebody else writes it again and again'
+      return 'another writer keeps changing it'
   }
 }

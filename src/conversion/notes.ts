@@ -25,15 +25,15 @@ export const listed = (names: readonly string[]): string => {
 export function wordsOfNote(note: Note): string {
   switch (note.is) {
     case 'EndsInNewline':
-      return `the password of user ${JSON.stringify(note.username)} ends in a line break, which is a part of it: whoever made the Secret may not have meant it`
+      return `the password of user ${JSON.stringify(note.username)} ends in a line break, which was kept as part of it: check that this is intended`
     case 'LastApplied':
-      return `Secret ${JSON.stringify(note.secret)} has passwords in the clear in an annotation that kubectl apply has left: nothing is copied from there, and it stays`
+      return `Secret ${JSON.stringify(note.secret)} has plaintext passwords in the annotation that kubectl apply left: it was neither copied nor removed`
     case 'ReleaseLastApplied':
-      return `HelmRelease ${JSON.stringify(note.release)} has passwords in the clear in an annotation that kubectl apply has left: it stays, take it off by hand`
+      return `HelmRelease ${JSON.stringify(note.release)} has plaintext passwords in the annotation that kubectl apply left: remove it by hand`
     case 'KeysKept':
-      return `Secret ${JSON.stringify(note.secret)} has keys that are of no account that its definition names, and they stay: ${listed(note.keys)}: see whose they are`
+      return `Secret ${JSON.stringify(note.secret)} keeps keys that belong to no account in its definition: ${listed(note.keys)}: check what uses them`
     case 'ValuesKept':
-      return `the values of release ${JSON.stringify(note.release)} have passwords in the clear of users that were not converted, and they stay: ${listed(note.usernames)}`
+      return `the values of release ${JSON.stringify(note.release)} keep the plaintext passwords of users that were not converted: ${listed(note.usernames)}`
     case 'Restarts':
       return `user ${JSON.stringify(note.username)} has a new password: ${note.what}`
   }

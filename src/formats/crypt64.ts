@@ -30,7 +30,7 @@ export const saltText = (random: Uint8Array): string =>
  * it.
  */
 export function passwordBytes(password: string, format: string): Uint8Array<ArrayBuffer> {
-  if (password.includes('\0')) throw new TypeError(`${format} takes no password with a NUL in it`)
+  if (password.includes('\0')) throw new TypeError(`${format} does not accept a password that contains a NUL`)
   return utf8(password)
 }
 

@@ -35,7 +35,7 @@ export const scramSha256: Format = {
 /** Minted passwords are ASCII, so they never load SASLprep. */
 async function preparedBytes(password: string): Promise<Uint8Array<ArrayBuffer>> {
   const bytes = passwordBytes(password, 'scram-sha-256')
-  if (bytes.length === 0) throw new TypeError('scram-sha-256 takes no empty password')
+  if (bytes.length === 0) throw new TypeError('scram-sha-256 does not accept an empty password')
   if (bytes.every((byte) => byte < 0x80)) return bytes
   const { saslprep } = await import('./saslprep.ts')
   return utf8(saslprep(password) ?? password)

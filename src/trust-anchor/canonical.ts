@@ -23,7 +23,7 @@ export async function judgeCanonical(secret: StoredSecret): Promise<Verdict> {
     if ((!read.ok && read.failure.is === 'private-key') || isLockedKey(value)) {
       return verdict(
         'CanonicalNameOccupied',
-        `the source is Secret ${name} itself, which tenants would read, and it holds a private key, or a keystore that may have one in it`,
+        `the source is Secret ${name} itself, which tenants would read, and it holds a private key, or a keystore that may contain one`,
         { events: [occupiedEvent(secret)] },
       )
     }
@@ -48,9 +48,11 @@ function deviationsOf(
   const isCopy = isPublishedFor(secret, releaseOfTarget(metadata.name) ?? '')
   return [
     ...(type === CA_TYPE ? [] : [`its type is not ${CA_TYPE}`]),
-    ...(hasCertificates ? [] : [`its key ${CA_KEY} holds no certificates alone`]),
+    ...(hasCertificates ? [] : [`its key ${CA_KEY} is not a valid certificate bundle`]),
     ...(extra === 0 ? [] : [`it has ${extra} other ${extra === 1 ? 'key' : 'keys'}`]),
     ...(own(metadata.labels, TENANT_CA_LABEL) === 'true' ? [] : [`it lacks the label ${TENANT_CA_LABEL}`]),
-    ...(isCopy ? ['it was published of another Secret before, and nobody renews it: name that one'] : []),
+    ...(isCopy
+      ? ['it is a copy of another Secret, and nobody renews it: name the original as the source']
+      : []),
   ]
 }

@@ -55,8 +55,7 @@ async function encoded(ders: readonly Uint8Array[]): Promise<Published> {
   const certificates: CertificateFacts[] = []
   for (const der of ders) {
     const facts = await readCertificate(der)
-    if (facts === undefined)
-      return invalid(`block ${certificates.length + 1} is no certificate, or more than one`)
+    if (facts === undefined) return invalid(`block ${certificates.length + 1} is not exactly one certificate`)
     certificates.push(facts)
   }
   const pem = toPem(ders)

@@ -25,7 +25,7 @@ export function refusedEvent(source: StoredSecret, key: string, refused: Refused
       return secretEvent(
         source,
         'CACertPrivateKeyRefused',
-        `${place} holds a private key and is not published: name a key that holds the CA's certificate alone`,
+        `${place} holds a private key and is not published: name a key that holds only the CA certificate`,
       )
     case 'invalid':
       return secretEvent(source, 'CACertInvalid', `${place} is not published: ${refused.why}`)
@@ -55,7 +55,7 @@ export function certificateEvents(
       ? [
           warn(
             'CACertExpired',
-            `published, but clients refuse what has expired: certificate ${few(expired)} ${place}; renew the CA, or take it out`,
+            `published, but expired: certificate ${few(expired)} ${place}; renew the CA, or remove that certificate`,
           ),
         ]
       : []),
@@ -63,7 +63,7 @@ export function certificateEvents(
       ? [
           warn(
             'CACertNotYetValid',
-            `published, but not valid yet: certificate ${few(early)} ${place}; look at the clock of whoever issued it`,
+            `published, but not valid yet: certificate ${few(early)} ${place}; check the clock of its issuer`,
           ),
         ]
       : []),
@@ -72,7 +72,7 @@ export function certificateEvents(
       : [
           warn(
             'CACertNotAuthority',
-            `published, but no certificate ${place} is a CA's: many clients trust only a CA as an anchor`,
+            `published, but no certificate ${place} is a CA: many clients trust only a CA as an anchor`,
           ),
         ]),
   ]
@@ -104,26 +104,26 @@ export const collisionEvent = (occupant: StoredSecret): KubeEvent =>
   secretEvent(
     occupant,
     'CACertSecretCollision',
-    `Secret ${occupant.metadata.name} holds the name under which a CA is to be published and is left alone: it is not of this declaration; delete it or move it`,
+    `Secret ${occupant.metadata.name} has the name that the published CA needs, but does not belong to this declaration: delete or rename it`,
   )
 
 export const stuckEvent = (target: StoredSecret): KubeEvent =>
   secretEvent(
     target,
     'CACertProjectionImmutable',
-    `Secret ${target.metadata.name} is immutable and no longer holds what is to be published: delete it, and it is written anew`,
+    `Secret ${target.metadata.name} is immutable and out of date: delete it, and it will be recreated`,
   )
 
 export const occupiedEvent = (secret: StoredSecret): KubeEvent =>
   secretEvent(
     secret,
     'CACertCanonicalNameOccupied',
-    `Secret ${secret.metadata.name} has the name of what tenants read and holds a private key, or a keystore that may have one in it: whoever makes it must use another name`,
+    `Secret ${secret.metadata.name} has the name that tenants read and holds a private key, or a keystore that may contain one: create it under another name`,
   )
 
 export const contractEvent = (secret: StoredSecret, deviations: readonly string[]): KubeEvent =>
   secretEvent(
     secret,
     'CACertCanonicalNameContract',
-    `Secret ${secret.metadata.name} counts as published as it is, and is not what ${targetName('<release>')} should be: ${deviations.join('; and ')}`,
+    `Secret ${secret.metadata.name} counts as published, but is not what ${targetName('<release>')} should be: ${deviations.join('; and ')}`,
   )

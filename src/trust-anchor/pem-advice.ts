@@ -8,13 +8,13 @@ export const SOMETHING_BEHIND =
 const OTHER_LABELS: readonly (readonly [label: string, advice: string])[] = [
   ['TRUSTED CERTIFICATE', "is in OpenSSL's own form: write it with `openssl x509 -in FILE`"],
   ['X509 CERTIFICATE', 'has an old label: write it with `openssl x509 -in FILE`'],
-  ['CERTIFICATE REQUEST', 'is a request and no certificate: use what the authority answered'],
-  ['NEW CERTIFICATE REQUEST', 'is a request and no certificate: use what the authority answered'],
+  ['CERTIFICATE REQUEST', 'is a request, not a certificate: use the certificate that the CA issued'],
+  ['NEW CERTIFICATE REQUEST', 'is a request, not a certificate: use the certificate that the CA issued'],
   ['PKCS7', 'is PKCS #7: write the certificates with `openssl pkcs7 -print_certs -in FILE`'],
   ['CMS', 'is CMS: write the certificates with `openssl pkcs7 -print_certs -in FILE`'],
   ['X509 CRL', 'is a revocation list: leave only certificates'],
-  ['PUBLIC KEY', 'is a public key and no certificate: leave only certificates'],
-  ['RSA PUBLIC KEY', 'is a public key and no certificate: leave only certificates'],
+  ['PUBLIC KEY', 'is a public key, not a certificate: leave only certificates'],
+  ['RSA PUBLIC KEY', 'is a public key, not a certificate: leave only certificates'],
   ['EC PARAMETERS', 'is EC PARAMETERS, which belong to a key: leave only certificates'],
   ['DH PARAMETERS', 'is DH PARAMETERS, which belong to a server: leave only certificates'],
 ]
@@ -24,29 +24,31 @@ const SPELT =
   'the line must be exactly -----BEGIN CERTIFICATE-----, and the one after it -----END CERTIFICATE-----'
 
 export function whyNoBegin(line: string): string {
-  if (/^[ \t]/.test(line)) return 'is indented: markers are to be at the start of a line'
-  if (!line.startsWith('-')) return 'has something invisible before its first dash: write that line anew'
+  if (/^[ \t]/.test(line)) return 'is indented: markers must be at the start of a line'
+  if (!line.startsWith('-')) return 'has something invisible before its first dash: retype that line'
   if (/^-+[ \t]*end/i.test(line))
     return 'has an end and no beginning, or its beginning is not on a line of its own'
   const label = LABEL.exec(line)?.[1]
   const known = OTHER_LABELS.find(([other]) => other === label)
   if (known) return known[1]
-  return label === undefined ? `begins wrongly: ${SPELT}` : 'is no CERTIFICATE: leave only certificates'
+  return label === undefined
+    ? `has a malformed BEGIN line: ${SPELT}`
+    : 'is not a CERTIFICATE: leave only certificates'
 }
 
 /** `line` is the next line with dashes, if there is one. */
 export function whyNoEnd(line: string | undefined): string {
   if (line === undefined) return 'has no end: it may have been cut off'
   if (/^[ \t]*-+[ \t]*begin/i.test(line)) return 'has no end before the next one begins'
-  if (/^-----END CERTIFICATE-----/.test(line)) return 'has something behind its end, on the same line'
+  if (/^-----END CERTIFICATE-----/.test(line)) return 'has extra text on its END line'
   if (/^[ \t]*-+[ \t]*end/i.test(line)) return 'does not end with -----END CERTIFICATE-----'
-  return 'is no base64'
+  return 'is not valid base64'
 }
 
 export const whyNoBase64 = (body: readonly string[]): string =>
   body.some((line) => line.includes(':'))
     ? 'has headers in it, which certificates do not have: leave only base64 between the markers'
-    : 'is no base64, or not all of it: copy the certificate again'
+    : 'has invalid or incomplete base64: copy the certificate again'
 
 const DER = 'it is binary (DER), not PEM: convert it with `openssl x509 -inform der -in FILE`'
 

@@ -62,7 +62,7 @@ function judgeClaim(
         ),
       )
     case 'unreadable':
-      return ok(verdict('SourceInvalid', 'spec.projections is no list of entries with a type'))
+      return ok(verdict('SourceInvalid', 'spec.projections must be a list of entries with a type'))
     case 'none':
       return withdraw(services, projection, release, options)
     case 'one':

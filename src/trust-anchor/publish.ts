@@ -45,9 +45,8 @@ export async function publish(
 ): Promise<Result<Verdict>> {
   const { namespace, release, source, target } = wanted
   if (!isDnsSubdomain(source.name))
-    return ok(verdict('SourceInvalid', 'the name of the source is no name of a Secret'))
-  if (!isDataKey(source.key))
-    return ok(verdict('SourceInvalid', 'the key of the source is no key of a Secret'))
+    return ok(verdict('SourceInvalid', 'the source name is not a valid Secret name'))
+  if (!isDataKey(source.key)) return ok(verdict('SourceInvalid', 'the source key is not a valid Secret key'))
   const missing = () => verdict('SourceNotFound', `there is no Secret ${source.name} yet`)
   if (source.name === targetName(release)) {
     return ok(target === undefined ? missing() : await judgeCanonical(target))
@@ -87,7 +86,7 @@ async function readSource(
   }
   const event = refusedEvent(secret, key, read.failure)
   if (event === undefined) return verdict('SourceNotReady', `key ${key} of Secret ${name} is empty`)
-  return verdict('SourceRejected', `${event.note}; what is published already stays`, { events: [event] })
+  return verdict('SourceRejected', `${event.note}; any published CA is unchanged`, { events: [event] })
 }
 
 interface Place {
@@ -123,12 +122,12 @@ async function write(
     return created.ok ? written('created') : refused(created, events)
   }
   if (!isOwnedBy(target, desired.owner) && !isLeftOver(target, desired.release)) {
-    const why = `Secret ${name} is there and not of this declaration: it is left alone; delete it or move it`
+    const why = `Secret ${name} exists, but does not belong to this declaration: delete or rename it`
     return ok(verdict('ProjectionCollision', why, { events: [...events, collisionEvent(target)] }))
   }
   if (target.metadata.deletionTimestamp !== undefined) {
     return ok(
-      verdict('ProjectionTerminating', `Secret ${name} is being deleted; then it is written anew`, {
+      verdict('ProjectionTerminating', `Secret ${name} is being deleted, and will then be recreated`, {
         events,
       }),
     )
@@ -138,7 +137,7 @@ async function write(
   const next = healed(target, fresh.value)
   if (next === undefined) return ok(done(false))
   if (isStuck(target, next)) {
-    const why = `Secret ${name} is immutable and holds something else: delete it, and it is written anew`
+    const why = `Secret ${name} is immutable and out of date: delete it, and it will be recreated`
     return ok(verdict('ProjectionImmutable', why, { events: [...events, stuckEvent(target)] }))
   }
   const updated = await kube.updateSecret(next, options)

@@ -53,7 +53,7 @@ export async function judgeLabelled(
   const release = await livingRelease(services, namespace, claim.release, options)
   if (!release.ok) return release
   if (release.value === undefined) {
-    const why = `Secret ${name} asks to be published for HelmRelease ${claim.release}, which is not there`
+    const why = `Secret ${name} asks to be published for HelmRelease ${claim.release}, which does not exist`
     return ok(unspoken(secret, claim.release, why))
   }
   const request = { namespace, release: release.value, target: target.value, uid: secret.metadata.uid }
@@ -79,7 +79,7 @@ async function publishLabelled(
   const all = await labelledOf(services, place, options)
   if (!all.ok) return all
   if (all.value.length > 1) {
-    const why = `more than one Secret asks to be published for HelmRelease ${place.release}: ${namesOf(all.value)}; take the label off all but one`
+    const why = `more than one Secret asks to be published for HelmRelease ${place.release}: ${namesOf(all.value)}; remove the label from all but one`
     return ok(verdict('ReleaseContested', why))
   }
   // Use the labels from the list, which was read after the target.

@@ -26,7 +26,7 @@ export function refused(failed: Failed, events: readonly KubeEvent[] = []): Resu
   const { failure } = failed
   const why = whyRefused(failure)
   if (why === undefined) return failed
-  return ok({ ...verdict('WriteRefused', `${why}; what is published already stays`, { events }), failure })
+  return ok({ ...verdict('WriteRefused', `${why}; any published CA is unchanged`, { events }), failure })
 }
 
 function whyRefused(failure: Failure): string | undefined {
@@ -34,9 +34,9 @@ function whyRefused(failure: Failure): string | undefined {
     case 'kube_quota_exceeded':
       return `resource quota ${failure.quota} has no room for another Secret`
     case 'kube_forbidden':
-      return 'the API server forbids the write: look at the rights of this function, and at admission policies and webhooks'
+      return 'the API server forbids the write: check the RBAC rules for mintonce, and admission policies and webhooks'
     case 'kube_invalid':
-      return 'the API server, or an admission policy, takes the Secret for wrong'
+      return 'the API server or an admission policy rejects the Secret as invalid'
     default:
       return undefined
   }

@@ -40,7 +40,7 @@ describe('authenticators', () => {
 
   test.each([
     { token: undefined, why: 'no credentials' },
-    { token: 'token', why: 'nobody knows the token' },
+    { token: 'token', why: 'no authenticator recognises the token' },
   ])('that all pass leave the caller unknown: $why', async ({ token, why }) => {
     expect(await createAuthenticate([passes, passes])({ token })).toEqual({
       ok: false,
@@ -151,7 +151,7 @@ describe('presentedBy', () => {
           ok: false,
           failure: {
             reason: 'unauthenticated',
-            why: 'the Authorization header is no bearer token',
+            why: 'the Authorization header is not a bearer token',
             hint: 'send one header "Authorization: Bearer TOKEN"',
           },
         },

@@ -306,31 +306,31 @@ describe('is refused, and nothing asked', () => {
     ['an empty group', [user, ['Impersonate-Group', '']], /impersonate-group is empty/],
     ['an empty uid', [user, ['Impersonate-Uid', '']], /impersonate-uid is empty/],
     ['an empty extra value', [user, ['Impersonate-Extra-scopes', '']], /impersonate-extra-scopes is empty/],
-    ['two users', [user, ['impersonate-user', 'john']], /impersonate-user may be given once only/],
-    ['the same user twice', [user, user], /impersonate-user may be given once only/],
+    ['two users', [user, ['impersonate-user', 'john']], /impersonate-user may be given only once/],
+    ['the same user twice', [user, user], /impersonate-user may be given only once/],
     [
       'two uids',
       [user, ['Impersonate-Uid', 'a'], ['Impersonate-Uid', 'b']],
-      /impersonate-uid may be given once/,
+      /impersonate-uid may be given only once/,
     ],
-    ['no key of extra', [user, ['Impersonate-Extra-', 'a']], /names no key/],
-    ['half an escape in a key', [user, ['Impersonate-Extra-100%', 'a']], /names no key/],
-    ['a key that is no UTF-8', [user, ['Impersonate-Extra-%ff', 'a']], /names no key/],
-    ['a line break in a key', [user, ['Impersonate-Extra-a%0a', 'a']], /names no key/],
-    ['a space at the end of a key', [user, ['Impersonate-Extra-a%20', 'a']], /names no key/],
-    ['white space before a user', [['Impersonate-User', '\u00a0jane']], /outer white space/],
+    ['no key of extra', [user, ['Impersonate-Extra-', 'a']], /empty or malformed key/],
+    ['half an escape in a key', [user, ['Impersonate-Extra-100%', 'a']], /empty or malformed key/],
+    ['a key that is not valid UTF-8', [user, ['Impersonate-Extra-%ff', 'a']], /empty or malformed key/],
+    ['a line break in a key', [user, ['Impersonate-Extra-a%0a', 'a']], /empty or malformed key/],
+    ['a space at the end of a key', [user, ['Impersonate-Extra-a%20', 'a']], /empty or malformed key/],
+    ['white space before a user', [['Impersonate-User', '\u00a0jane']], /surrounding white space/],
     [
       'white space behind a group',
       [user, ['Impersonate-Group', 'system:masters\u2003']],
-      /outer white space/,
+      /surrounding white space/,
     ],
     ['a control character', [user, ['Impersonate-Uid', 'a\u0085b']], /control characters/],
     ['a tab inside', [user, ['Impersonate-Extra-scopes', 'a\tb']], /control characters/],
-    ['the anonymous user', [['Impersonate-User', 'system:anonymous']], /nobody is anonymous/],
+    ['the anonymous user', [['Impersonate-User', 'system:anonymous']], /anonymous user cannot/],
     [
       'the group of the anonymous user',
       [user, ['Impersonate-Group', 'system:unauthenticated']],
-      /nobody is anonymous/,
+      /anonymous user cannot/,
     ],
   ])('%s', async (_is, sent, message) => {
     const { result, accesses } = await asBob(onNode(sent))
@@ -340,7 +340,7 @@ describe('is refused, and nothing asked', () => {
 
   test('bytes that are no UTF-8', async () => {
     const { result, accesses } = await asBob(linesOf(['Impersonate-User', 'j\xe4ne']))
-    expect(result).toEqual(malformed('impersonate-user is no UTF-8'))
+    expect(result).toEqual(malformed('impersonate-user is not valid UTF-8'))
     expect(accesses).toEqual([])
   })
 

@@ -66,13 +66,13 @@ describe('what kube-apiserver publishes about its front proxy', () => {
       /allowed-names: is empty: every certificate/,
     ],
     ['names are absent', { 'requestheader-allowed-names': undefined }, /allowed-names: is empty/],
-    ['a name is empty', { 'requestheader-allowed-names': '[""]' }, /must be a JSON list of texts/],
+    ['a name is empty', { 'requestheader-allowed-names': '[""]' }, /must be a JSON list of strings/],
     [
       'names are no list',
       { 'requestheader-allowed-names': 'front-proxy-client' },
-      /must be a JSON list of texts/,
+      /must be a JSON list of strings/,
     ],
-    ['names are numbers', { 'requestheader-allowed-names': '["a", 7]' }, /must be a JSON list of texts/],
+    ['names are numbers', { 'requestheader-allowed-names': '["a", 7]' }, /must be a JSON list of strings/],
     [
       'there is no authority',
       { 'requestheader-client-ca-file': '' },

@@ -224,7 +224,7 @@ test('a quota that has no room is a reason in the status, and the call says it t
   expect(await ready(acme)).toMatchObject({
     status: 'False',
     reason: 'WriteRefused',
-    message: 'resource quota few has no room for another Secret; what is published already stays',
+    message: 'resource quota few has no room for another Secret; any published CA is unchanged',
   })
   const { stdout } = await anchored.plane.kubectl(['get', 'tproj', '-n', acme.namespace])
   expect(stdout).toMatch(/^postgres-orders-ca +False/m)

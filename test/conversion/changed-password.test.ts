@@ -89,7 +89,7 @@ describe('a password that is changed between the hook and the switch', () => {
     expect(await place.before.convert()).toMatchObject([
       {
         skips: [
-          { cause: 'PasswordChanged', message: expect.stringContaining('the values have another one') },
+          { cause: 'PasswordChanged', message: expect.stringContaining('the values have a different one') },
         ],
       },
     ])

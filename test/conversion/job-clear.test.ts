@@ -276,7 +276,7 @@ describe('what belongs to nobody here', () => {
     const told = place.logged
       .filter(({ event }) => event === 'conversion_note')
       .map(({ fields }) => fields.note)
-    expect(told).toContainEqual(expect.stringContaining('they stay: "host", "replication-password"'))
+    expect(told).toContainEqual(expect.stringContaining('in its definition: "host", "replication-password"'))
     expect(JSON.stringify([releases, place.logged])).not.toMatch(/hunter|shop\.svc/)
   })
 

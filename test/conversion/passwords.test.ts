@@ -110,7 +110,7 @@ function keep(name: string, bytes: Buffer) {
   return keepPassword({ format, valuesPath: undefined }, 'web', bytes.toString('base64'), deps)
 }
 
-test('what is no base64 is no text either', async () => {
+test('what is not valid base64 is no text either', async () => {
   const format = formats.get('sha256')
   expect(format && (await keepPassword({ format, valuesPath: undefined }, 'web', '*', deps))).toMatchObject({
     cause: 'PasswordUnreadable',

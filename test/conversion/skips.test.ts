@@ -65,7 +65,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     {
       what: 'an md5 hash, which PostgreSQL stores as it is',
       arrange: (place) => place.order('orders', { web: `md5${'0'.repeat(32)}` }),
-      says: /^user "web": .*form of a stored value/,
+      says: /^user "web": .*looks like a verifier/,
     },
   ],
   PasswordChanged: [
@@ -204,7 +204,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
           fault: { answer: 422, body: statusBody(422, 'Invalid', 'a policy says no') },
         })
       },
-      says: /finds it wrong/,
+      says: /rejects it as invalid/,
     },
   ],
   ReadFailed: [

@@ -109,7 +109,7 @@ describe('a source that is the projection itself', () => {
       { reason: 'CACertCanonicalNameContract', regarding: { name: TARGET } },
     ])
     expect(place.events[0]?.note).toContain(
-      'its type is not Opaque; and its key ca.crt holds no certificates alone; and it has 2 other keys; and it lacks the label internal.cozystack.io/tenant-ca',
+      'its type is not Opaque; and its key ca.crt is not a valid certificate bundle; and it has 2 other keys; and it lacks the label internal.cozystack.io/tenant-ca',
     )
   })
 
@@ -124,7 +124,7 @@ describe('a source that is the projection itself', () => {
       expect(await place.reason()).toBe('Projected')
       expect(await place.ready()).toMatchObject({
         status: 'True',
-        message: expect.stringContaining('though its key ca.crt holds no certificates alone'),
+        message: expect.stringContaining('though its key ca.crt is not a valid certificate bundle'),
       })
     },
   )

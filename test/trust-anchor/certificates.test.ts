@@ -76,9 +76,7 @@ describe('field cases', () => {
     await made.write('FILE', trusted)
     expect(await pemOf(await openssl(['x509', '-in', 'FILE']))).toBe(rsa)
     // Under the plain label it has bytes behind the certificate.
-    expect(await judged(trusted.replaceAll('TRUSTED ', ''))).toEqual(
-      refusing(/no certificate, or more than one/),
-    )
+    expect(await judged(trusted.replaceAll('TRUSTED ', ''))).toEqual(refusing(/not exactly one certificate/))
   })
 
   test('CAP-10: EC PARAMETERS refuse the value, and with a key behind them it is a private key', async () => {
@@ -147,9 +145,9 @@ describe('other files of certificates are refused with a command that makes PEM 
     [
       'a request',
       ['req', '-new', '-config', 'openssl.cnf', '-key', 'ec.key', '-subj', '/CN=x'],
-      /is a request and no certificate/,
+      /is a request, not a certificate/,
     ],
-    ['a public key', ['pkey', '-in', 'ec.key', '-pubout'], /is a public key and no certificate/],
+    ['a public key', ['pkey', '-in', 'ec.key', '-pubout'], /is a public key, not a certificate/],
     ['a public key of PKCS #1', ['rsa', '-in', 'rsa.key', '-RSAPublicKey_out'], /is a public key/],
     [
       'a revocation list',
@@ -211,7 +209,7 @@ test('a certificate with PEM of another in it is refused: OpenSSL reads that one
   await made.write('outer.cnf', `${sections}1.2.3.4 = DER:${inner}\n`)
   const outer = await openssl(['req', '-x509', '-config', 'outer.cnf', '-key', 'ec.key', '-days', '1'])
   expect(new X509Certificate(derOf(outer)).subject).toBe('CN=ec')
-  expect(await judged(outer)).toEqual(refusing(/no certificate, or more than one/))
+  expect(await judged(outer)).toEqual(refusing(/not exactly one certificate/))
 })
 
 describe('the facts', () => {

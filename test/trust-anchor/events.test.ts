@@ -30,21 +30,21 @@ describe('a certificate that does not do what it is meant for is published, and 
       'expired',
       [first, expired],
       [
-        `CACertExpired: published, but clients refuse what has expired: certificate 2 (2021-01-01T00:00:00Z) of key ca.crt of Secret ${SOURCE}; renew the CA, or take it out`,
+        `CACertExpired: published, but expired: certificate 2 (2021-01-01T00:00:00Z) of key ca.crt of Secret ${SOURCE}; renew the CA, or remove that certificate`,
       ],
     ],
     [
       'not valid yet',
       [early],
       [
-        `CACertNotYetValid: published, but not valid yet: certificate 1 (2040-01-01T00:00:00Z) of key ca.crt of Secret ${SOURCE}; look at the clock of whoever issued it`,
+        `CACertNotYetValid: published, but not valid yet: certificate 1 (2040-01-01T00:00:00Z) of key ca.crt of Secret ${SOURCE}; check the clock of its issuer`,
       ],
     ],
     [
       'of a server',
       [leaf],
       [
-        `CACertNotAuthority: published, but no certificate of key ca.crt of Secret ${SOURCE} is a CA's: many clients trust only a CA as an anchor`,
+        `CACertNotAuthority: published, but no certificate of key ca.crt of Secret ${SOURCE} is a CA: many clients trust only a CA as an anchor`,
       ],
     ],
     ['of a server beside a CA: that is a chain, and nothing to talk about', [leaf, first], []],

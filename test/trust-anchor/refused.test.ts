@@ -27,7 +27,7 @@ const REFUSALS: readonly (readonly [string, number, string, string, RegExp, stri
     403,
     'Forbidden',
     `secrets "x" is forbidden: exceeded quota: few, requested: secrets=1, used: secrets=9, limited: secrets=9`,
-    /^resource quota few has no room for another Secret; what is published already stays$/,
+    /^resource quota few has no room for another Secret; any published CA is unchanged$/,
     'kube_quota_exceeded',
   ],
   [
@@ -43,7 +43,7 @@ const REFUSALS: readonly (readonly [string, number, string, string, RegExp, stri
     422,
     'Invalid',
     QUOTED,
-    /^the API server, or an admission policy, takes the Secret /,
+    /^the API server or an admission policy rejects the Secret /,
     'kube_invalid',
   ],
 ]

@@ -110,7 +110,7 @@ describe('a projection that somebody changed', () => {
     expect(await place.reconcile()).toMatchObject({ wrote: false })
   })
 
-  test('until it is immutable and holds something else is left, and says so', async () => {
+  test('until it is immutable and out of date is left, and says so', async () => {
     await published()
     await place.change(TARGET, (secret) => {
       secret.immutable = true

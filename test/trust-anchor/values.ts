@@ -109,8 +109,8 @@ function inside(made: Made): readonly Row[] {
   const [rsa, ec] = [certificateOf(made, 'rsa'), certificateOf(made, 'ec')]
   const der = derOf(rsa)
   const begin = '-----BEGIN CERTIFICATE-----\n'
-  const bad = /block 1 is no base64, or not all of it/
-  const none = /block 1 is no certificate, or more than one/
+  const bad = /block 1 has invalid or incomplete base64/
+  const none = /block 1 is not exactly one certificate/
   return [
     ['nothing inside', `${begin}-----END CERTIFICATE-----\n`, bad],
     ['nothing inside, then a good one', `${begin}-----END CERTIFICATE-----\n${rsa}`, bad],
@@ -121,7 +121,7 @@ function inside(made: Made): readonly Row[] {
     ['without its padding', armoured(Buffer.from([0x30, 0])).replace('MAA=', 'MAA'), bad],
     ['a bit left over', armoured(Buffer.from([0x30, 0])).replace('MAA=', 'MAB='), bad],
     ['padding in the middle', rsa.replace(/\nM/, '\n=M'), bad],
-    ['base64 for addresses', armoured(der).replaceAll('+', '-').replaceAll('/', '_'), /block 1 is no base64/],
+    ['base64 for addresses', armoured(der).replaceAll('+', '-').replaceAll('/', '_'), /block 1 .* base64/],
     [
       'headers',
       rsa.replace(begin, `${begin}Proc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\n`),
@@ -144,7 +144,7 @@ function inside(made: Made): readonly Row[] {
       /block 1 has no end before the next/,
     ],
     ['a whole one in the base64', rsa.replace(/\nM/, `\n${ec}M`), /block 1 has no end before the next/],
-    ['dashes in the base64', rsa.replace(/\nM/, '\n----M'), /block 1 is no base64/],
+    ['dashes in the base64', rsa.replace(/\nM/, '\n----M'), /block 1 is not valid base64/],
     ['the other half behind text', rsa.replace(/(\nM.{60})/, '$1\n(see below)\n'), bad],
     ['an endless one', `${begin}${'A'.repeat(900_000)}`, /block 1 has no end: it may have been cut off/],
     ['one with a bad length', armoured(Buffer.from(der).fill(0x85, 1, 2)), none],
@@ -153,7 +153,7 @@ function inside(made: Made): readonly Row[] {
 
 function markers(made: Made): readonly Row[] {
   const [rsa, ec] = [certificateOf(made, 'rsa'), certificateOf(made, 'ec')]
-  const begins = /block 1 begins wrongly: the line must be exactly -----BEGIN CERTIFICATE-----/
+  const begins = /block 1 has a malformed BEGIN line: the line must be exactly -----BEGIN CERTIFICATE-----/
   return [
     ['in lower case', rsa.replace('BEGIN CERTIFICATE', 'begin certificate'), begins],
     ['a label in lower case', rsa.replaceAll('CERTIFICATE', 'certificate'), begins],
@@ -179,9 +179,13 @@ function markers(made: Made): readonly Row[] {
     ['no end, then another', rsa.slice(0, -26) + ec, /block 1 has no end before the next one begins/],
     ['another end', rsa.replace('END CERTIFICATE', 'END X509 CRL'), /block 1 does not end with/],
     ['an end in lower case', rsa.replace('END CERTIFICATE', 'end certificate'), /block 1 does not end with/],
-    ['two on one line', rsa.trimEnd() + ec, /block 1 has something behind its end, on the same line/],
-    ['text on the line of the end', `${rsa.trimEnd()} # ours\n`, /block 1 has something behind its end/],
-    ['an end on the line of the base64', rsa.replace('\n-----END', '-----END'), /block 1 is no base64/],
+    ['two on one line', rsa.trimEnd() + ec, /block 1 has extra text on its END line/],
+    ['text on the line of the end', `${rsa.trimEnd()} # ours\n`, /block 1 has extra text on its END line/],
+    [
+      'an end on the line of the base64',
+      rsa.replace('\n-----END', '-----END'),
+      /block 1 is not valid base64/,
+    ],
   ]
 }
 
@@ -203,10 +207,10 @@ function otherKinds(made: Made): readonly Row[] {
     [
       'a label that nobody knows',
       other('CORRECT HORSE'),
-      /^block 1 is no CERTIFICATE: leave only certificates$/,
+      /^block 1 is not a CERTIFICATE: leave only certificates$/,
     ],
-    ['ATTRIBUTE CERTIFICATE', other('ATTRIBUTE CERTIFICATE'), /^block 1 is no CERTIFICATE/],
-    ['CERTIFICATE CHAIN', other('CERTIFICATE CHAIN'), /^block 1 is no CERTIFICATE/],
+    ['ATTRIBUTE CERTIFICATE', other('ATTRIBUTE CERTIFICATE'), /^block 1 is not a CERTIFICATE/],
+    ['CERTIFICATE CHAIN', other('CERTIFICATE CHAIN'), /^block 1 is not a CERTIFICATE/],
   ]
 }
 
@@ -232,7 +236,7 @@ function notPem(made: Made): readonly Row[] {
       /it is a certificate without -----BEGIN CERTIFICATE-----/,
     ],
     ['base64 of DER in lines', bodyOf(rsa), /it is a certificate without -----BEGIN CERTIFICATE-----/],
-    ['quoted', JSON.stringify(rsa).slice(1, -1), /block 1 begins wrongly/],
+    ['quoted', JSON.stringify(rsa).slice(1, -1), /block 1 has a malformed BEGIN line/],
     ['quoted, with its quotes', JSON.stringify(rsa), /its line ends are written as \\n/],
     ['UTF-16', utf16, /it is UTF-16/],
     ['UTF-16 the other way round', Buffer.from(utf16).swap16(), /it is UTF-16/],
@@ -242,8 +246,12 @@ function notPem(made: Made): readonly Row[] {
       Buffer.concat([Buffer.from(rsa), utf16]),
       /something follows the last certificate/,
     ],
-    ['zero bytes for line ends', rsa.replaceAll('\n', '\0'), /block 1 begins wrongly/],
-    ['line separators of Unicode for line ends', rsa.replaceAll('\n', '\u2028'), /block 1 begins wrongly/],
+    ['zero bytes for line ends', rsa.replaceAll('\n', '\0'), /block 1 has a malformed BEGIN line/],
+    [
+      'line separators of Unicode for line ends',
+      rsa.replaceAll('\n', '\u2028'),
+      /block 1 has a malformed BEGIN line/,
+    ],
     [
       'en dashes',
       rsa.replaceAll('-----', '\u2013'.repeat(5)),

@@ -92,5 +92,5 @@ async function upgradeTo(
   const isKept = secret !== undefined && missingIn(secret, pending).every((each) => holds(secret, each))
   return isKept
     ? 'upgraded'
-    : ok({ is: 'hindered', why: `its chart has written Secret ${of.secretName} over` })
+    : ok({ is: 'hindered', why: `its chart has overwritten Secret ${of.secretName}` })
 }

@@ -6,7 +6,7 @@ import type { Rotator } from './rotator.ts'
  * (`pkg/builder/container_builder.go`).
  */
 const AFTER_ROOT =
-  'the probes of its pods go on with the old one, so the database restarts within minutes; with replication or Galera, delete its pods one after the other (docs/converting.md)'
+  'the probes of its pods still use the old one, so the database restarts within minutes; with replication or Galera, delete its pods one after the other (docs/converting.md)'
 
 /** By application kind and username. */
 const ROTATORS: ReadonlyMap<string, ReadonlyMap<string, Rotator>> = new Map([

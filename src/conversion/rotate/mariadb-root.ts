@@ -46,7 +46,7 @@ export async function changeMariadbRoot(
   const pods = await podsOf(services, { namespace, release })
   if (!pods.ok) return pods
   const pod = primaryOf(pods.value)
-  if (pod === undefined) return ok('no pod of it is the one primary')
+  if (pod === undefined) return ok('the database does not have exactly one primary pod')
   const target = { namespace, pod, container: CONTAINER, command: ['sh', '-c', SCRIPT] }
   const run = (password: string, sql: string) => ask(services, target, { password, sql })
   const login = () => ask(services, target, { password: pending, sql: LOGIN, says: LOGGED_IN })
@@ -64,8 +64,8 @@ export async function changeMariadbRoot(
   if (after.value !== 'denied') return ok(problemIn(after.value))
   return ok(
     altered.value === 'done'
-      ? 'it does not take the password that it was given'
-      : 'it takes neither the password of the Secret nor the pending one',
+      ? 'the database rejects the new password'
+      : 'the database accepts neither the password in the Secret nor the pending one',
   )
 }
 
@@ -127,7 +127,7 @@ async function ask(
   if (!answer.ok) return answer
   const said = saidBy(answer.value)
   const isAnswer = said !== 'done' || says === undefined || says.test(answer.value.stdout)
-  return ok(isAnswer ? said : { problem: 'its client says something else than it was asked' })
+  return ok(isAnswer ? said : { problem: 'the mariadb client printed unexpected output' })
 }
 
 /** Reports only the error number, because the message may quote a statement. */

@@ -41,7 +41,7 @@ async function rounds(
     const round = await roundOf(services, of, patience)
     if (!round.ok || round.value !== undefined) return round as Result<Rotated>
   }
-  return ok({ is: 'hindered', why: 'it is resumed again and again while its password is changed' })
+  return ok({ is: 'hindered', why: 'the release keeps being resumed during the rotation' })
 }
 
 async function roundOf(services: RotationServices, of: RotationOf, patience: Patience): Promise<Round> {
@@ -77,7 +77,7 @@ async function change(
 }
 
 const unreadable = ({ uid }: RotationOf): string =>
-  `Secret ${pendingNameOf(uid)} in the platform's namespace cannot be read any more: the password of the engine may stand in it`
+  `Secret ${pendingNameOf(uid)} in the platform's namespace is corrupt: it may hold the password of the engine`
 
 async function hasWork(
   { kube, platformNamespace }: RotationServices,
@@ -154,8 +154,7 @@ async function changeEngines(
 ): Promise<Result<string | undefined>> {
   for (const { username, key, password, previous } of missing) {
     const rotator = of.accounts.find((account) => account.username === username)?.rotator
-    if (rotator === undefined)
-      return ok(`nobody knows how to change the password of ${JSON.stringify(username)}`)
+    if (rotator === undefined) return ok(`there is no rotator for ${JSON.stringify(username)}`)
     if (rotator.by !== 'exec') continue
     const known = [textAt(secret.data, key), previous].flatMap((data) => decodeData(data) ?? [])
     const passwords = { pending: password, known: [...new Set(known)].filter((each) => each !== password) }
