@@ -10,8 +10,8 @@ interface Of {
 }
 
 /**
- * The seed of a create that failed after admission, or lost to another create of the same name: of the same kind and
- * user, nobody's, and never more than a seed. Nobody can know its password, so that whoever has the name may have it.
+ * Whether this is the seed of a create that failed after admission: same kind and user, no owner, and never
+ * minted. Nobody knows its password, so the next release of that name can safely take it.
  */
 export const isAbandonedSeed = (
   { secret, record }: Extract<Holder, { readonly is: 'leftover' }>,

@@ -8,9 +8,9 @@ import { type ReadSecrets, readSecrets } from './holders.ts'
 import type { Review } from './verdict.ts'
 
 /**
- * The account Secrets that an update will probably ask about, for a read beside the one of the definitions: of accounts
- * that were there before and stay, by rules that may be a little old. Nothing where no rules are at hand, where they are
- * not `wanted`, or where a source asks others. What is asked about in the end, the rules say that are read now.
+ * Prefetches the account Secrets that an update will probably need, while the definitions are being read.
+ * Guesses from the cached rules, and reads nothing if they are missing or not `wanted`. The decision itself
+ * uses fresh rules.
  */
 export async function readAhead(
   { kube, definitions }: AdmissionServices,

@@ -13,9 +13,8 @@ type Options = WriteOptions & { readonly by: string }
 export const READING = 'the accounts of the application could not be looked at'
 
 /**
- * A release that is to be created: names are checked, and each account gets its Secret first, so that the chart finds
- * it. Also the create of a name that exists comes here, with a UID of its own, before the API server refuses it
- * (`k8s.io/apiserver/pkg/registry/generic/registry/store.go`): for such a one nothing is written.
+ * Validates a new release and seeds its account Secrets, so that the chart finds them. The API server also
+ * sends a create for an existing name, with a new UID, before it refuses it. Nothing is written in that case.
  */
 export async function admitCreate(
   services: AdmissionServices,
@@ -61,7 +60,7 @@ async function createNew(
   if (name.includes('.')) {
     return refused({ is: 'invalid', application, causes: [DOTTED] })
   }
-  // A mutating webhook is asked before there is one: without it nobody could tell whose the Secret is.
+  // Mutating webhooks run before the UID is assigned, and the Secret needs it to identify its release.
   if (uid === '') return refused({ is: 'forbidden', messages: [WITHOUT_UID] })
   const seeding = { release, application, rules, isStored: false }
   const seeded = await seedAccounts(services, seeding, accounts, options)
@@ -70,7 +69,7 @@ async function createNew(
   return refusals.length > 0 ? refused({ is: 'forbidden', messages: refusals }) : allowed({ warnings })
 }
 
-/** What was wrong in it before does not keep a client from being told that it exists. */
+/** Ignores problems that the stored release already has, so that the client gets `AlreadyExists`. */
 async function createAgain(served: Served, stored: HelmRelease): Promise<Verdict> {
   const { rules, release } = served
   const after = problemsOf(rules, await resolveDeclared(rules, release), release)

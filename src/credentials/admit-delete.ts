@@ -4,9 +4,8 @@ import { isSuspended } from './application.ts'
 import { ALLOWED, type Review, refused, type Verdict } from './verdict.ts'
 
 /**
- * The delete of a release. One thing is refused: helm-controller takes the finalizer off a suspended release without an
- * uninstall (`github.com/fluxcd/helm-controller/internal/controller/helmrelease_controller.go`), and what it installed
- * goes on running with passwords that nobody can change any more. What cannot be read holds up nothing.
+ * Refuses to delete a suspended release. helm-controller would skip the uninstall, and leave the engine
+ * running with passwords that can no longer be changed. A failed read allows the delete.
  */
 export async function admitDelete(
   services: AdmissionServices,

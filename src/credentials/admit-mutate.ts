@@ -18,8 +18,8 @@ import { ALLOWED, allowed, type PatchOperation, type Review, refused, type Verdi
 import { referencesTo, strangersAmong, valuesFromOf, wired } from './wiring.ts'
 
 /**
- * What is changed in a HelmRelease before it is stored, as a mutating webhook: passwords that somebody has written into
- * its values are dropped, and its `valuesFrom` gets the stored values of its accounts. Writes nothing itself.
+ * The mutating webhook. Drops passwords from a HelmRelease's values, and adds its account Secrets to
+ * `valuesFrom`. Writes nothing itself.
  */
 export async function mutate(
   services: AdmissionServices,
@@ -28,7 +28,7 @@ export async function mutate(
 ): Promise<Verdict> {
   if (review.operation === 'DELETE') return ALLOWED
   if (changesWiring(review)) return mutateBy(services, review, { ...options, isFresh: true })
-  // What a write does not touch was right when it was written: rules that are a little old may say so, and change nothing.
+  // Cached rules are enough to confirm that no patch is needed. A patch requires fresh ones.
   const verdict = await mutateBy(services, review, { ...options, isFresh: false })
   const isRight = verdict.is !== 'allowed' || verdict.patch.length === 0
   return isRight ? verdict : mutateBy(services, review, { ...options, isFresh: true })
@@ -59,7 +59,7 @@ async function mutateBy(
   })
 }
 
-/** Whether a write touches the accounts, the way of their values to the chart, or which application it is. */
+/** Whether a write changes the values, `valuesFrom` or the application labels. */
 const changesWiring = (review: Review): boolean =>
   changesValues(review) ||
   !isSameJson(own(review.object?.spec, 'valuesFrom'), own(review.oldObject?.spec, 'valuesFrom')) ||
@@ -89,7 +89,7 @@ async function wiringOf(
   const { name } = release.metadata
   if (name === '') return { paths: [], warnings: [UNNAMED] }
   const declared = await resolveDeclared(rules, release)
-  // A source that cannot be read is refused, or was wrong before: which accounts there are, nobody knows.
+  // The accounts are unknown. Validation refuses the write, unless the problem already existed.
   if (declared.causes.length > 0) return UNCHANGED
   const { accounts } = nameAccounts(declared, name)
   const value = wired(current, await referencesTo(accounts, rules.valuesPath), name)
@@ -101,7 +101,7 @@ async function wiringOf(
   }
 }
 
-/** Accounts that were there before and have no Secret: those that a write adds get theirs when it is validated. */
+/** Warns of existing accounts without a Secret. New accounts get theirs during validation. */
 async function missingOf(
   services: AdmissionServices,
   { oldObject }: Review,

@@ -18,7 +18,7 @@ export interface AdmissionServices {
   readonly deps: Pick<Deps, 'now' | 'randomBytes' | 'log'>
 }
 
-/** A release that admission has something to do with. */
+/** A release of a kind that has minted credentials. */
 export interface Served {
   readonly release: HelmRelease
   readonly application: Application
@@ -26,8 +26,8 @@ export interface Served {
 }
 
 /**
- * Undefined for what is no application, is being deleted, or has no minted credentials. Fails with `definition_wrong`
- * or `definitions_ambiguous`, or with why the definitions could not be read. They are read now, unless `isFresh` is false.
+ * Undefined if the release is not an application, is being deleted, or has no minted credentials. Fails if
+ * the definitions are invalid or unreadable. Bypasses the cache unless `isFresh` is false.
  */
 export async function servedBy(
   { definitions }: Pick<AdmissionServices, 'definitions'>,
@@ -43,19 +43,19 @@ export async function servedBy(
   return ok(rules.value === undefined ? undefined : { release, application, rules: rules.value })
 }
 
-/** Undefined for what is no application, or is being deleted: nothing is asked for it. */
+/** Undefined if the release is not an application or is being deleted. */
 export const applicationServed = (release: HelmRelease | undefined): Application | undefined =>
   release === undefined || release.metadata.deletionTimestamp !== undefined
     ? undefined
     : applicationOf(release)
 
-/** Whether a write is one that may change which accounts there are. */
+/** Whether a write can change the set of accounts. */
 export const changesValues = ({ operation, object, oldObject }: Review): boolean =>
   operation === 'CREATE' || !isSameJson(valuesOf(object), valuesOf(oldObject))
 
 const valuesOf = (release: HelmRelease | undefined): unknown => own(release?.spec, 'values') ?? {}
 
-/** For whoever changes something else, and is not held up by it. */
+/** The warning for a write that leaves the values alone, and is allowed despite the failure. */
 export function definitionWarning(failure: Failure): string {
   switch (failure.reason) {
     case 'definition_wrong':

@@ -25,8 +25,8 @@ import { problemsOf, ratchet, said } from './written.ts'
 type Options = WriteOptions & { readonly by: string }
 
 /**
- * A release that is to be changed. Only what the write itself brings can refuse it: names that are wrong, accounts
- * whose Secrets cannot be made. Everything that it found passes, with warnings.
+ * Validates an update. Refuses only what the write introduces: invalid names, or accounts whose Secrets
+ * cannot be created. Existing problems become warnings.
  */
 export async function admitUpdate(
   services: AdmissionServices,
@@ -35,7 +35,7 @@ export async function admitUpdate(
 ): Promise<Verdict> {
   if (!changesValues(review)) return admitOther(services, review, options)
   if (applicationServed(review.object) === undefined) return ALLOWED
-  // Side by side: the API server waits for the answer, and none of them needs another.
+  // In parallel, because the API server is waiting.
   const [served, stored, ahead] = await Promise.all([
     servedBy(services, review.object, options),
     services.kube.getHelmRelease(review.namespace, review.name, options),
@@ -61,7 +61,7 @@ export async function admitUpdate(
     ...(await removalWarnings(services, release, { declared, declaredBefore }, options)),
     ...found.map(({ cause }) => said(cause)),
   ]
-  // Nobody knows then which names a source would have reserved.
+  // Seed nothing: the failed source might have reserved some of the names.
   if (declared.causes.length > 0) return allowed({ warnings })
   return admitAccounts(
     services,
@@ -92,7 +92,7 @@ async function removalWarnings(
 
 const EMPTY: HelmRelease = { metadata: { name: '', uid: '' }, spec: {} }
 
-/** Nothing is asked for it but what is known already; adoption reads for itself. */
+/** An update that leaves the values alone needs only cached definitions. */
 async function admitOther(
   { definitions }: AdmissionServices,
   { object }: Review,
@@ -129,11 +129,11 @@ async function admitAccounts(
       ? allowed({ warnings })
       : refused({ is: 'failed', what: READING, failure: stored.failure }, warnings)
   }
-  // Somebody has made the review up, or the release has gone since: the API server answers for itself.
+  // The review is forged or the release is gone. Write nothing, and let the API server decide.
   if (stored.value === undefined || stored.value.metadata.uid !== release.metadata.uid) {
     return allowed({ warnings })
   }
-  // Of two accounts of what was there before, the smaller change counts: a review may be made up, or late.
+  // A review may be forged or late, so an account is new only if the stored release lacks it too.
   const knownNow = usernamesOf(await resolveDeclared(rules, stored.value))
   const isAdded = ({ username }: NamedAccount) => !known.has(username) && !knownNow.has(username)
   const seeding: Seeding = { ...served, release: stored.value, isStored: true }
@@ -149,11 +149,11 @@ async function admitAccounts(
   })
 }
 
-/** Malformed ones too: somebody had them in mind. */
+/** Includes malformed entries, which still name an intended user. */
 const usernamesOf = ({ accounts, malformed }: Declarations): ReadonlySet<string> =>
   new Set([...accounts, ...malformed].flatMap(({ username }) => username ?? []))
 
-/** Those that were there before: what is in their way is for whoever looks after them, and holds up nobody. */
+/** Checks the existing accounts. Their problems are warnings, and never block the write. */
 async function lookAt(
   services: AdmissionServices,
   seeding: Seeding,

@@ -12,10 +12,7 @@ import { judge } from './judge.ts'
 import { logDone } from './seeding.ts'
 import type { Review, Verdict } from './verdict.ts'
 
-/**
- * What is said to a write of a HelmRelease, as a validating webhook. Nothing is ever deleted or replaced for it, and
- * with `dryRun` nothing is stored.
- */
+/** The validating webhook. It never deletes or replaces a Secret, and a dry run stores nothing. */
 export async function validate(
   services: AdmissionServices,
   review: Review,
@@ -41,12 +38,11 @@ function answerOf(
   }
 }
 
-/** Writes at once. */
 const AT_ONCE = 4
 
 /**
- * Completes the marks of account Secrets of a release that is stored by now, each by one guarded write. Everything is
- * read again: a review is only the occasion. A write that loses a race is left to the next occasion.
+ * Adopts the account Secrets of a stored release. Reads everything again instead of trusting the review. A
+ * write that loses a race is left for next time.
  */
 export async function adoptOf(
   services: AdmissionServices,

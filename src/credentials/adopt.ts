@@ -9,41 +9,39 @@ import { credentialOfSecret } from './naming.ts'
 import { declarerOf } from './ownership.ts'
 import { ACCOUNT_SELECTOR, viewOf } from './view.ts'
 
-/** Which account Secrets: of a namespace or of all, of one release or of all. */
+/** Undefined means all namespaces, or all releases. */
 export interface AdoptTarget {
   readonly namespace: string | undefined
   readonly release: string | undefined
 }
 
-/** What became of an account Secret. */
 export interface Given {
   readonly namespace: string
   readonly secret: string
   readonly release: string
-  readonly result: /** Its release has given it up: the next one of that name may take it over. */
+  readonly result: /** The next release of this name may take it over. */
     | 'marked'
-    /** It was like that before. */
+    /** Nothing had to be changed. */
     | 'unchanged'
     /** It was deleted, or is being deleted. */
     | 'gone'
     | 'failed'
-  /** Why it failed. */
   readonly failure?: string
 }
 
 interface AdoptOptions extends CallOptions {
-  /** Every check of the API server, and nothing stored. */
+  /** The API server validates each write, but stores nothing. */
   readonly dryRun: boolean
 }
 
 const CONCURRENCY = 8
-/** Against those who write at the same time, such as a mint. */
+/** Limits the retries after a race, for example with a mint. */
 const MAX_TRIES = 5
 
 /**
- * Marks account Secrets for the next release of their name, by one guarded update each, and takes away what ties them to
- * the release that there is: the garbage collector would delete them in a cluster where that one has another UID.
- * Whatever is not ours is left alone, and so are values and records. Fails when the list fails.
+ * Marks account Secrets for the next release of the same name, and detaches them from the current one.
+ * Otherwise the garbage collector would delete them once the release has a new UID. Values, records and
+ * foreign Secrets stay unchanged. Fails if the list fails.
  */
 export async function adopt(
   kube: Pick<Kube, 'listSecrets' | 'getSecret' | 'updateSecret'>,
@@ -64,7 +62,7 @@ export async function adopt(
   return ok(listed.value.flatMap((secret) => given.get(secret) ?? []))
 }
 
-/** Whatever release it is of: a leftover of a restore is meant as well. */
+/** Ignores the release's UID, so that leftovers of a restore are included. */
 const isOurs = (secret: StoredSecret): boolean =>
   hasOurType(secret) && (declarerOf(secret) ?? 'definition') === 'definition' && viewOf(secret) !== undefined
 
@@ -78,7 +76,7 @@ const nameOf = (secret: StoredSecret): Pick<Given, 'namespace' | 'secret' | 'rel
 
 type Outcome = Pick<Given, 'result' | 'failure'>
 
-/** Again when somebody else has written it, with what they wrote. */
+/** After a conflict, reads the Secret again and retries. */
 async function markOne(
   kube: Pick<Kube, 'getSecret' | 'updateSecret'>,
   secret: StoredSecret | undefined,
@@ -98,7 +96,7 @@ async function markOne(
   return markOne(kube, read.value, options, triesLeft - 1)
 }
 
-/** No owners are no owners, listed or not. */
+/** A missing list of owners equals an empty one. */
 const isSameMeta = (a: StoredSecret, b: StoredSecret): boolean =>
   isSameJson(a.metadata.annotations, b.metadata.annotations) &&
   isSameJson(a.metadata.ownerReferences ?? [], b.metadata.ownerReferences ?? [])

@@ -29,7 +29,7 @@ export interface Done {
 
 type Carried = { readonly done: readonly Done[] } & (
   | { readonly is: 'finished' }
-  /** Somebody was faster at one of the objects: it has to be looked at again. */
+  /** A write lost a race, so the sync must be planned again. */
   | { readonly is: 'overtaken' }
   | { readonly is: 'failed'; readonly failure: Failure }
 )
@@ -46,7 +46,7 @@ interface Planned {
   readonly steps: readonly Step[]
 }
 
-/** Whom records name. */
+/** The user to record in the history. */
 export interface Asker {
   readonly by: string
   readonly impersonator?: string
@@ -55,9 +55,8 @@ export interface Asker {
 type Options = CallOptions & Asker
 
 /**
- * Carries a plan out, each step by one write that is guarded by what was read, one after the other. A step that lost a
- * race, or that the API server refuses for what it would write, holds up none of the others: a delete may be what makes
- * room under a quota. Any other failure ends it, for the rest would fail in the same way.
+ * Runs a plan's steps in order, with conditional writes. A failure that concerns one object does not stop the
+ * rest: a later delete may make room under a quota. Any other failure ends the run.
  */
 export async function carryOut(services: Services, planned: Planned, options: Options): Promise<Carried> {
   const done: Done[] = []
@@ -78,7 +77,7 @@ export async function carryOut(services: Services, planned: Planned, options: Op
   return { is: failures.length > 0 ? 'overtaken' : 'finished', done }
 }
 
-/** Each of them says that the object is not, or no longer, what was read. */
+/** The object changed after it was read. */
 const isRace = ({ reason }: Failure): boolean =>
   reason === 'kube_conflict' || reason === 'kube_exists' || reason === 'kube_absent'
 
@@ -129,7 +128,7 @@ const did = (
   written: Result<unknown>,
 ): Result<Done> => (written.ok ? ok({ what, credential: credentialNameOf(name) }) : written)
 
-/** The value of a random password that is thrown away: nobody can log in as the user, who may exist all the same. */
+/** The stored value of a random, discarded password. The user can exist, but nobody can log in. */
 export async function seedValue(
   { format, valuesPath }: Pick<CredentialRules, 'format' | 'valuesPath'>,
   username: string,
@@ -190,7 +189,7 @@ export const accountSecretOf = (
   declaredBy: rules.declaredBy,
 })
 
-/** The release is read once more: one that has been written since may declare the account again, or be of another kind. */
+/** Reads the release again first: it may have declared the account again, or changed its kind. */
 async function deleteUndeclared(
   { kube }: Services,
   { release }: Planned,

@@ -5,8 +5,8 @@ import { readRecord } from './record.ts'
 const WORDS = { Mint: 'password issued', Revoke: 'password revoked', Migrate: 'password migrated' }
 
 /**
- * Why a precondition did not hold, in words that name who was faster. `before` is the Secret as it was read earlier in the
- * same request: when the stored value is still the same, only metadata has moved.
+ * Explains a failed precondition by naming who changed the credential. `before` is the Secret as read earlier
+ * in the request; if its value is unchanged, only metadata changed.
  */
 export function describeChange(
   name: string,

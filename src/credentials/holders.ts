@@ -11,24 +11,24 @@ import { ACCOUNT_SELECTOR } from './view.ts'
 type Services = { readonly kube: Pick<Kube, 'getSecret' | 'listSecrets'> }
 type Of = { readonly release: Pick<HelmRelease, 'metadata'> }
 
-/** Reads at once: an API server is not to be flooded by one review. */
+/** Limits concurrent reads, so that one review cannot flood the API server. */
 const AT_ONCE = 8
-/** From so many accounts on one list is faster than a read of each, although it waits for the API server's cache. */
+/** From this many accounts, one list is faster than separate reads. */
 const MANY = 32
 
 interface Options extends CallOptions {
-  /** There is nothing to be expected at most of the names: each is asked about. */
+  /** Most of the Secrets probably do not exist, so a list would not help. */
   readonly isNew?: boolean
-  /** What was read just now, by name. */
+  /** Secrets that were just read. */
   readonly known?: ReadSecrets
 }
 
-/** What stands at the names of Secrets, where it could be read. */
+/** Secrets by name. An undefined value means that the Secret does not exist. */
 export type ReadSecrets = ReadonlyMap<string, StoredSecret | undefined>
 
 /**
- * What stands at the names of these accounts; a failure for those that could not be read. Of many accounts the Secrets
- * with the labels of their application are read by one list, and only what that does not find one by one.
+ * Reads whatever holds each account Secret's name. For many accounts, lists the application's Secrets first,
+ * and reads only the rest one by one.
  */
 export async function readHolders(
   services: Services,
@@ -55,8 +55,8 @@ export async function readHolders(
 const NOTHING: ReadSecrets = new Map()
 
 /**
- * What stands at a few names, for a guess at what will be asked about: what cannot be read is left out, and all of them when they
- * are more than are read at once. Whoever may send a made-up review makes us do this for nothing.
+ * Prefetches a few Secrets, omitting failed reads. Reads nothing if there are too many, because a forged
+ * review can trigger this.
  */
 export async function readSecrets(
   kube: Pick<Kube, 'getSecret'>,
@@ -73,7 +73,7 @@ export async function readSecrets(
   return found
 }
 
-/** Best effort: what a list does not tell is read. */
+/** Best effort: the caller reads whatever the list misses. */
 async function listOf({ kube }: Services, { release }: Of, options: CallOptions): Promise<ReadSecrets> {
   const application = applicationOf(release)
   if (application === undefined) return NOTHING
@@ -87,7 +87,6 @@ async function listOf({ kube }: Services, { release }: Of, options: CallOptions)
   return read.ok ? new Map(read.value) : NOTHING
 }
 
-/** What stands at the name of one account's Secret now. */
 export async function readHolder(
   { kube }: { readonly kube: Pick<Kube, 'getSecret'> },
   { release: { metadata } }: Of,

@@ -11,7 +11,6 @@ import { accountNameOf, secretNameOf } from './naming.ts'
 import type { PatchOperation, Review } from './verdict.ts'
 import { entriesOf, fieldOf } from './written.ts'
 
-/** What becomes of the passwords in the values of a release. */
 export interface InlinePasswords {
   readonly patch: readonly PatchOperation[]
   readonly warnings: readonly string[]
@@ -22,8 +21,8 @@ interface Services {
 }
 
 /**
- * A password that a write brings is dropped. One that was there before is what works as long as the account has no
- * Secret of its own: then it stays, and is not changed either. What cannot be read counts as no Secret.
+ * Drops passwords from the values. An existing password is kept, unchanged, until its account has a Secret,
+ * because it is the one that works. An unreadable Secret counts as missing.
  */
 export async function inlinePasswords(
   services: Services,
@@ -33,7 +32,7 @@ export async function inlinePasswords(
 ): Promise<InlinePasswords> {
   const found = new Map<string, Entry>()
   for (const entry of entriesOf(rules, release)) {
-    // Two sources may read one map; an operation on what is gone fails the whole patch (RFC 6902, section 4.2).
+    // Two sources may read the same map, and removing a path twice would fail the whole patch.
     if (entry.hasPassword) found.set(pointerTo(entry), entry)
   }
   const before = oldObject === undefined ? NOTHING : passwordsBefore(entriesOf(rules, oldObject), oldObject)
@@ -51,7 +50,7 @@ export async function inlinePasswords(
 
 const NOTHING: ReadonlyMap<string, unknown> = new Map()
 
-/** Entries of a list move. */
+/** Identifies an entry by username, because list indexes can change. */
 const accountOf = ({ within, username }: Entry): string => JSON.stringify([within, username])
 
 const passwordsBefore = (entries: readonly Entry[], release: HelmRelease): ReadonlyMap<string, unknown> =>
@@ -87,7 +86,7 @@ async function convertedOf(
   )
 }
 
-/** One that is being deleted is as good as gone. */
+/** A Secret that is being deleted counts as missing. */
 const isLasting = (holder: Holder): boolean =>
   holder.is === 'ours' && holder.secret.metadata.deletionTimestamp === undefined
 
@@ -101,7 +100,7 @@ const dropped = (path: string, entry: Entry): Outcome => ({
   warning: `${fieldOf(entry)}.password is ignored: mint a password instead`,
 })
 
-/** Also one that is written over it is not taken: then neither would work. */
+/** Restores the old password if the write changes it. Otherwise neither would work. */
 function kept(path: string, entry: Entry, release: HelmRelease, value: unknown): Outcome {
   const isSame = isSameJson(passwordAt(entry, release), value)
   return {

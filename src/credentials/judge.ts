@@ -16,30 +16,26 @@ import type { Application } from './application.ts'
 import type { NamedAccount } from './declared.ts'
 import { mayBeKnown } from './record.ts'
 
-/** For what account Secrets are made before a write of their release is stored. */
+/** A release whose account Secrets are created during admission. */
 export interface Seeding {
   readonly release: HelmRelease
   readonly application: Application
   readonly rules: CredentialRules
-  /**
-   * Whether the release is stored. The garbage collector deletes what names an owner that is not
-   * (`k8s.io/kubernetes/pkg/controller/garbagecollector`), so that a seed for one to come has no owner yet.
-   */
+  /** Seeds of a release that is not stored yet get no owner, or the garbage collector would delete them. */
   readonly isStored: boolean
 }
 
-/** What is to be done at the name of one account Secret. */
 type Judgement =
   | { readonly do: 'nothing' }
   | { readonly do: 'create' }
-  /** The seed of a create that failed, with the value that it has. */
+  /** Reuse the seed of a failed create, with its value. */
   | { readonly do: 'take'; readonly secret: StoredSecret }
-  /** It is of this release: its marks are completed. */
+  /** It belongs to this release: complete its owner and annotations. */
   | { readonly do: 'adopt'; readonly secret: StoredSecret }
-  /** Something holds the name: what it is, and how to go on. */
+  /** Another Secret has the name. `why` says what to do. */
   | { readonly do: 'refuse'; readonly why: string }
 
-/** Nothing is deleted and nothing replaced: whatever stands there that is not this release's own is in the way. */
+/** Decides what to do for one account. Never deletes or replaces a Secret. */
 export function judge(holder: Holder, { username }: NamedAccount, seeding: Seeding): Judgement {
   if (holder.is === 'absent') return { do: 'create' }
   const { secret } = holder
@@ -88,7 +84,7 @@ function whyLeftover({ secret, record }: Extract<Holder, { is: 'leftover' }>, us
     return `${what}, and somebody may know its password: delete it, or hand it on with \`mintonce adopt\`, then try again`
   }
   if (hasOwner(secret)) return `${what}: wait until it has been collected, or delete it, then try again`
-  // What has no owner no collector takes: it is an orphan, and a sweep gives it time.
+  // The garbage collector ignores a Secret without an owner. A sweep deletes it after the grace period.
   return releaseUidIn(secret) === undefined
     ? `${what}: delete it, then try again`
     : `${what}, and nothing owns it: delete it, or wait until a sweep has, after its time of grace, then try again`

@@ -10,14 +10,14 @@ interface Of {
   readonly rules: Pick<CredentialRules, 'legacy'>
 }
 
-/** Passwords in the clear that a chart from before keeps for its accounts. */
+/** The plaintext passwords that the old chart keeps. */
 export interface LegacyPasswords {
   readonly secretName: string
-  /** Whether the account has one. While it has, that one works: a seed would cut its holders off. */
+  /** Whether the account has one. If so, a seed would lock out the clients that use it. */
   readonly has: (username: string) => Promise<Result<boolean>>
 }
 
-/** Read when it is first asked about, by one GET for all accounts of the release; a failed one fails each of them. */
+/** Reads the legacy Secret once, on first use. If that fails, every lookup fails. */
 export function legacyPasswords(
   { getSecret }: Pick<Kube, 'getSecret'>,
   { release, rules: { legacy } }: Of,
@@ -29,7 +29,7 @@ export function legacyPasswords(
   return {
     secretName,
     async has(username) {
-      // A long name of a release may make none: then there is no such Secret.
+      // A long release name can give an invalid Secret name, which cannot exist.
       if (!isDnsSubdomain(secretName)) return ok(false)
       reading ??= getSecret(namespace, secretName, options)
       const read = await reading

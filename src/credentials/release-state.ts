@@ -4,10 +4,9 @@ import type { HelmRelease } from '../k8s/objects.ts'
 import { isSuspended } from './application.ts'
 
 /**
- * Whether Helm has ever applied the release: `status.history` of `helm.toolkit.fluxcd.io/v2` holds a snapshot of each
- * Helm release that was made, failed ones too, and is empty until the first. Also what else only an applied release has
- * counts: a revision, and condition `Ready` or `Released` that is true; a history that is no list may be one of another
- * version. Where in doubt it was deployed, and nothing is seeded.
+ * Whether Helm has ever applied the release, even unsuccessfully. Any sign counts: a history entry, a
+ * revision, or a true `Ready` or `Released` condition. An unrecognised history counts too, because the safe
+ * answer is true.
  */
 export function wasDeployed({ status }: HelmRelease): boolean {
   const history = own(status, 'history') ?? []
@@ -33,12 +32,9 @@ export function isNewSince({ metadata, status }: HelmRelease, since: number): bo
 }
 
 /**
- * Whether the release as it stands has been applied, so that nothing waits for what it no longer declares. All of these:
- *
- * - not suspended: Flux does nothing for it, and its status speaks of what was before;
- * - `status.observedGeneration` is `metadata.generation`: helm-controller sets it when it has dealt with that very spec;
- * - condition `Ready` is `True`, and of that generation where it says so: the last Helm action succeeded;
- * - condition `Reconciling` is not `True`: no other action is under way (kstatus, `sigs.k8s.io/cli-utils/pkg/kstatus`).
+ * Whether Flux has finished applying the current spec: the release is not suspended, its generation is
+ * observed, it is `Ready` for that generation, and it is not `Reconciling`. Only then are the Secrets of
+ * removed accounts unused.
  */
 export function hasLanded(release: HelmRelease): boolean {
   const { metadata, status } = release
@@ -59,7 +55,7 @@ function conditionOf(status: HelmRelease['status'], type: string): unknown {
   return Array.isArray(conditions) ? conditions.find((each) => textAt(each, 'type') === type) : undefined
 }
 
-/** Whether the release takes a value from this Secret, or may: Flux would fail without it. */
+/** Whether `valuesFrom` needs this Secret. True if `valuesFrom` is malformed. */
 export function takesValuesFrom({ spec }: HelmRelease, secretName: string): boolean {
   const references = own(spec, 'valuesFrom') ?? []
   if (!Array.isArray(references)) return true
@@ -68,12 +64,12 @@ export function takesValuesFrom({ spec }: HelmRelease, secretName: string): bool
   )
 }
 
-/** What the platform gives every release: settings of the cluster and of the tenant, under keys that tenants cannot set. */
+/** Cluster and tenant settings that the platform gives every release, under keys that tenants cannot set. */
 const PLATFORM_VALUES = 'cozystack-values'
 
 /**
- * Whether the release takes values from somewhere that is not read, so that it may declare accounts that nobody here
- * sees. The account Secrets themselves are values that we write.
+ * Whether `valuesFrom` may declare accounts that we cannot see. Account Secrets and the platform's values do
+ * not count.
  */
 export function takesUnreadValues({ metadata, spec }: HelmRelease): boolean {
   const references = own(spec, 'valuesFrom') ?? []

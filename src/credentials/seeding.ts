@@ -19,23 +19,21 @@ export interface SeedingServices {
   readonly deps: Pick<Deps, 'now' | 'randomBytes' | 'log'>
 }
 
-/** Writes at once: an API server is not to be flooded by one review. */
+/** Limits concurrent writes, so that one review cannot flood the API server. */
 const AT_ONCE = 8
 
 type Options = WriteOptions & { readonly by: string }
 
-/** What is to be said about accounts that did not simply get their Secret. */
 export interface Seeded {
-  /** What is in the way. While there is any, nothing has been written, unless it came in between. */
+  /** Name conflicts. If there are any, nothing was written, unless they appeared during seeding. */
   readonly refusals: readonly string[]
-  /** Accounts that keep the password that they have from before. */
+  /** Accounts that keep their legacy password. */
   readonly warnings: readonly string[]
 }
 
 /**
- * Sees to it that each of these accounts has an account Secret of this release: seeds, takes over, adopts. One that has
- * a password in the clear from before is left to whoever converts it. Fails with the first failure; what was written by
- * then stays, and another try goes on from there.
+ * Creates, takes over or adopts a Secret for each account. Accounts with a legacy password are left for
+ * conversion. Returns the first failure; a retry continues from what was written.
  */
 export async function seedAccounts(
   services: SeedingServices,
@@ -79,7 +77,7 @@ interface Said {
 type WriterOptions = Options & { readonly legacy: LegacyPasswords }
 type AccountOptions = WriterOptions & { readonly before: Result<Holder> | undefined }
 
-/** One guarded write; when somebody was faster, one more look and one more try. */
+/** After a lost race, reads again and retries once. */
 async function seedAccount(
   services: SeedingServices,
   seeding: Seeding,
@@ -140,7 +138,7 @@ async function createSeed(
 
 const SEEDING = 'the account Secrets could not be created'
 
-/** Of a failure of `seedAccounts`. A client repeats a conflict by itself: it is one only where that helps. */
+/** Turns a seeding failure into a refusal. Clients retry conflicts, so only a race is reported as one. */
 export const refusedSeeding = (failure: Failure, warnings: readonly string[] = []): Verdict =>
   refused(refusalFor(failure), warnings)
 
@@ -166,7 +164,6 @@ function refusalFor(failure: Failure): Refusal {
 
 const RACED = 'somebody else is creating them at this moment: try again'
 
-/** As a sync does. */
 export function logDone(
   { deps }: Pick<SeedingServices, 'deps'>,
   { metadata }: HelmRelease,

@@ -13,8 +13,8 @@ export interface ValuesReference {
 }
 
 /**
- * The entries by which the stored values of these accounts reach the chart, in the order of the accounts' Secrets. The
- * username is hashed: in a `targetPath` its dots, commas and brackets would mean something (`helm --set`).
+ * The `valuesFrom` entries that pass stored values to the chart, sorted by Secret name. The username is
+ * hashed, because dots, commas and brackets are special in a `targetPath`.
  */
 export async function referencesTo(
   accounts: readonly NamedAccount[],
@@ -33,15 +33,15 @@ export async function referencesTo(
   return references.toSorted((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** `spec.valuesFrom` of a release; undefined when it is no list. */
+/** Undefined if `spec.valuesFrom` is not a list. */
 export function valuesFromOf({ spec }: Pick<HelmRelease, 'spec'>): readonly unknown[] | undefined {
   const references = own(spec, 'valuesFrom') ?? []
   return Array.isArray(references) ? references : undefined
 }
 
 /**
- * A `valuesFrom` in which ours are exactly these: entries of others stay where they are, in their order, and so do
- * ours that are right; the missing ones come last. The very list that was given when nothing is to be changed.
+ * Makes our `valuesFrom` entries equal to `wanted`. Keeps the order of other and correct entries, and appends
+ * the missing ones. Returns `current` itself if nothing changes.
  */
 export function wired(
   current: readonly unknown[],
@@ -52,13 +52,13 @@ export function wired(
   const kept = current.filter((entry) => {
     if (!isOurs(entry, release)) return true
     const name = textAt(entry, 'name') ?? ''
-    // The first that is right stays; a second one is too many.
+    // Keep the first correct entry, and drop duplicates.
     return isSameJson(missing.get(name), entry) && missing.delete(name)
   })
   return missing.size === 0 && kept.length === current.length ? current : [...kept, ...missing.values()]
 }
 
-/** What is said about entries of somebody else that give way to ours: one for a Secret, however it names it. */
+/** Warns of hand-written entries for account Secrets, which `wired` has dropped. */
 export function strangersAmong(
   current: readonly unknown[],
   next: readonly unknown[],
@@ -71,14 +71,13 @@ export function strangersAmong(
   )
 }
 
-/** As we write them. */
 const looksLikeOurs = (entry: unknown, valuesPath: string): boolean =>
   isObject(entry) &&
   Object.keys(entry).length === 4 &&
   own(entry, 'valuesKey') === 'password' &&
   textAt(entry, 'targetPath')?.startsWith(`${valuesPath}.u`) === true
 
-/** A reference to an account Secret of this release: nobody else writes such. */
+/** Any reference to an account Secret of this release counts as ours. */
 function isOurs(entry: unknown, release: string): boolean {
   const name = textAt(entry, 'name')
   return (

@@ -7,26 +7,25 @@ import type { HelmRelease } from '../k8s/objects.ts'
 import { type NameProblem, nameAccounts, reservedNames } from './declared.ts'
 
 /**
- * Something wrong in what a release declares, in the words of whoever wrote the application. About no username when it
- * is about a source as a whole.
+ * A problem in what a release declares, with the application's field names. It has no usernames if it
+ * concerns a whole source.
  */
 export type Problem = NameProblem
 
-/** A key of a map may be as long as an object. */
+/** Truncated, because a map key can be very long. */
 const MAX_FIELD_BYTES = 160
 const MAX_MESSAGE_BYTES = 400
 
-/** Where people have written accounts; nothing for values of another shape than a source reads. */
+/** The account entries in a release's values. Values of the wrong shape have none. */
 export function entriesOf({ sources, schema }: CredentialRules, { spec }: HelmRelease): readonly Entry[] {
   const values = own(spec, 'values') ?? {}
   return isObject(values) ? sources.flatMap((source) => source.entries?.({ values, schema }) ?? []) : []
 }
 
-/** The field of an entry in the application, whose `spec` the platform keeps as the `spec.values` of the release. */
+/** An entry's field in the application, whose `spec` becomes the release's `spec.values`. */
 export const fieldOf = ({ within, key }: Entry): string =>
   cutBytes(`spec.${within}[${JSON.stringify(key)}]`, MAX_FIELD_BYTES)
 
-/** All that is wrong with what a release declares. */
 export function problemsOf(
   rules: CredentialRules,
   declared: Declarations,
@@ -55,13 +54,13 @@ function asWritten({ reason, message, field = 'spec.values' }: Cause, place?: st
   }
 }
 
-/** One that is about no username more than another was. */
+/** Whether `old` already involved all of the problem's usernames, or its field. */
 const covers = (old: Problem, problem: Problem): boolean =>
   problem.usernames.length === 0
     ? old.usernames.length === 0 && old.cause.field === problem.cause.field
     : problem.usernames.every((username) => old.usernames.includes(username))
 
-/** The problems that a write brings, and those that were there before it: nobody is held up by what they found. */
+/** Separates the problems that a write introduces from existing ones, which must not block it. */
 export function ratchet(
   problems: readonly Problem[],
   before: readonly Problem[],
@@ -73,6 +72,5 @@ export function ratchet(
   }
 }
 
-/** As it is said in a line. */
 export const said = ({ field, message }: Cause): string =>
   field === undefined ? message : `${field}: ${message}`

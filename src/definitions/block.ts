@@ -8,12 +8,12 @@ const DEFINITION_ANNOTATION = 'credentials.cozystack.io/definition'
 
 export const ROOT = 'spec.credentials'
 
-/** A reader of one definition: fails with its name and the field. */
+/** Builds a failure that names the definition and the field. */
 export type Wrong = (field: string, problem: string) => Failed
 
 /**
- * The block of a definition as somebody wrote it: the field, or the annotation. Undefined when it has neither. Both may
- * stand side by side while a CRD is being upgraded, as long as they say the same.
+ * Reads the raw credentials block from the field or the annotation. Undefined if there is neither. Both may
+ * be present during a CRD upgrade, but they must be equal.
  */
 export function readBlock({ metadata, spec }: ApplicationDefinition, wrong: Wrong): Result<Json | undefined> {
   const field = own(spec, 'credentials') ?? undefined

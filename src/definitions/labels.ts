@@ -1,4 +1,4 @@
-/** Labels that decide who may read, own or reconcile an object: an account Secret never carries one by definition. */
+/** These labels decide who reads, owns or reconciles an object, so a definition must not set them. */
 const RESERVED_DOMAINS = [
   'internal.cozystack.io',
   'apps.cozystack.io',
@@ -12,7 +12,6 @@ const NAME = /^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/
 const VALUE = /^([A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?)?$/
 const PREFIX = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
 
-/** What is wrong with a label that a definition asks for; undefined when nothing is. */
 export function labelProblem(key: string, value: unknown): string | undefined {
   const slash = key.lastIndexOf('/')
   const domain = slash < 0 ? '' : key.slice(0, slash)

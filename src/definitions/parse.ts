@@ -17,9 +17,9 @@ import { readWebhookFormat } from './webhook-format.ts'
 const FIELDS = ['format', 'secretLabels', 'valuesPath', 'accounts', 'legacy']
 
 /**
- * The rules in `spec.credentials` of a definition, or in its annotation `credentials.cozystack.io/definition`. Undefined
- * when it has none: the kind is not served. Fails with `definition_wrong`, closed and by field: an unknown field may be
- * a rule of a newer version, and a platform account that it would have declared.
+ * Parses a definition's credentials block. Undefined if it has none: the kind is not served. Fails with
+ * `definition_wrong`. Unknown fields are errors, because one from a newer version might declare a platform
+ * account.
  */
 export function parseRules(
   definition: ApplicationDefinition,
@@ -67,7 +67,7 @@ export function parseRules(
 function checkFields(value: Json, fields: readonly string[], path: string, wrong: Wrong): Result<undefined> {
   const unknown = Object.keys(value).find((field) => !fields.includes(field))
   if (unknown === undefined) return ok(undefined)
-  // What somebody wrote must not write lines of its own where it is shown.
+  // Quote an unusual name, so that it cannot inject lines into the output.
   const name = /^[\w-]+$/.test(unknown) ? `.${unknown}` : `[${JSON.stringify(unknown)}]`
   return wrong(`${path}${name}`, 'unknown field')
 }
@@ -148,7 +148,7 @@ function readSource(
   return parsed.ok ? ok(parsed.source) : wrong(parsed.field, parsed.problem)
 }
 
-/** By default the Secret that the platform's charts made, with the username as key. */
+/** Defaults to `{release}-credentials`, keyed by username, as in the platform's old charts. */
 function readLegacy(value: unknown, wrong: Wrong): Result<Legacy> {
   const path = `${ROOT}.legacy`
   const block = value ?? {}
@@ -173,11 +173,11 @@ const SECRET_KEY = /^[-._a-zA-Z0-9]{1,253}$/
 
 const LONGEST_RELEASE = 'r'.repeat(63)
 
-/** Whether it makes the name of a Secret of any release. */
+/** Whether the template gives a valid Secret name even for the longest release name. */
 const isNameTemplate = (value: unknown): value is string =>
   typeof value === 'string' && isDnsSubdomain(value.replaceAll('{release}', LONGEST_RELEASE))
 
-/** The sources as they are written, and the defaults that switch them on and off. */
+/** A fingerprint of the account sources and of the schema defaults that enable them. */
 function declaredByOf(accounts: unknown, schema: Json | undefined): string {
   const switches = (Array.isArray(accounts) ? accounts : []).map((entry) => {
     const when = textAt(entry, 'when')

@@ -12,26 +12,26 @@ import {
 } from './rules.ts'
 import { misshapen } from './values.ts'
 
-/** The accounts that a release declares, by username; names are not compared yet. */
+/** The accounts that a release declares. Name collisions are not checked yet. */
 export interface Declarations {
   readonly accounts: readonly Declared[]
-  /** Entries that are wrong by themselves; the others stand. */
+  /** Invalid entries. They do not affect the others. */
   readonly malformed: SourceAnswer['malformed']
   /** Platform usernames that the tenant declares too. They stay platform accounts. */
   readonly reserved?: readonly string[]
-  /** What makes the answer as a whole untrustworthy. */
+  /** Problems that make the whole result unreliable. */
   readonly causes: readonly Cause[]
-  /** Of a source that failed through no fault of the release; it has a cause, too. */
+  /** Set when a source failed through no fault of the release. It is also listed in `causes`. */
   readonly failure?: Failure
-  /** Every source was resolved, and every entry. */
+  /** Every source and every entry was resolved. */
   readonly complete: boolean
-  /** Where the release takes values from that are not read, such as `Secret/cozystack-values`. */
+  /** The `valuesFrom` references, which we do not read, such as `Secret/cozystack-values`. */
   readonly valuesFrom: readonly string[]
 }
 
 const MAX_SHOWN_BYTES = 80
 
-/** The union of all sources. The same username twice is one account, the platform's when one of them is. */
+/** Merges all sources. A repeated username is one account, and the platform's claim to it wins. */
 export async function resolveDeclared(rules: CredentialRules, release: HelmRelease): Promise<Declarations> {
   const answers = await answersOf(rules, release)
   const found = answers.flatMap((answer) => (answer.ok ? [answer.value] : []))

@@ -5,7 +5,7 @@ import type { NamedFormat } from '../formats/format.ts'
 
 export type Owner = 'tenant' | 'platform'
 
-/** One account that a source declares, before names are compared. */
+/** An account that a source declares. */
 export interface Declared {
   readonly username: string
   readonly owner: Owner
@@ -19,7 +19,7 @@ export const countTenants = (accounts: readonly Declared[]): number =>
 
 const MAX_USERNAME_BYTES = 63
 
-/** What makes a username unusable whatever the engine; undefined when nothing does. */
+/** Why no engine could use this username, if that is so. */
 export function usernameProblem(username: string): string | undefined {
   if (username === '') return 'is empty'
   if (!username.isWellFormed()) return 'is no well-formed Unicode'
@@ -29,19 +29,18 @@ export function usernameProblem(username: string): string | undefined {
     : undefined
 }
 
-/** An entry that is wrong by itself. It may be so wrong that it names nobody. */
+/** An invalid entry. It may not even have a username. */
 interface Malformed {
   readonly username?: string
   readonly cause: Cause
 }
 
-/** What one source found: accounts, and entries that are wrong by themselves (their siblings stand). */
+/** What one source found. Malformed entries do not affect the others. */
 export interface SourceAnswer {
   readonly accounts: readonly Declared[]
   readonly malformed: readonly Malformed[]
 }
 
-/** What a source may look at. */
 interface SourceInput {
   /** The HelmRelease's `spec.values`. */
   readonly values: Json
@@ -50,7 +49,6 @@ interface SourceInput {
 }
 
 export interface ResolveInput extends SourceInput {
-  /** Of the HelmRelease. */
   readonly metadata: {
     readonly namespace: string
     readonly name: string
@@ -58,27 +56,27 @@ export interface ResolveInput extends SourceInput {
   }
 }
 
-/** Where somebody has written an account into the values of a release. */
+/** The location of an account in a release's values. */
 export interface Entry {
   readonly username: string
   /** The dotted path of the map or list that holds it. */
   readonly within: string
   /** Its key in the map, or its index in the list. */
   readonly key: string | number
-  /** It holds a password in the clear, which the schema does not ask for. */
+  /** It holds a plaintext password that the schema does not require. */
   readonly hasPassword: boolean
 }
 
-/** A source with its settings: parsed once, asked for every release. */
+/** A source with its settings: parsed once, resolved for each release. */
 export interface BoundSource {
   readonly kind: string
-  /** The entries that stand in the values, malformed ones too. A source that reads none has no such method. */
+  /** Lists its entries in the values, including malformed ones. Absent if the source has none there. */
   readonly entries?: (input: SourceInput) => readonly Entry[]
-  /** What is wrong with its settings that could not be seen when they were parsed; `resolve` fails by it too. */
+  /** Finds problems in the settings that parsing cannot detect. `resolve` reports them too. */
   readonly check?: () => Promise<{ readonly field: string; readonly problem: string } | undefined>
   /**
-   * Fails as a whole (a cause with the path) when the release's values have another shape than the source reads. With a
-   * `failure` when it is not the release that is wrong: that is then what a caller is answered.
+   * Fails with a cause if the values have the wrong shape. If the release is not at fault, `failure` is set,
+   * and is what the caller receives.
    */
   readonly resolve: (
     input: ResolveInput,
@@ -91,19 +89,19 @@ export interface Legacy {
   readonly key: (username: string) => string
 }
 
-/** `spec.credentials` of an ApplicationDefinition, checked. */
+/** The validated `spec.credentials` of an ApplicationDefinition. */
 export interface CredentialRules {
   /** Name of the definition, for messages. */
   readonly definition: string
-  /** Of the application's resource: `postgreses`. Undefined when the definition does not say it. */
+  /** The application's resource name, such as `postgreses`, if the definition gives one. */
   readonly plural: string | undefined
   readonly format: NamedFormat
   readonly secretLabels: Readonly<Record<string, string>>
   readonly valuesPath: string | undefined
-  /** Where a chart from before keeps the password of an account in the clear. */
+  /** Where the old chart keeps an account's plaintext password. */
   readonly legacy: Legacy
   readonly sources: readonly BoundSource[]
   readonly schema: Json | undefined
-  /** Another one whenever the same release might declare other accounts. Undefined: nobody knows. */
+  /** A fingerprint that changes whenever the same release might declare different accounts, if known. */
   readonly declaredBy?: string
 }

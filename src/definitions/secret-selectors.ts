@@ -1,18 +1,18 @@
 import { isObject, type Json, own, textAt, textsOf } from '../core/json.ts'
 
-/** A label that is there, with a value that nobody knows beforehand: the name of the application. */
+/** A label that is always present, but whose value is not known in advance. */
 const ANY = Symbol('any')
-/** A label that may be there: the platform puts it on when the object is admitted. */
+/** A label that the platform may add at admission. */
 const STAMPED = Symbol('stamped')
 type Label = string | typeof ANY | typeof STAMPED | undefined
 
-/** `sure`: whatever the application is called. `maybe`: for some name, or some day. */
+/** `maybe`: it depends on the application's name, or on labels added later. */
 type Match = 'no' | 'maybe' | 'sure'
 
 /**
- * Whether a definition's `spec.secrets` (what a platform shows to tenants) could select an account Secret of its kind.
- * Within a selector labels and names must both match; selectors are alternatives; an exclusion wins. In doubt an
- * inclusion counts and an exclusion does not: what has another shape than the CRD's is in doubt.
+ * Whether a definition's `spec.secrets` could show an account Secret to tenants. A selector needs both its
+ * labels and its names to match; any inclusion is enough, and an exclusion wins. When in doubt, as with a
+ * malformed selector, an inclusion counts and an exclusion does not.
  */
 export function selectsAccountSecrets(
   secrets: unknown,
@@ -31,7 +31,6 @@ export function selectsAccountSecrets(
   return selects(secrets, { labels, nameOf: mayBeAccountSecret })
 }
 
-/** A Secret that is there, and the application that it is of. */
 export interface SelectedSecret {
   readonly name: string
   readonly namespace: string
@@ -39,13 +38,12 @@ export interface SelectedSecret {
   readonly application: { readonly name: string; readonly kind: string }
 }
 
-/** Whether a definition's `spec.secrets` selects this very Secret, as it is labelled now. */
+/** Whether a definition's `spec.secrets` selects this Secret, with its current labels. */
 export function selectsSecret(secrets: unknown, selected: SelectedSecret): boolean {
   const labels = new Map<string, Label>(Object.entries(selected.labels))
   return selects(secrets, { labels, nameOf: (template) => nameMatchOf(template, selected) })
 }
 
-/** What is selected: its labels, and whether a template names it. */
 interface Selected {
   readonly labels: ReadonlyMap<string, Label>
   readonly nameOf: (template: string) => Match
@@ -56,7 +54,7 @@ function selects(secrets: unknown, selected: Selected): boolean {
   return included && !listAt(secrets, 'exclude').some((selector) => matchOf(selector, selected) === 'sure')
 }
 
-/** Something that is no list counts as one of a thing that nobody knows. */
+/** Treats any other value as a list of one. */
 const listAt = (value: unknown, key: string): readonly unknown[] => {
   const list = own(value, key) ?? []
   return Array.isArray(list) ? list : [list]
@@ -72,7 +70,7 @@ const weakest = (matches: readonly Match[]): Match => {
   return matches.includes('maybe') ? 'maybe' : 'sure'
 }
 
-/** No list of names means every name. An empty one means none to the platform, until something drops the empty list. */
+/** A missing list matches every name. An empty list matches none, but a tool might drop it. */
 function nameMatch(selector: Json, nameOf: Selected['nameOf']): Match {
   if (own(selector, 'resourceNames') === undefined) return 'sure'
   const names = listAt(selector, 'resourceNames')
@@ -82,7 +80,7 @@ function nameMatch(selector: Json, nameOf: Selected['nameOf']): Match {
   return matches.find((match) => match === 'sure') ?? matches.find((match) => match === 'maybe') ?? 'no'
 }
 
-/** What a template may refer to (`internal/lineagecontrollerwebhook/matcher.go`). No value of them holds a dot. */
+/** The template fields of `internal/lineagecontrollerwebhook/matcher.go`. Their values contain no dot. */
 const FIELD = /\{\{-?\s*\.(name|kind|namespace)\s*-?\}\}/g
 
 /** Whether a template could stand for `<release>.<account>.account`, whose first two parts hold no dot. */
@@ -91,7 +89,7 @@ function mayBeAccountSecret(template: string): Match {
   return text.includes('{{') || /^[^.]+\.[^.]+\.account$/.test(text) ? 'maybe' : 'no'
 }
 
-/** A template that does more than name fields may stand for anything. */
+/** A template that uses more than plain fields could produce any name. */
 function nameMatchOf(template: string, { name, namespace, application }: SelectedSecret): Match {
   const fields = { name: application.name, kind: application.kind.toLowerCase(), namespace }
   const text = template.replaceAll(FIELD, (_whole, field: keyof typeof fields) => fields[field]).trim()
@@ -131,7 +129,7 @@ function expressionMatch(expression: unknown, labels: ReadonlyMap<string, Label>
     case 'DoesNotExist':
       return opposite(presence(label))
     default:
-      // An operator that nobody knows: assume the worst.
+      // Unknown operator: assume the worst.
       return 'maybe'
   }
 }

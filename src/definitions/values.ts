@@ -4,18 +4,17 @@ import { isObject, type Json, own } from '../core/json.ts'
 /** A dotted name (`users`, `auth.users`): no quoting, no indexes. */
 export const PATH_PATTERN = /^[A-Za-z_][A-Za-z0-9_-]*(\.[A-Za-z_][A-Za-z0-9_-]*)*$/
 
-/** What stands at a path, or the place on the way to it where no map is. */
+/** The value at a path, or the cause if one of its parents is not a map. */
 export type Reading =
   | { readonly ok: true; readonly value: unknown }
   | { readonly ok: false; readonly cause: Cause }
 
 /**
- * The value at a dotted path of a release's values, own properties only. Undefined when nothing is there; null when it,
- * or a map above it, is null: Helm then drops the chart's default. Anything but a map on the way is a failure that
- * names the place, so that it is never taken for "nothing there".
+ * Reads a dotted path from a release's values. Returns undefined if it is missing, and null if it or a parent
+ * is null, which makes Helm drop the chart's default. Fails if a parent is not a map, so that this is never
+ * mistaken for a missing value.
  *
- * With a schema (`openAPISchema` of a definition) an absent value takes its `default`, else what the default of a map
- * above it holds, the way kube-apiserver fills in defaults from the top down.
+ * With a schema, a missing value takes its `default`, or else its value in a parent's default.
  */
 export function readPath(values: Json, path: string, schema?: Json): Reading {
   let value: unknown = values
@@ -34,7 +33,7 @@ export function readPath(values: Json, path: string, schema?: Json): Reading {
   return { ok: true, value }
 }
 
-/** The failure of a source that found another shape at a path of the release's values. */
+/** The failure for a value of the wrong type. */
 export const misshapen = (path: string, wanted: string, found: unknown) =>
   ({ ok: false, cause: shapeCause(path, wanted, found) }) as const
 
@@ -44,7 +43,7 @@ export const shapeCause = (path: string, wanted: string, found: unknown): Cause 
   message: `must be ${wanted}, and is ${shapeOf(found)}`,
 })
 
-/** A short word for what somebody wrote, without showing it. */
+/** Names a value's type without showing the value. */
 function shapeOf(value: unknown): string {
   if (value === null) return 'null'
   if (Array.isArray(value)) return 'a list'

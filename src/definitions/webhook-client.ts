@@ -11,7 +11,7 @@ const API_VERSION = 'credentials.cozystack.io/v1alpha1'
 const MAX_ANSWER_BYTES = 64 * 1024
 const JSON_TYPE = /^application\/json *(;|$)/i
 
-/** A connection for one exchange, to a server that it knows by the webhook's authorities and host. */
+/** A connection for one request, verified against the webhook's CA and host. */
 interface WebhookConnection {
   readonly fetch: Fetch
   readonly close: () => void
@@ -21,13 +21,13 @@ export type WebhookFetch = (webhook: Webhook) => WebhookConnection
 
 interface Options extends Randomness {
   readonly hosts: WebhookHosts
-  /** Undefined where the runtime cannot choose whom to trust: then it calls none. */
+  /** Undefined in a runtime that cannot set trusted CAs, and so cannot call webhooks. */
   readonly connect: WebhookFetch | undefined
 }
 
 const UNABLE = 'this runtime calls no webhook: it cannot check a caBundle, nor where a name leads'
 
-/** Calls webhooks: once each, with no redirect followed, and with nothing of an answer in any word about it. */
+/** Calls webhooks without retries or redirects. Errors never quote the response. */
 export const createWebhooks = ({ hosts, connect, randomBytes }: Options): Webhooks => ({
   hosts,
   ...(connect === undefined ? { unable: UNABLE } : {}),
@@ -78,7 +78,7 @@ async function exchange(
   )
   const refused = refusalOf(response)
   if (refused !== undefined) {
-    // Not waited for: nothing is left to learn from it.
+    // The body is not needed, so do not wait for it.
     void response.body?.cancel().catch(() => undefined)
     return failed(refused)
   }

@@ -7,13 +7,13 @@ export type ReadFormat =
   | { readonly ok: true; readonly format: NamedFormat }
   | { readonly ok: false; readonly field: string; readonly problem: string }
 
-/** One line of text: what ends a line of an engine's configuration, or is no text, cannot be meant. */
+/** Excludes characters that could end a line in an engine's configuration, and lone surrogates. */
 const ONE_LINE = /^[^\p{Cc}\p{Cs}\p{Zl}\p{Zp}]+$/u
 
 /**
- * `{kind: Webhook, name, webhook: {clientConfig, timeoutSeconds, storesPlaintext}}`: a server that is sent the username
- * and the password and answers with the value to store. It is a part of what keeps the password. Whatever goes wrong
- * with it is `webhook_failed`, and nothing is stored.
+ * `{kind: Webhook, name, webhook: {clientConfig, timeoutSeconds, storesPlaintext}}`: a server computes the
+ * value to store. It receives the password, so it must be trusted. Any error is `webhook_failed`, and nothing
+ * is stored.
  */
 export function readWebhookFormat(
   block: Json,

@@ -4,26 +4,20 @@ export type WebhookHosts = readonly string[]
 /** Services of the cluster, and nothing else. */
 export const CLUSTER_SERVICES: WebhookHosts = ['.svc']
 
-/**
- * Names of this machine, and those under which clouds hand credentials to whoever asks (Google, AWS, Alibaba, Azure,
- * Oracle): a suffix never covers one.
- */
+/** Names of the local machine and of cloud metadata services. A suffix never allows these. */
 const LOCAL_NAME =
   /(^|\.)(localhost|localdomain|local)$|^ip6-(localhost|loopback)$|(^|\.)metadata(\.|$)|(^|\.)instance-data(\.|$)/
-/** As a URL writes them: an address of version 4 in whatever spelling comes out in four decimals, one of version 6 in brackets. */
+/** An IP address as `URL` normalises it: IPv4 as four decimals, IPv6 in brackets. */
 const ADDRESS = /^(\d+(\.\d+){3}|\[.*\])$/
 
-/** The host of a URL without the dot at its end, which names the same host. */
+/** A trailing dot names the same host. */
 export const plainHost = (hostname: string): string => hostname.toLowerCase().replace(/\.$/, '')
 
-/** Whether the configuration names this very host: then it may also be an address, or lead to this machine. */
+/** Whether the host is listed exactly. Only then may it be an IP address or resolve to a local one. */
 export const isListed = (host: string, hosts: WebhookHosts): boolean =>
   hosts.some((each) => !each.startsWith('.') && each === host)
 
-/**
- * What is wrong with a host that a definition names; undefined when nothing is. It decides over names only: where a
- * name leads is looked at when it is looked up.
- */
+/** Why a definition may not use this host. Checks only the name; its addresses are checked at DNS lookup. */
 export function hostProblem(host: string, hosts: WebhookHosts): string | undefined {
   if (isListed(host, hosts)) return undefined
   if (ADDRESS.test(host)) return 'must be a name: an address has to be in MINTONCE_WEBHOOK_HOSTS itself'

@@ -5,38 +5,35 @@ import { decodeData } from '../core/text.ts'
 import { isDnsLabel } from '../k8s/names.ts'
 import { CLUSTER_SERVICES, hostProblem, isListed, plainHost, type WebhookHosts } from './webhook-hosts.ts'
 
-/** A webhook of a definition, checked. */
 export interface Webhook {
   readonly url: string
-  /** Who answers there, by the certificate. */
+  /** The name that the server's certificate must have. */
   readonly host: string
-  /** PEM. Undefined: the authorities that the system trusts. */
+  /** PEM. Defaults to the system's CAs. */
   readonly ca: string | undefined
   readonly timeoutMs: number
-  /** The configuration names the host itself: it may lead to this machine or to the link. */
+  /** The host is listed exactly, so it may resolve to a loopback or link-local address. */
   readonly mayBeLocal: boolean
 }
 
-/** One exchange. `response` is an object whose `uid` is the request's; `why` is in our own words. */
+/** The result of a call. `response.uid` matches the request; `why` never quotes the response. */
 export type Asked =
   | { readonly ok: true; readonly response: Json }
   | { readonly ok: false; readonly why: string }
 
 export interface Review {
   readonly kind: 'AccountReview' | 'FormatReview'
-  /** What is asked, beside the uid. */
   readonly request: Json
 }
 
-/** How this process calls webhooks. */
 export interface Webhooks {
   readonly hosts: WebhookHosts
-  /** Why this runtime can call none; undefined when it can. */
+  /** Set when this runtime cannot call webhooks, to the reason. */
   readonly unable?: string
   readonly ask: (webhook: Webhook, review: Review, signal?: AbortSignal) => Promise<Asked>
 }
 
-/** For whoever only reads definitions. */
+/** For code that only reads definitions. */
 export const NO_WEBHOOKS: Webhooks = {
   hosts: CLUSTER_SERVICES,
   unable: 'webhooks are not called here',
@@ -46,7 +43,6 @@ export const NO_WEBHOOKS: Webhooks = {
 export type ReadWebhook = { readonly ok: true; readonly webhook: Webhook; readonly block: Json } | Problem
 type Problem = { readonly ok: false; readonly field: string; readonly problem: string }
 
-/** What a source or a format that calls webhooks is made with. */
 export interface WebhookContext {
   /** The definition that names it, for messages. */
   readonly definition: string
@@ -61,9 +57,9 @@ const DEFAULT_SECONDS = 5
 const MAX_SECONDS = 10
 
 /**
- * A `webhook` block with its `clientConfig`, as in `admissionregistration.k8s.io/v1`, and `timeoutSeconds`; `more` are the
- * fields that only this use of it has. Closed: unknown fields, hosts that may not be called and a runtime that could not
- * check who answers are problems.
+ * Parses a `webhook` block, with `clientConfig` as in `admissionregistration.k8s.io/v1`. `more` lists the
+ * extra fields to allow. Fails on unknown fields, forbidden hosts, and a runtime that cannot verify the
+ * server.
  */
 export function readWebhook(
   value: unknown,
@@ -108,7 +104,7 @@ function readAddress(config: Json, where: string, hosts: WebhookHosts): Address 
   return refused === undefined ? read : problem(at, refused)
 }
 
-/** As kube-apiserver takes one (`k8s.io/apiserver/pkg/util/webhook/validation.go`): no user, query or fragment. */
+/** kube-apiserver's rules (`k8s.io/apiserver/pkg/util/webhook`): no user, query or fragment. */
 function readUrl(value: unknown, at: string): Address {
   if (typeof value !== 'string' || !URL.canParse(value)) return problem(at, 'must be an https URL')
   const { protocol, username, password, hostname } = new URL(value)
@@ -132,7 +128,7 @@ function readService(value: unknown, at: string): Address {
   const path = own(value, 'path') ?? '/'
   const host = `${own(value, 'name')}.${own(value, 'namespace')}.svc`
   const url = `https://${host}:${port}${path}`
-  // What a URL would read as anything but this path of this host is no path.
+  // Refuse a path that URL parsing would change, or read as another host.
   if (typeof path !== 'string' || !path.startsWith('/') || !isPathOf(url, path)) {
     return problem(`${at}.path`, 'must be a plain absolute path')
   }

@@ -1,4 +1,4 @@
-/** What every API server starts with, as far as the sandbox serves it. */
+/** The default objects of an API server, as far as the sandbox needs them. */
 
 const GROUP = 'rbac.authorization.k8s.io'
 
@@ -19,7 +19,7 @@ const toGroups = (name: string, groups: readonly string[]) => ({
   subjects: groups.map((group) => ({ apiGroup: GROUP, kind: 'Group', name: group })),
 })
 
-/** `k8s.io/kubernetes/plugin/pkg/auth/authorizer/rbac/bootstrappolicy`, the roles that everybody has. */
+/** A subset of `k8s.io/kubernetes/plugin/pkg/auth/authorizer/rbac/bootstrappolicy`. */
 export const BOOTSTRAP_OBJECTS: readonly object[] = [
   namespace('default'),
   namespace('kube-system'),

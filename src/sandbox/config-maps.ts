@@ -10,7 +10,7 @@ const MAX_DATA_BYTES = 1024 * 1024
 const IMMUTABLE = 'field is immutable when `immutable` is set'
 const MAPS = ['data', 'binaryData'] as const
 
-/** What is stored of a ConfigMap: maps of texts, of which empty ones are none. */
+/** Normalises a ConfigMap for storage. Empty maps are dropped. */
 export function configMapContent(sent: Json): { readonly content: Json } | { readonly problem: string } {
   const maps: [string, Json][] = []
   for (const field of MAPS) {
@@ -48,7 +48,7 @@ export function configMapCauses(map: StoredObject, old: StoredObject | undefined
     ...Object.keys(data)
       .filter((key) => Object.hasOwn(binary, key))
       .map((key) => invalidValue(`data[${key}]`, key, 'duplicate of key present in binaryData')),
-    // An empty path, as it is printed.
+    // kube-apiserver prints an empty field path as `[]`.
     ...(bytes > MAX_DATA_BYTES ? [tooLong('[]', MAX_DATA_BYTES)] : []),
   ]
 }

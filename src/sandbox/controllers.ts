@@ -10,9 +10,9 @@ import { end } from './remove.ts'
 import { listOf } from './roles.ts'
 import type { Store } from './store.ts'
 
-/** What kube-controller-manager does, done at once. */
+/** Synchronous versions of kube-controller-manager's controllers. */
 
-/** `clusterrole-aggregation`: fills the rules of roles that collect those of others. */
+/** `clusterrole-aggregation`: fills in the rules of aggregated ClusterRoles. */
 export function aggregateRoles(store: Store): void {
   const roles = store.list(CLUSTER_ROLES)
   for (const role of roles) {
@@ -52,7 +52,7 @@ function holds(expression: unknown, labels: Readonly<Record<string, string>>): b
   }
 }
 
-/** `namespace`: deletes what is in a namespace that goes, and then the namespace. */
+/** `namespace`: deletes the contents of a terminating namespace, and then the namespace. */
 export function emptyNamespaces(store: Store): void {
   for (const namespace of store.list(NAMESPACES)) {
     if (namespace.metadata.deletionTimestamp === undefined) continue
@@ -67,8 +67,8 @@ export function emptyNamespaces(store: Store): void {
 }
 
 /**
- * `garbage-collector`: an object all of whose owners are gone goes too, and a reference to one that is gone is taken out.
- * An owner is there when kind, namespace, name and UID agree; owners of kinds that are not served count as there.
+ * `garbage-collector`: removes references to missing owners, and deletes objects whose owners are all gone.
+ * An owner of a kind that is not served counts as present.
  */
 export function collectGarbage(store: Store): void {
   let isDone = false

@@ -11,7 +11,7 @@ import { badRequest, invalid, invalidValue, type Outcome, unsupportedMediaType }
 
 type Kinded = Pick<ResourceType, 'group' | 'version' | 'kind'>
 
-/** Turns the fields of a built-in type into what is stored, or says why they are none. */
+/** Normalises a built-in type's fields for storage, or returns a decoding error. */
 type ReadContent = (sent: Json) => { readonly content: Json } | { readonly problem: string }
 
 const READERS: Readonly<Record<string, ReadContent>> = {
@@ -27,7 +27,7 @@ const READERS: Readonly<Record<string, ReadContent>> = {
 
 const JSON_TYPES = ['', 'application/json']
 
-/** The JSON value of a request's body. A client that says nothing about its type is taken at its word. */
+/** Parses a request body. A missing Content-Type means JSON. */
 export function decodeBody(kind: string, text: string, contentType: string): Outcome<unknown> {
   if (!JSON_TYPES.includes(mediaTypeOf(contentType))) {
     return unsupportedMediaType(
@@ -77,7 +77,7 @@ const pick = (sent: Json, fields: readonly string[]): Json =>
     fields.filter((field) => own(sent, field) !== undefined).map((field) => [field, sent[field]]),
   )
 
-/** A built-in type fills in what is not said. */
+/** Built-in types default `apiVersion` and `kind`. */
 export function checkBuiltInKind(
   type: Kinded,
   sent: Json,

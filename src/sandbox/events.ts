@@ -12,14 +12,14 @@ const TEXTS = ['reportingController', 'reportingInstance', 'action', 'reason', '
 const MICRO_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d\d:\d\d)$/
 /** What the conversion from the core group always writes. */
 const LEGACY = { deprecatedSource: {}, deprecatedFirstTimestamp: null, deprecatedLastTimestamp: null }
-/** Set by clients of the old API; refused with the names of that API's fields. */
+/** Fields of the old Events API. Errors use their old names. */
 const DEPRECATED: readonly (readonly [string, string])[] = [
   ['deprecatedFirstTimestamp', 'firstTimestamp'],
   ['deprecatedLastTimestamp', 'lastTimestamp'],
   ['deprecatedCount', 'count'],
 ]
 
-/** What is stored of an Event of `events.k8s.io/v1`. Times are kept in UTC with six decimals (`metav1.MicroTime`). */
+/** Normalises an `events.k8s.io/v1` Event for storage. Times become UTC with six decimals. */
 export function eventContent(sent: Json): { readonly content: Json } | { readonly problem: string } {
   const wrong = TEXTS.find(
     (field) => !['string', 'undefined'].includes(typeof (own(sent, field) ?? undefined)),
@@ -44,8 +44,8 @@ function inUtc(time: string): string {
 }
 
 /**
- * `ValidateEventCreate` of `k8s.io/kubernetes/pkg/apis/core/validation/events.go`. Lengths are bytes. What is wrong with
- * `metadata` stands in the middle.
+ * `ValidateEventCreate` of `k8s.io/kubernetes/pkg/apis/core/validation/events.go`, with the causes in the
+ * same order. Lengths are in bytes.
  */
 export function eventCauses(event: StoredObject, metadata: readonly Cause[]): readonly Cause[] {
   const hasTime = event.eventTime !== null
@@ -80,7 +80,7 @@ function reportCauses(event: StoredObject): readonly Cause[] {
   ]
 }
 
-/** With a time only an empty namespace is wrong, in all but two namespaces. */
+/** With an `eventTime`, only an empty namespace is refused, and not in `default` or `kube-system`. */
 function namespaceCauses({ metadata, regarding }: StoredObject, strict: boolean): readonly Cause[] {
   const { namespace = '' } = metadata
   const regarded = textAt(regarding, 'namespace') ?? ''

@@ -5,7 +5,7 @@ import { badRequest, type Outcome } from './status.ts'
 
 export interface FieldSelector {
   readonly matches: (object: StoredObject) => boolean
-  /** The one name that `metadata.name=` asks for: the authoriser sees it as the name of the request. */
+  /** The value of `metadata.name=`, which the authoriser treats as the request's name. */
   readonly name: string | undefined
 }
 

@@ -8,7 +8,7 @@ export type LabelSelector = (labels: Labels) => boolean
 /** A token of the grammar in `k8s.io/apimachinery/pkg/labels/selector.go`; `''` ends the text. */
 type Token = string
 
-/** What the parser found where it expected something else. Stays within this file. */
+/** A parse error. */
 interface Wrong {
   readonly wrong: string
 }
@@ -19,7 +19,7 @@ const SYMBOLS = ['', ',', '(', ')', '!', '=', '==', '!=', '>', '<']
 const isWord = (token: Token): boolean => !SYMBOLS.includes(token)
 const startsRequirement = (token: Token): boolean => isWord(token) || token === '!'
 
-/** Equality and set-based requirements, all of which must hold. Refused, in the API server's words, when malformed. */
+/** Parses equality and set-based requirements, with the API server's error messages. */
 export function parseLabelSelector(text: string): Outcome<LabelSelector> {
   const tokens = [...(text.match(/==|!=|[=!<>(),]|[^\s=!<>(),]+/g) ?? []), '']
   const first = tokens[0] ?? ''
@@ -74,7 +74,7 @@ function parseExact(tokens: Token[]): readonly string[] | Wrong {
   return isWord(value) ? [value] : { wrong: `found '${value}', expected: identifier` }
 }
 
-/** `(a,b)`: an empty place is an empty value. */
+/** Parses `(a,b)`. An omitted item is the empty string. */
 function parseSet(tokens: Token[]): readonly string[] | Wrong {
   const open = tokens.shift()
   if (open !== '(') return { wrong: `found '${open}' expected: '('` }

@@ -7,11 +7,11 @@ import { apiVersionOf, qualifiedName, type ResourceType, type StoredObject } fro
 import { badRequest, expired, type Outcome } from './status.ts'
 import type { Store } from './store.ts'
 
-/** Where a list goes on. */
+/** A decoded `continue` token. */
 interface Continue {
-  /** The version that the first page showed, or -1: what is there now. */
+  /** The version of the first page, or -1 for the current state. */
   readonly version: number
-  /** The last key shown, below the list's own path. */
+  /** The last key returned, relative to the list's path. */
   readonly after: string
 }
 
@@ -24,15 +24,15 @@ export interface Page {
 
 export interface Lister {
   readonly list: (type: ResourceType, namespace: string | undefined, query: URLSearchParams) => Outcome<Page>
-  /** As when etcd is compacted: every token handed out so far answers 410. */
+  /** Simulates an etcd compaction: all existing tokens get 410. */
   readonly expire: () => void
 }
 
-/** Lists that are continued while objects come and go; the oldest are forgotten. */
+/** Paged lists read from snapshots. The oldest are dropped. */
 const MAX_SNAPSHOTS = 64
 const NOW = -1
 
-/** Every page of a list is of the version that the first one was of. */
+/** All pages of a list show the same version. */
 export function createLister(store: Store): Lister {
   const snapshots = new Map<string, readonly StoredObject[]>()
 
@@ -79,7 +79,7 @@ function pageOf(
   const matching = rest.filter(matches)
   const items = limit === 0 ? matching : matching.slice(0, limit)
   const last = items.at(-1)
-  // Storage counts what lies behind before it looks whether that matches: the next page may be empty.
+  // Storage counts the remaining objects before filtering them, so the next page may be empty.
   const isLast = items.length < limit || last === undefined || last === rest.at(-1)
   if (limit === 0 || isLast) return { items, version, next: '', remaining: undefined }
   return {
@@ -97,7 +97,7 @@ interface ListQuery {
   readonly isFiltered: boolean
 }
 
-/** Of a parameter that is given twice the first counts. */
+/** If a parameter is repeated, the first value counts. */
 function readQuery(type: ResourceType, query: URLSearchParams): Outcome<ListQuery> {
   const text = (name: string) => query.get(name) ?? ''
   const limit = query.get('limit') ?? '0'
@@ -147,7 +147,7 @@ function readContinue(token: string): Outcome<Continue | undefined> {
   return ok({ version, after: start.replace(/\0$/, '') })
 }
 
-/** The List of a page. Items of built-in types carry no kind of their own. */
+/** Wraps a page in a List. Items of built-in types have no `kind` or `apiVersion`. */
 export function listOf(
   type: ResourceType,
   page: Page,

@@ -36,7 +36,7 @@ const FITS: Readonly<Record<Shape, (value: unknown) => boolean>> = {
   objects: (value) => Array.isArray(value) && value.every(isObject),
 }
 
-/** The known fields of `metadata`, or what does not fit. Unknown fields, nulls and empty values are dropped. */
+/** Decodes `metadata`. Unknown fields, nulls and empty values are dropped. */
 export function readMetadata(
   sent: unknown,
 ): { readonly metadata: Partial<Metadata> } | { readonly problem: string } {
@@ -137,7 +137,7 @@ function finalizerCauses(type: ResourceType, finalizers: readonly string[]): rea
   })
 }
 
-/** What is wrong with a change of `metadata`: a deletion that has begun takes no new finalizers. */
+/** An object that is being deleted cannot get new finalizers. */
 export function metadataChangeCauses(metadata: Metadata, old: Metadata): readonly Cause[] {
   if (old.deletionTimestamp === undefined) return []
   const added = (metadata.finalizers ?? []).filter((each) => !old.finalizers?.includes(each)).sort()

@@ -2,8 +2,8 @@ import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 import type { ResourceType } from './objects.ts'
 
 /**
- * What kube-apiserver finds wrong with a name, in its words (`k8s.io/apimachinery/pkg/util/validation` and
- * `pkg/api/validate/content`). Empty when nothing is wrong.
+ * Name validation, with kube-apiserver's messages (`k8s.io/apimachinery/pkg/util/validation` and
+ * `pkg/api/validate/content`).
  */
 
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?'
@@ -38,7 +38,7 @@ export function nameProblems({ names }: ResourceType, name: string): readonly st
   return ['/', '%'].filter((part) => name.includes(part)).map((part) => `may not contain '${part}'`)
 }
 
-/** A prefix may end in a dash, the names made of it do not (`maskTrailingDash`). */
+/** Unlike a name, a prefix may end in a dash (`maskTrailingDash`). */
 export const prefixProblems = (type: ResourceType, prefix: string): readonly string[] =>
   nameProblems(type, prefix.length > 1 ? prefix.replace(/-$/, 'a') : prefix)
 

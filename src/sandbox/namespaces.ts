@@ -20,7 +20,6 @@ export function checkNamespace(
   ])
 }
 
-/** With what the API server gives every namespace. */
 export const newNamespace = (object: StoredObject): StoredObject => ({
   ...object,
   metadata: {

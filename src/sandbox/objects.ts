@@ -1,4 +1,3 @@
-/** An object as the sandbox stores it. */
 export interface StoredObject {
   readonly apiVersion: string
   readonly kind: string
@@ -6,7 +5,7 @@ export interface StoredObject {
   readonly [field: string]: unknown
 }
 
-/** `metav1.ObjectMeta`, without `managedFields`: nobody who uses the sandbox looks at them. */
+/** `metav1.ObjectMeta`, without `managedFields`. */
 export interface Metadata {
   readonly name: string
   readonly generateName?: string
@@ -32,7 +31,7 @@ export interface OwnerReference {
   readonly blockOwnerDeletion?: boolean
 }
 
-/** What a client sent, read as an object of its type. */
+/** A decoded request body. */
 export interface SentObject {
   readonly apiVersion: string
   readonly kind: string
@@ -48,13 +47,15 @@ export interface ResourceType {
   readonly namespaced: boolean
   /** What a name may look like (`k8s.io/apimachinery/pkg/api/validation`). */
   readonly names: 'subdomain' | 'label' | 'path segment'
-  /** Fields at the top level that are kept; a client's others are dropped. */
+  /** The top-level fields to keep. Others are dropped. */
   readonly fields: readonly string[]
-  /** Of a CustomResourceDefinition: generation, no update without a resourceVersion, kinds inside lists. */
+  /**
+   * A custom resource: it has a generation, needs a resourceVersion to update, and keeps its kind in lists.
+   */
   readonly custom: boolean
-  /** The `status` of a new object, for a type that has one which only its subresource writes; null: none at first. */
+  /** The initial `status`, or null for none. Undefined if the type has no status subresource. */
   readonly newStatus: object | null | undefined
-  /** A PUT to a name that is not there creates (`AllowCreateOnUpdate` in `pkg/registry`). */
+  /** A PUT creates a missing object (`AllowCreateOnUpdate` in `pkg/registry`). */
   readonly createdByUpdate: boolean
 }
 
@@ -132,14 +133,13 @@ export const DEFINITIONS: ResourceType = {
   newStatus: undefined,
 }
 
-/** Everything that can be stored. */
 export const RESOURCE_TYPES: readonly ResourceType[] = [
   NAMESPACES,
   SECRETS,
   core('serviceaccounts', 'ServiceAccount', ['secrets', 'imagePullSecrets', 'automountServiceAccountToken']),
   core('configmaps', 'ConfigMap', ['data', 'binaryData', 'immutable']),
   QUOTAS,
-  // Only what is read of one: no defaults are filled in, and nothing runs it.
+  // Pods are only stored: they get no defaults, and never run.
   { ...core('pods', 'Pod', ['spec', 'status']), newStatus: { phase: 'Pending', qosClass: 'BestEffort' } },
   {
     ...CUSTOM,
@@ -180,6 +180,6 @@ export const RESOURCE_TYPES: readonly ResourceType[] = [
 export const apiVersionOf = ({ group, version }: Pick<ResourceType, 'group' | 'version'>): string =>
   group === '' ? version : `${group}/${version}`
 
-/** `secrets`, `helmreleases.helm.toolkit.fluxcd.io`: as messages name a resource. */
+/** A resource's name in messages, such as `helmreleases.helm.toolkit.fluxcd.io`. */
 export const qualifiedName = ({ group, plural }: Pick<ResourceType, 'group' | 'plural'>): string =>
   group === '' ? plural : `${plural}.${group}`

@@ -19,7 +19,7 @@ export interface DeleteOptions {
   readonly body: unknown
 }
 
-/** The options of a delete are those of its body; only without a body do those of the query count. */
+/** Reads the options from the body or, only if there is none, from the query. */
 export function readDeleteOptions(text: string, query: URLSearchParams): Outcome<DeleteOptions> {
   if (text === '') {
     const dryRun = readDryRun('DeleteOptions', query)

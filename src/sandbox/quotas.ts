@@ -11,7 +11,7 @@ const SUFFIXES = new Map([
   ['Mi', 2 ** 20],
 ])
 
-/** `spec.hard` of a ResourceQuota: whole numbers, of objects only. */
+/** Reads a ResourceQuota's `spec.hard`. Only object counts are supported. */
 export function quotaContent(sent: Json): { readonly content: Json } | { readonly problem: string } {
   const hard = at(sent, 'spec', 'hard')
   const limits = isObject(hard)
@@ -31,7 +31,7 @@ function quantityOf(text: string): number | undefined {
   return digits === '' || factor === undefined ? undefined : Number(digits) * factor
 }
 
-/** What a quota calls a type: `count/<resource>.<group>`, and the plural of some in the core group. */
+/** A type's names in a quota: `count/<resource>.<group>`, and for core types also the plural. */
 const countedAs = (type: ResourceType): readonly string[] => [
   `count/${qualifiedName(type)}`,
   ...(type.group === '' ? [type.plural] : []),
@@ -54,7 +54,7 @@ function limitsOf(store: Store, quota: StoredObject, types: readonly ResourceTyp
   })
 }
 
-/** `k8s.io/apiserver/pkg/admission/plugin/resourcequota`, before one more object of a type. */
+/** `k8s.io/apiserver/pkg/admission/plugin/resourcequota`, on a create. */
 export function checkQuota(
   store: Store,
   type: ResourceType,
@@ -75,7 +75,7 @@ export function checkQuota(
   return undefined
 }
 
-/** With the status that the quota controller keeps. */
+/** Adds the status that the quota controller would write. */
 export function withQuotaStatus(store: Store, quota: StoredObject): StoredObject {
   const limits = limitsOf(store, quota, RESOURCE_TYPES)
   const hard = Object.fromEntries(limits.map(({ resource, limit }) => [resource, limit]))

@@ -9,7 +9,7 @@ export interface Identity {
   readonly uid?: string
 }
 
-/** What an access is about: `authorization.k8s.io/v1` ResourceAttributes. */
+/** `authorization.k8s.io/v1` ResourceAttributes. */
 interface ResourceAttributes {
   readonly verb: string
   readonly group: string
@@ -30,7 +30,7 @@ export type Attributes = ResourceAttributes | PathAttributes
 
 export interface Decision {
   readonly allowed: boolean
-  /** Which binding allows, or which role is missing; `''` when there is nothing to say. */
+  /** Names the binding that allows the access, or a missing role. May be empty. */
   readonly reason: string
 }
 

@@ -5,7 +5,7 @@ import type { ResourceType, StoredObject } from './objects.ts'
 import { conflict, notFound, type Outcome, type Refused } from './status.ts'
 import type { Store } from './store.ts'
 
-/** What is left: the object while finalizers hold it (or a namespace its content), nothing otherwise. */
+/** `isHeld`: the object still exists, because it has finalizers or is a terminating namespace. */
 export interface Removed {
   readonly object: StoredObject
   readonly isHeld: boolean
@@ -29,7 +29,7 @@ export function remove(
   return ok(end(store, type, old, dryRun))
 }
 
-/** `rest.BeforeDelete`, which names the kind where others name the resource. An empty UID is compared too. */
+/** `rest.BeforeDelete`. Its errors name the kind, not the resource. An empty UID is compared too. */
 function checkPreconditions(
   type: ResourceType,
   { metadata }: StoredObject,
@@ -48,7 +48,7 @@ function checkPreconditions(
   return conflict(named, metadata.name, why)
 }
 
-/** Deletes, or marks as being deleted what something still holds. */
+/** Deletes an object, or sets its `deletionTimestamp` if it must wait. */
 export function end(store: Store, type: ResourceType, old: StoredObject, dryRun: boolean): Removed {
   const { finalizers = [], deletionTimestamp, generation } = old.metadata
   const isNamespace = type.kind === 'Namespace'

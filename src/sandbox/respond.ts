@@ -20,14 +20,14 @@ import {
   unknownResource,
 } from './status.ts'
 
-/** The API server: what it serves, and whom it knows. */
+/** The cluster's state and its known tokens. */
 export interface Server extends Cluster {
   readonly tokens: Map<string, TokenOf>
 }
 
 const HEALTH_PATHS = ['/readyz', '/livez', '/healthz']
 
-/** Answers a request of somebody who is known. Rejects, as a fetch does, when the request was aborted. */
+/** Handles an authenticated request. Like `fetch`, rejects if the request was aborted. */
 export async function respond(server: Server, identity: Identity, request: Request): Promise<Response> {
   request.signal.throwIfAborted()
   const text = await request.text()
@@ -47,7 +47,7 @@ export async function respond(server: Server, identity: Identity, request: Reque
   return answered.ok ? answered.value : answerRefused(answered)
 }
 
-/** Before anybody learns whether there is such a path. */
+/** Runs before routing, so that a 404 reveals nothing to an unauthorised caller. */
 function checkAccess(
   { store }: Server,
   identity: Identity,
@@ -67,7 +67,7 @@ function checkAccess(
   return forbidden({ group, plural: resource }, name, reason === '' ? why : `${why}: ${reason}`)
 }
 
-/** A list by name is about that name. */
+/** A list that selects one name is authorised for that name. */
 function attributesOf(target: Target, query: URLSearchParams): Attributes {
   if (target.is === 'path') return target
   const { verb, group, resource, subresource, namespace } = target

@@ -5,7 +5,7 @@ import { type Attributes, authorize, type Identity } from './rbac.ts'
 import { badRequest, invalid, invalidValue, type Outcome } from './status.ts'
 import type { Store } from './store.ts'
 
-/** Who a token stands for, and what it is good for. */
+/** A token's user and audiences. */
 export interface TokenOf extends Identity {
   readonly audiences: readonly string[]
   /** Milliseconds since the epoch; a token without one does not expire. */
@@ -14,12 +14,12 @@ export interface TokenOf extends Identity {
 
 export const ANONYMOUS: Identity = { username: 'system:anonymous', groups: ['system:unauthenticated'] }
 
-/** What `--api-audiences` lists: the API server itself accepts tokens of these. */
+/** The API server's `--api-audiences`. */
 export const API_AUDIENCES = ['https://kubernetes.default.svc.cluster.local', 'api']
 
 export type Tokens = ReadonlyMap<string, TokenOf>
 
-/** A token's owner, when it is known, in time and good for one of the audiences. */
+/** Returns the user of a known, unexpired token that has one of the audiences. */
 export function authenticate(
   tokens: Tokens,
   token: string,
@@ -50,7 +50,7 @@ export function reviewToken(store: Store, tokens: Tokens, body: unknown): Outcom
     metadata: {},
     spec: own(body, 'spec'),
   }
-  // A header with two spaces holds no token, and whoever brings none is anonymous: for every audience.
+  // kube-apiserver reads a token with a leading space as no token, and so as the anonymous user.
   const found = /^\s/.test(token)
     ? { user: ANONYMOUS, audiences: wanted }
     : authenticate(tokens, token.trimEnd(), wanted, store.now())

@@ -1,6 +1,6 @@
 import { RESOURCE_TYPES, type ResourceType } from './objects.ts'
 
-/** What a request is about (`k8s.io/apiserver/pkg/endpoints/request` RequestInfo), whether it is served or not. */
+/** A parsed request, served or not (RequestInfo in `k8s.io/apiserver/pkg/endpoints/request`). */
 export type Target = PathTarget | ResourceTarget
 
 interface PathTarget {
@@ -18,7 +18,7 @@ export interface ResourceTarget {
   readonly namespace: string
   readonly name: string
   readonly subresource: string
-  /** Segments that no resource has. */
+  /** Path segments after the subresource. */
   readonly rest: readonly string[]
 }
 
@@ -35,7 +35,7 @@ const review = (group: string, plural: string, kind: string): ResourceType => ({
   createdByUpdate: false,
 })
 
-/** Questions, which are POSTed and never stored. */
+/** These are POSTed, but never stored. */
 export const REVIEW_TYPES: readonly ResourceType[] = [
   review('authentication.k8s.io', 'tokenreviews', 'TokenReview'),
   review('authentication.k8s.io', 'selfsubjectreviews', 'SelfSubjectReview'),
@@ -56,7 +56,7 @@ export function parseTarget(method: string, { pathname, searchParams }: URL): Ta
   const named = isWithin
     ? { namespace: second, resource: third, name: fourth, subresource: fifth, rest: others }
     : { namespace: '', resource: first, name: second, subresource: third, rest: parts.slice(3) }
-  // A namespace is in itself, as far as rights go.
+  // For authorisation, a namespace is inside itself.
   const namespace = isCore && named.resource === 'namespaces' ? named.name : named.namespace
   return {
     is: 'resource',
@@ -100,14 +100,14 @@ export function typeOf({
     (each) => each.group === group && each.version === version && each.plural === resource,
   )
   if (type === undefined) return undefined
-  // Without a namespace there are only lists over all of them.
+  // Without a namespace, a namespaced type can only be listed.
   const isPlaced = type.namespaced
     ? namespace !== '' || name === ''
     : namespace === '' || resource === 'namespaces'
   return isPlaced ? type : undefined
 }
 
-/** Whether the API server's own groups answer for a path: those of others are 404 in plain text. */
+/** Unknown paths in built-in groups get a Status. Other groups answer 404 in plain text. */
 export const isBuiltIn = ({ group, version }: Pick<ResourceTarget, 'group' | 'version'>): boolean =>
   group === '' ||
   [...RESOURCE_TYPES, ...REVIEW_TYPES].some(

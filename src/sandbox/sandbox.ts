@@ -14,31 +14,31 @@ import { createStore } from './store.ts'
 import { create, update } from './write.ts'
 
 /**
- * The part of the Kubernetes API that this project uses, in memory, behind the seam that reaches a real one. Schemas of
- * custom resources are not checked, there is no watch, and patches are JSON merge patches and JSON patches.
+ * An in-memory version of the part of the Kubernetes API that this project uses. It does not check the
+ * schemas of custom resources, has no watch, and supports only JSON Patch and JSON merge patch.
  */
 export interface Sandbox {
-  /** As somebody, with the rights that RBAC gives them. */
+  /** Calls as this user, subject to RBAC. */
   readonly fetchAs: (identity: Identity) => Fetch
-  /** As a cluster administrator (group `system:masters`). */
+  /** Calls as a cluster administrator (group `system:masters`). */
   readonly admin: Fetch
-  /** As whoever the bearer token stands for: 401 for one that is not known, anonymous without one. */
+  /** Authenticates by bearer token. An unknown token gets 401, and a request without one is anonymous. */
   readonly fetch: Fetch
   readonly addToken: (token: string, of: TokenOf) => void
-  /** What the garbage collector does within a second; a delete does it at once. */
+  /** Runs the garbage collector. A delete also runs it. */
   readonly collect: () => void
   /** Makes every `continue` token that was handed out answer 410. */
   readonly expireContinueTokens: () => void
-  /** Whether the CRD of ApplicationDefinition keeps `spec.credentials`, as the shipped patch makes it. */
+  /** Sets whether the ApplicationDefinition CRD keeps `spec.credentials`, as with the shipped patch. */
   readonly setDefinitionPatched: (patched: boolean) => void
 }
 
 interface SandboxOptions extends Pick<Deps, 'now' | 'randomBytes'> {
-  /** Created in this order, as by an administrator, their `status` included. */
+  /** Created in this order, including their `status`. */
   readonly manifests: readonly object[]
   /** Whether the CRD of ApplicationDefinition keeps `spec.credentials`. */
   readonly crdPatched?: boolean
-  /** Whether the garbage collector looks after every write: a stale owner then takes its object with it at once. */
+  /** Runs the garbage collector after every write, so an object with a stale owner disappears at once. */
   readonly collectsOnWrite?: boolean
 }
 
@@ -84,7 +84,7 @@ export function createSandbox(options: SandboxOptions): Sandbox {
   }
 }
 
-/** Every authenticator adds the group of the authenticated. */
+/** Adds `system:authenticated`, as every authenticator does. */
 const authenticated = (identity: Identity): Identity =>
   identity === ANONYMOUS || identity.groups.includes('system:authenticated')
     ? identity

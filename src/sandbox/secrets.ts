@@ -11,7 +11,7 @@ const IMMUTABLE = 'field is immutable when `immutable` is set'
 
 type Entries = readonly (readonly [string, string])[]
 
-/** What is stored of a Secret: `stringData` laid over `data`, values in canonical base64, type `Opaque` by default. */
+/** Normalises a Secret for storage: merges `stringData` into `data`, and defaults the type to `Opaque`. */
 export function secretContent(sent: Json): { readonly content: Json } | { readonly problem: string } {
   const data = readData(mapAt(sent, 'data'))
   if ('problem' in data) return data

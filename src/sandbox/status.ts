@@ -4,7 +4,7 @@ import { qualifiedName, type ResourceType } from './objects.ts'
 /** A refusal as kube-apiserver words it (`k8s.io/apimachinery/pkg/api/errors`). */
 export interface Refusal {
   readonly code: number
-  /** Absent where the API server hands on an error of its own that has none. */
+  /** Absent for an internal error. */
   readonly reason?: string
   readonly message: string
   readonly details?: Readonly<Record<string, unknown>>
@@ -30,7 +30,7 @@ const detailsOf = ({ group, plural }: Named, name: string) => ({
 
 export const badRequest = (message: string): Refused => refused(400, 'BadRequest', message)
 
-/** A JSON patch that does not apply: it says neither where nor why. */
+/** A JSON Patch that fails. kube-apiserver says neither where nor why. */
 export const unapplied = (): Refused =>
   refused(422, 'Invalid', 'the server rejected our request due to an error in our request', {})
 
@@ -42,7 +42,7 @@ export const unauthorized = (): Refused => refused(401, 'Unauthorized', 'Unautho
 export const notFound = (type: Named, name: string): Refused =>
   refused(404, 'NotFound', `${qualifiedName(type)} "${name}" not found`, detailsOf(type, name))
 
-/** A path below a group that is served. */
+/** An unknown path in a served group. */
 export const unknownResource = (): Refused =>
   refused(404, 'NotFound', 'the server could not find the requested resource', {})
 
@@ -74,7 +74,7 @@ export const forbidden = (type: Named, name: string, why: string, causes?: reado
 export const forbiddenPath = (username: string, verb: string, path: string): Refused =>
   refused(403, 'Forbidden', `forbidden: User ${JSON.stringify(username)} cannot ${verb} path "${path}"`, {})
 
-/** `kind` is a kind, or a resource where the API server puts one there. */
+/** In some errors kube-apiserver puts the resource in `kind`. */
 export function invalid(
   { group, kind }: { readonly group: string; readonly kind: string },
   name: string,
@@ -94,7 +94,7 @@ export function invalid(
 export const unsupportedMediaType = (message: string, details?: Refusal['details']): Refused =>
   refused(415, 'UnsupportedMediaType', message, details)
 
-/** `next` goes on with what is there now (`k8s.io/apiserver/pkg/storage/etcd3/errors.go`). */
+/** `next` continues from the current state (`k8s.io/apiserver/pkg/storage/etcd3/errors.go`). */
 export const expired = (next: string): Refused => ({
   ok: false,
   refusal: {

@@ -7,19 +7,19 @@ interface Entry {
   readonly object: StoredObject
 }
 
-/** Objects by type, namespace and name, under one counter of versions as in etcd. Stored objects never change. */
+/** Immutable objects by type, namespace and name. All share one version counter, as in etcd. */
 export interface Store {
   readonly find: (type: ResourceType, namespace: string, name: string) => StoredObject | undefined
-  /** In the order of their keys: of one namespace, or of all. */
+  /** Lists one namespace or all, in key order. */
   readonly list: (type: ResourceType, namespace?: string) => readonly StoredObject[]
   readonly all: () => readonly Entry[]
-  /** Stores a copy under a new version and answers it. */
+  /** Stores a copy with a new version, and returns it. */
   readonly put: (type: ResourceType, object: StoredObject) => StoredObject
   /** Counts as a write. */
   readonly remove: (type: ResourceType, object: StoredObject) => void
   readonly version: () => number
   readonly newUid: () => string
-  /** Five characters that make a `generateName` a name (`k8s.io/apiserver/pkg/storage/names`). */
+  /** The five-character suffix for `generateName` (`k8s.io/apiserver/pkg/storage/names`). */
   readonly newSuffix: () => string
   readonly now: () => number
   readonly timestamp: () => string

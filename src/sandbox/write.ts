@@ -22,10 +22,9 @@ import {
 } from './status.ts'
 import type { Store } from './store.ts'
 
-/** What a write is about. */
 export interface WriteTarget {
   readonly type: ResourceType
-  /** `''` for a type without namespaces. */
+  /** Empty for a cluster-scoped type. */
   readonly namespace: string
   readonly name: string
   readonly isStatus: boolean
@@ -33,7 +32,7 @@ export interface WriteTarget {
 
 export interface Written {
   readonly object: StoredObject
-  /** By a PUT to a name that was not there. */
+  /** The PUT created the object. */
   readonly isNew: boolean
 }
 
@@ -64,7 +63,7 @@ export function create(
   return ok(dryRun ? unversioned(object) : store.put(type, object))
 }
 
-/** `rest.BeforeCreate`: what a client cannot choose. */
+/** `rest.BeforeCreate`: sets the fields that the server controls. */
 function bornAs(store: Store, type: ResourceType, sent: SentObject, name: string): StoredObject {
   const { status: _status, ...rest } = sent
   const {
@@ -93,7 +92,7 @@ function unversioned(object: StoredObject): StoredObject {
   return { ...object, metadata: metadata as Metadata }
 }
 
-/** A PUT. Answers the object as it is afterwards, also when it was the last finalizer that went and the object with it. */
+/** Handles a PUT. Returns the updated object, even if removing its last finalizer deleted it. */
 export function update(
   store: Store,
   target: WriteTarget,
@@ -142,7 +141,7 @@ function checkName({ name = '' }: Partial<Metadata>, urlName: string): Refused |
   )
 }
 
-/** An absent or empty version, or "0", asks for no check; custom resources insist on one. */
+/** A missing, empty or "0" version skips the check. Custom resources require a version. */
 function checkVersion(
   target: WriteTarget,
   { uid = '', resourceVersion = '0' }: Partial<Metadata>,
@@ -191,7 +190,7 @@ function withStatus(old: StoredObject, { status }: SentObject): StoredObject {
   return status === undefined ? (rest as StoredObject) : ({ ...rest, status } as StoredObject)
 }
 
-/** What no update changes. */
+/** The metadata that an update cannot change. */
 const fixed = (metadata: Metadata): Metadata => {
   const { name, namespace, uid, resourceVersion, creationTimestamp } = metadata
   const { deletionTimestamp, deletionGracePeriodSeconds, generation } = metadata
@@ -207,7 +206,7 @@ const fixed = (metadata: Metadata): Metadata => {
   }
 }
 
-/** The generation of a custom resource counts changes of what it asks for. */
+/** A custom resource's generation increases when its spec changes. */
 function bumped(type: ResourceType, object: StoredObject, old: StoredObject): StoredObject {
   if (!type.custom || isSameJson(object.spec, old.spec)) return object
   return { ...object, metadata: { ...object.metadata, generation: (old.metadata.generation ?? 0) + 1 } }
@@ -224,7 +223,7 @@ function validate(
   ]
   const causes = contentCauses(type, object, old, metadata)
   if (causes.length === 0) return undefined
-  // The strategy of Events is that of the core group.
+  // Events are validated as core Events.
   return invalid(type.kind === 'Event' ? { group: '', kind: 'Event' } : type, object.metadata.name, causes)
 }
 

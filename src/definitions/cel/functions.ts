@@ -1,23 +1,23 @@
 import { type CelEnv, type CelValue, celEnv, celList, isCelList, isCelMap } from '@bufbuild/cel'
 import type { Meter } from './meter.ts'
 
-/** Wrapped around the range of every loop: pays for all its turns before there is a first one. */
+/** Wraps the range of every loop, to charge for all iterations before the first one runs. */
 export const TURNS = '@turns'
 
-/** Characters that are looked at, values that are compared and entries that are copied, for the price of a turn. */
+/** How many characters scanned, values compared or entries copied cost one step. */
 const LOOKS = 100
 const COMPARES = 30
 const COPIES = 1000
-/** Characters that compare as fast as a value. */
+/** Comparing this many characters costs as much as comparing one value. */
 const CHARACTERS = 16
 const MAX_TEXT = 64 * 1024
 const MAX_LIST = 10_000
-/** What RE2 lets a repetition multiply a pattern by. */
+/** RE2's limit on repetition. */
 const MAX_REPEAT = 1000
 
 type Group = NonNullable<ReturnType<CelEnv['funcs']['find']>>
 
-/** The standard functions of CEL, of which each call is paid for by the size of what it looks at. */
+/** CEL's standard functions, each charged by the size of its arguments. */
 export function meteredEnv(meter: Meter): CelEnv {
   const env = celEnv()
   const metered = (group: Group): Group => ({
@@ -47,7 +47,7 @@ const turns = (meter: Meter): Group => ({
   },
 })
 
-/** Thrown, and so the end of the evaluation: a loop and `||` go on after an error that is returned. */
+/** Throws to end the evaluation. Loops and `||` would continue after a returned error. */
 function stopAt(problem: string | undefined): void {
   if (problem !== undefined) throw new Error(problem)
 }
@@ -74,7 +74,7 @@ function costOf(name: string, given: readonly CelValue[]): number {
 const SLOW = /^(get[A-Z]|timestamp$|duration$)/
 const SLOW_STEPS = 20
 
-/** The library finds a text in a map, and looks at every key for a number. */
+/** The library looks up a string key directly, but scans the whole map for a number. */
 function searchCost([sought, within = null]: readonly CelValue[]): number {
   if (isCelList(within)) return weightOf(within) / COMPARES
   return typeof sought === 'string' ? 0 : countIn(within) / COMPARES
@@ -88,7 +88,7 @@ const sizeOf = (value: CelValue): number => (isCelList(value) ? value.size : len
 /** More than any evaluation may compare. */
 const HEAVY = 300_000
 
-/** Everything in a value, counted as often as it is found: lists may share what they hold. */
+/** The total size of a value. Shared elements count each time they appear. */
 function weightOf(value: CelValue): number {
   let weight = 0
   const open: CelValue[] = [value]
@@ -107,7 +107,7 @@ function partsIn(value: CelValue): readonly CelValue[] {
   return isCelMap(value) ? [...value.keys(), ...value.values()] : []
 }
 
-/** RE2 takes a time of the text times the pattern, whose repetitions it writes out. */
+/** RE2's time is the text's length times the pattern's, with repetitions expanded. */
 function matchCost([text, pattern]: readonly CelValue[]): number {
   if (typeof pattern !== 'string') return 0
   const repeats = [...pattern.matchAll(/\{(\d+)(?:,(\d*))?\}/g)]
@@ -118,7 +118,7 @@ function matchCost([text, pattern]: readonly CelValue[]): number {
   return (states * (10 + lengthOf(text))) / (LOOKS * 10)
 }
 
-/** A sum doubles with each use: what it would make is looked at first. */
+/** Concatenation can double a value each time, so check the size before building it. */
 function tooLarge(name: string, given: readonly CelValue[], meter: Meter): string | undefined {
   if (name !== '_+_') return undefined
   const [left] = given
@@ -131,7 +131,7 @@ function tooLarge(name: string, given: readonly CelValue[], meter: Meter): strin
 
 const arrays = new WeakMap<object, readonly CelValue[]>()
 
-/** The library nests the lists that it adds up, and a loop adds up one for every turn: as deep as there are entries. */
+/** Concatenates into a flat list. The library would nest one level for each loop iteration. */
 function listSum(name: string, [left, right]: readonly CelValue[]): CelValue | undefined {
   if (name !== '_+_' || !isCelList(left) || !isCelList(right)) return undefined
   const items = (arrays.get(left) ?? [...left]).concat(arrays.get(right) ?? [...right])

@@ -1,14 +1,14 @@
-/** What one evaluation may cost, in turns of a short loop. Counted, not timed: an expression fails everywhere or nowhere. */
+/** The budget of one evaluation. Steps are counted, not timed, so every machine gives the same result. */
 const MAX_STEPS = 10_000
 
-/** What an evaluation has used up. It never waits, so one meter serves one at a time. */
+/** Tracks an evaluation's cost. Evaluations are synchronous, so they can share one meter. */
 export interface Meter {
   readonly reset: () => void
-  /** What is wrong once the limit is passed, from then on; undefined before. */
+  /** Returns the problem once the budget is exceeded. */
   readonly spend: (steps: number) => string | undefined
-  /** For what is too large to be made at all. */
+  /** Records a problem that does not depend on the budget. */
   readonly refuse: (problem: string) => string
-  /** The first problem, whatever became of the error that was made of it. */
+  /** The first problem, even if the library swallowed the error. */
   readonly problem: () => string | undefined
 }
 

@@ -5,9 +5,8 @@ import { createMeter, type Meter } from './meter.ts'
 import { type Expr, meterLoops, problemIn } from './tree.ts'
 import { type List, listIn, sizeProblem, toInput } from './values.ts'
 
-/** An expression that parses and names only what there is. */
 export interface Program {
-  /** What it returns for these variables: the entries of a list. A problem quotes the expression, and never a value. */
+  /** Evaluates to a list. A problem may quote the expression, but never a value. */
   readonly run: (variables: Json) => List
 }
 
@@ -31,9 +30,9 @@ function engineOf(): Engine {
 }
 
 /**
- * Compiles a CEL expression (https://github.com/google/cel-spec) over some variables. Comprehensions, macros and the
- * standard functions are there; protobuf messages are not. What it may cost is limited in `meter.ts`; how long its
- * source may be is the caller's to limit.
+ * Compiles a CEL expression (https://github.com/google/cel-spec). Supports comprehensions, macros and the
+ * standard functions, but not protobuf messages. `meter.ts` limits its cost; the caller must limit its
+ * length.
  */
 export function compile(source: string, names: readonly string[]): Compiled {
   const wrong = (problem: string): Compiled => ({ ok: false, problem })
@@ -117,7 +116,7 @@ function placeAt(source: string, offset: number | undefined): string {
   return ` (line ${lines.length}, character ${(lines.at(-1) ?? '').length + 1})`
 }
 
-/** In the library's messages stand values too, such as a key that was looked for: only what is known to be none is said. */
+/** Rewords the library's errors, because they can quote values. */
 function wordsOf({ message }: CelError, source: string): string {
   const field = /^field not found: (.+)$/s.exec(message)?.[1]
   if (field !== undefined)

@@ -1,16 +1,15 @@
 import type { parse } from '@bufbuild/cel'
 import { TURNS } from './functions.ts'
 
-/** A node of a parsed expression: `cel.expr.Expr`. */
 export type Expr = NonNullable<ReturnType<typeof parse>['expr']>
 
 const MAX_DEPTH = 100
-/** Nodes of a loop that one step pays for, each turn. */
+/** Each iteration costs one step per this many nodes. */
 const NODES_A_STEP = 20
 
-/** Names that CEL has for types, as `type(x) == string`. */
+/** CEL's type names, as in `type(x) == string`. */
 const TYPES = ['bool', 'int', 'uint', 'double', 'string', 'bytes', 'list', 'map', 'null_type', 'type']
-/** Operators that the planner knows itself. */
+/** Operators that are built into the planner. */
 const OPERATORS = ['_[_]', '_?_:_', '_&&_', '_||_', '@not_strictly_false']
 
 export interface Known {
@@ -18,14 +17,14 @@ export interface Known {
   readonly hasFunction: (name: string) => boolean
 }
 
-/** What is wrong with a node, in words that quote the expression only. */
+/** `problem` quotes only the expression. */
 export interface NodeProblem {
   readonly problem: string
-  /** Of the node; undefined when it is about the whole. */
+  /** Undefined when the problem concerns the whole expression. */
   readonly id: bigint | undefined
 }
 
-/** The first name or function that nobody knows, or a nesting that goes too deep. */
+/** Finds the first unknown name or function, or excessive nesting. */
 export function problemIn(expr: Expr, known: Known, depth = 0): NodeProblem | undefined {
   if (depth > MAX_DEPTH) return { problem: `nests deeper than ${MAX_DEPTH}`, id: undefined }
   const problem = nodeProblem(expr.exprKind, known)
@@ -85,7 +84,7 @@ function partsOf({ exprKind }: Expr): readonly Expr[] {
 const present = (...parts: readonly (Expr | undefined)[]): readonly Expr[] =>
   parts.filter((part) => part !== undefined)
 
-/** Makes every loop pay for its turns, by what a turn may evaluate. Changes the tree in place. */
+/** Makes every loop charge for its iterations. Changes the tree in place. */
 export function meterLoops(expr: Expr): void {
   for (const part of partsOf(expr)) meterLoops(part)
   if (expr.exprKind.case !== 'comprehensionExpr') return

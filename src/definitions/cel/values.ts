@@ -3,10 +3,9 @@ import { isObject, type Json } from '../../core/json.ts'
 
 const MAX_DEPTH = 100
 
-/** The library looks through all keys of a map for one that is a number. */
+/** Bounded because the library scans a whole map to find a numeric key. */
 const MAX_KEYS = 500
 
-/** What makes JSON too large for an expression; undefined when nothing does. */
 export function sizeProblem(value: unknown, allowed = MAX_DEPTH): string | undefined {
   if (allowed < 0) return 'is given values that nest too deep'
   const parts = partsOf(value)
@@ -24,8 +23,8 @@ const partsOf = (value: unknown): readonly unknown[] => {
 }
 
 /**
- * JSON as CEL's own values: maps for objects, so that no name is a property that every object has, and integers for
- * whole numbers.
+ * Converts JSON to CEL values. Objects become Maps, which hides inherited properties, and whole numbers
+ * become integers.
  */
 export function toInput(value: unknown): CelInput {
   if (Array.isArray(value)) return value.map(toInput)
@@ -34,7 +33,7 @@ export function toInput(value: unknown): CelInput {
   return typeof value === 'string' || typeof value === 'boolean' ? value : null
 }
 
-/** What an entry of a list may be: a text, or a small map of texts. False stands for anything else. */
+/** A list entry: a string or a small map of strings. `false` stands for anything else. */
 type Plain = string | null | false | Json
 
 const MAX_ENTRIES = 1000
@@ -44,7 +43,7 @@ export type List =
   | { readonly ok: true; readonly list: readonly Plain[] }
   | { readonly ok: false; readonly problem: string }
 
-/** The entries of what an expression returned, when it is a list. */
+/** Converts an expression's result, which must be a list. */
 export function listIn(value: CelValue): List {
   if (!isCelList(value)) return { ok: false, problem: 'returns no list' }
   if (value.size > MAX_ENTRIES) {

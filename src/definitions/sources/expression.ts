@@ -13,10 +13,10 @@ const MAX_SOURCE = 4096
 type Compiled = { readonly ok: true; readonly program: Program } | Extract<List, { ok: false }>
 
 /**
- * `{kind: Expression, expression: "spec.accounts.map(a, {'name': a.name})"}`: what a CEL expression returns, a list of
- * usernames or of `{name, username?, owner?}`. An expression that does not compile is `definition_wrong`; one that fails
- * for a release, or returns anything else, fails the source as a whole: half an answer would look like accounts that
- * are gone. The library is loaded for the first expression that is asked, and an expression compiled once.
+ * `{kind: Expression, expression: "spec.accounts.map(a, {'name': a.name})"}`: a CEL expression that returns a
+ * list of usernames or of `{name, username?, owner?}`. A compile error is `definition_wrong`. Any other error
+ * fails the whole source, because a partial list would look like removed accounts. The CEL library is loaded
+ * on first use.
  */
 export const expression: SourceKind = {
   kind: 'Expression',
@@ -75,7 +75,7 @@ function answerOf(answered: List): SourceAnswer | string {
 
 const FIELDS = ['name', 'username', 'owner']
 
-/** The username is the name when it is left out. What is wrong otherwise, without a word of it. */
+/** Returns the account, or a problem that does not quote the entry. */
 function accountOf(entry: unknown): Declared | string {
   if (typeof entry === 'string') return { username: entry, owner: 'tenant' }
   const name = own(entry, 'name')

@@ -2,7 +2,7 @@ import type { Json } from '../../core/json.ts'
 import type { BoundSource } from '../rules.ts'
 import type { WebhookContext } from '../webhook.ts'
 
-/** Settings of one entry of `spec.credentials.accounts`, read field by field; a mistake names its field. */
+/** Parses one entry of `spec.credentials.accounts`. */
 type SourceParser = (entry: Json, field: string, context: WebhookContext) => ParsedSource
 
 export type ParsedSource =
@@ -12,7 +12,6 @@ export type ParsedSource =
 /** One kind of account source. Adding one is a file and a line in the table. */
 export interface SourceKind {
   readonly kind: string
-  /** The fields that an entry may have, beside `kind`. */
   readonly fields: readonly string[]
   readonly parse: SourceParser
 }

@@ -4,7 +4,7 @@ import { misshapen, PATH_PATTERN, readPath } from '../values.ts'
 import { ownerOf } from './owner.ts'
 import type { ParsedSource, SourceKind } from './source.ts'
 
-/** `{kind: Static, name: default, when: authEnabled}`: one account that every release has, or those with a setting on. */
+/** `{kind: Static, name: default, when: authEnabled}`: one fixed account, optionally behind a setting. */
 export const staticAccount: SourceKind = {
   kind: 'Static',
   fields: ['name', 'owner', 'when'],

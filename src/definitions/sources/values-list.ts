@@ -12,9 +12,9 @@ interface Settings {
 }
 
 /**
- * `{kind: ValuesList, path: accounts, nameField: name}`: a field of each map in the list under a path of the release's
- * values. Without `nameField` the list holds the usernames themselves. `null` is no entry; an entry of another shape is
- * wrong for itself.
+ * `{kind: ValuesList, path: accounts, nameField: name}`: one account for each item of a list in the values.
+ * Without `nameField`, the items are usernames. `null` items are ignored, and a malformed item does not
+ * affect the others.
  */
 export const valuesList: SourceKind = {
   kind: 'ValuesList',
@@ -80,7 +80,7 @@ const nameCause = (field: string, found: unknown) =>
     ? { reason: 'FieldValueRequired', field: `spec.values.${field}`, message: 'must be a username' }
     : shapeCause(field, 'a username', found)
 
-/** Entries without a username too: a password in the clear is one whosever it is. */
+/** Includes entries without a username, because they can still hold a plaintext password. */
 function entriesOf(
   list: readonly unknown[],
   { path, nameField, owner }: Settings,

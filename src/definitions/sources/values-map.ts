@@ -4,7 +4,7 @@ import { misshapen, PATH_PATTERN, readPath, shapeCause } from '../values.ts'
 import { ownerOf } from './owner.ts'
 import type { SourceKind } from './source.ts'
 
-/** `{kind: ValuesMap, path: users}`: the keys of the map under a path of the release's values. `null` is no entry. */
+/** `{kind: ValuesMap, path: users}`: one account for each key of a map in the values, unless it is `null`. */
 export const valuesMap: SourceKind = {
   kind: 'ValuesMap',
   fields: ['path', 'owner'],
@@ -49,7 +49,7 @@ function entriesOf(map: Json, path: string, owner: Owner): SourceAnswer {
   }
 }
 
-/** Whatever else stands at the path: no entries. What the platform writes for its own accounts is its own affair. */
+/** Anything but a map has no entries. Passwords of platform accounts are not reported. */
 const entriesAt =
   (path: string, owner: Owner): NonNullable<BoundSource['entries']> =>
   ({ values, schema }) => {
@@ -71,7 +71,7 @@ const entriesAt =
     )
   }
 
-/** Whether the schema of the map requires a password in this entry: without one the values would be refused. */
+/** Whether the schema requires a password in this entry. */
 function asksForPassword(map: unknown, username: string): boolean {
   const entry = own(own(map, 'properties'), username) ?? own(map, 'additionalProperties')
   return textsOf(own(entry, 'required')).includes('password')

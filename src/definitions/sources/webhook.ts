@@ -6,9 +6,9 @@ import { ownerOf } from './owner.ts'
 import type { SourceKind } from './source.ts'
 
 /**
- * `{kind: Webhook, webhook: {clientConfig, timeoutSeconds, values: [users]}}`: what a server answers. It is sent the
- * values at the listed paths and nothing else of the release. Whatever goes wrong with it fails the source as a whole
- * with `webhook_failed`: half an answer would look like accounts that are gone.
+ * `{kind: Webhook, webhook: {clientConfig, timeoutSeconds, values: [users]}}`: a server lists the accounts.
+ * It receives only the values at the given paths. Any error fails the whole source with `webhook_failed`,
+ * because a partial list would look like removed accounts.
  */
 export const webhookSource: SourceKind = {
   kind: 'Webhook',
@@ -49,7 +49,7 @@ export const webhookSource: SourceKind = {
 const isPaths = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every((path) => typeof path === 'string' && PATH_PATTERN.test(path))
 
-/** By their paths; what is not there is left out. */
+/** Keyed by path. Missing values are omitted. */
 function valuesAt(values: Json, paths: readonly string[]): Reading {
   const found: [string, unknown][] = []
   for (const path of paths) {
@@ -60,7 +60,7 @@ function valuesAt(values: Json, paths: readonly string[]): Reading {
   return { ok: true, value: Object.fromEntries(found) }
 }
 
-/** The accounts of an answer, or what is wrong with it, without a word of it. */
+/** Returns the accounts, or a problem that does not quote the response. */
 function accountsIn(answered: unknown): readonly Declared[] | string {
   if (!Array.isArray(answered)) return 'answered no list of accounts'
   const accounts: Declared[] = []
@@ -72,7 +72,7 @@ function accountsIn(answered: unknown): readonly Declared[] | string {
   return countTenants(accounts) > MAX_ACCOUNTS ? `answered more than ${MAX_ACCOUNTS} accounts` : accounts
 }
 
-/** Of `{name, username?, owner?}`: the username is the name when it is left out. */
+/** Reads `{name, username?, owner?}`. */
 function accountIn(entry: unknown): Declared | string {
   if (!isObject(entry)) return 'answered an account that is no object'
   if (typeof own(entry, 'name') !== 'string') return 'answered an account without a name'
