@@ -2,8 +2,8 @@ import { type Json, own } from '../core/json.ts'
 import { ok, type Result } from '../core/result.ts'
 import type { IssuerConfig } from './authentication-config.ts'
 import type { Caller } from './authenticator.ts'
+import { isCleanName, withAuthenticated } from './authenticator.ts'
 import type { ClaimRules } from './claim-rules.ts'
-import { isCleanName, withAuthenticated } from './identity.ts'
 import { refuse } from './refuse.ts'
 
 type Rules = Pick<IssuerConfig, keyof ClaimRules>

@@ -3,7 +3,7 @@ import { decodeUtf8Value, type HeaderLines, valuesOf } from '../core/headers.ts'
 import { ok, type Result } from '../core/result.ts'
 import { cutBytes } from '../core/text.ts'
 import type { Authenticator, Caller } from './authenticator.ts'
-import { isAnonymous, isCleanName } from './identity.ts'
+import { isAnonymous, isCleanName } from './authenticator.ts'
 import { refuse } from './refuse.ts'
 import type { RequestHeaderConfig } from './request-header.ts'
 

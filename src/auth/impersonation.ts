@@ -1,11 +1,10 @@
 import type { Access } from '../core/failure.ts'
-import type { HeaderLines } from '../core/headers.ts'
-import { ok, type Result } from '../core/result.ts'
+import { decodeUtf8Value, type HeaderLines, valuesOf } from '../core/headers.ts'
+import { fail, ok, type Result } from '../core/result.ts'
+import { cutBytes } from '../core/text.ts'
 import type { CallOptions } from '../k8s/kube.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
-import type { Caller } from './authenticator.ts'
-import { withAuthenticated } from './identity.ts'
-import { type Wanted, wantedBy } from './impersonation-headers.ts'
+import { type Caller, isAnonymous, isCleanName, withAuthenticated } from './authenticator.ts'
 
 /** Fails with `forbidden` unless access is allowed. */
 type Authorize = (caller: Caller, access: Access, options: CallOptions) => Promise<Result<undefined>>
@@ -93,3 +92,99 @@ const groupsOf = ({ namespace }: ServiceAccount): readonly string[] => [
   'system:serviceaccounts',
   `system:serviceaccounts:${namespace}`,
 ]
+
+/** The identity that a request asks to impersonate. Not yet authorized. */
+interface Wanted {
+  readonly username: string
+  readonly uid: string | undefined
+  readonly groups: readonly string[]
+  readonly extra: ReadonlyMap<string, readonly string[]>
+}
+
+const PREFIX = 'impersonate-'
+const USER = 'impersonate-user'
+const UID = 'impersonate-uid'
+const GROUP = 'impersonate-group'
+const EXTRA = 'impersonate-extra-'
+
+/** Each value costs an access review, even for a caller without any permission. */
+const MAX_VALUES = 32
+const MAX_SHOWN_BYTES = 128
+const ASCII = /^[\x20-\x7e]*$/
+
+type Line = HeaderLines['lines'][number]
+
+/**
+ * Reads `Impersonate-User`, `-Uid`, `-Group` and `-Extra-<key>`. Returns undefined if there are none.
+ *
+ * Upstream ignores an empty header, a second user and an unknown header name. We refuse them, because the
+ * caller would act under an identity that it did not intend.
+ */
+function wantedBy({ lines: all, areJoined }: HeaderLines): Result<Wanted | undefined> {
+  const lines = all.filter(([name]) => name.startsWith(PREFIX))
+  if (lines.length === 0) return ok(undefined)
+  const unknown = lines.find(([name]) => !isKnown(name))
+  if (unknown !== undefined) return fail({ reason: 'impersonation_unknown', header: shown(unknown[0]) })
+  if (lines.length > MAX_VALUES) return malformed(`more than ${MAX_VALUES} impersonation headers`)
+  const read: Line[] = []
+  for (const line of lines) {
+    const value = readValue(line, areJoined)
+    if (!value.ok) return value
+    read.push([line[0], value.value])
+  }
+  return wantedIn({ lines: read, areJoined: false })
+}
+
+function wantedIn(headers: HeaderLines): Result<Wanted> {
+  const groups = valuesOf(headers, GROUP)
+  const [username, ...otherUsers] = valuesOf(headers, USER)
+  const [uid, ...otherUids] = valuesOf(headers, UID)
+  if (username === undefined) return malformed(`impersonation without ${USER}`)
+  if (otherUsers.length > 0) return malformed(`${USER} may be given only once`)
+  if (otherUids.length > 0) return malformed(`${UID} may be given only once`)
+  if (isAnonymous({ username, groups })) return malformed('the anonymous user cannot be impersonated')
+  const extra = extraIn(headers)
+  return extra.ok ? ok({ username, uid, groups, extra: extra.value }) : extra
+}
+
+const isKnown = (name: string): boolean => [USER, UID, GROUP].includes(name) || name.startsWith(EXTRA)
+
+/** Decodes a header's value, and refuses an ambiguous one. */
+function readValue([name, value]: Line, areJoined: boolean): Result<string> {
+  if (value === '') return malformed(`${shown(name)} is empty`)
+  if (areJoined && value.includes(',')) {
+    return malformed(`${shown(name)} is repeated, or has a comma: this runtime cannot tell the two apart`)
+  }
+  if (areJoined && !ASCII.test(value)) {
+    return malformed(`${shown(name)} is not ASCII: its encoding is ambiguous in this runtime`)
+  }
+  const text = decodeUtf8Value(value)
+  if (text === undefined) return malformed(`${shown(name)} is not valid UTF-8`)
+  if (!isCleanName(text)) return malformed(`${shown(name)} has surrounding white space or control characters`)
+  return ok(text)
+}
+
+function extraIn({ lines }: HeaderLines): Result<Wanted['extra']> {
+  const extra = new Map<string, readonly string[]>()
+  for (const [name, value] of lines) {
+    if (!name.startsWith(EXTRA)) continue
+    const key = decodeKey(name.slice(EXTRA.length))
+    if (key === undefined) return malformed(`${shown(name)} has an empty or malformed key`)
+    extra.set(key, [...(extra.get(key) ?? []), value])
+  }
+  return ok(extra)
+}
+
+/** Upstream keeps a key with a broken escape as it is. We refuse it as ambiguous. */
+function decodeKey(encoded: string): string | undefined {
+  try {
+    const key = decodeURIComponent(encoded)
+    return key !== '' && isCleanName(key) ? key : undefined
+  } catch {
+    return undefined
+  }
+}
+
+const shown = (name: string): string => cutBytes(name, MAX_SHOWN_BYTES)
+
+const malformed = (message: string) => fail({ reason: 'request_malformed', message })

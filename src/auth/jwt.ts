@@ -3,13 +3,12 @@ import type { Deps } from '../core/deps.ts'
 import type { Get } from '../core/http.ts'
 import { type Json, textAt } from '../core/json.ts'
 import { ok, type Result } from '../core/result.ts'
-import { askForAudience } from './audience-hint.ts'
 import type { IssuerConfig } from './authentication-config.ts'
 import type { Authenticator, Caller } from './authenticator.ts'
 import { callerFrom } from './claims.ts'
 import { withoutSlash } from './issuer-url.ts'
 import { createKeySet, type KeySet, type Keys } from './key-set.ts'
-import { refuse } from './refuse.ts'
+import { askForAudience, refuse } from './refuse.ts'
 
 export interface JwtAuthenticatorOptions extends Pick<Deps, 'now' | 'log'> {
   readonly issuers: readonly IssuerConfig[]

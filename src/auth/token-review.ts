@@ -4,10 +4,9 @@ import { textAt } from '../core/json.ts'
 import { ok, type Result } from '../core/result.ts'
 import { cutBytes } from '../core/text.ts'
 import type { Kube, TokenReviewStatus } from '../k8s/kube.ts'
-import { askForAudience, askForServiceAccountToken, audiencesOf } from './audience-hint.ts'
 import type { Authenticator, Caller } from './authenticator.ts'
-import { isAnonymous, isCleanName, withAuthenticated } from './identity.ts'
-import { refuse } from './refuse.ts'
+import { isAnonymous, isCleanName, withAuthenticated } from './authenticator.ts'
+import { askForAudience, askForServiceAccountToken, audiencesOf, refuse } from './refuse.ts'
 
 export interface TokenReviewAuthenticatorOptions extends Pick<Deps, 'log'> {
   readonly kube: Pick<Kube, 'reviewToken'>

@@ -1,13 +1,13 @@
 import type { Failure } from '../core/failure.ts'
 import { ok, type Result } from '../core/result.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
-import { accountsOf } from './accounts-of.ts'
-import { readBefore } from './before.ts'
-import { carryOver, type Found, type Outcome, settledOutcome } from './carry-over.ts'
-import type { Converted, Convertible, ConvertOptions, ConvertServices } from './convertible.ts'
-import { hasAppliedPasswords, hasLastApplied } from './leftovers.ts'
-import { findFree } from './migrated-secret.ts'
+import { convertPasswords, type Found, type Outcome, settledOutcome } from './convert-passwords.ts'
+import { hasAppliedPasswords, hasLastApplied } from './find-plaintext.ts'
+import { readLegacySecret } from './legacy-secret.ts'
+import { readSecretState } from './migrated-secret.ts'
 import type { Note } from './notes.ts'
+import type { Converted, Convertible, ConvertOptions, ConvertServices } from './releases.ts'
+import { accountsOf } from './releases.ts'
 
 /** `checked` holds passwords. It is separate from `converted`, so that it is not printed by mistake. */
 export interface Conversion {
@@ -32,47 +32,47 @@ export async function convertRelease(
   const { accounts, skips } = await accountsOf(of, of.release)
   const found: Found[] = []
   for (const account of accounts) {
-    const free = await findFree(services, of, account, options)
-    if (!free.ok) return free
-    found.push({ account, free: free.value })
+    const state = await readSecretState(services, of, account, options)
+    if (!state.ok) return state
+    found.push({ account, state: state.value })
   }
-  const held = found.flatMap(({ free }) => (free.is === 'held' ? [free.skip] : []))
-  const before = found.some(needsBefore) ? await readBefore(services, of, options) : ok(undefined)
-  if (!before.ok) return before
-  const settled = await Promise.all(found.map((each) => settledOutcome(of, before.value, each)))
-  const todo = found.filter(({ free }) => free.is === 'absent' || free.is === 'unissued')
-  const carried = await carryOver(services, of, { todo, before: before.value }, options)
+  const held = found.flatMap(({ state }) => (state.is === 'held' ? [state.skip] : []))
+  const legacy = found.some(needsLegacySecret) ? await readLegacySecret(services, of, options) : ok(undefined)
+  if (!legacy.ok) return legacy
+  const settled = await Promise.all(found.map((each) => settledOutcome(of, legacy.value, each)))
+  const todo = found.filter(({ state }) => state.is === 'absent' || state.is === 'unissued')
+  const carried = await convertPasswords(services, of, { todo, legacy: legacy.value }, options)
   if (!carried.ok) return carried
   const outcomes = [...settled, ...carried.value]
   return ok({
     converted: {
       accounts: outcomes.flatMap(({ converted }) => converted ?? []),
       skips: [...skips, ...held, ...outcomes.flatMap((outcome) => outcome.skips ?? [])],
-      notes: notesOf(of, todo.length > 0 ? before.value : undefined, outcomes),
+      notes: notesOf(of, todo.length > 0 ? legacy.value : undefined, outcomes),
     },
     checked: new Map(outcomes.flatMap(({ checked }) => (checked === undefined ? [] : [checked]))),
   })
 }
 
-const needsBefore = ({ free }: Found): boolean =>
-  free.is === 'absent' || free.is === 'unissued' || (free.is === 'settled' && free.migrated !== undefined)
+const needsLegacySecret = ({ state }: Found): boolean =>
+  state.is === 'absent' || state.is === 'unissued' || (state.is === 'settled' && state.migrated !== undefined)
 
 function notesOf(
   { rules, release }: Convertible,
-  before: StoredSecret | undefined,
+  legacy: StoredSecret | undefined,
   outcomes: readonly Outcome[],
 ): readonly Note[] {
   const { name } = release.metadata
   return [
-    ...(before !== undefined && hasLastApplied(before)
-      ? [{ is: 'LastApplied', secret: before.metadata.name } as const]
+    ...(legacy !== undefined && hasLastApplied(legacy)
+      ? [{ is: 'LastApplied', secret: legacy.metadata.name } as const]
       : []),
     ...(hasAppliedPasswords(rules, release) ? [{ is: 'ReleaseLastApplied', release: name } as const] : []),
     ...outcomes.flatMap(({ note }) => note ?? []),
   ]
 }
 
-export const isPassing = ({ reason }: Failure): boolean =>
+export const isTransient = ({ reason }: Failure): boolean =>
   reason === 'kube_overloaded' ||
   reason === 'kube_timeout' ||
   reason === 'kube_unreachable' ||

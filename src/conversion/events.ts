@@ -1,4 +1,6 @@
+import type { Deps } from '../core/deps.ts'
 import { regardingRelease } from '../credentials/events.ts'
+import type { Kube } from '../k8s/kube.ts'
 import type { HelmRelease, KubeEvent } from '../k8s/objects.ts'
 import { type CauseName, hintOf, type Skip } from './causes.ts'
 
@@ -19,4 +21,14 @@ function noteOf(cause: CauseName, same: readonly Skip[]): string {
   const named = same.slice(0, NAMED).map(({ message }) => message)
   const more = same.length > NAMED ? `; and ${same.length - NAMED} more` : ''
   return `${cause}: ${named.join('; ')}${more}; ${hintOf(cause)}`
+}
+
+/** Does not retry: the next run reports the same state again. */
+export async function sendEvent(
+  { createEvent }: Pick<Kube, 'createEvent'>,
+  { now, log }: Pick<Deps, 'now' | 'log'>,
+  event: KubeEvent,
+): Promise<void> {
+  const sent = await createEvent(event, now())
+  if (!sent.ok) log('warn', 'event_lost', { reason: event.reason, failure: sent.failure.reason })
 }

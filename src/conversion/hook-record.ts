@@ -3,14 +3,23 @@ import { inTurns } from '../core/in-turns.ts'
 import { isSameJson } from '../core/json.ts'
 import { type Failed, ok, type Result } from '../core/result.ts'
 import { toTimestamp } from '../core/text.ts'
+import type { NamedAccount } from '../credentials/declared.ts'
 import type { CallOptions } from '../k8s/kube.ts'
 import { isHookCause, type Skip } from './causes.ts'
-import { chartVersionOf } from './chart-version.ts'
-import type { ConvertServices } from './convertible.ts'
-import { isOfSwitchedChart } from './new-release.ts'
-import { isRecordKey, type RecordedRelease, recordedOnce, shortSkips, withSkips } from './record.ts'
+import { writtenIn } from './find-plaintext.ts'
+import { encodedIn, readLegacySecret } from './legacy-secret.ts'
+import { readSecretState } from './migrated-secret.ts'
+import {
+  chartVersionOf,
+  isRecordKey,
+  type RecordedRelease,
+  recordedOnce,
+  shortSkips,
+  withSkips,
+} from './record.ts'
 import { type ConversionRecord, changeRecord, type EntryChange, type RecordPlace } from './record-store.ts'
-import type { KindRelease } from './releases.ts'
+import { accountsOf, type Convertible, type ConvertServices, type KindRelease } from './releases.ts'
+import { readableBy } from './switched.ts'
 
 interface Services extends RecordPlace {
   readonly deps: Pick<Deps, 'now'>
@@ -62,7 +71,7 @@ async function switchedOf(
   let failed: Failed | undefined
   const each = async (of: KindRelease) => {
     if (failed !== undefined) return
-    const found = await isOfSwitchedChart(services, of, call)
+    const found = await usesNewChart(services, of, call)
     if (!found.ok) failed = found
     else if (found.value) switched.add(of)
   }
@@ -106,3 +115,47 @@ function leftOut(
   const ofJob = skipped.filter(({ cause }) => !isHookCause(cause))
   return isSame ? current : withSkips(current, skips, at, ofJob)
 }
+
+/** The hook checks only the label, not definitions or Roles. */
+const NO_ROUTES = { definitions: [], roles: [] }
+
+/**
+ * Whether a release already uses the new chart: every tenant account has an account Secret and no plaintext
+ * password. The job would wait in vain for such a release to switch. Returns false when in doubt: the release
+ * has no tenant accounts, has no chart version yet, or cannot be read. Fails only if our credentials are
+ * refused.
+ */
+async function usesNewChart(
+  services: ConvertServices,
+  of: Convertible,
+  call: CallOptions,
+): Promise<Result<boolean>> {
+  const { release, rules } = of
+  if (chartVersionOf(release) === '' || writtenIn(rules, release).length > 0) return ok(false)
+  const { accounts, skips } = await accountsOf(of, release)
+  if (accounts.length === 0 || skips.length > 0) return ok(false)
+  const before = await readLegacySecret(services, of, call)
+  if (!before.ok) return inDoubt(before)
+  const secret = before.value
+  if (accounts.some(({ username }) => encodedIn(of, secret, username) !== '')) return ok(false)
+  if (secret !== undefined && readableBy(secret, release, NO_ROUTES) !== undefined) return ok(false)
+  return haveSecrets(services, of, accounts, call)
+}
+
+/** Seeds count, because an application created with the new chart starts with them. */
+async function haveSecrets(
+  services: ConvertServices,
+  of: Convertible,
+  accounts: readonly NamedAccount[],
+  call: CallOptions,
+): Promise<Result<boolean>> {
+  for (const account of accounts) {
+    const state = await readSecretState(services, of, account, call)
+    if (!state.ok) return inDoubt(state)
+    if (state.value.is !== 'settled' && state.value.is !== 'unissued') return ok(false)
+  }
+  return ok(true)
+}
+
+const inDoubt = (failed: Failed): Result<boolean> =>
+  failed.failure.reason === 'kube_unauthenticated' ? failed : ok(false)

@@ -3,19 +3,15 @@ import type { Failure } from '../core/failure.ts'
 import { inTurns } from '../core/in-turns.ts'
 import { ok, type Result } from '../core/result.ts'
 import type { Kube } from '../k8s/kube.ts'
-import type { KubeEvent } from '../k8s/objects.ts'
 import { hintOf, skip } from './causes.ts'
-import { chartVersionOf } from './chart-version.ts'
-import { convertRelease, isPassing } from './convert-release.ts'
-import type { Converted } from './convertible.ts'
+import { convertRelease, isTransient } from './convert-release.ts'
 import type { ConvertedKind } from './definitions.ts'
-import { skipEvents } from './events.ts'
+import { sendEvent, skipEvents } from './events.ts'
 import { recordReleases, recordSkips } from './hook-record.ts'
 import { wordsOfNote } from './notes.ts'
-import type { RecordedRelease } from './record.ts'
+import { chartVersionOf, type RecordedRelease } from './record.ts'
 import { type ConversionRecord, type RecordPlace, readRecord } from './record-store.ts'
-import { watchRefusals } from './refusals.ts'
-import { type KindRelease, listReleases } from './releases.ts'
+import { type Converted, type ConvertServices, type KindRelease, listReleases } from './releases.ts'
 
 export interface HookServices extends RecordPlace {
   readonly kube: Pick<
@@ -66,15 +62,15 @@ export async function hook(services: HookServices, options: HookOptions): Promis
   const { signal, dryRun } = options
   const call = signal === undefined ? {} : { signal }
   const self = await services.kube.whoAmI(call)
-  if (!self.ok) return unbegun('ask who we are', self.failure, signal)
+  if (!self.ok) return failedToStart('ask who we are', self.failure, signal)
   const listed = await listReleases(services.kube, options.kinds, options.namespace, call)
-  if (!listed.ok) return unbegun('list HelmReleases', listed.failure, signal)
+  if (!listed.ok) return failedToStart('list HelmReleases', listed.failure, signal)
   const known = await readRecord(services, call)
-  if (!known.ok) return unbegun('read the record', known.failure, signal)
+  if (!known.ok) return failedToStart('read the record', known.failure, signal)
   const { releases: recorded, unreadable } = known.value
   if (unreadable.length > 0) return { is: 'unreadable', keys: unreadable }
   const opened = dryRun ? ok(undefined) : await recordReleases(services, listed.value, recorded, options)
-  if (!opened.ok) return unbegun('write the record', opened.failure, signal)
+  if (!opened.ok) return failedToStart('write the record', opened.failure, signal)
   const { kube, always } = watchRefusals(services.kube)
   const all = { ...services, kube }
   const done = await convertAll(all, listed.value, recorded, { ...options, by: self.value })
@@ -95,7 +91,7 @@ export async function hook(services: HookServices, options: HookOptions): Promis
 const failed = (what: string, failure: Failure): HookOutcome => ({ is: 'failed', what, failure })
 
 /** A failure after the signal fired counts as an interruption. */
-const unbegun = (what: string, failure: Failure, signal: AbortSignal | undefined): HookOutcome =>
+const failedToStart = (what: string, failure: Failure, signal: AbortSignal | undefined): HookOutcome =>
   signal?.aborted ? { is: 'interrupted', releases: [], total: 0 } : failed(what, failure)
 
 type Recorded = ConversionRecord['releases']
@@ -165,17 +161,17 @@ async function convertOne(
   const converted = await convertRelease(services, of, options)
   if (converted.ok) return ok({ ...about, ...converted.value.converted, isDone: false })
   const { failure } = converted
-  if (isPassing(failure) && tries < MAX_TRIES) {
+  if (isTransient(failure) && tries < MAX_TRIES) {
     await services.wait(waitAfter(failure, tries))
     return convertOne(services, of, recorded, options, tries + 1)
   }
-  if (isOfFleet(failure)) return converted
+  if (isFatal(failure)) return converted
   const skips = [skip('ReadFailed', `release ${JSON.stringify(name)}`, failure.reason)]
   return ok({ ...about, ...nothing, skips, isDone: false })
 }
 
 /** Our credentials are refused, or an admission plug-in alters what we write. */
-const isOfFleet = ({ reason }: Failure): boolean =>
+const isFatal = ({ reason }: Failure): boolean =>
   reason === 'kube_unauthenticated' || reason === 'value_altered'
 
 const waitAfter = (failure: Failure, tries: number): number =>
@@ -209,12 +205,34 @@ async function tell(
   for (const event of skipEvents(release, hooked.skips)) await sendEvent(kube, deps, event)
 }
 
-/** Does not retry: the next run reports the same state again. */
-export async function sendEvent(
-  { createEvent }: Pick<Kube, 'createEvent'>,
-  { now, log }: Pick<Deps, 'now' | 'log'>,
-  event: KubeEvent,
-): Promise<void> {
-  const sent = await createEvent(event, now())
-  if (!sent.ok) log('warn', 'event_lost', { reason: event.reason, failure: sent.failure.reason })
+type SecretCalls = ConvertServices['kube']
+
+/**
+ * Wraps the Secret calls. `always` returns a failure if every read, or every write, was forbidden. That
+ * points to our RBAC or a platform policy, not to one tenant.
+ */
+function watchRefusals<Calls extends SecretCalls>(
+  kube: Calls,
+): { readonly kube: Calls; readonly always: () => Failure | undefined } {
+  const reads = counter()
+  const writes = counter()
+  const watched: SecretCalls = {
+    getSecret: async (...given) => reads.see(await kube.getSecret(...given)),
+    createSecret: async (...given) => writes.see(await kube.createSecret(...given)),
+    updateSecret: async (...given) => writes.see(await kube.updateSecret(...given)),
+  }
+  return { kube: { ...kube, ...watched }, always: () => reads.always() ?? writes.always() }
+}
+
+function counter() {
+  let refused: Failure | undefined
+  let wentThrough = false
+  return {
+    see: <T>(result: Result<T>): Result<T> => {
+      if (!result.ok && result.failure.reason === 'kube_forbidden') refused = result.failure
+      else wentThrough = true
+      return result
+    },
+    always: () => (wentThrough ? undefined : refused),
+  }
 }

@@ -3,7 +3,7 @@ import type { Webhooks } from '../definitions/webhook.ts'
 import type { ConversionKube } from '../k8s/conversion-kube.ts'
 import type { Kube } from '../k8s/kube.ts'
 import type { FileDefinition } from './definitions.ts'
-import type { Looked } from './job-look.ts'
+import type { Looked } from './job-poll.ts'
 import type { PassServices } from './job-release.ts'
 import type { RecordPlace } from './record-store.ts'
 

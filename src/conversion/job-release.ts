@@ -2,18 +2,18 @@ import { ok, type Result } from '../core/result.ts'
 import { applicationOf } from '../credentials/application.ts'
 import { resolveDeclared } from '../definitions/resolve.ts'
 import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
-import { readBefore } from './before.ts'
 import { type Skip, skip } from './causes.ts'
-import { chartVersionOf } from './chart-version.ts'
-import { clearSecret, clearValues } from './clear.ts'
+import { clearSecret, clearValues } from './clear-plaintext.ts'
 import { type Conversion, convertRelease } from './convert-release.ts'
-import type { Converted, Convertible } from './convertible.ts'
 import type { ConvertedKind } from './definitions.ts'
-import { type Known, keysLeft, notesOfKept, withoutPasswords } from './leftovers.ts'
+import { type Known, keysLeft, notesOfKept, withoutPasswords } from './find-plaintext.ts'
+import { readLegacySecret } from './legacy-secret.ts'
 import { notesOfRotated, platformAccounts, rotatePlatform } from './platform-passwords.ts'
 import type { RecordedRelease } from './record.ts'
+import { chartVersionOf } from './record.ts'
+import type { Converted, Convertible } from './releases.ts'
 import type { RotationServices } from './rotate/rotator.ts'
-import { dropStaleMark, isElsewhere, isOurs } from './rotate/suspension.ts'
+import { dropStaleMark, isOurs, isSuspendedElsewhere } from './rotate/suspension.ts'
 import { aboutOf, hasSwitched, type ReadableServices, recheckHeld, stillReadable } from './switched.ts'
 
 export interface PassServices extends RotationServices, ReadableServices {
@@ -42,7 +42,7 @@ export interface PassOptions {
 }
 
 /** What the job did to a release, or would do in a dry run. */
-export interface Jobbed extends Converted {
+export interface JobReport extends Converted {
   /** The current version, not the recorded one. */
   readonly chartVersion: string
   /** How many plaintext passwords were removed from the values. */
@@ -58,9 +58,9 @@ export interface Jobbed extends Converted {
 
 export type Pass =
   /** Finished, apart from any skips. */
-  | { readonly is: 'passed'; readonly release: HelmRelease; readonly jobbed: Jobbed }
+  | { readonly is: 'passed'; readonly release: HelmRelease; readonly report: JobReport }
   /** The chart has not switched. Only the first pass has a report. */
-  | { readonly is: 'waiting'; readonly release: HelmRelease; readonly jobbed: Jobbed | undefined }
+  | { readonly is: 'waiting'; readonly release: HelmRelease; readonly report: JobReport | undefined }
   | { readonly is: 'gone' }
   /** The recorded release is gone, and another one has its name. */
   | { readonly is: 'replaced'; readonly release: HelmRelease }
@@ -94,26 +94,26 @@ async function passFound(
   options: PassOptions,
 ): Promise<Result<Pass>> {
   const { by, dryRun } = options
-  const nothing: Jobbed = { ...NOTHING, chartVersion: chartVersionOf(release) }
+  const nothing: JobReport = { ...NOTHING, chartVersion: chartVersionOf(release) }
   const application = applicationOf(release)
   if (of.kind === undefined || application === undefined) {
     const skips = [skip('DefinitionMissing', aboutOf(release), of.recorded.kind)]
-    return ok({ is: 'passed', release, jobbed: { ...nothing, skips } })
+    return ok({ is: 'passed', release, report: { ...nothing, skips } })
   }
   const isSwitched = hasSwitched(release, of.recorded)
-  const waits = !isSwitched && !isElsewhere(release)
-  if (waits && !options.isFirst) return ok({ is: 'waiting', release, jobbed: undefined })
+  const waits = !isSwitched && !isSuspendedElsewhere(release)
+  if (waits && !options.isFirst) return ok({ is: 'waiting', release, report: undefined })
   // Do not wait for the switch: the new chart may delete the legacy passwords.
   const convertible: Convertible = { release, application, ...of.kind }
   const conversion = await convertRelease(services, convertible, { by, dryRun })
   if (!conversion.ok) return conversion
-  const jobbed: Jobbed = { ...nothing, ...conversion.value.converted }
-  if (waits) return ok({ is: 'waiting', release, jobbed })
-  if (isElsewhere(release)) {
-    return ok(passed(release, jobbed, skip('SuspendedElsewhere', aboutOf(release))))
+  const report: JobReport = { ...nothing, ...conversion.value.converted }
+  if (waits) return ok({ is: 'waiting', release, report })
+  if (isSuspendedElsewhere(release)) {
+    return ok(passed(release, report, skip('SuspendedElsewhere', aboutOf(release))))
   }
   const { checked } = conversion.value
-  return settle(services, { ...convertible, recorded: of.recorded, checked }, jobbed, options)
+  return settle(services, { ...convertible, recorded: of.recorded, checked }, report, options)
 }
 
 export const NOTHING = {
@@ -126,51 +126,51 @@ export const NOTHING = {
   isSecretDeleted: false,
   rotated: [],
   notRotated: [],
-} as const satisfies Jobbed
+} as const satisfies JobReport
 
-const passed = (release: HelmRelease, jobbed: Jobbed, ...skips: readonly Skip[]): Pass => ({
+const passed = (release: HelmRelease, report: JobReport, ...skips: readonly Skip[]): Pass => ({
   is: 'passed',
   release,
-  jobbed: { ...jobbed, skips: [...jobbed.skips, ...skips] },
+  report: { ...report, skips: [...report.skips, ...skips] },
 })
 
 /** Removes plaintext passwords, and rotates the platform passwords that tenants could read. */
 async function settle(
   services: PassServices,
   of: Convertible & Pick<JobRelease, 'recorded'> & Pick<Conversion, 'checked'>,
-  jobbed: Jobbed,
+  report: JobReport,
   options: PassOptions,
 ): Promise<Result<Pass>> {
   const { release, rules } = of
-  const before = await readBefore(services, of, {})
+  const before = await readLegacySecret(services, of, {})
   if (!before.ok) return before
   const open = await stillReadable(services, before.value, release)
   if (!open.ok) return open
-  if (open.value !== undefined) return ok(passed(release, jobbed, open.value))
+  if (open.value !== undefined) return ok(passed(release, report, open.value))
   const declared = await resolveDeclared(rules, release)
-  const known = { ...of, kind: of.application.kind, declared, converted: namesIn(jobbed) }
+  const known = { ...of, kind: of.application.kind, declared, converted: namesIn(report) }
   return options.dryRun
-    ? ok(planned(known, before.value, jobbed))
-    : clear(services, known, { jobbed, before: before.value }, options)
+    ? ok(planned(known, before.value, report))
+    : clear(services, known, { report, before: before.value }, options)
 }
 
-const namesIn = ({ accounts }: Jobbed): ReadonlySet<string> =>
+const namesIn = ({ accounts }: JobReport): ReadonlySet<string> =>
   new Set(accounts.map(({ username }) => username))
 
 type KnownRelease = Known & Convertible & Pick<JobRelease, 'recorded'>
 
-const withRotated = (jobbed: Jobbed, kind: string, rotated: readonly string[]): Jobbed => ({
-  ...jobbed,
+const withRotated = (report: JobReport, kind: string, rotated: readonly string[]): JobReport => ({
+  ...report,
   rotated,
-  notes: [...jobbed.notes, ...notesOfRotated(kind, rotated)],
+  notes: [...report.notes, ...notesOfRotated(kind, rotated)],
 })
 
-function planned(known: KnownRelease, secret: StoredSecret | undefined, jobbed: Jobbed): Pass {
+function planned(known: KnownRelease, secret: StoredSecret | undefined, report: JobReport): Pass {
   const { keys = [], isAll = false } = secret === undefined ? {} : keysLeft(secret, known)
   const { due, notRotated } = platformAccounts(isAll ? undefined : secret, known)
   const plan = {
-    ...jobbed,
-    notes: [...jobbed.notes, ...notesOfKept(known, secret)],
+    ...report,
+    notes: [...report.notes, ...notesOfKept(known, secret)],
     passwords: withoutPasswords(known.rules, known.release, known.converted).length,
     keys,
     isSecretDeleted: isAll,
@@ -182,7 +182,7 @@ function planned(known: KnownRelease, secret: StoredSecret | undefined, jobbed: 
 async function clear(
   services: PassServices,
   known: KnownRelease,
-  { jobbed, before }: { readonly jobbed: Jobbed; readonly before: StoredSecret | undefined },
+  { report, before }: { readonly report: JobReport; readonly before: StoredSecret | undefined },
   options: PassOptions,
 ): Promise<Result<Pass>> {
   const { release, rules } = known
@@ -193,8 +193,8 @@ async function clear(
   if (!cleared.ok) return cleared
   const { keys, isDeleted, secret } = cleared.value
   const { rotatable, notRotated } = platformAccounts(secret, known)
-  const notes = [...jobbed.notes, ...notesOfKept(known, secret)]
-  const done = { ...jobbed, notes, passwords: passwords.value, keys, isSecretDeleted: isDeleted, notRotated }
+  const notes = [...report.notes, ...notesOfKept(known, secret)]
+  const done = { ...report, notes, passwords: passwords.value, keys, isSecretDeleted: isDeleted, notRotated }
   if (rotatable.length === 0 && !isOurs(release)) return ok(passed(release, done))
   const { signal, timeoutMs } = options
   const patience = { deadline: services.deps.now() + timeoutMs, ...(signal && { signal }) }

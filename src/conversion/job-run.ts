@@ -1,11 +1,15 @@
 import type { Failure } from '../core/failure.ts'
 import { inTurns } from '../core/in-turns.ts'
+import type { Result } from '../core/result.ts'
+import { toTimestamp } from '../core/text.ts'
 import type { Kube } from '../k8s/kube.ts'
-import { type Look, type Looked, type LookServices, lookAt } from './job-look.ts'
+import { isHookCause, type Skip } from './causes.ts'
 import type { JobbedRelease, JobOptions, JobServices } from './job-options.ts'
-import { recordResults } from './job-record.ts'
+import { type Looked, type Poll, type PollServices, pollRelease } from './job-poll.ts'
 import type { JobRelease, PassServices } from './job-release.ts'
 import { tellResult } from './job-tell.ts'
+import { type RecordedRelease, withSkips } from './record.ts'
+import { changeRecord, type EntryChange } from './record-store.ts'
 
 interface Run {
   readonly releases: readonly JobbedRelease[]
@@ -36,23 +40,23 @@ export async function runAll(
   const stop = new AbortController()
   const signal = options.signal === undefined ? stop.signal : AbortSignal.any([options.signal, stop.signal])
   const ledger = createLedger(services, options, releases.length)
-  const looking: LookServices = { ...services, definitions: recentDefinitions(services) }
+  const polling: PollServices = { ...services, definitions: recentDefinitions(services) }
   let fatal: Fatal | undefined
   const end = (problem: Fatal | undefined) => {
     fatal ??= problem
     if (fatal !== undefined) stop.abort()
   }
 
-  let left: readonly Look[] = releases.map((of) => ({ of, tries: 0 }))
+  let left: readonly Poll[] = releases.map((of) => ({ of, tries: 0 }))
   while (left.length > 0 && !signal.aborted) {
-    const again: Look[] = []
-    const each = async (look: Look) => {
-      const next = await lookAt(looking, look, { ...options, signal })
-      if (next.is === 'again') again.push(next.look)
+    const again: Poll[] = []
+    const each = async (poll: Poll) => {
+      const next = await pollRelease(polling, poll, { ...options, signal })
+      if (next.is === 'again') again.push(next.poll)
       if (next.is === 'fatal') end({ what: 'call the Kubernetes API', failure: next.failure })
       if (next.is !== 'looked') return
-      await tellResult(services, look.of, next, options.dryRun)
-      end(await ledger.add(look.of, next.looked))
+      await tellResult(services, poll.of, next, options.dryRun)
+      end(await ledger.add(poll.of, next.looked))
     }
     await inTurns(left, options.concurrency, each, signal)
     end(await ledger.write())
@@ -99,5 +103,42 @@ function recentDefinitions({ kube, deps }: JobServices): PassServices['definitio
     const listed = await kept.listed
     if (!listed.ok) kept = undefined
     return listed
+  }
+}
+
+export interface JobResult {
+  /** `gone`: the release no longer exists. */
+  readonly is: 'looked' | 'gone'
+  readonly skips: readonly Skip[]
+  readonly notRotated: readonly string[]
+  /** The accounts were converted again, so these skips replace the hook's. */
+  readonly isConverted: boolean
+}
+
+function recordResults(
+  services: JobServices,
+  results: readonly { readonly of: JobRelease; readonly result: JobResult }[],
+): Promise<Result<undefined>> {
+  const at = toTimestamp(services.deps.now())
+  const changes = new Map<string, EntryChange>()
+  for (const { of, result } of results) {
+    // Another release of this name may have been recorded in the meantime.
+    changes.set(of.key, (current) =>
+      current?.uid === of.recorded.uid ? entryOf(current, result, at) : current,
+    )
+  }
+  return changeRecord(services, changes)
+}
+
+function entryOf(current: RecordedRelease, result: JobResult, at: string): RecordedRelease | undefined {
+  const { is, skips, notRotated, isConverted } = result
+  if (is === 'gone') return undefined
+  const { done: _done, notRotated: _before, skipped = [], ...rest } = current
+  const kept = isConverted ? [] : skipped.filter(({ cause }) => isHookCause(cause))
+  const entry = withSkips(rest, skips, at, kept)
+  return {
+    ...entry,
+    ...(entry.skipped === undefined ? { done: current.done ?? at } : {}),
+    ...(notRotated.length === 0 ? {} : { notRotated }),
   }
 }

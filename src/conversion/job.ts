@@ -2,7 +2,7 @@ import type { Failure } from '../core/failure.ts'
 import { ok } from '../core/result.ts'
 import type { Skip } from './causes.ts'
 import type { ConvertedKind } from './definitions.ts'
-import { kindsOfRecord } from './job-kinds.ts'
+import { kindsOfRecord } from './definitions.ts'
 import type { JobbedRelease, JobOptions, JobServices } from './job-options.ts'
 import type { JobRelease } from './job-release.ts'
 import { runAll } from './job-run.ts'
@@ -35,7 +35,7 @@ interface RecordedSkipOf extends Skip {
 const failed = (what: string, failure: Failure): JobOutcome => ({ is: 'failed', what, failure })
 
 /** A failure after the signal fired counts as an interruption. */
-const unbegun = (what: string, failure: Failure, signal: AbortSignal | undefined): JobOutcome =>
+const failedToStart = (what: string, failure: Failure, signal: AbortSignal | undefined): JobOutcome =>
   signal?.aborted
     ? { is: 'interrupted', releases: [], total: 0, doneBefore: 0, elsewhere: 0, skipped: [] }
     : failed(what, failure)
@@ -50,13 +50,13 @@ export async function job(services: JobServices, options: JobOptions): Promise<J
   const { signal, dryRun } = options
   const call = signal === undefined ? {} : { signal }
   const self = await services.kube.whoAmI(call)
-  if (!self.ok) return unbegun('ask who we are', self.failure, signal)
+  if (!self.ok) return failedToStart('ask who we are', self.failure, signal)
   const known = await readRecord(services, call)
-  if (!known.ok) return unbegun('read the record', known.failure, signal)
+  if (!known.ok) return failedToStart('read the record', known.failure, signal)
   const { releases: recorded, unreadable } = known.value
   if (unreadable.length > 0) return { is: 'unreadable', keys: unreadable }
   const inCluster = await services.kube.listDefinitions(call)
-  if (!inCluster.ok) return unbegun('list the definitions', inCluster.failure, signal)
+  if (!inCluster.ok) return failedToStart('list the definitions', inCluster.failure, signal)
   const chosen = chosenOf(recorded, options.namespace)
   const todo = chosen.filter(isOpen)
   const elsewhere = chosenOf(recorded, undefined).filter(isOpen).length - todo.length

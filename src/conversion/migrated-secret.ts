@@ -15,10 +15,10 @@ import { credentialNameOf } from '../credentials/naming.ts'
 import { type AccountRecord, addEntry, type HistoryEntry } from '../credentials/record.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { type Skip, skip } from './causes.ts'
-import type { Convertible, ConvertOptions, ConvertServices } from './convertible.ts'
+import type { Convertible, ConvertOptions, ConvertServices } from './releases.ts'
 
 /** The state of an account's Secret. */
-export type Free =
+export type SecretState =
   | { readonly is: 'absent' }
   /** A seed that was never minted: nobody knows its password. */
   | { readonly is: 'unissued'; readonly secret: StoredSecret; readonly history: readonly HistoryEntry[] }
@@ -36,25 +36,25 @@ export interface MigratedSecret {
   readonly history: readonly HistoryEntry[]
 }
 
-type Written = MigratedSecret | Extract<Free, { is: 'settled' | 'held' }>
+type Written = MigratedSecret | Extract<SecretState, { is: 'settled' | 'held' }>
 
 /** Limits the retries after a race, for example with a mint. */
 const MAX_TRIES = 5
 
-export async function findFree(
+export async function readSecretState(
   services: ConvertServices,
   of: Convertible,
   account: NamedAccount,
   { signal }: Pick<ConvertOptions, 'signal'>,
-): Promise<Result<Free>> {
+): Promise<Result<SecretState>> {
   const holder = await readHolder(services, of, account, signal === undefined ? {} : { signal })
-  return holder.ok ? ok(freeOf(holder.value, account)) : holder
+  return holder.ok ? ok(stateOf(holder.value, account)) : holder
 }
 
-function freeOf(holder: Holder, { username }: NamedAccount): Free {
+function stateOf(holder: Holder, { username }: NamedAccount): SecretState {
   if (holder.is === 'absent') return { is: 'absent' }
   const { secret } = holder
-  const held = (cause: Skip['cause'], why?: string): Free => ({
+  const held = (cause: Skip['cause'], why?: string): SecretState => ({
     is: 'held',
     skip: skip(
       cause,
@@ -77,7 +77,7 @@ const migratedIn = (secret: StoredSecret, { origin, history }: AccountRecord): s
 
 interface Order {
   readonly account: NamedAccount
-  readonly free: Free
+  readonly state: SecretState
   readonly stored: string
 }
 
@@ -92,10 +92,10 @@ export async function writeMigrated(
   options: ConvertOptions,
   triesLeft = MAX_TRIES,
 ): Promise<Result<Written>> {
-  const { account, free } = order
-  if (free.is === 'settled' || free.is === 'held') return ok(free)
-  const history = free.is === 'absent' ? [] : free.history
-  const written = await writeOnce(services, of, { ...order, free, history }, options)
+  const { account, state } = order
+  if (state.is === 'settled' || state.is === 'held') return ok(state)
+  const history = state.is === 'absent' ? [] : state.history
+  const written = await writeOnce(services, of, { ...order, state, history }, options)
   if (written.ok) {
     // An admission plug-in that alters this value would alter them all, so this is fatal.
     return holdsValue(written.value, order.stored)
@@ -106,10 +106,10 @@ export async function writeMigrated(
   if (isRace(failure) && triesLeft > 1) {
     const again = await findAgain(services, of, order, options)
     if (!again.ok) return again
-    return writeMigrated(services, of, { ...order, free: again.value }, options, triesLeft - 1)
+    return writeMigrated(services, of, { ...order, state: again.value }, options, triesLeft - 1)
   }
   const about = `Secret ${JSON.stringify(account.secretName)} for user ${JSON.stringify(account.username)}`
-  return isOfOneAccount(failure)
+  return affectsOneAccount(failure)
     ? ok({ is: 'held', skip: skip('WriteRefused', about, whyRefused(failure)) })
     : written
 }
@@ -118,7 +118,7 @@ const altered = ({ name, secretName: secret }: NamedAccount, { dryRun = false }:
   fail({ reason: 'value_altered', name: credentialNameOf(name), secret, dryRun })
 
 interface Writing extends Order {
-  readonly free: Exclude<Free, { is: 'settled' | 'held' }>
+  readonly state: Exclude<SecretState, { is: 'settled' | 'held' }>
   readonly history: readonly HistoryEntry[]
 }
 
@@ -126,28 +126,28 @@ interface Writing extends Order {
 async function findAgain(
   services: ConvertServices,
   of: Convertible,
-  { account, free }: Order,
+  { account, state }: Order,
   { signal }: ConvertOptions,
-): Promise<Result<Free>> {
+): Promise<Result<SecretState>> {
   const holder = await readHolder(services, of, account, signal === undefined ? {} : { signal })
   if (!holder.ok) return holder
   const { value } = holder
-  const isAsWritten = free.is === 'written' && value.is === 'ours' && holdsValue(value.secret, free.stored)
-  return ok(isAsWritten ? { ...free, secret: value.secret } : freeOf(value, account))
+  const isAsWritten = state.is === 'written' && value.is === 'ours' && holdsValue(value.secret, state.stored)
+  return ok(isAsWritten ? { ...state, secret: value.secret } : stateOf(value, account))
 }
 
 async function writeOnce(
   { kube, deps }: ConvertServices,
   of: Convertible,
-  { account, free, stored, history }: Writing,
+  { account, state, stored, history }: Writing,
   { by, ...options }: ConvertOptions,
 ): Promise<Result<StoredSecret>> {
   const target = accountSecretOf(of, account)
   const entry: HistoryEntry = { operation: 'Migrate', at: toTimestamp(deps.now()), by }
   const record: AccountRecord = { origin: 'Migrated', history: addEntry(history, entry) }
-  return free.is === 'absent'
+  return state.is === 'absent'
     ? kube.createSecret(newSecret(target, stored, record), options)
-    : kube.updateSecret(changedSecret(target, free.secret, stored, record), options)
+    : kube.updateSecret(changedSecret(target, state.secret, stored, record), options)
 }
 
 const isRace = ({ reason }: Failure): boolean =>
@@ -164,7 +164,7 @@ const OF_ONE_ACCOUNT: ReadonlySet<Failure['reason']> = new Set([
   'kube_invalid',
 ])
 
-const isOfOneAccount = ({ reason }: Failure): boolean => OF_ONE_ACCOUNT.has(reason)
+const affectsOneAccount = ({ reason }: Failure): boolean => OF_ONE_ACCOUNT.has(reason)
 
 function whyRefused(failure: Failure): string {
   switch (failure.reason) {

@@ -6,10 +6,10 @@ import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
 import { type Skip, skip } from './causes.ts'
 import type { Note } from './notes.ts'
 import type { DueAccount, RotationOf } from './rotate/finish.ts'
-import { rotatorOf } from './rotate/index.ts'
+import { rotatedIn } from './rotate/pending.ts'
 import { rotate } from './rotate/rotate.ts'
-import { rotatedIn } from './rotate/rotated.ts'
 import type { Patience, RotationServices } from './rotate/rotator.ts'
+import { rotatorOf } from './rotate/rotator.ts'
 
 interface PlatformOf {
   readonly release: HelmRelease

@@ -1,5 +1,6 @@
-import { isObject, parseJson, textAt } from '../core/json.ts'
+import { isObject, own, parseJson, textAt } from '../core/json.ts'
 import { utf8 } from '../core/text.ts'
+import type { HelmRelease } from '../k8s/objects.ts'
 import type { CauseName, Skip } from './causes.ts'
 
 /** A release's entry in the record. Fields added by another version are preserved. */
@@ -61,7 +62,7 @@ export const MAX_ENTRY_BYTES = 1490
 const jsonBytes = (value: unknown): number => utf8(JSON.stringify(value)).length
 
 /** The longest prefix whose JSON fits into `maxBytes`. */
-export function cutJson(text: string, maxBytes: number): string {
+function cutJson(text: string, maxBytes: number): string {
   let bytes = '""'.length
   let cut = ''
   for (const character of text) {
@@ -148,4 +149,15 @@ export function withSkips(
   const { skipped: _before, ...rest } = entry
   const skipped = [...skips.map((each) => ({ ...each, at })), ...kept]
   return skipped.length === 0 ? rest : { ...rest, skipped }
+}
+
+/** Chart versions can be of any length, but record entries cannot. */
+const MAX_VERSION_BYTES = 128
+
+/** The chart version of the newest Helm release, or else of the last attempt. Empty if Flux has made none. */
+export function chartVersionOf({ status }: Pick<HelmRelease, 'status'>): string {
+  const history = own(status, 'history')
+  const [newest] = Array.isArray(history) ? history : []
+  const version = textAt(newest, 'chartVersion') || textAt(status, 'lastAttemptedRevision') || ''
+  return cutJson(version, MAX_VERSION_BYTES)
 }

@@ -1,17 +1,16 @@
-import { textAt } from '../core/json.ts'
+import { isObject, own, textAt, textsOf } from '../core/json.ts'
 import { ok, type Result } from '../core/result.ts'
-import { isSuspended } from '../credentials/application.ts'
+import { type Application, applicationOf, isSuspended } from '../credentials/application.ts'
 import { hasLanded } from '../credentials/release-state.ts'
-import type { ConversionKube } from '../k8s/conversion-kube.ts'
+import { type SelectedSecret, selectsSecret } from '../definitions/secret-selectors.ts'
+import type { ConversionKube, Role } from '../k8s/conversion-kube.ts'
 import type { Kube, ListOptions } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import type { ApplicationDefinition, HelmRelease, StoredSecret } from '../k8s/objects.ts'
 import { type Skip, skip } from './causes.ts'
-import { chartVersionOf } from './chart-version.ts'
-import type { RecordedRelease } from './record.ts'
+import { chartVersionOf, type RecordedRelease } from './record.ts'
 import type { Unfit } from './rotate/finish.ts'
 import { isOurs } from './rotate/suspension.ts'
-import { readableBy } from './tenant-readable.ts'
 
 export interface ReadableServices {
   readonly conversionKube: Pick<ConversionKube, 'listRoles'>
@@ -87,4 +86,56 @@ export async function recheckHeld(
   if (!hasSwitched(held, recorded)) return ok(notSwitched(held, recorded))
   const read = await services.kube.getSecret(held.metadata.namespace ?? '', secretName)
   return read.ok ? stillReadable(services, read.value, held) : read
+}
+
+/** The platform sets this label on objects that tenants can see. */
+const TENANT_RESOURCE = 'internal.cozystack.io/tenantresource'
+
+interface Routes {
+  readonly definitions: readonly ApplicationDefinition[]
+  /** All Roles in the namespace. */
+  readonly roles: readonly Role[]
+}
+
+/**
+ * Says how tenants can read this Secret, if they can: through its label, a definition's `spec.secrets`, or a
+ * Role that names it. A Role that covers every Secret is assumed not to be a tenant's.
+ */
+export function readableBy(
+  secret: StoredSecret,
+  release: HelmRelease,
+  { definitions, roles }: Routes,
+): string | undefined {
+  const { name, labels = {} } = secret.metadata
+  if (textAt(labels, TENANT_RESOURCE) === 'true') return `it has the label ${TENANT_RESOURCE}`
+  const selected = selectedOf(secret, applicationOf(release))
+  const shows = definitions.find(({ spec }) => selectsSecret(own(spec, 'secrets'), selected))
+  if (shows !== undefined) return `definition ${shows.metadata.name} selects it`
+  const named = roles.find((role) => namesSecret(role, name))
+  return named === undefined ? undefined : `Role ${named.metadata.name} names it`
+}
+
+const selectedOf = (
+  { metadata: { name, namespace = '', labels = {} } }: StoredSecret,
+  application: Application | undefined,
+): SelectedSecret => ({
+  name,
+  labels,
+  namespace,
+  application: { name: application?.name ?? '', kind: application?.kind ?? '' },
+})
+
+/** Any verb counts. */
+function namesSecret({ rules }: Role, name: string): boolean {
+  const list = Array.isArray(rules) ? rules : []
+  return list.some((rule) => {
+    const has = (field: string, ...values: readonly string[]) =>
+      textsOf(own(rule, field)).some((each) => values.includes(each))
+    return (
+      isObject(rule) &&
+      has('apiGroups', '', '*') &&
+      has('resources', 'secrets', '*') &&
+      has('resourceNames', name)
+    )
+  })
 }

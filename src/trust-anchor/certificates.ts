@@ -1,6 +1,4 @@
-import { byteText } from './byte-text.ts'
-import { blocksIn, toPem } from './pem.ts'
-import { whyNoPem } from './pem-advice.ts'
+import { blocksIn, byteText, toPem, whyNoPem } from './pem.ts'
 import { containsKey, hasKeyMarker } from './private-key.ts'
 import { type CertificateFacts, readCertificate } from './x509.ts'
 

@@ -2,11 +2,10 @@ import { ok, type Result } from '../core/result.ts'
 import type { CallOptions, ListOptions } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import type { StoredSecret, TenantProjection } from '../k8s/objects.ts'
-import { claimsCa, isLive, labelledClaim } from './claim.ts'
-import { few } from './few.ts'
+import { claimsCa, isLive, labelledClaim } from './declaration.ts'
+import { few } from './events.ts'
 import { labelIs, PUBLISH_LABEL, PUBLISH_RELEASE_LABEL, RELEASE_LABEL } from './labels.ts'
-import { isNotServed } from './selectors-digest.ts'
-import type { AnchorServices } from './services.ts'
+import { type AnchorServices, isNotServed } from './services.ts'
 
 export const PUBLISH_SELECTOR = `${PUBLISH_LABEL}=true`
 

@@ -2,9 +2,8 @@ import { toTimestamp } from '../core/text.ts'
 import { regardingRelease, regardingSecret } from '../credentials/events.ts'
 import type { HelmRelease, KubeEvent, StoredSecret } from '../k8s/objects.ts'
 import type { Publishable, Refused } from './certificates.ts'
-import { few } from './few.ts'
+import { isReady, type Verdict } from './outcome.ts'
 import { targetName } from './target.ts'
-import { isReady, type Verdict } from './verdict.ts'
 
 export const secretEvent = ({ metadata }: StoredSecret, reason: string, note: string): KubeEvent => ({
   type: 'Warning',
@@ -127,3 +126,9 @@ export const contractEvent = (secret: StoredSecret, deviations: readonly string[
     'CACertCanonicalNameContract',
     `Secret ${secret.metadata.name} counts as published, but is not what ${targetName('<release>')} should be: ${deviations.join('; and ')}`,
   )
+
+/** Lists are shortened because an Event's note is limited to 1024 bytes. */
+const NAMED = 5
+
+export const few = (items: readonly string[]): string =>
+  `${items.slice(0, NAMED).join(', ')}${items.length > NAMED ? ` and ${items.length - NAMED} more` : ''}`

@@ -1,3 +1,7 @@
+import type { Failure } from '../core/failure.ts'
+import { type Failed, ok, type Result } from '../core/result.ts'
+import type { KubeEvent } from '../k8s/objects.ts'
+
 /** The reason of the Ready condition. */
 export type AnchorReason =
   /** Published, or nothing to publish. The only reason for which Ready is True. */
@@ -34,3 +38,44 @@ export type AnchorOutcome =
       /** Whether a Secret was created, updated or deleted. A status does not count. */
       readonly wrote: boolean
     }
+
+/** The result of one attempt to publish. */
+export interface Verdict {
+  readonly reason: AnchorReason
+  /** Names and counts only, never Secret data. Stable, so that an unchanged state causes no write. */
+  readonly message: string
+  /** Whether a Secret was created, updated or deleted. */
+  readonly wrote: boolean
+  readonly events: readonly KubeEvent[]
+  /** Returned to the caller once the verdict is reported, so that it retries. */
+  readonly failure?: Failure
+}
+
+export const verdict = (
+  reason: AnchorReason,
+  message: string,
+  { wrote = false, events = [] }: Partial<Pick<Verdict, 'wrote' | 'events'>> = {},
+): Verdict => ({ reason, message, wrote, events })
+
+/** Turns a failed write into a verdict if an administrator must act. Transient failures are passed on. */
+export function refused(failed: Failed, events: readonly KubeEvent[] = []): Result<Verdict> {
+  const { failure } = failed
+  const why = whyRefused(failure)
+  if (why === undefined) return failed
+  return ok({ ...verdict('WriteRefused', `${why}; any published CA is unchanged`, { events }), failure })
+}
+
+function whyRefused(failure: Failure): string | undefined {
+  switch (failure.reason) {
+    case 'kube_quota_exceeded':
+      return `resource quota ${failure.quota} has no room for another Secret`
+    case 'kube_forbidden':
+      return 'the API server forbids the write: check the RBAC rules for mintonce, and admission policies and webhooks'
+    case 'kube_invalid':
+      return 'the API server or an admission policy rejects the Secret as invalid'
+    default:
+      return undefined
+  }
+}
+
+export const isReady = ({ reason }: Pick<Verdict, 'reason'>): boolean => reason === 'Projected'

@@ -1,5 +1,5 @@
 import { fromBase64 } from '../core/text.ts'
-import { byteText } from './byte-text.ts'
+import { byteText } from './pem.ts'
 
 /** Allows for the remains of an escaped space (`%20`, `&nbsp;`) between the last two words. */
 const MARKER = /---BEGIN[A-Z0-9]*?PRIVATE[ABCNPSUX0-9]{0,9}KEY/i

@@ -1,14 +1,14 @@
 import { fail, ok, type Result } from '../core/result.ts'
 import type { CallOptions } from '../k8s/kube.ts'
 import type { StoredSecret, TenantProjection } from '../k8s/objects.ts'
-import { type Claim, claimOf, isLive, releaseOfProjection } from './claim.ts'
 import { namesOf, projectionsOf } from './contenders.ts'
+import { type Claim, claimOf, isLive, releaseOfProjection } from './declaration.ts'
 import { RELEASE_LABEL } from './labels.ts'
+import { isReady, refused, type Verdict, verdict } from './outcome.ts'
 import { logWrite, publish } from './publish.ts'
-import { isNotServed, type Selectors, selectorsOf } from './selectors-digest.ts'
-import type { AnchorServices } from './services.ts'
+import { type Selectors, selectorsOf } from './selectors-digest.ts'
+import { type AnchorServices, isNotServed } from './services.ts'
 import { isOwnedBy, PROJECTION_KIND, targetName } from './target.ts'
-import { isReady, refused, type Verdict, verdict } from './verdict.ts'
 
 export interface Judged {
   readonly projection: TenantProjection

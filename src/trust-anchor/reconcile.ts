@@ -5,11 +5,11 @@ import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 import { type Declaration, declaredName } from './declaration.ts'
 import { releaseEvent } from './events.ts'
 import type { AnchorOutcome } from './outcome.ts'
+import { isReady, type Verdict } from './outcome.ts'
 import { judgeProjection } from './projection-leg.ts'
 import { judgeLabelled, judgeNamed } from './release-legs.ts'
 import type { AnchorServices } from './services.ts'
 import { withStatus } from './status.ts'
-import { isReady, type Verdict } from './verdict.ts'
 
 /** A lost race starts a new round, which reads everything again. */
 const MAX_ROUNDS = 5

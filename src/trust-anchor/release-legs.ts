@@ -2,20 +2,19 @@ import { fail, ok, type Result } from '../core/result.ts'
 import { applicationOf } from '../credentials/application.ts'
 import type { CallOptions } from '../k8s/kube.ts'
 import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
-import { isLive, labelledClaim, type Source } from './claim.ts'
 import { labelledOf, namesOf, projectionsIfServed } from './contenders.ts'
-import type { Declaration } from './declaration.ts'
+import { type Declaration, isLive, labelledClaim, type Source } from './declaration.ts'
 import { secretEvent } from './events.ts'
 import { PUBLISH_RELEASE_LABEL } from './labels.ts'
 import { sourceFor } from './names.ts'
+import { type Verdict, verdict } from './outcome.ts'
 import { publish } from './publish.ts'
-import { isNotServed, selectorsOf } from './selectors-digest.ts'
-import type { AnchorServices } from './services.ts'
+import { selectorsOf } from './selectors-digest.ts'
+import { type AnchorServices, isNotServed } from './services.ts'
 import { RELEASE_KIND, targetName } from './target.ts'
-import { type Verdict, verdict } from './verdict.ts'
 
 /** The result of a label or name declaration. */
-export interface Spoken {
+export interface ReleaseVerdict {
   readonly name: string | undefined
   /** The HelmRelease that receives the Events, if it exists. */
   readonly release: HelmRelease | undefined
@@ -37,7 +36,7 @@ export async function judgeLabelled(
   services: AnchorServices,
   { namespace, secret: name }: Extract<Declaration, { leg: 'label' }>,
   options: CallOptions,
-): Promise<Result<Spoken | undefined>> {
+): Promise<Result<ReleaseVerdict | undefined>> {
   if (!services.legs.labels) return ok(undefined)
   const found = await services.kube.getSecret(namespace, name, options)
   if (!found.ok) return found
@@ -46,7 +45,7 @@ export async function judgeLabelled(
   if (secret === undefined || claim === undefined) return ok(undefined)
   if (claim.release === undefined) {
     const why = `Secret ${name} asks to be published: its label ${PUBLISH_RELEASE_LABEL} must name a HelmRelease`
-    return ok(unspoken(secret, undefined, why))
+    return ok(noRelease(secret, undefined, why))
   }
   const target = await services.kube.getSecret(namespace, targetName(claim.release), options)
   if (!target.ok) return target
@@ -54,14 +53,14 @@ export async function judgeLabelled(
   if (!release.ok) return release
   if (release.value === undefined) {
     const why = `Secret ${name} asks to be published for HelmRelease ${claim.release}, which does not exist`
-    return ok(unspoken(secret, claim.release, why))
+    return ok(noRelease(secret, claim.release, why))
   }
   const request = { namespace, release: release.value, target: target.value, uid: secret.metadata.uid }
   const done = await publishLabelled(services, request, options)
   return done.ok ? ok({ name: claim.release, release: release.value, verdict: done.value }) : done
 }
 
-const unspoken = (secret: StoredSecret, name: string | undefined, why: string): Spoken => ({
+const noRelease = (secret: StoredSecret, name: string | undefined, why: string): ReleaseVerdict => ({
   name,
   release: undefined,
   verdict: verdict('NoRelease', why, { events: [secretEvent(secret, 'CACertNoRelease', why)] }),
@@ -94,7 +93,7 @@ export async function judgeNamed(
   services: AnchorServices,
   { namespace, release: name }: Extract<Declaration, { leg: 'name' }>,
   options: CallOptions,
-): Promise<Result<Spoken | undefined>> {
+): Promise<Result<ReleaseVerdict | undefined>> {
   if (services.legs.names.size === 0) return ok(undefined)
   const release = await livingRelease(services, namespace, name, options)
   if (!release.ok) return release

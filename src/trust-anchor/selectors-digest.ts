@@ -1,4 +1,3 @@
-import type { Failure } from '../core/failure.ts'
 import { canonicalJson } from '../core/json.ts'
 import { ok, type Result } from '../core/result.ts'
 import { utf8 } from '../core/text.ts'
@@ -7,7 +6,7 @@ import type { DefinitionLookup } from '../definitions/lookup.ts'
 import { toHex } from '../formats/hex.ts'
 import type { CallOptions } from '../k8s/kube.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
-import type { AnchorServices } from './services.ts'
+import { type AnchorServices, isNotServed } from './services.ts'
 
 /** A digest of `spec.secrets` in the release's definition. */
 export interface Selectors {
@@ -37,6 +36,3 @@ export async function selectorsOf(
   const digest = await digestIn(definitions.load)
   return digest.ok ? ok({ digest: digest.value, again: () => digestIn(definitions.read) }) : digest
 }
-
-/** Whether the call failed because the CRD is not installed. */
-export const isNotServed = ({ reason }: Failure): boolean => reason === 'kube_not_served'

@@ -1,4 +1,5 @@
 import type { Deps } from '../core/deps.ts'
+import type { Failure } from '../core/failure.ts'
 import type { DefinitionLookup } from '../definitions/lookup.ts'
 import type { Kube } from '../k8s/kube.ts'
 import type { KubeEvent } from '../k8s/objects.ts'
@@ -34,3 +35,6 @@ export interface AnchorServices {
 }
 
 export const hasOtherLegs = ({ labels, names }: Legs): boolean => labels || names.size > 0
+
+/** Whether the call failed because the CRD is not installed. */
+export const isNotServed = ({ reason }: Failure): boolean => reason === 'kube_not_served'

@@ -1,7 +1,7 @@
 import { at, isObject, own, textAt } from '../core/json.ts'
 import { toTimestamp } from '../core/text.ts'
 import type { TenantProjection } from '../k8s/objects.ts'
-import { isReady, type Verdict } from './verdict.ts'
+import { isReady, type Verdict } from './outcome.ts'
 
 const READY = 'Ready'
 /** Must match the field manager in `src/k8s/adapter-objects.ts`. */
@@ -28,8 +28,8 @@ export function withStatus(
     reason: done.reason,
   }
   const isSaid = Object.entries(said).every(([field, value]) => own(old, field) === value)
-  const areWordsLeft = own(old, 'message') === done.message || !areWordsOurs(metadata)
-  if (isSaid && areWordsLeft && own(status, 'observedGeneration') === observedGeneration) return undefined
+  const keepsMessage = own(old, 'message') === done.message || !isMessageOurs(metadata)
+  if (isSaid && keepsMessage && own(status, 'observedGeneration') === observedGeneration) return undefined
   const since = textAt(old, 'status') === said.status ? textAt(old, 'lastTransitionTime') : undefined
   const condition = { ...said, message: done.message, lastTransitionTime: since ?? toTimestamp(now) }
   return {
@@ -51,7 +51,7 @@ const conditionsIn = (status: TenantProjection['status']): readonly unknown[] =>
 }
 
 /** Whether `managedFields` says that we wrote the message. */
-function areWordsOurs(metadata: TenantProjection['metadata']): boolean {
+function isMessageOurs(metadata: TenantProjection['metadata']): boolean {
   const entries = own(metadata, 'managedFields')
   return (
     Array.isArray(entries) &&

@@ -4,13 +4,18 @@ import { APPLICATION_GROUP, applicationOf, GROUP_LABEL, KIND_LABEL } from '../cr
 import type { CallOptions, ListOptions } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import type { ObjectMeta } from '../k8s/objects.ts'
-import { claimsCa, isLive, labelledClaim, releaseOfProjection } from './claim.ts'
 import { PUBLISH_SELECTOR } from './contenders.ts'
-import { type Declaration, declaredName } from './declaration.ts'
+import {
+  claimsCa,
+  type Declaration,
+  declaredName,
+  isLive,
+  labelledClaim,
+  releaseOfProjection,
+} from './declaration.ts'
 import type { AnchorOutcome } from './outcome.ts'
 import { reconcile } from './reconcile.ts'
-import { isNotServed } from './selectors-digest.ts'
-import type { AnchorServices } from './services.ts'
+import { type AnchorServices, isNotServed } from './services.ts'
 
 export interface AnchorSweepReport {
   readonly declarations: number

@@ -1,4 +1,4 @@
-import { byteText } from './byte-text.ts'
+import { byteText } from './pem.ts'
 
 /** What Events report about a certificate. Excludes its names, which are untrusted text. */
 export interface CertificateFacts {

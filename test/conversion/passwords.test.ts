@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { keepPassword } from '../../src/conversion/kept-password.ts'
+import { keepPassword } from '../../src/conversion/convert-passwords.ts'
 import { formats } from '../../src/formats/index.ts'
 import { accepts } from '../contract/verify.ts'
 

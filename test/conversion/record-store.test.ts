@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { CAUSES, type CauseName } from '../../src/conversion/causes.ts'
-import { chartVersionOf } from '../../src/conversion/chart-version.ts'
 import {
+  chartVersionOf,
   MAX_ENTRY_BYTES,
   type RecordedRelease,
   recordKeyOf,

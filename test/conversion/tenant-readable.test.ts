@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { readableBy } from '../../src/conversion/tenant-readable.ts'
+import { readableBy } from '../../src/conversion/switched.ts'
 import type { Role } from '../../src/k8s/conversion-kube.ts'
 import type { HelmRelease, StoredSecret } from '../../src/k8s/objects.ts'
 import { releaseOf } from '../contract/tenant.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { TenantProjection } from '../../src/k8s/objects.ts'
+import { verdict } from '../../src/trust-anchor/outcome.ts'
 import { withStatus } from '../../src/trust-anchor/status.ts'
-import { verdict } from '../../src/trust-anchor/verdict.ts'
 
 const NOW = Date.parse('2026-10-02T09:14:07.500Z')
 const BEFORE = '2026-10-01T00:00:00Z'

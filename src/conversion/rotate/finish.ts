@@ -1,11 +1,9 @@
 import { ok, type Result } from '../../core/result.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
-import type { Ended } from './look.ts'
-import { dropPending, type Pending } from './pending.ts'
-import { holds, missingIn } from './rotated.ts'
+import { dropPending, holds, missingIn, type Pending } from './pending.ts'
+import type { Ended } from './poll.ts'
 import type { Patience, ReleaseTarget, RotationServices, Rotator } from './rotator.ts'
-import { isStillHeld, lift } from './suspension.ts'
-import { upgrade } from './upgrade.ts'
+import { isStillHeld, lift, upgrade } from './suspension.ts'
 
 /** An account whose password tenants could read. */
 export interface DueAccount {

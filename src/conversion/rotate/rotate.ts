@@ -4,8 +4,17 @@ import { decodeData, encodeData } from '../../core/text.ts'
 import { generatePassword } from '../../credentials/password.ts'
 import type { HelmRelease, StoredSecret } from '../../k8s/objects.ts'
 import { type DueAccount, finish, type Rotated, type RotationOf, type Round } from './finish.ts'
-import { keepPending, type Pending, type PendingAccount, pendingNameOf, readPending } from './pending.ts'
-import { holds, missingIn, rotatedIn, rotatedSecret } from './rotated.ts'
+import {
+  holds,
+  keepPending,
+  missingIn,
+  type Pending,
+  type PendingAccount,
+  pendingNameOf,
+  readPending,
+  rotatedIn,
+  rotatedSecret,
+} from './pending.ts'
 import type { Patience, RotationServices } from './rotator.ts'
 import { hold, lift } from './suspension.ts'
 

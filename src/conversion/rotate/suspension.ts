@@ -5,7 +5,7 @@ import { isSuspended } from '../../credentials/application.ts'
 import { hasLanded } from '../../credentials/release-state.ts'
 import { type JsonPatchOperation, pointerTo } from '../../k8s/conversion-kube.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
-import { type Ended, look } from './look.ts'
+import { type Ended, poll } from './poll.ts'
 import type { Patience, ReleaseTarget, RotationServices } from './rotator.ts'
 
 /** Marks a suspension as ours. The value is its start, RFC 3339. */
@@ -19,7 +19,8 @@ const MAX_TRIES = 10
 export const isOurs = ({ metadata }: HelmRelease): boolean =>
   textAt(metadata.annotations, SUSPENDED) !== undefined
 
-export const isElsewhere = (release: HelmRelease): boolean => isSuspended(release) && !isOurs(release)
+export const isSuspendedElsewhere = (release: HelmRelease): boolean =>
+  isSuspended(release) && !isOurs(release)
 
 type Services = Pick<RotationServices, 'kube' | 'conversionKube' | 'deps' | 'wait'>
 
@@ -34,8 +35,8 @@ export type Held =
  * `elsewhere` if someone else suspended the release.
  */
 export function hold(services: Services, target: ReleaseTarget, patience: Patience): Promise<Result<Held>> {
-  return look(services, target, patience, async (release): Promise<Result<Held | undefined>> => {
-    if (isElsewhere(release)) return ok({ is: 'elsewhere' })
+  return poll(services, target, patience, async (release): Promise<Result<Held | undefined>> => {
+    if (isSuspendedElsewhere(release)) return ok({ is: 'elsewhere' })
     if (isSuspended(release)) return ok(isObserved(release) ? { is: 'held', release } : undefined)
     if (!hasLanded(release)) return ok(undefined)
     const operations: readonly JsonPatchOperation[] = [
@@ -88,7 +89,7 @@ export async function dropStaleMark(services: Services, release: HelmRelease): P
  * suspended, it would mark it as handled and never upgrade (`HandleAnnotationRequest` in
  * `github.com/fluxcd/pkg/apis/meta`).
  */
-export const liftAndForce = (
+const liftAndForce = (
   services: Services,
   release: HelmRelease,
   token: string,
@@ -96,11 +97,8 @@ export const liftAndForce = (
   patch(services, release, [...liftOf(release), ...mark(release, forceOf(token))])
 
 /** Forces an upgrade of a release that is not suspended. */
-export const force = (
-  services: Services,
-  release: HelmRelease,
-  token: string,
-): Promise<Result<HelmRelease>> => patch(services, release, mark(release, forceOf(token)))
+const force = (services: Services, release: HelmRelease, token: string): Promise<Result<HelmRelease>> =>
+  patch(services, release, mark(release, forceOf(token)))
 
 const forceOf = (token: string) => ({ [REQUESTED_AT]: token, [FORCE_AT]: token })
 
@@ -132,12 +130,52 @@ function patch(
 }
 
 /** The newest Helm revision, which every upgrade increases. */
-export function revisionOf({ status }: HelmRelease): number {
+function revisionOf({ status }: HelmRelease): number {
   const history = own(status, 'history')
   const newest: unknown = Array.isArray(history) ? history[0] : undefined
   return Number(at(newest, 'version') ?? 0)
 }
 
 /** Whether Flux has handled the token, with or without an upgrade. */
-export const hasHandled = ({ status }: HelmRelease, token: string): boolean =>
+const hasHandled = ({ status }: HelmRelease, token: string): boolean =>
   textAt(status, 'lastHandledReconcileAt') === token
+
+type Upgraded =
+  | 'upgraded'
+  | { readonly is: 'elsewhere' }
+  | { readonly is: 'hindered'; readonly why: string }
+  | Ended
+
+/**
+ * Resumes a release, forces an upgrade and waits for a new Helm revision. Flux can handle a token without
+ * upgrading, for example while a dependency is not ready; then we send another. Returns undefined if the
+ * release changed after it was read.
+ */
+export async function upgrade(
+  services: RotationServices,
+  target: ReleaseTarget,
+  held: HelmRelease,
+  patience: Patience,
+): Promise<Result<Upgraded | undefined>> {
+  const before = revisionOf(held)
+  let token = tokenOf(services)
+  const lifted = await liftAndForce(services, held, token)
+  if (!lifted.ok) return lifted.failure.reason === 'kube_conflict' ? ok(undefined) : lifted
+  const seen = await poll<Upgraded>(services, target, patience, async (release) => {
+    if (isSuspendedElsewhere(release)) return ok({ is: 'elsewhere' } as const)
+    if (!hasLanded(release)) return ok(undefined)
+    if (revisionOf(release) > before) return ok('upgraded')
+    if (!hasHandled(release, token)) return ok(undefined)
+    token = tokenOf(services)
+    const forced = await force(services, release, token)
+    return forced.ok || forced.failure.reason === 'kube_conflict' ? ok(undefined) : forced
+  })
+  if (!seen.ok || seen.value === 'upgraded' || seen.value.is !== 'late') return seen
+  return ok({ is: 'hindered', why: 'Flux has not upgraded it in time' })
+}
+
+/** Must be unique, because Flux handles each token only once. */
+function tokenOf({ deps }: RotationServices): string {
+  const random = Array.from(deps.randomBytes(4), (byte) => byte.toString(16).padStart(2, '0')).join('')
+  return `${toTimestamp(deps.now())}-${random}`
+}

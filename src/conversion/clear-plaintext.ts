@@ -3,7 +3,7 @@ import type { CredentialRules } from '../definitions/rules.ts'
 import type { ConversionKube } from '../k8s/conversion-kube.ts'
 import type { Kube } from '../k8s/kube.ts'
 import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
-import { hasLastApplied, type KeysLeft, withoutKeys, withoutPasswords } from './leftovers.ts'
+import { hasLastApplied, type KeysLeft, withoutKeys, withoutPasswords } from './find-plaintext.ts'
 
 interface Services {
   readonly kube: Pick<Kube, 'getHelmRelease' | 'getSecret' | 'updateSecret' | 'deleteSecret'>

@@ -4,13 +4,13 @@ import { encodeData, fromBase64, fromUtf8 } from '../core/text.ts'
 import { matches } from '../formats/matches.ts'
 import { isDnsSubdomain } from '../k8s/names.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
-import type { Convertible, ConvertOptions, ConvertServices } from './convertible.ts'
-import { writtenIn } from './leftovers.ts'
+import { writtenIn } from './find-plaintext.ts'
+import type { Convertible, ConvertOptions, ConvertServices } from './releases.ts'
 
 /**
  * Reads the legacy Secret, in which the old chart kept plaintext passwords. Undefined if it does not exist.
  */
-export async function readBefore(
+export async function readLegacySecret(
   { kube }: Pick<ConvertServices, 'kube'>,
   { release, rules }: Pick<Convertible, 'release' | 'rules'>,
   { signal }: Pick<ConvertOptions, 'signal'>,
@@ -24,9 +24,9 @@ export async function readBefore(
 /** A user's password in the legacy Secret, still in base64. Empty if there is none. */
 export const encodedIn = (
   { rules }: Pick<Convertible, 'rules'>,
-  before: StoredSecret | undefined,
+  legacy: StoredSecret | undefined,
   username: string,
-): string => textAt(own(before, 'data'), rules.legacy.key(username)) ?? ''
+): string => textAt(own(legacy, 'data'), rules.legacy.key(username)) ?? ''
 
 /** Whether the release's values hold a plaintext password for this user. */
 export const isInValues = ({ rules, release }: Convertible, username: string): boolean =>
@@ -38,10 +38,10 @@ export const isInValues = ({ rules, release }: Convertible, username: string): b
  */
 export async function otherPasswordIn(
   of: Convertible,
-  before: StoredSecret | undefined,
+  legacy: StoredSecret | undefined,
   { username, stored }: { readonly username: string; readonly stored: string },
 ): Promise<'Secret' | 'values' | undefined> {
-  const encoded = encodedIn(of, before, username)
+  const encoded = encodedIn(of, legacy, username)
   const inValues = writtenIn(of.rules, of.release).find((each) => each.username === username)
   const plain = encoded === '' ? encodeData(inValues?.password ?? '') : encoded
   if (plain === '') return undefined

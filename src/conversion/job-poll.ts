@@ -1,37 +1,37 @@
 import type { Failure } from '../core/failure.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import { type Skip, skip } from './causes.ts'
-import { isPassing } from './convert-release.ts'
-import type { JobResult } from './job-record.ts'
+import { isTransient } from './convert-release.ts'
 import {
-  type Jobbed,
   type JobRelease,
+  type JobReport,
   NOTHING,
   type Pass,
   type PassOptions,
   type PassServices,
   passRelease,
 } from './job-release.ts'
+import type { JobResult } from './job-run.ts'
 import { pendingNameOf } from './rotate/pending.ts'
 import { isOurs, lift } from './rotate/suspension.ts'
 import { aboutOf, notSwitched } from './switched.ts'
 
-export type LookServices = PassServices
+export type PollServices = PassServices
 
-export interface Look {
+export interface Poll {
   readonly of: JobRelease
   /** Milliseconds since the epoch. Set by the first poll. */
   readonly deadline?: number
   /** What was done before the chart switched. */
-  readonly jobbed?: Jobbed
+  readonly report?: JobReport
   /** The number of polls that failed. */
   readonly tries: number
 }
 
-export interface Looked extends JobResult, Jobbed {}
+export interface Looked extends JobResult, JobReport {}
 
 type Next =
-  | { readonly is: 'again'; readonly look: Look }
+  | { readonly is: 'again'; readonly poll: Poll }
   | { readonly is: 'looked'; readonly looked: Looked; readonly release: HelmRelease | undefined }
   /** The signal has fired. */
   | { readonly is: 'ended' }
@@ -45,58 +45,58 @@ const MAX_TRIES = 4
  * Polls a release once. Returns `again` while it is waiting and its deadline has not passed. A dry run never
  * waits.
  */
-export async function lookAt(
-  services: LookServices,
-  look: Look,
+export async function pollRelease(
+  services: PollServices,
+  poll: Poll,
   options: Omit<PassOptions, 'isFirst'>,
 ): Promise<Next> {
-  const { of, deadline = services.deps.now() + options.timeoutMs } = look
+  const { of, deadline = services.deps.now() + options.timeoutMs } = poll
   const isLast = options.dryRun || services.deps.now() >= deadline
-  const passed = await passRelease(services, of, { ...options, isFirst: look.jobbed === undefined })
-  if (passed.ok) return nextOf(services, { ...look, deadline }, passed.value, { ...options, isLast })
+  const passed = await passRelease(services, of, { ...options, isFirst: poll.report === undefined })
+  if (passed.ok) return nextOf(services, { ...poll, deadline }, passed.value, { ...options, isLast })
   const { failure } = passed
   if (failure.reason === 'kube_unauthenticated') return { is: 'fatal', failure }
-  const tries = look.tries + 1
-  const mayPass = isPassing(failure) || failure.reason === 'kube_conflict'
-  if (mayPass && tries < MAX_TRIES && !isLast) return { is: 'again', look: { ...look, deadline, tries } }
-  const jobbed = look.jobbed ?? NOTHING
-  const skips = [...jobbed.skips, skipOf(failure, of)]
-  return lookedAt({ ...jobbed, skips }, { isConverted: look.jobbed !== undefined })
+  const tries = poll.tries + 1
+  const isRetryable = isTransient(failure) || failure.reason === 'kube_conflict'
+  if (isRetryable && tries < MAX_TRIES && !isLast) return { is: 'again', poll: { ...poll, deadline, tries } }
+  const report = poll.report ?? NOTHING
+  const skips = [...report.skips, skipOf(failure, of)]
+  return lookedAt({ ...report, skips }, { isConverted: poll.report !== undefined })
 }
 
-type LookOptions = Omit<PassOptions, 'isFirst'> & { readonly isLast: boolean }
+type PollOptions = Omit<PassOptions, 'isFirst'> & { readonly isLast: boolean }
 
 async function nextOf(
-  services: LookServices,
-  look: Look,
+  services: PollServices,
+  poll: Poll,
   pass: Pass,
-  { isLast, dryRun }: LookOptions,
+  { isLast, dryRun }: PollOptions,
 ): Promise<Next> {
   switch (pass.is) {
     case 'ended':
       return { is: 'ended' }
     case 'gone':
-      return withoutRelease(services, look.of, 'that is gone')
+      return withoutRelease(services, poll.of, 'that is gone')
     case 'replaced':
-      return replaced(services, look.of, pass.release)
+      return replaced(services, poll.of, pass.release)
     case 'waiting': {
-      const jobbed = pass.jobbed ?? look.jobbed ?? NOTHING
-      if (!isLast) return { is: 'again', look: { ...look, jobbed } }
+      const report = pass.report ?? poll.report ?? NOTHING
+      if (!isLast) return { is: 'again', poll: { ...poll, report } }
       await resume(services, pass.release, dryRun)
-      const skips = [...jobbed.skips, notSwitched(pass.release, look.of.recorded)]
-      return lookedAt({ ...jobbed, skips }, { isConverted: true, release: pass.release })
+      const skips = [...report.skips, notSwitched(pass.release, poll.of.recorded)]
+      return lookedAt({ ...report, skips }, { isConverted: true, release: pass.release })
     }
     case 'passed': {
-      const { release, jobbed } = pass
-      if (jobbed.skips.length > 0) await resume(services, release, dryRun)
-      const isConverted = jobbed.skips.every(({ cause }) => cause !== 'DefinitionMissing')
-      return lookedAt(jobbed, { isConverted, release })
+      const { release, report } = pass
+      if (report.skips.length > 0) await resume(services, release, dryRun)
+      const isConverted = report.skips.every(({ cause }) => cause !== 'DefinitionMissing')
+      return lookedAt(report, { isConverted, release })
     }
   }
 }
 
 /** The hook has not seen the new release, so the job must not touch it. */
-async function replaced(services: LookServices, of: JobRelease, release: HelmRelease): Promise<Next> {
+async function replaced(services: PollServices, of: JobRelease, release: HelmRelease): Promise<Next> {
   const next = await withoutRelease(services, of, 'that another one has replaced')
   const isGone = next.is === 'looked' && next.looked.is === 'gone'
   const skips = [skip('ReleaseReplaced', aboutOf(release))]
@@ -109,7 +109,7 @@ async function replaced(services: LookServices, of: JobRelease, release: HelmRel
  * `reconcileDelete`), and another release may reuse the volumes.
  */
 async function withoutRelease(
-  { kube, platformNamespace }: LookServices,
+  { kube, platformNamespace }: PollServices,
   of: JobRelease,
   which: string,
 ): Promise<Next> {
@@ -126,7 +126,7 @@ async function withoutRelease(
 }
 
 /** Lifts a suspension that an earlier run left behind. Best effort. */
-async function resume(services: LookServices, release: HelmRelease, dryRun: boolean): Promise<void> {
+async function resume(services: PollServices, release: HelmRelease, dryRun: boolean): Promise<void> {
   const { namespace = '', name } = release.metadata
   if (!dryRun && isOurs(release)) await lift(services, { namespace, release: name })
 }
@@ -138,9 +138,9 @@ const gone = (): Next => ({
 })
 
 const lookedAt = (
-  jobbed: Jobbed,
+  report: JobReport,
   { isConverted, release }: { readonly isConverted: boolean; readonly release?: HelmRelease },
-): Next => ({ is: 'looked', looked: { ...jobbed, is: 'looked', isConverted }, release })
+): Next => ({ is: 'looked', looked: { ...report, is: 'looked', isConverted }, release })
 
 /** Names the call and the reason, without quoting the API server. */
 function skipOf(failure: Failure, { release }: JobRelease): Skip {

@@ -1,16 +1,19 @@
+import type { Deps } from '../core/deps.ts'
 import { ok, type Result } from '../core/result.ts'
+import { fromBase64, fromUtf8 } from '../core/text.ts'
 import type { NamedAccount } from '../credentials/declared.ts'
+import type { CredentialRules } from '../definitions/rules.ts'
+import { deriveStored } from '../formats/derive.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
-import { encodedIn, isInValues, otherPasswordIn, readBefore } from './before.ts'
-import { type Skip, skip } from './causes.ts'
-import type { ConvertedAccount, Convertible, ConvertOptions, ConvertServices } from './convertible.ts'
-import { keepPassword } from './kept-password.ts'
-import { type Free, type MigratedSecret, writeMigrated } from './migrated-secret.ts'
+import { type CauseName, type Skip, skip } from './causes.ts'
+import { encodedIn, isInValues, otherPasswordIn, readLegacySecret } from './legacy-secret.ts'
+import { type MigratedSecret, type SecretState, writeMigrated } from './migrated-secret.ts'
 import type { Note } from './notes.ts'
+import type { ConvertedAccount, Convertible, ConvertOptions, ConvertServices } from './releases.ts'
 
 export interface Found {
   readonly account: NamedAccount
-  readonly free: Free
+  readonly state: SecretState
 }
 
 /** The result for one account, or for several that are skipped for the same cause. */
@@ -49,31 +52,31 @@ const accountOf = (
  */
 export async function settledOutcome(
   of: Convertible,
-  before: StoredSecret | undefined,
-  { account, free }: Found,
+  legacy: StoredSecret | undefined,
+  { account, state }: Found,
 ): Promise<Outcome> {
-  if (free.is !== 'settled') return {}
+  if (state.is !== 'settled') return {}
   const converted = accountOf(account, 'unchanged')
-  if (free.migrated === undefined) return { converted }
+  if (state.migrated === undefined) return { converted }
   const { username } = account
-  const other = await otherPasswordIn(of, before, { username, stored: free.migrated })
+  const other = await otherPasswordIn(of, legacy, { username, stored: state.migrated })
   return other === undefined
-    ? { converted, checked: [username, encodedIn(of, before, username)] }
+    ? { converted, checked: [username, encodedIn(of, legacy, username)] }
     : { skips: [skip('PasswordChanged', aboutUser(account), OTHER_IN[other])] }
 }
 
 /** Stores the legacy passwords of accounts that have no account Secret, or only a seed. */
-export async function carryOver(
+export async function convertPasswords(
   services: ConvertServices,
   of: Convertible,
-  { todo, before }: { readonly todo: readonly Found[]; readonly before: StoredSecret | undefined },
+  { todo, legacy }: { readonly todo: readonly Found[]; readonly legacy: StoredSecret | undefined },
   options: ConvertOptions,
 ): Promise<Result<readonly Outcome[]>> {
-  if (before === undefined) return ok(withoutBefore(of, todo))
+  if (legacy === undefined) return ok(withoutLegacySecret(of, todo))
   const carried: Carried[] = []
   const outcomes: Outcome[] = []
   for (const each of todo) {
-    const one = await carryOne(services, of, { ...each, before }, options)
+    const one = await carryOne(services, of, { ...each, legacy }, options)
     if (!one.ok) return one
     const { carried: written, ...outcome } = one.value
     outcomes.push(outcome)
@@ -88,17 +91,17 @@ export async function carryOver(
 }
 
 /** A seeded account without a legacy password never had one, so there is nothing to convert. */
-const isOfNoPassword = (of: Convertible, { account, free }: Found): boolean =>
-  free.is === 'unissued' && !isInValues(of, account.username)
+const neverHadPassword = (of: Convertible, { account, state }: Found): boolean =>
+  state.is === 'unissued' && !isInValues(of, account.username)
 
 const leftSeed = (account: NamedAccount): Outcome => ({
   converted: accountOf(account, 'unchanged'),
   checked: [account.username, ''],
 })
 
-function withoutBefore(of: Convertible, todo: readonly Found[]): readonly Outcome[] {
-  const seeds = todo.filter((each) => isOfNoPassword(of, each)).map(({ account }) => leftSeed(account))
-  const missing = todo.filter((each) => !isOfNoPassword(of, each))
+function withoutLegacySecret(of: Convertible, todo: readonly Found[]): readonly Outcome[] {
+  const seeds = todo.filter((each) => neverHadPassword(of, each)).map(({ account }) => leftSeed(account))
+  const missing = todo.filter((each) => !neverHadPassword(of, each))
   if (missing.length === 0) return seeds
   const usernames = missing.map(({ account }) => JSON.stringify(account.username)).join(', ')
   const about = `Secret ${JSON.stringify(of.rules.legacy.secretName(of.release.metadata.name))}`
@@ -108,23 +111,23 @@ function withoutBefore(of: Convertible, todo: readonly Found[]): readonly Outcom
 async function carryOne(
   services: ConvertServices,
   of: Convertible,
-  { account, free, before }: Found & { readonly before: StoredSecret },
+  { account, state, legacy }: Found & { readonly legacy: StoredSecret },
   options: ConvertOptions,
 ): Promise<Result<Outcome & { readonly carried?: Carried }>> {
   const { username } = account
-  const encoded = encodedIn(of, before, username)
-  if (encoded === '' && isOfNoPassword(of, { account, free })) return ok(leftSeed(account))
+  const encoded = encodedIn(of, legacy, username)
+  if (encoded === '' && neverHadPassword(of, { account, state })) return ok(leftSeed(account))
   const kept = await keepPassword(of.rules, username, encoded, services.deps)
   if (kept.is === 'left') return ok({ skips: [skip(kept.cause, aboutUser(account), kept.why)] })
-  const written = await writeMigrated(services, of, { account, free, stored: kept.stored }, options)
+  const written = await writeMigrated(services, of, { account, state, stored: kept.stored }, options)
   if (!written.ok) return written
   if (written.value.is === 'held') return ok({ skips: [written.value.skip] })
   if (written.value.is === 'settled') {
-    return ok(await settledOutcome(of, before, { account, free: written.value }))
+    return ok(await settledOutcome(of, legacy, { account, state: written.value }))
   }
   return ok({
     carried: { account, encoded, written: written.value },
-    converted: accountOf(account, free.is === 'unissued' ? 'replaced' : 'converted'),
+    converted: accountOf(account, state.is === 'unissued' ? 'replaced' : 'converted'),
     ...(kept.endsInNewline ? { note: { is: 'EndsInNewline', username } } : {}),
   })
 }
@@ -146,7 +149,7 @@ async function settle(
   roundsLeft = MAX_ROUNDS,
 ): Promise<Result<Settled>> {
   if (carried.length === 0) return ok({ carried, skips: [] })
-  const now = await readBefore(services, of, options)
+  const now = await readLegacySecret(services, of, options)
   if (!now.ok) return now
   const newOf = ({ account }: Carried) => encodedIn(of, now.value, account.username)
   const isChanged = (each: Carried) => newOf(each) !== '' && newOf(each) !== each.encoded
@@ -180,10 +183,49 @@ async function carryAgain(
   each: Carried,
   options: ConvertOptions,
 ): Promise<Result<Carried | { readonly skips: readonly Skip[] }>> {
-  const { account, encoded, written: free } = each
+  const { account, encoded, written: state } = each
   const kept = await keepPassword(of.rules, account.username, encoded, services.deps)
   if (kept.is === 'left') return ok({ skips: [skip(kept.cause, aboutUser(account), kept.why)] })
-  const written = await writeMigrated(services, of, { account, free, stored: kept.stored }, options)
+  const written = await writeMigrated(services, of, { account, state, stored: kept.stored }, options)
   if (!written.ok) return written
   return ok(written.value.is === 'written' ? { ...each, written: written.value } : { skips: [] })
 }
+
+export type Kept =
+  | {
+      readonly is: 'stored'
+      readonly stored: string
+      /** The trailing line break may be unintended. */
+      readonly endsInNewline: boolean
+    }
+  | { readonly is: 'left'; readonly cause: CauseName; readonly why?: string }
+
+/**
+ * Derives the stored value from a legacy password (`encoded` is its base64), without trimming it. Skips a
+ * password that the engine would read differently: one that is not UTF-8, contains a NUL, does not fit the
+ * format, or looks like a stored value.
+ */
+export async function keepPassword(
+  { format, valuesPath }: Pick<CredentialRules, 'format' | 'valuesPath'>,
+  username: string,
+  encoded: string,
+  deps: Pick<Deps, 'randomBytes'>,
+): Promise<Kept> {
+  const bytes = fromBase64(encoded)
+  if (bytes?.length === 0) return { is: 'left', cause: 'PasswordMissing' }
+  const password = bytes === undefined ? undefined : fromUtf8(bytes)
+  if (password === undefined) return { is: 'left', cause: 'PasswordUnreadable' }
+  if (password.includes('\0')) return unconvertible('it holds a NUL byte')
+  if (format.takenForStored?.test(password)) return { is: 'left', cause: 'PasswordLooksStored' }
+  try {
+    const stored = await deriveStored(format, { username, password }, deps, { valuesPath, isChosen: true })
+    if (stored.ok) return { is: 'stored', stored: stored.value, endsInNewline: /[\r\n]$/.test(password) }
+    return unconvertible(`${format.name} does not accept its characters or its length`)
+  } catch (error) {
+    // The format cannot encode this password. Its message never quotes it.
+    if (error instanceof TypeError) return unconvertible(error.message)
+    throw error
+  }
+}
+
+const unconvertible = (why: string): Kept => ({ is: 'left', cause: 'PasswordUnconvertible', why })

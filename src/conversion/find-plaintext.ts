@@ -6,7 +6,7 @@ import type { CredentialRules } from '../definitions/rules.ts'
 import { type JsonPatchOperation, pointerTo } from '../k8s/conversion-kube.ts'
 import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
 import type { Note } from './notes.ts'
-import { rotatorOf } from './rotate/index.ts'
+import { rotatorOf } from './rotate/rotator.ts'
 
 /** `kubectl apply` copies the whole object into this annotation, passwords included. */
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'

@@ -22,7 +22,7 @@ type See<T> = (release: HelmRelease) => Promise<Result<T | undefined>>
  * Polls a release until `see` returns a value. The last poll is at or after the deadline. Fails if `see`
  * fails, or if the release cannot be read several times in a row.
  */
-export async function look<T>(
+export async function poll<T>(
   services: Pick<RotationServices, 'kube' | 'deps' | 'wait'>,
   target: ReleaseTarget,
   { deadline, signal }: Patience,
@@ -31,10 +31,10 @@ export async function look<T>(
   let failed = 0
   while (!signal?.aborted) {
     const isLast = services.deps.now() >= deadline
-    const seen = await lookOnce(services, target, see)
+    const seen = await pollOnce(services, target, see)
     if ('unread' in seen) {
       failed += 1
-      if (failed >= MAX_FAILED_IN_A_ROW || !PASSING.has(seen.unread.reason)) return fail(seen.unread)
+      if (failed >= MAX_FAILED_IN_A_ROW || !TRANSIENT.has(seen.unread.reason)) return fail(seen.unread)
     } else if (!seen.ok || seen.value !== undefined) return seen as Result<T | Ended>
     else failed = 0
     if (isLast) return ok({ is: 'late' })
@@ -43,7 +43,7 @@ export async function look<T>(
   return ok({ is: 'ended' })
 }
 
-async function lookOnce<T>(
+async function pollOnce<T>(
   { kube }: Pick<RotationServices, 'kube'>,
   { namespace, release: name }: ReleaseTarget,
   see: See<T>,
@@ -55,7 +55,7 @@ async function lookOnce<T>(
   return see(read.value)
 }
 
-const PASSING: ReadonlySet<Failure['reason']> = new Set([
+const TRANSIENT: ReadonlySet<Failure['reason']> = new Set([
   'kube_unreachable',
   'kube_timeout',
   'kube_overloaded',
