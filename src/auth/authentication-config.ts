@@ -95,7 +95,16 @@ function readIssuer(entry: Field, options: AuthenticationConfigOptions): IssuerC
   if (entry.value === undefined) required(entry)
   checkKeys(entry, ['issuer', 'claimMappings', 'claimValidationRules', 'userValidationRules'])
   const issuer = childOf(entry, 'issuer')
-  checkKeys(issuer, ['url', 'discoveryURL', 'certificateAuthority', 'audiences', 'audienceMatchPolicy'])
+  checkKeys(issuer, [
+    'url',
+    'discoveryURL',
+    'certificateAuthority',
+    'audiences',
+    'audienceMatchPolicy',
+    'egressSelectorType',
+  ])
+  const egress = childOf(issuer, 'egressSelectorType')
+  if (isFilled(egress)) forbidden(egress, 'mintonce connects to the issuer directly: remove this field')
   const url = readIssuerUrl(childOf(issuer, 'url'), options)
   return {
     url,

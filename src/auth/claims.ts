@@ -56,6 +56,13 @@ function usernameFrom(claims: Json, { claim, prefix }: Rules['username']): Resul
 function groupsFrom(claims: Json, mapping: Rules['groups']): Result<readonly string[]> {
   if (mapping === undefined) return ok([])
   const { claim, prefix } = mapping
+  // An issuer may replace a long list with a URL (OpenID Connect Core 1.0, section 5.6.2). We do not fetch it.
+  if (!Object.hasOwn(claims, claim) && own(own(claims, '_claim_names'), claim) !== undefined) {
+    return refuse(
+      `the groups are not in the token: ${claim} is a distributed claim`,
+      'distributed claims are not supported: have the issuer put your groups in the token, fewer if necessary',
+    )
+  }
   const value = own(claims, claim) ?? []
   const groups: string[] = []
   for (const group of Array.isArray(value) ? value : [value]) {

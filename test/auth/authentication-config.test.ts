@@ -189,7 +189,11 @@ describe('issuer', () => {
       { audienceMatchPolicy: 'MatchAll' },
       'audienceMatchPolicy: Invalid value: "MatchAll": audienceMatchPolicy must be empty or MatchAny for single audience',
     ],
-    [{ egressSelectorType: 'cluster' }, 'egressSelectorType: Forbidden: unknown field'],
+    [
+      { egressSelectorType: 'cluster' },
+      'egressSelectorType: Forbidden: mintonce connects to the issuer directly: remove this field',
+    ],
+    [{ audience: 'x' }, 'audience: Forbidden: unknown field'],
   ])('%j', (issuer, problem) => {
     expect(problemsOf(withIssuer(issuer))).toEqual([`jwt[0].issuer.${problem}`])
   })

@@ -170,3 +170,29 @@ test.each(['kubernetes.io', 'kubernetes.io/serviceaccount/namespace'])(
     expect(callerOf({ [claim]: {} })).toMatchObject(refused)
   },
 )
+
+describe('a distributed groups claim', () => {
+  const claims = {
+    _claim_names: { groups: 'src1' },
+    _claim_sources: { src1: { endpoint: 'https://graph.example.org/users/1/getMemberObjects' } },
+  }
+  const rules = { groups: { claim: 'groups', prefix: '' } }
+
+  test('is refused, with a reason for the log and a hint for the caller', () => {
+    expect(callerOf(claims, rules)).toMatchObject({
+      failure: {
+        reason: 'unauthenticated',
+        why: expect.stringContaining('the groups are not in the token'),
+        hint: expect.stringContaining('distributed claims are not supported'),
+      },
+    })
+  })
+
+  test('is ignored when the token also has the groups, or the claim is not mapped', () => {
+    expect(callerOf({ ...claims, groups: ['dev'] }, rules)).toMatchObject({
+      value: { groups: ['dev', 'system:authenticated'] },
+    })
+    expect(callerOf(claims, { groups: undefined }).ok).toBe(true)
+    expect(callerOf(claims, { groups: { claim: 'roles', prefix: '' } }).ok).toBe(true)
+  })
+})
