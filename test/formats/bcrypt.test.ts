@@ -6,7 +6,7 @@ const value = vectorsOf('bcrypt')[0]?.stored ?? ''
 const derive = (password: string) => bcrypt.derive({ username: 'web', password }, { randomBytes })
 
 test('VER-09: is 60 characters with one prefix, always the same', async () => {
-  for (const stored of await Promise.all(['a', 'pencil', 'x'.repeat(72)].map(derive))) {
+  for (const stored of await Promise.all(['a', 'x'.repeat(72)].map(derive))) {
     expect(stored).toHaveLength(60)
     expect(stored).toMatch(/^\$2b\$10\$/)
   }

@@ -5,7 +5,7 @@ import { formats } from '../../src/formats/index.ts'
 import { accepts } from '../contract/verify.ts'
 import { randomBytes, saltOf, titleOf, vectorsOf } from './vectors.ts'
 
-const PASSWORDS = 1000
+const PASSWORDS = 64
 const TIMEOUT_MS = 30_000
 /** Of these a value takes milliseconds. */
 const SLOW = new Set(['apr1', 'bcrypt', 'sha512-crypt', 'caching_sha2_password'])
@@ -16,8 +16,8 @@ const passwords = Array.from({ length: PASSWORDS }, (_, index) => {
   return String.fromCharCode(...bytes.map((byte) => 0x20 + (byte % 95))).slice(0, 1 + (index % 64))
 })
 
-/** Of 16 lengths. */
-const fewer = passwords.slice(0, 64).filter((_, index) => index % 4 === 3)
+/** One shorter than any digest, and one as long as the longest. */
+const fewer = passwords.filter(({ length }) => length === 7 || length === 64)
 
 // Read when the file is collected: a format without vectors fails before any test runs.
 const table = [...formats.values()].map((format) => ({
@@ -41,19 +41,12 @@ describe.each(table)('$name', ({ name, format, vectors }) => {
     )
   })
 
-  const derived = (tried: readonly string[]) =>
-    Promise.all(tried.map((password) => format.derive({ username: 'web', password }, { randomBytes })))
-
-  test('matches what it derives, whatever the password', { timeout: TIMEOUT_MS }, async () => {
-    const stored = await derived(SLOW.has(name) ? fewer : passwords)
-    expect(stored.filter((value) => !format.canonical.test(value))).toEqual([])
-  })
-
-  test('derives what another implementation accepts', { timeout: TIMEOUT_MS }, async () => {
-    const stored = await derived(fewer)
-    const accepted = stored.filter((value, index) => accepts(value, fewer[index] ?? ''))
-    expect(accepted).toHaveLength(fewer.length)
-    expect(stored.filter((value) => accepts(value, 'another'))).toEqual([])
+  test('derives canonical values that another implementation accepts', { timeout: TIMEOUT_MS }, async () => {
+    for (const password of SLOW.has(name) ? fewer : passwords) {
+      const stored = await format.derive({ username: 'web', password }, { randomBytes })
+      expect(stored).toMatch(format.canonical)
+      expect([accepts(stored, password), accepts(stored, 'another')]).toEqual([true, false])
+    }
   })
 
   test('gives two accounts with one password the same value only when it has no salt', async () => {

@@ -40,23 +40,26 @@ const changing = (change: () => Promise<unknown>) => async (fetch: Fetch) => {
   await change()
 }
 
+/** Whether an order would repeat an earlier run: it differs only in turns of an actor that had finished. */
+const repeats = (order: readonly number[], called: readonly number[]): boolean =>
+  called.every((actor, at) => actor === order[at] || !called.includes(1 - actor, at))
+
 /** Runs all orders, each in a place of its own. */
 async function inEveryOrder(
   make: () => Promise<AnchorPlace>,
   actorsIn: (place: AnchorPlace) => readonly [Actor, Actor],
   check: (place: AnchorPlace, order: string) => Promise<void>,
 ): Promise<void> {
-  const seen = new Set<string>()
+  const seen: (readonly number[])[] = []
   for (const order of ORDERS) {
+    if (seen.some((called) => repeats(order, called))) continue
     const place = await make()
     const called = await interleave(place.way.fetch, actorsIn(place), order)
-    const title = called.join('')
-    if (seen.has(title)) continue
-    seen.add(title)
-    await check(place, title)
+    seen.push(called)
+    await check(place, called.join(''))
   }
   // Else they were never at it at once.
-  expect(seen.size).toBeGreaterThan(CALLS)
+  expect(seen.length).toBeGreaterThan(CALLS)
 }
 
 const declared = async () => {
