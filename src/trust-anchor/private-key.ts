@@ -1,4 +1,5 @@
 import { fromBase64 } from '../core/text.ts'
+import { type Field, fieldsAt, INTEGER, isInteger, OCTET_STRING, SEQUENCE } from './der.ts'
 import { byteText } from './pem.ts'
 
 /** Allows for the remains of an escaped space (`%20`, `&nbsp;`) between the last two words. */
@@ -55,35 +56,3 @@ export const isLockedKey = (value: Uint8Array): boolean =>
     const isEncryptedPkcs8 = first?.tag === SEQUENCE && second?.tag === OCTET_STRING
     return isJavaKeystore || isPkcs12 || isEncryptedPkcs8
   })
-
-const INTEGER = 0x02
-const OCTET_STRING = 0x04
-const SEQUENCE = 0x30
-
-/** An ASN.1 element (X.690, section 8.1). */
-interface Field {
-  readonly tag: number | undefined
-  readonly content: Uint8Array
-  readonly start: number
-  readonly end: number
-}
-
-const isInteger = (field: Field | undefined, value: number): boolean =>
-  field?.tag === INTEGER && field.content.length === 1 && field.content[0] === value
-
-/** Up to three fields of the SEQUENCE at this offset, if there is one. */
-function fieldsAt(bytes: Uint8Array, at: number): readonly Field[] {
-  if (bytes[at] !== SEQUENCE) return []
-  const { start, end } = fieldAt(bytes, at)
-  const isOpenEnded = bytes[at + 1] === 0x80
-  const first = fieldAt(bytes, start)
-  const second = fieldAt(bytes, first.end)
-  return [first, second, fieldAt(bytes, second.end)].filter((field) => isOpenEnded || field.end <= end)
-}
-
-function fieldAt(bytes: Uint8Array, at: number): Field {
-  const size = bytes[at + 1] ?? 0
-  const start = at + 2 + Math.max(size - 0x80, 0)
-  const length = size < 0x80 ? size : bytes.subarray(at + 2, start).reduce((sum, byte) => sum * 256 + byte, 0)
-  return { tag: bytes[at], content: bytes.subarray(start, start + length), start, end: start + length }
-}
