@@ -2,6 +2,7 @@ import { type IssuerConfig, parseAuthenticationConfig } from './auth/authenticat
 import { ADMISSION_VARIABLES, type AdmissionConfig, readAdmission } from './config-admission.ts'
 import { ANCHOR_VARIABLES, type Anchors, readAnchors } from './config-anchors.ts'
 import { readSenders, SENDER_VARIABLES, type Senders } from './config-senders.ts'
+import { readTls, TLS_VARIABLES, type TlsConfig } from './config-tls.ts'
 import { readWebhookHosts, WEBHOOK_VARIABLES } from './config-webhooks.ts'
 import type { LogLevel } from './core/deps.ts'
 import { parseJson } from './core/json.ts'
@@ -27,7 +28,7 @@ export interface Config extends Senders, Anchors {
   readonly kubeCaFile: string
   readonly kubeTokenFile: string
   /** The serving certificate. Undefined: plain HTTP. */
-  readonly tls: { readonly certFile: string; readonly keyFile: string } | undefined
+  readonly tls: TlsConfig | undefined
   /** Whether kube-apiserver's front proxy is believed. */
   readonly frontProxy: boolean
   readonly requestHeaderMaxAgeMs: number
@@ -82,7 +83,7 @@ export async function readConfig(env: Env, host: Host = {}): Promise<Config> {
     ),
     kubeCaFile: env.MINTONCE_KUBE_CA_FILE || `${SERVICE_ACCOUNT}/ca.crt`,
     kubeTokenFile: env.MINTONCE_KUBE_TOKEN_FILE || `${SERVICE_ACCOUNT}/token`,
-    tls: readTls(env, problems),
+    tls: readTls(env, problems, read.whole),
     frontProxy: read.oneOf('MINTONCE_FRONT_PROXY', 'off', ['off', 'on']) === 'on',
     requestHeaderMaxAgeMs: read.whole('MINTONCE_REQUEST_HEADER_MAX_AGE_SECONDS', 30, 1, 300) * 1000,
     metricsPort: env.MINTONCE_METRICS_PORT ? read.whole('MINTONCE_METRICS_PORT', 0, 0, 65_535) : undefined,
@@ -118,14 +119,13 @@ const KNOWN: ReadonlySet<string> = new Set([
   'MINTONCE_KUBE_URL',
   'MINTONCE_KUBE_CA_FILE',
   'MINTONCE_KUBE_TOKEN_FILE',
-  'MINTONCE_TLS_CERT_FILE',
-  'MINTONCE_TLS_KEY_FILE',
   'MINTONCE_FRONT_PROXY',
   'MINTONCE_REQUEST_HEADER_MAX_AGE_SECONDS',
   'MINTONCE_METRICS_PORT',
   ...ADMISSION_VARIABLES,
   ...ANCHOR_VARIABLES,
   ...SENDER_VARIABLES,
+  ...TLS_VARIABLES,
   ...WEBHOOK_VARIABLES,
 ])
 
@@ -142,16 +142,6 @@ const unknownVariables = (env: Env): readonly string[] =>
 function inClusterUrl({ KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port }: Env): string {
   if (host === undefined) return 'https://kubernetes.default.svc'
   return `https://${host.includes(':') ? `[${host}]` : host}:${port ?? '443'}`
-}
-
-function readTls(env: Env, problems: string[]): Config['tls'] {
-  const certFile = env.MINTONCE_TLS_CERT_FILE || undefined
-  const keyFile = env.MINTONCE_TLS_KEY_FILE || undefined
-  if (certFile !== undefined && keyFile !== undefined) return { certFile, keyFile }
-  if (certFile !== undefined)
-    problems.push('MINTONCE_TLS_KEY_FILE: must be set beside MINTONCE_TLS_CERT_FILE')
-  if (keyFile !== undefined) problems.push('MINTONCE_TLS_CERT_FILE: must be set beside MINTONCE_TLS_KEY_FILE')
-  return undefined
 }
 
 function readersOf(env: Env, problems: string[]) {

@@ -2,8 +2,10 @@ import type { Authenticator } from './auth/authenticator.ts'
 import { createFrontProxyAuthenticator } from './auth/front-proxy.ts'
 import { createRequestHeaderReader, type RequestHeaderReader } from './auth/request-header-reader.ts'
 import type { Config } from './config.ts'
+import type { TlsConfig } from './config-tls.ts'
 import type { Deps } from './core/deps.ts'
 import { createKube } from './k8s/adapter.ts'
+import { createCaller } from './k8s/call.ts'
 import type { Send } from './k8s/send.ts'
 import { openTls, type Tls } from './node-tls.ts'
 
@@ -13,8 +15,7 @@ interface Front {
   readonly waitsFor?: () => string | undefined
 }
 
-type TlsFiles = NonNullable<Config['tls']>
-type Settings = Pick<Config, 'frontProxy' | 'kubeTimeoutMs' | 'requestHeaderMaxAgeMs'>
+type Settings = Pick<Config, 'group' | 'admission' | 'frontProxy' | 'kubeTimeoutMs' | 'requestHeaderMaxAgeMs'>
 
 interface Parts {
   readonly deps: Pick<Deps, 'now' | 'log' | 'metrics'>
@@ -32,14 +33,19 @@ const AUTHORITY_AGAIN_MS = 2000
  * would let strangers name themselves.
  */
 export async function openFront(
-  files: TlsFiles,
+  files: TlsConfig,
   config: Settings,
   { kube: send, deps }: Parts,
 ): Promise<Front> {
   const requestHeader = config.frontProxy ? await openRequestHeader(config, { kube: send, deps }) : undefined
   const clientAuthority = () => requestHeader?.current()?.authority
+  const renew = await openRenewal(files, config, { kube: send, deps })
   const tls = await openTls({ ...files, clientAuthority, ...deps })
-  setInterval(() => void tls.refresh(), FILES_AGAIN_MS).unref()
+  const timer = setTimeout(async () => {
+    await renew?.()
+    await tls.refresh()
+    timer.refresh()
+  }, FILES_AGAIN_MS).unref()
   if (requestHeader === undefined) return { tls }
   const isInUse = readAgain(requestHeader, tls, config.requestHeaderMaxAgeMs)
   return {
@@ -48,6 +54,14 @@ export async function openFront(
     waitsFor: () =>
       requestHeader.current() === undefined || !isInUse() ? 'the request-header CA is not loaded' : undefined,
   }
+}
+
+/** Loads the code that issues certificates only when it is switched on. */
+async function openRenewal({ selfSigned, ...files }: TlsConfig, config: Settings, { kube, deps }: Parts) {
+  if (selfSigned === undefined) return undefined
+  const { openSelfSigned } = await import('./node/self-signed.ts')
+  const call = createCaller(kube, config.kubeTimeoutMs)
+  return openSelfSigned({ ...config, ...files, ...selfSigned, ...deps, call })
 }
 
 async function openRequestHeader(

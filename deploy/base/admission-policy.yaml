@@ -17,18 +17,31 @@ spec:
   matchConditions:
     - name: the-function-itself
       expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce'
+  # Two kinds of Opaque Secret that the function may update, but neither create nor delete.
+  variables:
+    - name: updatesOpaque
+      expression: request.operation == 'UPDATE' && [oldObject, object].all(secret, secret.type == 'Opaque')
+    # The owner opts in with the label. The function can neither add nor remove it.
+    - name: updatesOpaqueAccount
+      expression: >-
+        variables.updatesOpaque && request.name.endsWith('.account') && [oldObject, object].all(secret,
+        secret.metadata.?labels[?'credentials.cozystack.io/account'].orValue('') == 'true')
+    # This Secret exists only with deploy/self-signed.
+    - name: updatesOwnCa
+      expression: variables.updatesOpaque && request.namespace == 'mintonce' && request.name == 'mintonce-ca'
   validations:
     # What is there already. Without it, a type that is right would pass for a change of somebody else's Secret.
     - expression: >-
-        oldObject == null
+        oldObject == null || variables.updatesOpaqueAccount || variables.updatesOwnCa
         || (oldObject.metadata.name.endsWith('.account') && oldObject.type == 'kubernetes.io/basic-auth')
         || (oldObject.metadata.name.endsWith('.tenant-ca') && oldObject.type == 'Opaque')
       messageExpression: >-
         'mintonce may change or delete only Secrets named *.account of type kubernetes.io/basic-auth and *.tenant-ca of '
         + 'type Opaque, and ' + oldObject.metadata.name + ' is of type ' + oldObject.type
+        + '. It may also update an Opaque *.account that has the label credentials.cozystack.io/account=true'
     # What it is to become.
     - expression: >-
-        object == null
+        object == null || variables.updatesOpaqueAccount || variables.updatesOwnCa
         || (object.metadata.name.endsWith('.account') && object.type == 'kubernetes.io/basic-auth')
         || (object.metadata.name.endsWith('.tenant-ca') && object.type == 'Opaque')
       messageExpression: >-

@@ -157,6 +157,35 @@ describe('the function changes', () => {
   })
 })
 
+describe('an Opaque Secret with the account label', () => {
+  const labelled = (name: string, value = 'true', type = 'Opaque') => {
+    const { metadata, ...rest } = secret(name, type)
+    return { ...rest, metadata: { ...metadata, labels: { 'credentials.cozystack.io/account': value } } }
+  }
+
+  test('may be updated, but not created, deleted or stripped of its label', async () => {
+    const [account, path] = [labelled('web.account'), `${SECRETS}/web.account`]
+    expect(await asFunction('POST', SECRETS, account)).toMatchObject({ status: 422 })
+    await asAdmin('POST', SECRETS, { ...account, data: undefined })
+    expect(await asFunction('PUT', path, { ...account, data: { users: 'bmV3' } })).toMatchObject({
+      status: 200,
+    })
+    expect(await asFunction('PUT', path, secret('web.account', 'Opaque'))).toMatchObject({ status: 422 })
+    expect(await asFunction('DELETE', path)).toMatchObject({ status: 422 })
+  })
+
+  test.each([
+    ['the function adds the label itself', 'unlabelled.account', 'false', 'Opaque'],
+    ['the name has no suffix', 'labelled', 'true', 'Opaque'],
+    ["it has the name of the CA's Secret, in another namespace", 'mintonce-ca', 'true', 'Opaque'],
+    ['the type is another', 'custom.account', 'true', 'example.org/custom'],
+  ])('may not be updated if %s', async (_, name, value, type) => {
+    await asAdmin('POST', SECRETS, labelled(name, value, type))
+    const answer = await asFunction('PUT', `${SECRETS}/${name}`, labelled(name, 'true', type))
+    expect(answer).toMatchObject({ status: 422, message: expect.stringContaining(CHANGES(name, type)) })
+  })
+})
+
 describe('the function deletes', () => {
   test.each([
     ['an account Secret', 'deleted.web.account', ACCOUNT],

@@ -24,7 +24,7 @@ afterAll(() => plane?.stop())
 
 test('every manifest is part of a kustomization', async () => {
   expect(await shippedFiles()).toEqual(
-    expect.arrayContaining(['deploy/apiserver/deployment.yaml', 'knative/service.yaml']),
+    expect.arrayContaining(['deploy/apiserver/deployment.yaml', 'knative/serving/service.yaml']),
   )
   expect(await forgottenFiles()).toEqual([])
 })

@@ -27,7 +27,7 @@ export interface QueueProxy {
 /** knative.dev/networking, pkg/http/header: who asks instead of a client. */
 type UserAgent = 'kube-probe/1.36' | 'Knative-Activator-Probe'
 
-const SERVICE = join(import.meta.dirname, '../../knative/service.yaml')
+const SERVICE = join(import.meta.dirname, '../../knative/serving/service.yaml')
 /** knative.dev/serving, pkg/networking/constants.go: neither can be chosen. */
 const ADMIN_PORT = 8022
 const METRICS_PORT = 9090

@@ -26,6 +26,8 @@ describe('the function', () => {
     ['', 'namespaces', ['get']],
     ['helm.toolkit.fluxcd.io', 'helmreleases', ['get', 'list']],
     ['cozystack.io', 'applicationdefinitions', ['get', 'list']],
+    ['cozystack.io', 'credentialtemplates', ['get', 'list']],
+    ['cozystack.io', 'credentialtemplates/finalizers', ['update']],
     ['authentication.k8s.io', 'tokenreviews', ['create']],
     ['authorization.k8s.io', 'subjectaccessreviews', ['create']],
     ['events.k8s.io', 'events', ['create']],

@@ -175,7 +175,7 @@ test('the serving certificate is signed by a CA whose key stays when it is renew
 })
 
 test('the Services are not those that Knative makes for a Knative Service beside them', async () => {
-  const knative = await readFile(join(FOLDER, '../../knative/service.yaml'), 'utf8')
+  const knative = await readFile(join(FOLDER, '../../knative/serving/service.yaml'), 'utf8')
   const [, name] = /^ {2}name: (.*)$/m.exec(knative) ?? []
   expect(name).toBeDefined()
   expect(services.map(({ metadata }) => metadata.name)).not.toContain(name)

@@ -28,7 +28,7 @@ interface Variable {
 }
 
 async function knativeService(): Promise<PodSpec & { readonly namespace: string }> {
-  const [service] = (await objects('knative/service.yaml')) as readonly [KnativeService]
+  const [service] = (await objects('knative/serving/service.yaml')) as readonly [KnativeService]
   return { ...service.spec.template.spec, namespace: service.metadata.namespace }
 }
 

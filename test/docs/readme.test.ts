@@ -79,6 +79,7 @@ const withoutChance = (output: string): string =>
     .replace(/SCRAM-SHA-256\$4096:\S+/g, 'SCRAM')
 
 const TLS = { MINTONCE_TLS_CERT_FILE: '/tls.crt', MINTONCE_TLS_KEY_FILE: '/tls.key' }
+const SELF_SIGNED = { ...TLS, MINTONCE_TLS_CA_SECRET: 'a/b', MINTONCE_TLS_DNS_NAMES: 'c' }
 
 /** What a setting needs beside it. */
 const BESIDE: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
@@ -90,6 +91,9 @@ const BESIDE: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
   ['MINTONCE_TLS_KEY_FILE', { MINTONCE_TLS_CERT_FILE: '/tls.crt' }],
   ['MINTONCE_EVENTS_AUDIENCE', { MINTONCE_EVENTS_SENDERS: 'system:serviceaccount:a:b' }],
   ['MINTONCE_EVENTS_SENDERS', { MINTONCE_EVENTS_AUDIENCE: 'mintonce-events' }],
+  ['MINTONCE_TLS_CA_SECRET', SELF_SIGNED],
+  ['MINTONCE_TLS_DNS_NAMES', SELF_SIGNED],
+  ['MINTONCE_TLS_LIFETIME_SECONDS', SELF_SIGNED],
   ['MINTONCE_FRONT_PROXY', TLS],
   ['MINTONCE_ADMISSION_PORT', TLS],
   ['MINTONCE_ADMISSION_CLIENT_CA_FILE', { ...TLS, MINTONCE_ADMISSION_PORT: '9443' }],
@@ -108,7 +112,14 @@ describe('the table of settings', () => {
   const host = { readText: async () => authentication, parseYaml: async (yaml: string) => parse(yaml) }
 
   test('has every variable that the function reads, and no other', async () => {
-    const parts = ['config', 'config-admission', 'config-anchors', 'config-senders', 'config-webhooks']
+    const parts = [
+      'config',
+      'config-admission',
+      'config-anchors',
+      'config-senders',
+      'config-tls',
+      'config-webhooks',
+    ]
     const sources = parts.map((part) => `src/${part}.ts`)
     const source = (await Promise.all(sources.map(text))).join('\n')
     // The environment is read through quoted names, and through `env.NAME`.

@@ -215,6 +215,19 @@ test('a deadline that leaves no time for a write and the read after it is refuse
   expect(await problemsOf({ ...tight, MINTONCE_DEADLINE_SECONDS: '11' })).toEqual([])
 })
 
+test.each([
+  ['MINTONCE_TLS_CA_SECRET', 'mintonce-ca', 'must be NAMESPACE/NAME'],
+  ['MINTONCE_TLS_CA_SECRET', 'a/b/c', 'must be NAMESPACE/NAME'],
+  ['MINTONCE_TLS_CA_SECRET', '', 'must be set beside MINTONCE_TLS_DNS_NAMES'],
+  ['MINTONCE_TLS_DNS_NAMES', '', 'must be the DNS names'],
+  ['MINTONCE_TLS_DNS_NAMES', 'https://a.svc', 'must be the DNS names'],
+  ['MINTONCE_TLS_LIFETIME_SECONDS', '59', 'must be a whole number from 60'],
+])('for self-signed certificates, %s=%s is refused', async (name, value, advice) => {
+  const files = { MINTONCE_TLS_CERT_FILE: '/tls.crt', MINTONCE_TLS_KEY_FILE: '/tls.key' }
+  const env = { ...files, MINTONCE_TLS_CA_SECRET: 'a/b', MINTONCE_TLS_DNS_NAMES: 'a.svc', [name]: value }
+  expect(await problemsOf(env)).toEqual([expect.stringContaining(`${name}: ${advice}`)])
+})
+
 test('a misspelt variable is refused: its default would be in force in silence', async () => {
   expect(await problemsOf({ MINTONCE_AUDIENCE: 'x' })).toEqual([
     'MINTONCE_AUDIENCE: there is no such setting',

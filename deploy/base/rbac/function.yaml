@@ -18,6 +18,13 @@ rules:
   - apiGroups: [cozystack.io]
     resources: [applicationdefinitions]
     verbs: [get, list]
+  - apiGroups: [cozystack.io]
+    resources: [credentialtemplates]
+    verbs: [get, list]
+  # For an owner reference with blockOwnerDeletion.
+  - apiGroups: [cozystack.io]
+    resources: [credentialtemplates/finalizers]
+    verbs: [update]
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]

@@ -1,0 +1,18 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: mintonce-apiserver
+  namespace: mintonce
+spec:
+  template:
+    spec:
+      containers:
+        - name: mintonce
+          ports:
+            - containerPort: 9443
+              $patch: delete
+          env:
+            - name: MINTONCE_ADMISSION_PORT
+              $patch: delete
+            - name: MINTONCE_TLS_DNS_NAMES
+              value: mintonce-apiserver.mintonce.svc

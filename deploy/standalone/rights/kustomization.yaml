@@ -1,0 +1,17 @@
+# Narrows the function's rights to what self-declared Secrets need, and adds the user roles to Kubernetes' own.
+# Shared by deploy/standalone and knative/standalone.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - accounts.yaml
+patches:
+  - path: function.patch.yaml
+  - target: {kind: ClusterRole, name: "mintonce:view"}
+    patch: |
+      - {op: add, path: /metadata/labels/rbac.authorization.k8s.io~1aggregate-to-view, value: "true"}
+  - target: {kind: ClusterRole, name: "mintonce:mint"}
+    patch: |
+      - {op: add, path: /metadata/labels/rbac.authorization.k8s.io~1aggregate-to-admin, value: "true"}
+  - target: {kind: ClusterRole, name: "mintonce:sync"}
+    patch: |
+      {$patch: delete, kind: Any, metadata: {name: any}}

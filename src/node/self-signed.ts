@@ -1,0 +1,146 @@
+/**
+ * Certificates without cert-manager (docs/adr/0010-certificates-without-cert-manager.md). The pods share one CA in a
+ * Secret. Each pod signs its own serving certificate, and writes it to the files that its servers read.
+ */
+import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
+import type { Config } from '../config.ts'
+import type { SelfSignedConfig, TlsConfig } from '../config-tls.ts'
+import type { Deps } from '../core/deps.ts'
+import { isObject, type Json, textAt } from '../core/json.ts'
+import { type Caller, JSON_PATCH, type KubeResult } from '../k8s/call.ts'
+import { pathOf } from '../k8s/names.ts'
+import { CA_NAME, caCertificate, newKey, pemOf, servingCertificate } from './certificates.ts'
+
+type Options = SelfSignedConfig &
+  Pick<TlsConfig, 'certFile' | 'keyFile'> &
+  Pick<Config, 'group' | 'frontProxy' | 'admission'> &
+  Pick<Deps, 'now' | 'log'> & { readonly call: Caller }
+
+interface Ca {
+  readonly key: KeyObject
+  readonly certificate: X509Certificate
+}
+
+const YEAR_MS = 365 * 86_400_000
+/** Certificates are backdated, because kube-apiserver's clock may be behind. */
+const CLOCK_SKEW_MS = 3_600_000
+
+/**
+ * Writes the first serving certificate, or throws an Error that says why it cannot. Returns a function to call every few
+ * seconds, which renews whatever is due and logs its failures.
+ */
+export async function openSelfSigned(options: Options): Promise<() => Promise<void>> {
+  const { now, log, lifetimeMs } = options
+  const warn = (error: Error) => log('warn', 'certificate_upkeep_failed', { why: error.message })
+  let ca = await loadCa(options)
+  let serving = await issue(ca, options)
+
+  async function publish() {
+    await Promise.all(trustingObjects(options).map((path) => injectCa(path, ca, options).catch(warn)))
+  }
+  async function followCa() {
+    ca = await loadCa(options)
+    await publish()
+  }
+  async function renewServing() {
+    const isFresh = serving.validToDate.getTime() - now() > (lifetimeMs * 2) / 3
+    if (!(isFresh && serving.verify(ca.certificate.publicKey))) serving = await issue(ca, options)
+  }
+
+  await publish()
+  return async () => {
+    await followCa().catch(warn)
+    // While the Secret cannot be read, the last known CA signs.
+    await renewServing().catch(warn)
+  }
+}
+
+/** Reads the CA. Creates it if the Secret has none, and renews it in its last year. */
+async function loadCa(options: Options, attempts = 3): Promise<Ca> {
+  const { call, now, log, namespace, secretName } = options
+  const path = pathOf('api', 'v1', 'namespaces', namespace, 'secrets', secretName)
+  const where = `the CA's Secret ${namespace}/${secretName}`
+  const secret = must(await call({ method: 'GET', path, what: 'get Secret' }), `read ${where}`)
+  const stored = caIn(secret, where)
+  if (stored !== undefined && stored.certificate.validToDate.getTime() - now() > YEAR_MS) return stored
+
+  // A renewal keeps the key, so pods and kube-apiserver can learn of it in any order.
+  const key = stored?.key ?? newKey()
+  const certificate = caCertificate(key, { from: now() - CLOCK_SKEW_MS, to: now() + 10 * YEAR_MS })
+  const data = { 'ca.crt': btoa(certificate.toString()), 'ca.key': btoa(pemOf(key)) }
+  const written = await call({ method: 'PUT', path, body: { ...secret, data }, what: 'update Secret' })
+  // The body carries the resourceVersion: if another pod wrote first, use its CA.
+  if (!written.ok && written.failure.reason === 'kube_conflict' && attempts > 1)
+    return loadCa(options, attempts - 1)
+  must(written, `update ${where}`)
+  log('info', stored === undefined ? 'ca_created' : 'ca_renewed', { validTo: certificate.validToDate })
+  return { key, certificate }
+}
+
+/** Returns undefined for an empty Secret. Throws for data that mintonce did not write, so as not to overwrite it. */
+function caIn({ data }: Json, where: string): Ca | undefined {
+  if (!isObject(data) || Object.keys(data).length === 0) return undefined
+  try {
+    const key = createPrivateKey(atob(textAt(data, 'ca.key') ?? ''))
+    const certificate = new X509Certificate(atob(textAt(data, 'ca.crt') ?? ''))
+    if (certificate.subject === `CN=${CA_NAME}` && certificate.checkPrivateKey(key))
+      return { key, certificate }
+  } catch {
+    // Reported below, without the parser's message.
+  }
+  throw new Error(`${where} holds something other than mintonce's CA: remove its data to get a new CA`)
+}
+
+async function issue(
+  ca: Ca,
+  { certFile, keyFile, dnsNames, lifetimeMs, now }: Options,
+): Promise<X509Certificate> {
+  const key = newKey()
+  const certificate = servingCertificate(key, ca.key, dnsNames, {
+    from: now() - CLOCK_SKEW_MS,
+    to: now() + lifetimeMs,
+  })
+  await writeFile(keyFile, pemOf(key), { mode: 0o600 })
+  await writeFile(certFile, certificate.toString())
+  return certificate
+}
+
+/** The paths of the objects that tell kube-apiserver which CA to trust. */
+function trustingObjects({ frontProxy, admission, group }: Options): readonly string[] {
+  const apiService = pathOf('apis', 'apiregistration.k8s.io', 'v1', 'apiservices', `v1alpha1.${group}`)
+  const webhooks = ['validatingwebhookconfigurations', 'mutatingwebhookconfigurations'].map((resource) =>
+    pathOf('apis', 'admissionregistration.k8s.io', 'v1', resource, 'mintonce'),
+  )
+  return [...(frontProxy ? [apiService] : []), ...(admission === undefined ? [] : webhooks)]
+}
+
+async function injectCa(path: string, ca: Ca, { call, log }: Options): Promise<void> {
+  const found = await call({ method: 'GET', path, what: 'get caBundle' })
+  // The object may be applied after the pods.
+  if (!found.ok && found.failure.reason === 'kube_absent') return
+  const { spec, webhooks } = must(found, `read ${path}`)
+  const places = Array.isArray(webhooks)
+    ? webhooks.map((each, index) => ({
+        pointer: `/webhooks/${index}/clientConfig`,
+        holder: each.clientConfig,
+      }))
+    : [{ pointer: '/spec', holder: spec }]
+  const value = btoa(ca.certificate.toString())
+  const body = places
+    .filter(({ holder }) => textAt(holder, 'caBundle') !== value)
+    .map(({ pointer }) => ({ op: 'add', path: `${pointer}/caBundle`, value }))
+  if (body.length === 0) return
+  must(
+    await call({ method: 'PATCH', path, body, contentType: JSON_PATCH, what: 'patch caBundle' }),
+    `patch ${path}`,
+  )
+  log('info', 'ca_injected', { path })
+}
+
+function must(answer: KubeResult<Json>, action: string): Json {
+  if (answer.ok) return answer.value
+  const { reason } = answer.failure
+  const isMissing = ['kube_absent', 'kube_forbidden', 'kube_invalid'].includes(reason)
+  throw new Error(`cannot ${action} (${reason})${isMissing ? ": apply mintonce's manifests again" : ''}`)
+}
