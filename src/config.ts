@@ -58,7 +58,8 @@ const KUBE_URL = /^(https:\/\/[^/?#@\s]+|http:\/\/(127(\.\d+){3}|localhost|\[::1
 const DNS_SUBDOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)+$/
 
 /** Reads every setting before giving up: throws one Error that names each mistake, by its variable. */
-export async function readConfig(env: Env, host: Host = {}): Promise<Config> {
+export async function readConfig(variables: Env, host: Host = {}): Promise<Config> {
+  const env = Object.fromEntries(Object.entries(variables).filter((entry) => !isServiceLink(...entry)))
   const problems: string[] = []
   const read = readersOf(env, problems)
   const issuers = await readIssuers(env, host, problems)
@@ -129,13 +130,19 @@ const KNOWN: ReadonlySet<string> = new Set([
   ...WEBHOOK_VARIABLES,
 ])
 
-/** A misspelt variable would silently leave a default in force. Service links of a pod (`MINTONCE_PORT…`) are none. */
+/**
+ * The kubelet sets variables for each Service in a pod's namespace, and our Services' names start with "mintonce". One of
+ * them, `MINTONCE_ADMISSION_PORT=tcp://…`, even has the name of a setting.
+ */
+const isServiceLink = (name: string, value = ''): boolean =>
+  /^MINTONCE_\w+_(SERVICE_(HOST|PORT)|PORT_\d+)(_|$)/.test(name) ||
+  /^MINTONCE_(SERVICE|PORT)(_|$)/.test(name) ||
+  (/^MINTONCE_\w+_PORT$/.test(name) && /^tcp:\/\//.test(value))
+
+/** A misspelt variable would silently leave a default in force. */
 const unknownVariables = (env: Env): readonly string[] =>
   Object.keys(env)
-    .filter(
-      (name) =>
-        name.startsWith('MINTONCE_') && !KNOWN.has(name) && !/^MINTONCE_(SERVICE|PORT)(_|$)/.test(name),
-    )
+    .filter((name) => name.startsWith('MINTONCE_') && !KNOWN.has(name))
     .map((name) => `${name}: there is no such setting`)
 
 /** The variables that the kubelet sets; an IPv6 address needs brackets in a URL (RFC 3986, section 3.2.2). */

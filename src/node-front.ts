@@ -73,7 +73,7 @@ async function openRequestHeader(
   const problems = await requestHeader.read()
   if (problems.length === 0) return requestHeader
   const where = 'ConfigMap kube-system/extension-apiserver-authentication'
-  throw new Error([`the front proxy is not believed: ${where}:`, ...problems].join('\n  '))
+  throw new Error([`the front proxy cannot be trusted: ${where}:`, ...problems].join('\n  '))
 }
 
 /** More often while nothing could be read. Answers whether handshakes go by what was read: a moment after it was. */

@@ -109,7 +109,7 @@ describe.each([
   test('does not delete an account Secret', async () => {
     const name = `kept.${_part}.account`
     await asAdmin('POST', secrets(), secret(name, ACCOUNT, 'NotIssued'))
-    expect((await as()('DELETE', `${secrets()}/${name}`)).status).toBe(_part === 'hook' ? 403 : 422)
+    expect((await as()('DELETE', `${secrets()}/${name}`)).status).toBe(422)
   })
 
   test('does not list them, nor take them by a patch', async () => {
@@ -128,7 +128,7 @@ describe('the Secret with the passwords from before', () => {
   test('is nothing that the hook changes or deletes', async () => {
     expect(await asHook('GET', path())).toMatchObject({ status: 200 })
     expect(await asHook('PUT', path(), secret(NAME, 'Opaque'))).toMatchObject({ status: 422 })
-    expect(await asHook('DELETE', path())).toMatchObject({ status: 403 })
+    expect(await asHook('DELETE', path())).toMatchObject({ status: 422 })
   })
 
   test('gets no key by the job, and loses some', async () => {

@@ -59,7 +59,7 @@ describe('knative/eventing', async () => {
   test('the function lets in the identities that Knative gives to its sources, and nobody else', () => {
     // knative.dev/eventing, pkg/auth/serviceaccount.go, with kmeta.ChildName of knative.dev/pkg: up to 63 characters.
     const identities = sources.map(({ kind, metadata: { namespace, name } }) => {
-      const serviceAccount = `${name}oidc-sources.knative.dev-${kind}`.toLowerCase()
+      const serviceAccount = `${name}-oidc-sources.knative.dev-${kind}`.toLowerCase()
       expect(serviceAccount.length).toBeLessThanOrEqual(63)
       return `system:serviceaccount:${namespace}:${serviceAccount}`
     })

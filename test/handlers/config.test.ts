@@ -242,6 +242,11 @@ test('the service links of a pod are no settings', async () => {
     MINTONCE_SERVICE_PORT_HTTP: '80',
     MINTONCE_PORT: 'tcp://10.0.0.7:80',
     MINTONCE_PORT_80_TCP_ADDR: '10.0.0.7',
+    MINTONCE_ADMISSION_PORT: 'tcp://10.0.0.8:443',
+    MINTONCE_ADMISSION_PORT_443_TCP_PORT: '443',
+    MINTONCE_APISERVER_SERVICE_HOST: '10.0.0.9',
+    MINTONCE_APISERVER_SERVICE_PORT_HTTPS: '443',
+    MINTONCE_00001_PRIVATE_PORT: 'tcp://10.0.0.10:80',
   }
   expect(await problemsOf(links)).toEqual([])
 })

@@ -27,7 +27,8 @@ rules:
   # <release>-credentials is read, account Secrets are written. In every namespace: tenants come and go.
   - apiGroups: [""]
     resources: [secrets]
-    verbs: [get, create, update]
+    # With OwnerReferencesPermissionEnforcement, changing an owner requires `delete`. The admission policy refuses deletions.
+    verbs: [get, create, update, delete]
   - apiGroups: [helm.toolkit.fluxcd.io]
     resources: [helmreleases]
     verbs: [list]
