@@ -1,7 +1,7 @@
-/** Where kube-apiserver's webhooks are answered. */
+/** The listener for admission webhooks. */
 export interface AdmissionConfig {
   readonly port: number
-  /** PEM: with it only a client certificate of this CA is heard. */
+  /** A PEM file. If set, callers must present a client certificate signed by this CA. */
   readonly clientCaFile: string | undefined
 }
 
@@ -12,7 +12,7 @@ const CLIENT_CA_FILE = 'MINTONCE_ADMISSION_CLIENT_CA_FILE'
 
 export const ADMISSION_VARIABLES: readonly string[] = [PORT, CLIENT_CA_FILE]
 
-/** Undefined: webhooks are not answered. Each mistake is added to `problems`, by its variable. */
+/** Returns undefined if webhooks are off. Adds each mistake to `problems`. */
 export function readAdmission(env: Env, problems: string[], hasTls: boolean): AdmissionConfig | undefined {
   const clientCaFile = env[CLIENT_CA_FILE] || undefined
   const text = env[PORT] || undefined

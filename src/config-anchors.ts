@@ -9,13 +9,13 @@ export const ANCHOR_VARIABLES = [
 ] as const
 
 export interface Anchors {
-  /** Ways to declare that a CA be published. Undefined: none is. */
+  /** The enabled ways to declare a CA for publishing. Undefined if publishing is off. */
   readonly anchors: Legs | undefined
 }
 
 type Env = Readonly<Record<string, string | undefined>>
 
-/** Adds to the problems, by variable. */
+/** Adds each mistake to `problems`. */
 export function readAnchors(env: Env, problems: string[]): Anchors {
   const isOn = readSwitch(env, 'MINTONCE_TRUST_ANCHORS', problems)
   const labels = readSwitch(env, 'MINTONCE_TRUST_ANCHOR_LABELS', problems)
@@ -32,11 +32,11 @@ function readSwitch(env: Env, name: (typeof ANCHOR_VARIABLES)[number], problems:
   return value === 'on'
 }
 
-/** Of an application, as a label's value has it too. */
+/** An application kind, which must also be a valid label value. */
 const KIND = /^[A-Z][A-Za-z0-9]{0,62}$/
 const NONE: AnchorNames = new Map()
 
-/** `default`, or a table of one's own, which takes its place. */
+/** Accepts `default`, or a JSON table that replaces the default one. */
 function readNames({ MINTONCE_TRUST_ANCHOR_NAMES: text }: Env, problems: string[]): AnchorNames {
   if (!text) return NONE
   if (text === 'default') return DEFAULT_NAMES
@@ -50,12 +50,12 @@ function readNames({ MINTONCE_TRUST_ANCHOR_NAMES: text }: Env, problems: string[
   if (rules.length > 0 && known.length === rules.length) return new Map(known)
   problems.push(
     'MINTONCE_TRUST_ANCHOR_NAMES: must be default, or JSON such as {"Postgres":{"source":"{release}-ca","key":"ca.crt"}}: ' +
-      'by kind of application, a name with {release} in it once, and the key of a Secret',
+      'for each application kind, a Secret name that contains {release} once, and a key in that Secret',
   )
   return NONE
 }
 
-/** Nothing but these two fields: a misspelt one would be left out in silence. */
+/** Refuses unknown fields, so that a misspelt one is noticed. */
 function ruleOf(value: unknown): NameRule | undefined {
   if (!isObject(value) || Object.keys(value).some((field) => field !== 'source' && field !== 'key'))
     return undefined

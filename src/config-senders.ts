@@ -1,9 +1,9 @@
 import type { EventSenders } from './auth/event-sender.ts'
 
-/** Who may tell the function to look at releases. */
+/** The callers that may ask the function to check releases. */
 export interface Senders {
   readonly eventSenders: EventSenders
-  /** Of Flux's notification-controller. */
+  /** The HMAC keys of Flux's notification-controller. */
   readonly fluxKeys: readonly string[]
 }
 
@@ -16,12 +16,12 @@ export const SENDER_VARIABLES = [
 
 type Env = Readonly<Record<string, string | undefined>>
 
-/** Two at once while one takes the place of the other. */
+/** The old key and the new one, during a rotation. */
 const MAX_KEYS = 2
-/** What reads the same in a bearer token (RFC 6750, section 2.1) and, unencoded, in an attribute of an event. */
+/** Characters that need no encoding in a bearer token (RFC 6750, section 2.1) or in an event attribute. */
 const KEY = /^[A-Za-z0-9._~+/=-]{16,}$/
 
-/** Adds to the problems, by variable and never with a key. */
+/** Adds each mistake to `problems`, without quoting any key. */
 export function readSenders(env: Env, problems: string[]): Senders {
   return {
     eventSenders: { keys: readKeys(env, 'MINTONCE_EVENTS_KEYS', problems), oidc: readOidc(env, problems) },

@@ -5,10 +5,10 @@ export const WEBHOOK_VARIABLES = ['MINTONCE_WEBHOOK_HOSTS'] as const
 type Env = Readonly<Record<string, string | undefined>>
 
 const NAME = '[a-z0-9]([-a-z0-9]*[a-z0-9])?'
-/** A name, a suffix of names, or an address as a URL writes it. */
+/** A host name, a domain suffix, or an IP address as written in a URL. */
 const HOST = new RegExp(`^(\\.?${NAME}(\\.${NAME})*|\\[[0-9a-f:.]+\\])$`)
 
-/** Adds to the problems, by variable. */
+/** Adds each mistake to `problems`. */
 export function readWebhookHosts(env: Env, problems: string[]): WebhookHosts {
   const hosts = (env.MINTONCE_WEBHOOK_HOSTS || CLUSTER_SERVICES.join(','))
     .split(',')

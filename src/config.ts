@@ -7,11 +7,11 @@ import { readWebhookHosts, WEBHOOK_VARIABLES } from './config-webhooks.ts'
 import type { LogLevel } from './core/deps.ts'
 import { parseJson } from './core/json.ts'
 
-/** Settings, read once, by an entry. README has a table of the variables behind them. */
+/** The settings, read once at startup. The README lists their variables. */
 export interface Config extends Senders, Anchors {
   /** The API group served, version `v1alpha1`. */
   readonly group: string
-  /** Audiences that a token sent to a TokenReview must be for. */
+  /** The audiences that a TokenReview accepts. */
   readonly audiences: readonly string[]
   readonly issuers: readonly IssuerConfig[]
   readonly clockToleranceSeconds: number
@@ -21,7 +21,7 @@ export interface Config extends Senders, Anchors {
   readonly kubeTimeoutMs: number
   readonly definitionsMaxAgeMs: number
   readonly drainMs: number
-  /** How long an account is seen undeclared before its Secret is deleted, and how old a seed without a release may get. */
+  /** How long to wait before deleting the Secret of an undeclared account, or a seed without a release. */
   readonly graceMs: number
   readonly logLevel: LogLevel
   readonly kubeUrl: string
@@ -29,35 +29,35 @@ export interface Config extends Senders, Anchors {
   readonly kubeTokenFile: string
   /** The serving certificate. Undefined: plain HTTP. */
   readonly tls: TlsConfig | undefined
-  /** Whether kube-apiserver's front proxy is believed. */
+  /** Whether to trust identity headers from kube-apiserver's front proxy. */
   readonly frontProxy: boolean
   readonly requestHeaderMaxAgeMs: number
-  /** Undefined: nobody asks for metrics. */
+  /** Undefined if metrics are off. */
   readonly metricsPort: number | undefined
   readonly admission: AdmissionConfig | undefined
-  /** Where webhooks of definitions may be. */
+  /** The hosts that a definition's webhooks may name. */
   readonly webhookHosts: readonly string[]
 }
 
 export type Env = Readonly<Record<string, string | undefined>>
 
-/** What a runtime adds to its environment variables. A worker has neither. */
+/** What a runtime offers besides environment variables. A worker offers none of it. */
 export interface Host {
   readonly readText?: (path: string) => Promise<string>
   readonly parseYaml?: (text: string) => Promise<unknown>
-  /** Issuers whose tokens go to a TokenReview and never to offline checks: the cluster's own. */
+  /** The cluster's own issuers. Their tokens always go to a TokenReview. */
   readonly serviceAccountIssuers?: readonly string[]
 }
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount'
 const LOG_LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error']
-/** As far as its characters tell; whether this machine has the address, listening shows. */
+/** Checks only the syntax. Listening fails later if the machine lacks the address. */
 const LISTEN_ADDRESS = /^(localhost|[\d.]+|[\da-fA-F:.]*:[\da-fA-F:.%a-z]*)$/
-/** The token goes there: in the clear to this machine only. */
+/** The token is sent to this URL, so plain HTTP is allowed only on loopback. */
 const KUBE_URL = /^(https:\/\/[^/?#@\s]+|http:\/\/(127(\.\d+){3}|localhost|\[::1\])(:\d+)?)$/
 const DNS_SUBDOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)+$/
 
-/** Reads every setting before giving up: throws one Error that names each mistake, by its variable. */
+/** Reads all settings. Throws one Error that lists every mistake with its variable. */
 export async function readConfig(variables: Env, host: Host = {}): Promise<Config> {
   const env = Object.fromEntries(Object.entries(variables).filter((entry) => !isServiceLink(...entry)))
   const problems: string[] = []
@@ -94,7 +94,9 @@ export async function readConfig(variables: Env, host: Host = {}): Promise<Confi
     ...readSenders(env, problems),
   }
   if (config.frontProxy && config.tls === undefined)
-    problems.push('MINTONCE_FRONT_PROXY: needs MINTONCE_TLS_CERT_FILE: only TLS shows who the proxy is')
+    problems.push(
+      'MINTONCE_FRONT_PROXY: needs MINTONCE_TLS_CERT_FILE: the proxy authenticates with a client certificate',
+    )
   if (config.deadlineMs <= 2 * config.kubeTimeoutMs) {
     problems.push('MINTONCE_DEADLINE_SECONDS: must be more than twice MINTONCE_KUBE_TIMEOUT_SECONDS')
   }
@@ -164,7 +166,7 @@ function readersOf(env: Env, problems: string[]) {
         .split(',')
         .map((item) => item.trim())
         .filter((item) => item !== '')
-      if (items.length === 0) problems.push(`${name}: must name at least one, separated by commas`)
+      if (items.length === 0) problems.push(`${name}: must list at least one value, separated by commas`)
       return items
     },
     whole: (name: string, fallback: number, min: number, max: number): number => {
@@ -225,7 +227,7 @@ const noFiles = () =>
   Promise.reject(new Error('this runtime has no files: use MINTONCE_AUTHENTICATION_CONFIG'))
 const noYaml = () => Promise.reject(new Error('must be JSON'))
 
-/** `issuer=address` pairs: where an issuer's keys are really read. */
+/** `issuer=address` pairs that override where an issuer's keys are fetched. */
 function readKeySetUrls(env: Env, problems: string[]): ReadonlyMap<string, string> {
   const pairs = (env.MINTONCE_KEY_SET_URLS ?? '').split(/\s+/).filter((pair) => pair !== '')
   const urls = new Map<string, string>()

@@ -22,15 +22,14 @@ interface Parts {
   readonly kube: Send
 }
 
-/** The kubelet replaces files of a Secret within a minute or so of the change. */
+/** How often the serving certificate is reloaded and, if it is self-signed, checked for renewal. */
 const FILES_AGAIN_MS = 5000
-/** While there is no authority that could be believed. */
+/** The retry interval while there is no usable request-header CA. */
 const AUTHORITY_AGAIN_MS = 2000
 
 /**
- * HTTPS, and kube-apiserver's front proxy when that is asked for. Certificate and authority are read again as they
- * change. Throws an Error when the certificate cannot be used, and when the authority is published in a way that
- * would let strangers name themselves.
+ * Sets up HTTPS and, if enabled, trust in kube-apiserver's front proxy. Reloads the certificate and the CA when they
+ * change. Throws if the certificate is unusable, or if the cluster's front proxy settings would allow impersonation.
  */
 export async function openFront(
   files: TlsConfig,
@@ -76,7 +75,7 @@ async function openRequestHeader(
   throw new Error([`the front proxy cannot be trusted: ${where}:`, ...problems].join('\n  '))
 }
 
-/** More often while nothing could be read. Answers whether handshakes go by what was read: a moment after it was. */
+/** Keeps reloading the CA. The returned function says whether handshakes already use it. */
 function readAgain(requestHeader: RequestHeaderReader, tls: Tls, maxAgeMs: number): () => boolean {
   let isInUse = false
   const next = () => {

@@ -10,7 +10,7 @@ import { readText } from './k8s/node-files.ts'
 interface TlsOptions {
   readonly certFile: string
   readonly keyFile: string
-  /** PEM: who vouches for client certificates, as it is now. Undefined: nobody does. */
+  /** The current CA for client certificates, in PEM. Undefined if there is none. */
   readonly clientAuthority: () => string | undefined
   readonly now: () => number
   readonly log: Log
@@ -19,11 +19,11 @@ interface TlsOptions {
 /** The HTTPS side of a server. */
 export interface Tls {
   readonly createServer: (options: ServerOptions) => Server
-  /** Reads certificate and key again, and the client authority; new handshakes use them, connections live on. */
+  /** Reloads the certificate, the key and the client CA for new handshakes. Open connections stay open. */
   readonly refresh: () => Promise<void>
-  /** What a connection showed, when the authority that is trusted *now* vouches for it. */
+  /** The connection's client certificate, if the *current* CA verifies it. */
   readonly certificateOf: (socket: Socket) => ClientCertificate | undefined
-  /** Whether it showed anything at all. */
+  /** Whether the client presented a certificate, trusted or not. */
   readonly hasCertificate: (socket: Socket) => boolean
 }
 
@@ -34,7 +34,7 @@ interface Pair {
 
 const MAX_NAME_BYTES = 128
 
-/** Throws an Error that names the files when they hold no pair that a server can use. */
+/** Throws an Error that names the files if they do not hold a matching certificate and key. */
 export async function openTls(options: TlsOptions): Promise<Tls> {
   const { certFile, keyFile, clientAuthority, now, log } = options
   let pair = await readPair(options).catch((error: unknown) => {
@@ -49,13 +49,13 @@ export async function openTls(options: TlsOptions): Promise<Tls> {
   const contextOf = () => ({
     ...pair,
     ...(inForce.authority === undefined ? {} : { ca: inForce.authority }),
-    // Every connection proves itself anew: a resumed one would show no certificate (RFC 8446, section 2.2).
+    // No session resumption: a resumed session presents no certificate (RFC 8446, section 2.2).
     secureOptions: constants.SSL_OP_NO_TICKET,
   })
 
   /**
-   * The handshake has proved the key and checked the chain. When the authority has been replaced since, what was
-   * shown must be signed by the new one; a chain with others in between is checked by a new handshake only.
+   * The handshake has verified the key and the chain. If the CA has changed since, the new CA must have signed the
+   * certificate directly. A chain with intermediates needs a new handshake.
    */
   function check(socket: TLSSocket, authority: string): Shown | undefined {
     const isChecked =
@@ -68,7 +68,7 @@ export async function openTls(options: TlsOptions): Promise<Tls> {
 
   return {
     createServer(more) {
-      // Optional: probes and people with a token have none. Whether it counts, `certificateOf` says.
+      // Client certificates are optional: probes and callers with a token have none. `certificateOf` checks them.
       const clients = { requestCert: true, rejectUnauthorized: false }
       const server = createServer({ ...more, ...contextOf(), ...clients, minVersion: 'TLSv1.2' })
       servers.add(server)
@@ -78,7 +78,7 @@ export async function openTls(options: TlsOptions): Promise<Tls> {
     },
     async refresh() {
       pair = await readPair(options).catch((error: unknown) => {
-        // While the files are swapped they may not belong together for a moment; the old pair goes on.
+        // The two files may briefly mismatch while they are replaced. Keep the old pair.
         log('warn', 'serving_certificate_unread', { why: whyOf(error) })
         return pair
       })
@@ -103,7 +103,7 @@ export async function openTls(options: TlsOptions): Promise<Tls> {
 
 async function readPair({ certFile, keyFile }: Pick<TlsOptions, 'certFile' | 'keyFile'>): Promise<Pair> {
   const [cert, key] = await Promise.all([readText(certFile), readText(keyFile)])
-  // Throws when one of them is none. OpenSSL has room for a key of each type, and would take one of another.
+  // Throws if either is invalid. OpenSSL misses a mismatch if the key has another type, so check that too.
   createSecureContext({ cert, key })
   if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) {
     throw Object.assign(new Error('key values mismatch'), { code: 'ERR_OSSL_X509_KEY_VALUES_MISMATCH' })
@@ -111,7 +111,7 @@ async function readPair({ certFile, keyFile }: Pick<TlsOptions, 'certFile' | 'ke
   return { cert, key }
 }
 
-/** An error's code: texts of OpenSSL and of the file system say more than a log needs. */
+/** Only the error's code: messages from OpenSSL and the file system say more than a log needs. */
 const whyOf = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : 'no certificate and key in PEM'
 
@@ -128,7 +128,7 @@ function shownBy(socket: TLSSocket): Shown | undefined {
 
 const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
-/** Whether one of these authorities has signed what was shown, with nobody in between. */
+/** Whether one of these CAs signed the client certificate directly. */
 function isSignedBy(socket: TLSSocket, authority: string): boolean {
   const shown = socket.getPeerX509Certificate()
   try {
@@ -136,7 +136,7 @@ function isSignedBy(socket: TLSSocket, authority: string): boolean {
       .map((block) => new X509Certificate(block))
       .some((each) => shown?.checkIssued(each) === true && shown.verify(each.publicKey))
   } catch {
-    // An authority that cannot be read vouches for nobody.
+    // An unreadable CA verifies nothing.
     return false
   }
 }

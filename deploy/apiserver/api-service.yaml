@@ -1,4 +1,4 @@
-# One APIService owns a whole group and version. core.cozystack.io/v1alpha1 is the platform's, so here the group is another.
+# An APIService owns a whole group and version. Cozystack owns core.cozystack.io/v1alpha1, so this uses another group.
 apiVersion: apiregistration.k8s.io/v1
 kind: APIService
 metadata:
@@ -14,7 +14,7 @@ metadata:
 spec:
   group: credentials.cozystack.io
   version: v1alpha1
-  # Where the group and the version stand in discovery. As the platform's own APIServices have it.
+  # The order in discovery, the same as for Cozystack's own APIServices.
   groupPriorityMinimum: 1000
   versionPriority: 15
   service:

@@ -1,5 +1,4 @@
-# A CA of this installation's own, and the serving certificate that it signs. kube-apiserver trusts nobody else here:
-# cainjector puts this CA into the APIService.
+# This installation's CA, and the serving certificate that it signs. cainjector puts the CA into the APIService.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -28,8 +27,8 @@ spec:
   privateKey:
     algorithm: ECDSA
     size: 256
-    # With the key kept, a certificate that the old CA signed is good under the renewed one as well. With a new key,
-    # kube-apiserver would trust the new CA before the pods have a certificate of it.
+    # Keeping the key keeps old certificates valid under the renewed CA. With a new key, kube-apiserver would switch to
+    # the new CA before the pods do.
     rotationPolicy: Never
   usages: [cert sign, crl sign]
   issuerRef:

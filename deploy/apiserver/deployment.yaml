@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: apiserver
 spec:
-  # While none is ready, discovery of the whole cluster is incomplete, and namespaces are not deleted.
+  # While no pod is ready, the cluster's discovery is incomplete and namespaces cannot be deleted.
   replicas: 2
   strategy:
     type: RollingUpdate
@@ -25,9 +25,9 @@ spec:
         app.kubernetes.io/component: apiserver
     spec:
       serviceAccountName: mintonce
-      # Otherwise the Service of the metrics sets MINTONCE_… variables in every pod of this namespace.
+      # Service links would add MINTONCE_… variables that look like settings.
       enableServiceLinks: false
-      # The drain, the deadline of what is in flight, and the five seconds after which the process ends in any case.
+      # Covers the drain, the deadline of running requests, and five more seconds after which the process exits.
       terminationGracePeriodSeconds: 35
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
@@ -47,7 +47,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 65532
         runAsGroup: 65532
-        # Whom the files of the TLS volume belong to.
+        # The group that owns the files in the TLS volume.
         fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
@@ -78,7 +78,7 @@ spec:
               value: "20"
             - name: MINTONCE_KUBE_TIMEOUT_SECONDS
               value: "5"
-            # Longer than by default: a node may route to this pod for some seconds after its end has begun.
+            # Longer than the default: a node may still route to a terminating pod for a few seconds.
             - name: MINTONCE_DRAIN_SECONDS
               value: "5"
             - name: MINTONCE_ADMISSION_PORT
@@ -113,7 +113,7 @@ spec:
             requests:
               cpu: 50m
               memory: 96Mi
-            # No limit of CPU: a mint computes for two milliseconds, and throttling would make it wait.
+            # No CPU limit: a mint computes for two milliseconds, and throttling would only delay it.
             limits:
               memory: 256Mi
           volumeMounts:

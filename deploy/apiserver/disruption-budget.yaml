@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/component: apiserver
 spec:
   maxUnavailable: 1
-  # A pod that serves nobody does not hold up the drain of its node.
+  # An unhealthy pod does not block draining its node.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

@@ -1,4 +1,4 @@
-# Who reaches the pods, and whom they reach. It needs a network plug-in that enforces policies.
+# Limits traffic to and from the pods. Needs a network plug-in that enforces policies.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -14,18 +14,17 @@ spec:
       app.kubernetes.io/component: apiserver
   policyTypes: [Ingress, Egress]
   ingress:
-    # From anywhere: kube-apiserver is no pod of the pod network, so that no selector stands for it, and its addresses
-    # are not known here. What protects this port is TLS: identity headers count only beside a client certificate of
-    # the front proxy's CA, everybody else needs a bearer token.
+    # Open to all: no selector matches kube-apiserver, and its addresses differ between clusters. Every caller needs a
+    # bearer token, or a client certificate from the front proxy's CA.
     - ports:
         - protocol: TCP
           port: https
-    # The same for its webhooks, and there it shows no credentials: whoever reaches this port can make a review up. At worst
-    # that creates account Secrets with passwords that nobody knows. Narrow it to your control plane nodes in an overlay.
+    # Also open to all, and unauthenticated: anyone who reaches this port can forge a review. At worst that creates
+    # account Secrets with unknown passwords. Narrow it to your control plane nodes in an overlay.
     - ports:
         - protocol: TCP
           port: admission
-    # Numbers, without credentials: for the namespaces of monitoring only. Name yours in an overlay.
+    # Metrics are unauthenticated, so only monitoring namespaces may reach them. Name yours in an overlay.
     - from:
         - namespaceSelector:
             matchExpressions:
@@ -36,14 +35,14 @@ spec:
         - protocol: TCP
           port: metrics
   egress:
-    # The Kubernetes API, before and after its Service is resolved, and issuers. Not port 80: there is nothing to fetch
-    # there, and a cloud's metadata service would be.
+    # The Kubernetes API (its Service port and its target port) and OIDC issuers. Port 80 stays closed, because cloud
+    # metadata services listen there.
     - ports:
         - protocol: TCP
           port: 443
         - protocol: TCP
           port: 6443
-    # Names, of the cluster's DNS and of the usual address of a cache on the node.
+    # The cluster's DNS, and the usual address of NodeLocal DNSCache.
     - to:
         - namespaceSelector:
             matchLabels:

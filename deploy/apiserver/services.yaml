@@ -17,7 +17,7 @@ spec:
       targetPort: https
       appProtocol: https
 ---
-# What kube-apiserver asks before it stores a HelmRelease.
+# The admission webhooks for HelmReleases.
 apiVersion: v1
 kind: Service
 metadata:
@@ -36,7 +36,7 @@ spec:
       targetPort: admission
       appProtocol: https
 ---
-# Apart, so that what kube-apiserver calls has one port. Headless: a scraper wants each pod.
+# Separate, so that the Services for kube-apiserver have one port each. Headless, so that a scraper finds every pod.
 apiVersion: v1
 kind: Service
 metadata:

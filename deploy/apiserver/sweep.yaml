@@ -1,5 +1,5 @@
-# What makes account Secrets follow their applications when nobody has told the function of a change: docs/restore.md says
-# when to suspend it.
+# Keeps account Secrets in step with their applications when the function missed a change. docs/restore.md says when to
+# suspend it.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -10,9 +10,9 @@ metadata:
     app.kubernetes.io/component: sweep
 spec:
   schedule: "*/5 * * * *"
-  # Two at a time would be right as well, and only cost more.
+  # Concurrent sweeps are safe, but wasteful.
   concurrencyPolicy: Forbid
-  # One that was missed is not made up for: the next one does all of it.
+  # A missed run is skipped: the next one does the same work.
   startingDeadlineSeconds: 120
   successfulJobsHistoryLimit: 1
   failedJobsHistoryLimit: 3
@@ -32,7 +32,7 @@ spec:
         spec:
           serviceAccountName: mintonce
           restartPolicy: Never
-          # Otherwise the Service of the metrics sets MINTONCE_… variables in every pod of this namespace.
+          # Service links would add MINTONCE_… variables that look like settings.
           enableServiceLinks: false
           securityContext:
             runAsNonRoot: true
@@ -63,7 +63,7 @@ spec:
                   drop: [ALL]
                 readOnlyRootFilesystem: true
 ---
-# Nobody calls it, and it calls the Kubernetes API only.
+# The pod accepts no connections, and calls only the Kubernetes API.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

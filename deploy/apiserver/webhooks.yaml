@@ -1,12 +1,11 @@
-# What kube-apiserver asks before it stores or deletes a HelmRelease. docs/admission.md says what each of them does.
+# The admission webhooks for HelmReleases. docs/admission.md describes each.
 #
-# Only applications of the kinds below are asked about: keep the list equal to the kinds whose ApplicationDefinition has
-# spec.credentials, in an overlay. While no pod is ready, creating an application of these kinds and changing its values
-# fails; everything else goes on, other HelmReleases too.
+# They cover only the kinds listed below. In an overlay, list the kinds whose ApplicationDefinition has spec.credentials.
+# While no pod is ready, creating such an application or changing its values fails. Other writes are not affected.
 #
 # For that reason a first installation applies this file last, by the label credentials.cozystack.io/stage.
 #
-# The function answers within eight seconds, with the reason when it is too late; kube-apiserver gives up after ten.
+# The function answers within eight seconds, with an error if it ran out of time. kube-apiserver waits for ten.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
@@ -19,7 +18,7 @@ metadata:
     # cert-manager's cainjector fills in every caBundle from the Secret of this Certificate.
     cert-manager.io/inject-ca-from: mintonce/mintonce-apiserver
 webhooks:
-  # Accounts get their Secrets before the application is stored; names that cannot be are refused.
+  # Creates account Secrets before the application is stored, and refuses invalid names.
   - name: values.validate.credentials.cozystack.io
     admissionReviewVersions: [v1]
     clientConfig: &validate
@@ -50,7 +49,7 @@ webhooks:
     failurePolicy: Fail
     sideEffects: NoneOnDryRun
     timeoutSeconds: 10
-  # Nothing is judged: what was seeded before the application was stored is adopted.
+  # Refuses nothing. Adopts Secrets that were seeded before the application was stored.
   - name: other.validate.credentials.cozystack.io
     admissionReviewVersions: [v1]
     clientConfig: *validate
@@ -95,7 +94,7 @@ metadata:
   annotations:
     cert-manager.io/inject-ca-from: mintonce/mintonce-apiserver
 webhooks:
-  # Passwords that a write brings are dropped, and valuesFrom gets the stored values of the accounts.
+  # Removes passwords from the values, and adds the account Secrets to valuesFrom.
   - name: values.mutate.credentials.cozystack.io
     admissionReviewVersions: [v1]
     clientConfig: &mutate
@@ -127,7 +126,7 @@ webhooks:
     failurePolicy: Fail
     sideEffects: None
     timeoutSeconds: 10
-  # The same for whatever else is written: the platform resets valuesFrom.
+  # The same for all other updates, because the platform resets valuesFrom.
   - name: other.mutate.credentials.cozystack.io
     admissionReviewVersions: [v1]
     clientConfig: *mutate

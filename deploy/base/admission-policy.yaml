@@ -1,5 +1,5 @@
-# Whoever may create Secrets and read them can have a token of any ServiceAccount: the control plane fills in a Secret of
-# type kubernetes.io/service-account-token. So the function may write Secrets of two kinds only, and touch no others.
+# Anyone who can create and read Secrets can get a token for any ServiceAccount, because the control plane fills in
+# Secrets of type kubernetes.io/service-account-token. This policy limits the function to the Secrets that it manages.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -30,7 +30,7 @@ spec:
     - name: updatesOwnCa
       expression: variables.updatesOpaque && request.namespace == 'mintonce' && request.name == 'mintonce-ca'
   validations:
-    # What is there already. Without it, a type that is right would pass for a change of somebody else's Secret.
+    # The existing Secret must be one that the function manages.
     - expression: >-
         oldObject == null || variables.updatesOpaqueAccount || variables.updatesOwnCa
         || (oldObject.metadata.name.endsWith('.account') && oldObject.type == 'kubernetes.io/basic-auth')
@@ -39,7 +39,7 @@ spec:
         'mintonce may change or delete only Secrets named *.account of type kubernetes.io/basic-auth and *.tenant-ca of '
         + 'type Opaque, and ' + oldObject.metadata.name + ' is of type ' + oldObject.type
         + '. It may also update an Opaque *.account that has the label credentials.cozystack.io/account=true'
-    # What it is to become.
+    # So must the Secret that is written.
     - expression: >-
         object == null || variables.updatesOpaqueAccount || variables.updatesOwnCa
         || (object.metadata.name.endsWith('.account') && object.type == 'kubernetes.io/basic-auth')
@@ -47,15 +47,15 @@ spec:
       messageExpression: >-
         'mintonce may write only Secrets named *.account of type kubernetes.io/basic-auth and *.tenant-ca of type '
         + 'Opaque, and ' + object.metadata.name + ' would be of type ' + object.type
-    # Tenants read it: whatever goes wrong in the function, no key of a CA gets there under a name of its own.
+    # Tenants read this Secret, so even a bug must not add a CA's private key to it.
     - expression: >-
         object == null || !object.metadata.name.endsWith('.tenant-ca') || !has(object.data)
         || object.data.all(key, key == 'ca.crt')
       messageExpression: >-
         'mintonce may write nothing but ca.crt into a Secret named *.tenant-ca, and ' + object.metadata.name
         + ' would hold more'
-    # Nor as ca.crt itself. CEL decodes no base64 here: these are "PRIVATE KEY" in it, for each of the three places where
-    # a text may begin. No certificates have any of them, wherever the lines break.
+    # Nor may ca.crt hold a private key. CEL cannot decode base64 here, so these are the three possible encodings of
+    # "PRIVATE KEY". None of them occurs in a certificate.
     - expression: >-
         object == null || !object.metadata.name.endsWith('.tenant-ca') || !has(object.data)
         || !('ca.crt' in object.data)

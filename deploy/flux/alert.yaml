@@ -1,6 +1,5 @@
-# An Alert names each namespace: Flux knows no word for all of them (notification-controller,
-# api/v1/reference_types.go). Where the controller runs with --no-cross-namespace-refs, it drops what is of another
-# namespace than the Alert's: use the tick there.
+# An Alert must list each namespace, because Flux has no wildcard for them. With --no-cross-namespace-refs,
+# notification-controller drops events from other namespaces: rely on the tick there.
 apiVersion: notification.toolkit.fluxcd.io/v1beta3
 kind: Alert
 metadata:
@@ -12,7 +11,7 @@ metadata:
 spec:
   providerRef:
     name: mintonce
-  # Everything: that a release has landed is no error.
+  # A successful release is reported as info.
   eventSeverity: info
   eventSources:
     - kind: HelmRelease

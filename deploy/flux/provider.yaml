@@ -9,10 +9,10 @@ metadata:
     app.kubernetes.io/component: flux
 spec:
   type: generic-hmac
-  # Of the Knative Service. Behind an APIService it is https://mintonce-apiserver.mintonce.svc/hooks/flux, with a
-  # certSecretRef to a Secret that has ca.crt of mintonce-apiserver-tls, and only that: with a key it would be presented.
+  # The Knative Service. Behind an APIService, use https://mintonce-apiserver.mintonce.svc/hooks/flux with a certSecretRef
+  # to a Secret that holds only the installation's ca.crt. Given a key too, Flux would present it as a client.
   address: http://mintonce.mintonce.svc.cluster.local/hooks/flux
   secretRef:
     name: mintonce-flux
-  # As long as the function works on one call, and a pod may have to be started first.
+  # Enough for a cold start and one call.
   timeout: 30s

@@ -2,7 +2,7 @@
 # knative/ and deploy/apiserver/ alike:
 #   resources: [../../knative]
 #   components: [../../deploy/trust-anchor]
-# Whatever there is of the function is switched on: the Service, the Deployment, the CronJob that walks all declarations.
+# It switches publishing on in the Knative Service, the Deployment and the sweep, whichever are present.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -1,5 +1,4 @@
-# What the function may do beside the rest, to publish CAs. Secrets and Events it may write already, and
-# admission-policy.yaml says which Secrets: *.tenant-ca of type Opaque are among them.
+# Extra rights for publishing CAs. The base already allows writing Events and *.tenant-ca Secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -31,9 +30,8 @@ subjects:
     name: mintonce
     namespace: mintonce
 ---
-# Who may have a declaration looked at, now: for the platform's own people, and bound to nobody here. It has none of the
-# labels by which tenant roles take rules over, and must not: what is published is the platform's business.
-# Both groups are named: which one a function serves is a setting.
+# Lets platform administrators request an immediate sync. It must not aggregate into tenant roles: the platform decides
+# what is published. The rule names both API groups, because the served group is a setting.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,4 +1,4 @@
-# As config.capnp, but who the function is says a client certificate: client.crt and client.key, PEM, beside ca.crt.
+# Like config.capnp, but the function authenticates with client.crt and client.key, in PEM, next to ca.crt.
 #
 #   workerd serve -e kube=HOST:PORT client-certificate.capnp      (no https:// before HOST)
 

@@ -1,5 +1,5 @@
-# The worker on a machine of your own, in workerd; docs/worker.md walks through it. Who the function is says the variable
-# KUBE_TOKEN. The CA of the Kubernetes API is the file ca.crt beside this one.
+# Runs the worker in workerd on your own machine (docs/worker.md). The function authenticates with KUBE_TOKEN, and reads
+# the CA of the Kubernetes API from ca.crt next to this file.
 #
 #   workerd serve -e kube=HOST:PORT config.capnp      (no https:// before HOST)
 

@@ -2,7 +2,7 @@
 
 using Workerd = import "/workerd/workerd.capnp";
 
-# Plain HTTP, and passwords pass here: whatever ends TLS for the callers stands in front, on this machine.
+# This is plain HTTP and carries passwords: terminate TLS in front of it, on the same machine.
 const loopback :Workerd.Socket = (name = "http", address = "127.0.0.1:8080", http = (), service = "mintonce");
 
 const function :Workerd.Worker = (
@@ -12,7 +12,7 @@ const function :Workerd.Worker = (
   compatibilityFlags = ["enable_request_signal", "nodejs_compat", "no_nodejs_compat_v2"],
   bindings = [
     (name = "KUBE", service = "kube"),
-    # Read once, when workerd starts. What is not set keeps its default, and a name that is not here is not seen.
+    # Read once, when workerd starts. Unset variables keep their defaults, and unlisted ones are ignored.
     (name = "KUBE_TOKEN", fromEnvironment = "KUBE_TOKEN"),
     (name = "MINTONCE_API_GROUP", fromEnvironment = "MINTONCE_API_GROUP"),
     (name = "MINTONCE_AUDIENCES", fromEnvironment = "MINTONCE_AUDIENCES"),

@@ -1,5 +1,5 @@
 # Knative Eventing calls the function: when something happens to an application, and every five minutes in any case. An
-# overlay takes it along:
+# overlay includes it like this:
 #   resources: [../../knative]
 #   components: [../../knative/eventing]
 # docs/keeping-in-step.md says what that is for, and what to do where the feature authentication-oidc is off.

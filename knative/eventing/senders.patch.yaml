@@ -1,6 +1,6 @@
-# Whom the function lets send events and ticks: the identities that Knative gives to these two sources, by the name
-# "<source>-oidc-<group>-<kind>" (knative.dev/eventing, pkg/auth/serviceaccount.go). A source shows its own in
-# status.auth.serviceAccountName. Without the feature authentication-oidc there is nobody of that name.
+# The senders of events and ticks. With the feature authentication-oidc, Knative gives each source a ServiceAccount named
+# "<source>-oidc-<group>-<kind>" (knative.dev/eventing, pkg/auth/serviceaccount.go). A source shows that name in
+# status.auth.serviceAccountName.
 - op: add
   path: /spec/template/spec/containers/0/env/-
   value:

@@ -1,4 +1,4 @@
-# Who watches for the ApiServerSource. It sees HelmReleases, with their values, and nothing else.
+# The ApiServerSource watches as this ServiceAccount. It can read only HelmReleases, including their values.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

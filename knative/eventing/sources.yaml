@@ -1,10 +1,9 @@
-# An event says which HelmRelease to look at, and nothing that it says is believed. Leave the mode as it is: in mode
-# Resource the values of applications would travel with the events, and where it watches Secrets
-# (knative/eventing/trust-anchor-secrets) their data, through brokers and dead letters.
+# An event only names a HelmRelease, which the function then reads itself. Keep the mode: in mode Resource, events would
+# carry application values (and, with trust-anchor-secrets, Secret data) through brokers and dead-letter sinks.
 apiVersion: sources.knative.dev/v1
 kind: ApiServerSource
 metadata:
-  # Knative makes the name of the source's identity of it: see senders.patch.yaml.
+  # Knative derives the source's identity from this name: see senders.patch.yaml.
   name: mintonce-releases
   namespace: mintonce
   labels:
@@ -33,12 +32,11 @@ spec:
       name: mintonce
       namespace: mintonce
     uri: /events
-    # With the feature authentication-oidc, the source sends a token for this audience, and nothing secret stands here.
-    # Without it, it sends none and is answered 401: then it needs a key in ceOverrides.extensions.mintoncekey, in plain
-    # text, as Knative takes it from nowhere else.
+    # With the feature authentication-oidc, the source sends a token for this audience. Without it, the source gets 401
+    # unless you put a key in ceOverrides.extensions.mintoncekey. Knative accepts that only as plain text.
     audience: mintonce-events
 ---
-# Events are hints: a source gives up after a few tries, and says nothing about what was there before it. This makes it true.
+# Catches what events miss: a source gives up after a few tries, and does not report objects older than itself.
 apiVersion: sources.knative.dev/v1
 kind: PingSource
 metadata:

@@ -13,12 +13,12 @@ spec:
       labels:
         app.kubernetes.io/name: mintonce
       annotations:
-        # To zero: nothing is kept between two requests. The first one afterwards waits for a pod, a few seconds.
+        # The function keeps no state, so it can scale to zero. The next request then waits a few seconds for a pod.
         autoscaling.knative.dev/min-scale: "0"
         autoscaling.knative.dev/max-scale: "5"
     spec:
       serviceAccountName: mintonce
-      # Otherwise Services beside this one set MINTONCE_… variables here, and such a name that is no setting is a mistake.
+      # Service links would add MINTONCE_… variables that look like settings.
       enableServiceLinks: false
       # A mint waits for the Kubernetes API most of its time, and computes for about two milliseconds.
       containerConcurrency: 50

@@ -1,4 +1,4 @@
-# What the function itself may do. RBAC cannot say "Secrets of one type": admission-policy.yaml says it.
+# The function's rights. RBAC cannot limit them to one type of Secret, so admission-policy.yaml does.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -50,7 +50,7 @@ subjects:
     name: mintonce
     namespace: mintonce
 ---
-# Who signs for kube-apiserver's front proxy. The built-in extension-apiserver-authentication-reader may watch as well.
+# Lets the function read the front proxy's CA. The built-in extension-apiserver-authentication-reader grants more.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,7 +1,6 @@
-# What people and pipelines may do, with the labels by which the platform's tenant roles take these rules over:
-# cozy:tenant:view hands everything on to use, admin and super-admin, cozy:tenant:admin to super-admin. cozy:tenant, the
-# role of a tenant's ServiceAccount, has a label of its own.
-# Both groups are named: which one a function serves is a setting.
+# Roles for users and pipelines. The labels aggregate them into Cozystack's tenant roles: view passes its rules on to use,
+# admin and super-admin, and admin to super-admin. cozy:tenant, the role of a tenant's ServiceAccount, has its own label.
+# The rules name both API groups, because the served group is a setting.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -28,7 +27,7 @@ rules:
     resources: [credentials/mint, credentials/revoke]
     verbs: [create]
 ---
-# Beside it a sync asks for `update` on the application itself, by its own name.
+# A sync also requires `update` on the application itself.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,6 +1,6 @@
-# What is to be converted, and how: for each kind the block that its ApplicationDefinition will have when its chart has
-# switched. Where the cluster's own definition has a block already, it must say the same, or nothing is converted.
-# A platform with other kinds, or other platform accounts, writes its own.
+# The kinds to convert, each with the block that its ApplicationDefinition will have once its chart has switched. If the
+# cluster's definition already has a different block, nothing is converted. Adapt this to your kinds and platform
+# accounts.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,5 +1,4 @@
-# RBAC cannot hold a create to a name. What is recorded of a conversion is in ConfigMaps of this name, and nothing else
-# is for these two accounts to write.
+# RBAC cannot limit `create` to a name. This policy lets the hook and the job write only the ConfigMaps of the record.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

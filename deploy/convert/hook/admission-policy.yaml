@@ -1,5 +1,5 @@
-# The hook may give accounts their first value, and nothing else: no Secret of another kind, no value that somebody minted.
-# Applications are in namespaces of tenants, tenant-*: where yours have other names, say so here.
+# The hook may only give accounts their first value. It acts only in namespaces named tenant-*: if yours have other names,
+# change them here.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -40,7 +40,7 @@ spec:
         'the hook of a conversion may write only Secrets named *.account of type kubernetes.io/basic-auth and origin '
         + 'Migrated in namespaces of tenants, and ' + object.metadata.name + ' would be of type ' + object.type
         + ' in namespace ' + request.namespace
-    # What was minted or revoked is somebody's; what the hook wrote itself it may write again.
+    # The hook may overwrite seeds and its own values, but never a minted or revoked one.
     - expression: >-
         oldObject == null
         || (oldObject.type == 'kubernetes.io/basic-auth' && variables.originBefore in ['NotIssued', 'Migrated'])

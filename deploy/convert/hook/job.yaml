@@ -1,5 +1,5 @@
-# One tenant never stops a fleet: what concerns one release does not make it fail. Exit code 1 is about the whole fleet,
-# such as an API server that is away, and worth another try; 2 is a mistake in the command, which no try mends.
+# A problem with one release does not fail the hook. Exit code 1 concerns the whole fleet, such as an unreachable API
+# server, and is retried. Exit code 2 means a wrong command, and is not.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -33,9 +33,9 @@ spec:
     spec:
       serviceAccountName: mintonce-convert-hook
       restartPolicy: Never
-      # Otherwise the Service of the metrics sets MINTONCE_… variables in every pod of this namespace.
+      # Service links would add MINTONCE_… variables that look like settings.
       enableServiceLinks: false
-      # A second signal would cut a call off: what has begun may end.
+      # Lets a running call finish.
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
@@ -80,7 +80,7 @@ spec:
           configMap:
             name: mintonce-convert-definitions
 ---
-# Nobody calls it, and it calls the Kubernetes API only.
+# The pod accepts no connections, and calls only the Kubernetes API.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

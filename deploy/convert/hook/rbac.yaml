@@ -1,4 +1,4 @@
-# The hook's own account, not that of the function. RBAC cannot say "Secrets of one type": admission-policy.yaml says it.
+# The hook has its own ServiceAccount. RBAC cannot limit it to one type of Secret, so admission-policy.yaml does.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -87,7 +87,7 @@ rules:
       - credential-conversion-8
       - credential-conversion-9
     verbs: [get, update]
-  # A create has no name that RBAC could look at.
+  # RBAC cannot limit `create` to a name.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]

@@ -1,10 +1,8 @@
-# What RBAC cannot say of the job, for each resource that it writes, and for the commands that it runs. Applications are in
-# namespaces of tenants, tenant-*, and only there does it do anything: where yours have other names, say so in each of these
-# policies.
+# Limits the job's writes and commands where RBAC cannot. The job acts only on applications in namespaces named tenant-*.
+# If yours have other names, change each of these policies.
 #
-# Secrets: an account Secret that the hook could not write yet; the Secret with the passwords from before, of which keys go
-# and values change; and what it keeps of a rotation, in this namespace. Never a token of a ServiceAccount.
-# A kind whose block has a `legacy.secretName` other than <release>-credentials needs that name here.
+# Secrets: the job may write account Secrets that the hook skipped, change or remove keys in the legacy Secret, and keep
+# rotation state in this namespace. If a kind's `legacy.secretName` is not <release>-credentials, add that name here.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -73,9 +71,8 @@ spec:
   policyName: mintonce-convert-job-secrets
   validationActions: [Deny]
 ---
-# HelmReleases: suspended and resumed, asked for an upgrade, and passwords of users taken out of the values. Nothing else of
-# one changes: whoever can write a chart reference or values runs what they like.
-# A kind whose users are not at `users` needs that path here.
+# HelmReleases: the job may suspend and resume them, request an upgrade, and remove users' passwords from the values. Any
+# other change could run arbitrary code. If a kind's users are not at `users`, add that path here.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -160,8 +157,8 @@ spec:
   policyName: mintonce-convert-job-helmreleases
   validationActions: [Deny]
 ---
-# Commands: one, in a container of MariaDB, without a terminal: its client, which is given a password and SQL as its input. RBAC
-# cannot tell one pod from another, nor one command.
+# Commands: only the MariaDB client, in a MariaDB container and without a terminal. It reads a password and SQL from its
+# input.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

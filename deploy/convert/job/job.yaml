@@ -1,5 +1,5 @@
-# Exit code 1 says that releases are left, or that the whole fleet could not be looked at: somebody should see why before it
-# runs again. A pod that is killed is another matter: the next one goes on where it ended.
+# Exit code 1 means that releases are left, or that the fleet could not be read: find out why before running it again. A
+# killed pod is replaced, and the next one continues its work.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -29,9 +29,9 @@ spec:
     spec:
       serviceAccountName: mintonce-convert-job
       restartPolicy: Never
-      # Otherwise the Service of the metrics sets MINTONCE_… variables in every pod of this namespace.
+      # Service links would add MINTONCE_… variables that look like settings.
       enableServiceLinks: false
-      # A second signal would cut a call off: what has begun may end.
+      # Lets a running call finish.
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
@@ -77,7 +77,7 @@ spec:
           configMap:
             name: mintonce-convert-definitions
 ---
-# Nobody calls it, and it calls the Kubernetes API only.
+# The pod accepts no connections, and calls only the Kubernetes API.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

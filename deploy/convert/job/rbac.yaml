@@ -1,5 +1,5 @@
-# The job's own account, for as long as the conversion takes: it is the strongest thing that mintonce has, since it may run
-# commands in pods. admission-policy.yaml holds it to what it is for. Delete all of it when the conversion is done.
+# The job's ServiceAccount. It can run commands in pods, which makes it mintonce's most powerful one.
+# admission-policy.yaml limits it. Delete all of this when the conversion is done.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: convert-job
 rules:
-  # In every namespace: those of tenants, and credential-rotation-* in this one.
+  # Tenants' Secrets, and credential-rotation-* in this namespace.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, update, delete]
@@ -27,11 +27,11 @@ rules:
   - apiGroups: [cozystack.io]
     resources: [applicationdefinitions]
     verbs: [list]
-  # Whether one still lets tenants read the passwords.
+  # To check whether tenants can still read the passwords.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles]
     verbs: [list]
-  # Which one is the primary of a MariaDB.
+  # To find the primary of a MariaDB.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list]

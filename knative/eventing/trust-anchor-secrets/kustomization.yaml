@@ -1,8 +1,7 @@
-# The source of knative/eventing watches Secrets too, in mode Reference, so that a CA that an operator makes or renews is
-# published within a second rather than at the next tick. That is all it brings, and it costs this: the pod of the source
-# may read the Secrets of the whole cluster, with the ServiceAccount mintonce-events. Leave it out unless you need it.
+# Makes the source of knative/eventing watch Secrets too, so that a new CA is published within a second instead of at the
+# next tick. In return, the ServiceAccount mintonce-events can read every Secret. Leave it out unless you need it.
 #
-# An overlay takes it along, behind the component that it changes:
+# List it in an overlay, after the component that it changes:
 #   components: [../../knative/eventing, ..., ../../knative/eventing/trust-anchor-secrets]
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

@@ -1,4 +1,4 @@
-# RBAC cannot say which Secrets; the source asks for those of its selector only.
+# RBAC cannot select by label. The source itself requests only the Secrets that match its selector.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,5 +1,4 @@
-# No patch is made where the source is not in mode Reference: in mode Resource the data of Secrets would travel with the
-# events, through brokers and dead letters.
+# Fails unless the source is in mode Reference. In mode Resource, events would carry Secret data.
 - op: test
   path: /spec/mode
   value: Reference
@@ -8,7 +7,7 @@
   value:
     apiVersion: v1
     kind: Secret
-    # Neither those that a mint writes nor the history of Helm, which are the most and the largest.
+    # Skips account Secrets and Helm's history, which are the most numerous and the largest.
     selector:
       matchExpressions:
         - key: credentials.cozystack.io/account

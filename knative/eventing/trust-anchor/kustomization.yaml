@@ -1,5 +1,5 @@
 # The source of knative/eventing watches TenantProjections too, so that a CA is published as soon as a chart declares it.
-# An overlay takes it along, behind the component that it changes:
+# List it in an overlay, after the component that it changes:
 #   resources: [../../knative]
 #   components: [../../knative/eventing, ../../deploy/trust-anchor, ../../knative/eventing/trust-anchor]
 apiVersion: kustomize.config.k8s.io/v1alpha1

@@ -1,4 +1,4 @@
-# Names of Secrets and of their keys are all that a TenantProjection holds.
+# A TenantProjection holds only the names of Secrets and their keys.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
