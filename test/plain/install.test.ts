@@ -87,7 +87,7 @@ test('applying again keeps the CA, and no mint fails', async () => {
   const ca = await trustedCa()
   await whileMinting(async () => {
     await page.run('Install')
-    await kubectl('apply --server-side -k', join(page.folder, 'deploy/standalone'))
+    await kubectl('apply --server-side --force-conflicts -k', join(page.folder, 'deploy/standalone'))
   })
   expect([await trustedCa(), atob((await get(CA_SECRET)).data['ca.crt'])]).toEqual([ca, ca])
 })
