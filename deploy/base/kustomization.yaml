@@ -9,5 +9,6 @@ resources:
   - namespace.yaml
   - service-account.yaml
   - rbac/function.yaml
+  - rbac/engines.yaml
   - rbac/users.yaml
   - admission-policy.yaml

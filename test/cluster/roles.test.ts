@@ -22,7 +22,7 @@ describe('the function', () => {
     groups: ['system:serviceaccounts', 'system:serviceaccounts:mintonce', 'system:authenticated'],
   }
   test.each([
-    ['', 'secrets', ['get', 'list', 'create', 'update', 'delete']],
+    ['', 'secrets', ['get', 'list', 'watch', 'create', 'update', 'delete']],
     ['', 'namespaces', ['get']],
     ['helm.toolkit.fluxcd.io', 'helmreleases', ['get', 'list']],
     ['cozystack.io', 'applicationdefinitions', ['get', 'list']],
@@ -32,7 +32,8 @@ describe('the function', () => {
     ['authorization.k8s.io', 'subjectaccessreviews', ['create']],
     ['events.k8s.io', 'events', ['create']],
     ['', 'events', []],
-    ['', 'configmaps', []],
+    ['', 'configmaps', ['get']],
+    ['postgresql.cnpg.io', 'clusters', ['list']],
     ['', 'pods', []],
     ['', 'serviceaccounts/token', []],
     ['apps.cozystack.io', 'postgreses', []],
@@ -50,11 +51,12 @@ describe('the function', () => {
     expect(await allowedVerbs(FUNCTION, { group, ...split(resource), namespace: TENANT })).toEqual(verbs)
   })
 
-  test('may read the front proxy authority, and no other ConfigMap beside it', async () => {
+  test('without mintonce:engines, may read no ConfigMap but the front proxy authority', async () => {
+    await plane.kubectl(['delete', 'clusterrolebinding', 'mintonce:engines'])
     const configMap = { group: '', resource: 'configmaps', namespace: 'kube-system' }
     const published = { ...configMap, name: 'extension-apiserver-authentication' }
     expect(await allowedVerbs(FUNCTION, published)).toEqual(['get'])
-    expect(await allowedVerbs(FUNCTION, { ...configMap, name: 'another' })).toEqual([])
+    await expect.poll(() => allowedVerbs(FUNCTION, { ...configMap, name: 'another' }), { timeout: 30_000 }).toEqual([])
   })
 })
 
@@ -70,7 +72,7 @@ describe.each(['core.cozystack.io', 'credentials.cozystack.io'])('of %s', (group
     })
   })
 
-  const READ = ['get', 'list']
+  const READ = ['get', 'list', 'watch']
   test.each([
     ['the view group', { groups: [`${TENANT}-view`] }, READ, []],
     ['the use group', { groups: [`${TENANT}-use`] }, READ, []],

@@ -31,6 +31,10 @@ async function rights(): Promise<readonly string[]> {
 }
 
 const COMMON = [
+  'clusters.postgresql.cnpg.io [list]',
+  'configmaps [get]',
+  'databaseroles.postgresql.cnpg.io [list]',
+  'users.k8s.mariadb.com [list]',
   'applicationdefinitions.cozystack.io [list]',
   'credentialtemplates.cozystack.io [get list]',
   'events.events.k8s.io [create]',
@@ -40,7 +44,7 @@ const COMMON = [
 
 test('on Knative, the function can neither create Secrets nor read HelmReleases', async () => {
   await page.run('On Knative')
-  await expect.poll(rights, { timeout: 30_000 }).toEqual([...COMMON, 'secrets [get list update]'].sort())
+  await expect.poll(rights, { timeout: 30_000 }).toEqual([...COMMON, 'secrets [get list watch update]'].sort())
 })
 
 test('for CredentialTemplates it can do both, and still deletes nothing', async () => {
@@ -49,7 +53,7 @@ test('for CredentialTemplates it can do both, and still deletes nothing', async 
     'apiservices.apiregistration.k8s.io [v1alpha1.credentials.cozystack.io] [get patch]',
     'credentialtemplates.cozystack.io/finalizers [update]',
     'helmreleases.helm.toolkit.fluxcd.io [get list]',
-    'secrets [get list update create]',
+    'secrets [get list watch update create]',
   ]
   await expect.poll(rights, { timeout: 30_000 }).toEqual([...COMMON, ...more].sort())
 })

@@ -1,8 +1,8 @@
-# Leaves out the function's right to the Secrets of all namespaces. Bind the ClusterRole mintonce:accounts in each
+# Leaves out the function's rights in all namespaces. Bind the ClusterRoles mintonce:accounts and mintonce:engines in each
 # namespace that it should serve: docs/install.md. A component for deploy/standalone and knative/standalone.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
-  - target: {kind: ClusterRoleBinding, name: "mintonce:accounts"}
+  - target: {kind: ClusterRoleBinding, name: "mintonce:accounts|mintonce:engines"}
     patch: |
       {$patch: delete, kind: Any, metadata: {name: any}}

@@ -8,7 +8,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [secrets]
-    verbs: [get, list, update]
+    verbs: [get, list, watch, update]
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create]

@@ -1,0 +1,33 @@
+# Lets the function read what the operators report, for the condition Applied. Without it, the condition is Unknown.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mintonce:engines
+  labels:
+    app.kubernetes.io/name: mintonce
+rules:
+  - apiGroups: [postgresql.cnpg.io]
+    resources: [clusters, databaseroles]
+    verbs: [list]
+  - apiGroups: [k8s.mariadb.com]
+    resources: [users]
+    verbs: [list]
+  # ClickHouse's chi-storage-<name>. RBAC cannot match a prefix.
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: mintonce:engines
+  labels:
+    app.kubernetes.io/name: mintonce
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: mintonce:engines
+subjects:
+  - kind: ServiceAccount
+    name: mintonce
+    namespace: mintonce
