@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type BuildOptions, build } from 'esbuild'
-import { type BundleName, builtins, bundle, lazyBeside, optionsOf } from '../dev/bundles.ts'
+import { type BundleName, bundle, optionsOf } from '../dev/bundles.ts'
 
 const ROOT = join(import.meta.dirname, '..')
 
@@ -13,8 +13,6 @@ export interface Variants {
   /** What ships, once more: it differs from `dist/node.js` by where it is, and by chance. */
   readonly same: string
   readonly notMinified: string
-  /** That imports Node's modules, in place of taking from them what it needs. */
-  readonly imported: string
   /** In which what is late shares files with a start: each of those is a chunk of its own. */
   readonly manyFiles: string
   /** With everything that is loaded only when it is needed. */
@@ -42,11 +40,10 @@ export async function buildVariants(): Promise<Variants> {
     bare: await buildBare(folder),
     same: await server('same'),
     notMinified: await server('not-minified', { minify: false }),
-    imported: await server('imported', { plugins: [lazyBeside('src/node.ts')] }),
-    manyFiles: await server('many-files', { plugins: [builtins()] }),
-    oneFile: await server('one-file', { plugins: [builtins()], splitting: false }),
+    manyFiles: await server('many-files', { plugins: [] }),
+    oneFile: await server('one-file', { plugins: [], splitting: false }),
     withCommands: await server('with-commands', {
-      plugins: [builtins()],
+      plugins: [],
       entryPoints: [...entriesOf('node'), ...entriesOf('cli')],
     }),
     source: join(ROOT, 'src/node.ts'),

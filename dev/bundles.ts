@@ -1,4 +1,3 @@
-import { isBuiltin } from 'node:module'
 import { dirname, relative, resolve } from 'node:path'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 
@@ -25,12 +24,11 @@ const NODE: BuildOptions = {
   chunkNames: 'chunks/[name]-[hash]',
   // Of what `lazyBeside` writes; sources are checked by tsc.
   logOverride: { 'import-is-undefined': 'silent' },
-  plugins: [builtins()],
 }
 
 /** What differs from one bundle to the next. */
 const OPTIONS: Readonly<Record<BundleName, BuildOptions>> = {
-  node: { ...NODE, entryPoints: [SERVER], plugins: [builtins(), lazyBeside(SERVER)] },
+  node: { ...NODE, entryPoints: [SERVER], plugins: [lazyBeside(SERVER)] },
   cli: {
     ...NODE,
     entryPoints: [
@@ -98,36 +96,4 @@ export function lazyBeside(entry: string): Plugin {
       })
     },
   }
-}
-
-/**
- * Of Node's modules what is named, and no `import` of them: that reads all that a module exports, to list it, and with `node:http` it
- * finds WebSocket, and loads the whole Fetch API (docs/adr/0005-cold-start.md).
- */
-export function builtins(): Plugin {
-  const namespace = 'builtin'
-  return {
-    name: namespace,
-    setup({ onLoad, onResolve }) {
-      onResolve({ filter: /^[a-z_:/0-9]+$/ }, ({ kind, path }) =>
-        kind === 'import-statement' && isBuiltin(path) ? { path, namespace } : undefined,
-      )
-      onLoad({ filter: /.*/, namespace }, ({ path }) => ({ contents: exportsOf(path) }))
-    },
-  }
-}
-
-/** Each is read for itself, and only when somebody imports it: what is pure and not used is left out. */
-function exportsOf(path: string): string {
-  const builtin = process.getBuiltinModule(path) as object | undefined
-  if (builtin === undefined) throw new Error(`Node has no module ${path}`)
-  const names = Object.getOwnPropertyNames(builtin).filter((name) => /^[A-Za-z_$][\w$]*$/.test(name))
-  return [
-    `const builtin = process.getBuiltinModule(${JSON.stringify(path)})`,
-    'const get = (name) => builtin[name]',
-    'export default builtin',
-    ...names.map(
-      (name) => `const its_${name} = /* @__PURE__ */ get('${name}'); export { its_${name} as ${name} }`,
-    ),
-  ].join('\n')
 }

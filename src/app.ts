@@ -1,136 +1,49 @@
-import type { Failure } from './core/failure.ts'
-import type { Verb } from './core/metrics.ts'
-import { statusOf } from './handlers/answer.ts'
-import { getRoute, listRoute } from './handlers/credentials.ts'
-import { groupRoute, groupsRoute, resourcesRoute } from './handlers/discovery.ts'
-import { eventsRoute, tickRoute } from './handlers/events.ts'
-import { fluxHookRoute } from './handlers/flux-hook.ts'
-import { livez, readyz, versionRoute } from './handlers/health.ts'
-import { issueRoute } from './handlers/issue.ts'
-import { openApiV2Route, openApiV3Routes } from './handlers/openapi.ts'
-import { projectionSyncRoute } from './handlers/projection-sync.ts'
-import { API_VERSION, type Exchange, type Handler, type Services } from './handlers/services.ts'
-import { syncRoute } from './handlers/sync.ts'
-import { createSyncHinted } from './handlers/sync-hinted.ts'
-import { createTick } from './handlers/tick.ts'
-import { type App, createRouter, type Route } from './router.ts'
+import { Hono } from 'hono'
+import type { Env } from './handlers/context.ts'
+import { get, list, logRefusal, namespacedOnly } from './handlers/credentials.ts'
+import { discovery } from './handlers/discovery.ts'
+import { livez, readyz, version } from './handlers/health.ts'
+import { hints } from './handlers/hints.ts'
+import { authenticated } from './handlers/identity.ts'
+import { mint, noRetries, revoke, writeDeadlines } from './handlers/issue.ts'
+import { audited, countAs, createBaseApp, deadline, pathTooLong } from './handlers/middleware.ts'
+import { openApi } from './handlers/openapi.ts'
+import { API_VERSION, type Services } from './handlers/services.ts'
+import { syncProjection, syncRelease } from './handlers/sync.ts'
 
-/** A route that is there for something. */
-type Served = Required<Route> & { readonly method: 'GET' | 'POST' }
+/** Every route of the function. It runs unchanged on Node and in a worker. */
+export function createApp(services: Services): Hono<Env> {
+  const app = createBaseApp(services) // metrics, path checks, 404, 405 and 500
 
-/** Every route there is. Other methods on these paths are 405, other paths 404. */
-const routesOf = (services: Services): readonly Served[] => {
-  const version = `/apis/${services.group}/${API_VERSION}`
-  const credentials = `${version}/namespaces/:namespace/credentials`
-  const openApiV3 = openApiV3Routes(services)
-  return [
-    { method: 'GET', path: '/livez', verb: 'health', handler: livez },
-    { method: 'GET', path: '/healthz', verb: 'health', handler: livez },
-    { method: 'GET', path: '/readyz', verb: 'health', handler: readyz(services) },
-    { method: 'GET', path: '/version', verb: 'other', handler: versionRoute(services) },
-    { method: 'GET', path: '/apis', verb: 'discovery', handler: groupsRoute(services) },
-    { method: 'GET', path: `/apis/${services.group}`, verb: 'discovery', handler: groupRoute(services) },
-    { method: 'GET', path: version, verb: 'discovery', handler: resourcesRoute(services) },
-    { method: 'GET', path: '/openapi/v2', verb: 'openapi', handler: openApiV2Route(services) },
-    { method: 'GET', path: '/openapi/v3', verb: 'openapi', handler: openApiV3.index },
-    { method: 'GET', path: `/openapi/v3${version}`, verb: 'openapi', handler: openApiV3.document },
-    { method: 'GET', path: credentials, verb: 'list', handler: listRoute(services) },
-    { method: 'GET', path: `${credentials}/:name`, verb: 'get', handler: getRoute(services) },
-    {
-      method: 'POST',
-      path: `${credentials}/:name/mint`,
-      verb: 'mint',
-      handler: issueRoute(services, 'Mint'),
-    },
-    {
-      method: 'POST',
-      path: `${credentials}/:name/revoke`,
-      verb: 'revoke',
-      handler: issueRoute(services, 'Revoke'),
-    },
-    {
-      method: 'POST',
-      path: `${version}/namespaces/:namespace/helmreleases/:release/sync`,
-      verb: 'sync',
-      handler: syncRoute(services),
-    },
-    ...(services.anchors === undefined ? [] : [projectionSync(services, version)]),
-    ...hintRoutesOf(services),
-  ]
+  app.on('GET', ['/livez', '/healthz'], countAs('probe'), livez)
+  app.get('/readyz', countAs('probe'), readyz(services))
+  app.get('/version', countAs('other'), version(services))
+  app.route('/apis', discovery(services))
+  app.route('/openapi', openApi(services))
+  app.route('/', hints(services)) // events, ticks and the Flux hook
+
+  // Each handler runs its own access review, beside its reads. As middleware it would cost a round trip.
+  const caller = authenticated(services)
+  const reading = [logRefusal(services), caller] as const
+  const issuing = [audited(services, 'credential'), noRetries, writeDeadlines(services), caller] as const
+  const syncing = [audited(services, 'sync'), deadline(services.deadlineMs), caller] as const
+
+  const namespaced = new Hono<Env>()
+    .get('/credentials', countAs('list'), ...reading, list(services))
+    .get('/credentials/:credential', countAs('get'), ...reading, get(services))
+    .post('/credentials/:credential/mint', countAs('mint'), ...issuing, mint(services))
+    .post('/credentials/:credential/revoke', countAs('revoke'), ...issuing, revoke(services))
+    .all('/credentials/:credential/:verb/:more{.+}', pathTooLong)
+    .post('/helmreleases/:release/sync', countAs('sync'), ...syncing, syncRelease(services))
+    .all('/helmreleases/:release/:verb/:more{.+}', pathTooLong)
+  if (services.anchors !== undefined) {
+    namespaced
+      .post('/tenantprojections/:projection/sync', countAs('sync'), ...syncing, syncProjection(services))
+      .all('/tenantprojections/:projection/:verb/:more{.+}', pathTooLong)
+  }
+
+  const api = `/apis/${services.group}/${API_VERSION}`
+  app.route(`${api}/namespaces/:namespace`, namespaced)
+  app.all(`${api}/credentials`, namespacedOnly)
+  return app
 }
-
-const projectionSync = (services: Services, version: string): Served => ({
-  method: 'POST',
-  path: `${version}/namespaces/:namespace/tenantprojections/:projection/sync`,
-  verb: 'sync',
-  handler: projectionSyncRoute(services),
-})
-
-/** What is told that something happened. Each is there only where somebody may use it. */
-function hintRoutesOf(services: Services): readonly Served[] {
-  const { eventSender: sender, fluxKeys } = services
-  const syncHinted = createSyncHinted(services, createTick(services))
-  const post = (path: string, verb: Verb, handler: Handler): Served => ({
-    method: 'POST',
-    path,
-    verb,
-    handler,
-  })
-  return [
-    ...(sender === undefined
-      ? []
-      : [
-          post('/events', 'events', eventsRoute(services, sender, syncHinted)),
-          post('/tick', 'tick', tickRoute(services, sender, syncHinted)),
-        ]),
-    ...(fluxKeys.length === 0 ? [] : [post('/hooks/flux', 'events', fluxHookRoute(services, syncHinted))]),
-  ]
-}
-
-/** The whole function. Knows no runtime. */
-export function createApp(services: Services): App {
-  const { group } = services
-  const all = (path: string, failureOf: (exchange: Exchange) => Failure): Route => ({
-    method: 'ALL',
-    path,
-    handler: (exchange) => statusOf(failureOf(exchange), group),
-  })
-  const version = `/apis/${group}/${API_VERSION}`
-  const served = routesOf(services)
-  const named = [
-    'credentials',
-    'helmreleases',
-    ...(services.anchors === undefined ? [] : ['tenantprojections']),
-  ]
-  const routes = [
-    ...served,
-    ...served.map((route) => all(route.path, (exchange) => wrongMethod(exchange, route))),
-    all(`${version}/credentials`, () => NAMESPACED_ONLY),
-    ...named.map((resource) =>
-      all(`${version}/namespaces/:namespace/${resource}/:name/:verb/:more{.+}`, () => TOO_LONG),
-    ),
-  ]
-  return createRouter(routes, services)
-}
-
-const NAMESPACED_ONLY: Failure = {
-  reason: 'method_not_allowed',
-  allow: [],
-  message: 'credentials are listed by namespace only',
-}
-
-const TOO_LONG: Failure = {
-  reason: 'request_malformed',
-  message: 'the path has segments after the name of the call',
-}
-
-const wrongMethod = ({ request }: Exchange, { method, verb }: Served): Failure => ({
-  reason: 'method_not_allowed',
-  allow: method === 'GET' ? ['GET', 'HEAD'] : ['POST'],
-  message: `${request.method} is not supported on ${request.path}${READ_ONLY.has(verb) ? WHAT_TO_DO : ''}`,
-})
-
-const READ_ONLY: ReadonlySet<string> = new Set<Verb>(['list', 'get'])
-/** For `kubectl edit`, `apply`, `label` or `delete`, say. */
-const WHAT_TO_DO =
-  ': credentials are read only. POST to .../credentials/NAME/mint or .../revoke, or use kubectl mint'

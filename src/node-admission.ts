@@ -1,13 +1,13 @@
 import { createAdmissionApp } from './admission-app.ts'
 import type { Config } from './config.ts'
 import type { AdmissionConfig } from './config-admission.ts'
-import { statusOf } from './handlers/answer.ts'
+import { statusResponse } from './handlers/answer.ts'
 import type { Services } from './handlers/services.ts'
+import { toStatus } from './handlers/status.ts'
 import { readText } from './k8s/node-files.ts'
 import type { Limits } from './node-limits.ts'
-import { type Serving, serve } from './node-server.ts'
+import { type App, type Serving, serve } from './node-server.ts'
 import { openTls } from './node-tls.ts'
-import type { App } from './router.ts'
 
 type Settings = Pick<Config, 'group' | 'listenAddress' | 'drainMs'>
 
@@ -52,12 +52,14 @@ export async function openAdmission(
   })
 }
 
-const knownOnly =
-  (app: App, group: string): App =>
-  async (request) =>
-    request.clientCertificate === undefined
-      ? statusOf({ reason: 'unauthenticated', why: 'no client certificate', hint: CERTIFICATE }, group)
-      : app(request)
+const knownOnly = (app: App, group: string): App => ({
+  fetch: (request, bindings) =>
+    bindings.clientCertificate === undefined
+      ? statusResponse(
+          toStatus({ reason: 'unauthenticated', why: 'no client certificate', hint: CERTIFICATE }, group),
+        )
+      : app.fetch(request, bindings),
+})
 
 const CERTIFICATE = 'this port hears client certificates of one CA only, and none was shown'
 

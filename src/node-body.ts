@@ -1,8 +1,8 @@
-import type { IncomingMessage } from 'node:http'
+import { type IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { type HttpRequest, NoRoom } from './core/http.ts'
 import { whenAborted } from './core/time-limit.ts'
-import { MAX_BODY_BYTES } from './handlers/body.ts'
+import { MAX_BODY_BYTES, NoRoom } from './handlers/body.ts'
+import type { ReadBody, Reserve } from './handlers/context.ts'
 
 /** Each chunk costs microseconds, so millions would stall probes. A body with more chunks than this is not read any further. */
 const FREE_CHUNKS = 4096
@@ -12,7 +12,7 @@ const TOO_FRAGMENTED = new Error('the body has too many chunks')
 const GROWTH = 1.25
 
 interface Body {
-  readonly read: HttpRequest['readBody']
+  readonly read: ReadBody
   /** Frees what was collected, including the bytes that `read` returned, and discards the rest as it arrives. */
   readonly discard: () => void
 }
@@ -21,7 +21,7 @@ interface Body {
  * Starts to collect a request body before a handler asks for it. Node would otherwise buffer each chunk as an object of about 400
  * bytes, even a chunk of one byte. Past `MAX_BODY_BYTES`, the connection waits until a handler asks for more.
  */
-export function receiveBody(incoming: IncomingMessage, reserve: HttpRequest['reserve']): Body {
+export function receiveBody(incoming: IncomingMessage, reserve: Reserve): Body {
   const setPaused = pauserOf(incoming.socket)
   const ended = Promise.withResolvers<Error | undefined>()
   let kept: Uint8Array<ArrayBuffer> | undefined = new Uint8Array()
@@ -83,5 +83,32 @@ function pauserOf(socket: Socket): (isPaused: boolean) => void {
     wasPaused = isPaused
     if (isPaused) pause().on('resume', pause)
     else socket.off('resume', pause).resume()
+  }
+}
+
+/** How long an upload may continue after its response. */
+const LINGER_MS = 500
+
+/**
+ * A response that is sent at once, but ends only when the upload has. Closing a socket with unread bytes resets the connection,
+ * and a caller who is refused during an upload would lose the error.
+ */
+export class LingeringResponse<
+  Incoming extends IncomingMessage = IncomingMessage,
+> extends ServerResponse<Incoming> {
+  override end(body?: unknown): this {
+    if (this.req.complete || this.destroyed) return super.end(body)
+    this.flushHeaders()
+    if (body) this.write(body)
+    const end = () => {
+      clearTimeout(timer)
+      if (!this.destroyed) super.end()
+    }
+    const timer = setTimeout(() => {
+      this.once('finish', () => this.req.socket.destroySoon())
+      end()
+    }, LINGER_MS)
+    this.req.once('end', end).once('close', end).resume()
+    return this
   }
 }

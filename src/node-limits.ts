@@ -1,6 +1,6 @@
 import type { IncomingMessage, Server } from 'node:http'
 import type { Socket } from 'node:net'
-import type { HttpRequest } from './core/http.ts'
+import type { Reserve } from './handlers/context.ts'
 
 /** What all callers of one port may use together, authenticated or not. Sized for a container of 256 MiB. */
 export interface Limits {
@@ -21,7 +21,7 @@ const STRING_BYTES = 100
 const PROBE = /^\/(livez|healthz|readyz)(\?|$)/
 
 interface Share {
-  readonly reserve: HttpRequest['reserve']
+  readonly reserve: Reserve
   readonly release: () => void
 }
 

@@ -1,6 +1,7 @@
 import { writeSync } from 'node:fs'
-import { plainStatus } from './handlers/answer.ts'
-import type { App } from './router.ts'
+import { statusResponse } from './handlers/answer.ts'
+import { internal, unavailable } from './handlers/status-answer.ts'
+import type { App } from './node-server.ts'
 
 interface LogOutput {
   /** Blocks the process until the line is written. `process.stdout` would queue it in memory when its pipe is full. */
@@ -29,14 +30,15 @@ export function openLogOutput(): LogOutput {
         resolve(String((error as NodeJS.ErrnoException).code))
       }
     },
-    guard: (app) => async (request) => {
-      if (isBroken)
-        return plainStatus(503, 'ServiceUnavailable', 'the log cannot be written: nothing was stored')
-      const answer = await app(request)
-      return isBroken
-        ? plainStatus(500, 'InternalError', 'the log cannot be written: the call may have taken effect')
-        : answer
-    },
+    guard: (app) => ({
+      async fetch(request, bindings) {
+        if (isBroken) return statusResponse(unavailable('the log cannot be written: nothing was stored'))
+        const response = await app.fetch(request, bindings)
+        return isBroken
+          ? statusResponse(internal('the log cannot be written: the call may have taken effect'))
+          : response
+      },
+    }),
   }
 }
 

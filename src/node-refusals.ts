@@ -1,7 +1,8 @@
 import { type IncomingMessage, STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
-import type { HttpAnswer } from './core/http.ts'
-import { statusOf } from './handlers/answer.ts'
+import { JSON_HEADERS, statusBody } from './handlers/answer.ts'
+import { toStatus } from './handlers/status.ts'
+import type { StatusAnswer } from './handlers/status-answer.ts'
 import { type HeaderLimits, MANY_HEADERS } from './node-limits.ts'
 
 /** A name or an address. This server ignores the host, but a proxy may not, so an ambiguous one is refused. */
@@ -16,7 +17,6 @@ function problemOf(incoming: IncomingMessage): string | undefined {
   }
   const repeated = ['authorization', 'host', 'content-type'].find((name) => (seen.get(name) ?? 0) > 1)
   if (repeated !== undefined) return `the header ${repeated} may be given once only`
-  if (!seen.has('host')) return 'the header host is missing'
   if (!HOST.test(incoming.headers.host ?? '')) return 'the header host is malformed'
   if (!incoming.url?.startsWith('/')) return 'the request target must be an absolute path'
   return undefined
@@ -27,22 +27,23 @@ export function refusalOf(
   incoming: IncomingMessage,
   limits: HeaderLimits,
   group: string,
-): HttpAnswer | undefined {
+): StatusAnswer | undefined {
   if (incoming.rawHeaders.length > 2 * limits.lines) return tooManyHeaders(limits, group)
   const problem = problemOf(incoming)
-  return problem === undefined ? undefined : malformed(problem, group)
+  return problem === undefined ? undefined : malformed(problem)
 }
 
-function malformed(message: string, group: string, status = 400): HttpAnswer {
-  const { headers, body } = statusOf({ reason: 'request_malformed', message }, group)
-  return { status, headers, body: body.replace('"code":400', `"code":${status}`) }
-}
+export const malformed = (message: string, code = 400): StatusAnswer => ({
+  code,
+  reason: 'BadRequest',
+  message,
+})
 
 /** If load has lowered the limit, the same request can succeed later. */
-const tooManyHeaders = (limits: HeaderLimits, group: string): HttpAnswer =>
+const tooManyHeaders = (limits: HeaderLimits, group: string): StatusAnswer =>
   limits === MANY_HEADERS
-    ? malformed(`the headers are larger than ${limits.bytes} bytes or ${limits.lines} lines`, group, 431)
-    : statusOf({ reason: 'overloaded' }, group)
+    ? malformed(`the headers are larger than ${limits.bytes} bytes or ${limits.lines} lines`, 431)
+    : toStatus({ reason: 'overloaded' }, group)
 
 /** Answers a request that Node could not parse. It has no ServerResponse. */
 export function refuseBytes(
@@ -51,11 +52,17 @@ export function refuseBytes(
   { group, limits }: { readonly group: string; readonly limits: HeaderLimits },
 ): void {
   if (!socket.writable || error.code === 'ECONNRESET') return void socket.destroy()
-  const { status, headers, body } =
+  const status =
     error.code === 'HPE_HEADER_OVERFLOW'
       ? tooManyHeaders(limits, group)
-      : malformed('this is no HTTP/1.1 request', group, error.code === 'ERR_HTTP_REQUEST_TIMEOUT' ? 408 : 400)
-  const fields = { ...headers, 'Content-Length': Buffer.byteLength(body), Connection: 'close' }
+      : malformed('this is no HTTP/1.1 request', error.code === 'ERR_HTTP_REQUEST_TIMEOUT' ? 408 : 400)
+  const body = `${JSON.stringify(statusBody(status))}\n`
+  const fields = {
+    ...JSON_HEADERS,
+    ...status.headers,
+    'Content-Length': Buffer.byteLength(body),
+    Connection: 'close',
+  }
   const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\r\n`)
-  socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${lines.join('')}\r\n${body}`)
+  socket.end(`HTTP/1.1 ${status.code} ${STATUS_CODES[status.code]}\r\n${lines.join('')}\r\n${body}`)
 }

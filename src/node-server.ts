@@ -1,8 +1,13 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { getRequestListener, type HttpBindings, RequestError } from '@hono/node-server'
 import type { Log } from './core/deps.ts'
-import { receiveBody } from './node-body.ts'
+import { linesOf } from './core/headers.ts'
+import { crashResponse, statusResponse } from './handlers/answer.ts'
+import type { Bindings } from './handlers/context.ts'
+import type { StatusAnswer } from './handlers/status-answer.ts'
+import { LingeringResponse, receiveBody } from './node-body.ts'
 import {
   type Connections,
   createBudget,
@@ -13,10 +18,13 @@ import {
   peerOf,
   TLS_LIMITS,
 } from './node-limits.ts'
-import { refusalOf, refuseBytes } from './node-refusals.ts'
-import { answerWith, requestOf } from './node-request.ts'
+import { malformed, refusalOf, refuseBytes } from './node-refusals.ts'
 import type { Tls } from './node-tls.ts'
-import type { App } from './router.ts'
+
+/** A Hono app, or a wrapper around one. */
+export interface App {
+  readonly fetch: (request: Request, bindings: Bindings) => Response | Promise<Response>
+}
 
 interface ServeOptions {
   readonly app: App
@@ -57,6 +65,7 @@ const UNUSED_MS = 1000
 const MAX_PIPELINED = 10
 
 const SETTINGS = {
+  ServerResponse: LingeringResponse,
   keepAliveTimeout: KEEP_ALIVE_MS,
   headersTimeout: RECEIVE_MS,
   requestTimeout: RECEIVE_MS,
@@ -69,7 +78,9 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   const { log, group, tls, limits = tls === undefined ? MAIN_LIMITS : TLS_LIMITS } = options
   const unanswered = new Set<ServerResponse>()
   const later = createLater(unanswered)
-  const listener = createListener(options, limits, later)
+  const server = tls === undefined ? createServer(SETTINGS) : tls.createServer(SETTINGS)
+  const { quiet, headerLimitsOf } = limitConnections(server, limits.connections)
+  const listener = createListener(options, limits, headerLimitsOf, later)
   const pipelined = new WeakMap<Socket, number>()
   const handle = (incoming: IncomingMessage, outgoing: ServerResponse) => {
     const { socket } = incoming
@@ -86,15 +97,8 @@ export async function serve(options: ServeOptions): Promise<Serving> {
       pipelined.set(socket, left)
       if (left === 0 && !socket.destroyed) quiet.set(peerOf(socket), socket)
     })
-    const refusal = refusalOf(incoming, headerLimitsOf(socket), group)
-    if (refusal === undefined) listener(incoming, outgoing).catch(() => outgoing.destroy())
-    else {
-      outgoing.setHeader('Connection', 'close')
-      answerWith(outgoing, refusal)
-    }
+    listener(incoming, outgoing).catch(() => outgoing.destroy())
   }
-  const server = tls === undefined ? createServer(SETTINGS) : tls.createServer(SETTINGS)
-  const { quiet, headerLimitsOf } = limitConnections(server, limits.connections)
   server.on('request', handle)
   server.on('checkContinue', (incoming: IncomingMessage, outgoing: ServerResponse) => {
     // kube-apiserver takes a 100 that it is sent for the answer: its own caller would read 200 whatever comes after it.
@@ -116,32 +120,53 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   return { address, port, stop: () => stop({ server, unanswered, quiet, pending: later.pending }, options) }
 }
 
-function createListener({ app, tls }: ServeOptions, limits: Limits, later: ReturnType<typeof createLater>) {
+/** Passes each request to the app, with the bindings that only Node can provide. */
+function createListener(
+  { app, tls, group }: ServeOptions,
+  limits: Limits,
+  headerLimitsOf: Connections['headerLimitsOf'],
+  later: ReturnType<typeof createLater>,
+) {
   const shareFor = createBudget(limits)
-  return async (incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> => {
+  const respond = async (request: Request, { incoming, outgoing }: HttpBindings): Promise<Response> => {
+    const refusal = refusalOf(incoming, headerLimitsOf(incoming.socket), group)
+    if (refusal !== undefined) return refuseAndClose(refusal)
     const clientCertificate = tls?.certificateOf(incoming.socket)
-    // It was checked when it was shown: what has become trusted since counts from the next handshake on.
+    // A certificate is verified during the handshake. If its CA has become trusted since, the client must reconnect.
     if (clientCertificate === undefined && tls?.hasCertificate(incoming.socket)) {
       outgoing.setHeader('Connection', 'close')
     }
     const { reserve, release } = shareFor(incoming)
     const body = receiveBody(incoming, reserve)
     const afterwards: Promise<unknown>[] = []
-    const request = requestOf(incoming, outgoing, {
-      reserve,
-      readBody: body.read,
-      afterResponse: (work) => void afterwards.push(later.after(outgoing, work)),
-      ...(clientCertificate === undefined ? {} : { clientCertificate }),
-    })
-    const answer = await app(request).finally(() => {
+    try {
+      return await app.fetch(request, {
+        rawTarget: incoming.url,
+        headerLines: linesOf(incoming.rawHeaders),
+        clientCertificate,
+        readBody: body.read,
+        reserve,
+        afterResponse: (work) => void afterwards.push(later.after(outgoing, work)),
+      })
+    } finally {
       body.discard()
       later.answered(outgoing)
       // A request counts until its work ends, even if the caller has hung up.
       void Promise.all(afterwards).then(release)
-    })
-    answerWith(outgoing, answer)
+    }
   }
+  return getRequestListener((request, bindings) => respond(request, bindings as HttpBindings), {
+    // `receiveBody` and `LingeringResponse` deal with unread bodies.
+    autoCleanupIncoming: false,
+    errorHandler: (error) =>
+      error instanceof RequestError
+        ? refuseAndClose(malformed('the path or the header host is missing or malformed'))
+        : crashResponse(),
+  })
 }
+
+const refuseAndClose = (status: StatusAnswer): Response =>
+  statusResponse({ ...status, headers: { ...status.headers, Connection: 'close' } })
 
 /** Work that begins when an answer has gone, or can go nowhere any more. */
 function createLater(unanswered: ReadonlySet<ServerResponse>) {
@@ -207,6 +232,8 @@ async function stop(
   for (const outgoing of unanswered) announceEnd(outgoing)
   server.prependListener('request', (_incoming, outgoing) => announceEnd(outgoing))
   await sleep(drainMs)
+  // A streamed response may never end by itself.
+  for (const outgoing of unanswered) if (outgoing.chunkedEncoding) outgoing.end()
   await flushed(unanswered)
   const closed = new Promise((resolve) => server.close(resolve))
   server.closeIdleConnections()

@@ -1,17 +1,18 @@
+import type { Hono } from 'hono'
 import { createApp } from './app.ts'
 import { readConfig } from './config.ts'
 import { isBearerToken } from './core/bearer.ts'
-import type { Fetch } from './core/deps.ts'
-import type { Get, Later } from './core/http.ts'
-import { fromFetch, getOver, toFetch } from './core/http-fetch.ts'
+import type { Fetch, Later } from './core/deps.ts'
+import type { Get } from './core/http.ts'
+import { getOver } from './core/http-fetch.ts'
 import { createLog } from './core/log.ts'
 import { noMetrics } from './core/metrics.ts'
 import { nextTurn } from './core/next-turn.ts'
-import { crashed } from './handlers/answer.ts'
+import { crashResponse } from './handlers/answer.ts'
+import type { Env } from './handlers/context.ts'
 import type { Services } from './handlers/services.ts'
 import { sweepOnce } from './handlers/sweep-once.ts'
 import { sendOver } from './k8s/send.ts'
-import type { App } from './router.ts'
 import { createServices } from './services.ts'
 
 interface WorkerEnv {
@@ -31,7 +32,7 @@ interface WorkerContext {
 
 /** The app, and what it is made of; undefined when the settings are wrong. */
 interface Built {
-  readonly app: App
+  readonly app: Pick<Hono<Env>, 'fetch'>
   readonly services: Services | undefined
 }
 
@@ -42,8 +43,8 @@ export default {
   async fetch(request: Request, env: WorkerEnv, context: WorkerContext): Promise<Response> {
     built ??= build(env).catch(misconfigured)
     const { app } = await built
-    const later: Later = (work) => context.waitUntil(nextTurn().then(work))
-    return toFetch(await app(fromFetch(request, later)), request)
+    const afterResponse: Later = (work) => context.waitUntil(nextTurn().then(work))
+    return app.fetch(request, { afterResponse })
   },
 
   /** A cron trigger: one sweep. Rejects when it failed, so that the runtime counts it as such. */
@@ -62,7 +63,7 @@ export default {
 function misconfigured(error: unknown): Built {
   const message = error instanceof Error ? error.message : 'could not start'
   console.error(JSON.stringify({ level: 'error', event: 'misconfigured', message }))
-  return { app: async () => crashed(), services: undefined }
+  return { app: { fetch: crashResponse }, services: undefined }
 }
 
 async function build(env: WorkerEnv): Promise<Built> {

@@ -17,3 +17,6 @@ export type Log = (level: LogLevel, event: string, fields: Readonly<Record<strin
 
 /** The seam to every HTTP server that we call. */
 export type Fetch = (request: Request) => Promise<Response>
+
+/** Takes work that nobody waits for, and keeps the process alive until it ends. */
+export type Later = (work: () => Promise<unknown>) => void

@@ -88,3 +88,5 @@ export function parseHttpDate(text: string): number | undefined {
   const date = new Date(text)
   return text.endsWith(' GMT') && date.toUTCString() === text ? date.getTime() : undefined
 }
+
+export const capitalize = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1)

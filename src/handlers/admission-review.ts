@@ -1,10 +1,10 @@
-import type { HttpRequest } from '../core/http.ts'
 import { isObject, type Json, own, parseJson, shapeOf, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { fromUtf8 } from '../core/text.ts'
 import type { Review } from '../credentials/verdict.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 import type { HelmRelease, ObjectMeta } from '../k8s/objects.ts'
+import type { Reserve } from './context.ts'
 
 export const REVIEW_VERSION = 'admission.k8s.io/v1'
 const FLUX_GROUP = 'helm.toolkit.fluxcd.io'
@@ -34,7 +34,7 @@ const UID = /^[A-Za-z0-9._:-]+$/
  */
 export function parseReview(
   bytes: Uint8Array,
-  { isNamed, reserve }: { readonly isNamed: boolean } & Pick<HttpRequest, 'reserve'>,
+  { isNamed, reserve }: { readonly isNamed: boolean; readonly reserve: Reserve },
 ): Result<AskedReview> {
   const parsed = parseWithin(bytes, reserve)
   if (!parsed.ok) return parsed
@@ -53,7 +53,7 @@ export function parseReview(
 }
 
 /** Reserves memory before parsing, because an object can be thirty times as large as its JSON. */
-function parseWithin(bytes: Uint8Array, reserve: HttpRequest['reserve']): Result<Json> {
+function parseWithin(bytes: Uint8Array, reserve: Reserve): Result<Json> {
   const { depth, values } = shapeOf(bytes)
   if (depth > MAX_DEPTH) return malformed(`nests deeper than ${MAX_DEPTH}`)
   if (values > MAX_VALUES) return malformed(`has more than ${MAX_VALUES} values`)

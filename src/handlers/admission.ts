@@ -1,14 +1,18 @@
-import type { HttpAnswer } from '../core/http.ts'
+import type { Handler } from 'hono'
+import { cutBytes, encodeData } from '../core/text.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import { adoptOf, validate } from '../credentials/admit.ts'
 import { mutate } from '../credentials/admit-mutate.ts'
-import type { Review, Verdict } from '../credentials/verdict.ts'
-import { ALLOWED } from '../credentials/verdict.ts'
-import { answerReview, statusOfRefusal } from './admission-answer.ts'
-import { parseReview } from './admission-review.ts'
-import { statusOf } from './answer.ts'
+import { ALLOWED, type Refusal, type Review, type Verdict } from '../credentials/verdict.ts'
+import { said } from '../credentials/written.ts'
+import { parseReview, REVIEW_VERSION } from './admission-review.ts'
+import { json, refuse } from './answer.ts'
 import { readBody } from './body.ts'
-import type { Exchange, Services } from './services.ts'
+import { afterResponse, type Env } from './context.ts'
+import { deadline } from './middleware.ts'
+import type { Services } from './services.ts'
+import { toStatus } from './status.ts'
+import type { Details } from './status-answer.ts'
 
 /** Two objects of at most 1.5 MiB, as etcd takes them, with every character of their JSON escaped once more. */
 const MAX_REVIEW_BYTES = 8 * 1024 * 1024
@@ -19,47 +23,29 @@ const AFTERWARDS_MS = 20_000
 /** The API server stores what it has asked about when it has the answer: reads in between would hold that up, and see the old. */
 const UNTIL_STORED_MS = 50
 
-interface Judge {
-  readonly judge: typeof validate
-  readonly isNamed: boolean
-}
+export const reviewDeadline = deadline(DEADLINE_MS)
 
 /** `POST /admission/validate`. */
-export const validateRoute = (services: Services) => reviewRoute(services, { judge: validate, isNamed: true })
+export const validating = (services: Services) => webhook(services, validate, { isNamed: true })
 
 /** `POST /admission/mutate`. */
-export const mutateRoute = (services: Services) => reviewRoute(services, { judge: mutate, isNamed: false })
+export const mutating = (services: Services) => webhook(services, mutate, { isNamed: false })
 
-const reviewRoute =
-  (services: Services, { judge, isNamed }: Judge) =>
-  async (exchange: Exchange): Promise<HttpAnswer> => {
-    const limit = timeLimit(DEADLINE_MS, exchange.request.signal)
-    try {
-      return await respond(services, { judge, isNamed }, exchange, limit.signal)
-    } finally {
-      limit.end()
-    }
+const webhook =
+  (services: Services, judge: typeof validate, { isNamed }: { readonly isNamed: boolean }): Handler<Env> =>
+  async (c) => {
+    const startedAt = services.deps.now()
+    const body = await readBody(c, MAX_REVIEW_BYTES)
+    if (!body.ok) return refuse(c, body.failure)
+    const parsed = parseReview(body.value, { isNamed, reserve: c.env.reserve ?? (() => true) })
+    if (!parsed.ok) return refuse(c, parsed.failure)
+    const { uid, review } = parsed.value
+    if (review === undefined) return answerReview(uid, ALLOWED, services.group)
+    const verdict = await judge(services, review, { signal: c.get('signal') })
+    logVerdict(services, review, verdict, services.deps.now() - startedAt)
+    if (verdict.is === 'allowed' && verdict.adopts) afterResponse(c)(() => adopt(services, review))
+    return answerReview(uid, verdict, services.group)
   }
-
-async function respond(
-  services: Services,
-  { judge, isNamed }: Judge,
-  exchange: Exchange,
-  signal: AbortSignal,
-): Promise<HttpAnswer> {
-  const startedAt = services.deps.now()
-  const body = await readBody(exchange.request, signal, MAX_REVIEW_BYTES)
-  if (!body.ok) return statusOf(body.failure, services.group)
-  const asked = parseReview(body.value, { isNamed, reserve: exchange.request.reserve })
-  if (!asked.ok) return statusOf(asked.failure, services.group)
-  const { uid, review } = asked.value
-  if (review === undefined) return answerReview(uid, ALLOWED, services.group)
-  const verdict = await judge(services, review, { signal })
-  logVerdict(services, review, verdict, services.deps.now() - startedAt)
-  if (verdict.is === 'allowed' && verdict.adopts)
-    exchange.request.afterResponse(() => adopt(services, review))
-  return answerReview(uid, verdict, services.group)
-}
 
 /** Refusals, for whoever is asked about them; the rest goes by in the thousands. */
 function logVerdict({ deps, group }: Services, review: Review, verdict: Verdict, durationMs: number): void {
@@ -87,3 +73,67 @@ async function adopt(services: Services, review: Review): Promise<void> {
   const { namespace, name: release } = review
   services.deps.log('warn', 'adoption_failed', { namespace, release, failure: adopted.failure })
 }
+
+/** `k8s.io/api/admission/v1` AdmissionResponse: longer ones, and many, may be cut by the API server. */
+const MAX_WARNING_BYTES = 256
+const MAX_WARNINGS = 10
+const MAX_CAUSES = 16
+const MAX_MESSAGE_BYTES = 2048
+
+/** `metav1.Status`, as far as a webhook fills it in. */
+interface RefusedStatus {
+  readonly code: number
+  readonly reason: string
+  readonly message: string
+  readonly details?: Details
+}
+
+/** The answer to a review: 200 whatever it says. */
+function answerReview(uid: string, verdict: Verdict, group: string): Response {
+  const warnings = warningsOf(verdict.warnings)
+  const response = {
+    uid,
+    allowed: verdict.is === 'allowed',
+    ...(verdict.is === 'refused' ? { status: statusOfRefusal(verdict.refusal, group) } : {}),
+    ...(verdict.is === 'allowed' && verdict.patch.length > 0
+      ? { patchType: 'JSONPatch', patch: encodeData(JSON.stringify(verdict.patch)) }
+      : {}),
+    ...(warnings.length > 0 ? { warnings } : {}),
+  }
+  return json({ apiVersion: REVIEW_VERSION, kind: 'AdmissionReview', response })
+}
+
+function warningsOf(warnings: readonly string[]): readonly string[] {
+  const different = [...new Set(warnings)]
+  const more = different.length - MAX_WARNINGS
+  const shown = more > 0 ? different.slice(0, MAX_WARNINGS - 1) : different
+  const rest = more > 0 ? [`and ${more + 1} more like these`] : []
+  return [...shown.map((each) => cutBytes(each, MAX_WARNING_BYTES)), ...rest]
+}
+
+function statusOfRefusal(refusal: Refusal, group: string): RefusedStatus {
+  switch (refusal.is) {
+    case 'invalid': {
+      const { group: of, kind, name } = refusal.application
+      const causes = refusal.causes.slice(0, MAX_CAUSES)
+      return {
+        code: 422,
+        reason: 'Invalid',
+        message: cut(`${kind}.${of} ${JSON.stringify(name)} is invalid: ${causes.map(said).join(', ')}`),
+        // The fields are the application's: kubectl puts its name in front of them.
+        details: { name, group: of, kind, causes },
+      }
+    }
+    case 'raced':
+      return { code: 409, reason: 'Conflict', message: cut(refusal.message) }
+    // No conflict: clients try one again and again by themselves.
+    case 'forbidden':
+      return { code: 403, reason: 'Forbidden', message: cut(refusal.messages.join('; ')) }
+    case 'failed': {
+      const { code, reason, message } = toStatus(refusal.failure, group)
+      return { code, reason, message: cut(`${refusal.what}: ${message}`) }
+    }
+  }
+}
+
+const cut = (message: string): string => cutBytes(message, MAX_MESSAGE_BYTES)

@@ -1,44 +1,43 @@
+import type { Context } from 'hono'
 import type { Failure } from '../core/failure.ts'
-import type { HttpAnswer } from '../core/http.ts'
+import type { Env } from './context.ts'
 import { toStatus } from './status.ts'
+import { internal, type StatusAnswer } from './status-answer.ts'
 
 /** On every answer: none of them may be kept by a cache or read as anything but what it says it is. */
 export const HEADERS = { 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' } as const
+export const JSON_HEADERS = { ...HEADERS, 'Content-Type': 'application/json' } as const
 
-export const json = (
-  body: unknown,
-  status = 200,
-  headers: Readonly<Record<string, string>> = {},
-): HttpAnswer => ({
-  status,
-  headers: { ...HEADERS, 'Content-Type': 'application/json', ...headers },
-  body: `${JSON.stringify(body)}\n`,
-})
+export const json = (body: unknown, status = 200, headers: Readonly<Record<string, string>> = {}): Response =>
+  new Response(`${JSON.stringify(body)}\n`, { status, headers: { ...JSON_HEADERS, ...headers } })
 
-export const text = (body: string, status = 200): HttpAnswer => ({
-  status,
-  headers: { ...HEADERS, 'Content-Type': 'text/plain; charset=utf-8' },
-  body,
-})
+export const text = (body: string, status = 200): Response =>
+  new Response(body, { status, headers: { ...HEADERS, 'Content-Type': 'text/plain; charset=utf-8' } })
 
-/** A failure as `metav1.Status`. */
-export function statusOf(failure: Failure, group: string): HttpAnswer {
-  const { code, reason, message, details, headers } = toStatus(failure, group)
-  return json(
-    { ...STATUS, message, reason, ...(details === undefined ? {} : { details }), code },
-    code,
-    headers,
-  )
+/** Responds with the public part of a failure, and keeps all of it for the log. */
+export function refuse(c: Context<Env>, failure: Failure): Response {
+  c.set('failure', failure)
+  return statusResponse(toStatus(failure, c.get('group')))
 }
 
-/** An error that nobody foresaw. */
-export const crashed = (): HttpAnswer => plainStatus(500, 'InternalError', 'internal error')
+export const statusResponse = (status: StatusAnswer): Response =>
+  json(statusBody(status), status.code, status.headers)
 
-/** A Status for a failure outside any handler. */
-export const plainStatus = (code: number, reason: string, message: string): HttpAnswer =>
-  json({ ...STATUS, message, reason, code }, code)
+/** `metav1.Status`. */
+export const statusBody = ({ message, reason, details, code }: StatusAnswer) => ({
+  kind: 'Status',
+  apiVersion: 'v1',
+  metadata: {},
+  status: 'Failure',
+  message,
+  reason,
+  details,
+  code,
+})
 
-const STATUS = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure' } as const
+/** The response to an unexpected error. */
+export const crashResponse = (): Response => statusResponse(internal('internal error'))
+export const crashed = () => ({ body: JSON.stringify(statusBody(internal('internal error'))) })
 
 /** RFC 7234, section 5.5, as Kubernetes uses it (KEP-1693): printable ASCII, quoted. */
 export const warningHeader = (warning: string): string =>

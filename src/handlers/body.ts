@@ -1,8 +1,10 @@
-import { type HttpRequest, NoRoom } from '../core/http.ts'
+import type { Context } from 'hono'
+import { readBytes } from '../core/bytes.ts'
 import { fail, ok, type Result } from '../core/result.ts'
+import type { Env } from './context.ts'
 
-/** What there is to know of a body. */
-type Sent = Pick<HttpRequest, 'headers' | 'readBody'>
+/** The body does not fit in the memory that other requests have left. */
+export class NoRoom extends Error {}
 
 /** Enough for preconditions, many times over. */
 export const MAX_BODY_BYTES = 64 * 1024
@@ -11,14 +13,10 @@ export const MAX_BODY_BYTES = 64 * 1024
  * The bytes of a JSON body, of at most `MAX_BODY_BYTES` where nothing else is said. No Content-Type means JSON (`kubectl create --raw` sends none),
  * and no bytes are a body of any type. Fails as `readRawBody` does, and with `media_type_unsupported`.
  */
-export async function readBody(
-  request: Sent,
-  signal: AbortSignal,
-  maxBytes = MAX_BODY_BYTES,
-): Promise<Result<Uint8Array>> {
-  const bytes = await readRawBody(request, signal, maxBytes)
+export async function readBody(c: Context<Env>, maxBytes = MAX_BODY_BYTES): Promise<Result<Uint8Array>> {
+  const bytes = await readRawBody(c, maxBytes)
   if (!bytes.ok || bytes.value.length === 0) return bytes
-  const contentType = request.headers.get('content-type')
+  const contentType = c.req.raw.headers.get('content-type')
   if (contentType !== null && mediaTypeOf(contentType) !== 'application/json') {
     return fail({ reason: 'media_type_unsupported', contentType })
   }
@@ -31,18 +29,17 @@ export async function readBody(
  * the body breaks off, and with `caller_gone` when `signal` fires before its end.
  */
 export async function readRawBody(
-  request: Sent,
-  signal: AbortSignal,
+  c: Context<Env>,
   maxBytes: number,
 ): Promise<Result<Uint8Array<ArrayBuffer>>> {
-  const declared = request.headers.get('content-length')
+  const declared = c.req.raw.headers.get('content-length')
   if (declared !== null && Number(declared) > maxBytes) return fail({ reason: 'body_too_large', maxBytes })
   // Framed as nothing (RFC 9112, section 6.3), unless it also comes in chunks, which workerd lets pass: then a stream would be made only
   // to say so.
-  if (declared === '0' && !request.headers.has('transfer-encoding'))
-    return signal.aborted ? fail({ reason: 'caller_gone' }) : ok(new Uint8Array())
-  const bytes = await collect(request, signal, maxBytes)
-  const encoding = request.headers.get('content-encoding')
+  if (declared === '0' && !c.req.raw.headers.has('transfer-encoding'))
+    return c.get('signal').aborted ? fail({ reason: 'caller_gone' }) : ok(new Uint8Array())
+  const bytes = await collect(c, maxBytes)
+  const encoding = c.req.raw.headers.get('content-encoding')
   if (bytes.ok && bytes.value.length > 0 && encoding !== null && encoding !== 'identity') {
     return fail({ reason: 'media_type_unsupported', contentType: `encoded (${encoding})` })
   }
@@ -53,13 +50,10 @@ export async function readRawBody(
 export const mediaTypeOf = (contentType: string): string =>
   contentType.split(';', 1)[0]?.trim().toLowerCase() ?? ''
 
-async function collect(
-  request: Sent,
-  signal: AbortSignal,
-  maxBytes: number,
-): Promise<Result<Uint8Array<ArrayBuffer>>> {
+async function collect(c: Context<Env>, maxBytes: number): Promise<Result<Uint8Array<ArrayBuffer>>> {
+  const signal = c.get('signal')
   try {
-    const bytes = await request.readBody(maxBytes, signal)
+    const bytes = await (c.env.readBody?.(maxBytes, signal) ?? readBytes(c.req.raw.body, maxBytes, signal))
     return bytes === undefined ? fail({ reason: 'body_too_large', maxBytes }) : ok(bytes)
   } catch (error) {
     if (error instanceof NoRoom) return fail({ reason: 'overloaded' })

@@ -4,7 +4,7 @@ import { fail, ok, type Result } from '../core/result.ts'
 import { duplicateFields } from '../core/strict-json.ts'
 import { cutBytes, fromUtf8 } from '../core/text.ts'
 import type { CallerPreconditions } from '../credentials/issue.ts'
-import { parseQuery, type Query } from './query.ts'
+import { parseQuery, type Query } from './params.ts'
 
 /** A mint or a revoke, as it came. */
 export interface CredentialRequest {

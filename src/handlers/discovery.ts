@@ -1,11 +1,11 @@
-import type { Failure } from '../core/failure.ts'
-import type { HttpAnswer } from '../core/http.ts'
-import { statusOf } from './answer.ts'
+import { type Handler, Hono } from 'hono'
+import { refuse } from './answer.ts'
+import type { Env } from './context.ts'
 import { type Conversion, choose } from './media-type.ts'
-import { answerDocument, lazily, plainRoute } from './public-document.ts'
-import { API_VERSION, type Exchange, type Services } from './services.ts'
+import { countAs } from './middleware.ts'
+import { answerDocument, jsonOnly, lazily, serveDocument } from './public-document.ts'
+import { API_VERSION, type Services } from './services.ts'
 
-type Group = Pick<Services, 'group'>
 type Listed = Pick<Services, 'group' | 'anchors'>
 
 /** `metav1.APIResource`, as it is listed. */
@@ -46,31 +46,34 @@ const AGGREGATED: Conversion<'aggregated'> = {
 /** As `k8s.io/apiserver/pkg/endpoints/handlers/responsewriters` writes it; clients compare the parameters. */
 const AGGREGATED_TYPE = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
 
-const ROOT: Failure = { reason: 'not_acceptable', served: ['application/json', AGGREGATED_TYPE] }
-
-/** `GET /apis`: everything in one document for those who ask for that, else the groups. */
-export function groupsRoute(services: Listed) {
+/** The routes under `/apis`. The aggregator also uses the resource list as its health check. */
+export function discovery(services: Listed): Hono<Env> {
   const { group } = services
-  const groups = lazily(() => ({ kind: 'APIGroupList', apiVersion: 'v1', groups: [nameAndVersions(group)] }))
+  const groupDocument = lazily(() => ({ kind: 'APIGroup', apiVersion: 'v1', ...nameAndVersions(group) }))
+  const resources = lazily(() => resourceListOf(services))
+  return new Hono<Env>()
+    .get('/', countAs('discovery'), groups(services))
+    .get(`/${group}`, countAs('discovery'), jsonOnly, serveDocument(groupDocument))
+    .get(`/${group}/${API_VERSION}`, countAs('discovery'), jsonOnly, serveDocument(resources))
+}
+
+/** Serves aggregated discovery to clients that accept it, and the list of groups to others. */
+function groups(services: Listed): Handler<Env> {
+  const { group } = services
+  const plain = lazily(() => ({ kind: 'APIGroupList', apiVersion: 'v1', groups: [nameAndVersions(group)] }))
   const aggregated = lazily(() => aggregatedOf(group, resourcesOf(services)))
-  return async (exchange: Exchange): Promise<HttpAnswer> => {
-    const chosen = choose<'plain' | 'aggregated'>(exchange.request.headers.get('Accept'), 'plain', [
-      AGGREGATED,
-    ])
-    if (chosen === undefined) return statusOf(ROOT, group)
-    if (chosen === 'plain') return answerDocument(exchange, await groups())
-    return answerDocument(exchange, await aggregated(), { 'Content-Type': AGGREGATED_TYPE })
+  return async (c) => {
+    const chosen = choose<'plain' | 'aggregated'>(c.req.raw.headers.get('Accept'), 'plain', [AGGREGATED])
+    if (chosen === undefined)
+      return refuse(c, { reason: 'not_acceptable', served: ['application/json', AGGREGATED_TYPE] })
+    if (chosen === 'plain') return answerDocument(c, await plain())
+    return answerDocument(c, await aggregated(), { 'Content-Type': AGGREGATED_TYPE })
   }
 }
 
-/** `GET /apis/{group}`. */
-export const groupRoute = ({ group }: Group) =>
-  plainRoute(group, () => ({ kind: 'APIGroup', apiVersion: 'v1', ...nameAndVersions(group) }))
-
-/** `GET /apis/{group}/{version}`. The aggregator also takes its 200 for a sign of health. */
-export function resourcesRoute(services: Listed) {
+function resourceListOf(services: Listed) {
   const { group } = services
-  return plainRoute(group, () => ({
+  return {
     kind: 'APIResourceList',
     apiVersion: 'v1',
     groupVersion: `${group}/${API_VERSION}`,
@@ -82,7 +85,7 @@ export function resourcesRoute(services: Listed) {
       ...kindOf(group, resource),
       verbs: resource.verbs,
     })),
-  }))
+  }
 }
 
 const kindOf = (group: string, { kind, kindVersion }: Pick<Resource, 'kind' | 'kindVersion'>) => ({

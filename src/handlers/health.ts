@@ -1,23 +1,24 @@
-import type { HttpAnswer } from '../core/http.ts'
+import type { Context } from 'hono'
 import { createShare } from '../core/share.ts'
 import type { Kube } from '../k8s/kube.ts'
 import { json, text } from './answer.ts'
-import type { Exchange, Services } from './services.ts'
+import type { Env } from './context.ts'
+import type { Services } from './services.ts'
 
 /** Longer than the timeout of the call itself. */
 const PING_MS = 10_000
 
 /** The process answers. */
-export const livez = (): HttpAnswer => text('ok')
+export const livez = (): Response => text('ok')
 
 /** The Kubernetes API answers too, and what the runtime needs is there: without it nothing can be minted. */
 export function readyz({ kube, waitsFor, deps: { now } }: Services) {
   // Probes are exempt from the request limit, so concurrent ones share one call.
   const share = createShare<Awaited<ReturnType<Kube['ping']>>>({ now, timeoutMs: PING_MS })
-  return async (exchange: Exchange): Promise<HttpAnswer> => {
+  return async (c: Context<Env>): Promise<Response> => {
     const missing = waitsFor()
     if (missing !== undefined) return text(`not ready: ${missing}\n`, 503)
-    const ping = await share(() => kube.ping({}), exchange.request.signal)
+    const ping = await share(() => kube.ping({}), c.get('signal'))
     if (ping === undefined) return text('not ready: the Kubernetes API did not answer\n', 503)
     if (ping.ok) return text('ok')
     const { failure } = ping
@@ -26,7 +27,5 @@ export function readyz({ kube, waitsFor, deps: { now } }: Services) {
   }
 }
 
-export const versionRoute =
-  ({ version }: Services) =>
-  (): HttpAnswer =>
-    json({ name: 'mintonce', version })
+export const version = (services: Services) => (): Response =>
+  json({ name: 'mintonce', version: services.version })

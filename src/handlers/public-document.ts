@@ -1,10 +1,9 @@
-import type { Failure } from '../core/failure.ts'
-import type { HttpAnswer } from '../core/http.ts'
+import type { Context, Handler, MiddlewareHandler } from 'hono'
 import { utf8 } from '../core/text.ts'
 import { toHex } from '../formats/hex.ts'
-import { json, statusOf } from './answer.ts'
+import { json, refuse } from './answer.ts'
+import type { Env } from './context.ts'
 import { choose } from './media-type.ts'
-import type { Exchange, Handler } from './services.ts'
 
 /** What anybody may read: it holds nothing of a cluster. */
 export interface PublicDocument {
@@ -33,14 +32,14 @@ async function documentOf(body: unknown): Promise<PublicDocument> {
  * again unless `headers` say otherwise: another version of this function describes itself differently.
  */
 export function answerDocument(
-  exchange: Exchange,
+  c: Context<Env>,
   { body, hash }: PublicDocument,
   headers: Readonly<Record<string, string>> = {},
-): HttpAnswer {
+): Response {
   const etag = `"${hash}"`
   const all = { 'Cache-Control': 'public, no-cache', ...headers, ETag: etag, Vary: 'Accept' }
-  if (!matches(exchange.request.headers.get('If-None-Match'), etag)) return json(body, 200, all)
-  return { status: 304, headers: all, body: '' }
+  if (!matches(c.req.raw.headers.get('If-None-Match'), etag)) return json(body, 200, all)
+  return new Response(null, { status: 304, headers: all })
 }
 
 /** The weak comparison of RFC 9110, section 8.8.3.2. */
@@ -50,18 +49,13 @@ const matches = (ifNoneMatch: string | null, etag: string): boolean =>
     .map((tag) => tag.trim().replace(/^W\//, ''))
     .some((tag) => tag === '*' || tag === etag)
 
-const PLAIN: Failure = { reason: 'not_acceptable', served: ['application/json'] }
+export const serveDocument =
+  (document: () => Promise<PublicDocument>): Handler<Env> =>
+  async (c) =>
+    answerDocument(c, await document())
 
-/** The route of a document that there is as plain JSON only. */
-export function plainRoute(group: string, build: () => unknown): Handler {
-  const document = lazily(build)
-  return serveJson(group, async (exchange) => answerDocument(exchange, await document()))
-}
-
-/** Turns away who takes no JSON: protobuf is for those who have a second choice. */
-export const serveJson =
-  (group: string, handler: Handler): Handler =>
-  async (exchange) => {
-    const chosen = choose(exchange.request.headers.get('Accept'), 'json', [])
-    return chosen === undefined ? statusOf(PLAIN, group) : handler(exchange)
-  }
+/** Refuses a client that does not accept JSON. Protobuf is not served. */
+export const jsonOnly: MiddlewareHandler<Env> = async (c, next) =>
+  choose(c.req.raw.headers.get('Accept'), 'json', []) === undefined
+    ? refuse(c, { reason: 'not_acceptable', served: ['application/json'] })
+    : next()

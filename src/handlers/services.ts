@@ -3,7 +3,6 @@ import type { Authenticator, Caller } from '../auth/authenticator.ts'
 import type { AuthenticateSender } from '../auth/event-sender.ts'
 import type { Deps } from '../core/deps.ts'
 import type { Access } from '../core/failure.ts'
-import type { HttpAnswer, HttpRequest } from '../core/http.ts'
 import type { Result } from '../core/result.ts'
 import type { SweepOptions } from '../credentials/sweep.ts'
 import type { SyncServices } from '../credentials/sync.ts'
@@ -48,15 +47,3 @@ export interface Services {
 }
 
 export const API_VERSION = 'v1alpha1'
-
-/** A request at the route that was found for it. */
-export interface Exchange {
-  readonly request: HttpRequest
-  /** What stands in the path for a variable of the route; '' for one that it does not have. */
-  readonly param: (name: string) => string
-  /** For metrics: the kind of application, from what the cluster holds, and never a text that a caller wrote. */
-  readonly setKind: (kind: string) => void
-}
-
-/** May throw, which is a mistake of ours: the router answers for it. */
-export type Handler = (exchange: Exchange) => HttpAnswer | Promise<HttpAnswer>

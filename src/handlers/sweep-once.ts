@@ -1,10 +1,9 @@
-import type { Later } from '../core/http.ts'
+import type { Later } from '../core/deps.ts'
 import { ok, type Result } from '../core/result.ts'
 import { type SweepReport, sweep } from '../credentials/sweep.ts'
 import type { AnchorSweepReport } from '../trust-anchor/sweep.ts'
-import { sweepAnchorsWith } from './anchor-services.ts'
 import type { Services } from './services.ts'
-import { type SyncParts, syncServicesWith } from './sync-services.ts'
+import { type SyncParts, sweepAnchorsWith, syncServicesWith } from './sync-services.ts'
 
 interface Options {
   /** Is given the work that nobody waits for: Events. */

@@ -175,7 +175,7 @@ test('the table of errors has every code that the function answers, and no other
     ),
   )
   const answered = sources.flatMap((source) =>
-    [...source.matchAll(/code: (\d{3})\b|\? (4\d\d) :|(?::|group,) (4\d\d)\b/g)].map(([, ...codes]) =>
+    [...source.matchAll(/code: (\d{3})\b|\? (4\d\d) :|(?::|`,) (4\d\d)\b/g)].map(([, ...codes]) =>
       codes.find(Boolean),
     ),
   )

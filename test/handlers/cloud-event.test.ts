@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../src/core/text.ts'
 import { type CloudEvent, headerAttribute, parseCloudEvents } from '../../src/handlers/cloud-event.ts'
-import { hintIn } from '../../src/handlers/hint.ts'
+import { hintIn } from '../../src/handlers/parse-hint.ts'
 import { binary, reference, structured } from '../helpers/cloud-events.ts'
 
 const parse = (headers: Readonly<Record<string, string>>, body: string) =>

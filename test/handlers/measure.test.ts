@@ -1,17 +1,13 @@
 import { describe, expect, test } from 'vitest'
 import { noMetrics, type RequestLabels } from '../../src/core/metrics.ts'
 import { fail, ok } from '../../src/core/result.ts'
-import { text } from '../../src/handlers/answer.ts'
-import { createRouter } from '../../src/router.ts'
-import { callApp } from '../helpers/call-app.ts'
+import { createBaseApp } from '../../src/handlers/middleware.ts'
 import { accountSecret, applicationLabels, CREDENTIAL, release } from '../helpers/orders.ts'
 import { CREDENTIALS, GROUP, MINT, REVOKE, scriptedApp } from '../helpers/scripted-app.ts'
 
 const ONE = `${CREDENTIALS}/${CREDENTIAL}`
 const KIND_LABEL = 'apps.cozystack.io/application.kind'
 const nobody = { headers: {} }
-const root = new Request('http://mintonce.test/')
-const unwatched = { group: GROUP, deps: { now: () => 0, log: () => undefined, metrics: noMetrics } }
 
 describe('a request is counted', () => {
   test.each<[string, string, RequestInit, RequestLabels]>([
@@ -103,7 +99,7 @@ describe('the time', () => {
     const clock = readings.values()
     const metrics = { ...noMetrics, request: (_: RequestLabels, took: number) => seconds.push(took) }
     const now = () => clock.next().value ?? Number.NaN
-    await callApp(createRouter([], { ...unwatched, deps: { ...unwatched.deps, now, metrics } }), root)
+    await createBaseApp({ group: GROUP, deps: { now, metrics, log: () => undefined } }).request('/')
     return seconds
   }
 
@@ -114,10 +110,4 @@ describe('the time', () => {
   test('is never negative: a clock may be set back', async () => {
     expect(await secondsWith(10_000, 9000)).toEqual([0])
   })
-})
-
-test('where nobody comes to read them, nothing changes', async () => {
-  const app = createRouter([{ method: 'GET', path: '/', handler: () => text('found') }], unwatched)
-  expect(await (await callApp(app, root)).text()).toBe('found')
-  expect((await callApp(app, new Request('http://mintonce.test/elsewhere'))).status).toBe(404)
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseQuery } from '../../src/handlers/query.ts'
+import { parseQuery } from '../../src/handlers/params.ts'
 
 const read = (query: string) => parseQuery(new URLSearchParams(query))
 

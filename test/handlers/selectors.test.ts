@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseFieldSelector, parseLabelSelector } from '../../src/handlers/selectors.ts'
+import { parseFieldSelector, parseLabelSelector } from '../../src/handlers/list-query.ts'
 
 const GROUP = 'apps.cozystack.io/application.group'
 const KIND = 'apps.cozystack.io/application.kind'

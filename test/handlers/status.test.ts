@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Failure, KubeFailure } from '../../src/core/failure.ts'
-import { statusOf } from '../../src/handlers/answer.ts'
+import { statusResponse } from '../../src/handlers/answer.ts'
 import { toStatus } from '../../src/handlers/status.ts'
 import { GROUP, kubeTable, NAME, type Row, table } from './status-rows.ts'
 
@@ -18,15 +18,15 @@ describe.each(rows.map((row) => [row.failure.reason, row] as const))('%s', (_, {
     expect(status.message).toMatch(says)
   })
 
-  test('is answered as a metav1.Status of the same code', () => {
-    const response = statusOf(failure, GROUP)
+  test('is answered as a metav1.Status of the same code', async () => {
+    const response = statusResponse(toStatus(failure, GROUP))
     expect(response.status).toBe(status.code)
-    expect(response.headers).toMatchObject({
-      'Content-Type': 'application/json',
-      'Cache-Control': 'no-store',
+    expect(Object.fromEntries(response.headers)).toMatchObject({
+      'content-type': 'application/json',
+      'cache-control': 'no-store',
     })
     const { code, reason, message, details } = status
-    expect(JSON.parse(response.body)).toEqual({
+    expect(await response.json()).toEqual({
       kind: 'Status',
       apiVersion: 'v1',
       metadata: {},

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseNamespace, parseTarget } from '../../src/handlers/addressed.ts'
-import { checkTarget } from '../../src/handlers/target.ts'
+import { checkTarget, parseNamespace, parseTarget } from '../../src/handlers/params.ts'
 
 const BASE = '/apis/core.cozystack.io/v1alpha1/namespaces/a/credentials'
 

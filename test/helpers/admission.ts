@@ -14,7 +14,6 @@ import { sendOver } from '../../src/k8s/send.ts'
 import { exampleTenant, TENANT } from '../../src/sandbox/example.ts'
 import { createSandbox } from '../../src/sandbox/sandbox.ts'
 import { createServices } from '../../src/services.ts'
-import { callApp } from './call-app.ts'
 import { NOW } from './orders.ts'
 
 const HELM = `/apis/helm.toolkit.fluxcd.io/v2/namespaces/${TENANT}/helmreleases`
@@ -196,8 +195,8 @@ export async function admissionAppOf({ services, fetch }: Cluster): Promise<Admi
   }
   const app = createAdmissionApp(createServices(config, runtime))
   return {
-    call: (path, init) =>
-      callApp(app, new Request(`https://mintonce.test${path}`, init), {
+    call: async (path, init) =>
+      app.request(path, init, {
         afterResponse: (work) => after.push(work()),
       }),
     counted,

@@ -4,7 +4,6 @@ import { noMetrics } from '../../src/core/metrics.ts'
 import { sendOver } from '../../src/k8s/send.ts'
 import { createServices } from '../../src/services.ts'
 import type { Anything } from '../contract/kube.ts'
-import { callApp } from './call-app.ts'
 import { type SyncCluster, TENANT } from './sync-cluster.ts'
 
 /** Calls the whole function as an administrator, in front of a test's sandbox. */
@@ -24,6 +23,6 @@ export async function callOver(
     }),
   )
   const url = `http://mintonce.test/apis/core.cozystack.io/v1alpha1/namespaces/${namespace}/${path}`
-  const answer = await callApp(app, new Request(url, { method, headers: { Authorization: 'Bearer root' } }))
+  const answer = await app.request(url, { method, headers: { Authorization: 'Bearer root' } })
   return { status: answer.status, body: await answer.json(), warning: answer.headers.get('warning') }
 }

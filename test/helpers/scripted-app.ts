@@ -13,8 +13,6 @@ import type { CredentialRules } from '../../src/definitions/rules.ts'
 import type { Services } from '../../src/handlers/services.ts'
 import type { Kube } from '../../src/k8s/kube.ts'
 import type { Secret, StoredSecret } from '../../src/k8s/objects.ts'
-import type { App } from '../../src/router.ts'
-import { callApp } from './call-app.ts'
 import { accountSecret, CREDENTIAL, NAMESPACE, NOW, release, rules } from './orders.ts'
 import { type ScriptedKube, scriptedKube } from './scripted-kube.ts'
 
@@ -35,7 +33,7 @@ interface LogLine {
 }
 
 export interface ScriptedApp extends ScriptedKube {
-  readonly app: App
+  readonly app: ReturnType<typeof createApp>
   /** As jane, unless other headers are given. */
   readonly call: (path: string, init?: RequestInit) => Promise<Response>
   readonly logged: readonly LogLine[]
@@ -122,13 +120,10 @@ export function scriptedApp(
   return {
     ...scripted,
     app,
-    call: (path, init = {}) =>
-      callApp(
-        app,
-        new Request(`http://mintonce.test${path}`, {
-          headers: { Authorization: `Bearer ${TOKEN}` },
-          ...init,
-        }),
+    call: async (path, init = {}) =>
+      app.request(
+        path,
+        { headers: { Authorization: `Bearer ${TOKEN}` }, ...init },
         { afterResponse: (work) => after.push(work()) },
       ),
     logged,

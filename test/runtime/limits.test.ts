@@ -1,9 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest'
-import type { HttpRequest } from '../../src/core/http.ts'
 import { text } from '../../src/handlers/answer.ts'
-import { type Limits, MAIN_LIMITS } from '../../src/node-limits.ts'
-import { serve } from '../../src/node-server.ts'
+import type { Limits } from '../../src/node-limits.ts'
 import { send } from '../helpers/raw-http.ts'
+import { type Received, serveHandler } from '../helpers/serve.ts'
 import { startStorm } from '../helpers/storm.ts'
 
 const SOON = { timeout: 20_000 }
@@ -14,26 +13,17 @@ const post = (path: string, length = 0, more = '') =>
 /** Until `letGo`, `/held` waits before it reads its body, and `/later` keeps working after its response. */
 async function start(limits: Partial<Limits> = {}) {
   const gate = Promise.withResolvers<void>()
-  const held = Promise.withResolvers<HttpRequest>()
-  const { port, stop } = await serve({
-    app: async (request) => {
-      if (!request.reserve(0)) return text('', 429)
-      if (request.path === '/later') request.afterResponse(() => gate.promise)
-      if (request.path === '/held') {
-        held.resolve(request)
-        await gate.promise
-      }
-      const body = await request.readBody(8 * MIB, request.signal).catch(() => undefined)
-      return text('', body?.length === Number(request.headers.get('content-length')) ? 200 : 429)
-    },
-    limits: { ...MAIN_LIMITS, ...limits },
-    port: 0,
-    address: '127.0.0.1',
-    group: 'example.org',
-    drainMs: 0,
-    log: () => undefined,
-  })
-  onTestFinished(stop)
+  const held = Promise.withResolvers<Received>()
+  const { port } = await serveHandler(async (request) => {
+    if (!request.reserve(0)) return text('', 429)
+    if (request.path === '/later') request.afterResponse(() => gate.promise)
+    if (request.path === '/held') {
+      held.resolve(request)
+      await gate.promise
+    }
+    const body = await request.readBody(8 * MIB, request.signal).catch(() => undefined)
+    return text('', body?.length === Number(request.headers.get('content-length')) ? 200 : 429)
+  }, limits)
   onTestFinished(() => gate.resolve())
   const ask = (bytes: string) =>
     send(port, bytes).then((heard) => (heard.is === 'answer' ? heard.status : heard.is))

@@ -41,8 +41,8 @@ test.each([
 ])('responses wait while nobody reads the log (%s pipe)', async (_, flags) => {
   const { child, mint } = await start(flags)
   child.stdout.pause()
-  // An invalid name is logged without any call to the API, which fills the pipe quickly.
-  const invalid = EXAMPLE_MINT.replace('.web', 'X'.repeat(600))
+  // A long invalid name fills the pipe quickly.
+  const invalid = EXAMPLE_MINT.replace('.web', 'X'.repeat(3000))
   const most = 2000
   let sent = 1
   while (sent < most && (await Promise.race([mint(invalid), sleep(1000)]))) sent += 1

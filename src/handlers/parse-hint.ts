@@ -1,3 +1,4 @@
+import type { Failure } from '../core/failure.ts'
 import { isObject, own, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import type { SyncTarget } from '../credentials/sync.ts'
@@ -10,6 +11,13 @@ export type Hint =
   | { readonly is: 'projection'; readonly target: { readonly namespace: string; readonly name: string } }
   | { readonly is: 'secret'; readonly target: { readonly namespace: string; readonly secret: string } }
   | { readonly is: 'tick' }
+
+/** What became of what was hinted at. */
+export interface Hinted {
+  /** Somebody else's work goes on, which covers it. */
+  readonly goesOn: boolean
+  readonly failures: readonly Failure[]
+}
 
 /** A `v1` ObjectReference, as it came. */
 interface Reference {

@@ -1,15 +1,15 @@
+import type { Later } from '../core/deps.ts'
 import type { Failure } from '../core/failure.ts'
 import { inTurns } from '../core/in-turns.ts'
 import { createOnceAtATime } from '../core/once-at-a-time.ts'
 import type { Result } from '../core/result.ts'
+import type { ListOptions, Page } from '../k8s/kube.ts'
 import { type Declaration, declarationKey, declaredName } from '../trust-anchor/declaration.ts'
 import type { AnchorOutcome } from '../trust-anchor/outcome.ts'
 import type { AnchorServices } from '../trust-anchor/services.ts'
-import { anchorServicesWith } from './anchor-services.ts'
-import type { Hint } from './hint.ts'
-import type { Hinted } from './hinted.ts'
-import { listingOnce } from './listing-once.ts'
-import type { Exchange, Services } from './services.ts'
+import type { Hint, Hinted } from './parse-hint.ts'
+import type { Services } from './services.ts'
+import { anchorServicesWith } from './sync-services.ts'
 
 /** What was hinted at in a namespace. */
 interface Waiting {
@@ -24,7 +24,7 @@ type Wait = readonly [namespace: string, more: Partial<Waiting>]
 
 const NOTHING: Waiting = { secrets: new Set(), hasProjections: false, isGone: false }
 
-export type ReconcileHinted = (exchange: Exchange, hints: readonly Hint[]) => Promise<Hinted>
+export type FollowAnchorHints = (later: Later, hints: readonly Hint[]) => Promise<Hinted>
 
 /** How many declarations, or namespaces, at a time. */
 const CONCURRENCY = 4
@@ -37,7 +37,7 @@ const ALIVE_MS = 60_000
  * of hints at one declaration costs two looks at it; one at the objects of a namespace, where each installation of a chart
  * writes some, two looks at what that namespace declares.
  */
-export function createReconcileHinted(services: Services): ReconcileHinted {
+export function createFollowAnchorHints(services: Services): FollowAnchorHints {
   const { now } = services.deps
   const onceEach = createOnceAtATime<Result<AnchorOutcome>>({ now, aliveMs: ALIVE_MS })
   const oncePerNamespace = createOnceAtATime<Hinted>({ now, aliveMs: ALIVE_MS })
@@ -66,8 +66,8 @@ export function createReconcileHinted(services: Services): ReconcileHinted {
     return { goesOn: done.goesOn, failures: [...found.failures, ...done.failures] }
   }
 
-  return async (exchange, hints) => {
-    const anchors = anchorServicesWith(services, exchange.request.afterResponse)
+  return async (later, hints) => {
+    const anchors = anchorServicesWith(services, later)
     if (anchors === undefined) return { goesOn: false, failures: [] }
     const { gone, ...first } = await reconcileEach(anchors, projectionsIn(hints))
     const done: Hinted[] = [first]
@@ -164,4 +164,26 @@ async function declarationsOf(
     take(await declarationsBeside(listing, { namespace, isGone }, { signal }), {})
   }
   return { declarations: [...byKey.values()], failures }
+}
+
+type AnchorKube = AnchorServices['kube']
+type List<T> = (namespace: string | undefined, options: ListOptions) => Promise<Result<Page<T>>>
+
+/** The same calls, but that no list is read twice: for one look, after which it is forgotten. */
+const listingOnce = (kube: AnchorKube): AnchorKube => ({
+  ...kube,
+  listTenantProjections: once(kube.listTenantProjections),
+  listHelmReleases: once(kube.listHelmReleases),
+  listSecrets: once(kube.listSecrets),
+})
+
+function once<T>(list: List<T>): List<T> {
+  const asked = new Map<string, ReturnType<List<T>>>()
+  return (namespace, options) => {
+    const { signal: _, ...page } = options
+    const key = JSON.stringify([namespace, page])
+    const answer = asked.get(key) ?? list(namespace, options)
+    asked.set(key, answer)
+    return answer
+  }
 }

@@ -1,26 +1,13 @@
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import type { HttpAnswer, HttpRequest } from '../../src/core/http.ts'
-import { serve } from '../../src/node-server.ts'
+import { text } from '../../src/handlers/answer.ts'
 import { connectTo, hear, send } from '../helpers/raw-http.ts'
+import { type Received, serveHandler } from '../helpers/serve.ts'
 
 const HEAD = 'HTTP/1.1\r\nHost: mintonce.test\r\n'
 const get = (path = '/', more = '') => `GET ${path} ${HEAD}${more}\r\n`
-const text = (body: string, status = 200): HttpAnswer => ({
-  status,
-  headers: { 'Content-Type': 'text/plain' },
-  body,
-})
-
-/** The server that ships, in front of an app that does this. Answers its port. */
-async function serving(app: (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>): Promise<number> {
-  const group = 'core.cozystack.io'
-  const options = { group, port: 0, address: '127.0.0.1', drainMs: 0, log: () => undefined }
-  const server = await serve({ app: async (request) => app(request), ...options })
-  onTestFinished(() => server.stop())
-  return server.port
-}
+const serving = async (handler: Parameters<typeof serveHandler>[0]) => (await serveHandler(handler)).port
 
 /** However it ends. */
 const closeOf = (socket: Socket) => new Promise((resolve) => socket.once('close', resolve))
@@ -33,40 +20,6 @@ async function connected(port: number): Promise<Socket> {
 }
 
 describe('a request', () => {
-  test('is what came: path and query as they are, each header line, and those of one name joined', async () => {
-    const seen: HttpRequest[] = []
-    const port = await serving((request) => {
-      seen.push(request)
-      return text('')
-    })
-    await send(port, get('/a/b?x=%41&x=2&y=1?#f', 'X-One: a\r\nx-one: b, c\r\nX-None:\r\n'))
-    const [request] = seen
-    expect(request).toMatchObject({ method: 'GET', path: '/a/b' })
-    expect([...(request?.query ?? [])]).toEqual([
-      ['x', 'A'],
-      ['x', '2'],
-      ['y', '1?'],
-    ])
-    const { headers, headerLines } = request ?? {}
-    expect(['X-One', 'x-one', 'X-None', 'Absent', '__proto__'].map((name) => headers?.get(name))).toEqual([
-      'a, b, c',
-      'a, b, c',
-      '',
-      null,
-      null,
-    ])
-    expect(['X-None', 'Absent', 'constructor'].map((name) => headers?.has(name))).toEqual([
-      true,
-      false,
-      false,
-    ])
-    expect(headerLines).toMatchObject({ areJoined: false })
-    expect(headerLines?.lines.filter(([name]) => name === 'x-one').map(([, value]) => value)).toEqual([
-      'a',
-      'b, c',
-    ])
-  })
-
   test('has a signal that fires when the caller has gone, and not when all is well', async () => {
     const signals: AbortSignal[] = []
     const arrived = Promise.withResolvers<void>()
@@ -156,9 +109,7 @@ describe('a body', () => {
   })
 
   test('that is refused for good may be sent to its end: the answer is there, and nothing is reset', async () => {
-    const refusal = text('no', 413)
-    const headers = { ...refusal.headers, Connection: 'close' }
-    const port = await serving(() => ({ ...refusal, headers }))
+    const port = await serving(() => new Response('no', { status: 413, headers: { Connection: 'close' } }))
     const socket = await connectTo(port)
     onTestFinished(() => void socket.destroy())
     const errors: Error[] = []
@@ -196,9 +147,7 @@ describe('a body', () => {
   })
 
   test('of which the rest comes while the server stops does not hold it', async () => {
-    const group = 'core.cozystack.io'
-    const options = { group, port: 0, address: '127.0.0.1', drainMs: 0, log: () => undefined }
-    const server = await serve({ app: async () => text('no', 401), ...options })
+    const server = await serveHandler(() => text('no', 401))
     const socket = await connected(server.port)
     const first = hear(socket)
     socket.write(`POST / ${HEAD}Content-Length: 10\r\n\r\nx`)
@@ -221,35 +170,40 @@ describe('a body', () => {
   })
 })
 
+describe('a streamed response', () => {
+  async function open() {
+    const { readable, writable } = new TransformStream<string, string>()
+    const received = Promise.withResolvers<Received>()
+    const server = await serveHandler((request) => {
+      received.resolve(request)
+      return new Response(readable.pipeThrough(new TextEncoderStream()))
+    })
+    const { body } = await fetch(`http://127.0.0.1:${server.port}/`)
+    const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
+    return { server, reader, writer: writable.getWriter(), signal: (await received.promise).signal }
+  }
+
+  test('arrives piece by piece, and is cancelled when the caller hangs up', async () => {
+    const { reader, writer, signal } = await open()
+    for (const value of ['first', 'second']) {
+      await writer.write(value)
+      expect(await reader?.read()).toEqual({ done: false, value })
+    }
+    expect(signal.aborted).toBe(false)
+    await reader?.cancel()
+    await writer.closed.catch(() => undefined)
+    expect(signal.aborted).toBe(true)
+  })
+
+  test('ends cleanly, and is cancelled, when the server stops', async () => {
+    const { server, reader, writer } = await open()
+    await server.stop()
+    expect(await reader?.read()).toMatchObject({ done: true })
+    await writer.closed.catch(() => undefined)
+  })
+})
+
 describe('an answer', () => {
-  test.each([
-    [200, 'grüße', 7],
-    [202, '', 0],
-    [204, '', undefined],
-    [304, '', undefined],
-  ])('%i says how long it is where it has a body', async (status, body, length) => {
-    const port = await serving(() => text(body, status))
-    const socket = await connected(port)
-    socket.write(get())
-    const [data] = await once(socket, 'data')
-    const [, said] = /\r\nContent-Length: (\d+)\r\n/.exec(String(data)) ?? []
-    expect(said).toBe(length?.toString())
-    expect(String(data)).not.toMatch(/transfer-encoding/i)
-    expect(String(data).slice(String(data).indexOf('\r\n\r\n') + 4)).toBe(body)
-  })
-
-  test('to a HEAD is as long as that to a GET, and has no body', async () => {
-    const port = await serving(() => text('grüße'))
-    const socket = await connected(port)
-    socket.write(`HEAD / ${HEAD}\r\n`)
-    const [head] = await once(socket, 'data')
-    expect(String(head)).toMatch(/\r\nContent-Length: 7\r\n/)
-    expect(String(head)).toMatch(/\r\n\r\n$/)
-    const next = hear(socket)
-    socket.write(get())
-    expect(await next).toMatchObject({ status: 200, rest: '' })
-  })
-
   test('to whoever has gone goes nowhere, and harms nobody', async () => {
     const port = await serving(async ({ path, signal }) => {
       if (path === '/gone') await once(signal, 'abort')

@@ -1,0 +1,61 @@
+import type { Context } from 'hono'
+import type { Caller, Presented } from '../auth/authenticator.ts'
+import type { Later } from '../core/deps.ts'
+import type { Failure } from '../core/failure.ts'
+import type { HeaderLines } from '../core/headers.ts'
+import type { Verb } from '../core/metrics.ts'
+
+export interface Env {
+  Bindings: Bindings
+  Variables: Variables
+}
+
+/** What a runtime can add to a Fetch API request. Node provides all of it, and `app.request()` needs none. */
+export interface Bindings {
+  /** The request target as it was sent, before URL parsing removed dot segments. */
+  readonly rawTarget?: string | undefined
+  /** The headers before repeated ones were joined. */
+  readonly headerLines?: HeaderLines
+  /** Set only if the certificate was verified. */
+  readonly clientCertificate?: Presented['clientCertificate']
+  /** The server has already started to collect the body, so `c.req.raw.body` is unusable. See `body.ts`. */
+  readonly readBody?: ReadBody
+  readonly reserve?: Reserve
+  /** Starts the work once the response is sent or the caller has gone, and keeps the process alive for it. */
+  readonly afterResponse?: Later
+}
+
+/**
+ * Reads the whole body, once. Returns undefined above `maxBytes`. Rejects if the body breaks off, if `signal` fires first, or with
+ * `NoRoom`. The bytes are valid only until the handler returns.
+ */
+export type ReadBody = (maxBytes: number, signal: AbortSignal) => Promise<Uint8Array<ArrayBuffer> | undefined>
+
+/** Reserves memory until the request's work ends. False if none is left, and false even for 0 if the port is full. */
+export type Reserve = (bytes: number) => boolean
+
+interface Variables {
+  /** The API group that is served. */
+  group: string
+  /** Fires when the caller hangs up, or at the route's deadline. */
+  signal: AbortSignal
+  /** Fires when the write of a mint or revoke must have ended. Set by `writeDeadlines`. */
+  writeDeadline: AbortSignal
+  /** Set by `authenticated`. */
+  caller: Caller
+  verb?: Verb | 'probe'
+  /** The kind of application, for metrics. It must come from the cluster, never from the request. */
+  kind?: string | undefined
+  /** Why the request was refused, for the log. */
+  failure?: Failure
+  /** What a handler adds to the request's log line. */
+  logFields?: Readonly<Record<string, unknown>>
+}
+
+/** Parsed by the URL standard's rules. `c.req.query()` is more lenient, and a misread `dryRun` would be a real mint. */
+export const queryOf = (c: Context<Env>): URLSearchParams =>
+  new URLSearchParams(/\?[^#]*/.exec(c.req.url)?.[0])
+
+/** Schedules work that the caller does not wait for. Without the runtime's help, the work starts at once. */
+export const afterResponse = (c: Context<Env>): Later =>
+  c.env.afterResponse ?? ((work) => void work().catch(() => undefined))

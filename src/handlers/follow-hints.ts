@@ -1,0 +1,116 @@
+import type { Later } from '../core/deps.ts'
+import type { Failure } from '../core/failure.ts'
+import { inTurns } from '../core/in-turns.ts'
+import { createOnceAtATime } from '../core/once-at-a-time.ts'
+import { ok, type Result } from '../core/result.ts'
+import { type SyncOutcome, type SyncTarget, sync } from '../credentials/sync.ts'
+import { createFollowAnchorHints } from './follow-anchor-hints.ts'
+import type { Hint, Hinted } from './parse-hint.ts'
+import type { Services } from './services.ts'
+import { sweepAnchorsWith, syncServicesWith } from './sync-services.ts'
+
+export type FollowHints = (later: Later, hints: readonly Hint[]) => Promise<Hinted>
+
+/** How many releases at a time. */
+const CONCURRENCY = 4
+/** How long the syncs of one release may go on for one request. */
+const ALIVE_MS = 60_000
+
+/**
+ * Syncs the releases that are hinted at, each once, ticks if one of the hints is a tick, and has CAs published that others
+ * are about. A burst of hints at one release, replayed ones too, costs two syncs: the one that runs, and one after it.
+ */
+export function createFollowHints(services: Services): FollowHints {
+  const tick = createTick(services)
+  const once = createOnceAtATime<Result<SyncOutcome>>({ now: services.deps.now, aliveMs: ALIVE_MS })
+  const followAnchorHints = createFollowAnchorHints(services)
+
+  return async (later, hints) => {
+    const targets = targetsOf(hints)
+    const ticked = hints.some(({ is }) => is === 'tick') ? await tick(later) : NOTHING
+    const self = targets.length === 0 ? ok('') : await services.self()
+    if (!self.ok) return { goesOn: false, failures: [self.failure] }
+
+    const reconciled = await followAnchorHints(later, hints)
+    const failures: Failure[] = [...ticked.failures, ...reconciled.failures]
+    let goesOn = ticked.goesOn || reconciled.goesOn
+    await inTurns(targets, CONCURRENCY, async (target) => {
+      const syncing = () => syncOne(services, later, target, self.value)
+      const done = await once(`${target.namespace}/${target.release}`, syncing)
+      if (done === undefined) goesOn = true
+      else if (!done.ok) failures.push(done.failure)
+    })
+    return { goesOn, failures }
+  }
+}
+
+const NOTHING: Hinted = { goesOn: false, failures: [] }
+
+function targetsOf(hints: readonly Hint[]): readonly SyncTarget[] {
+  const byName = new Map<string, SyncTarget>()
+  for (const hint of hints) {
+    if (hint.is === 'release') byName.set(`${hint.target.namespace}/${hint.target.release}`, hint.target)
+  }
+  return [...byName.values()]
+}
+
+async function syncOne(
+  services: Services,
+  later: Later,
+  target: SyncTarget,
+  by: string,
+): Promise<Result<SyncOutcome>> {
+  const signal = AbortSignal.timeout(services.deadlineMs)
+  const done = await sync(syncServicesWith(services, later), target, { by, signal })
+  if (!done.ok) services.deps.log('warn', 'sync_failed', { ...target, failure: done.failure })
+  return done
+}
+
+/** From the end of a sweep to the next one. */
+const PAUSE_MS = 10_000
+/** How long a sweep may take, and how long one is believed to be alive: in workerd it dies unheard with its request. */
+const SWEEP_MS = 600_000
+
+type Swept = Result<unknown>
+
+/**
+ * Sweeps, and has every CA published that is declared: one at a time, and not again at once. A tick while one runs begins
+ * no other: what it may have passed over is for the next tick. One too soon after another is answered as that one was,
+ * with its failure too.
+ */
+function createTick(services: Services): (later: Later) => Promise<Hinted> {
+  const { now } = services.deps
+  let runningSince: number | undefined
+  let last: { readonly endedAt: number; readonly swept: Swept } | undefined
+
+  /** A clock that was set back makes nothing younger. */
+  const isWithin = (since: number, milliseconds: number): boolean =>
+    now() >= since && now() < since + milliseconds
+
+  return async (later) => {
+    if (runningSince !== undefined && isWithin(runningSince, SWEEP_MS)) return { goesOn: true, failures: [] }
+    if (last !== undefined && isWithin(last.endedAt, PAUSE_MS)) return hintedOf(last.swept)
+    runningSince = now()
+    try {
+      const swept = await sweepNow(services, later)
+      last = { endedAt: now(), swept }
+      return hintedOf(swept)
+    } finally {
+      runningSince = undefined
+    }
+  }
+}
+
+async function sweepNow(services: Services, later: Later): Promise<Swept> {
+  const self = await services.self()
+  if (!self.ok) return self
+  const signal = AbortSignal.timeout(SWEEP_MS)
+  const swept = await services.sweep(syncServicesWith(services, later), { by: self.value, signal })
+  if (!swept.ok) services.deps.log('warn', 'sweep_failed', { failure: swept.failure })
+  // Neither needs the other.
+  const published = await sweepAnchorsWith(services, later, { signal })
+  if (!published.ok) services.deps.log('warn', 'anchor_sweep_failed', { failure: published.failure })
+  return swept.ok ? published : swept
+}
+
+const hintedOf = (swept: Swept): Hinted => ({ goesOn: false, failures: swept.ok ? [] : [swept.failure] })

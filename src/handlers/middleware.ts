@@ -1,0 +1,142 @@
+import { type Context, type ErrorHandler, type Handler, Hono, type MiddlewareHandler } from 'hono'
+import { methodNotAllowed } from 'hono/method-not-allowed'
+import { TrieRouter } from 'hono/router/trie-router'
+import type { Caller } from '../auth/authenticator.ts'
+import type { Deps, LogLevel } from '../core/deps.ts'
+import { secondsBetween, type Verb } from '../core/metrics.ts'
+import { capitalize } from '../core/text.ts'
+import { timeLimit } from '../core/time-limit.ts'
+import { crashResponse, refuse } from './answer.ts'
+import type { Env } from './context.ts'
+import { checkTarget } from './params.ts'
+
+interface Shared {
+  readonly group: string
+  readonly deps: Pick<Deps, 'now' | 'log' | 'metrics'>
+}
+
+/** An app without routes, with the middleware that every request passes through on either port. */
+export function createBaseApp(services: Shared): Hono<Env> {
+  // The default router compiles all routes during the first request.
+  const app = new Hono<Env>({ router: new TrieRouter() })
+  return app
+    .use(defaults(services))
+    .use(measured(services))
+    .use(onlyErrors)
+    .use(plainPath)
+    .use(methodNotAllowed({ app, onMethodNotAllowed: wrongMethod }))
+    .notFound((c) => refuse(c, { reason: 'route_unknown' }))
+    .onError(logCrash(services))
+}
+
+const defaults =
+  ({ group }: Shared): MiddlewareHandler<Env> =>
+  (c, next) => {
+    c.env ??= {}
+    c.set('group', group)
+    c.set('signal', c.req.raw.signal)
+    return next()
+  }
+
+/** Counts and times every request except probes. */
+const measured =
+  ({ deps: { now, metrics } }: Shared): MiddlewareHandler<Env> =>
+  async (c, next) => {
+    const startedAt = now()
+    await next()
+    const verb = c.get('verb') ?? 'other'
+    if (verb === 'probe') return
+    metrics.request({ verb, code: c.res.status, kind: c.get('kind') ?? '' }, secondsBetween(startedAt, now()))
+  }
+
+/** Hono passes only Errors to `onError`. Any other thrown value would reach the runtime, which may print it. */
+const onlyErrors: MiddlewareHandler<Env> = (_, next) =>
+  next().catch(() => {
+    throw Object.assign(new Error(), { name: 'thrown value' })
+  })
+
+/** Refuses a path that a proxy could read differently. `c.req.path` is of no use here: it is already decoded. */
+const plainPath: MiddlewareHandler<Env> = async (c, next) => {
+  const checked = checkTarget(c.env.rawTarget ?? c.req.url.replace(/^\w+:\/\/[^/]*/, ''))
+  return checked.ok ? next() : refuse(c, checked.failure)
+}
+
+function wrongMethod(c: Context<Env>, allow: readonly string[]): Response {
+  const { method, path } = c.req
+  // For `kubectl edit`, `apply`, `label` and `delete`.
+  const advice = /\/namespaces\/[^/]+\/credentials(\/[^/]+)?$/.test(path)
+    ? ': credentials are read only. POST to .../credentials/NAME/mint or .../revoke, or use kubectl mint'
+    : ''
+  // Drop the 404, or Hono would merge the two responses.
+  c.res = undefined
+  return refuse(c, {
+    reason: 'method_not_allowed',
+    allow,
+    message: `${method} is not supported on ${path}${advice}`,
+  })
+}
+
+export const pathTooLong: Handler<Env> = (c) =>
+  refuse(c, { reason: 'request_malformed', message: 'the path has segments after the name of the call' })
+
+/** Logs where an error happened, but not its message, which may quote a secret. */
+const logCrash =
+  ({ deps }: Shared): ErrorHandler<Env> =>
+  ({ name, stack = '' }) => {
+    const frames = stack.split('\n').filter((line) => line.startsWith('    at '))
+    deps.log('error', 'crashed', { error: name, at: frames.slice(0, 8) })
+    return crashResponse()
+  }
+
+/** The first middleware of every route. Labels the request for metrics, and refuses it if the port is full. */
+export const countAs =
+  (verb: Verb | 'probe'): MiddlewareHandler<Env> =>
+  async (c, next) => {
+    c.set('verb', verb)
+    return c.env.reserve?.(0) === false ? refuse(c, { reason: 'overloaded' }) : next()
+  }
+
+/** Makes `c.get('signal')` fire after this time. Unlike `hono/timeout`, it waits for the handler, which knows what was written. */
+export const deadline =
+  (milliseconds: number): MiddlewareHandler<Env> =>
+  (c, next) => {
+    const { signal, end } = timeLimit(milliseconds, c.req.raw.signal)
+    c.set('signal', signal)
+    return next().finally(end)
+  }
+
+/** Writes one log line for each request, before the response is sent. */
+export const logged =
+  (
+    { deps: { now, log } }: Shared,
+    event: string,
+    fieldsOf: (c: Context<Env>) => object,
+  ): MiddlewareHandler<Env> =>
+  async (c, next) => {
+    const startedAt = now()
+    await next()
+    log(levelOf(c), event, {
+      ...fieldsOf(c),
+      ...c.get('logFields'),
+      code: c.res.status,
+      failure: c.get('failure'),
+      durationMs: Math.round(now() - startedAt),
+    })
+  }
+
+/** Logs who did what to which object. The route's parameter names become field names. */
+export const audited = (services: Shared, event: 'credential' | 'sync') =>
+  logged(services, event, (c) => {
+    const caller: Caller | undefined = c.get('caller')
+    return {
+      operation: capitalize(c.get('verb') ?? ''),
+      ...c.req.param(),
+      ...(caller && { user: caller.username, uid: caller.uid, impersonator: caller.impersonator }),
+      // Links the line to kube-apiserver's audit log. Any caller can set it, so it proves nothing.
+      auditId: c.req.header('Audit-ID')?.match(/^[A-Za-z0-9-]{1,64}$/)?.[0],
+    }
+  })
+
+/** A caller who hangs up is not a server error. */
+export const levelOf = (c: Context<Env>): LogLevel =>
+  c.res.status < 500 || c.get('failure')?.reason === 'caller_gone' ? 'info' : 'error'

@@ -1,0 +1,77 @@
+import { fail, ok, type Result } from '../core/result.ts'
+import type { Target } from '../credentials/account.ts'
+import { SECRET_SUFFIX } from '../credentials/naming.ts'
+import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
+
+/** What a path of ours is made of; a query may be encoded, a path never needs to be. */
+const SAFE_PATH = /^(\/|(\/[A-Za-z0-9._~:@!$&'()*+,=-]+)+)$/
+
+/**
+ * Looks at a request target before anything decodes or normalises it. `.../a/credentials/x/mint/..%2f..%2fb/…` is
+ * authorised by a proxy as one object and collapses to another in `new URL` (RFC 3986, section 5.2.4), so that a path
+ * with `%`, empty or dot segments, `;` or a backslash is refused rather than interpreted.
+ */
+export function checkTarget(target: string): Result<undefined> {
+  const [path = ''] = target.split('?', 1)
+  const dotted = path.split('/').some((segment) => segment === '.' || segment === '..')
+  if (SAFE_PATH.test(path) && !dotted) return ok(undefined)
+  return fail({
+    reason: 'request_malformed',
+    message:
+      'the path must be absolute, without percent-encoding, empty or dot segments, ";" and "\\", and without a slash at its end',
+  })
+}
+
+/** The namespace of a path. Fails with `request_malformed`. */
+export function parseNamespace(namespace = ''): Result<string> {
+  if (isDnsLabel(namespace)) return ok(namespace)
+  return fail({ reason: 'request_malformed', message: 'the namespace in the path is no DNS-1123 label' })
+}
+
+/** The Credential that a path names. Fails with `request_malformed` for what can be no Credential's name. */
+export function parseTarget(namespace = '', name = ''): Result<Target> {
+  const checked = parseNamespace(namespace)
+  if (!checked.ok) return checked
+  if (isDnsSubdomain(`${name}${SECRET_SUFFIX}`)) return ok({ namespace, name })
+  return fail({
+    reason: 'request_malformed',
+    message:
+      'the name in the path must be a DNS-1123 subdomain of at most 245 characters, such as "postgres-orders.web"',
+  })
+}
+
+export interface Query {
+  readonly dryRun: boolean
+  readonly fieldValidation: 'Strict' | 'Warn' | 'Ignore'
+}
+
+const KNOWN = new Set(['dryRun', 'fieldManager', 'fieldValidation', 'pretty', 'timeout'])
+const FIELD_VALIDATION = new Map([
+  ['', 'Strict'],
+  ['Strict', 'Strict'],
+  ['Warn', 'Warn'],
+  ['Ignore', 'Ignore'],
+] as const)
+
+/**
+ * The query of a mint or revoke. kube-apiserver does not check `dryRun` for aggregated calls, and reads `?dryRun` and
+ * `?dryRun=&dryRun=All` as none: all but one `All` is refused, and so is a parameter that nobody knows (`?dryrun=All`
+ * would otherwise be a real mint). Fails with `request_malformed`.
+ */
+export function parseQuery(parameters: URLSearchParams): Result<Query> {
+  const unknown = [...parameters.keys()].find((name) => !KNOWN.has(name))
+  if (unknown !== undefined) return malformed(`unknown query parameter ${JSON.stringify(unknown)}`)
+
+  const dryRun = parameters.getAll('dryRun')
+  if (dryRun.length > 0 && (dryRun.length > 1 || dryRun[0] !== 'All')) {
+    return malformed('dryRun must be given once, as "All", or not at all')
+  }
+  const given = parameters.getAll('fieldValidation')
+  const fieldValidation = FIELD_VALIDATION.get((given[0] ?? '') as 'Strict')
+  if (fieldValidation === undefined || given.length > 1) {
+    return malformed('fieldValidation must be "Strict", "Warn" or "Ignore", given once')
+  }
+  return ok({ dryRun: dryRun.length > 0, fieldValidation })
+}
+
+const malformed = (message: string): Result<never> => fail({ reason: 'request_malformed', message })
