@@ -1,7 +1,4 @@
-/**
- * `npm run build`: all bundles, into a `dist` that is emptied before. `npm run build -- worker client`: only those, beside what
- * is there. The client comes with its types.
- */
+/** `npm run build` empties `dist` and builds every bundle. `npm run build -- worker client` rebuilds only those. */
 import { execFile } from 'node:child_process'
 import { rm } from 'node:fs/promises'
 import { promisify } from 'node:util'

@@ -15,14 +15,14 @@ const NODE: BuildOptions = {
   splitting: true,
   platform: 'node',
   target: 'node24',
-  // As small as for browsers, and no CommonJS.
+  // The browser build is smaller, and is not CommonJS.
   alias: { yaml: './node_modules/yaml/browser/index.js' },
-  // For CommonJS that requires a module of Node's.
+  // Lets CommonJS dependencies require Node's modules.
   banner: {
     js: "import{createRequire}from'node:module';const require=createRequire(import.meta.url)",
   },
   chunkNames: 'chunks/[name]-[hash]',
-  // Of what `lazyBeside` writes; sources are checked by tsc.
+  // The code that `lazyBeside` generates triggers this warning. tsc checks the real sources.
   logOverride: { 'import-is-undefined': 'silent' },
 }
 
@@ -50,7 +50,7 @@ const OPTIONS: Readonly<Record<BundleName, BuildOptions>> = {
   client: { entryPoints: ['src/client/client.ts'], platform: 'neutral', target: 'es2022' },
 }
 
-/** Bundles into a folder, with the files of the working directory. What is wrong with them is an Error. */
+/** Builds one bundle from the working directory. Throws on a build error. */
 export async function bundle(
   name: BundleName,
   outdir: string,
@@ -60,7 +60,6 @@ export async function bundle(
   return metafile
 }
 
-/** Of a bundle, without where it goes. */
 export const optionsOf = (name: BundleName): BuildOptions => ({
   ...OPTIONS[name],
   bundle: true,
@@ -70,9 +69,8 @@ export const optionsOf = (name: BundleName): BuildOptions => ({
 })
 
 /**
- * All that an entry loads at once in one file. esbuild makes a file of what each set of entries has in common, and
- * what is imported late is an entry: here each of them imports the real one as well, which has run by then. So they have all of
- * it in common, or nothing.
+ * Keeps all startup code in one chunk. esbuild makes a chunk for each set of dynamic imports that share code. This
+ * plug-in makes every dynamic import also import the entry, so they all share the same code.
  */
 export function lazyBeside(entry: string): Plugin {
   const namespace = 'lazy'

@@ -17,8 +17,8 @@ const LIMITS: Limits = { connections: 100, requests: 80, bytes: 32 * 2 ** 20 }
 const FILES_AGAIN_MS = 5000
 
 /**
- * Answers kube-apiserver's webhooks on a port of their own, with the serving certificate of the main one. With a client
- * CA whoever shows no certificate of it is refused. Throws an Error when a file cannot be used or the port is taken.
+ * Serves the admission webhooks with the main port's certificate. If a client CA is configured, callers need a
+ * certificate from it. Throws if a file is unusable or the port is taken.
  */
 export async function openAdmission(
   { port, clientCaFile }: AdmissionConfig,
@@ -61,7 +61,7 @@ const knownOnly = (app: App, group: string): App => ({
       : app.fetch(request, bindings),
 })
 
-const CERTIFICATE = 'this port hears client certificates of one CA only, and none was shown'
+const CERTIFICATE = 'this port requires a client certificate from the configured CA'
 
 async function readAuthority(file: string): Promise<string> {
   const pem = await readText(file).catch((cause: unknown) => {

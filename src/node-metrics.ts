@@ -7,7 +7,7 @@ import type { Metrics } from './core/metrics.ts'
 import { cutOff } from './node-limits.ts'
 
 interface MetricsOptions {
-  /** 0: any that is free. */
+  /** 0 picks a free port. */
   readonly port: number
   /** Undefined: all interfaces. */
   readonly address: string | undefined
@@ -22,17 +22,17 @@ export interface MetricsServing {
   readonly stop: () => Promise<void>
 }
 
-/** Seconds; up to the longest time that a request may be given. */
+/** In seconds, up to the longest deadline that can be configured. */
 const BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20, 50]
 const RECEIVE_MS = 10_000
-/** What a CRD may call a kind: a DNS-1035 label but for its case (apiextensions-apiserver, `validation.go`). */
+/** A valid kind of a CRD: a DNS-1035 label in any case. */
 const KIND = /^[A-Za-z]([-A-Za-z0-9]{0,61}[A-Za-z0-9])?$/
 const MAX_CONNECTIONS = 32
 const MAX_KINDS = 100
 
 /**
- * Metrics for Prometheus, `GET /metrics` on a port of their own, in text format 0.0.4. Rejects when the address cannot
- * be listened on. What is listening never keeps the process.
+ * Serves `GET /metrics` for Prometheus on a separate port, which does not keep the process alive. Rejects if it cannot
+ * listen.
  */
 export async function openMetrics({ port, address, version, log }: MetricsOptions): Promise<MetricsServing> {
   const registry = new Registry()
@@ -74,13 +74,13 @@ function metricsIn(registry: Registry, version: string): Metrics {
   const registers = [registry]
   const requests = new Counter({
     name: 'mintonce_requests_total',
-    help: 'Requests that were answered, those of probes left out.',
+    help: 'Requests answered, excluding probes.',
     labelNames: ['verb', 'code', 'kind'],
     registers,
   })
   const durations = new Histogram({
     name: 'mintonce_request_duration_seconds',
-    help: 'How long the answers to them took.',
+    help: 'How long requests took.',
     labelNames: ['verb', 'kind'],
     buckets: BUCKETS,
     registers,
@@ -112,7 +112,7 @@ function metricsIn(registry: Registry, version: string): Metrics {
   }
 }
 
-/** Whoever may write Secrets may write any kind into the labels of one: the first hundred have lines of their own. */
+/** The kind comes from a label that anyone who writes Secrets can set, so only the first hundred get their own series. */
 function boundedKinds(): (kind: string) => string {
   const known = new Set([''])
   return (kind) => {

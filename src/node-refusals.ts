@@ -55,7 +55,10 @@ export function refuseBytes(
   const status =
     error.code === 'HPE_HEADER_OVERFLOW'
       ? tooManyHeaders(limits, group)
-      : malformed('this is no HTTP/1.1 request', error.code === 'ERR_HTTP_REQUEST_TIMEOUT' ? 408 : 400)
+      : malformed(
+          'this is not a valid HTTP/1.1 request',
+          error.code === 'ERR_HTTP_REQUEST_TIMEOUT' ? 408 : 400,
+        )
   const body = `${JSON.stringify(statusBody(status))}\n`
   const fields = {
     ...JSON_HEADERS,

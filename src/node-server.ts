@@ -32,13 +32,13 @@ interface ServeOptions {
   /** Undefined: all interfaces. */
   readonly address: string | undefined
   readonly group: string
-  /** How long connections are still taken after `stop` was asked for: a proxy notices late. */
+  /** How long to keep accepting connections after `stop`, because proxies notice late. */
   readonly drainMs: number
   readonly limits?: Limits
   readonly log: Log
-  /** HTTPS. Undefined: plain HTTP, and nobody has a client certificate. */
+  /** Undefined for plain HTTP. */
   readonly tls?: Tls | undefined
-  /** What it is called in the log when it listens. */
+  /** The log event that announces the port. */
   readonly event?: string
 }
 
@@ -52,16 +52,13 @@ export interface Serving {
 /** Longer than a proxy keeps idle connections (Go's default transport: 90 s), so that it never reuses a dead one. */
 const KEEP_ALIVE_MS = 120_000
 const RECEIVE_MS = 30_000
-/** How long an answer may wait to be read before what comes after it begins. */
+/** How long an unread response may delay the work that follows it. */
 const UNREAD_MS = 1000
-/** How long an answer that has ended may take to be read, when the process is to end. */
+/** How long callers get to read their responses at shutdown. */
 const FLUSH_MS = 5000
-/** From the end of the drain: a request that is under way on a new connection has come by then. */
+/** How long a new connection gets to send its request after the drain. */
 const UNUSED_MS = 1000
-/**
- * How many requests of one connection may wait for their answers (RFC 9112, section 9.3.2). Nobody who calls this pipelines, but Node
- * parses hundreds from what it has read, and would hold an answer for each while nobody reads.
- */
+/** The most requests that one connection may pipeline. Node would parse hundreds, and keep each unread response in memory. */
 const MAX_PIPELINED = 10
 
 const SETTINGS = {
@@ -69,7 +66,7 @@ const SETTINGS = {
   keepAliveTimeout: KEEP_ALIVE_MS,
   headersTimeout: RECEIVE_MS,
   requestTimeout: RECEIVE_MS,
-  // Checked by `problemOf`, so that the answer is a Status.
+  // The listener checks this instead, and responds with a Status.
   requireHostHeader: false,
 } as const
 
@@ -101,13 +98,13 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   }
   server.on('request', handle)
   server.on('checkContinue', (incoming: IncomingMessage, outgoing: ServerResponse) => {
-    // kube-apiserver takes a 100 that it is sent for the answer: its own caller would read 200 whatever comes after it.
+    // kube-apiserver mistakes a 100 for the final response, and its caller would see 200 whatever follows.
     if (tls?.certificateOf(incoming.socket) === undefined) outgoing.writeContinue()
     server.emit('request', incoming, outgoing)
   })
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-    // The client would take this for the answer to what it sent before, which may be a mint that is under way.
-    // Or it has been answered before all of it had come, and this is the rest.
+    // Send no error if another response is due or has started. The client could mistake it for the result of a running
+    // mint.
     const waits = [...unanswered].some(
       ({ req, headersSent }) => req.socket === socket && (req.complete || headersSent),
     )
@@ -168,7 +165,7 @@ function createListener(
 const refuseAndClose = (status: StatusAnswer): Response =>
   statusResponse({ ...status, headers: { ...status.headers, Connection: 'close' } })
 
-/** Work that begins when an answer has gone, or can go nowhere any more. */
+/** Tracks work that starts once a response has been sent or its connection has closed. */
 function createLater(unanswered: ReadonlySet<ServerResponse>) {
   const pending = new Set<Promise<unknown>>()
   const waiting = new WeakMap<ServerResponse, PromiseWithResolvers<void>>()
@@ -188,7 +185,7 @@ function createLater(unanswered: ReadonlySet<ServerResponse>) {
       pending.add(done)
       return done.then(() => pending.delete(done))
     },
-    /** Its answer is there. Whoever does not read what they asked for before does not hold back the trace of a mint. */
+    /** Call this when the response is ready. A caller must not be able to suppress a mint's Event by not reading. */
     answered: (outgoing: ServerResponse): void => {
       const gone = waiting.get(outgoing)
       if (gone !== undefined) setTimeout(gone.resolve, UNREAD_MS).unref()
@@ -205,7 +202,7 @@ const listen = (server: Server, { port, address }: ServeOptions): Promise<void> 
     })
   })
 
-/** Answers that are being read. Node takes a connection for idle whose answer has ended, read or not. */
+/** Waits for responses to be read. Node treats a connection as idle once its response has ended, even if unread. */
 const flushed = (unanswered: ReadonlySet<ServerResponse>): Promise<unknown> => {
   const ended = [...unanswered].filter(({ writableEnded }) => writableEnded)
   const gone = ended.map((outgoing) => new Promise<void>((resolve) => outgoing.once('close', resolve)))
@@ -225,7 +222,7 @@ async function stop(
   { drainMs, log }: ServeOptions,
 ): Promise<void> {
   log('info', 'draining', { drainMs })
-  // A client that gets this header does not reuse its connection, so that none is cut between two requests.
+  // This header stops clients from reusing a connection that is about to close.
   const announceEnd = (outgoing: ServerResponse) => {
     if (!outgoing.headersSent) outgoing.setHeader('Connection', 'close')
   }
@@ -237,7 +234,7 @@ async function stop(
   await flushed(unanswered)
   const closed = new Promise((resolve) => server.close(resolve))
   server.closeIdleConnections()
-  // One whose request had not come whole is idle when it has.
+  // A connection that is still uploading becomes idle later.
   for (const outgoing of unanswered) outgoing.once('close', () => server.closeIdleConnections())
   await Promise.race([closed, sleep(UNUSED_MS, undefined, { ref: false })])
   for (const socket of quiet.values()) socket.destroy()

@@ -20,7 +20,7 @@ import { type Serving, serve } from './node-server.ts'
 import { createServices } from './services.ts'
 import { VERSION } from './version.ts'
 
-/** On `$PORT`: HTTP on Knative, HTTPS behind an APIService. */
+/** Serves on `$PORT`: HTTP on Knative, HTTPS behind an APIService. */
 async function main(): Promise<void> {
   const config = await readConfig(process.env, {
     readText,
@@ -57,15 +57,15 @@ async function main(): Promise<void> {
   const serving = serve({ app, group, port, address, drainMs, log, tls })
   const stop = async () => {
     await Promise.all([serving.then((main) => main.stop()), admission?.stop()])
-    // Still counting while what is in flight ends.
+    // Metrics stay available until the last request has ended.
     await measuring?.stop()
   }
-  // Before it listens: whoever sees that may already end it.
+  // A signal can arrive as soon as the port is open.
   arrangeStop(stop, output.broken, config)
   await serving
 }
 
-/** A file that is not there would look like an API server that is not. Throws an Error that names each. */
+/** Throws an Error that names each unreadable file. Later, a missing file would look like an unreachable API server. */
 async function requireFiles({ kubeUrl, kubeCaFile, kubeTokenFile }: Config): Promise<void> {
   const files = [
     ['MINTONCE_KUBE_TOKEN_FILE', kubeTokenFile],
@@ -82,14 +82,14 @@ async function requireFiles({ kubeUrl, kubeCaFile, kubeTokenFile }: Config): Pro
   if (problems.flat().length > 0) throw new Error(`bad configuration:\n  ${problems.flat().join('\n  ')}`)
 }
 
-/** Webhooks, where they are asked for. */
+/** Loaded only if an admission port is configured. */
 async function openAdmission(config: Config, services: Services): Promise<Serving | undefined> {
   if (config.admission === undefined || config.tls === undefined) return undefined
   const { openAdmission: open } = await import('./node-admission.ts')
   return open(config.admission, config.tls, config, services)
 }
 
-/** Only where they are asked for: a start without them does not load what they need. */
+/** Loaded only if a metrics port is configured. */
 async function openMetrics(
   { metricsPort: port, listenAddress: address }: Config,
   log: Log,
@@ -109,7 +109,7 @@ function arrangeStop(
   const end = () => {
     if (isStopping) return
     isStopping = true
-    // Longer than anything in flight may take: a connection that hangs does not hold the process.
+    // Longer than any request may take, so that only a hung connection is cut off.
     setTimeout(() => process.exit(), drainMs + deadlineMs + 5000).unref()
     void stop().then(() => process.exit())
   }
@@ -125,7 +125,7 @@ function arrangeStop(
   })
 }
 
-/** Who issued this process's own ServiceAccount token: that issuer's tokens are for TokenReview. */
+/** The issuer of this process's ServiceAccount token. Tokens from that issuer go to a TokenReview. */
 async function ownIssuer(
   file = '/var/run/secrets/kubernetes.io/serviceaccount/token',
 ): Promise<readonly string[]> {

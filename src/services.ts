@@ -20,16 +20,16 @@ import { VERSION } from './version.ts'
 /** What differs from one runtime to the next. */
 export interface Runtime {
   readonly deps: Deps
-  /** To the Kubernetes API. */
+  /** Calls the Kubernetes API. */
   readonly kube: Send
-  /** To issuers of tokens: a way that trusts this CA (PEM), or the runtime's own when there is none. */
+  /** Returns a client for a token issuer. It trusts the given CA (PEM), or else the runtime's default CAs. */
   readonly getFor: (certificateAuthority: string | undefined) => Get
-  /** To webhooks that definitions name. Undefined: this runtime cannot check who answers, and calls none. */
+  /** Calls the webhooks that definitions name. Undefined if the runtime cannot verify their certificates. */
   readonly webhookFetch?: WebhookFetch
   readonly instance: string
-  /** Ways to know a caller that only this runtime has; asked before all others. */
+  /** Authenticators specific to this runtime. They run first. */
   readonly authenticators?: readonly Authenticator[]
-  /** What this runtime still waits for before it can serve everybody; undefined when for nothing. */
+  /** Why the runtime is not ready, or undefined if it is. */
   readonly waitsFor?: () => string | undefined
 }
 
@@ -49,7 +49,7 @@ type Settings = Pick<
   | 'anchors'
 >
 
-/** Puts the parts together. Calls nothing yet. */
+/** Wires the services together, without any network call. */
 export function createServices(
   settings: Settings,
   {
@@ -84,7 +84,7 @@ export function createServices(
         randomBytes: deps.randomBytes,
       }),
     }),
-    // In this order; a new way to know a caller is a file and a line here.
+    // Tried in this order.
     authenticate: createAuthenticate([
       ...authenticators,
       authorizationHeader,
@@ -102,7 +102,7 @@ export function createServices(
   }
 }
 
-/** Asked for once: it never changes while the process lives. A failure is not kept. */
+/** Caches the username, which never changes. Failures are not cached. */
 function createSelf({ whoAmI }: Pick<Kube, 'whoAmI'>): Services['self'] {
   let known: string | undefined
   return async () => {

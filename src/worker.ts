@@ -16,11 +16,11 @@ import { sendOver } from './k8s/send.ts'
 import { createServices } from './services.ts'
 
 interface WorkerEnv {
-  /** The way to the Kubernetes API: a service binding. */
+  /** A service binding to the Kubernetes API. */
   readonly KUBE: { readonly fetch: Fetch }
   /**
-   * Secret binding: sent to the Kubernetes API as bearer token, when the binding does not authenticate by itself. Null is
-   * a variable that workerd did not find in its environment.
+   * The bearer token for the Kubernetes API, if the binding does not authenticate. workerd passes null for an unset
+   * variable.
    */
   readonly KUBE_TOKEN?: string | null
   readonly [variable: string]: unknown
@@ -30,7 +30,7 @@ interface WorkerContext {
   readonly waitUntil: (work: Promise<unknown>) => void
 }
 
-/** The app, and what it is made of; undefined when the settings are wrong. */
+/** `services` is undefined if the configuration is invalid. */
 interface Built {
   readonly app: Pick<Hono<Env>, 'fetch'>
   readonly services: Services | undefined
@@ -39,7 +39,7 @@ interface Built {
 let built: Promise<Built> | undefined
 
 export default {
-  /** Built at the first request: before it there is no environment. An isolate has one, so there is one app. */
+  /** The app is built on the first request, because the environment is not available earlier. */
   async fetch(request: Request, env: WorkerEnv, context: WorkerContext): Promise<Response> {
     built ??= build(env).catch(misconfigured)
     const { app } = await built
@@ -47,7 +47,7 @@ export default {
     return app.fetch(request, { afterResponse })
   },
 
-  /** A cron trigger: one sweep. Rejects when it failed, so that the runtime counts it as such. */
+  /** Runs one sweep for a cron trigger. Rejects on failure, so that the runtime records it. */
   async scheduled(_event: unknown, env: WorkerEnv, context: WorkerContext): Promise<void> {
     built ??= build(env).catch(misconfigured)
     const { services } = await built
@@ -59,7 +59,7 @@ export default {
   },
 }
 
-/** The operator reads the mistakes in the log; a caller learns that there are some. */
+/** The details go to the log. Callers get a plain 500. */
 function misconfigured(error: unknown): Built {
   const message = error instanceof Error ? error.message : 'could not start'
   console.error(JSON.stringify({ level: 'error', event: 'misconfigured', message }))
@@ -69,7 +69,7 @@ function misconfigured(error: unknown): Built {
 async function build(env: WorkerEnv): Promise<Built> {
   const texts = Object.entries(env).filter((entry): entry is [string, string] => typeof entry[1] === 'string')
   const config = await readConfig(Object.fromEntries(texts))
-  // Set and ignored, it would look as if kube-apiserver's word counted.
+  // Ignoring the setting would suggest that the front proxy is trusted.
   if (config.frontProxy)
     throw new Error('bad configuration:\n  MINTONCE_FRONT_PROXY: a worker sees no client certificate')
   const now = () => Date.now()
@@ -77,7 +77,7 @@ async function build(env: WorkerEnv): Promise<Built> {
     now,
     randomBytes: (length: number) => crypto.getRandomValues(new Uint8Array(length)),
     log: createLog(config.logLevel, now, (line) => console.log(line)),
-    // An isolate comes and goes, and has no port to be asked on.
+    // An isolate is short-lived and cannot be scraped.
     metrics: noMetrics,
   }
   const services = createServices(config, {
@@ -92,9 +92,9 @@ async function build(env: WorkerEnv): Promise<Built> {
 function kubeOf({ KUBE, KUBE_TOKEN }: WorkerEnv): Fetch {
   const token = KUBE_TOKEN?.trim() ?? ''
   if (token === '') return (request) => KUBE.fetch(request)
-  // Before `Headers` says so, in every request, with the token in its words.
+  // Otherwise `Headers` would throw on every request and quote the token.
   if (!isBearerToken(token))
-    throw new Error('bad configuration:\n  KUBE_TOKEN: is none that a header can hold')
+    throw new Error('bad configuration:\n  KUBE_TOKEN: contains characters that an HTTP header cannot carry')
   return (request) => {
     const headers = new Headers(request.headers)
     headers.set('Authorization', `Bearer ${token}`)
@@ -102,7 +102,7 @@ function kubeOf({ KUBE, KUBE_TOKEN }: WorkerEnv): Fetch {
   }
 }
 
-/** A worker's fetch trusts public CAs only: an issuer with its own needs another runtime. */
+/** A worker's fetch trusts only public CAs. An issuer with a private CA needs Node. */
 function publicGet(certificateAuthority: string | undefined): Get {
   if (certificateAuthority === undefined) return getOver((request) => fetch(request))
   throw new Error('bad configuration:\n  issuer.certificateAuthority: a worker cannot trust a CA of your own')

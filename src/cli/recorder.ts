@@ -3,7 +3,7 @@ import type { Fetch } from '../core/deps.ts'
 import { parseJson } from '../core/json.ts'
 import { curlOf } from './curl.ts'
 
-/** One call as it happened, in the words of a terminal. */
+/** One call, formatted for a terminal. */
 export interface Exchange {
   readonly command: string
   readonly statusLine: string
@@ -16,7 +16,7 @@ export interface Recorder {
   readonly last: () => Exchange | undefined
 }
 
-/** A fetch that remembers what went over it. */
+/** Wraps a fetch and records its latest call. */
 export function createRecorder(fetch: Fetch): Recorder {
   let last: Exchange | undefined
   return {
@@ -35,7 +35,7 @@ export function createRecorder(fetch: Fetch): Recorder {
 
 const WIDTH = 100
 
-/** JSON with a line for everything that fits into one, anything else as it came. */
+/** Formats JSON, keeping each value on one line if it fits. Other text is returned as it is. */
 export function readable(text: string): string {
   const parsed = parseJson(text)
   return parsed === undefined ? text.trimEnd() : layout(parsed, '')

@@ -11,7 +11,7 @@ import type { Send } from '../k8s/send.ts'
 import { type Serving, serve } from '../node-server.ts'
 import { createServices } from '../services.ts'
 
-/** What the commands need of the process: the clock, randomness, and log lines beside the command's own output. */
+/** Commands log to standard error, apart from their own output. */
 export function createDeps(config: Pick<Config, 'logLevel'>): Deps {
   const now = () => Date.now()
   return {
@@ -22,7 +22,7 @@ export function createDeps(config: Pick<Config, 'logLevel'>): Deps {
   }
 }
 
-/** The function as it ships, over HTTP, in front of the Kubernetes API that `kube` reaches. Says what hinders it. */
+/** Serves the function over HTTP. Throws an Error with advice if it cannot listen. */
 export async function runApp(
   config: Config,
   { deps, kube }: { readonly deps: Deps; readonly kube: Send },

@@ -1,14 +1,10 @@
-/** Bytes as they arrive. */
 export interface Collector {
-  /** False when they are more than may be: these are not kept, and nothing else need come. */
+  /** Returns false, and drops the chunk, if it would exceed the limit. */
   readonly take: (chunk: Uint8Array<ArrayBuffer>) => boolean
-  /** All that was taken. */
   readonly bytes: () => Uint8Array<ArrayBuffer>
 }
 
-/**
- * Collects at most `maxBytes` in at most twice as much memory, however they come: a chunk of one byte is an object of four hundred.
- */
+/** Collects up to `maxBytes` in one buffer. A list of chunks would take about 400 bytes for each, however small. */
 export function createCollector(maxBytes: number): Collector {
   let kept = new Uint8Array()
   let length = 0
@@ -29,7 +25,7 @@ export function createCollector(maxBytes: number): Collector {
   }
 }
 
-/** So that what comes byte by byte is not copied again and again at the start. */
+/** The smallest buffer, so that a body sent byte by byte is not copied repeatedly. */
 const LEAST = 16 * 1024
 
 function grown(bytes: Uint8Array, length: number, capacity: number): Uint8Array<ArrayBuffer> {
@@ -39,8 +35,8 @@ function grown(bytes: Uint8Array, length: number, capacity: number): Uint8Array<
 }
 
 /**
- * All bytes of a body; none for no body. Undefined when there are more than `maxBytes`: the rest is not read. Rejects
- * when the body breaks off, or when `signal` fires while it waits for more.
+ * Reads a whole stream, or stops and returns undefined above `maxBytes`. Rejects if the stream breaks off or `signal`
+ * fires.
  */
 export async function readBytes(
   body: ReadableStream<Uint8Array<ArrayBuffer>> | null,
@@ -48,9 +44,9 @@ export async function readBytes(
   signal?: AbortSignal,
 ): Promise<Uint8Array<ArrayBuffer> | undefined> {
   if (body === null) return new Uint8Array()
-  // By a reader: not every runtime's streams can be iterated.
+  // Not every runtime can iterate over a stream.
   const reader = body.getReader()
-  // Never waited for: it is the other side's stream, and nothing is left to learn from it.
+  // Not awaited, because the other side may never respond.
   const cancel = () => void reader.cancel().catch(() => undefined)
   signal?.addEventListener('abort', cancel, { once: true })
   const { take, bytes } = createCollector(maxBytes)

@@ -1,6 +1,6 @@
 import type { Metrics } from './metrics.ts'
 
-/** Everything impure below an entry, as arguments. An entry builds one, a test builds another. */
+/** The clock, randomness and output. Entry points pass real ones, and tests pass their own. */
 export interface Deps {
   /** Milliseconds since the epoch. */
   readonly now: () => number
@@ -12,10 +12,9 @@ export interface Deps {
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
-/** One structured line. Never a token, a body, a password, a verifier, nor another server's free text. */
+/** Writes one structured line. Never pass it a token, a body, a password or a verifier. */
 export type Log = (level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>) => void
 
-/** The seam to every HTTP server that we call. */
 export type Fetch = (request: Request) => Promise<Response>
 
 /** Takes work that nobody waits for, and keeps the process alive until it ends. */

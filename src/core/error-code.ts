@@ -1,4 +1,4 @@
-/** Errors of a connection that was never made, or of credentials that could not be read or made. */
+/** These occur before a connection exists, or while credentials are loaded. */
 const NEVER_SENT = new Set([
   'ECONNREFUSED',
   'ENOTFOUND',
@@ -11,14 +11,13 @@ const NEVER_SENT = new Set([
 ])
 
 /**
- * How OpenSSL and Node name a server certificate that we do not trust (X509_V_ERR_*, `ERR_TLS_CERT_ALTNAME_INVALID`):
- * found before the first byte of a request leaves. Not so an alert about *our* certificate: with TLS 1.3 it may come
- * after the request (RFC 8446, appendix E.1.2).
+ * The codes for an untrusted server certificate, which is detected before the request is sent. An alert about the
+ * client certificate does not count: with TLS 1.3 it can arrive after the request (RFC 8446, appendix E.1.2).
  */
 const UNTRUSTED =
   /^(CERT_|ERR_TLS_CERT_|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|SELF_SIGNED_|DEPTH_ZERO_|HOSTNAME_MISMATCH$)/
 
-/** The code of an error, or of what caused it; undefined when there is none that may be shown to anybody. */
+/** The code of an error or of its cause, if it is safe to show. */
 export function codeOf(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined
   const code = 'code' in error ? error.code : undefined
@@ -26,14 +25,14 @@ export function codeOf(error: unknown): string | undefined {
   return codeOf(error.cause)
 }
 
-/** Whether the certificate of the server is what hindered. */
+/** Whether the code means that the server's certificate is not trusted. */
 export const isUntrusted = (code: string): boolean => UNTRUSTED.test(code)
 
-/** Marks an error of a request as one that came before there was a connection for it. */
+/** Marks an error that occurred before the request had a connection. */
 export const markNeverSent = (error: unknown): Error =>
   Object.assign(error instanceof Error ? error : new Error('not sent'), { neverSent: true })
 
-/** Whether a request that failed with this error has certainly not left: it is marked so, or its code says so. */
+/** Whether it is certain that the failed request was not sent. */
 export function wasNeverSent(error: unknown): boolean {
   if (!(error instanceof Error)) return false
   const code = codeOf(error)

@@ -10,7 +10,7 @@ export interface Cause {
 export interface Access {
   readonly verb: string
   readonly group: string
-  /** That of our own API when it is left out. */
+  /** Defaults to the version of this API. */
   readonly version?: string
   readonly resource: string
   readonly subresource?: string
@@ -54,14 +54,14 @@ export type KubeFailure =
     }
   | { readonly reason: 'kube_timeout'; readonly call: string }
 
-/** Every expected way a request can fail. Add an arm and `handlers/status.ts` stops compiling. */
+/** Every expected way a request can fail. The compiler requires a row for each in `handlers/status.ts`. */
 export type Failure =
   | KubeFailure
   // What was sent.
   | { readonly reason: 'request_malformed'; readonly message: string }
   | { readonly reason: 'request_invalid'; readonly name: string; readonly causes: readonly Cause[] }
   | { readonly reason: 'media_type_unsupported'; readonly contentType: string }
-  /** `served` when it is not what a get or list serves. */
+  /** `served` defaults to the media types of a get or list. */
   | { readonly reason: 'not_acceptable'; readonly served?: readonly string[] }
   | { readonly reason: 'body_too_large'; readonly maxBytes: number }
   /** The port has reached its limit of requests or memory. Nothing was done. */
@@ -72,7 +72,7 @@ export type Failure =
   | { readonly reason: 'unauthenticated'; readonly why: string; readonly hint?: string }
   | { readonly reason: 'issuer_unavailable'; readonly issuer: string; readonly why: string }
   | { readonly reason: 'forbidden'; readonly user: string; readonly access: Access }
-  /** The name of an `Impersonate-*` header that means nothing. */
+  /** An `Impersonate-*` header that Kubernetes does not define. */
   | { readonly reason: 'impersonation_unknown'; readonly header: string }
   // What it was asked about.
   | { readonly reason: 'credential_not_found'; readonly name: string; readonly why?: string }
@@ -95,13 +95,13 @@ export type Failure =
     }
   | { readonly reason: 'secret_terminating'; readonly name: string; readonly secret: string }
   | { readonly reason: 'secret_immutable'; readonly name: string; readonly secret: string }
-  /** `why` when there is such a HelmRelease, and nothing to be done for it. */
+  /** `why` is set if the HelmRelease exists but has no credentials to sync. */
   | { readonly reason: 'release_not_found'; readonly release: string; readonly why?: string }
-  /** Something in the cluster stood in the way of a sync, which may have done a part. */
+  /** The state of the cluster stopped a sync, which may be partly done. */
   | { readonly reason: 'sync_refused'; readonly release: string; readonly cause: KubeFailure }
   /** The name of a TenantProjection. */
   | { readonly reason: 'projection_not_found'; readonly name: string }
-  /** Something in the cluster stood in the way of publishing what a TenantProjection declares. */
+  /** The state of the cluster prevented a CA from being published. */
   | { readonly reason: 'anchor_refused'; readonly name: string; readonly cause: KubeFailure }
   // The platform's own mistakes.
   | {
@@ -116,7 +116,7 @@ export type Failure =
       readonly definitions: readonly string[]
     }
   | { readonly reason: 'value_not_canonical'; readonly format: string }
-  /** A webhook that a definition names: unreachable, late, or its answer is not what was asked for. */
+  /** A definition's webhook was unreachable, timed out or sent an invalid response. */
   | {
       readonly reason: 'webhook_failed'
       readonly definition: string
@@ -130,7 +130,7 @@ export type Failure =
       readonly cause: KubeFailure
       readonly leftoverDeleted: boolean
     }
-  /** Something changed the value on its way into the cluster: what is stored there checks no password that anybody knows. */
+  /** An admission plug-in changed the value, so the stored verifier matches no known password. */
   | {
       readonly reason: 'value_altered'
       readonly name: string

@@ -1,12 +1,9 @@
 import { fromUtf8 } from './text.ts'
 
-/**
- * The fields of a request's header section (RFC 9110, section 5), in order and before anybody joined those of one name.
- * Names are in lower case; values are as the runtime hands them over: bytes as Latin-1 on Node.
- */
+/** A request's headers in order, with lower-case names. On Node, values are bytes read as Latin-1. */
 export interface HeaderLines {
   readonly lines: readonly (readonly [name: string, value: string])[]
-  /** The runtime has joined fields of one name with commas: a comma may stand between two values or inside one. */
+  /** The runtime has joined repeated headers, so a comma may separate two values or be part of one. */
   readonly areJoined: boolean
 }
 
@@ -26,10 +23,7 @@ export const joinedLinesOf = (headers: Headers): HeaderLines => ({ lines: [...he
 export const valuesOf = ({ lines }: HeaderLines, name: string): readonly string[] =>
   lines.filter(([each]) => each === name).map(([, value]) => value)
 
-/**
- * A value that was UTF-8 on the wire, as Go's HTTP client sends names of people, and arrived as Latin-1. Undefined when
- * it was no UTF-8: a name that reads in two ways is nobody's.
- */
+/** Decodes a header value that was sent as UTF-8, as Go sends usernames, and read as Latin-1. Undefined for invalid UTF-8. */
 export function decodeUtf8Value(value: string): string | undefined {
   const bytes = new Uint8Array(value.length)
   for (let i = 0; i < value.length; i++) {

@@ -3,13 +3,13 @@ import type { Fetch } from './deps.ts'
 import type { Get } from './http.ts'
 import { releasable } from './time-limit.ts'
 
-/** By the Fetch API. */
+/** Implements `Get` with the Fetch API. */
 export const getOver =
   (fetch: Fetch): Get =>
   async (url, { signal: asked, maxBytes }) => {
     const { signal, release } = releasable(asked)
     try {
-      // workerd knows no 'error' here; 'manual' hands over the 3xx.
+      // workerd does not support `redirect: 'error'`.
       const init = { headers: { Accept: 'application/json' }, redirect: 'manual', signal } as const
       const { status, body } = await fetch(new Request(url, init))
       if (status === 200) return { status, bytes: await readBytes(body, maxBytes) }

@@ -10,8 +10,8 @@ export interface HeaderFields {
 }
 
 /**
- * GETs JSON at an address of another server, once. Follows no redirect: it would move the trust to an address that nobody
- * configured. Rejects when no whole answer came.
+ * Fetches JSON, without retries. Follows no redirect, which would extend trust to an address that nobody configured.
+ * Rejects if the response is incomplete.
  */
 export type Get = (url: string, options: GetOptions) => Promise<Got>
 
@@ -23,6 +23,6 @@ interface GetOptions {
 
 interface Got {
   readonly status: number
-  /** Undefined when there are more than `maxBytes`, and of any status but 200. */
+  /** Undefined above `maxBytes`, and for any status but 200. */
   readonly bytes: Uint8Array | undefined
 }

@@ -1,6 +1,6 @@
 /**
- * Does the work for all items, in their order, at most `limit` of them at a time. When the signal fires, what has begun
- * ends and nothing more begins. The work must not throw: others would go on unseen.
+ * Runs `work` for each item in order, at most `limit` at a time. No new work starts after `signal` fires. `work` must
+ * not throw, or the rest would continue unobserved.
  */
 export async function inTurns<T>(
   items: readonly T[],

@@ -1,11 +1,11 @@
-/** Readers for values that came off a wire: own properties only, so that `__proto__` is a name like any other. */
+/** Readers for untrusted values. They see only own properties, so `__proto__` is an ordinary key. */
 
 export type Json = { readonly [key: string]: unknown }
 
 export const isObject = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** The own property `key` of `value`, or undefined when there is none or `value` is no object. */
+/** Undefined if `value` is not an object or has no such own property. */
 export const own = (value: unknown, key: string): unknown =>
   isObject(value) && Object.hasOwn(value, key) ? value[key] : undefined
 
@@ -21,7 +21,7 @@ export const textAt = (value: unknown, ...path: readonly string[]): string | und
   return typeof found === 'string' ? found : undefined
 }
 
-/** A text, or undefined for `""` and anything else. */
+/** A non-empty string, or undefined. */
 export const filledAt = (value: unknown, ...path: readonly string[]): string | undefined =>
   textAt(value, ...path) || undefined
 
@@ -29,7 +29,7 @@ export const filledAt = (value: unknown, ...path: readonly string[]): string | u
 export const textsOf = (value: unknown): readonly string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string') : []
 
-/** Parses JSON text; undefined when it is none. */
+/** Undefined for invalid JSON. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text)
@@ -68,7 +68,7 @@ function endOfString(bytes: Uint8Array, start: number): number {
   return bytes.length
 }
 
-/** JSON with sorted keys: equal for equal values. Undefined for what is no JSON. */
+/** JSON with sorted keys, so that equal values give equal text. */
 export const canonicalJson = (value: unknown): string | undefined =>
   JSON.stringify(value, (_key, part: unknown) =>
     isObject(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,

@@ -2,7 +2,7 @@ import type { Log, LogLevel } from './deps.ts'
 
 const ORDER: readonly LogLevel[] = ['debug', 'info', 'warn', 'error']
 
-/** One JSON line an event, from `level` up. */
+/** Writes one line of JSON for each event at `level` or above. */
 export function createLog(level: LogLevel, now: () => number, write: (line: string) => void): Log {
   const from = ORDER.indexOf(level)
   return (at, event, fields) => {

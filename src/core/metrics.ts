@@ -1,9 +1,6 @@
 import type { KubeFailure } from './failure.ts'
 
-/**
- * What is counted, as an argument: an entry says where it goes. Every label has few values, none of them chosen by a
- * caller, and none names a user, a namespace, a release, a credential or an account.
- */
+/** Every label has few values. No label is chosen by a caller, or names a user, namespace, release or account. */
 export interface Metrics {
   /** A request was answered. */
   readonly request: (labels: RequestLabels, seconds: number) => void
@@ -34,13 +31,13 @@ export interface RequestLabels {
 }
 
 export interface KubeCallLabels {
-  /** What it does: `get Secret`. */
+  /** For example, `get Secret`. */
   readonly call: string
   readonly outcome: 'ok' | KubeFailure['reason']
 }
 
-/** For a runtime where nobody comes to read them. */
+/** For runtimes that are not scraped. */
 export const noMetrics: Metrics = { request: () => undefined, kubeCall: () => undefined }
 
-/** From the first to the second of two readings of a clock that may be set back in between. */
+/** Never negative, even if the clock was set back. */
 export const secondsBetween = (from: number, to: number): number => Math.max(0, to - from) / 1000

@@ -1,2 +1,2 @@
-/** When what is at hand now is done: a request that was sent, or an answer that is ready, has left. */
+/** Resolves in the next turn of the event loop, after pending requests and responses have been sent. */
 export const nextTurn = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 0))

@@ -1,18 +1,18 @@
 import type { Deps } from './deps.ts'
 
 interface Options extends Pick<Deps, 'now'> {
-  /** How long a piece of work is believed to be alive: in workerd it dies unheard with the request that began it. */
+  /** After this time, work is presumed dead: workerd silently drops it when its request ends. */
   readonly aliveMs: number
 }
 
 /**
- * Runs the work of one key once at a time. Asked for while it runs, it runs once more when it ends, however often that
- * was: whoever began it does that, and the others get undefined at once. So nobody waits for somebody else's request.
+ * Runs at most one piece of work for each key. Calls that arrive meanwhile return undefined at once, and make the
+ * first caller run the work one more time. No request waits for another.
  */
 export function createOnceAtATime<T>({ now, aliveMs }: Options) {
   const running = new Map<string, { readonly since: number; isAskedAgain: boolean }>()
 
-  /** A clock that was set back makes nothing younger. */
+  /** False if the clock was set back. */
   const isAlive = (since: number): boolean => now() >= since && now() < since + aliveMs
 
   return async (key: string, work: () => Promise<T>): Promise<T | undefined> => {

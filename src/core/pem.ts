@@ -5,9 +5,8 @@ const BEGIN = '-----BEGIN '
 const DER_SEQUENCE = 0x30
 
 /**
- * The certificates of a PEM text (RFC 7468, section 5), each as base64 of its DER, in order. Text around the blocks is
- * passed over (section 2). Undefined when there is none, or when a block is anything else: a private key in this place
- * is a mistake that should not stay.
+ * The certificates in PEM text (RFC 7468), each as base64 of its DER. Text between blocks is ignored. Undefined if
+ * there is no certificate, or if any block is something else, such as a private key.
  */
 export function certificatesIn(text: string): readonly string[] | undefined {
   const blocks = [...text.matchAll(BLOCK)]

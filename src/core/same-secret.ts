@@ -1,9 +1,6 @@
 import { utf8 } from './text.ts'
 
-/**
- * Whether a text is one of these secrets, in a time that tells neither which nor how much of it is right: hashes are
- * compared, all of them to their end.
- */
+/** Whether the text equals one of the secrets. Compares hashes in constant time. */
 export async function isOneOf(secrets: readonly string[], text: string): Promise<boolean> {
   const given = await hashOf(text)
   const hashes = await Promise.all(secrets.map(hashOf))
@@ -13,7 +10,7 @@ export async function isOneOf(secrets: readonly string[], text: string): Promise
 const hashOf = async (text: string): Promise<Uint8Array> =>
   new Uint8Array(await crypto.subtle.digest('SHA-256', utf8(text)))
 
-/** Of two hashes, which have one length. */
+/** Both hashes must have the same length. */
 function isSame(a: Uint8Array, b: Uint8Array): boolean {
   let difference = 0
   for (const [index, byte] of a.entries()) difference |= byte ^ (b[index] ?? 0)

@@ -2,14 +2,13 @@ import type { Deps } from './deps.ts'
 import { timeLimit } from './time-limit.ts'
 
 interface ShareOptions extends Pick<Deps, 'now'> {
-  /** How long one piece of work is waited for, and joined. */
+  /** How long callers wait for the work, and how long new callers may join it. */
   readonly timeoutMs: number
 }
 
 /**
- * Callers at the same time share one piece of work. Each waits for it by a timer of its own, and is answered undefined
- * when that or its `signal` fires first: in workerd the work dies with the request that began it, and
- * nobody would ever hear.
+ * Lets concurrent callers share one piece of work. A caller gets undefined after the timeout or when its `signal`
+ * fires. Each has its own timer, because workerd silently drops work when the request that started it ends.
  */
 export function createShare<T>({ now, timeoutMs }: ShareOptions) {
   let pending: { readonly work: Promise<T>; readonly since: number } | undefined
@@ -24,7 +23,7 @@ export function createShare<T>({ now, timeoutMs }: ShareOptions) {
     return begun.work
   }
 
-  /** A clock that was set back makes nothing younger. */
+  /** False if the clock was set back. */
   const isAlive = (since: number): boolean => now() >= since && now() < since + timeoutMs
 
   return (start: () => Promise<T>, signal?: AbortSignal): Promise<T | undefined> => {

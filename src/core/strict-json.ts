@@ -6,15 +6,12 @@ interface Frame {
   wantsKey: boolean
 }
 
-/** More help nobody, and each path costs as much as it is deep. */
+/** Bounds the cost: building a path takes time proportional to its depth. */
 const MAX_DUPLICATES = 10
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]/gs
 
-/**
- * The fields that a JSON text gives twice, by their paths (`spec.preconditions.uid`): `JSON.parse` keeps the last one
- * in silence. The first ten of them. The text must have passed `JSON.parse`. Linear in its length.
- */
+/** The paths of the first ten duplicate fields, which `JSON.parse` would silently drop. The text must be valid JSON. */
 export function duplicateFields(text: string): readonly string[] {
   const duplicates: string[] = []
   const stack: Frame[] = []

@@ -1,10 +1,8 @@
-/** Text as the wire wants it. */
-
 const encoder = new TextEncoder()
 
 export const utf8 = (text: string): Uint8Array<ArrayBuffer> => encoder.encode(text)
 
-/** Strict: undefined for bytes that are no UTF-8. */
+/** Undefined for invalid UTF-8. */
 export function fromUtf8(bytes: Uint8Array): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
@@ -19,13 +17,13 @@ export const toBase64 = (bytes: Uint8Array): string => {
   return btoa(binary)
 }
 
-/** Undefined for text that is no base64. */
+/** Undefined for invalid base64. */
 export function fromBase64(text: string): Uint8Array<ArrayBuffer> | undefined {
   const binary = binaryOf(text)
   return binary === undefined ? undefined : bytesOf(binary)
 }
 
-/** A character for each byte; undefined for text that is no base64. */
+/** One character for each byte. Undefined for invalid base64. */
 function binaryOf(text: string): string | undefined {
   try {
     return atob(text)
@@ -45,7 +43,7 @@ export const encodeData = (text: string): string => toBase64(utf8(text))
 
 export function decodeData(value: string | undefined): string | undefined {
   const binary = value === undefined ? undefined : binaryOf(value)
-  // A sweep decodes tens of thousands, and hardly one that is not its own UTF-8.
+  // A sweep decodes tens of thousands of values, and nearly all are ASCII.
   return binary === undefined || ASCII.test(binary) ? binary : fromUtf8(bytesOf(binary))
 }
 
@@ -69,7 +67,7 @@ export const toTimestamp = (milliseconds: number): string =>
   // biome-ignore lint/style/noRestrictedGlobals: formats a given time, reads no clock
   new Date(milliseconds).toISOString().replace(/\.\d{3}Z$/, 'Z')
 
-/** Of what `toTimestamp` writes, in milliseconds since the epoch; undefined for anything else. */
+/** The inverse of `toTimestamp`. Undefined for any other format. */
 export function parseTimestamp(text: string): number | undefined {
   if (!/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/.test(text)) return undefined
   // biome-ignore lint/style/noRestrictedGlobals: parses a given time, reads no clock

@@ -1,22 +1,21 @@
 export interface TimeLimit {
-  /** Fires when the time is over, with a `TimeoutError`, or when the other signal does, with its reason. */
+  /** Fires with a `TimeoutError`, or earlier with the other signal's reason. */
   readonly signal: AbortSignal
-  /** It is not needed any more, and holds nothing from now on. */
+  /** Clears the timer and the listener. */
   readonly end: () => void
-  /** The same, and the signal fires, as `Releasable` says. */
+  /** Like `end`, but also fires the signal. See `Releasable`. */
   readonly release: () => void
 }
 
 /**
- * A signal that goes into a Request, and fires when that is over at the latest. Undici registers those with a FinalizationRegistry
- * and lets go when the signal fires, or else two collections later (`lib/web/fetch/request.js`): V8 takes what waits there
- * for live, and lets the heap grow with it.
+ * A signal for a Request, to be fired when the request is over. Until it fires, undici holds the request for two more
+ * garbage collections (`lib/web/fetch/request.js`), and the heap grows.
  */
 type Releasable = Pick<TimeLimit, 'signal' | 'release'>
 
 /**
- * A time limit for something that is mostly over long before. `AbortSignal.timeout` cannot be ended: it, whoever listens
- * to it and all that they know stay in memory until it fires, which adds up when calls are many.
+ * A timeout that can be cancelled. `AbortSignal.timeout` keeps its listeners in memory until it fires, which adds up
+ * under load.
  */
 export function timeLimit(milliseconds: number, other?: AbortSignal): TimeLimit {
   const { controller, leave } = following(other)
@@ -51,10 +50,10 @@ function following(other: AbortSignal | undefined) {
   return { controller, leave: () => other?.removeEventListener('abort', follow) }
 }
 
-/** One for all: an error of its own for each, with a stack, would cost more than the time limit. */
+/** A shared reason, because creating an Error with a stack each time is expensive. */
 const RELEASED = 'not needed any more'
 
-/** Rejects with the signal's reason when it fires, and never settles before: for whoever races it with something slow. */
+/** Rejects with the signal's reason when it fires. For use with `Promise.race`. */
 export const whenAborted = (signal: AbortSignal): Promise<never> =>
   new Promise((_, reject) => {
     signal.addEventListener('abort', () => reject(signal.reason), { once: true })

@@ -16,7 +16,7 @@ export interface AskedReview {
   readonly review: Review | undefined
 }
 
-/** Values are compared and walked through by recursion; nobody's values are as deep. */
+/** Values are compared recursively. Real values are far shallower. */
 const MAX_DEPTH = 500
 /** Keys count too. Large charts need a fraction of this. */
 const MAX_VALUES = 250_000
@@ -26,11 +26,9 @@ const MAX_UID_LENGTH = 128
 const UID = /^[A-Za-z0-9._:-]+$/
 
 /**
- * `AdmissionReview` of `k8s.io/api/admission/v1`, as far as it is looked at. Anybody may have sent it: what becomes a
- * part of a URL or a mark on an object is checked here. Fails with `request_malformed`, and quotes nothing. `isNamed`
- * refuses one without a name: a generated one is there before a validating webhook is asked
- * (`k8s.io/apiserver/pkg/registry/generic/registry/store.go`, `create`), and not before a mutating one is. Also fails
- * with `overloaded`.
+ * Parses an untrusted AdmissionReview, and validates everything that ends up in a URL or an annotation. Fails with
+ * `request_malformed`, quoting nothing, or with `overloaded`. `isNamed` requires a name: kube-apiserver generates
+ * names after the mutating webhooks and before the validating ones.
  */
 export function parseReview(
   bytes: Uint8Array,
@@ -40,7 +38,7 @@ export function parseReview(
   if (!parsed.ok) return parsed
   const sent = parsed.value
   if (textAt(sent, 'apiVersion') !== REVIEW_VERSION || textAt(sent, 'kind') !== 'AdmissionReview') {
-    return malformed(`is no AdmissionReview of ${REVIEW_VERSION}`)
+    return malformed(`is not an AdmissionReview of ${REVIEW_VERSION}`)
   }
   const request = own(sent, 'request')
   const uid = textAt(request, 'uid')
@@ -59,7 +57,7 @@ function parseWithin(bytes: Uint8Array, reserve: Reserve): Result<Json> {
   if (values > MAX_VALUES) return malformed(`has more than ${MAX_VALUES} values`)
   if (!reserve(bytes.length + values * VALUE_BYTES)) return fail({ reason: 'overloaded' })
   const sent = parseJson(fromUtf8(bytes) ?? '')
-  return isObject(sent) ? ok(sent) : malformed('is no JSON object')
+  return isObject(sent) ? ok(sent) : malformed('is not a JSON object')
 }
 
 const malformed = (what: string) =>
@@ -90,7 +88,7 @@ function reviewOf(request: Json, operation: Review['operation']): Result<Review>
     UPDATE: object.value === undefined || oldObject.value === undefined,
     DELETE: oldObject.value === undefined,
   }[operation]
-  if (isMissing) return malformed(`has not the objects of a ${operation}`)
+  if (isMissing) return malformed(`lacks an object required for ${operation}`)
   const name = nameIn([
     textAt(request, 'name'),
     ...[object, oldObject].map((each) => each.value?.metadata.name),
@@ -107,7 +105,7 @@ function reviewOf(request: Json, operation: Review['operation']): Result<Review>
   })
 }
 
-/** The one name that is given; empty when there is none yet. Undefined for several, and for what is no name. */
+/** The object's name, or '' if it has none yet. Undefined if the names disagree or are invalid. */
 function nameIn(names: readonly (string | undefined)[]): string | undefined {
   const [name = '', ...others] = new Set(names.filter((each) => each !== undefined && each !== ''))
   return others.length === 0 && (name === '' || isDnsSubdomain(name)) ? name : undefined
@@ -116,7 +114,7 @@ function nameIn(names: readonly (string | undefined)[]): string | undefined {
 const named = (release: HelmRelease | undefined, name: string): HelmRelease | undefined =>
   release === undefined ? undefined : { ...release, metadata: { ...release.metadata, name } }
 
-/** Undefined for null. Labels, marks and the rest are read one by one, with readers that take nothing for granted. */
+/** Undefined for null. Labels, annotations and the spec are validated where they are read. */
 function releaseIn(
   request: Json,
   field: 'object' | 'oldObject',

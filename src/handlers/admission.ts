@@ -14,13 +14,13 @@ import type { Services } from './services.ts'
 import { toStatus } from './status.ts'
 import type { Details } from './status-answer.ts'
 
-/** Two objects of at most 1.5 MiB, as etcd takes them, with every character of their JSON escaped once more. */
+/** Room for two objects at etcd's limit of 1.5 MiB, with every character escaped. */
 const MAX_REVIEW_BYTES = 8 * 1024 * 1024
 /** Below the `timeoutSeconds` of the webhooks in `deploy/apiserver/webhooks.yaml`, so that the answer says why. */
 const DEADLINE_MS = 8000
-/** Adoption after the answer. */
+/** The time limit for adoption, which runs after the response. */
 const AFTERWARDS_MS = 20_000
-/** The API server stores what it has asked about when it has the answer: reads in between would hold that up, and see the old. */
+/** The API server stores the object after this webhook responds. An earlier read would see the old one. */
 const UNTIL_STORED_MS = 50
 
 export const reviewDeadline = deadline(DEADLINE_MS)
@@ -47,7 +47,7 @@ const webhook =
     return answerReview(uid, verdict, services.group)
   }
 
-/** Refusals, for whoever is asked about them; the rest goes by in the thousands. */
+/** Allowed reviews come in thousands, so they are logged only at debug level. */
 function logVerdict({ deps, group }: Services, review: Review, verdict: Verdict, durationMs: number): void {
   const { operation, namespace, name, dryRun, by } = review
   const status = verdict.is === 'refused' ? statusOfRefusal(verdict.refusal, group) : undefined
@@ -74,7 +74,7 @@ async function adopt(services: Services, review: Review): Promise<void> {
   services.deps.log('warn', 'adoption_failed', { namespace, release, failure: adopted.failure })
 }
 
-/** `k8s.io/api/admission/v1` AdmissionResponse: longer ones, and many, may be cut by the API server. */
+/** The API server may truncate warnings that are longer or more numerous. */
 const MAX_WARNING_BYTES = 256
 const MAX_WARNINGS = 10
 const MAX_CAUSES = 16
@@ -88,7 +88,7 @@ interface RefusedStatus {
   readonly details?: Details
 }
 
-/** The answer to a review: 200 whatever it says. */
+/** The HTTP status is 200 even for a refusal. */
 function answerReview(uid: string, verdict: Verdict, group: string): Response {
   const warnings = warningsOf(verdict.warnings)
   const response = {
@@ -120,13 +120,13 @@ function statusOfRefusal(refusal: Refusal, group: string): RefusedStatus {
         code: 422,
         reason: 'Invalid',
         message: cut(`${kind}.${of} ${JSON.stringify(name)} is invalid: ${causes.map(said).join(', ')}`),
-        // The fields are the application's: kubectl puts its name in front of them.
+        // kubectl prints this name before the causes, which are about the application's fields.
         details: { name, group: of, kind, causes },
       }
     }
     case 'raced':
       return { code: 409, reason: 'Conflict', message: cut(refusal.message) }
-    // No conflict: clients try one again and again by themselves.
+    // Not 409, because clients retry a conflict automatically.
     case 'forbidden':
       return { code: 403, reason: 'Forbidden', message: cut(refusal.messages.join('; ')) }
     case 'failed': {

@@ -4,7 +4,7 @@ import type { Env } from './context.ts'
 import { toStatus } from './status.ts'
 import { internal, type StatusAnswer } from './status-answer.ts'
 
-/** On every answer: none of them may be kept by a cache or read as anything but what it says it is. */
+/** Forbids caching and content sniffing. */
 export const HEADERS = { 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' } as const
 export const JSON_HEADERS = { ...HEADERS, 'Content-Type': 'application/json' } as const
 

@@ -10,8 +10,8 @@ export class NoRoom extends Error {}
 export const MAX_BODY_BYTES = 64 * 1024
 
 /**
- * The bytes of a JSON body, of at most `MAX_BODY_BYTES` where nothing else is said. No Content-Type means JSON (`kubectl create --raw` sends none),
- * and no bytes are a body of any type. Fails as `readRawBody` does, and with `media_type_unsupported`.
+ * Reads a JSON body. A missing Content-Type means JSON, because `kubectl create --raw` sends none. An empty body may
+ * have any type. Fails as `readRawBody` does.
  */
 export async function readBody(c: Context<Env>, maxBytes = MAX_BODY_BYTES): Promise<Result<Uint8Array>> {
   const bytes = await readRawBody(c, maxBytes)
@@ -24,9 +24,9 @@ export async function readBody(c: Context<Env>, maxBytes = MAX_BODY_BYTES): Prom
 }
 
 /**
- * The bytes of a body of any type, counted as they arrive: a declared length may lie. Fails with `body_too_large`, with
- * `overloaded` when there is no memory for it, with `media_type_unsupported` when they are encoded, with `request_malformed` when
- * the body breaks off, and with `caller_gone` when `signal` fires before its end.
+ * Reads a body of any type. Unlike `hono/body-limit`, it obeys the route's deadline and the port's memory budget.
+ * Fails with `body_too_large`, `overloaded`, `media_type_unsupported` (compressed), `request_malformed` (broken off)
+ * or `caller_gone`.
  */
 export async function readRawBody(
   c: Context<Env>,
@@ -34,8 +34,7 @@ export async function readRawBody(
 ): Promise<Result<Uint8Array<ArrayBuffer>>> {
   const declared = c.req.raw.headers.get('content-length')
   if (declared !== null && Number(declared) > maxBytes) return fail({ reason: 'body_too_large', maxBytes })
-  // Framed as nothing (RFC 9112, section 6.3), unless it also comes in chunks, which workerd lets pass: then a stream would be made only
-  // to say so.
+  // Skip an empty body. workerd also accepts a length of 0 together with chunks, which must be read.
   if (declared === '0' && !c.req.raw.headers.has('transfer-encoding'))
     return c.get('signal').aborted ? fail({ reason: 'caller_gone' }) : ok(new Uint8Array())
   const bytes = await collect(c, maxBytes)

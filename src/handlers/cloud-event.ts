@@ -3,19 +3,19 @@ import { fail, ok, type Result } from '../core/result.ts'
 import { fromBase64, fromUtf8 } from '../core/text.ts'
 import { mediaTypeOf } from './body.ts'
 
-/** A CloudEvent 1.0, as far as anything here looks into it. */
+/** The parts of a CloudEvent 1.0 that are used here. */
 export interface CloudEvent {
   readonly type: string
-  /** An extension attribute that is a text. Names are in lower case. */
+  /** A string attribute, by its lower-case name. */
   readonly attribute: (name: string) => string | undefined
-  /** Undefined when there is none, or when it is no JSON. Not read before it is asked for. */
+  /** Parsed on access. Undefined if it is missing or is not JSON. */
   readonly data: unknown
 }
 
-/** How events lie in a request (CloudEvents HTTP protocol binding 1.0.2, section 3). */
+/** See the CloudEvents HTTP protocol binding 1.0.2, section 3. */
 export type ContentMode = 'binary' | 'structured' | 'batched'
 
-/** More are refused: none of the sources that there are sends batches at all. */
+/** The limit for one batch. */
 const MAX_EVENTS = 1000
 const REQUIRED = ['id', 'source', 'type'] as const
 
@@ -26,9 +26,8 @@ export function contentModeOf(headers: Headers): ContentMode {
 }
 
 /**
- * The events of a request: one, or those of a batch. By hand: nothing is made of an event but a name to look up. Fails
- * with `request_malformed` for what is no CloudEvent of version 1.0, whole batches included, and with
- * `media_type_unsupported` for another event format than JSON.
+ * Parses one event or a batch. Fails with `request_malformed` if any event is invalid, and with
+ * `media_type_unsupported` for an event format other than JSON.
  */
 export function parseCloudEvents(headers: Headers, body: Uint8Array): Result<readonly CloudEvent[]> {
   const mode = contentModeOf(headers)
@@ -105,10 +104,10 @@ const jsonIn = (bytes: Uint8Array): unknown => parseJson(fromUtf8(bytes) ?? '')
 /** The attributes that every event has (specification 1.0.2, "Required Attributes"). */
 function checked(attribute: CloudEvent['attribute'], readData: () => unknown): Result<CloudEvent> {
   if (attribute('specversion') !== '1.0') {
-    return malformed('this is no CloudEvent of version 1.0: specversion must be "1.0"')
+    return malformed('this is not a CloudEvent of version 1.0: specversion must be "1.0"')
   }
   const missing = REQUIRED.find((name) => !attribute(name))
-  if (missing !== undefined) return malformed(`this is no CloudEvent: ${missing} is missing`)
+  if (missing !== undefined) return malformed(`this is not a CloudEvent: ${missing} is missing`)
   return ok({
     type: attribute('type') ?? '',
     attribute,

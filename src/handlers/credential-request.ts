@@ -6,7 +6,7 @@ import { cutBytes, fromUtf8 } from '../core/text.ts'
 import type { CallerPreconditions } from '../credentials/issue.ts'
 import { parseQuery, type Query } from './params.ts'
 
-/** A mint or a revoke, as it came. */
+/** The options of a mint or revoke. */
 export interface CredentialRequest {
   readonly preconditions: CallerPreconditions
   readonly dryRun: boolean
@@ -22,11 +22,11 @@ interface Addressed {
 }
 
 const KIND = 'CredentialRequest'
-/** A body of wrong fields only must not come back as an answer that is larger than itself. */
+/** Keeps the error smaller than a body full of unknown fields. */
 const MAX_NAMED = 10
 const MAX_NAMED_BYTES = 256
 
-/** Every field there is: an object of known fields, or a value that is looked at elsewhere. */
+/** The known fields. The contents of an 'any' field are not checked here. */
 interface Shape {
   readonly [field: string]: Shape | 'any'
 }
@@ -41,9 +41,8 @@ const SHAPE: Shape = {
 }
 
 /**
- * Reads query and body of a mint or revoke. An empty body means no preconditions. Fails with `request_malformed` (400)
- * for what is no CredentialRequest of this object, and with `request_invalid` (422) for a precondition that would
- * match anything.
+ * Parses the query and body of a mint or revoke. An empty body means no preconditions. Fails with `request_malformed`,
+ * or with `request_invalid` for a precondition that would match anything.
  */
 export function parseCredentialRequest(
   parameters: URLSearchParams,
@@ -89,7 +88,7 @@ function checkIdentity(body: unknown, { apiVersion, name, namespace }: Addressed
   return ok(undefined)
 }
 
-/** In kube-apiserver's words (KEP-2885). Answers the warnings. */
+/** Reports unknown and duplicate fields in kube-apiserver's words (KEP-2885). Returns the warnings. */
 function checkFields(body: unknown, text: string, { fieldValidation }: Query): Result<readonly string[]> {
   if (fieldValidation === 'Ignore') return ok([])
   const problems = [
@@ -112,7 +111,7 @@ function unknownFields(value: unknown, shape: Shape, prefix: string): readonly s
   })
 }
 
-/** `null` is no precondition, as for the pointers of `metav1.Preconditions`: a typed client that leaves one out may send it so. */
+/** `null` means no precondition, because typed clients may send it for an unset field. */
 function readPreconditions(body: unknown, name: string): Result<CallerPreconditions> {
   const spec = own(body, 'spec') ?? {}
   if (!isObject(spec)) return malformed('spec must be an object')
@@ -130,7 +129,7 @@ function readPreconditions(body: unknown, name: string): Result<CallerPreconditi
   return ok(Object.fromEntries(preconditions))
 }
 
-/** The Kubernetes API takes these for "whatever is there" (API conventions, "Concurrency Control and Consistency"): no guard at all. */
+/** The Kubernetes API reads these values as "any version", so they would guard nothing. */
 function refuseAnything(field: string, value: string): readonly Cause[] {
   if (value !== '' && !(field === 'resourceVersion' && value === '0')) return []
   const message = `Invalid value: ${JSON.stringify(value)}: matches any version; leave the field out, or send what a get showed`

@@ -13,13 +13,13 @@ interface Resource {
   readonly name: string
   readonly singularName: string
   readonly kind: string
-  /** Of the kind, when it is not one of ours. */
+  /** Set if the kind belongs to another API group. */
   readonly kindVersion?: { readonly group: string; readonly version: string }
-  /** What is implemented and nothing else: controllers go and delete whatever says that it can be deleted. */
+  /** Only verbs that are implemented: controllers try to delete anything that lists `delete`. */
   readonly verbs: readonly string[]
 }
 
-/** No short name, no category: `kubectl get all` is no place for them, and short names clash across groups. */
+/** No short names, which clash across groups, and no category, to stay out of `kubectl get all`. */
 const CREDENTIALS: readonly Resource[] = [
   { name: 'credentials', singularName: 'credential', kind: 'Credential', verbs: ['get', 'list'] },
   { name: 'credentials/mint', singularName: '', kind: 'CredentialRequest', verbs: ['create'] },
@@ -35,7 +35,7 @@ function syncOf(resource: string): Resource {
 const resourcesOf = ({ anchors }: Listed): readonly Resource[] =>
   anchors === undefined ? CREDENTIALS : [...CREDENTIALS, syncOf('tenantprojections')]
 
-/** `apidiscovery.k8s.io/v2` (KEP-3352). Its v2beta1 is gone from kube-apiserver, and was never served here. */
+/** Aggregated discovery (KEP-3352). */
 const AGGREGATED: Conversion<'aggregated'> = {
   representation: 'aggregated',
   as: 'APIGroupDiscoveryList',
@@ -77,7 +77,7 @@ function resourceListOf(services: Listed) {
     kind: 'APIResourceList',
     apiVersion: 'v1',
     groupVersion: `${group}/${API_VERSION}`,
-    // Group and version are this list's own: named again for aggregators that take over each resource as it is.
+    // Each resource repeats the group and version, for aggregators that copy resources unchanged.
     resources: resourcesOf(services).map((resource) => ({
       name: resource.name,
       singularName: resource.singularName,
@@ -98,7 +98,7 @@ function nameAndVersions(group: string) {
   return { name: group, versions: [version], preferredVersion: version }
 }
 
-/** As `k8s.io/apiserver/pkg/endpoints/installer.go` lists a resource of which only a part is served: clients leave it out. */
+/** kube-apiserver's entry for a resource of which only subresources are served. Clients skip it. */
 const UNSERVED = {
   responseKind: { group: '', version: '', kind: '' },
   scope: 'Namespaced',
@@ -127,7 +127,7 @@ function aggregatedOf(group: string, all: readonly Resource[]): unknown {
       .map((each) => ({
         subresource: each.name.slice(name.length + 1),
         responseKind: kindOf(group, each),
-        // What is answered with a kind of its own is asked for with the same.
+        // Mint and revoke accept the same kind that they return.
         ...(each.kindVersion === undefined ? { acceptedTypes: [kindOf(group, each)] } : {}),
         verbs: each.verbs,
       })),

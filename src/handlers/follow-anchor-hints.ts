@@ -11,10 +11,10 @@ import type { Hint, Hinted } from './parse-hint.ts'
 import type { Services } from './services.ts'
 import { anchorServicesWith } from './sync-services.ts'
 
-/** What was hinted at in a namespace. */
+/** The pending hints of one namespace. */
 interface Waiting {
   readonly secrets: ReadonlySet<string>
-  /** Whether TenantProjections were, which have been looked at themselves. */
+  /** Whether any hint named a TenantProjection. Those have already been reconciled. */
   readonly hasProjections: boolean
   /** Whether one of them is gone. */
   readonly isGone: boolean
@@ -28,25 +28,23 @@ export type FollowAnchorHints = (later: Later, hints: readonly Hint[]) => Promis
 
 /** How many declarations, or namespaces, at a time. */
 const CONCURRENCY = 4
-/** How long what is done for one request may go on. */
+/** After this time, a running reconcile no longer holds back another. */
 const ALIVE_MS = 60_000
 
 /**
- * Publishes what the TenantProjections declare that are hinted at, and whatever the Secrets that are hinted at have to do
- * with, as a source or as what is published; then whoever it concerns that a TenantProjection came, changed or went. A burst
- * of hints at one declaration costs two looks at it; one at the objects of a namespace, where each installation of a chart
- * writes some, two looks at what that namespace declares.
+ * Reconciles the hinted TenantProjections, and then every declaration that they or the hinted Secrets affect. A burst
+ * of hints for one declaration or namespace costs at most two passes.
  */
 export function createFollowAnchorHints(services: Services): FollowAnchorHints {
   const { now } = services.deps
   const onceEach = createOnceAtATime<Result<AnchorOutcome>>({ now, aliveMs: ALIVE_MS })
   const oncePerNamespace = createOnceAtATime<Hinted>({ now, aliveMs: ALIVE_MS })
-  /** What nobody has looked at, by namespace: whoever looks takes all of it. */
+  /** Each pass over a namespace takes all of its pending hints. */
   const waiting = createWaiting()
 
   const reconcileEach = async (anchors: AnchorServices, declarations: readonly Declaration[]) => {
     const failures: Failure[] = []
-    /** Namespaces of what is not there any more. */
+    /** Namespaces in which a declaration was deleted. */
     const gone = new Set<string>()
     let goesOn = false
     await inTurns(declarations, CONCURRENCY, async (declaration) => {
@@ -103,7 +101,7 @@ function createWaiting() {
   }
 }
 
-/** What there is to look at for each hint, once the TenantProjections have been looked at themselves. */
+/** The work that remains after the hinted TenantProjections have been reconciled. */
 const waitsIn = (hints: readonly Hint[], gone: ReadonlySet<string>): readonly Wait[] =>
   hints.flatMap((hint): readonly Wait[] => {
     if (hint.is === 'secret') return [[hint.target.namespace, { secrets: new Set([hint.target.secret]) }]]
@@ -127,7 +125,7 @@ async function reconcileOne(
   anchors: AnchorServices,
   declaration: Declaration,
 ): Promise<Result<AnchorOutcome>> {
-  // Certificates are parsed by code that a mint never needs.
+  // Loaded on demand, because a mint never parses certificates.
   const { reconcile } = await import('../trust-anchor/reconcile.ts')
   const done = await reconcile(anchors, declaration, { signal: AbortSignal.timeout(deadlineMs) })
   if (!done.ok) {
@@ -138,7 +136,7 @@ async function reconcileOne(
   return done
 }
 
-/** What any of this has to do with, each once. Lists are read once for all of it. */
+/** The distinct declarations that the pending hints affect. */
 async function declarationsOf(
   { deadlineMs, deps }: Services,
   anchors: AnchorServices,
@@ -169,7 +167,7 @@ async function declarationsOf(
 type AnchorKube = AnchorServices['kube']
 type List<T> = (namespace: string | undefined, options: ListOptions) => Promise<Result<Page<T>>>
 
-/** The same calls, but that no list is read twice: for one look, after which it is forgotten. */
+/** Caches lists for the duration of one pass. */
 const listingOnce = (kube: AnchorKube): AnchorKube => ({
   ...kube,
   listTenantProjections: once(kube.listTenantProjections),

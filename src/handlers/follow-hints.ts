@@ -13,12 +13,12 @@ export type FollowHints = (later: Later, hints: readonly Hint[]) => Promise<Hint
 
 /** How many releases at a time. */
 const CONCURRENCY = 4
-/** How long the syncs of one release may go on for one request. */
+/** After this time, a running sync no longer holds back another. */
 const ALIVE_MS = 60_000
 
 /**
- * Syncs the releases that are hinted at, each once, ticks if one of the hints is a tick, and has CAs published that others
- * are about. A burst of hints at one release, replayed ones too, costs two syncs: the one that runs, and one after it.
+ * Acts on hints: sweeps for a tick, publishes CAs and syncs releases. A burst of hints for one release costs two
+ * syncs: the running one, and one after it.
  */
 export function createFollowHints(services: Services): FollowHints {
   const tick = createTick(services)
@@ -66,24 +66,23 @@ async function syncOne(
   return done
 }
 
-/** From the end of a sweep to the next one. */
+/** The minimum time between two sweeps. */
 const PAUSE_MS = 10_000
-/** How long a sweep may take, and how long one is believed to be alive: in workerd it dies unheard with its request. */
+/**
+ * The time limit of a sweep. After it the sweep is presumed dead, because workerd silently drops work when its request
+ * ends.
+ */
 const SWEEP_MS = 600_000
 
 type Swept = Result<unknown>
 
-/**
- * Sweeps, and has every CA published that is declared: one at a time, and not again at once. A tick while one runs begins
- * no other: what it may have passed over is for the next tick. One too soon after another is answered as that one was,
- * with its failure too.
- */
+/** Sweeps account Secrets and CAs. A tick during a sweep starts nothing. A tick soon after a sweep gets that sweep's result. */
 function createTick(services: Services): (later: Later) => Promise<Hinted> {
   const { now } = services.deps
   let runningSince: number | undefined
   let last: { readonly endedAt: number; readonly swept: Swept } | undefined
 
-  /** A clock that was set back makes nothing younger. */
+  /** False if the clock was set back. */
   const isWithin = (since: number, milliseconds: number): boolean =>
     now() >= since && now() < since + milliseconds
 
@@ -107,7 +106,7 @@ async function sweepNow(services: Services, later: Later): Promise<Swept> {
   const signal = AbortSignal.timeout(SWEEP_MS)
   const swept = await services.sweep(syncServicesWith(services, later), { by: self.value, signal })
   if (!swept.ok) services.deps.log('warn', 'sweep_failed', { failure: swept.failure })
-  // Neither needs the other.
+  // CAs are published even if the first sweep failed.
   const published = await sweepAnchorsWith(services, later, { signal })
   if (!published.ok) services.deps.log('warn', 'anchor_sweep_failed', { failure: published.failure })
   return swept.ok ? published : swept

@@ -8,10 +8,9 @@ import type { Services } from './services.ts'
 /** Longer than the timeout of the call itself. */
 const PING_MS = 10_000
 
-/** The process answers. */
 export const livez = (): Response => text('ok')
 
-/** The Kubernetes API answers too, and what the runtime needs is there: without it nothing can be minted. */
+/** Ready when the runtime has loaded what it needs and the Kubernetes API responds. */
 export function readyz({ kube, waitsFor, deps: { now } }: Services) {
   // Probes are exempt from the request limit, so concurrent ones share one call.
   const share = createShare<Awaited<ReturnType<Kube['ping']>>>({ now, timeoutMs: PING_MS })

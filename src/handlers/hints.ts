@@ -83,9 +83,8 @@ const KEY = 'mintoncekey'
 const MAX_EVENTS_BYTES = 8 * 1024 * 1024
 
 /**
- * The events of a request by somebody who may send some. Nothing is read for anybody else, but for this: who has put a
- * key into the events themselves has to be let in to show it, with no more than other bodies may have. Fails with
- * `unauthenticated`, and as `parseCloudEvents` and `readRawBody` do.
+ * Authenticates the sender and parses the events. If the key is in the events and not in a header, the body has to be
+ * read first, so the small limit applies.
  */
 async function eventsSent(
   c: Context<Env>,
@@ -107,7 +106,7 @@ async function eventsSent(
   return known.ok ? events : known
 }
 
-/** The same where it does not matter what was sent: its body, if it is small enough, is looked at for keys only. */
+/** Any request from an authenticated sender is a tick. The body matters only if it carries the key. */
 async function readTick(c: Context<Env>, authenticate: AuthenticateSender): Promise<Result<readonly Hint[]>> {
   if (contentModeOf(c.req.raw.headers) !== 'binary') {
     const events = await eventsSent(c, authenticate)
@@ -129,16 +128,15 @@ function credentialsOf(headers: Headers) {
 }
 
 /**
- * `POST /hooks/flux`: what Flux's notification-controller sends by a Provider `generic-hmac`, about the HelmRelease that
- * its `involvedObject` names. It has neither time nor nonce, so that anybody who saw one can send it again: that is
- * another look at the same release, and nothing else.
+ * Reads a notification from Flux's `generic-hmac` Provider. The signature has no timestamp or nonce, so it can be
+ * replayed. A replay only syncs the same release again.
  */
 async function readFluxEvent({ fluxKeys }: Services, c: Context<Env>): Promise<Result<readonly Hint[]>> {
   const body = await readRawBody(c, MAX_BODY_BYTES)
   if (!body.ok) return body
-  // Over the bytes as they came, before anything reads them.
+  // Verify the raw bytes before parsing them.
   const isSigned = await isSignedByOneOf(fluxKeys, body.value, c.req.raw.headers.get('X-Signature'))
-  if (!isSigned) return fail({ reason: 'unauthenticated', why: 'no key of ours has made X-Signature' })
+  if (!isSigned) return fail({ reason: 'unauthenticated', why: 'X-Signature matches no configured key' })
   const event = parseJson(fromUtf8(body.value) ?? '')
   if (!isObject(event))
     return fail({ reason: 'request_malformed', message: 'the body must be a JSON object' })
@@ -147,7 +145,7 @@ async function readFluxEvent({ fluxKeys }: Services, c: Context<Env>): Promise<R
   return ok(hint.value === undefined ? [] : [hint.value])
 }
 
-/** What another try would end in as well, until a person or a sweep has dealt with it. */
+/** A retry would fail in the same way until a person or a sweep intervenes. */
 const SETTLED: ReadonlySet<Failure['reason']> = new Set<Failure['reason']>([
   'kube_conflict',
   'kube_exists',
@@ -160,7 +158,7 @@ const SETTLED: ReadonlySet<Failure['reason']> = new Set<Failure['reason']>([
   'value_not_canonical',
 ])
 
-/** The API server is away or overloaded. */
+/** The API server is unreachable or overloaded. */
 const AWAY: ReadonlySet<Failure['reason']> = new Set<Failure['reason']>([
   'kube_overloaded',
   'kube_unreachable',
@@ -185,7 +183,7 @@ function answerOf(c: Context<Env>, { goesOn, failures }: Hinted): Response {
 const failureResponse = (c: Context<Env>, failure: Failure): Response =>
   statusResponse(
     AWAY.has(failure.reason)
-      ? unavailable('the Kubernetes API is away or overloaded: send this again later')
+      ? unavailable('the Kubernetes API is unreachable or overloaded: send this again later')
       : toStatus(failure, c.get('group')),
   )
 

@@ -31,11 +31,11 @@ async function callerOf(services: Services, c: Context<Env>): Promise<Result<Cal
   })
   if (!caller.ok) return unlessGone(c, caller)
   if (caller.value.vouchedBy === 'front-proxy') {
-    // The proxy would wait for another protocol, and take any answer for none: a password would be lost.
+    // The proxy would wait for a protocol switch and discard the response, and the password with it.
     if (headers.has('Upgrade')) {
       return fail({ reason: 'request_malformed', message: 'Upgrade is not supported: leave the header out' })
     }
-    // kube-apiserver has dealt with impersonation: the headers that are still there mean nothing.
+    // kube-apiserver has already applied impersonation, so any remaining headers are ignored.
     return caller
   }
   const acting = await impersonated(caller.value, headerLines, services.authorize, { signal })

@@ -97,10 +97,7 @@ export const writeDeadlines =
     return deadline(writeByMs)(c, next).finally(end)
   }
 
-/**
- * With these a proxy or client may send a request again, which is another mint; or it asks for a condition that would
- * silently not hold. Refused before anything is read.
- */
+/** These headers let a proxy repeat the request, which mints again, or ask for a condition that would be silently ignored. */
 const REFUSED_HEADERS = [
   'Idempotency-Key',
   'X-Idempotency-Key',

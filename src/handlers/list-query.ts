@@ -11,12 +11,12 @@ interface ListQuery {
 }
 
 const ONCE = ['labelSelector', 'fieldSelector', 'limit', 'continue', 'watch', 'resourceVersionMatch']
-/** Every list is of the newest state, which is "not older than" whatever was asked. */
+/** A list always shows the newest state, which satisfies `NotOlderThan`. */
 const SERVED_MATCH = new Set(['', 'NotOlderThan'])
 
 /**
- * The query of a list. Fails with `request_malformed`, or with `method_not_allowed` for a watch: access to one is
- * another verb, and there is none. Unknown parameters are ignored, as kube-apiserver does.
+ * Fails with `request_malformed`, or with `method_not_allowed` for a watch. Ignores unknown parameters, as
+ * kube-apiserver does.
  */
 export function parseListQuery(parameters: URLSearchParams): Result<ListQuery> {
   const repeated = ONCE.find((name) => parameters.getAll(name).length > 1)
@@ -30,7 +30,7 @@ export function parseListQuery(parameters: URLSearchParams): Result<ListQuery> {
   }
   if (!SERVED_MATCH.has(parameters.get('resourceVersionMatch') ?? '')) {
     return malformed(
-      'resourceVersionMatch must be "NotOlderThan" or left out: lists are always of the newest state',
+      'resourceVersionMatch must be "NotOlderThan" or left out: lists always show the newest state',
     )
   }
   const labelSelector = parseLabelSelector(parameters.get('labelSelector') ?? '')
@@ -66,7 +66,7 @@ const malformed = (message: string): Result<never> => fail({ reason: 'request_ma
 
 const KEY = '([A-Za-z0-9./_-]+)'
 const VALUE = '([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?'
-/** Long enough for sets of many names; patterns with two open ends take the square of it. */
+/** Long enough for large sets. It bounds the patterns below, which can take quadratic time. */
 const MAX_SELECTOR = 4096
 const REQUIREMENTS = [
   new RegExp(`^!?\\s*${KEY}$`),
@@ -75,8 +75,8 @@ const REQUIREMENTS = [
 ]
 
 /**
- * Checks a label selector of a caller, which may name the application labels only: the others on an account Secret are
- * the operators'. Answers it for use on Secrets. Fails with `request_malformed`.
+ * Allows only the application labels: the other labels on an account Secret belong to operators. Fails with
+ * `request_malformed`.
  */
 export function parseLabelSelector(selector: string): Result<string> {
   if (selector.length > MAX_SELECTOR)
@@ -86,7 +86,7 @@ export function parseLabelSelector(selector: string): Result<string> {
     const key = REQUIREMENTS.map((pattern) => pattern.exec(requirement)?.[1]).find(
       (found) => found !== undefined,
     )
-    if (key === undefined) return malformed('labelSelector is no label selector')
+    if (key === undefined) return malformed('labelSelector is not a valid label selector')
     if (!SHOWN_LABELS.includes(key)) {
       return malformed(`labelSelector may name these labels only: ${SHOWN_LABELS.join(', ')}`)
     }
@@ -115,8 +115,8 @@ export function parseFieldSelector(selector: string): Result<string> {
 }
 
 /**
- * The one name that a field selector allows. kube-apiserver asks RBAC about a list with it as about that object
- * (`k8s.io/apiserver/pkg/endpoints/request/requestinfo.go`), so that a role with `resourceNames` is good for it.
+ * The single name that a field selector matches. Like kube-apiserver, the access review includes it, so that a role
+ * with `resourceNames` allows the list.
  */
 const exactNameIn = (selector: string): string | undefined =>
   selector

@@ -9,7 +9,7 @@ interface MediaRange {
   readonly parameters: ReadonlyMap<string, string>
 }
 
-/** A representation beside the plain one, and the kind that asks for it: `as`, `g` and `v` of a media range. */
+/** An alternative representation, and the `as`, `g` and `v` parameters that request it. */
 export interface Conversion<T> {
   readonly representation: T
   readonly as: string
@@ -24,15 +24,15 @@ const TABLE: Conversion<Representation> = {
   version: 'v1',
 }
 
-/** What a get or list answers. Fails with `not_acceptable`. */
+/** Chooses the representation for a get or list. Fails with `not_acceptable`. */
 export function negotiate(accept: string | null): Result<Representation> {
   const chosen = choose(accept, 'object', [TABLE])
   return chosen === undefined ? fail({ reason: 'not_acceptable' }) : ok(chosen)
 }
 
 /**
- * Chooses an answer: of the entries of `Accept` that are served the one of the highest quality, and the first of equals,
- * as kube-apiserver chooses (`k8s.io/apiserver/pkg/endpoints/handlers/negotiation`). Undefined when none is served.
+ * Picks the supported `Accept` entry with the highest quality, and the first among equals, as kube-apiserver does.
+ * Undefined if none is supported.
  */
 export function choose<T>(
   accept: string | null,
@@ -74,7 +74,7 @@ function parseRange(text: string): MediaRange {
   return { type: type.toLowerCase(), quality: qualityOf(parameters.get('q')), parameters }
 }
 
-/** RFC 9110, section 12.4.2. What is no quality counts as none given. */
+/** RFC 9110, section 12.4.2. An invalid quality counts as 1. */
 function qualityOf(q: string | undefined): number {
   return q !== undefined && /^(0(\.\d{0,3})?|1(\.0{0,3})?)$/.test(q) ? Number(q) : 1
 }

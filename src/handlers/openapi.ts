@@ -7,7 +7,7 @@ import source from './openapi.json' with { type: 'json' }
 import { answerDocument, jsonOnly, lazily, serveDocument } from './public-document.ts'
 import { API_VERSION, type Services } from './services.ts'
 
-/** A year: what has this hash never changes (RFC 8246). */
+/** A document that is requested by its hash never changes (RFC 8246). */
 const FOR_EVER = { 'Cache-Control': 'public, max-age=31536000, immutable' }
 
 /** The routes under `/openapi`. */

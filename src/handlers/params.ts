@@ -3,13 +3,12 @@ import type { Target } from '../credentials/account.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 
-/** What a path of ours is made of; a query may be encoded, a path never needs to be. */
+/** No path of this API needs percent-encoding. */
 const SAFE_PATH = /^(\/|(\/[A-Za-z0-9._~:@!$&'()*+,=-]+)+)$/
 
 /**
- * Looks at a request target before anything decodes or normalises it. `.../a/credentials/x/mint/..%2f..%2fb/…` is
- * authorised by a proxy as one object and collapses to another in `new URL` (RFC 3986, section 5.2.4), so that a path
- * with `%`, empty or dot segments, `;` or a backslash is refused rather than interpreted.
+ * Checks a request target before it is decoded or normalised. A proxy may authorise `.../x/mint/..%2f..%2fb/…` as one
+ * object while a URL parser resolves it to another, so such paths are refused.
  */
 export function checkTarget(target: string): Result<undefined> {
   const [path = ''] = target.split('?', 1)
@@ -25,10 +24,10 @@ export function checkTarget(target: string): Result<undefined> {
 /** The namespace of a path. Fails with `request_malformed`. */
 export function parseNamespace(namespace = ''): Result<string> {
   if (isDnsLabel(namespace)) return ok(namespace)
-  return fail({ reason: 'request_malformed', message: 'the namespace in the path is no DNS-1123 label' })
+  return fail({ reason: 'request_malformed', message: 'the namespace in the path is not a DNS-1123 label' })
 }
 
-/** The Credential that a path names. Fails with `request_malformed` for what can be no Credential's name. */
+/** The Credential that a path names. Fails with `request_malformed`. */
 export function parseTarget(namespace = '', name = ''): Result<Target> {
   const checked = parseNamespace(namespace)
   if (!checked.ok) return checked
@@ -54,9 +53,8 @@ const FIELD_VALIDATION = new Map([
 ] as const)
 
 /**
- * The query of a mint or revoke. kube-apiserver does not check `dryRun` for aggregated calls, and reads `?dryRun` and
- * `?dryRun=&dryRun=All` as none: all but one `All` is refused, and so is a parameter that nobody knows (`?dryrun=All`
- * would otherwise be a real mint). Fails with `request_malformed`.
+ * Parses the query of a mint, revoke or sync. kube-apiserver does not validate `dryRun` for aggregated APIs, so
+ * anything but a single `All` is refused. So are unknown parameters: `?dryrun=All` would otherwise be a real mint.
  */
 export function parseQuery(parameters: URLSearchParams): Result<Query> {
   const unknown = [...parameters.keys()].find((name) => !KNOWN.has(name))

@@ -5,21 +5,21 @@ import type { SyncTarget } from '../credentials/sync.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 import type { CloudEvent } from './cloud-event.ts'
 
-/** What something that happened may be about. Nothing is believed of it: the object is read again. */
+/** An object that may have changed. A hint is not trusted: the object is always read again. */
 export type Hint =
   | { readonly is: 'release'; readonly target: SyncTarget }
   | { readonly is: 'projection'; readonly target: { readonly namespace: string; readonly name: string } }
   | { readonly is: 'secret'; readonly target: { readonly namespace: string; readonly secret: string } }
   | { readonly is: 'tick' }
 
-/** What became of what was hinted at. */
+/** The result of following hints. */
 export interface Hinted {
-  /** Somebody else's work goes on, which covers it. */
+  /** The work is still running, possibly in another request. */
   readonly goesOn: boolean
   readonly failures: readonly Failure[]
 }
 
-/** A `v1` ObjectReference, as it came. */
+/** An unvalidated ObjectReference. */
 interface Reference {
   readonly apiVersion: string | undefined
   readonly kind: string | undefined
@@ -27,21 +27,18 @@ interface Reference {
   readonly name: string | undefined
 }
 
-/** Of an ApiServerSource in either mode (`knative.dev/eventing/pkg/apis/sources/v1/apiserver_types.go`). */
+/** The event types of a Knative ApiServerSource, in either mode. */
 const API_SERVER_EVENT = /^dev\.knative\.apiserver\.(ref|resource)\.(add|update|delete)$/
-/** Of a PingSource (`knative.dev/eventing/pkg/apis/sources/v1/ping_types.go`). */
+/** The event type of a Knative PingSource. */
 const PING_EVENT = 'dev.knative.sources.ping'
 const RELEASE_GROUP = 'helm.toolkit.fluxcd.io/'
 const PROJECTION_GROUP = 'internal.cozystack.io/'
-/**
- * Secrets that no engine leaves its CA in, of which there are many: those that a mint writes, and what Helm keeps
- * (`helm.sh/helm/pkg/storage/driver/secrets.go`).
- */
+/** Account Secrets and Helm's release Secrets change often and never hold a CA. */
 const NO_SOURCE = /\.account$|^sh\.helm\.release\.v1\./
 
 /**
- * Undefined for an event of another type, or about another kind. What CAs come from counts where some are published
- * (`anchors`), Secrets in mode Reference only. Fails with `request_malformed` for a name that is none.
+ * Undefined for an irrelevant type or kind. Secrets and TenantProjections count only with `anchors`. Fails with
+ * `request_malformed` for an invalid name.
  */
 export function hintIn(event: CloudEvent, { anchors = false } = {}): Result<Hint | undefined> {
   if (event.type === PING_EVENT) return ok({ is: 'tick' })
@@ -49,11 +46,11 @@ export function hintIn(event: CloudEvent, { anchors = false } = {}): Result<Hint
   if (mode === undefined) return ok(undefined)
   const reference = referenceIn(event)
   if (!anchors || reference.kind === 'HelmRelease') return hintAt(reference)
-  // In mode Resource the data of a Secret travels with the event: whoever sends it so is not to be relied on.
+  // Resource mode puts a Secret's data into the event, so it is deliberately unsupported.
   return reference.kind === 'Secret' && mode !== 'ref' ? ok(undefined) : anchorHintAt(reference)
 }
 
-/** The same of an object that something says to be about. Without an apiVersion its kind is enough. */
+/** The hint for a reference to a HelmRelease. The apiVersion is optional. */
 export function hintAt({ apiVersion, kind, namespace = '', name = '' }: Reference): Result<Hint | undefined> {
   const isRelease = kind === 'HelmRelease' && (apiVersion ?? RELEASE_GROUP).startsWith(RELEASE_GROUP)
   if (!isRelease) return ok(undefined)
@@ -74,7 +71,7 @@ function anchorHintAt({ apiVersion, kind, namespace = '', name = '' }: Reference
 }
 
 const malformed = (kind: string): Result<never> =>
-  fail({ reason: 'request_malformed', message: `namespace and name of the ${kind} are no DNS names` })
+  fail({ reason: 'request_malformed', message: `namespace and name of the ${kind} must be DNS names` })
 
 export const referenceAt = (value: unknown): Reference => ({
   apiVersion: textAt(value, 'apiVersion'),
@@ -83,10 +80,7 @@ export const referenceAt = (value: unknown): Reference => ({
   name: textAt(value, 'name'),
 })
 
-/**
- * From the extension attributes that the source sets; older ones set none, and have it in the data: a reference, or the
- * object itself, of which no more than this is looked at.
- */
+/** Prefers the extension attributes. Older sources set none, and send a reference or the whole object as data. */
 function referenceIn(event: CloudEvent): Reference {
   const { attribute } = event
   if (attribute('kind') !== undefined && attribute('name') !== undefined) {

@@ -5,7 +5,7 @@ import { json, refuse } from './answer.ts'
 import type { Env } from './context.ts'
 import { choose } from './media-type.ts'
 
-/** What anybody may read: it holds nothing of a cluster. */
+/** A document that needs no authentication, because it holds no cluster data. */
 export interface PublicDocument {
   readonly body: unknown
   /** SHA-256 of the body, in hex. */
@@ -15,7 +15,7 @@ export interface PublicDocument {
 /** Builds a document when it is first asked for, and keeps it. */
 export function lazily(build: () => unknown): () => Promise<PublicDocument> {
   let kept: PublicDocument | undefined
-  // The document is kept, not the promise of it: in workerd a promise belongs to the request that made it.
+  // Cache the document and not the promise: in workerd a promise belongs to the request that created it.
   return async () => {
     kept ??= await documentOf(await build())
     return kept
@@ -27,10 +27,7 @@ async function documentOf(body: unknown): Promise<PublicDocument> {
   return { body, hash: toHex(digest) }
 }
 
-/**
- * Answers a document, or 304 to who has it already (RFC 9110, section 13.1.2). It may be kept, but has to be asked for
- * again unless `headers` say otherwise: another version of this function describes itself differently.
- */
+/** Sends the document, or 304 if the client has it. By default caches must revalidate, because an upgrade changes it. */
 export function answerDocument(
   c: Context<Env>,
   { body, hash }: PublicDocument,

@@ -30,17 +30,17 @@ export interface Services {
     access: Access,
     options?: AuthorizeOptions,
   ) => Promise<Result<undefined>>
-  /** From the first look at an undeclared account to the second, in milliseconds. */
+  /** How long an undeclared account keeps its Secret, in milliseconds. */
   readonly graceMs: number
-  /** The username of this function itself, as records name it. */
+  /** The function's own username, for a credential's history. */
   readonly self: () => Promise<Result<string>>
   /** Brings all releases in step. */
   readonly sweep: (services: SyncServices, options: SweepOptions) => Promise<Result<unknown>>
-  /** Ways to declare that a CA be published; undefined when none is. */
+  /** The enabled ways to declare a CA. Undefined if trust anchors are off. */
   readonly anchors: Legs | undefined
   /** Undefined when nobody may send events or ticks. */
   readonly eventSender: AuthenticateSender | undefined
-  /** Of Flux's notification-controller; none when it may not call. */
+  /** The keys that Flux may sign notifications with. Empty if the hook is off. */
   readonly fluxKeys: readonly string[]
   /** What the runtime still waits for; undefined when it is ready. */
   readonly waitsFor: () => string | undefined

@@ -22,7 +22,7 @@ export type Row<R extends Failure['reason']> = (
   group: string,
 ) => StatusAnswer
 
-/** The Credential that a failure is about, as `details` names it: by the plural of its resource. */
+/** Names a Credential in `details`. By Kubernetes convention, `kind` holds the plural resource. */
 export const about = (name: string, group: string, causes?: readonly Cause[]): { details: Details } => ({
   details: { name, group, kind: 'credentials', ...(causes === undefined ? {} : { causes }) },
 })

@@ -1,7 +1,7 @@
 import type { KubeFailure } from '../core/failure.ts'
 import { conflict, internal, type Row, type StatusAnswer, unavailable } from './status-answer.ts'
 
-/** The API server's own failures, as they read before anything was written. */
+/** Failures of the API server before anything was written. */
 export const kubeRows: { readonly [R in KubeFailure['reason']]: Row<R> } = {
   kube_conflict: () => internal('the Kubernetes API answered a conflict to a read'),
   kube_exists: () => internal('the Kubernetes API answered AlreadyExists to a read'),
@@ -43,7 +43,7 @@ export const kubeRows: { readonly [R in KubeFailure['reason']]: Row<R> } = {
     code === 502 || code === 503
       ? unavailable(`the Kubernetes API is not available (code ${code}): could not ${call}`)
       : internal(
-          `the Kubernetes API ${code < 400 ? 'answered what was not asked for' : `failed (code ${code})`}: could not ${call}`,
+          `the Kubernetes API ${code < 400 ? 'sent an unexpected response' : `failed (code ${code})`}: could not ${call}`,
         ),
   kube_unreachable: ({ call, why }) =>
     unavailable(`the Kubernetes API cannot be reached (${why}): could not ${call}`),
@@ -54,7 +54,7 @@ export const kubeRows: { readonly [R in KubeFailure['reason']]: Row<R> } = {
   }),
 }
 
-/** A refused write stored nothing. Never with `Retry-After`: clients follow it by themselves, and that is a mint. */
+/** A refused write stored nothing. It has no `Retry-After`, which would make clients mint again automatically. */
 export function refusedWrite(cause: KubeFailure, name: string, group: string): StatusAnswer {
   switch (cause.reason) {
     case 'kube_conflict':
@@ -87,14 +87,14 @@ export function refusedWrite(cause: KubeFailure, name: string, group: string): S
   }
 }
 
-/** Why a sync, which is idempotent, did not get to its end. */
+/** Why a sync did not finish. */
 export const refusedSync = (cause: KubeFailure): string =>
   refusedStep(cause, {
     immutable: 'one of its account Secrets is immutable',
     overtaken: 'its account Secrets were changed at the same time: sync again',
   })
 
-/** Why a CA was not published, which is idempotent too. */
+/** Why a CA was not published. */
 export const refusedAnchor = (cause: KubeFailure): string =>
   refusedStep(cause, {
     immutable: 'the Secret that it is published in is immutable',

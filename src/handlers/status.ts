@@ -53,7 +53,7 @@ const requestRows = {
   caller_gone: () => ({
     code: 504,
     reason: 'Timeout',
-    message: 'the caller has gone, or the time was over: nothing was written',
+    message: 'the caller has gone, or the request timed out: nothing was written',
   }),
 } satisfies Partial<{ readonly [R in Failure['reason']]: Row<R> }>
 
@@ -79,7 +79,7 @@ const callerRows = {
   impersonation_unknown: ({ header }) => ({
     code: 403,
     reason: 'Forbidden',
-    message: `forbidden: the header ${JSON.stringify(header)} is none of Impersonate-User, Impersonate-Uid, Impersonate-Group and Impersonate-Extra-KEY`,
+    message: `forbidden: the header ${JSON.stringify(header)} is not one of Impersonate-User, Impersonate-Uid, Impersonate-Group and Impersonate-Extra-KEY`,
   }),
 } satisfies Partial<{ readonly [R in Failure['reason']]: Row<R> }>
 
@@ -116,12 +116,12 @@ const credentialRows = {
   secret_terminating: ({ name, secret }, group) =>
     conflict(`Secret "${secret}" is being deleted: try again when it is gone`, name, group),
   secret_immutable: ({ name, secret }, group) =>
-    conflict(`Secret "${secret}" is immutable: delete it, and a mint creates it anew`, name, group),
+    conflict(`Secret "${secret}" is immutable: delete it, and a mint creates a new one`, name, group),
   definition_wrong: ({ definition, field, problem }) =>
     internal(`ApplicationDefinition "${definition}" is wrong: ${field}: ${problem}`),
   definitions_ambiguous: ({ kind, definitions }) =>
     internal(
-      `several ApplicationDefinitions define the kind ${kind}: ${definitions.join(', ')}; one of them has to go`,
+      `several ApplicationDefinitions define the kind ${kind}: ${definitions.join(', ')}; delete all but one`,
     ),
   value_not_canonical: ({ format }) =>
     internal(
@@ -164,10 +164,10 @@ const releaseRows = {
   sync_refused: ({ release, cause }, group) => ({
     code: 409,
     reason: 'Conflict',
-    message: `HelmRelease "${release}" was not synced, or in part: ${refusedSync(cause)}`,
+    message: `HelmRelease "${release}" was not fully synced: ${refusedSync(cause)}`,
     details: { name: release, group, kind: 'helmreleases' },
   }),
-  // The kind is in a group of its platform's, whatever ours is.
+  // TenantProjections belong to the platform's API group, whichever group is served here.
   projection_not_found: ({ name }) => ({
     code: 404,
     reason: 'NotFound',

@@ -6,21 +6,18 @@ import type { Services } from './services.ts'
 import { type SyncParts, sweepAnchorsWith, syncServicesWith } from './sync-services.ts'
 
 interface Options {
-  /** Is given the work that nobody waits for: Events. */
+  /** Receives the work of sending Events. */
   readonly later: Later
   readonly signal?: AbortSignal
 }
 
 export interface Swept {
   readonly sweep: SweepReport
-  /** Of CAs. Undefined where none are published. */
+  /** Undefined if trust anchors are off. */
   readonly anchors: AnchorSweepReport | undefined
 }
 
-/**
- * One sweep that nobody asked for over HTTP, under the function's own name: a CronJob's, or a cron trigger's. Of account
- * Secrets and of CAs, each whether the other fails or not. Fails as the first of them that did.
- */
+/** Sweeps account Secrets and CAs for a CronJob or cron trigger. Both run even if one fails. Returns the first failure. */
 export async function sweepOnce(
   services: SyncParts & Pick<Services, 'self' | 'anchors'>,
   { later, ...options }: Options,

@@ -6,10 +6,9 @@ import type { AnchorServices } from '../trust-anchor/services.ts'
 import type { AnchorSweepReport } from '../trust-anchor/sweep.ts'
 import type { Services } from './services.ts'
 
-/** All of it but for where Events go. */
 export type SyncParts = Omit<SyncServices, 'emit'>
 
-/** The same where there is no request: `later` is given the work that nobody waits for. */
+/** What a sync needs. `later` receives the work of sending Events. */
 export const syncServicesWith = (services: SyncParts, later: Later): SyncServices => ({
   kube: services.kube,
   definitions: services.definitions,
@@ -20,7 +19,7 @@ export const syncServicesWith = (services: SyncParts, later: Later): SyncService
 
 type Parts = Pick<SyncParts, 'kube' | 'deps'>
 
-/** Events never hold up or fail the answer: they are sent when it has gone. */
+/** Sends Events after the response, so that they never delay or fail it. */
 export const deferredEmitter =
   (services: Parts, later: Later) =>
   (event: KubeEvent): void => {
@@ -28,12 +27,12 @@ export const deferredEmitter =
     later(() => send(services, event, at))
   }
 
-/** The same while something long goes on: they are sent as they come, and not all at once when it is over. */
+/** Sends Events as they occur, so that a long sweep does not send them all at its end. */
 const immediateEmitter =
   (services: Parts, later: Later) =>
   (event: KubeEvent): void => {
     const sent = send(services, event, services.deps.now())
-    // Handled by `later`, which may look at it late.
+    // Avoids an unhandled rejection until `later` takes over.
     sent.catch(() => undefined)
     later(() => sent)
   }
@@ -45,14 +44,14 @@ async function send({ kube, deps }: Parts, event: KubeEvent, at: number): Promis
 
 type AnchorParts = Pick<SyncParts, 'kube' | 'definitions' | 'deps'> & Pick<Services, 'anchors'>
 
-/** What CAs are published with; undefined where none are. `later` is given the work that nobody waits for. */
+/** What publishing a CA needs. Undefined if trust anchors are off. */
 export function anchorServicesWith(services: AnchorParts, later: Later): AnchorServices | undefined {
   const { kube, definitions, deps, anchors: legs } = services
   if (legs === undefined) return undefined
   return { kube, definitions, deps, emit: immediateEmitter(services, later), legs }
 }
 
-/** Looks at every declaration of a CA. Undefined where none are published. Fails as `sweepAnchors` does. */
+/** Reconciles every declared CA. Returns undefined if trust anchors are off. */
 export async function sweepAnchorsWith(
   services: AnchorParts,
   later: Later,
@@ -60,7 +59,7 @@ export async function sweepAnchorsWith(
 ): Promise<Result<AnchorSweepReport | undefined>> {
   const anchors = anchorServicesWith(services, later)
   if (anchors === undefined) return ok(undefined)
-  // Certificates are parsed by code that a mint never needs.
+  // Loaded on demand, because a mint never parses certificates.
   const { sweepAnchors } = await import('../trust-anchor/sweep.ts')
   return sweepAnchors(anchors, options)
 }

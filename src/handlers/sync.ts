@@ -28,14 +28,14 @@ interface Done {
   readonly fields: Readonly<Record<string, unknown>>
 }
 
-/** A subresource `sync` of one resource. */
+/** The `sync` subresource of one resource. */
 interface SyncCall<P> {
   readonly resource: string
-  /** In the singular, for a person. */
+  /** For messages. */
   readonly kind: string
-  /** What the path and the log call its name. */
+  /** The route parameter that holds the object's name. */
   readonly param: string
-  /** Reads beside the access review. Nothing that was read counts before that has allowed the request. */
+  /** Runs beside the access review. Its result is used only if the review allows the request. */
   readonly prepare: (named: Named, options: { readonly signal: AbortSignal }) => Promise<Result<P>>
   readonly perform: (c: Context<Env>, named: Named, prepared: P) => Promise<Result<Done>>
 }
@@ -50,7 +50,7 @@ const syncHandler =
     if (!isDnsSubdomain(name)) {
       return refuse(c, {
         reason: 'request_malformed',
-        message: `the ${kind} in the path is no DNS-1123 subdomain`,
+        message: `the ${kind} in the path is not a DNS-1123 subdomain`,
       })
     }
     const target = { namespace: namespace.value, name }
@@ -67,7 +67,7 @@ const syncHandler =
     return json(successOf({ name, group: services.group, kind: resource }, done.value))
   }
 
-/** There is nothing to say in a body; some clients send `{}` all the same. */
+/** A sync takes no options, but some clients send `{}`. */
 async function readRequest(c: Context<Env>): Promise<Result<undefined>> {
   const query = parseQuery(queryOf(c))
   if (!query.ok) return query
@@ -89,10 +89,10 @@ const successOf = (details: object, { message, causes }: Done) => ({
   code: 200,
 })
 
-/** What whoever changes the application itself needs. */
+/** The permission to update the application. */
 interface Needed {
   readonly access: Access
-  /** Of application. */
+  /** The kind of application. */
   readonly kind: string
 }
 
@@ -104,7 +104,7 @@ export const syncRelease = (services: Services) =>
     param: 'release',
     prepare: (release, options) => updateAccess(services, release, options),
     perform: async (c, release, { access, kind }) => {
-      // Nobody else has asked that one.
+      // kube-apiserver has not checked this permission.
       const mayUpdate = await services.authorize(c.get('caller'), access, { signal: c.get('signal') })
       if (!mayUpdate.ok) return mayUpdate
       c.set('kind', kind)
@@ -113,7 +113,7 @@ export const syncRelease = (services: Services) =>
     },
   })
 
-/** Nobody else than who may change the application itself is to have an effect on its accounts. */
+/** Only a caller who may update the application may sync its accounts. */
 async function updateAccess(
   { kube, definitions }: Services,
   { namespace, name }: Named,
@@ -127,7 +127,7 @@ async function updateAccess(
   if (!release.ok || release.value === undefined) return fail({ reason: 'release_not_found', release: name })
   const application = applicationOf(release.value)
   if (application === undefined) {
-    return fail({ reason: 'release_not_found', release: name, why: 'it is no application' })
+    return fail({ reason: 'release_not_found', release: name, why: 'it is not an application' })
   }
   if (!known.ok) return known
   const { kind } = application
@@ -169,7 +169,7 @@ async function syncNow(
   return fail({ reason: 'release_not_found', release, ...why })
 }
 
-/** What stands in the way is in the cluster and no mistake of the platform. */
+/** Failures caused by the state of the cluster, and not by misconfiguration. */
 const CONFLICTS: ReadonlySet<Failure['reason']> = new Set<Failure['reason']>([
   'kube_conflict',
   'kube_quota_exceeded',
@@ -186,7 +186,7 @@ const countsOf = ({ created, adopted, marked, deleted, warnings }: SyncReport) =
   warnings,
 })
 
-/** The counts as causes, each with a reason of its own, and in words. */
+/** Reports the counts both as causes and in the message. */
 function doneOf(report: SyncReport): Done {
   const fields = countsOf(report)
   const counts = Object.entries(fields)
@@ -203,15 +203,15 @@ const causeOf = ([what, count]: readonly [string, number]) => ({
 })
 
 /**
- * `POST …/tenantprojections/{name}/sync`: publishes what it declares, now. Why it is not published is an answer like any
- * other: `200`, and the reason that the TenantProjection has in its condition Ready.
+ * `POST …/tenantprojections/{name}/sync`. A CA that cannot be published is still a 200, with the reason from the Ready
+ * condition.
  */
 export const syncProjection = (services: Services) =>
   syncHandler<undefined>(services, {
     resource: 'tenantprojections',
     kind: 'TenantProjection',
     param: 'projection',
-    // It belongs to the platform alone: whoever may call this may know that there is none.
+    // Only the platform may call this, so no second permission is needed.
     prepare: async () => ok(undefined),
     perform: (c, projection) => publishNow(services, c, projection),
   })

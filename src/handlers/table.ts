@@ -82,7 +82,7 @@ const STEPS: readonly {
   { under: Number.POSITIVE_INFINITY, large: [YEAR, 'y'] },
 ]
 
-/** Of whole seconds, cut towards zero: `93` is `93s`, `4000` is `66m`, `300000` is `3d11h`. */
+/** Formats whole seconds, rounding down: `93` is `93s`, `4000` is `66m`, `300000` is `3d11h`. */
 export function humanDuration(seconds: number): string {
   if (seconds < -1) return '<invalid>'
   const age = Math.max(seconds, 0)

@@ -170,7 +170,7 @@ describe('an AdmissionReview', () => {
   })
 })
 
-describe('what is no AdmissionReview', () => {
+describe('what is not an AdmissionReview', () => {
   const review = () => wireOf(updateOf(newRelease('Postgres', 'orders', {}), { values: { users: {} } }))
   const withRequest = (change: object) => ({
     ...review(),

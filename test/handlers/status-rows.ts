@@ -263,13 +263,13 @@ export const table: { readonly [R in Exclude<Failure['reason'], KubeFailure['rea
     says: /immutable: delete it/,
   },
   release_not_found: {
-    failure: { reason: 'release_not_found', release: 'postgres-orders', why: 'it is no application' },
+    failure: { reason: 'release_not_found', release: 'postgres-orders', why: 'it is not an application' },
     answer: {
       code: 404,
       reason: 'NotFound',
       details: { name: 'postgres-orders', group: GROUP, kind: 'helmreleases' },
     },
-    says: /^helmreleases\.core\.cozystack\.io "postgres-orders" not found: it is no application$/,
+    says: /^helmreleases\.core\.cozystack\.io "postgres-orders" not found: it is not an application$/,
   },
   sync_refused: {
     failure: {
@@ -282,7 +282,7 @@ export const table: { readonly [R in Exclude<Failure['reason'], KubeFailure['rea
       reason: 'Conflict',
       details: { name: 'postgres-orders', group: GROUP, kind: 'helmreleases' },
     },
-    says: /"postgres-orders" was not synced, or in part: resource quota "few"/,
+    says: /"postgres-orders" was not fully synced: resource quota "few"/,
   },
   projection_not_found: {
     failure: { reason: 'projection_not_found', name: 'postgres-orders-ca' },

@@ -196,7 +196,7 @@ test.each<[what: string, script: Partial<Kube>, says: string]>([
   [
     'no application',
     { getHelmRelease: async () => ok({ ...release, metadata: { ...release.metadata, labels: {} } }) },
-    'it is no application',
+    'it is not an application',
   ],
   [
     'of a kind that is not served',

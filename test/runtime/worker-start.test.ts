@@ -29,7 +29,7 @@ test('a KUBE_TOKEN that no header can hold is a mistake in the settings, and is 
     {
       level: 'error',
       event: 'misconfigured',
-      message: 'bad configuration:\n  KUBE_TOKEN: is none that a header can hold',
+      message: 'bad configuration:\n  KUBE_TOKEN: contains characters that an HTTP header cannot carry',
     },
   ])
   expect(asked).not.toHaveBeenCalled()
