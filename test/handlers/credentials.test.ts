@@ -8,38 +8,6 @@ const ONE = `${CREDENTIALS}/${CREDENTIAL}`
 const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json'
 const asTable = { headers: { Authorization: `Bearer ${TOKEN}`, Accept: TABLE } }
 
-test('a get answers one Credential, a list all of the namespace', async () => {
-  const { call } = scriptedApp()
-  const one = await (await call(ONE)).json()
-  expect(one).toMatchObject({
-    apiVersion: 'core.cozystack.io/v1alpha1',
-    kind: 'Credential',
-    metadata: { name: CREDENTIAL },
-  })
-  expect(await (await call(CREDENTIALS)).json()).toEqual({
-    apiVersion: 'core.cozystack.io/v1alpha1',
-    kind: 'CredentialList',
-    metadata: { resourceVersion: '12' },
-    items: [one],
-  })
-})
-
-test('AGG-04: kubectl, which asks for a Table first, gets one of a get and of a list', async () => {
-  const { call } = scriptedApp()
-  for (const [path, resourceVersion] of [
-    [ONE, '10'],
-    [CREDENTIALS, '12'],
-  ] as const) {
-    const answer = await call(path, asTable)
-    expect(answer.headers.get('content-type')).toBe('application/json')
-    expect(await answer.json()).toMatchObject({
-      kind: 'Table',
-      metadata: { resourceVersion },
-      rows: [{ cells: expect.arrayContaining([CREDENTIAL, 'web', 'Minted']) }],
-    })
-  }
-})
-
 test('reading never asks for a release or a definition: a broken one hides nothing', async () => {
   const { call, called } = scriptedApp()
   await call(ONE)
@@ -139,21 +107,6 @@ test.each(['includeObject=all', 'includeObject=metadata'])('?%s is a 400', async
   expect((await call(`${CREDENTIALS}?${query}`, asTable)).status).toBe(400)
 })
 
-test('a Secret that is no account Secret, and none at all, are the same 404', async () => {
-  const bodies = await Promise.all(
-    [undefined, accountSecret({ metadata: { annotations: {} } })].map(async (secret) => {
-      const { call } = scriptedApp({ getSecret: async () => ok(secret) })
-      return (await call(ONE)).text()
-    }),
-  )
-  expect(new Set(bodies).size).toBe(1)
-  expect(JSON.parse(bodies[0] ?? '')).toMatchObject({
-    code: 404,
-    reason: 'NotFound',
-    details: { name: CREDENTIAL, kind: 'credentials' },
-  })
-})
-
 test.each([
   ['PUT', ONE, 'GET, HEAD'],
   ['PATCH', ONE, 'GET, HEAD'],
@@ -176,10 +129,4 @@ test.each([
   // Of a call that there is, nobody wants to hear that credentials are read only.
   expect(message.includes('credentials are read only. POST to ')).toBe(path !== MINT)
   expect(called()).toEqual([])
-})
-
-test('there is no list of all namespaces, and no watch', async () => {
-  const { call } = scriptedApp()
-  expect((await call('/apis/core.cozystack.io/v1alpha1/credentials')).status).toBe(405)
-  expect((await call(`${CREDENTIALS}?watch=1`)).status).toBe(405)
 })

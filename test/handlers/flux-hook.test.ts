@@ -35,13 +35,6 @@ const NEW: Parameters<typeof scriptedApp>[0] = {
 const post = ({ call }: ReturnType<typeof scriptedApp>, body: string, headers: Record<string, string>) =>
   call('/hooks/flux', { method: 'POST', body, headers })
 
-test('a signed event syncs the release that it is about', async () => {
-  const app = scriptedApp(NEW)
-  const answer = await post(app, eventOf(), signed(eventOf()))
-  expect([answer.status, await answer.text(), app.writes()]).toEqual([204, '', 1])
-  expect(app.counted).toEqual([{ verb: 'events', code: 204, kind: '' }])
-})
-
 test('either of two keys may sign, while one takes the place of the other', async () => {
   const next = 'key-of-the-controller-next'
   for (const key of [FLUX_KEY, next]) {

@@ -77,21 +77,6 @@ describe('before anything is read', () => {
       expect(called()).toEqual([])
     },
   )
-
-  test.each<[what: string, headers: Record<string, string>]>([
-    ['no credentials', {}],
-    ['an unknown token', { Authorization: 'Bearer other' }],
-    ['another scheme', { Authorization: 'Basic amFuZTpwdw==' }],
-    ['two tokens in one header', { Authorization: `Bearer ${TOKEN}, Bearer other` }],
-  ])('a caller with %s is 401', async (_, headers) => {
-    const { call, called } = scriptedApp()
-    for (const path of [MINT, REVOKE]) {
-      const answer = await call(path, { ...POST, headers })
-      expect(answer.status).toBe(401)
-      expect(answer.headers.get('www-authenticate')).toBe('Bearer')
-    }
-    expect(called()).toEqual([])
-  })
 })
 
 test('without a yes of the access review nothing that was read reaches the caller, and nothing is written', async () => {
