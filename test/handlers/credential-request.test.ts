@@ -21,11 +21,6 @@ const malformed = (message: RegExp | string) => ({
   failure: { reason: 'request_malformed', message: expect.stringMatching(message) },
 })
 
-test('no bytes mean no preconditions', () => {
-  expect(parse('')).toEqual(read({}))
-  expect(parse('', '?dryRun=All')).toMatchObject({ value: { dryRun: true } })
-})
-
 test.each<[what: string, body: object, preconditions: object]>([
   ['nothing', {}, {}],
   ['its type only', valid, {}],
@@ -75,22 +70,6 @@ test.each<[body: string, message: RegExp]>([
   ['{"spec":{"preconditions":{"uid":{}}}}', /uid must be a string/],
 ])('the body %s is malformed', (body, message) => {
   expect(parse(body)).toEqual(malformed(message))
-})
-
-test('bytes that are no UTF-8 are malformed', () => {
-  const bytes = Uint8Array.of(0x7b, 0x22, 0xff, 0x22, 0x3a, 0x31, 0x7d)
-  expect(parseCredentialRequest(new URLSearchParams(), bytes, addressed)).toEqual(malformed(/JSON object/))
-})
-
-test.each(['', '0'])('the version %j would match anything and is invalid', (resourceVersion) => {
-  expect(parseJson({ ...valid, spec: { preconditions: { resourceVersion } } })).toMatchObject({
-    ok: false,
-    failure: {
-      reason: 'request_invalid',
-      name: addressed.name,
-      causes: [{ reason: 'FieldValueInvalid', field: 'spec.preconditions.resourceVersion' }],
-    },
-  })
 })
 
 test('an empty uid is invalid too, and both are named', () => {

@@ -107,6 +107,21 @@ test.each(['includeObject=all', 'includeObject=metadata'])('?%s is a 400', async
   expect((await call(`${CREDENTIALS}?${query}`, asTable)).status).toBe(400)
 })
 
+test('a Secret that is no account Secret, and none at all, are the same 404', async () => {
+  const bodies = await Promise.all(
+    [undefined, accountSecret({ metadata: { annotations: {} } })].map(async (secret) => {
+      const { call } = scriptedApp({ getSecret: async () => ok(secret) })
+      return (await call(ONE)).text()
+    }),
+  )
+  expect(new Set(bodies).size).toBe(1)
+  expect(JSON.parse(bodies[0] ?? '')).toMatchObject({
+    code: 404,
+    reason: 'NotFound',
+    details: { name: CREDENTIAL, kind: 'credentials' },
+  })
+})
+
 test.each([
   ['PUT', ONE, 'GET, HEAD'],
   ['PATCH', ONE, 'GET, HEAD'],

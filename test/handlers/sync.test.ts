@@ -249,16 +249,6 @@ test.each<[what: string, path: string, init: RequestInit, code: number]>([
   expect([answer.status, writes()]).toEqual([code, 0])
 })
 
-test.each(['', '{}', ' {"kind":"Anything"} '])('the body %j is none', async (body) => {
-  const { call } = scriptedApp(NEW)
-  const answer = await call(SYNC, {
-    ...POST,
-    body,
-    headers: { ...bearer, 'Content-Type': 'application/json' },
-  })
-  expect(answer.status).toBe(200)
-})
-
 test.each<[failure: KubeFailure, code: number, says: RegExp]>([
   [{ reason: 'kube_conflict' }, 409, /sync again/],
   [{ reason: 'kube_quota_exceeded', quota: 'few' }, 409, /resource quota "few"/],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { checkTarget, parseNamespace, parseTarget } from '../../src/handlers/params.ts'
+import { checkTarget } from '../../src/handlers/params.ts'
 
 const BASE = '/apis/core.cozystack.io/v1alpha1/namespaces/a/credentials'
 
@@ -48,4 +48,10 @@ test.each([
   ['nothing but a query', '?a=b'],
 ])('a target with %s is refused and not interpreted', (_, target) => {
   expect(checkTarget(target)).toMatchObject({ ok: false, failure: { reason: 'request_malformed' } })
+})
+
+test('a target of 100,000 segments costs little', () => {
+  const startedAt = performance.now()
+  expect(checkTarget(`${'/a'.repeat(100_000)}%`)).toMatchObject({ ok: false })
+  expect(performance.now() - startedAt).toBeLessThan(500)
 })
