@@ -72,7 +72,7 @@ export const optionsOf = (name: BundleName): BuildOptions => ({
  * Keeps all startup code in one chunk. esbuild makes a chunk for each set of dynamic imports that share code. This
  * plug-in makes every dynamic import also import the entry, so they all share the same code.
  */
-export function lazyBeside(entry: string): Plugin {
+function lazyBeside(entry: string): Plugin {
   const namespace = 'lazy'
   return {
     name: namespace,
