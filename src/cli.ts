@@ -1,7 +1,5 @@
 #!/usr/bin/env node
 import './node-required.ts'
-import { readFile } from 'node:fs/promises'
-import { parse } from 'yaml'
 import { runAdopt } from './cli/adopt.ts'
 import { reach, servicesFor } from './cli/cluster.ts'
 import type { ClusterOptions } from './cli/cluster-options.ts'
@@ -19,8 +17,10 @@ import { type Config, readConfig } from './config.ts'
 import { readWebhookHosts } from './config-webhooks.ts'
 import { own, parseJson, textAt } from './core/json.ts'
 import { decodeData } from './core/text.ts'
+import { readText } from './k8s/node-files.ts'
 import { createHttpsClient } from './k8s/node-https.ts'
 import { openKubeconfig } from './k8s/node-kubeconfig.ts'
+import { parseSettings } from './k8s/node-yaml.ts'
 import { sendOver } from './k8s/send.ts'
 import { VERSION } from './version.ts'
 
@@ -101,8 +101,8 @@ async function demo(): Promise<boolean> {
 
 const readSettings = (): Promise<Config> =>
   readConfig(process.env, {
-    readText: (path) => readFile(path, 'utf8'),
-    parseYaml: async (text) => parse(text),
+    readText,
+    parseYaml: async (text) => parseSettings(text),
   })
 
 /** As the function that is deployed, with its settings. */

@@ -1,7 +1,7 @@
-import { readFile } from 'node:fs/promises'
 import type { Config } from '../config.ts'
 import { isBearerToken } from '../core/bearer.ts'
 import type { ExecWay } from '../k8s/node-exec.ts'
+import { readText } from '../k8s/node-files.ts'
 import { openKubeconfig } from '../k8s/node-kubeconfig.ts'
 import type { ClusterOptions } from './cluster-options.ts'
 
@@ -14,12 +14,12 @@ export async function reachForExec(config: Settings, cluster: ClusterOptions | u
   return {
     server,
     credentials: async () => {
-      const token = (await readFile(kubeTokenFile, 'utf8')).trim()
+      const token = (await readText(kubeTokenFile)).trim()
       // Never in its words: a header that is wrong would be quoted.
       if (!isBearerToken(token)) {
         throw Object.assign(new Error('the token file holds no token'), { code: 'NO_CREDENTIALS' })
       }
-      const tls = server.startsWith('https:') ? { ca: await readFile(kubeCaFile, 'utf8') } : {}
+      const tls = server.startsWith('https:') ? { ca: await readText(kubeCaFile) } : {}
       return { headers: { authorization: [`Bearer ${token}`] }, tls }
     },
   }

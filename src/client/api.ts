@@ -9,7 +9,8 @@ export interface Credential {
     readonly resourceVersion: string
   }
   readonly spec: {
-    readonly application: { readonly apiGroup: string; readonly kind: string; readonly name: string }
+    /** Absent if the account belongs to no application, as when a Secret declares it. */
+    readonly application?: { readonly apiGroup: string; readonly kind: string; readonly name: string }
     readonly user: string
   }
   readonly status: {

@@ -38,7 +38,7 @@ export type Answer<T> =
 
 export interface Address {
   readonly namespace: string
-  /** `<release>.<account>`. */
+  /** The Credential's name: a DNS subdomain. For an application's account, `<release>.<account>`. */
   readonly name: string
 }
 

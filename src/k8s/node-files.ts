@@ -1,8 +1,15 @@
 import { readFileSync } from 'node:fs'
 
+/** Decodes a file by its byte order mark, as kubectl does. Windows PowerShell 5.1 writes UTF-16 for `>`. */
+export function decodeFile(bytes: Uint8Array): string {
+  const [first, second] = bytes
+  if (first === 0xff && second === 0xfe) return new TextDecoder('utf-16le').decode(bytes)
+  if (first === 0xfe && second === 0xff) return new TextDecoder('utf-16be').decode(bytes)
+  return new TextDecoder().decode(bytes)
+}
+
 /**
- * A mounted file as UTF-8. At once: what the kubelet mounts is small and in memory, and another thread, or `node:fs/promises`, would
- * cost a start more than the read (docs/adr/0005-cold-start.md). A mount that hangs stops the process, which the kubelet notices.
- * Rejects as `readFileSync` throws, with a `code`.
+ * Reads a small text file. The read is synchronous because starting the thread pool would cost a cold start more than the
+ * read itself. Rejects with the error of `readFileSync`, which has a `code`.
  */
-export const readText = async (path: string): Promise<string> => readFileSync(path, 'utf8')
+export const readText = async (path: string): Promise<string> => decodeFile(readFileSync(path))

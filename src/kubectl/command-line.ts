@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
 import { isName } from '../client/address.ts'
-import { type Flag, flagsOf, type Verb } from './flags.ts'
+import { type Flag, flagsOf, KUBECTL_FLAGS, type Verb } from './flags.ts'
 import { parseTemplate, type Template } from './template.ts'
 
 export type Command =
@@ -11,7 +11,6 @@ export type Command =
 /** One call, as it was asked for. */
 export interface Issue {
   readonly is: 'issue'
-  /** `<release>.<account>`. */
   readonly name: string
   readonly target: Target
   readonly output: Output
@@ -21,17 +20,11 @@ export interface Issue {
   readonly timeoutMs: number | undefined
 }
 
-/** Where, and as whom. What is undefined comes from the kubeconfig. */
 export interface Target {
-  readonly kubeconfig: string | undefined
-  readonly context: string | undefined
-  readonly cluster: string | undefined
-  readonly user: string | undefined
   readonly namespace: string | undefined
   readonly group: string | undefined
-  readonly impersonate:
-    | { readonly user: string; readonly groups: readonly string[]; readonly uid?: string }
-    | undefined
+  /** The flags that are passed on to kubectl. */
+  readonly flags: readonly string[]
 }
 
 export type Output =
@@ -132,21 +125,11 @@ const entry = <K extends string>(key: K, value: string | undefined) =>
 /** Also as `kubectl get credentials -o name` prints it. */
 const nameIn = (given: string): string => given.replace(/^credentials?(\.[a-z0-9.-]+)?\//, '')
 
-function targetIn(values: Values): Target {
-  const user = last(values, 'as')
-  return {
-    kubeconfig: last(values, 'kubeconfig'),
-    context: last(values, 'context'),
-    cluster: last(values, 'cluster'),
-    user: last(values, 'user'),
-    namespace: last(values, 'namespace'),
-    group: last(values, 'group'),
-    impersonate:
-      user === undefined
-        ? undefined
-        : { user, groups: values.get('as-group') ?? [], ...entry('uid', last(values, 'as-uid')) },
-  }
-}
+const targetIn = (values: Values): Target => ({
+  namespace: last(values, 'namespace'),
+  group: last(values, 'group'),
+  flags: KUBECTL_FLAGS.flatMap(({ name }) => (values.get(name) ?? []).map((value) => `--${name}=${value}`)),
+})
 
 function outputIn(values: Values): Output {
   const as = last(values, 'output')
@@ -191,10 +174,11 @@ const mistakes = (verb: Verb, { values, positionals }: Given): readonly (string 
 ]
 
 function wrongName([name, ...more]: readonly string[]): string | undefined {
-  if (name === undefined) return 'a credential is missing: RELEASE.ACCOUNT, postgres-orders.web for example'
+  if (name === undefined) return 'a credential is missing: give its name, such as postgres-orders.web'
   if (more.length > 0) return `one credential at a time: ${JSON.stringify(more[0])} is one too many`
-  const isCredential = isName(nameIn(name)) && nameIn(name).includes('.')
-  return isCredential ? undefined : `${JSON.stringify(name)} is no RELEASE.ACCOUNT in lower case`
+  return isName(nameIn(name))
+    ? undefined
+    : `${JSON.stringify(name)} is not a valid name: use lower-case letters, digits, "-" and "."`
 }
 
 const wrongValue = ({ name, values }: Flag, given: string | undefined): string | undefined =>
@@ -231,7 +215,7 @@ function wrongOutput(values: Values): string | undefined {
 
 /** Nothing that ends a header's line (RFC 9110, section 5.5). Without `--as` client-go refuses the other two as well. */
 function wrongImpersonation(values: Values): string | undefined {
-  const flags = ['as', 'as-group', 'as-uid']
+  const flags = ['as', 'as-group', 'as-uid', 'as-user-extra']
   const broken = flags.find((name) => values.get(name)?.some((text) => /\p{Cc}/u.test(text)))
   if (broken !== undefined) return `--${broken} has a control character`
   const lonely = flags.find((name) => values.has(name) && !values.has('as'))

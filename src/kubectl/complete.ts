@@ -1,10 +1,10 @@
 import { isName } from '../client/address.ts'
-import { type Answer, type Credential, createClient } from '../client/client.ts'
+import { type Credential, createClient } from '../client/client.ts'
 import { whenAborted } from '../core/time-limit.ts'
 import { visible } from '../core/visible.ts'
-import type { openKubeconfig } from '../k8s/node-kubeconfig.ts'
 import { countNames, type Target, targetSoFar } from './command-line.ts'
 import { DEFAULT_GROUP, type Flag, flagsOf, type Verb } from './flags.ts'
+import { BASE_URL, type Kubectl } from './kubectl.ts'
 
 /** cobra's ShellCompDirective (github.com/spf13/cobra/completions.go): a bit each. */
 const DEFAULT = 0
@@ -12,7 +12,7 @@ const NO_FILES = 4
 
 export interface Completing {
   readonly env: Readonly<Record<string, string | undefined>>
-  readonly open: typeof openKubeconfig
+  readonly open: (flags: readonly string[]) => Promise<Kubectl>
   /** Ends the search for names. */
   readonly signal: AbortSignal
 }
@@ -94,24 +94,20 @@ async function credentials(target: Target, around: Completing): Promise<readonly
 }
 
 async function collect(
-  { kubeconfig: path, namespace, group, ...target }: Target,
+  { namespace, group, flags }: Target,
   { env, open, signal }: Completing,
   into: Candidate[],
 ): Promise<void> {
-  const access = await open({ ...target, path })
+  const access = await open(flags)
   const client = createClient({
-    baseUrl: new URL(access.server).origin,
+    baseUrl: BASE_URL,
     fetch: access.fetch,
     group: group ?? (env.MINTONCE_API_GROUP || DEFAULT_GROUP),
   })
-  let page: Answer<{
-    readonly metadata: { readonly continue?: string }
-    readonly items: readonly Credential[]
-  }>
   let next = ''
   do {
     const place = next === '' ? {} : { continue: next }
-    page = await client.list(namespace ?? access.namespace, { limit: PAGE, signal, ...place })
+    const page = await client.list(namespace ?? access.namespace, { limit: PAGE, signal, ...place })
     if (!page.ok) return
     into.push(...page.value.items.map(candidateOf).filter(([name]) => isName(name)))
     next = page.value.metadata.continue ?? ''
@@ -120,5 +116,5 @@ async function collect(
 
 const candidateOf = ({ metadata, spec, status }: Credential): Candidate => [
   metadata.name,
-  `${spec.application.kind} ${spec.application.name}, ${status.password.origin}`,
+  `${spec.application ? `${spec.application.kind} ${spec.application.name}` : `user ${spec.user}`}, ${status.password.origin}`,
 ]

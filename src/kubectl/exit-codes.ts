@@ -1,6 +1,5 @@
 import { mayBeStored } from '../client/advice.ts'
 import type { ClientFailure, Silence } from '../client/client.ts'
-import { isUntrusted } from '../core/error-code.ts'
 import { visible } from '../core/visible.ts'
 import type { Verb } from './flags.ts'
 
@@ -38,6 +37,16 @@ export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
   ],
 ]
 
+/** kubectl received no response. The message is ready to print. */
+export class KubectlError extends Error {
+  readonly exitCode: ExitCode
+
+  constructor(exitCode: ExitCode, message: string) {
+    super(message)
+    this.exitCode = exitCode
+  }
+}
+
 export interface Outcome {
   readonly code: ExitCode
   /** For standard error. Holds nothing of an answer but the message of a Status. */
@@ -50,16 +59,17 @@ interface Asked {
   readonly namespace: string
   readonly group: string
   readonly dryRun: boolean
-  /** The kubeconfig has a plain `http:` address. */
-  readonly isPlain: boolean
 }
 
 /** What a failed call means for who asked. Whatever is not certain to have changed nothing is unknown. */
-export function outcomeOf(failure: ClientFailure, asked: Asked): Outcome {
-  const code = exitCodeOf(failure, asked)
-  const what = messageOf(failure, asked)
-  const hint = code === EXIT.unknown ? whatNow(asked) : hintFor(failure, asked)
-  return { code, lines: hint === undefined ? [what] : [what, hint] }
+export function outcomeOf(failure: ClientFailure | KubectlError, asked: Asked): Outcome {
+  const [code, lines, hint] =
+    failure instanceof KubectlError
+      ? [failure.exitCode, failure.message.split('\n').map(visible)]
+      : [exitCodeOf(failure), [messageOf(failure, asked)], hintFor(failure, asked)]
+  if (code !== EXIT.unknown) return { code, lines: hint === undefined ? lines : [...lines, hint] }
+  // A dry run never stores anything.
+  return asked.dryRun ? { code: EXIT.unavailable, lines } : { code, lines: [...lines, whatNow(asked)] }
 }
 
 /** After a call that may have been stored: what to do about it. */
@@ -69,10 +79,9 @@ export function whatNow({ verb, name }: Pick<Asked, 'verb' | 'name'>): string {
     : `The password of ${name} may have been revoked. Revoke again: it does no harm.`
 }
 
-function exitCodeOf(failure: ClientFailure, { dryRun }: Asked): ExitCode {
-  // Nothing is ever stored in a dry run.
-  if (mayBeStored(failure)) return dryRun ? EXIT.unavailable : EXIT.unknown
-  return failure.kind === 'silence' ? silentCode(failure) : certainCode(failure)
+function exitCodeOf(failure: ClientFailure): ExitCode {
+  if (mayBeStored(failure)) return EXIT.unknown
+  return failure.kind === 'silence' ? EXIT.unavailable : certainCode(failure)
 }
 
 const BY_STATUS: Readonly<Record<number, ExitCode>> = {
@@ -93,28 +102,13 @@ function certainCode(failure: Exclude<ClientFailure, Silence>): ExitCode {
   return code === 503 || code === 504 ? EXIT.unavailable : EXIT.failed
 }
 
-/** Why nothing was sent: who asks, what was to be sent, the server, or the way to it. */
-function silentCode({ code = '' }: Silence): ExitCode {
-  if (code === 'NO_CREDENTIALS') return EXIT.forbidden
-  if (code === '' || code.startsWith('ERR_INVALID_')) return EXIT.usage
-  return isUntrusted(code) || isTls(code) ? EXIT.failed : EXIT.unavailable
-}
-
-/** No handshake came about: the server speaks no TLS, or none that we do. */
-const isTls = (code: string): boolean => /^(EPROTO$|ERR_SSL_|ERR_OSSL_)/.test(code)
-
 /** As kubectl words it, where it has words. */
 function messageOf(failure: ClientFailure, { group }: Asked): string {
   switch (failure.kind) {
     case 'status':
       return `Error from server (${visible(failure.reason)}): ${visible(failure.message)}`
     case 'silence':
-      if (failure.neverSent && isTls(failure.code ?? '')) {
-        return `error: no TLS with the server of the kubeconfig (${failure.code}): nothing was sent`
-      }
-      return failure.code === 'NO_CREDENTIALS'
-        ? `error: ${visible(failure.message)}`
-        : `error: no answer: ${visible(failure.message)}`
+      return `error: no response: ${visible(failure.message)}`
     case 'foreign':
       if (failure.undelivered) return 'error: kube-apiserver did not reach the function; nothing was changed'
       return failure.code === 404
@@ -123,14 +117,14 @@ function messageOf(failure: ClientFailure, { group }: Asked): string {
   }
 }
 
-function hintFor(failure: ClientFailure, { verb, namespace, group, isPlain }: Asked): string | undefined {
+function hintFor(failure: ClientFailure, { verb, namespace, group }: Asked): string | undefined {
   if (failure.kind === 'silence') return undefined
   if (failure.kind === 'foreign') {
     if (failure.undelivered || failure.code === 404) {
       return `kubectl get apiservice v1alpha1.${group} says more; --group names another API group.`
     }
     // What Go's server answers to plain HTTP on a TLS port (net/http/server.go).
-    return isPlain && failure.code === 400 ? 'Does the server of the kubeconfig want https://?' : undefined
+    return failure.code === 400 ? 'Check that the server in the kubeconfig starts with https://.' : undefined
   }
   // In kube-apiserver's words, whatever verb it is (KEP-5284 has several).
   if (failure.code === 403 && failure.message.includes(' cannot impersonate')) {

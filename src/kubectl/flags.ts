@@ -12,7 +12,6 @@ export interface Flag {
   /** All values that there are. */
   readonly values?: readonly string[]
   readonly isFile?: true
-  readonly isRepeatable?: true
   readonly help: string
 }
 
@@ -36,16 +35,26 @@ const flagsOfRevoke: readonly Flag[] = [
   { name: 'output', short: 'o', value: 'FORMAT', values: ['json'], help: 'json (as it came)' },
 ]
 
-/** With kubectl's names and meanings, where kubectl has them. */
-const sharedFlags: readonly Flag[] = [
-  { name: 'namespace', short: 'n', value: 'NAME', help: "the application's (default: the context's)" },
-  { name: 'context', value: 'NAME', help: 'of the kubeconfig, other than the current one' },
+/** Passed on to kubectl unchanged. */
+export const KUBECTL_FLAGS: readonly Flag[] = [
+  { name: 'context', value: 'NAME', help: 'the kubeconfig context to use' },
   { name: 'kubeconfig', value: 'PATH', isFile: true, help: 'default: $KUBECONFIG, then ~/.kube/config' },
-  { name: 'cluster', value: 'NAME', help: "of the kubeconfig, other than the context's" },
-  { name: 'user', value: 'NAME', help: "of the kubeconfig, other than the context's" },
-  { name: 'as', value: 'USER', help: 'whom to impersonate' },
-  { name: 'as-group', value: 'GROUP', isRepeatable: true, help: 'with --as; may be repeated' },
+  { name: 'cluster', value: 'NAME', help: 'the kubeconfig cluster to use' },
+  { name: 'user', value: 'NAME', help: 'the kubeconfig user to use' },
+  { name: 'as', value: 'USER', help: 'the user to impersonate' },
+  { name: 'as-group', value: 'GROUP', help: 'with --as; may be repeated' },
   { name: 'as-uid', value: 'UID', help: 'with --as' },
+  { name: 'as-user-extra', value: 'KEY=VALUE', help: 'with --as; may be repeated; needs kubectl 1.35' },
+]
+
+const sharedFlags: readonly Flag[] = [
+  {
+    name: 'namespace',
+    short: 'n',
+    value: 'NAME',
+    help: "the credential's namespace (default: the context's)",
+  },
+  ...KUBECTL_FLAGS,
   { name: 'resource-version', value: 'VERSION', help: 'only when the credential still has this one' },
   { name: 'uid', value: 'UID', help: 'only when the credential still has this one' },
   {

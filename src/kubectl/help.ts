@@ -22,11 +22,11 @@ const ONCE = `This command never sends a call twice, and neither should a script
 exit code: each mint is another password.`
 
 const MINT = `
-Mint a password for an account of a managed application. It is shown this once: the cluster keeps what
+Mint a password for an account. It is shown this once: the cluster keeps what
 the database needs to check it, and nobody can read it again.
 
 Usage:
-  kubectl mint RELEASE.ACCOUNT [options]        flags go after "mint": kubectl takes none before a plug-in
+  kubectl mint NAME [options]        flags go after "mint": kubectl takes none before a plug-in
 
 Examples:
   # User name, password and time, on the terminal
@@ -64,11 +64,11 @@ What it means:
 `
 
 const REVOKE = `
-Revoke the password of an account of a managed application: it is replaced by one that nobody has seen,
+Revoke the password of an account: it is replaced by one that nobody has seen,
 so that nobody can log in with a password any more. A mint gives access again.
 
 Usage:
-  kubectl revoke RELEASE.ACCOUNT [options]      flags go after "revoke": kubectl takes none before a plug-in
+  kubectl revoke NAME [options]      flags go after "revoke": kubectl takes none before a plug-in
 
 Examples:
   kubectl revoke postgres-orders.web -n tenant-acme

@@ -1,8 +1,8 @@
 import { fstatSync, statSync, writeSync } from 'node:fs'
 import { codeOf } from '../core/error-code.ts'
-import { openKubeconfig } from '../k8s/node-kubeconfig.ts'
 import { completionsOf } from './complete.ts'
 import type { Verb } from './flags.ts'
+import { openKubectl } from './kubectl.ts'
 import { run } from './run.ts'
 
 /** Longer than a person waits for a word. */
@@ -15,7 +15,7 @@ export async function main(verb: Verb): Promise<void> {
   process.stderr.on('error', () => undefined)
   process.exitCode = await run(verb, process.argv.slice(2), {
     env: process.env,
-    open: openKubeconfig,
+    open: (flags) => openKubectl(flags, (text) => process.stderr.write(text)),
     print,
     whyUnseen,
     isTerminal: process.stdout.isTTY === true,
@@ -28,7 +28,7 @@ export async function main(verb: Verb): Promise<void> {
 export async function mainOfCompletion(verb: Verb): Promise<void> {
   const output = await completionsOf(verb, process.argv.slice(2), {
     env: process.env,
-    open: openKubeconfig,
+    open: openKubectl,
     signal: AbortSignal.timeout(PATIENCE_MS),
   })
   await print(output).catch(() => undefined)

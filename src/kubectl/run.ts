@@ -1,20 +1,19 @@
 import { isName } from '../client/address.ts'
-import { type Answer, createClient, type Issued } from '../client/client.ts'
-import type { Fetch } from '../core/deps.ts'
+import { createClient, type Issued } from '../client/client.ts'
 import { codeOf } from '../core/error-code.ts'
 import { visible } from '../core/visible.ts'
-import type { KubeconfigAccess, openKubeconfig } from '../k8s/node-kubeconfig.ts'
 import { VERSION } from '../version.ts'
 import { type Issue, parseCommandLine } from './command-line.ts'
-import { EXIT, type ExitCode, outcomeOf, whatNow } from './exit-codes.ts'
+import { EXIT, type ExitCode, KubectlError, outcomeOf, whatNow } from './exit-codes.ts'
 import { DEFAULT_GROUP, type Verb } from './flags.ts'
 import { helpOf } from './help.ts'
+import { BASE_URL, type Kubectl } from './kubectl.ts'
 import { afterwards, ON_A_TERMINAL, render } from './output.ts'
 
 /** What a command needs of its process. */
 export interface Surroundings {
   readonly env: Readonly<Record<string, string | undefined>>
-  readonly open: typeof openKubeconfig
+  readonly open: (flags: readonly string[]) => Promise<Kubectl>
   /** To standard output. Rejects when it could not be written. */
   readonly print: (text: string) => Promise<void>
   /** Why nothing that is printed would be seen. Undefined: it may be. */
@@ -56,29 +55,23 @@ async function issue(verb: Verb, asked: Issue, around: Surroundings): Promise<Ex
     return misused(verb, `${unseen}: the password would be lost. Nothing was sent`, around)
   const group = asked.target.group ?? (around.env.MINTONCE_API_GROUP || DEFAULT_GROUP)
   if (!isName(group)) return misused(verb, `MINTONCE_API_GROUP: ${group} is no API group`, around)
-  let access: KubeconfigAccess
+  let kubectl: Kubectl
   try {
-    const { kubeconfig: path, ...target } = asked.target
-    access = await around.open({ ...target, path, terminal: { stdin: true, stderr: true } })
+    kubectl = await around.open(asked.target.flags)
   } catch (error) {
-    say(`error: ${visible(wordsOf(error))}`)
-    return EXIT.usage
+    if (!(error instanceof KubectlError)) throw error
+    say(visible(error.message))
+    return error.exitCode
   }
-  const namespace = asked.target.namespace ?? access.namespace
+  const namespace = asked.target.namespace ?? kubectl.namespace
   if (!isName(namespace))
     return misused(verb, `the kubeconfig: ${namespace} is no name of a namespace`, around)
-  try {
-    await access.authenticate()
-  } catch (error) {
-    say(`error: ${visible(wordsOf(error))}`)
-    return codeOf(error) === 'NO_CREDENTIALS' ? EXIT.forbidden : EXIT.failed
-  }
   // Until it is printed: what ends the process before that loses it.
   const relax = asked.dryRun
     ? undefined
     : around.whenInterrupted(`interrupted. ${whatNow({ verb, name: asked.name })}`)
   try {
-    return await callAndTell(verb, asked, { access, group, namespace, around })
+    return await callAndTell(verb, asked, { kubectl, group, namespace, around })
   } finally {
     relax?.()
   }
@@ -86,47 +79,34 @@ async function issue(verb: Verb, asked: Issue, around: Surroundings): Promise<Ex
 
 const showsPassword = (verb: Verb, { dryRun }: Issue): boolean => verb === 'mint' && !dryRun
 
-async function callAndTell(verb: Verb, asked: Issue, way: Way): Promise<ExitCode> {
-  const { say } = way.around
-  const { access, group, namespace } = way
-  const { name, dryRun } = asked
-  const answer = await call(verb, asked, way)
-  for (const warning of answer.warnings) say(`Warning: ${visible(warning)}`)
-  if (answer.ok) return deliver(verb, asked, answer.value, way.around)
-  const isPlain = access.server.startsWith('http:')
-  const outcome = outcomeOf(answer.failure, { verb, name, namespace, group, dryRun, isPlain })
-  for (const line of outcome.lines) say(line)
-  return outcome.code
-}
-
-interface Way {
-  readonly access: KubeconfigAccess
+interface Call {
+  readonly kubectl: Kubectl
   readonly group: string
   readonly namespace: string
   readonly around: Surroundings
 }
 
-function call(
+async function callAndTell(
   verb: Verb,
-  { name, preconditions, dryRun, timeoutMs }: Issue,
-  { access, group, namespace }: Way,
-): Promise<Answer<Issued>> {
-  const client = createClient({
-    baseUrl: new URL(access.server).origin,
-    fetch: named(access.fetch, verb),
-    group,
-  })
-  const limit = timeoutMs === undefined ? {} : { signal: AbortSignal.timeout(timeoutMs) }
-  return client[verb]({ namespace, name }, { preconditions, dryRun, ...limit })
+  asked: Issue,
+  { kubectl, group, namespace, around }: Call,
+): Promise<ExitCode> {
+  const { name, preconditions, dryRun, timeoutMs } = asked
+  // The client discards the messages of errors that it does not know, so keep kubectl's here.
+  let kubectlError: KubectlError | undefined
+  const fetch = (request: Request) =>
+    kubectl.fetch(request).catch((error: unknown) => {
+      if (error instanceof KubectlError) kubectlError = error
+      throw error
+    })
+  const client = createClient({ baseUrl: BASE_URL, fetch, group })
+  const signal = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs)
+  const answer = await client[verb]({ namespace, name }, { preconditions, dryRun, signal })
+  if (answer.ok) return deliver(verb, asked, answer.value, around)
+  const { code, lines } = outcomeOf(kubectlError ?? answer.failure, { verb, name, namespace, group, dryRun })
+  for (const line of lines) around.say(line)
+  return code
 }
-
-/** Audit logs hold it. */
-const named =
-  (fetch: Fetch, verb: Verb): Fetch =>
-  (request) => {
-    request.headers.set('User-Agent', `kubectl-${verb}/${VERSION}`)
-    return fetch(request)
-  }
 
 /** From here on it is stored: what cannot be shown is lost. */
 async function deliver(
@@ -147,5 +127,3 @@ async function deliver(
   if (asked.output.as === 'text' && !asked.dryRun) say(afterwards(verb))
   return EXIT.done
 }
-
-const wordsOf = (error: unknown): string => (error instanceof Error ? error.message : 'it failed')

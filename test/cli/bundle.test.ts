@@ -35,17 +35,20 @@ describe('the bundles that ship', { timeout: TIMEOUT_MS }, () => {
     expect(stdout).toBe(`mintonce ${version}\n`)
   })
 
-  test.each(['dist/node.js', 'dist/cli.js'])('%s refuses to start on an old Node', (entry) => {
-    const old =
-      '--import=data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1.0"})'
-    expect(
-      spawnSync(process.execPath, [old, file(entry)], { encoding: 'utf8', timeout: TIMEOUT_MS }),
-    ).toMatchObject({
-      status: 1,
-      stdout: '',
-      stderr: expect.stringContaining('needs Node.js 24 or newer'),
-    })
-  })
+  test.each(['dist/node.js', 'dist/cli.js', 'dist/kubectl-mint.js'])(
+    '%s refuses to start on an old Node',
+    (entry) => {
+      const old =
+        '--import=data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1.0"})'
+      expect(
+        spawnSync(process.execPath, [old, file(entry)], { encoding: 'utf8', timeout: TIMEOUT_MS }),
+      ).toMatchObject({
+        status: 1,
+        stdout: '',
+        stderr: expect.stringContaining('needs Node.js 24 or newer'),
+      })
+    },
+  )
 
   describe('a start of the server', () => {
     /** Sources by the names of the files that they are in. */

@@ -194,8 +194,8 @@ describe('mintonce definition check', () => {
 
   test.each([
     ['is not there', undefined, /cannot be read \(ENOENT\)/],
-    ['is no YAML', 'a: b: c', /is no YAML: \w+ at line 1, column \d+/],
-    ['says a thing twice', 'kind: A\nkind: B\n', /is no YAML: DUPLICATE_KEY at line 2, column 1/],
+    ['is no YAML', 'a: b: c', /is not valid YAML: line 1, column \d+/],
+    ['says a thing twice', 'kind: A\nkind: B\n', /line 2, column 1: this key appears twice/],
     ['holds something else', 'kind: Pod\n', /holds no ApplicationDefinition/],
     ['is empty', '', /holds no ApplicationDefinition/],
   ])('ends with 2 when a file %s', async (_, text, says) => {

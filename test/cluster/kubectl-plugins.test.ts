@@ -1,5 +1,5 @@
 import { readFile, stat, writeFile } from 'node:fs/promises'
-import { delimiter, join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createHttpsClient } from '../../src/k8s/node-https.ts'
 import { type Admin, type Anything, adminOf, decode } from '../contract/kube.ts'
@@ -12,7 +12,6 @@ import { buildPlugins, type Plugins } from '../helpers/plugins.ts'
 import { type Aggregated, GROUP, startAggregated } from './aggregated.ts'
 import { type AggregatedTenant, createAggregatedTenant } from './aggregated-tenant.ts'
 import { registerApiService } from './api-service.ts'
-import { eventually } from './eventually.ts'
 import { type Followed, follow } from './follow.ts'
 
 const WEB = 'postgres-orders.web'
@@ -60,7 +59,7 @@ const kubectlWith =
         KUBECONFIG: kubeconfig,
         KUBECACHEDIR: join(folder, 'kubectl-cache'),
         KUBERC: 'off',
-        PATH: [plugins.bin, process.env.PATH].join(delimiter),
+        PATH: [plugins.bin, dirname(binaries.kubectl), process.env.PATH].join(delimiter),
       },
     })
   }
@@ -132,12 +131,6 @@ describe('kubectl mint', () => {
     expect({ code, isStored: await isStored(password) }).toEqual({ code: 0, isStored: true })
     expect(stderr).toMatch(/^Shown this once\. .*\n$/)
     expect(stderr).not.toMatch(/\w{32}/)
-  })
-
-  test('audit says which program it was', async () => {
-    await eventually('it is written', async () =>
-      /"userAgent":"kubectl-mint\/\d+\.\d+\.\d+"/.test(await aggregated.plane.auditLog()),
-    )
   })
 
   test('a dry run changes nothing', async () => {
@@ -215,7 +208,7 @@ describe('what is refused changes nothing, and has an exit code', () => {
       cluster.server = cluster.server.replace('https:', 'http:')
     })
     const { code, stderr } = await kubectlWith(file)('mint', WEB, ...IN)
-    expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('want https://?') })
+    expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('starts with https://') })
   })
 
   test('flags before the plug-in’s name are refused by kubectl', async () => {
@@ -259,46 +252,6 @@ describe('whom kube-apiserver takes the caller for', () => {
         .findLast((user) => user?.uid === 'u-7')?.groups
     await expect.poll(groups, SOON).toEqual(['a, b', 'system:authenticated'])
     expect((await as('admin')('mint', WEB, ...IN, '--as', 'bob')).code).toBe(3)
-  })
-
-  test('a kubeconfig that impersonates: all that it says, as kubectl itself reads it', async () => {
-    const user = { as: 'nobody', 'as-uid': 'u-8', 'as-groups': ['acme-dba', 'a, b'] }
-    const extra = { 'as-user-extra': { 'acme.example/team': ['x', 'y'] } }
-    const file = await kubeconfigBy(({ users }) => Object.assign(users[0].user, user, extra))
-    const rule = { apiGroups: [GROUP], resources: ['credentials/mint'], verbs: ['create'] }
-    await tenant.bindRole('acme-dba', [rule], 'Group')
-    printed(await kubectlWith(file)('mint', WEB, ...IN, '-o', 'password'))
-    expect(await newest()).toMatchObject({ by: 'nobody' })
-    printed(await kubectlWith(file)('get', 'credentials', ...IN, '-o', 'name'))
-    const seen = async () =>
-      (await aggregated.plane.auditLog())
-        .trim()
-        .split('\n')
-        .map((line) => JSON.parse(line))
-        .filter(({ impersonatedUser }) => impersonatedUser?.uid === 'u-8')
-        .filter(({ objectRef }) => objectRef?.resource === 'credentials')
-        .map(({ verb, impersonatedUser }) => [verb, impersonatedUser])
-    await expect.poll(async () => (await seen()).map(([verb]) => verb), SOON).toEqual(['create', 'list'])
-    const [[, byPlugin], [, byKubectl]] = (await seen()) as [[string, Anything], [string, Anything]]
-    expect(byPlugin).toEqual(byKubectl)
-    expect(byPlugin).toMatchObject({ extra: { 'acme.example/team': ['x', 'y'] } })
-    expect(byPlugin.groups).toEqual(expect.arrayContaining(['acme-dba', 'a, b']))
-  })
-
-  test('a tokenFile beside the kubeconfig says who it is', async () => {
-    const { plane } = aggregated
-    await plane.apply([
-      { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'filed', namespace: 'default' } },
-    ])
-    const filed = 'system:serviceaccount:default:filed'
-    const rule = { apiGroups: [GROUP], resources: ['credentials/mint'], verbs: ['create'] }
-    await tenant.bindRole(filed, [rule])
-    await writeFile(join(plane.folder, 'filed.token'), `${await plane.tokenOf('default', 'filed')}\n`)
-    const file = await kubeconfigBy(({ users }) => {
-      users[0].user = { tokenFile: 'filed.token' }
-    })
-    printed(await kubectlWith(file)('mint', WEB, ...IN, '-o', 'password'))
-    expect(await newest()).toMatchObject({ by: filed })
   })
 
   test('who may not impersonate does not', async () => {

@@ -1,9 +1,8 @@
-import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { beforeAll, describe, expect, test, vi } from 'vitest'
-import type { Impersonation } from '../../src/k8s/node-impersonation.ts'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 import { kubeconfig } from './kubeconfig-file.ts'
 import { answerJson, createAuthority, serve, temporaryFolder } from './loopback.ts'
@@ -60,42 +59,17 @@ describe('a user of a kubeconfig', () => {
   })
 
   // client-go/tools/clientcmd/loader.go; client-go/transport/token_source.go.
-  test('with a tokenFile sends what it holds now, found from the folder of the kubeconfig', async () => {
+  test('with a tokenFile sends its content, found from the folder of the kubeconfig', async () => {
     const { url, authority, folder, file } = await secured()
     const cluster = { server: url, 'certificate-authority': authority.caFile }
     const user = { token: 'beside', tokenFile: 'tokens/jane' }
     await mkdir(join(folder, 'tokens'))
     await writeFile(join(folder, 'tokens/jane'), 'token-0\n')
     const access = await openKubeconfig({ path: await kubeconfig(file, { cluster, user }) })
-    for (const token of ['token-1', 'token-2']) {
-      await writeFile(join(folder, 'tokens/jane'), `${token}\n`)
-      expect(await asked(access)).toEqual({ bearer: `Bearer ${token}` })
-    }
+    expect(await asked(access)).toEqual({ bearer: 'Bearer token-0' })
+    await kubeconfig(file, { cluster, user: { tokenFile: '/nowhere' } })
+    await expect(openKubeconfig({ path: file })).rejects.toThrow('cannot open /nowhere (ENOENT)')
   })
-
-  test.each([
-    ['missing', undefined, 'cannot be read (ENOENT)'],
-    ['empty', ' \n', 'is empty'],
-    ['of two lines', 'c3RvcmVk\nc3RvcmVk\n', 'is none that a header can hold'],
-  ])(
-    'with a tokenFile that has come to be %s sends nothing, and is told why',
-    async (_what, content, why) => {
-      const { url, received, folder, file } = await secured()
-      const user = { token: 'beside', tokenFile: 'token' }
-      const path = await kubeconfig(file, { cluster: { server: url }, user })
-      await writeFile(join(folder, 'token'), 'token-1\n')
-      const access = await openKubeconfig({ path })
-      if (content === undefined) await rm(join(folder, 'token'))
-      else await writeFile(join(folder, 'token'), content)
-      const message = `the tokenFile ${join(folder, 'token')} of the kubeconfig ${why}`
-      await expect(access.fetch(VERSION)).rejects.toMatchObject({
-        code: 'NO_CREDENTIALS',
-        message: `no credentials for the Kubernetes API: ${message}`,
-      })
-      await expect(openKubeconfig({ path })).rejects.toMatchObject({ message })
-      expect(received).toEqual([])
-    },
-  )
 
   // k8s.io/client-go/plugin/pkg/client/auth/exec/exec.go, UpdateTransportConfig.
   test('with a token asks no exec plug-in', async () => {
@@ -109,7 +83,7 @@ describe('a user of a kubeconfig', () => {
 })
 
 describe('whom to impersonate', () => {
-  const linesOf = async (user: object, impersonate?: Impersonation) => {
+  const linesOf = async (user: object) => {
     const lines: string[] = []
     const { url } = await serve((_, response, { rawHeaders }) => {
       for (let at = 0; at < rawHeaders.length; at += 2) lines.push(`${rawHeaders[at]}: ${rawHeaders[at + 1]}`)
@@ -117,25 +91,9 @@ describe('whom to impersonate', () => {
     })
     const file = join(await temporaryFolder(), 'config')
     const path = await kubeconfig(file, { cluster: { server: url }, user })
-    await (await openKubeconfig({ path, impersonate })).fetch(VERSION)
+    await (await openKubeconfig({ path })).fetch(VERSION)
     return lines.filter((line) => /^impersonate-/i.test(line)).map((line) => line.toLowerCase())
   }
-
-  // A group is a line of its own: k8s.io/apiserver/pkg/endpoints/filters/impersonation.
-  test('is said line by line, in UTF-8', async () => {
-    expect(await linesOf({}, { user: 'J\u00fcrgen', groups: ['a, b', 'c'], uid: '7' })).toEqual([
-      'impersonate-user: j\u00e3\u00bcrgen',
-      'impersonate-group: a, b',
-      'impersonate-group: c',
-      'impersonate-uid: 7',
-    ])
-  })
-
-  test('is whom the kubeconfig says, unless somebody else is asked for', async () => {
-    expect(await linesOf({ token: 't', as: 'jane' })).toEqual(['impersonate-user: jane'])
-    expect(await linesOf({ token: 't', as: 'jane' }, { user: 'joe' })).toEqual(['impersonate-user: joe'])
-    expect(await linesOf({ token: 't' })).toEqual([])
-  })
 
   const JANE = {
     as: 'J\u00fcrgen',
@@ -155,38 +113,6 @@ describe('whom to impersonate', () => {
       'impersonate-extra-acme.example%2fteam: y',
       'impersonate-extra-a%25b: z',
     ])
-  })
-
-  // k8s.io/client-go/tools/clientcmd/merge.go: what is not empty counts.
-  test('is, part by part, what was asked for besides', async () => {
-    const { 'as-user-extra': _, ...jane } = JANE
-    expect(await linesOf(jane, { user: 'joe', groups: [] })).toEqual([
-      'impersonate-user: joe',
-      'impersonate-group: a, b',
-      'impersonate-group: c',
-      'impersonate-uid: 7',
-    ])
-    expect(await linesOf({ 'as-groups': ['a'] }, { user: 'joe', groups: ['d'], uid: '8' })).toEqual([
-      'impersonate-user: joe',
-      'impersonate-group: d',
-      'impersonate-uid: 8',
-    ])
-  })
-
-  test.each([
-    [{ 'as-groups': ['a'] }, 'without as'],
-    [{ 'as-uid': '7' }, 'without as'],
-    [{ 'as-user-extra': { a: ['b'] } }, 'without as'],
-    [{ as: 7 }, 'as of the user'],
-    [{ as: 'jane\n' }, 'as of the user'],
-    [{ as: ' ' }, 'as of the user'],
-    [{ as: 'jane', 'as-groups': 'a' }, 'as-groups of the user'],
-    [{ as: 'jane', 'as-groups': ['a', 7] }, 'as-groups of the user'],
-    [{ as: 'jane', 'as-user-extra': { team: 'a' } }, 'as-user-extra'],
-  ])('is nobody else because a part was not understood: %j', async (user, said) => {
-    const path = join(await temporaryFolder(), 'config')
-    await kubeconfig(path, { cluster: { server: 'https://127.0.0.1:1' }, user })
-    await expect(openKubeconfig({ path })).rejects.toThrow(said)
   })
 })
 
@@ -209,11 +135,13 @@ describe('an exec plug-in', () => {
   const credential = (status: string) =>
     `{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","status":${status}}`
 
-  test('is asked again when its token has expired', async () => {
+  test('runs once for concurrent requests, and again when its token has expired', async () => {
     const { access } = await withPlugin(`
       echo run >> "$0.runs"
       printf '${credential('{"expirationTimestamp":"2020-01-01T00:00:00Z","token":"token-%s"}')}' $(wc -l < "$0.runs")`)
-    expect(await asked(access)).toEqual({ bearer: 'Bearer token-1' })
+    expect(await Promise.all([asked(access), asked(access)])).toEqual(
+      Array(2).fill({ bearer: 'Bearer token-1' }),
+    )
     expect(await asked(access)).toEqual({ bearer: 'Bearer token-2' })
   })
 
@@ -342,22 +270,8 @@ describe('which cluster', () => {
     const env = { KUBECONFIG: `${join(folder, 'nowhere')}:${first}:${again}` }
     expect(await openKubeconfig({ env })).toMatchObject({ context: 'one', server: 'https://127.0.0.1:1' })
     await expect(openKubeconfig({ env: { KUBECONFIG: join(folder, 'nowhere') } })).rejects.toThrow(
-      /there is no kubeconfig: KUBECONFIG names .*nowhere/,
+      /there is no kubeconfig at .*nowhere/,
     )
-  })
-
-  test('is another of the file when it is named, with another user; one that is missing is an error', async () => {
-    const folder = await temporaryFolder()
-    const first = await kubeconfig(join(folder, 'first'), { ...at(1), context: 'one' })
-    const { url, received } = await serve((_, response) => answerJson(response, {}))
-    const second = { cluster: { server: url }, user: { token: 'token-2' }, context: 'two' }
-    const env = { KUBECONFIG: `${first}:${await kubeconfig(join(folder, 'second'), second)}` }
-    const access = await openKubeconfig({ env, cluster: 'two-cluster', user: 'two-user' })
-    expect(access).toMatchObject({ context: 'one', server: url })
-    await access.fetch(VERSION)
-    expect(received[0]?.headers.authorization).toBe('Bearer token-2')
-    await expect(openKubeconfig({ env, cluster: 'three' })).rejects.toThrow('no cluster three')
-    await expect(openKubeconfig({ env, user: 'three' })).rejects.toThrow('no user three')
   })
 
   test('and which namespace: the context’s, or default', async () => {
@@ -367,27 +281,23 @@ describe('which cluster', () => {
     const content = JSON.parse(await readFile(path, 'utf8'))
     content.contexts[0].context.namespace = 'tenant-acme'
     await writeFile(path, JSON.stringify(content))
-    expect(await openKubeconfig({ path, user: 'one-user' })).toMatchObject({ namespace: 'tenant-acme' })
+    expect(await openKubeconfig({ path })).toMatchObject({ namespace: 'tenant-acme' })
   })
 
-  test.each([
-    ['users:\n- name: jane\n  user: {token: c3RvcmVk\n', 4],
-    ['users:\n  token: c3RvcmVk\n  token: c3RvcmVk\n', 3],
-    ['a: b\nusers: [*c3RvcmVk]\n', undefined],
-  ])('is not known from a file that is no YAML, of which nothing is repeated: %j', async (text, line) => {
-    const path = join(await temporaryFolder(), 'config')
-    await writeFile(path, text)
-    const message = `the kubeconfig is no YAML${line === undefined ? '' : `: line ${line}`}`
-    await expect(openKubeconfig({ path })).rejects.toThrow(new Error(message))
+  test('is read from UTF-16, with a repeated key and a second document', async () => {
+    const path = await kubeconfig(join(await temporaryFolder(), 'config'), at(1))
+    const text = (await readFile(path, 'utf8')).replace('{', '{"current-context": "old", ')
+    await writeFile(path, `\ufeff${text}\r\n---\r\nkind: Other\r\n---\r\n`, 'utf16le')
+    expect(await openKubeconfig({ path })).toMatchObject({ context: 'one' })
   })
 
   test('is not guessed when the kubeconfig has no current context, or nothing at all', async () => {
     const path = await kubeconfig(join(await temporaryFolder(), 'config'), at(1))
     const content = JSON.parse(await readFile(path, 'utf8'))
     await writeFile(path, JSON.stringify({ ...content, 'current-context': '' }))
-    await expect(openKubeconfig({ path })).rejects.toThrow('no current context')
+    await expect(openKubeconfig({ path, env: {} })).rejects.toThrow('no current context')
     await writeFile(path, '')
-    await expect(openKubeconfig({ path })).rejects.toThrow('no current context')
+    await expect(openKubeconfig({ path, env: {} })).rejects.toThrow('no current context')
   })
 
   test('is nobody’s when there is no kubeconfig: no address is made up', async () => {

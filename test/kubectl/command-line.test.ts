@@ -14,15 +14,7 @@ const mistake = (verb: 'mint' | 'revoke', ...args: readonly string[]): string =>
   return command.is === 'mistake' ? command.message : `none: ${command.is}`
 }
 
-const NOWHERE = {
-  kubeconfig: undefined,
-  context: undefined,
-  cluster: undefined,
-  user: undefined,
-  namespace: undefined,
-  group: undefined,
-  impersonate: undefined,
-}
+const NOWHERE = { namespace: undefined, group: undefined, flags: [] }
 
 test('a name alone takes everything from the kubeconfig', () => {
   expect(issue(NAME)).toEqual({
@@ -53,16 +45,21 @@ test.each([
 test('where and as whom', () => {
   const { target } = issue(
     ...['--kubeconfig=/k', '--context=c', '--cluster=d', '--user=u', '--group=example.org'],
-    ...['--as=jane', '--as-group=a', '--as-group', 'b,c', '--as-uid=7', NAME],
+    ...['--as=jane', '--as-group=a', '--as-group', 'b,c', '--as-uid=7', '--as-user-extra=team=a', NAME],
   )
   expect(target).toEqual({
-    kubeconfig: '/k',
-    context: 'c',
-    cluster: 'd',
-    user: 'u',
-    namespace: undefined,
     group: 'example.org',
-    impersonate: { user: 'jane', groups: ['a', 'b,c'], uid: '7' },
+    flags: [
+      '--context=c',
+      '--kubeconfig=/k',
+      '--cluster=d',
+      '--user=u',
+      '--as=jane',
+      '--as-group=a',
+      '--as-group=b,c',
+      '--as-uid=7',
+      '--as-user-extra=team=a',
+    ],
   })
 })
 
@@ -72,6 +69,10 @@ test.each([[`credential/${NAME}`], [`credentials/${NAME}`], [`credential.credent
     expect(issue(name).name).toBe(NAME)
   },
 )
+
+test.each(['web', 'a.b.c'])('any DNS subdomain is a name: %s', (name) => {
+  expect(issue(name).name).toBe(name)
+})
 
 test('preconditions and a dry run', () => {
   expect(issue(NAME, '--resource-version', '7', '--uid', 'u', '--dry-run=server')).toMatchObject({
@@ -115,13 +116,12 @@ test.each([['--help'], ['-h'], ['nonsense --help']])('%s asks for help, whatever
 
 describe('a mistake is named', () => {
   test.each([
-    ['no name', [], /credential is missing: RELEASE\.ACCOUNT/],
+    ['no name', [], /credential is missing/],
     ['two names', [NAME, 'x.y'], /"x\.y" is one too many/],
-    ['an empty name', [''], /"" is no RELEASE\.ACCOUNT/],
-    ['no account', ['postgres-orders'], /"postgres-orders" is no RELEASE\.ACCOUNT/],
-    ['capitals', ['Orders.web'], /"Orders\.web" is no RELEASE\.ACCOUNT in lower case/],
-    ['another path', ['../secrets.x'], /no RELEASE\.ACCOUNT/],
-    ['another kind', ['secret/a.b'], /no RELEASE\.ACCOUNT/],
+    ['an empty name', [''], /"" is not a valid name/],
+    ['capitals', ['Orders.web'], /"Orders\.web" is not a valid name/],
+    ['another path', ['../secrets.x'], /not a valid name/],
+    ['another kind', ['secret/a.b'], /not a valid name/],
     ['an unknown flag', [NAME, '--all'], /Unknown option '--all'$/],
     ['a flag without its value', [NAME, '-n'], /^--namespace needs a value: --namespace=NAME$/],
     ['a flag before another', ['-n', '-o', 'json', NAME], /^--namespace needs a value: --namespace=NAME$/],

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { completionsOf } from '../../src/kubectl/complete.ts'
 import { flagsOf } from '../../src/kubectl/flags.ts'
-import { statusOf } from './aggregation.ts'
+import { statusOf } from './status.ts'
 
 const credential = (name: string) => ({
   metadata: { name, namespace: 'tenant-acme', uid: 'u', resourceVersion: '1' },
@@ -33,12 +33,7 @@ async function completed(
     open: async (options) => {
       opened.push(options)
       return {
-        server: 'https://kube.test',
-        context: 'acme',
         namespace: 'tenant-acme',
-        authenticate: async () => undefined,
-        credentials: async () => ({ headers: {}, tls: {} }),
-        send: () => Promise.reject(new Error('a plug-in calls by fetch')),
         fetch: async (request) => {
           requests.push(new URL(request.url))
           return respond(request)
@@ -76,8 +71,15 @@ describe('names', () => {
     expect(requests.map(({ pathname }) => pathname)).toEqual([
       '/apis/a.example/v1alpha1/namespaces/tenant-b/credentials',
     ])
-    expect(opened).toMatchObject([{ path: '/k', context: 'c', impersonate: { user: 'jane' } }])
-    expect(opened[0]).not.toHaveProperty('terminal')
+    expect(opened).toEqual([['--context=c', '--kubeconfig=/k', '--as=jane']])
+  })
+
+  test('include a credential without an application', async () => {
+    const items = [{ ...credential('web'), spec: { user: 'web' } }]
+    const { output } = await completed([''], async () =>
+      Response.json({ ...Object(await page([]).json()), items }),
+    )
+    expect(output).toBe('web\tuser web, Minted\n:4\n')
   })
 
   test('are asked for page by page', async () => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { markNeverSent } from '../../src/core/error-code.ts'
 import type { Verb } from '../../src/kubectl/flags.ts'
+import { helpOf } from '../../src/kubectl/help.ts'
 import { run } from '../../src/kubectl/run.ts'
-import { statusOf } from './aggregation.ts'
+import { statusOf } from './status.ts'
 
 const NAME = 'postgres-orders.web'
 const PASSWORD = 'tq6qwMeDXBl45ud6NjmG5ViDic4PMB0x'
@@ -20,10 +20,8 @@ interface Script {
   readonly env?: Readonly<Record<string, string>>
   readonly namespace?: string
   readonly isTerminal?: boolean
-  readonly authenticate?: () => Promise<void>
   readonly print?: (text: string, warned: readonly string[]) => Promise<void>
   readonly unseen?: string
-  readonly server?: string
 }
 
 /** A command whose calls are answered by `respond`. */
@@ -39,12 +37,7 @@ async function ran(respond: () => Response | Promise<Response>, script: Script =
     open: async (options) => {
       opened.push(options)
       return {
-        server: script.server ?? 'https://kube.test',
-        context: 'acme',
         namespace,
-        authenticate: script.authenticate ?? (async () => undefined),
-        credentials: async () => ({ headers: {}, tls: {} }),
-        send: () => Promise.reject(new Error('a plug-in calls by fetch')),
         fetch: async (request) => {
           requests.push(request)
           return respond()
@@ -76,9 +69,6 @@ const answer =
 const lost = (message: string, code?: string) => () =>
   Promise.reject(Object.assign(new Error(message), { code }))
 
-const unsent = (message: string, code?: string) => () =>
-  Promise.reject(markNeverSent(Object.assign(new Error(message), { code })))
-
 const status = (code: number, reason: string, message: string) => () => statusOf(code, reason, message)
 const text = (code: number, body: string) => () => new Response(body, { status: code })
 
@@ -91,10 +81,8 @@ describe('exit codes', () => {
     ['a wrong definition', status(500, 'InternalError', 'ApplicationDefinition "x" is wrong: f: p'), 1],
     ['an invalid precondition', status(422, 'Invalid', 'spec.preconditions.uid'), 1],
     ['a redirect to a login page', () => new Response(null, { status: 302 }), 1],
-    ['a server that is not trusted', lost('self-signed', 'DEPTH_ZERO_SELF_SIGNED_CERT'), 1],
     ['nobody', status(401, 'Unauthorized', 'Unauthorized'), 3],
     ['no right', status(403, 'Forbidden', 'cannot create'), 3],
-    ['no credentials', lost('no credentials for the Kubernetes API', 'NO_CREDENTIALS'), 3],
     ['no such account', status(404, 'NotFound', 'not found'), 4],
     ['no such API', text(404, '404 page not found\n'), 4],
     ['changed', status(409, 'Conflict', 'changed'), 5],
@@ -111,8 +99,6 @@ describe('exit codes', () => {
       6,
     ],
     ['the connection behind kube-apiserver broke', text(503, 'error trying to reach service: EOF\n'), 6],
-    ['the connection to kube-apiserver broke', lost('socket hang up', 'ECONNRESET'), 6],
-    ['too late', lost('The operation was aborted', 'ABORT_ERR'), 6],
     ['a proxy gave up', text(502, '<html>Bad Gateway'), 6],
     ['a proxy waited too long', text(504, '<html>Gateway Timeout'), 6],
     ['half an answer', text(201, '{"kind":"Credential'), 6],
@@ -138,12 +124,6 @@ describe('exit codes', () => {
       text(503, 'error trying to reach service: dial tcp 10.0.0.1:443: connect: connection refused\n'),
       7,
     ],
-    ['nobody listens', lost('connect ECONNREFUSED 127.0.0.1:6443', 'ECONNREFUSED'), 7],
-    ['no header', unsent('Invalid character in header content', 'ERR_INVALID_CHAR'), 2],
-    ['no TLS', unsent('write EPROTO 40ED', 'EPROTO'), 1],
-    ['no connection in time', unsent('The operation was aborted', 'ABORT_ERR'), 7],
-    ['no connection at all', unsent('connect ETIMEDOUT', 'ETIMEDOUT'), 7],
-    ['no such host', lost('getaddrinfo ENOTFOUND kube.test', 'ENOTFOUND'), 7],
   ])('%s', async (_what, respond, code) => {
     const { stdout, stderr, requests, ...ended } = await ran(respond)
     expect({ code: ended.code, calls: requests.length }, stderr).toEqual({ code, calls: 1 })
@@ -165,19 +145,6 @@ describe('exit codes', () => {
     expect(stderr).toContain("See 'kubectl mint --help'.")
   })
 
-  test('a kubeconfig that cannot be opened is 2, in its own words', async () => {
-    const code = await run('mint', [NAME], {
-      env: {},
-      open: () => Promise.reject(new Error('the kubeconfig has no context x')),
-      print: async () => undefined,
-      whyUnseen: () => undefined,
-      isTerminal: false,
-      say: (line) => expect(line).toBe('error: the kubeconfig has no context x'),
-      whenInterrupted: () => () => undefined,
-    })
-    expect(code).toBe(2)
-  })
-
   test('a password that nobody would see is not minted: 2, before anything is asked', async () => {
     const unseen = 'standard output is closed'
     const { code, stderr, requests, opened } = await ran(answer(), { unseen })
@@ -191,26 +158,9 @@ describe('exit codes', () => {
 
   test('what an error quotes of a request is not repeated', async () => {
     const { code, stderr } = await ran(lost(`"Bearer ${PASSWORD}" is an invalid header value.`))
-    expect({ code, stderr }).toEqual({ code: 6, stderr: expect.stringMatching(/^error: no answer: Error\n/) })
-  })
-
-  test('plain HTTP on a TLS port is 1, and says what may be meant', async () => {
-    const respond = text(400, 'Client sent an HTTP request to an HTTPS server.\n')
-    const { code, stderr } = await ran(respond, { server: 'http://kube.test' })
-    expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('want https://?') })
-    expect((await ran(respond)).stderr).not.toContain('https://')
-  })
-
-  test('a plug-in that gives no credentials is 3, and nothing is sent', async () => {
-    const authenticate = lost(
-      'no credentials for the Kubernetes API: the exec plug-in x failed',
-      'NO_CREDENTIALS',
-    )
-    const { code, stderr, requests } = await ran(answer(), { authenticate })
-    expect({ code, stderr, requests }).toEqual({
-      code: 3,
-      stderr: 'error: no credentials for the Kubernetes API: the exec plug-in x failed\n',
-      requests: [],
+    expect({ code, stderr }).toEqual({
+      code: 6,
+      stderr: expect.stringMatching(/^error: no response: Error\n/),
     })
   })
 
@@ -226,7 +176,7 @@ describe('exit codes', () => {
     const { code, stderr } = await ran(lost('socket hang up', 'ECONNRESET'), { verb: 'revoke' })
     expect({ code, stderr }).toEqual({
       code: 6,
-      stderr: `error: no answer: socket hang up\nThe password of ${NAME} may have been revoked. Revoke again: it does no harm.\n`,
+      stderr: `error: no response: socket hang up\nThe password of ${NAME} may have been revoked. Revoke again: it does no harm.\n`,
     })
   })
 
@@ -240,15 +190,14 @@ describe('exit codes', () => {
 })
 
 describe('what is sent', () => {
-  test('one call to the subresource, with a body, by the name of the plug-in', async () => {
+  test('one call to the subresource, with a body', async () => {
     const args = [NAME, '-n', 'tenant-b', '--resource-version', '7', '--uid', 'u']
     const { requests } = await ran(answer(), { args })
     const [request] = requests
     expect(requests).toHaveLength(1)
     expect(`${request?.method} ${request?.url}`).toBe(
-      `POST https://kube.test/apis/credentials.cozystack.io/v1alpha1/namespaces/tenant-b/credentials/${NAME}/mint`,
+      `POST https://kubectl.invalid/apis/credentials.cozystack.io/v1alpha1/namespaces/tenant-b/credentials/${NAME}/mint`,
     )
-    expect(request?.headers.get('User-Agent')).toMatch(/^kubectl-mint\/\d+\.\d+\.\d+/)
     expect(request?.headers.has('Authorization')).toBe(false)
     expect(await request?.json()).toEqual({
       apiVersion: 'credentials.cozystack.io/v1alpha1',
@@ -272,18 +221,6 @@ describe('what is sent', () => {
     expect(requests[0]?.url).toMatch(/\/revoke\?dryRun=All$/)
   })
 
-  test('the kubeconfig is opened as asked, and its plug-ins may speak with the person', async () => {
-    const args = [NAME, '--kubeconfig=/k', '--context=c', '--as=jane', '--as-group=a']
-    expect((await ran(answer(), { args })).opened).toMatchObject([
-      {
-        path: '/k',
-        context: 'c',
-        impersonate: { user: 'jane', groups: ['a'] },
-        terminal: { stdin: true, stderr: true },
-      },
-    ])
-  })
-
   test('an interruption is warned of while the answer is out, and no longer', async () => {
     const { warned } = await ran(answer())
     const line = expect.stringMatching(/^interrupted\. .* may have been replaced\. Mint again/)
@@ -301,25 +238,6 @@ describe('what is sent', () => {
 })
 
 describe('what is said beside the output', () => {
-  test('the warnings of the API', async () => {
-    const { stderr } = await ran(answer(ISSUED, { Warning: '299 - "one", 299 - "two"' }), {
-      args: [NAME, '-o', 'password'],
-    })
-    expect(stderr).toBe('Warning: one\nWarning: two\n')
-  })
-
-  test('the warnings of a refusal, before the refusal', async () => {
-    const { code, stderr } = await ran(() => {
-      const refusal = statusOf(409, 'Conflict', 'changed')
-      refusal.headers.set('Warning', '299 - "one"')
-      return refusal
-    })
-    expect({ code, stderr }).toEqual({
-      code: 5,
-      stderr: 'Warning: one\nError from server (Conflict): changed\n',
-    })
-  })
-
   test('on a terminal, that the password stays there; a pipe hears nothing', async () => {
     const args = [NAME, '-o', 'password']
     expect((await ran(answer(), { args, isTerminal: true })).stderr).toMatch(/^warning: .*scroll-back.*\n$/)
@@ -352,4 +270,12 @@ describe('what is said beside the output', () => {
       `Error from server (${reason}): no\n${hint}`,
     )
   })
+})
+
+test.each(['mint', 'revoke'] as const)('the help of %s fits in 112 columns', (verb) => {
+  expect(
+    helpOf(verb)
+      .split('\n')
+      .filter((line) => line.length > 112),
+  ).toEqual([])
 })

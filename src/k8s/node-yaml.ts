@@ -1,0 +1,76 @@
+import {
+  type ErrorCode,
+  isCollection,
+  isScalar,
+  LineCounter,
+  type Pair,
+  parseAllDocuments,
+  visit,
+} from 'yaml'
+
+// These files can hold credentials, so errors give a position and never quote the parser's message.
+
+type Options = NonNullable<Parameters<typeof parseAllDocuments>[1]>
+type Warn = (warning: string) => void
+
+/** Manifests as kubectl reads them, in YAML 1.1: `yes` is true and `010` is eight. Warns where that changes a name. */
+export const parseManifests = (text: string, warn: Warn): readonly unknown[] =>
+  parse(
+    text,
+    {
+      version: '1.1',
+      customTags: (tags) => tags.filter((tag) => typeof tag === 'string' || !tag.tag.endsWith(':timestamp')),
+    },
+    warn,
+  )
+
+/** As in kubectl, only the first document counts, and the last of two equal keys wins. */
+export const parseKubeconfig = (text: string): unknown => parse(text, { uniqueKeys: false })[0]
+
+/** A configuration file. A second document is an error, because it would be silently ignored. */
+export function parseSettings(text: string): unknown {
+  const documents = parse(text, {})
+  if (documents.length > 1) throw new Error(`has ${documents.length} YAML documents: merge them into one`)
+  return documents[0]
+}
+
+const INDENTATION = 'check the indentation, and look for a missing colon or bracket'
+const TEMPLATE = 'this looks like a template: render it first, for example with "helm template"'
+const ADVICE: Partial<Record<ErrorCode, string>> = {
+  BAD_DQ_ESCAPE: 'a backslash in double quotes starts an escape: use single quotes',
+  BAD_SCALAR_START: 'quote a value that starts with a special character',
+  BLOCK_AS_IMPLICIT_KEY: 'check the indentation, and quote a value that contains a colon',
+  DUPLICATE_KEY: 'this key appears twice',
+  MISSING_CHAR: 'a quote, bracket, comma or colon is missing',
+  TAB_AS_INDENT: 'indent with spaces, not tabs',
+}
+
+/** Returns the documents that are not empty. */
+function parse(text: string, options: Options, warn?: Warn): readonly unknown[] {
+  const lineCounter = new LineCounter()
+  const invalid = (offset: number, advice: string) => {
+    const { line, col } = lineCounter.linePos(offset)
+    const isTemplate = text.split('\n')[line - 1]?.includes('{{')
+    return new Error(`is not valid YAML: line ${line}, column ${col}: ${isTemplate ? TEMPLATE : advice}`)
+  }
+  const check = ({ key, value }: Pair) => {
+    if (isCollection(key)) throw invalid(key.range?.[0] ?? 0, 'a key must be a string')
+    const name = isScalar(key) && key.value === 'name' ? value : key
+    if (!isScalar(name) || !['boolean', 'number'].includes(typeof name.value)) return
+    if (String(name.value) === name.source) return
+    const { line } = lineCounter.linePos(name.range?.[0] ?? 0)
+    warn?.(`line ${line}: kubectl reads ${name.source} as ${name.value}: quote it to keep the name`)
+  }
+  return parseAllDocuments(text, { ...options, merge: true, lineCounter })
+    .map((document): unknown => {
+      const [error] = document.errors
+      if (error !== undefined) throw invalid(error.pos[0], ADVICE[error.code] ?? INDENTATION)
+      visit(document, { Pair: (_, pair) => check(pair) })
+      try {
+        return document.toJS()
+      } catch {
+        throw new Error('is not valid YAML: an alias (*) or a merge key (<<) cannot be resolved')
+      }
+    })
+    .filter((value) => value !== null)
+}

@@ -1,0 +1,89 @@
+import { own, parseJson, textAt } from '../core/json.ts'
+import { visible } from '../core/visible.ts'
+import { EXIT, KubectlError } from './exit-codes.ts'
+
+export interface Finished {
+  /** Null if a signal ended the process. */
+  readonly code: number | null
+  readonly stdout: string
+  readonly stderr: string
+}
+
+/**
+ * kubectl exits with 1 for every failure, and prints the same message for "mintonce is down" and "the response was lost".
+ * At this level its log has the HTTP status and the Status object. Headers start at level 7 and bodies at level 8.
+ */
+export const VERBOSITY = '--v=6'
+
+/** kubectl prints this to standard output, where the user cannot see it, if the kubeconfig has no credentials. */
+export const USERNAME_PROMPT = 'Please enter Username'
+
+const INFO_LINES = /I\d{4} [\d:.]+ +\d+ \S+\.go:\d+\] .*\n?/g
+/** Logged when a request ends, with or without a response. The format changed in kubectl 1.33. */
+const REQUEST_ENDED =
+  /I\d{4} [\d:.]+ +\d+ round_trippers\.go:\d+\] .*\/v1alpha1\/namespaces\/\S+ (?:status=")?(\d{3})?/
+const STATUS_OBJECT = /\] server response object: .*\[(\{\n[\s\S]*?\n\})\]$/m
+const ERROR = /^(error: |Error |Unable to connect |The )[\s\S]*/m
+
+function split(stderr: string) {
+  const ended = REQUEST_ENDED.exec(stderr)
+  const at = ended?.index ?? stderr.length
+  return { before: stderr.slice(0, at), after: stderr.slice(at), status: Number(ended?.[1] ?? 0) }
+}
+
+/** What to show while kubectl runs: everything up to the request, such as login prompts, and then only warnings. */
+export function textForUser(stderr: string): string {
+  const { before, after } = split(stderr)
+  const warnings = after.match(/^Warning: .*(?=\n)/gm) ?? []
+  return before.replace(INFO_LINES, '') + warnings.map((line) => `${visible(line)}\n`).join('')
+}
+
+/** Rebuilds the response that kubectl received. Throws a KubectlError if there was none, or only part of one. */
+export function responseOf({ code, stdout, stderr }: Finished): Response {
+  const { before, after, status } = split(stderr)
+  const message = ERROR.exec(after)?.[0].trim() ?? ''
+  if (status >= 300 && status < 400) return new Response(null, { status })
+  if (code === 0) return new Response(stdout)
+  if (status >= 400) return refusalOf(status, parseJson(STATUS_OBJECT.exec(after)?.[1] ?? ''), message)
+  if (stdout.startsWith(USERNAME_PROMPT)) {
+    throw new KubectlError(EXIT.forbidden, 'error: the kubeconfig has no credentials for this context')
+  }
+  if (code === 1 && after === '' && BAD_CONFIGURATION.some((pattern) => pattern.test(before))) {
+    throw new KubectlError(EXIT.usage, 'Nothing was sent.')
+  }
+  const unsent = status === 0 ? NEVER_SENT.find(([pattern]) => pattern.test(message)) : undefined
+  throw new KubectlError(unsent?.[1] ?? EXIT.unknown, message || 'error: kubectl ended without a response')
+}
+
+function refusalOf(status: number, logged: unknown, message: string): Response {
+  // kubectl logs no Status for the reason Invalid.
+  const object = logged ?? (status === 422 ? { code: status, reason: 'Invalid', message } : {})
+  const [cause] = [own(own(object, 'details'), 'causes')].flat()
+  // client-go makes up a Status for a body that is not one, and keeps the body as the cause.
+  return textAt(cause, 'reason') === 'UnexpectedServerResponse'
+    ? new Response(textAt(cause, 'message') ?? '', { status })
+    : Response.json({ ...object, kind: 'Status' }, { status })
+}
+
+/** Errors about flags and the kubeconfig, mostly from k8s.io/client-go/tools/clientcmd/validation.go. */
+const BAD_CONFIGURATION = [
+  /^Error in configuration/m,
+  /^error: (unknown flag|--raw |open |stat |tls: |unable to (load|read) |exec plugin: |no Auth Provider)/m,
+  /^error: (host must be |no server found |invalid |requesting uid|more than one authentication|specifying a root)/m,
+  /^error: .*( does not exist$| (must be|are both) specified for )/m,
+]
+
+/** Failures that come before the first byte of a request. After any other failure, the outcome is unknown. */
+const NEVER_SENT = [
+  [/^Unable to connect to the server: getting credentials: /, EXIT.forbidden],
+  [/^Unable to connect to the server: net\/http: invalid header field/, EXIT.usage],
+  [
+    /^Unable to connect to the server: (x509: |tls: failed to verify |tls: first record |http: server gave HTTP )/,
+    EXIT.failed,
+  ],
+  [
+    /^Unable to connect to the server: (dial |proxyconnect |socks connect |net\/http: TLS handshake timeout)/,
+    EXIT.unavailable,
+  ],
+  [/^The connection to the server \S+ was refused/, EXIT.unavailable],
+] as const

@@ -1,0 +1,166 @@
+import { spawn } from 'node:child_process'
+import { readFile, writeFile } from 'node:fs/promises'
+import type { ServerResponse } from 'node:http'
+import { connect } from 'node:net'
+import { delimiter, dirname, join } from 'node:path'
+import { pipeline } from 'node:stream'
+import { beforeAll, describe, expect, test } from 'vitest'
+import { ended, ROOT } from '../cli/command.ts'
+import { program } from '../control-plane/programs.ts'
+import { kubeconfig } from '../k8s/kubeconfig-file.ts'
+import { answerJson, createAuthority, serve, temporaryFolder } from '../k8s/loopback.ts'
+
+// The plug-in and the real kubectl, in front of a scripted server.
+
+let kubectl: string
+beforeAll(async () => {
+  kubectl = await program('kubectl')
+})
+
+const PASSWORD = 'tq6qwMeDXBl45ud6NjmG5ViDic4PMB0x'
+const ISSUED = {
+  apiVersion: 'credentials.cozystack.io/v1alpha1',
+  kind: 'CredentialRequest',
+  status: { username: 'web', password: PASSWORD, issuedAt: '2026-10-02T09:14:07Z' },
+}
+const MINTED = { code: 0, stdout: `${PASSWORD}\n`, stderr: '' }
+
+type Answer = (response: ServerResponse) => unknown
+
+interface Setup {
+  readonly cluster?: object
+  readonly user?: object
+  readonly args?: readonly string[]
+  readonly env?: Readonly<Record<string, string>>
+  readonly isUtf16?: boolean
+}
+
+async function server(answer: Answer = (response) => answerJson(response, ISSUED, 201)) {
+  const folder = await temporaryFolder()
+  const { caFile, issue } = await createAuthority(folder, 'ca')
+  const served = await serve((_, response) => answer(response), await issue('server'))
+  const mint = async ({ cluster, user = { token: 'token-1' }, args = [], env, isUtf16 }: Setup = {}) => {
+    const file = await kubeconfig(join(folder, 'config'), {
+      cluster: { server: served.url, 'certificate-authority': caFile, ...cluster },
+      user,
+    })
+    if (isUtf16) await writeFile(file, `\ufeff${await readFile(file, 'utf8')}`, 'utf16le')
+    const PATH = [dirname(kubectl), process.env.PATH].join(delimiter)
+    const command = [join(ROOT, 'src/kubectl-mint.ts'), 'web', '-o=password', ...args]
+    return ended(spawn(process.execPath, command, { env: { PATH, HOME: folder, KUBECONFIG: file, ...env } }))
+  }
+  return { ...served, mint }
+}
+
+const plugin = (command: string, ...args: readonly string[]) => ({
+  exec: {
+    apiVersion: 'client.authentication.k8s.io/v1',
+    interactiveMode: 'Never',
+    provideClusterInfo: true,
+    command,
+    args,
+  },
+})
+
+describe('kubectl logs in', () => {
+  test('with a UTF-16 kubeconfig', async () => {
+    expect(await (await server()).mint({ isUtf16: true })).toEqual(MINTED)
+  })
+
+  test.each([[[]], [['--cluster=one-cluster']]])('below the path of a gateway, with %j', async (args) => {
+    const { mint, url, received } = await server()
+    expect(await mint({ cluster: { server: `${url}/k8s/c-1` }, args })).toEqual(MINTED)
+    expect(received[0]?.url).toBe(
+      `/k8s/c-1/apis/${ISSUED.apiVersion}/namespaces/default/credentials/web/mint`,
+    )
+  })
+
+  test('through HTTPS_PROXY', async () => {
+    const { mint, port } = await server()
+    const proxy = await serve(() => undefined)
+    proxy.server.on('connect', (_, socket) => {
+      socket.write('HTTP/1.1 200 OK\r\n\r\n')
+      pipeline(socket, connect(port, '127.0.0.1'), socket, () => undefined)
+    })
+    // Go never uses a proxy for "localhost" itself.
+    const cluster = { server: 'https://kube.localhost:1', 'tls-server-name': 'localhost' }
+    expect(await mint({ cluster, env: { HTTPS_PROXY: proxy.url } })).toEqual(MINTED)
+  })
+
+  test('with a credential plug-in, which gets the extension of the cluster and can talk to the user', async () => {
+    const { mint, received } = await server()
+    const credential = {
+      apiVersion: 'client.authentication.k8s.io/v1',
+      kind: 'ExecCredential',
+      status: { token: 'token-2' },
+    }
+    const user = plugin(
+      'sh',
+      '-c',
+      `printf %s "$KUBERNETES_EXEC_INFO" >&2; echo '${JSON.stringify(credential)}'`,
+    )
+    const extensions = [{ name: 'client.authentication.k8s.io/exec', extension: { audience: 'acme' } }]
+    const { stderr } = await mint({ user, cluster: { extensions } })
+    expect(JSON.parse(stderr).spec.cluster.config).toEqual({ audience: 'acme' })
+    expect(received[0]?.headers.authorization).toBe('Bearer token-2')
+  })
+})
+
+test('warnings are shown', async () => {
+  const { mint } = await server((response) =>
+    answerJson(response.setHeader('Warning', '299 - "suspended"'), ISSUED, 201),
+  )
+  expect(await mint()).toEqual({ ...MINTED, stderr: 'Warning: suspended\n' })
+})
+
+test.each<[string, Setup, number, string]>([
+  ['an unknown context', { args: ['--context=other'] }, 2, 'other'],
+  ['an unknown user', { args: ['--user=other'] }, 2, 'other'],
+  ['a missing kubeconfig', { args: ['--kubeconfig=/nowhere'] }, 2, 'is missing'],
+  ['an empty kubeconfig', { args: ['--kubeconfig=/dev/null'] }, 2, 'no current context'],
+  ['a missing CA file', { cluster: { 'certificate-authority': '/nowhere' } }, 2, '/nowhere'],
+  ['a missing token file', { user: { tokenFile: '/nowhere' } }, 2, '/nowhere'],
+  ['a token with a line break', { user: { token: `${PASSWORD}\nx` } }, 2, 'invalid header'],
+  ['no credentials', { user: {} }, 3, 'no credentials'],
+  ['a credential plug-in that is not installed', { user: plugin('no-such-login') }, 3, 'not found\n'],
+  ['an untrusted server', { cluster: { 'certificate-authority': '' } }, 1, 'x509'],
+  ['a closed port', { cluster: { server: 'https://127.0.0.1:1' } }, 7, 'refused'],
+])('nothing is sent with %s', async (_what, setup, code, said) => {
+  const { mint, received } = await server()
+  const result = await mint(setup)
+  expect(result).toEqual({ code, stdout: '', stderr: expect.stringContaining(said) })
+  expect(result.stderr).not.toContain(PASSWORD)
+  expect(received).toEqual([])
+})
+
+const text =
+  (code: number, body: string): Answer =>
+  (response) =>
+    response.writeHead(code, { 'content-type': 'text/plain', 'retry-after': '0', location: '/' }).end(body)
+const status =
+  (code: number, reason: string, message: string): Answer =>
+  (response) =>
+    answerJson(response, { apiVersion: 'v1', kind: 'Status', status: 'Failure', code, reason, message }, code)
+
+test.each<[string, Answer, number, string]>([
+  ['an invalid request', status(422, 'Invalid', 'uid is wrong'), 1, 'uid is wrong'],
+  ['a redirect', text(307, ''), 1, 'redirect'],
+  ['a timeout in mintonce', status(504, 'Timeout', 'nothing was written'), 7, 'nothing was written'],
+  ['a timeout in kube-apiserver', status(504, 'Timeout', 'request did not complete'), 6, 'Mint again'],
+  ['overload', text(429, 'Too many requests'), 7, '429'],
+  ['no backend', text(503, 'service unavailable\n'), 7, 'nothing was changed'],
+  ['a broken connection to the backend', text(503, 'error trying to reach service: EOF\n'), 6, 'Mint again'],
+  ['a broken connection', (response) => response.destroy(), 6, 'Mint again'],
+  ['half a response', (response) => response.write(PASSWORD, () => response.destroy()), 6, 'Mint again'],
+])('%s has its exit code, and the request is sent once', async (_what, answer, code, said) => {
+  const { mint, received } = await server(answer)
+  const result = await mint()
+  expect(result).toEqual({ code, stdout: '', stderr: expect.stringContaining(said) })
+  expect(result.stderr).not.toMatch(new RegExp(`${PASSWORD}|\\.go:`))
+  expect(received).toHaveLength(1)
+})
+
+test('--request-timeout ends the wait, and the outcome is unknown', async () => {
+  const { mint } = await server(() => undefined)
+  expect(await mint({ args: ['--request-timeout=500ms'] })).toMatchObject({ code: 6, stdout: '' })
+})
