@@ -8,9 +8,10 @@ import { sharedSecret } from './shared-secret.ts'
 
 const HELP = `The service binding KUBE for "npx wrangler dev", until interrupted
 
-  npm run dev:kube                         the cluster that kubectl would take, with your own rights in it
-  npm run dev:kube -- --kubeconfig PATH --context NAME
-  npm run dev:kube -- --sandbox            no cluster
+  npm run dev:kube
+      uses the sandbox (the same as --sandbox)
+  npm run dev:kube -- [--kubeconfig PATH] [--context NAME]
+      uses that cluster, with your own rights
 `
 
 /** How wrangler.toml calls it: `service = "kube"`. */

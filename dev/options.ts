@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util'
-import type { ClusterOptions } from '../src/cli/cluster-options.ts'
+import type { ClusterOptions } from '../src/cli/cluster.ts'
 
 /** What stands behind the worker. */
 export type Options =
@@ -20,7 +20,7 @@ export function parseOptions(args: readonly string[]): Options {
   })
   const { kubeconfig: path, context, sandbox, help } = values
   if (help) return { is: 'help' }
-  if (!sandbox) return { is: 'cluster', cluster: { path, context } }
   if (path === undefined && context === undefined) return { is: 'sandbox' }
-  throw new Error('--sandbox takes no cluster: it is there instead of one')
+  if (!sandbox) return { is: 'cluster', cluster: { path, context } }
+  throw new Error('--sandbox takes no cluster: remove --kubeconfig and --context')
 }

@@ -3,10 +3,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import type { Readable } from 'node:stream'
 import { Miniflare } from 'miniflare'
-import { invitationOf } from '../src/cli/dev.ts'
+import { invitationOf, warnUnlessReady } from '../src/cli/dev.ts'
 import { originOf, whyNotListening } from '../src/cli/run-app.ts'
 import { readConfig } from '../src/config.ts'
-import { createHttpsClient } from '../src/k8s/node-https.ts'
 import { BUNDLE, bundleWorker, RUNTIME } from './bundle-worker.ts'
 import { bindingTo, guardedBy } from './kube-binding.ts'
 import { openKubernetes } from './kubernetes.ts'
@@ -15,9 +14,10 @@ import { run } from './run.ts'
 
 const HELP = `The worker in workerd (Miniflare), in front of a Kubernetes API, until interrupted
 
-  npm run dev:worker                       the cluster that kubectl would take, with your own rights in it
-  npm run dev:worker -- --kubeconfig PATH --context NAME
-  npm run dev:worker -- --sandbox          no cluster
+  npm run dev:worker
+      uses the sandbox (the same as --sandbox)
+  npm run dev:worker -- [--kubeconfig PATH] [--context NAME]
+      uses that cluster, with your own rights
 
 It reads PORT, MINTONCE_LISTEN_ADDRESS and the settings that a worker has: see docs/worker.md.
 `
@@ -81,10 +81,4 @@ async function checkFree(host: string, port: number): Promise<void> {
 /** The worker's log lines, beside the command's own output. */
 function forwardLog(stdout: Readable, stderr: Readable): void {
   for (const stream of [stdout, stderr]) stream.pipe(process.stderr)
-}
-
-/** A cluster that is away may come back: served all the same. */
-async function warnUnlessReady(origin: string): Promise<void> {
-  const answer = await createHttpsClient(undefined).fetch(new Request(`${origin}/readyz`))
-  if (!answer.ok) process.stderr.write(`mintonce: ${await answer.text()}`)
 }

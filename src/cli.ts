@@ -1,12 +1,12 @@
 #!/usr/bin/env node
 import './node-required.ts'
 import { runAdopt } from './cli/adopt.ts'
+import type { ClusterOptions } from './cli/cluster.ts'
 import { reach, servicesFor } from './cli/cluster.ts'
-import type { ClusterOptions } from './cli/cluster-options.ts'
 import { type AdoptCommand, type Command, parseCommandLine } from './cli/command-line.ts'
 import { runDefinitionCheck } from './cli/definition-check.ts'
 import { runDemo } from './cli/demo.ts'
-import { invitationOf } from './cli/dev.ts'
+import { invitationOf, listen, warnUnlessReady } from './cli/dev.ts'
 import { readDocuments } from './cli/documents.ts'
 import { openExample } from './cli/example.ts'
 import { HELP, HINT } from './cli/help.ts'
@@ -156,18 +156,13 @@ async function dev(options: ClusterOptions | undefined): Promise<undefined> {
   ] as const) {
     process.once(signal, () => process.exit(code))
   }
-  const origin = originOf(await runApp(config, { deps, kube }))
+  if (config.frontProxy || config.admission || config.metricsPort !== undefined) {
+    complain('dev ignores MINTONCE_FRONT_PROXY, MINTONCE_ADMISSION_PORT and MINTONCE_METRICS_PORT')
+  }
+  const origin = await listen(config, kube)
   print(invitationOf({ origin, group: config.group, audiences: config.audiences, cluster }))
   await warnUnlessReady(origin)
   return undefined
-}
-
-/** A cluster that is away may come back: served all the same. */
-async function warnUnlessReady(origin: string): Promise<void> {
-  const answer = await createHttpsClient(undefined).fetch(new Request(`${origin}/readyz`))
-  // Read in any case: until then it holds its connection.
-  const text = await answer.text()
-  if (!answer.ok) complain(text.trimEnd())
 }
 
 main(process.argv.slice(2)).then(

@@ -74,7 +74,7 @@ func (c *Client) issue(ctx context.Context, name, verb string) (*Issued, error) 
 	}
 	var code int
 	// MaxRetries: by itself client-go repeats a POST that is answered 429 or 5xx with Retry-After, and a repeated mint is
-	// another mint. The body is never empty: the aggregation layer repeats a request without one.
+	// another mint.
 	result := c.rest.Post().
 		Namespace(c.namespace).
 		Resource("credentials").Name(name).SubResource(verb).

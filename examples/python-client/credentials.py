@@ -76,7 +76,6 @@ def issue(api: client.ApiClient, group: str, namespace: str, name: str, verb: st
             "POST",
             path_params={"namespace": namespace, "name": name},
             header_params={"Accept": "application/json", "Content-Type": "application/json"},
-            # Never empty: the aggregation layer repeats a request without a body.
             body={"kind": "CredentialRequest"},
             auth_settings=["BearerToken"],
             response_type=None,

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
 import { isDnsLabel } from '../k8s/names.ts'
-import type { ClusterOptions } from './cluster-options.ts'
+import type { ClusterOptions } from './cluster.ts'
 import { type ConvertCommand, parseConvert } from './convert-command-line.ts'
 
 export type Command =
@@ -43,6 +43,7 @@ const OPTIONS = {
   version: { type: 'boolean' },
   kubeconfig: { type: 'boolean' },
   context: { type: 'string' },
+  sandbox: { type: 'boolean' },
   ...ONLY_ADOPT,
 } as const
 
@@ -62,6 +63,9 @@ export function parseCommandLine(args: readonly string[]): Command {
   if (values.help || (name === undefined && !values.version)) return { is: 'help' }
   if (values.version) return { is: 'version' }
   const known = COMMANDS.find((each) => each === name)
+  if (values.sandbox && (known !== 'dev' || values.kubeconfig || values.context !== undefined)) {
+    return mistake('--sandbox is only for dev, without --kubeconfig or --context')
+  }
   return known === undefined ? mistake(`there is no command "${name}"`) : commandOf(known, rest, values)
 }
 

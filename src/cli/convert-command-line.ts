@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
 import { isDnsLabel } from '../k8s/names.ts'
-import type { ClusterOptions } from './cluster-options.ts'
+import type { ClusterOptions } from './cluster.ts'
 
 const PARTS = ['hook', 'job'] as const
 

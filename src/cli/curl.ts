@@ -5,7 +5,10 @@ export async function curlOf(request: Request): Promise<string> {
     request.method === 'GET' || (request.method === 'POST' && body !== '')
       ? 'curl'
       : `curl -X ${request.method}`,
-    ...[...request.headers].map(([name, value]) => `-H ${quoted(`${capitalised(name)}: ${value}`)}`),
+    // curl computes the length itself, so the body can be edited.
+    ...[...request.headers]
+      .filter(([name]) => name !== 'content-length')
+      .map(([name, value]) => `-H ${quoted(`${capitalised(name)}: ${value}`)}`),
     ...(body === '' ? [] : [`-d ${quoted(body)}`]),
     isPlain(request.url) ? request.url : quoted(request.url),
   ]

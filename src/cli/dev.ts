@@ -1,3 +1,34 @@
+import { createApp } from '../app.ts'
+import type { Config } from '../config.ts'
+import { createHttpsClient } from '../k8s/node-https.ts'
+import type { Send } from '../k8s/send.ts'
+import { serve } from '../node-server.ts'
+import { openTls } from '../node-tls.ts'
+import { servicesFor } from './cluster.ts'
+import { createDeps, originOf, whyNotListening } from './run-app.ts'
+
+/** Serves the app, over HTTPS if a certificate is configured. Returns its origin. */
+export async function listen(config: Config, kube: Send): Promise<string> {
+  const { group, port, listenAddress: address = '127.0.0.1' } = config
+  const { now, log } = createDeps(config)
+  const tls = config.tls && (await openTls({ ...config.tls, clientAuthority: () => undefined, now, log }))
+  const app = createApp(servicesFor(config, kube))
+  const serving = await serve({ app, group, port, address, drainMs: 0, log, tls }).catch((cause: unknown) => {
+    throw new Error(whyNotListening(cause, `${address}:${port}`), { cause })
+  })
+  return tls ? originOf(serving).replace('http:', 'https:') : originOf(serving)
+}
+
+/** Only a warning: an unreachable cluster may come back. */
+export async function warnUnlessReady(origin: string): Promise<void> {
+  // This process is probing its own port, and sends no credentials.
+  const answer = await createHttpsClient(origin, { rejectUnauthorized: false }).fetch(
+    new Request(`${origin}/readyz`),
+  )
+  const text = await answer.text()
+  if (!answer.ok) process.stderr.write(`mintonce: ${text.trimEnd()}\n`)
+}
+
 /** What `dev` prints: lines to paste into a shell. */
 interface Invitation {
   readonly origin: string

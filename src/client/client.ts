@@ -3,9 +3,8 @@ import { textAt } from '../core/json.ts'
 import { baseOf, isName, pathOf } from './address.ts'
 import { outcomeOf, type Verb } from './advice.ts'
 import type { Credential, CredentialList, Issued, Minted, Synced } from './api.ts'
-import { send } from './call.ts'
+import { requestOf, send } from './call.ts'
 import type { ClientFailure, Outcome, Silence } from './failure.ts'
-import { requestOf } from './request.ts'
 import { aborted, noToken, noTokenSource } from './silence.ts'
 
 export type { Credential, CredentialList, Issued, Minted, Synced } from './api.ts'
@@ -143,7 +142,6 @@ export function createClient(options: ClientOptions = {}): Client {
         verb: dryRun ? 'read' : verb,
         path: [namespace, 'credentials', name, verb],
         query: { dryRun: dryRun ? 'All' : undefined },
-        // Never an empty body: the aggregation layer repeats such a request when its connection breaks.
         body: { apiVersion, kind: 'CredentialRequest', spec: specOf(preconditions) },
         signal,
         kind: 'CredentialRequest',

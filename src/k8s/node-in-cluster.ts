@@ -25,8 +25,8 @@ const REVIEWS = /\/(tokenreviews|subjectaccessreviews|selfsubjectreviews)(\?|$)/
  * A file that holds no token rejects with the code `NO_CREDENTIALS`: nothing is sent.
  */
 export function inClusterSend({ url, caFile, tokenFile, now }: InClusterOptions): Send {
-  const token = createFileReader(tokenFile, now)
-  const ca = createFileReader(caFile, now)
+  const token = createFileReader(() => readText(tokenFile).then(tokenIn), now)
+  const ca = createFileReader(() => readText(caFile), now)
   let client: (HttpsClient & { readonly ca: string | undefined }) | undefined
 
   async function connected(): Promise<HttpsClient> {
@@ -41,21 +41,21 @@ export function inClusterSend({ url, caFile, tokenFile, now }: InClusterOptions)
     openAnswer(await connected(), request, { authorization: [`Bearer ${bearer}`] })
 
   return async (request) => {
-    const refused = tokenIn(await token.read())
+    const refused = await token.read()
     const answer = await open(request, refused)
     if (answer.status !== 401) return answer.read()
     token.forget()
     ca.forget()
     const storesNothing = request.method === 'GET' || REVIEWS.test(request.path)
     if (!storesNothing) return answer.read()
-    const bearer = tokenIn(await token.read())
+    const bearer = await token.read()
     if (bearer === refused) return answer.read()
     answer.drop()
     return (await open(request, bearer)).read()
   }
 }
 
-function tokenIn(text: string): string {
+export function tokenIn(text: string): string {
   const token = text.trim()
   if (isBearerToken(token)) return token
   // Never in its words: `Headers` would quote it.
@@ -63,20 +63,23 @@ function tokenIn(text: string): string {
 }
 
 /** Reads a small file again every few seconds. A clock that was set back makes nothing younger. */
-function createFileReader(path: string, now: () => number) {
+function createFileReader(read: () => Promise<string>, now: () => number) {
   let kept: { readonly text: string; readonly readAt: number } | undefined
   return {
     async read(): Promise<string> {
       const readAt = now()
       const age = readAt - (kept?.readAt ?? readAt)
       if (kept !== undefined && age >= 0 && age < READ_AGAIN_MS) return kept.text
-      // Whatever is wrong with it, nothing has been sent.
-      const text = await readText(path).catch((error: unknown) => Promise.reject(markNeverSent(error)))
-      kept = { text, readAt }
+      try {
+        kept = { text: await read(), readAt }
+      } catch (error) {
+        // The file may be empty or missing while it is replaced. The last good content stays in use.
+        if (kept === undefined) throw markNeverSent(error)
+      }
       return kept.text
     },
     forget(): void {
-      kept = undefined
+      kept &&= { ...kept, readAt: Number.NEGATIVE_INFINITY }
     },
   }
 }

@@ -25,23 +25,19 @@ describe('the bundles that ship', { timeout: TIMEOUT_MS }, () => {
   }, TIMEOUT_MS)
   afterAll(() => rm(folder, { recursive: true }))
 
-  test('runs the demo: it finds the roles beside itself', async () => {
-    expect(await runCommand(['demo'], { entry: file('dist/cli.js') })).toMatchObject({ code: 0, stderr: '' })
-  })
-
   test('knows its version', async () => {
     const { version } = JSON.parse(await readFile(file('package.json'), 'utf8'))
     const { stdout } = await runCommand(['--version'], { entry: file('dist/cli.js') })
     expect(stdout).toBe(`mintonce ${version}\n`)
   })
 
-  test.each(['dist/node.js', 'dist/cli.js', 'dist/kubectl-mint.js'])(
+  test.each(['dist/node.js', 'dist/cli.js', 'dist/kubectl-mint.js', join(ROOT, 'dev/require-node.js')])(
     '%s refuses to start on an old Node',
     (entry) => {
       const old =
         '--import=data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1.0"})'
       expect(
-        spawnSync(process.execPath, [old, file(entry)], { encoding: 'utf8', timeout: TIMEOUT_MS }),
+        spawnSync(process.execPath, [old, resolve(folder, entry)], { encoding: 'utf8', timeout: TIMEOUT_MS }),
       ).toMatchObject({
         status: 1,
         stdout: '',

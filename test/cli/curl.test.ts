@@ -22,6 +22,7 @@ test('a shell reads back exactly what was sent, whatever is in it', async () => 
   const body = JSON.stringify({ text: `it's "$HOME" \`id\` \\ ! * é` })
   const url = 'http://127.0.0.1:8080/x?labelSelector=a%20in%20(b)&limit=1'
   const request = new Request(url, { method: 'POST', headers: { 'X-Test': "it's; $(id)" }, body })
+  request.headers.set('Content-Length', '80')
   request.headers.set('Content-Type', 'application/json')
   expect(await wordsOf(await curlOf(request))).toEqual([
     '-H',

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { reachForExec } from '../../src/cli/exec-way.ts'
+import { reachForExec } from '../../src/cli/cluster.ts'
 import { createExec } from '../../src/k8s/node-exec.ts'
 import { startExecEndpoint } from '../helpers/exec-endpoint.ts'
 import { kubeconfig } from '../k8s/kubeconfig-file.ts'

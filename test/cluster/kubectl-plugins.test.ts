@@ -1,14 +1,16 @@
 import { readFile, stat, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { createHttpsClient } from '../../src/k8s/node-https.ts'
 import { type Admin, type Anything, adminOf, decode } from '../contract/kube.ts'
 import { accepts } from '../contract/verify.ts'
 import { command, type Finished } from '../control-plane/command.ts'
+import { readPage } from '../docs/blocks.ts'
 import { type ApiProxy, startApiProxy } from '../helpers/api-proxy.ts'
 import { type CutProxy, startCutProxy } from '../helpers/cut-proxy.ts'
 import { execKubeconfig } from '../helpers/exec-kubeconfig.ts'
 import { buildPlugins, type Plugins } from '../helpers/plugins.ts'
+import { startProgram } from '../helpers/program.ts'
 import { type Aggregated, GROUP, startAggregated } from './aggregated.ts'
 import { type AggregatedTenant, createAggregatedTenant } from './aggregated-tenant.ts'
 import { registerApiService } from './api-service.ts'
@@ -332,6 +334,21 @@ describe('docs/kubectl.md', () => {
     expect(await run('Install')).toMatch(
       /^kubectl-mint\nkubectl-revoke\n(kubectl-\S+\n)*kubectl-mint \d+\.\d+\.\d+\n$/m,
     )
+  })
+
+  test('the sandbox stands in for a cluster', async () => {
+    const [first = '', second = ''] = (await readPage('docs/kubectl.md')).blocks('sandbox')
+    const PATH = [
+      join(page.folder, 'bin'),
+      dirname(aggregated.plane.binaries.kubectl),
+      process.env.PATH,
+    ].join(delimiter)
+    const env = { PATH, HOME: page.folder, PORT: '0' }
+    const script = first.replace('mintonce dev', 'exec mintonce dev')
+    const { found, stop } = await startProgram(['bash', '-ec', script], { env, ready: /https:\S+:(\d+)\. / })
+    onTestFinished(async () => void (await stop()))
+    const { stdout, stderr } = await command('bash', ['-ec', second.replace('8080', found[1] ?? '')], { env })
+    expect(stdout, stderr).toMatch(/^username: web\npassword: \w{32}\n/)
   })
 
   test('what is minted is printed where it should be: the newest one is stored', async () => {

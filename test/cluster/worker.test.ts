@@ -65,8 +65,10 @@ describe('npm run dev:worker in front of a cluster', () => {
     await expectMints(backendOf(serving))
   })
 
-  test('takes the cluster that kubectl would take', async () => {
-    const { stop, output } = await serveWorker([], { KUBECONFIG: api.plane.kubeconfig })
+  test('finds a context in KUBECONFIG', async () => {
+    const { stop, output } = await serveWorker(['--context', 'mintonce-test'], {
+      KUBECONFIG: api.plane.kubeconfig,
+    })
     onTestFinished(async () => void (await stop('SIGTERM')))
     expect(output()).toContain(`context mintonce-test (${api.plane.url})`)
   })

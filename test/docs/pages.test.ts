@@ -98,7 +98,10 @@ describe('commands are run, or the page says why they are not', () => {
       'workerd-certificate': 'test/cluster/worker.test.ts',
     },
     'docs/testing.md': { ci: 'test/docs/pages.test.ts' },
-    'docs/kubectl.md': { served: 'test/cluster/kubectl-plugins.test.ts' },
+    'docs/kubectl.md': {
+      sandbox: 'test/cluster/kubectl-plugins.test.ts',
+      served: 'test/cluster/kubectl-plugins.test.ts',
+    },
     'docs/keeping-in-step.md': {
       cluster: 'test/cluster/keeping-in-step.test.ts',
       sandbox: 'test/docs/keeping-in-step.test.ts',

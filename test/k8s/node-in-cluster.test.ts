@@ -247,3 +247,14 @@ test.each([
     })
   },
 )
+
+test('the last good token stays in use while its file is empty or missing', async () => {
+  const { kube, tokenFile, tokens, pass } = await rotating()
+  await kube.getSecret('a', 's')
+  pass(60_000)
+  for (const content of ['', undefined, 'two']) {
+    await (content === undefined ? rm(tokenFile) : writeFile(tokenFile, content))
+    await kube.getSecret('a', 's')
+  }
+  expect(tokens()).toEqual(['Bearer one', 'Bearer one', 'Bearer one', 'Bearer two'])
+})

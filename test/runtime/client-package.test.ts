@@ -48,9 +48,10 @@ beforeAll(async () => {
     await cp(join(ROOT, name), file(`clone/${name}`))
   }
   for (const name of ['src', 'dev', 'node_modules']) await symlink(join(ROOT, name), file(`clone/${name}`))
+  await cp(join(ROOT, 'deploy/base/rbac'), file('clone/deploy/base/rbac'), { recursive: true })
   const packed = block('package')
-  expect(packed).toBe('npm ci && npm run build && npm pack\n')
-  await succeed(packed.replace('npm ci && npm run build', 'npm run build -- client'), file('clone'))
+  expect(packed).toBe('npm ci && npm pack\n')
+  await succeed(packed.replace('npm ci && ', ''), file('clone'))
   await cp(file('clone/mintonce-0.1.0.tgz'), file('caller/mintonce-0.1.0.tgz'))
   await writeFile(file('caller/package.json'), '{"type":"module","private":true}')
   await succeed(block('install'), file('caller'))
@@ -80,6 +81,11 @@ async function expectOneMint(call: () => Promise<unknown>): Promise<void> {
 
 describe('what is installed', () => {
   const installed = (path = '') => file(`caller/node_modules/mintonce/${path}`)
+
+  test('runs the demo', async () => {
+    const { stdout } = await succeed('node_modules/.bin/mintonce demo', file('caller'))
+    expect(stdout).toContain('/mint')
+  })
 
   test('needs no other package', async () => {
     const there = await readdir(file('caller/node_modules'))

@@ -18,10 +18,10 @@ async function served(env: Readonly<Record<string, string>> = {}) {
   return serving
 }
 
-describe('dev:worker -- --sandbox', () => {
+describe('dev:worker, by default on the sandbox', () => {
   let sandbox: Served
   beforeAll(async () => {
-    sandbox = await serveWorker(['--sandbox'])
+    sandbox = await serveWorker([])
   })
   afterAll(async () => void (await sandbox?.stop()))
 

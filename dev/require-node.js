@@ -1,0 +1,7 @@
+// Plain JavaScript, because an old Node cannot load the TypeScript that would explain the problem.
+if (Number.parseInt(process.versions.node, 10) < 24) {
+  process.stderr.write(
+    `error: mintonce needs Node.js 24 or newer; "node" on the PATH is ${process.versions.node}\n`,
+  )
+  process.exit(1)
+}
