@@ -14,7 +14,7 @@ const HELP = `The service binding KUBE for "npx wrangler dev", until interrupted
       uses that cluster, with your own rights
 `
 
-/** How wrangler.toml calls it: `service = "kube"`. */
+/** Matches `service = "kube"` in wrangler.toml. */
 const NAME = 'kube'
 const SCRIPT = 'export default { fetch: (request, env) => env.NODE.fetch(request) }'
 

@@ -25,7 +25,7 @@ It reads PORT, MINTONCE_LISTEN_ADDRESS and the settings that a worker has: see d
 run(async (started) => {
   const options = parseOptions(process.argv.slice(2))
   if (options.is === 'help') return print(HELP)
-  // Without files and without YAML, as the worker will read it: so that its mistakes are told here.
+  // Read the settings as the worker will, without files or YAML, to report mistakes early.
   const config = await readConfig(process.env)
   const host = config.listenAddress ?? '127.0.0.1'
   await checkFree(host, config.port)
@@ -58,7 +58,7 @@ const print = (text: string): void => {
   process.stdout.write(text)
 }
 
-/** What this process was told about the function, for the function. */
+/** The environment variables that are passed on to the worker. */
 const settings = (): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(process.env).filter(
@@ -66,7 +66,7 @@ const settings = (): Readonly<Record<string, string>> =>
     ),
   )
 
-/** Throws an Error that says what hinders. workerd would say it with a stack of addresses. */
+/** Explains a busy port, for which workerd would print a stack trace. */
 async function checkFree(host: string, port: number): Promise<void> {
   const probe = createServer().listen(port, host)
   try {
@@ -78,7 +78,7 @@ async function checkFree(host: string, port: number): Promise<void> {
   await once(probe, 'close')
 }
 
-/** The worker's log lines, beside the command's own output. */
+/** Sends the worker's log to standard error. */
 function forwardLog(stdout: Readable, stderr: Readable): void {
   for (const stream of [stdout, stderr]) stream.pipe(process.stderr)
 }

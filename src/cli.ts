@@ -26,7 +26,7 @@ import { VERSION } from './version.ts'
 
 type DefinitionCommand = Extract<Command, { is: 'definition-check' }>
 
-/** Beside `src` and beside `dist` alike. */
+/** This path works from both `src` and `dist`. */
 const ROLES = new URL('../deploy/base/rbac/', import.meta.url)
 
 const print = (text: string): void => {
@@ -37,7 +37,7 @@ const complain = (text: string): void => {
   process.stderr.write(`mintonce: ${text}\n`)
 }
 
-/** Answers the exit code; undefined while something is served. */
+/** Returns the exit code, or undefined if a server keeps running. */
 async function main(args: readonly string[]): Promise<number | undefined> {
   const command = parseCommandLine(args)
   switch (command.is) {
@@ -68,7 +68,7 @@ async function main(args: readonly string[]): Promise<number | undefined> {
   }
 }
 
-/** The same every time: what the environment says is not for it. */
+/** Ignores the environment, so that every run is the same. */
 async function demo(): Promise<boolean> {
   const config = await readConfig({ PORT: '0', MINTONCE_LOG_LEVEL: 'error' })
   const deps = createDeps(config)
@@ -79,7 +79,7 @@ async function demo(): Promise<boolean> {
   try {
     return await runDemo({
       baseUrl: originOf(serving),
-      // Not the global one, which may send a request again.
+      // The global fetch may repeat a request.
       fetch: createHttpsClient(undefined).fetch,
       storeRelease: async (release) => {
         const namespace = textAt(release, 'metadata', 'namespace') ?? ''
@@ -105,7 +105,7 @@ const readSettings = (): Promise<Config> =>
     parseYaml: async (text) => parseSettings(text),
   })
 
-/** As the function that is deployed, with its settings. */
+/** Uses the same settings as the server. */
 async function sweep(cluster: ClusterOptions | undefined): Promise<boolean> {
   const config = await readSettings()
   const ending = new AbortController()
@@ -135,7 +135,7 @@ async function adoptOrSeed({
   return is === 'seed' ? runSeed(services, options) : runAdopt(services.kube, options)
 }
 
-/** Offline, with the one setting that says which definitions are right. */
+/** Needs no cluster. Only the allowed webhook hosts affect the result. */
 async function checkDefinitions(command: Pick<DefinitionCommand, 'files' | 'release'>): Promise<number> {
   const problems: string[] = []
   const hosts = readWebhookHosts(process.env, problems)

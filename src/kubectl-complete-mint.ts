@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { complaintAboutNode } from './kubectl/node-version.ts'
 
-// Quiet where it cannot run: "kubectl mint" itself says why.
+// Stay quiet on an old Node: "kubectl mint" explains the problem.
 if (complaintAboutNode('kubectl_complete-mint') === undefined) {
   const { mainOfCompletion } = await import('./kubectl/main.ts')
   await mainOfCompletion('mint')

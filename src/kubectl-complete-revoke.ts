@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { complaintAboutNode } from './kubectl/node-version.ts'
 
-// Quiet where it cannot run: "kubectl revoke" itself says why.
+// Stay quiet on an old Node: "kubectl revoke" explains the problem.
 if (complaintAboutNode('kubectl_complete-revoke') === undefined) {
   const { mainOfCompletion } = await import('./kubectl/main.ts')
   await mainOfCompletion('revoke')

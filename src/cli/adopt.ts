@@ -11,7 +11,7 @@ export interface AdoptCommandOptions extends AdoptTarget {
   readonly complain: (text: string) => void
 }
 
-/** Marks account Secrets and prints what became of each. Answers whether all went well. */
+/** Marks account Secrets and prints the result for each. Returns whether nothing failed. */
 export async function runAdopt(
   kube: Kube,
   { dryRun, output, print, complain, ...target }: AdoptCommandOptions,
@@ -37,7 +37,7 @@ export async function runAdopt(
   return false
 }
 
-/** A list in a namespace that is not there is empty and no failure: a slip would look like success. */
+/** Listing a missing namespace succeeds with no items, so a typo would look like success. */
 export async function problemWith(
   { getNamespace }: Pick<Kube, 'getNamespace'>,
   { namespace }: AdoptTarget,

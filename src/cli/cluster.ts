@@ -11,13 +11,13 @@ import type { Send } from '../k8s/send.ts'
 import { createServices } from '../services.ts'
 import { createDeps } from './run-app.ts'
 
-/** Which cluster a command is about. Both undefined: the one that kubectl would take. */
+/** Selects a cluster. Undefined fields take kubectl's defaults. */
 export interface ClusterOptions {
   readonly path: string | undefined
   readonly context: string | undefined
 }
 
-/** The parts of the function for a command that calls the Kubernetes API itself. */
+/** Builds the services for a command. */
 export const servicesFor = (config: Config, kube: Send): Services =>
   createServices(config, {
     deps: createDeps(config),
@@ -27,7 +27,7 @@ export const servicesFor = (config: Config, kube: Send): Services =>
     instance: hostname(),
   })
 
-/** The cluster of a kubeconfig, or else the one that this process is a pod of, as the function that is deployed. */
+/** Connects with a kubeconfig, or else with the pod's ServiceAccount. */
 export async function reach(config: Config, cluster: ClusterOptions | undefined): Promise<Send> {
   if (cluster !== undefined) return (await openKubeconfig(cluster)).send
   const { kubeUrl: url, kubeCaFile: caFile, kubeTokenFile: tokenFile } = config
@@ -36,7 +36,7 @@ export async function reach(config: Config, cluster: ClusterOptions | undefined)
 
 type Settings = Pick<Config, 'kubeUrl' | 'kubeCaFile' | 'kubeTokenFile'>
 
-/** The same cluster as `reach`, for connections that are no requests: what they need is read for each of them. */
+/** Like `reach`, but for WebSockets. Credentials are read for each connection. */
 export async function reachForExec(config: Settings, cluster: ClusterOptions | undefined): Promise<ExecWay> {
   if (cluster !== undefined) return openKubeconfig(cluster)
   const { kubeUrl: server, kubeCaFile, kubeTokenFile } = config

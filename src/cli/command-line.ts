@@ -5,7 +5,7 @@ import { type ConvertCommand, parseConvert } from './convert-command-line.ts'
 
 export type Command =
   | { readonly is: 'help' | 'version' | 'demo' }
-  /** Without a cluster: the sandbox for `dev`, and for `sweep` the one that the process is a pod of. */
+  /** Without a cluster, `dev` uses the sandbox and `sweep` uses the pod's ServiceAccount. */
   | { readonly is: 'dev' | 'sweep'; readonly cluster: ClusterOptions | undefined }
   | ({ readonly is: 'adopt' | 'seed' } & AdoptCommand)
   | ({ readonly is: 'convert' } & ConvertCommand)
@@ -19,7 +19,7 @@ export type Command =
 
 export interface AdoptCommand {
   readonly cluster: ClusterOptions
-  /** Undefined: that of the context, unless it is all of them. */
+  /** Defaults to the context's namespace. */
   readonly namespace: string | undefined
   readonly allNamespaces: boolean
   readonly release: string | undefined
@@ -49,7 +49,7 @@ const OPTIONS = {
 
 type Given = ReturnType<typeof parseArgs<{ options: typeof OPTIONS; allowPositionals: true }>>
 
-/** The arguments after the program's name. Nothing here ends the process: a mistake is a value too. */
+/** Parses the arguments after the program's name. Usage errors are returned, not thrown. */
 export function parseCommandLine(args: readonly string[]): Command {
   if (args[0] === 'convert') return parseConvert(splitKubeconfig(args.slice(1)))
   let given: Given
@@ -75,19 +75,18 @@ function commandOf(name: Name, rest: readonly string[], values: Given['values'])
   if (name === 'demo' && isCluster) return mistake('demo runs in a sandbox only: dev takes a kubeconfig')
   if (name === 'definition') return definitionOf(rest, values)
   const [path, ...more] = kubeconfig ? rest : [undefined, ...rest]
-  if (more.length > 0) return mistake(`${name} does not know what "${more[0]}" is`)
+  if (more.length > 0) return mistake(`${name} got an unexpected argument "${more[0]}"`)
   if (name === 'adopt' || name === 'seed') return adoptOf(name, { path, context }, values)
   const stray = Object.keys(ONLY_ADOPT).find((option) => Object.hasOwn(values, option))
-  if (stray !== undefined) return mistake(`${name} does not know --${stray}: it is for adopt and seed`)
+  if (stray !== undefined) return mistake(`${name} does not accept --${stray}: it is for adopt and seed`)
   if (name === 'demo') return { is: 'demo' }
   return { is: name, cluster: isCluster ? { path, context } : undefined }
 }
 
 function definitionOf([verb, ...files]: readonly string[], values: Given['values']): Command {
-  if (verb !== 'check')
-    return mistake('definition can only be asked to check: mintonce definition check FILE...')
+  if (verb !== 'check') return mistake('definition has one subcommand: mintonce definition check FILE...')
   const stray = Object.keys(values).find((option) => option !== 'release')
-  if (stray !== undefined) return mistake(`definition check does not know --${stray}`)
+  if (stray !== undefined) return mistake(`definition check does not accept --${stray}`)
   if (files.length === 0) return mistake('definition check needs a file')
   return { is: 'definition-check', files, release: values.release }
 }
@@ -96,16 +95,16 @@ function adoptOf(is: 'adopt' | 'seed', cluster: ClusterOptions, values: Given['v
   const { namespace, release, output = 'table', 'all-namespaces': allNamespaces = false } = values
   if (namespace !== undefined && allNamespaces) return mistake(`${is} takes --namespace or --all-namespaces`)
   for (const name of [namespace, release]) {
-    if (name !== undefined && !isDnsLabel(name)) return mistake(`${is}: "${name}" is no name`)
+    if (name !== undefined && !isDnsLabel(name)) return mistake(`${is}: "${name}" is not a valid name`)
   }
-  if (output !== 'table' && output !== 'json') return mistake(`${is} prints as -o table or -o json`)
+  if (output !== 'table' && output !== 'json') return mistake(`${is} accepts only -o table or -o json`)
   const dryRun = values['dry-run'] ?? false
   return { is, cluster, namespace, allNamespaces, release, dryRun, output }
 }
 
 const mistake = (message: string): Command => ({ is: 'mistake', message })
 
-/** The path is optional, which `parseArgs` knows no word for: `--kubeconfig` is a flag, and the path stands after it. */
+/** `parseArgs` has no optional values, so `--kubeconfig` is a boolean and its path is a positional argument. */
 const splitKubeconfig = (args: readonly string[]): string[] =>
   args.flatMap((arg) =>
     arg.startsWith('--kubeconfig=') ? ['--kubeconfig', arg.slice('--kubeconfig='.length)] : [arg],

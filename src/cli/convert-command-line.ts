@@ -4,20 +4,20 @@ import type { ClusterOptions } from './cluster.ts'
 
 const PARTS = ['hook', 'job'] as const
 
-/** What both parts of a conversion are told. */
+/** The options of `convert hook` and `convert job`. */
 export interface ConvertCommand {
   readonly part: (typeof PARTS)[number]
-  /** Undefined: the cluster that the process is a pod of. */
+  /** Undefined selects the pod's ServiceAccount. */
   readonly cluster: ClusterOptions | undefined
-  /** Files with ApplicationDefinitions. The hook needs one, the job none. */
+  /** Files with ApplicationDefinitions. Required for the hook, optional for the job. */
   readonly definitions: readonly string[]
   /** Where the record is kept. */
   readonly platformNamespace: string
-  /** Only the releases in it. Undefined: all. */
+  /** Undefined selects all namespaces. */
   readonly namespace: string | undefined
   readonly dryRun: boolean
   readonly output: 'table' | 'json'
-  /** How many releases at a time. */
+  /** How many releases are converted at once. */
   readonly concurrency: number
   /** How long the job waits for each release. */
   readonly deadlineSeconds: number
@@ -47,12 +47,12 @@ interface WholeOption {
 }
 
 const CONCURRENCY: WholeOption = { fallback: 8, max: 64 }
-/** An upgrade may take ten minutes by the platform's default. */
+/** The platform's default timeout for an upgrade is ten minutes. */
 const DEADLINE_SECONDS: WholeOption = { fallback: 900, max: 86_400 }
 
 const mistake = (message: string): Parsed => ({ is: 'mistake', message })
 
-/** The arguments after `convert`, with `--kubeconfig=PATH` as two. A mistake is a value too. */
+/** Parses the arguments after `convert`. The caller has already split `--kubeconfig=PATH` in two. */
 export function parseConvert(args: readonly string[]): Parsed {
   let given: ReturnType<typeof read>
   try {
@@ -90,9 +90,10 @@ function convertOf(
   if (problem !== undefined) return wrong(problem)
   if (platform === undefined) return wrong('needs --platform-namespace NAMESPACE')
   for (const name of [platform, namespace]) {
-    if (name !== undefined && !isDnsLabel(name)) return mistake(`convert ${part}: "${name}" is no name`)
+    if (name !== undefined && !isDnsLabel(name))
+      return mistake(`convert ${part}: "${name}" is not a valid name`)
   }
-  if (output !== 'table' && output !== 'json') return wrong('prints as -o table or -o json')
+  if (output !== 'table' && output !== 'json') return wrong('accepts only -o table or -o json')
   const concurrency = wholeOf(values.concurrency, CONCURRENCY)
   if (concurrency === undefined) return wrong(`takes a --concurrency from 1 to ${CONCURRENCY.max}`)
   const deadlineSeconds = wholeOf(values.deadline, DEADLINE_SECONDS)
@@ -111,19 +112,19 @@ function convertOf(
   }
 }
 
-/** What only one of the parts takes. Files may stand one after the other, as a shell writes them out. */
+/** Checks the flags that differ between hook and job. Extra files may follow `--definitions`, as from a shell glob. */
 function problemWith(
   part: ConvertCommand['part'],
   [stray]: readonly string[],
   { definitions = [], deadline }: Values,
 ): string | undefined {
-  if (definitions.length === 0 && stray !== undefined) return `does not know what "${stray}" is`
+  if (definitions.length === 0 && stray !== undefined) return `got an unexpected argument "${stray}"`
   if (part !== 'hook') return undefined
   if (definitions.length === 0) return 'needs --definitions FILE'
-  return deadline === undefined ? undefined : 'does not know --deadline'
+  return deadline === undefined ? undefined : 'does not accept --deadline'
 }
 
-/** Undefined for what is no whole number from 1. */
+/** Undefined unless the text is an integer from 1 to `max`. */
 function wholeOf(text: string | undefined, { fallback, max }: WholeOption): number | undefined {
   if (text === undefined) return fallback
   const number = /^\d+$/.test(text) ? Number(text) : 0

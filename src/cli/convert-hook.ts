@@ -10,8 +10,8 @@ import { readDefinitions } from './definition-files.ts'
 import { wordsOf } from './sweep.ts'
 
 /**
- * Converts what exists before any chart changes. Answers the exit code: 0 also when releases were left out, which no
- * other release should wait for, and 1 for what concerns the whole fleet, or when it was told to end.
+ * Converts existing passwords before any chart changes. Returns 1 after an interruption or a failure that affects all
+ * releases. Skipped releases still return 0, so that they do not block the others.
  */
 export async function convertHook(parts: ConvertParts, command: ConvertCommand): Promise<0 | 1> {
   const { output, deps, signal } = parts
@@ -33,7 +33,7 @@ export async function convertHook(parts: ConvertParts, command: ConvertCommand):
   return problem === undefined ? 0 : 1
 }
 
-/** Undefined when a block cannot be read: it is said. */
+/** Reports the problem and returns undefined if a definition cannot be read. */
 async function readKinds(
   { config, kube, output: { complain }, signal, readDocuments }: ConvertParts,
   { definitions }: ConvertCommand,
@@ -42,7 +42,7 @@ async function readKinds(
   if (files === undefined) return undefined
   const inCluster = await kube.listDefinitions({ signal })
   if (!inCluster.ok) {
-    // The call was cut off by whoever ends the process.
+    // A signal aborted the call.
     if (signal.aborted) complain(wordsOfInterrupted({ releases: [], total: 0 }))
     else complain(`the definitions of the cluster cannot be listed: ${wordsOf(inCluster.failure)}`)
     return undefined
@@ -53,7 +53,6 @@ async function readKinds(
   return undefined
 }
 
-/** What is wrong with a definition, or any other failure. */
 export function wordsOfDefinition(failure: Failure): string {
   switch (failure.reason) {
     case 'definition_wrong':
@@ -70,17 +69,16 @@ interface Interrupted {
   readonly total: number
 }
 
-/** How far it has come. */
 export const wordsOfInterrupted = ({ releases, total }: Interrupted): string =>
   total === 0
     ? 'interrupted before any release was looked at: run it again'
     : `interrupted after ${releases.length} of ${total} releases: run it again, and it goes on from there`
 
-/** Keys of the record that hold no entry. */
+/** Names the keys of the record that cannot be parsed. */
 export const wordsOfUnreadable = (keys: readonly string[], platformNamespace: string): string =>
-  `the record was edited and cannot be read: ${keys.join(', ')} in namespace ${platformNamespace}; mend or delete these keys, and run it again`
+  `the record was edited and cannot be read: ${keys.join(', ')} in namespace ${platformNamespace}; fix or delete these keys, and run it again`
 
-/** Why it is no success. Undefined when it is one. */
+/** Undefined on success. */
 function problemOf(outcome: HookOutcome, { platformNamespace }: ConvertCommand): string | undefined {
   switch (outcome.is) {
     case 'finished':
@@ -99,7 +97,7 @@ function hintOfFailure(failure: Failure, platformNamespace: string): string {
     case 'kube_absent':
       return `: is there a namespace ${platformNamespace}?`
     case 'value_altered':
-      return `: something (a mutating admission webhook?) changes the values of account Secrets, so that they check no password; exempt them, delete Secret ${failure.secret} and any other that the log names, and run it again`
+      return `: something (a mutating admission webhook?) changes the values of account Secrets, so that no password matches; exempt them, delete Secret ${failure.secret} and any other that the log names, and run it again`
     default:
       return '; what was written stays, and another run goes on from there'
   }
@@ -140,8 +138,8 @@ function plannedRows(releases: readonly HookedRelease[]): readonly (readonly str
 }
 
 const WOULD = {
-  converted: 'created with the value of the password from before',
-  replaced: 'given the value of the password from before',
+  converted: 'created with the value of the existing password',
+  replaced: 'given the value of the existing password',
   unchanged: 'left alone',
 } as const
 
@@ -151,13 +149,10 @@ function summaryOf(releases: readonly HookedRelease[], dryRun: boolean): Convert
   const would = dryRun ? ' (dry run: nothing was written)' : ''
   return [
     [releases.length, `releases of the kinds to convert${would}`],
-    [count('converted'), 'accounts whose password from before was converted'],
-    [count('replaced'), 'seeds of which nobody knew the password that were replaced by it'],
-    [count('unchanged'), 'account Secrets that were there and were left alone'],
-    [releases.filter(({ isDone }) => isDone).length, 'releases that the job was done with before'],
-    [
-      releases.filter(({ skips }) => skips.length > 0).length,
-      'releases that were left out, or a part of them',
-    ],
+    [count('converted'), 'accounts whose existing password was converted'],
+    [count('replaced'), 'random seeds replaced by the existing password'],
+    [count('unchanged'), 'existing account Secrets left alone'],
+    [releases.filter(({ isDone }) => isDone).length, 'releases that the job had already finished'],
+    [releases.filter(({ skips }) => skips.length > 0).length, 'releases left out, fully or partly'],
   ]
 }

@@ -10,13 +10,10 @@ import type { ConvertReport } from './convert-output.ts'
 import type { ConvertParts } from './convert-parts.ts'
 import { readDefinitions } from './definition-files.ts'
 
-/** One command in a pod: what the client of a database needs, and a few lines of what it says. */
+/** Limits for one run of a database client in a pod. */
 const EXEC = { timeoutMs: 30_000, maxBytes: 65_536 } as const
 
-/**
- * Finishes what the hook has begun, after the charts have switched. Answers the exit code: 0 when every recorded release
- * is done, and 1 while one is left out, when the whole of it failed, or when it was told to end.
- */
+/** Finishes the conversion after the charts have switched. Returns 0 only when every recorded release is done. */
 export async function convertJob(parts: ConvertParts, command: ConvertCommand): Promise<0 | 1> {
   const { config, output, deps, signal } = parts
   const files = await readDefinitions({ ...parts, complain: output.complain }, command.definitions)
@@ -40,7 +37,7 @@ export async function convertJob(parts: ConvertParts, command: ConvertCommand): 
     const left = skipped.length
     deps.log('info', 'conversion_end', { part: 'job', is, dryRun, done: releases.length, total, left })
     output.report(reportOf(outcome, command))
-    // A slip would look like success. A platform without such applications is one.
+    // A mistyped namespace would look like success. Only warn, because a platform may have nothing to convert.
     if (is === 'finished' && total + outcome.doneBefore === 0) {
       const of = namespace === undefined ? '' : ` of namespace ${namespace}`
       output.complain(`nothing${of} is recorded in namespace ${platformNamespace}: has the hook run there?`)
@@ -51,7 +48,7 @@ export async function convertJob(parts: ConvertParts, command: ConvertCommand): 
   return problem === undefined ? 0 : 1
 }
 
-/** Why it is no success. Undefined when it is one. */
+/** Undefined on success. */
 function problemOf(outcome: JobOutcome, { platformNamespace, dryRun }: ConvertCommand): string | undefined {
   switch (outcome.is) {
     case 'finished':
@@ -72,7 +69,7 @@ function wordsOfLeft({ skipped }: Ended, dryRun: boolean): string {
   const left = count === 1 ? '1 release' : `${count} releases`
   return dryRun
     ? `${left} would be left out`
-    : `${left} left out, as a whole or in part: mend what the table says, and run the job again`
+    : `${left} left out, as a whole or in part: fix the problems in the table, and run the job again`
 }
 
 function reportOf(
@@ -167,10 +164,10 @@ function summaryOf(
       'account Secrets that were still missing',
     ],
     [sum(({ passwords }) => passwords), 'passwords taken out of the values of releases'],
-    [sum(({ keys }) => keys.length), 'passwords of tenants deleted from the Secrets from before'],
+    [sum(({ keys }) => keys.length), 'tenant passwords deleted from the old Secrets'],
     [count(({ isSecretDeleted }) => isSecretDeleted), 'of these Secrets deleted as a whole'],
     [sum(({ rotated }) => rotated.length), 'passwords of the platform rotated'],
-    [sum(({ notRotated }) => notRotated.length), 'passwords of the platform that nobody here can rotate'],
-    [count(isLeft), 'releases that were left out, or a part of them'],
+    [sum(({ notRotated }) => notRotated.length), 'platform passwords that mintonce cannot rotate'],
+    [count(isLeft), 'releases left out, fully or partly'],
   ]
 }

@@ -4,25 +4,25 @@ import type { Json } from '../core/json.ts'
 import { visible } from '../core/visible.ts'
 import { tableOf } from './table.ts'
 
-/** What both parts of a conversion say: how far they are while they run, and at their end what has become of it. */
+/** Reports the progress and the result of a conversion. */
 export interface ConvertOutput {
-  /** Beside a bar only what is no news of a release; without one every line. */
+  /** On a terminal, drops the lines that the progress bar replaces. */
   readonly log: Log
   readonly progress: (done: number, total: number) => void
   readonly report: (report: ConvertReport) => void
-  /** One line to standard error. */
+  /** Writes a line to standard error. */
   readonly complain: (text: string) => void
 }
 
 export interface ConvertReport {
   /** For `-o json`. */
   readonly json: Json
-  /** For `-o table`: a heading and rows. Left out when there is nothing to show. */
+  /** For `-o table`: a heading and rows, or nothing. */
   readonly rows: readonly (readonly string[])[]
-  /** Worth a look, and nothing that was left out. */
+  /** Findings that did not cause a skip. */
   readonly notes: readonly string[]
   readonly skipped: readonly SkippedRow[]
-  /** How many, of what. It ends the run. */
+  /** Counts and their labels, printed last. */
   readonly summary: readonly (readonly [number, string])[]
 }
 
@@ -35,21 +35,21 @@ interface SkippedRow {
 
 interface OutputOptions {
   readonly format: 'table' | 'json'
-  /** Whether standard error is one. */
+  /** Whether standard error is a terminal. */
   readonly isTerminal: boolean
   readonly log: Log
-  /** To standard output. */
+  /** Writes a line to standard output. */
   readonly print: (text: string) => void
-  /** To standard error, as it is. */
+  /** Writes to standard error without adding a newline. */
   readonly write: (text: string) => void
 }
 
 const CLEAR_LINE = '\r\u001b[K'
 const BAR_WIDTH = 30
-/** Lines that say what the bar and the report say. */
+/** Log events that repeat the progress bar and the report. */
 const OF_RELEASES = /^conversion_/
 
-/** A bar at a terminal, and lines of JSON otherwise. Nothing that it is given holds a password or a stored value. */
+/** Shows a progress bar on a terminal and JSON lines elsewhere. Callers never pass it passwords or stored values. */
 export function createConvertOutput(options: OutputOptions): ConvertOutput {
   const { format, isTerminal, log, print, write } = options
   let bar = ''
@@ -92,7 +92,7 @@ export function createConvertOutput(options: OutputOptions): ConvertOutput {
   }
 }
 
-/** Ten lines for a fleet of any size. */
+/** Logs progress every ten percent. */
 function logTenth(log: Log, done: number, total: number): void {
   const tenthOf = (count: number) => Math.floor((10 * count) / total)
   if (tenthOf(done) > tenthOf(done - 1)) log('info', 'conversion_progress', { done, total })
@@ -105,7 +105,7 @@ function barOf(done: number, total: number): string {
   return `[${bar}] ${done}/${total}`
 }
 
-/** What others have written must not write lines of its own. */
+/** Text from the cluster must not inject lines. */
 const visibleCells = (cells: readonly string[]): readonly string[] => cells.map(visible)
 
 const skippedTable = (skipped: readonly SkippedRow[]): string =>

@@ -6,7 +6,7 @@ import type { Kube } from '../k8s/kube.ts'
 import type { ExecWay } from '../k8s/node-exec.ts'
 import type { ConvertOutput } from './convert-output.ts'
 
-/** What a part of the conversion works with. */
+/** The dependencies of the hook and the job. */
 export interface ConvertParts {
   readonly config: Pick<Config, 'webhookHosts' | 'kubeTimeoutMs'>
   readonly kube: Kube
@@ -15,9 +15,9 @@ export interface ConvertParts {
   /** How commands in pods are run. */
   readonly execWay: ExecWay
   readonly wait: Wait
-  /** All documents of a YAML or JSON file. Throws an Error that says why it cannot be read. */
+  /** Reads all documents of a YAML or JSON file. Its errors are safe to show. */
   readonly readDocuments: (file: string) => Promise<readonly unknown[]>
-  /** Fires when the process is told to end: what has begun ends, and nothing more begins. */
+  /** Aborts on SIGINT or SIGTERM. Running work finishes, and no new work starts. */
   readonly signal: AbortSignal
   readonly output: ConvertOutput
 }

@@ -13,16 +13,15 @@ import type { ConvertParts } from './convert-parts.ts'
 import { readDocuments } from './documents.ts'
 import { createDeps } from './run-app.ts'
 
-/** Answers the exit code. */
+/** Returns the exit code. */
 type Part = (parts: ConvertParts, command: ConvertCommand) => Promise<number>
 
-/** The parts of a conversion: each a file beside this one and a line here. */
 const PARTS: Readonly<Record<ConvertCommand['part'], Part>> = {
   hook: convertHook,
   job: convertJob,
 }
 
-/** With the same settings as the function that is deployed, and rights of its own. Answers the exit code. */
+/** Uses the server's settings, but its own RBAC permissions. Returns the exit code. */
 export async function runConvert(config: Config, command: ConvertCommand): Promise<number> {
   const ending = new AbortController()
   for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => ending.abort())
@@ -44,7 +43,7 @@ export async function runConvert(config: Config, command: ConvertCommand): Promi
       conversionKube: createConversionKube(ways),
       deps,
       execWay: await reachForExec(config, command.cluster),
-      // A signal ends it early, which is no error.
+      // An abort ends the wait without an error.
       wait: (milliseconds, signal) => sleep(milliseconds, undefined, { signal }).catch(() => {}),
       readDocuments,
       signal: ending.signal,

@@ -1,4 +1,4 @@
-/** A request as a person would type it for a POSIX shell; read from the request, so that it is what is sent. */
+/** Renders a request as a curl command for a POSIX shell. */
 export async function curlOf(request: Request): Promise<string> {
   const body = await request.clone().text()
   const lines = [

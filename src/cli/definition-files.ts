@@ -3,18 +3,18 @@ import { isObject, type Json, own, textAt } from '../core/json.ts'
 import type { ApplicationDefinition } from '../k8s/objects.ts'
 
 interface ReadOptions {
-  /** All documents of a YAML or JSON file. Throws an Error that says why it cannot be read. */
+  /** Reads all documents of a YAML or JSON file. Its errors are safe to show. */
   readonly readDocuments: (file: string) => Promise<readonly unknown[]>
   readonly complain: (text: string) => void
 }
 
-/** An object, and the file that it stands in. */
+/** An object and the file that contains it. */
 export interface Found {
   readonly file: string
   readonly object: Json
 }
 
-/** Objects of a kind in files, those of lists too. Undefined when a file cannot be read or holds none: it is said. */
+/** Finds the objects of a kind, including list items. Complains and returns undefined if a file is unreadable or has none. */
 export async function readAll(
   { readDocuments, complain }: ReadOptions,
   files: readonly string[],
@@ -39,7 +39,6 @@ export async function readAll(
   return isWhole ? found : undefined
 }
 
-/** The ApplicationDefinitions in files. Undefined when a file cannot be read or holds none: it is said. */
 export async function readDefinitions(
   options: ReadOptions,
   files: readonly string[],

@@ -29,16 +29,15 @@ export async function warnUnlessReady(origin: string): Promise<void> {
   if (!answer.ok) process.stderr.write(`mintonce: ${text.trimEnd()}\n`)
 }
 
-/** What `dev` prints: lines to paste into a shell. */
 interface Invitation {
   readonly origin: string
   readonly group: string
   readonly audiences: readonly string[]
-  /** The cluster that is served. Undefined: the sandbox. */
+  /** Undefined for the sandbox. */
   readonly cluster: { readonly context: string; readonly server: string } | undefined
 }
 
-/** The sandbox with its fixed tokens, ready to be called. */
+/** The commands that `dev` prints, ready to paste into a shell. */
 export function invitationOf({ origin, group, audiences, cluster }: Invitation): string {
   const api = (namespace: string) => `${origin}/apis/${group}/v1alpha1/namespaces/${namespace}/credentials`
   if (cluster === undefined) {
@@ -49,7 +48,7 @@ export function invitationOf({ origin, group, audiences, cluster }: Invitation):
       ...callsOf('tenant-admin', 'postgres-orders.web'),
       '',
       'Other credentials: postgres-orders.report, mariadb-shop.app, clickhouse-events.etl, redis-cache.default',
-      'Other tokens: tenant-viewer (may look), pipeline (a ServiceAccount that may mint), stranger (may nothing)',
+      'Other tokens: tenant-viewer (read-only), pipeline (a ServiceAccount that may mint), stranger (no permissions)',
       '',
     ].join('\n')
   }

@@ -1,7 +1,7 @@
 export const HELP = `mintonce: passwords for managed applications on Kubernetes, each shown once
 
 Usage:
-  mintonce demo                            walk through a mint in a sandbox, then end
+  mintonce demo                            walk through a mint in a sandbox
   mintonce dev                             serve the sandbox on 127.0.0.1:8080 until interrupted
   mintonce dev --kubeconfig [PATH]         serve in front of a cluster, with your own rights in it
   mintonce sweep                           bring the account Secrets of all releases in step, once: as a CronJob does, in
@@ -10,14 +10,14 @@ Usage:
                  [--release NAME]          (docs/restore.md), in the cluster that kubectl would take
                  [--dry-run] [-o table|json]
   mintonce seed [-n NAMESPACE | -A]        after an outage: create the missing account Secrets of deployed releases, with
-                 [--release NAME]          passwords that nobody knows. Restore a lost Secret first: a seed ends its password
+                 [--release NAME]          passwords that nobody knows. Restore a lost Secret first: a seed replaces its password
                  [--dry-run] [-o table|json]
   mintonce convert hook --definitions FILE...
                  --platform-namespace NS   before the charts of a kind change: write account Secrets from the passwords
                  [-n NAMESPACE]            that its applications have (docs/converting.md), as a Job does in its own
                  [--concurrency N]         cluster, or with --kubeconfig
                  [--dry-run] [-o table|json]
-  mintonce convert job                     after they have switched: take away what is left in the clear, and rotate what
+  mintonce convert job                     after they have switched: remove the remaining plaintext, and rotate what
                  --platform-namespace NS   tenants could read; fails while a release is left out
                  [--definitions FILE...]   for kinds whose definition has no block in the cluster
                  [--deadline SECONDS]      for each release
@@ -29,7 +29,7 @@ Usage:
 Options:
   --kubeconfig [PATH]    the cluster; without PATH the file that kubectl would take
   --context NAME         a context of that file other than the current one
-  -n, --namespace NAME   other than the context's
+  -n, --namespace NAME   default: the context's namespace
   -A, --all-namespaces
   --release NAME         only the Secrets of this HelmRelease; for definition check a file
   --dry-run              check everything, store nothing
@@ -45,7 +45,7 @@ In a clone of the project, "npm run dev --" stands for "mintonce dev":
   PORT=8081 npm run dev
   npm run dev -- --kubeconfig ~/.kube/config --context kind-mintonce
 
-Exit codes: 0 as it should be, 1 it failed, 2 the command line was not understood, or a file to check cannot be read.
+Exit codes: 0 success, 1 failure, 2 invalid command line or unreadable file to check.
 `
 
-export const HINT = 'mintonce --help shows what there is'
+export const HINT = 'mintonce --help lists the commands'

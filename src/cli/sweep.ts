@@ -7,14 +7,14 @@ import { tableOf } from './table.ts'
 interface SweepCommandOptions {
   readonly print: (text: string) => void
   readonly complain: (text: string) => void
-  /** A table for a person, or one line of JSON for whoever collects lines. */
+  /** A terminal gets a table; anything else gets one line of JSON. */
   readonly isTerminal: boolean
-  /** It goes by what the kubelet mounts into a pod, and not by a kubeconfig. */
+  /** Whether the pod's ServiceAccount is used instead of a kubeconfig. */
   readonly isPod: boolean
   readonly signal?: AbortSignal
 }
 
-/** One sweep, its Events included. Answers whether all went well. */
+/** Sweeps once and waits for the Events to be written. Returns whether nothing failed. */
 export async function runSweep(
   services: Parameters<typeof sweepOnce>[0],
   { print, complain, isTerminal, isPod, ...options }: SweepCommandOptions,
@@ -29,7 +29,7 @@ export async function runSweep(
   }
   print(isTerminal ? tableOfReport(swept.value) : JSON.stringify(swept.value))
   const failures = swept.value.sweep.failures + (swept.value.anchors?.failures ?? 0)
-  if (failures > 0) complain(`${failures} could not be dealt with: the lines above say which, and why`)
+  if (failures > 0) complain(`${failures} failed: see the log lines above`)
   return failures === 0
 }
 
@@ -38,12 +38,12 @@ const OUTSIDE =
 
 const ROWS: readonly (readonly [keyof SweepReport, string])[] = [
   ['releases', 'releases of kinds with minted credentials'],
-  ['synced', 'of them needed something'],
+  ['synced', 'of them needed a change'],
   ['created', 'Secrets created'],
   ['adopted', 'adopted by their release'],
   ['marked', 'marked as undeclared'],
-  ['deleted', 'deleted, having been undeclared for long enough'],
-  ['orphansDeleted', 'deleted, their release being gone'],
+  ['deleted', 'deleted after their grace period'],
+  ['orphansDeleted', 'deleted because their release is gone'],
   ['warnings', 'warnings: see the Events'],
   ['failures', 'failures'],
 ]
@@ -52,7 +52,7 @@ const ANCHOR_ROWS: readonly (readonly [keyof AnchorSweepReport, string])[] = [
   ['declarations', 'declarations of a CA'],
   ['ready', 'of them published'],
   ['written', 'that needed a write'],
-  ['failures', 'failures with these'],
+  ['failures', 'failures to publish a CA'],
 ]
 
 function tableOfReport({ sweep, anchors }: Swept): string {
@@ -61,7 +61,7 @@ function tableOfReport({ sweep, anchors }: Swept): string {
   return tableOf([...rows, ...(more ?? [])])
 }
 
-/** A failure for a person at a terminal: its reason, and what was called. */
+/** Describes a failure by its reason and the call that failed. */
 export function wordsOf(failure: Failure): string {
   const call = 'call' in failure ? ` (${failure.call})` : ''
   const group = 'groupVersion' in failure ? ` (${failure.groupVersion})` : ''

@@ -3,8 +3,8 @@ import { createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto
 const SCRAM = /^SCRAM-SHA-256\$(\d+):([^$:]+)\$([^$:]+):([^$:]+)$/
 
 /**
- * Whether PostgreSQL would let this password in: RFC 5802, section 3, with SHA-256 (RFC 7677). Written a second time, on
- * Node's own OpenSSL, so that it can contradict `src/formats`. False for a value that is no verifier.
+ * Whether PostgreSQL would accept this password (RFC 5802, section 3; RFC 7677). Deliberately independent of
+ * `src/formats`, so that it can catch a bug there.
  */
 export function scramAccepts(verifier: string, password: string): boolean {
   const [, iterations, salt = '', storedKey = '', serverKey = ''] = SCRAM.exec(verifier) ?? []

@@ -1,13 +1,10 @@
 import { isUntrusted } from '../core/error-code.ts'
 import type { ClientFailure, Outcome, Refusal, Retry, Silence } from './failure.ts'
 
-/** What was asked for: `read` stands for whatever may be repeated at will. */
+/** `read` stands for every call that is safe to repeat. */
 export type Verb = 'mint' | 'revoke' | 'read'
 
-/**
- * What a failed call means for who made it. Whatever is not certain to have changed nothing is unknown.
- * `retryAfter`: what the answer's header of that name says (RFC 9110, section 10.2.3).
- */
+/** Decides whether a failed call changed anything, and what to do next. When in doubt, the outcome is unknown. */
 export function outcomeOf(
   failure: ClientFailure,
   { verb, retryAfter }: { readonly verb: Verb; readonly retryAfter?: string | null | undefined },
@@ -18,23 +15,22 @@ export function outcomeOf(
   return { outcome: 'unchanged', retry: retryOf(failure, retryAfter ?? '') }
 }
 
-/** Whether a mint or a revoke that failed so may have been stored all the same. */
+/** Whether a failed mint or revoke may still have been stored. */
 export function mayBeStored(failure: ClientFailure): boolean {
   if (failure.kind === 'silence') return failure.neverSent !== true
   const { code } = failure
-  // A redirect is not followed, and a refusal is one whoever answers it. 0: a redirect that a browser keeps to itself.
+  // Redirects are not followed, and a 4xx is a refusal whoever sent it. Browsers report a redirect as 0.
   if (code === 0 || (code >= 300 && code < 500)) return false
   if (failure.kind === 'foreign') {
-    // An answer of somebody in between, or half of the function's own.
+    // The response came from a proxy, or was truncated.
     return failure.undelivered !== true
   }
   return code !== 503 && !isKnown(failure)
 }
 
 /**
- * The function's own words when nothing was stored (src/handlers/status.ts, status-kube.ts). Nobody knows of any others: the
- * answer to the write was lost, there is a bug, or kube-apiserver ended a call that takes too long with a 504 of its own,
- * while the function goes on (k8s.io/apiserver/pkg/server/filters/timeout.go).
+ * Recognises the messages with which mintonce says that nothing was stored. Any other 5xx is ambiguous: for example,
+ * kube-apiserver sends its own 504 while mintonce is still working.
  */
 const isKnown = ({ message }: Refusal): boolean => BEFORE_THE_WRITE.test(message) || NOT_WRITTEN.test(message)
 
@@ -45,21 +41,21 @@ const NOT_WRITTEN = /nothing was (written|stored)|the stored password is as it w
 const DEFAULT_SECONDS = 5
 const MAX_SECONDS = 300
 
-/** Of a failure that has changed nothing. */
+/** For failures that changed nothing. */
 function retryOf(failure: ClientFailure, retryAfter: string): Retry {
   if (failure.kind === 'silence' ? !isMistake(failure) : isLater(failure))
     return { advice: 'after', seconds: secondsOf(retryAfter) }
   return { advice: failure.code === 409 || failure.code === 410 ? 'read-again' : 'never' }
 }
 
-/** No credentials, a request or a port that cannot be, a server that is not trusted. */
+/** Failures that a retry cannot fix. */
 const isMistake = ({ code = '' }: Silence): boolean =>
   code === 'NO_CREDENTIALS' || code === 'BAD_PORT' || code.startsWith('ERR_INVALID_') || isUntrusted(code)
 
-/** Overloaded, not reached, out of time, or broken on the way. */
+/** Failures that are probably temporary. */
 const isLater = ({ kind, code }: Exclude<ClientFailure, Silence>): boolean =>
   [408, 429, 503, 504].includes(code) || (kind === 'foreign' && code >= 500)
 
-/** A date is not read: that would take a clock. */
+/** Ignores the date form of Retry-After, which would need a clock. */
 const secondsOf = (retryAfter: string): number =>
   /^\d{1,6}$/.test(retryAfter) ? Math.min(Number(retryAfter), MAX_SECONDS) : DEFAULT_SECONDS

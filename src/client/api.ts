@@ -1,4 +1,4 @@
-/** What the API answers (`credentials` in the group that it serves, `v1alpha1`). */
+/** The response types of the `v1alpha1` API. */
 
 /** Who has the password of an account, and since when. Never the password. */
 export interface Credential {
@@ -22,12 +22,12 @@ export interface Credential {
 }
 
 export interface CredentialList {
-  /** `continue` is there while there are more. */
+  /** `continue` is set if there are more pages. */
   readonly metadata: { readonly resourceVersion: string; readonly continue?: string }
   readonly items: readonly Credential[]
 }
 
-/** What a revoke and a dry run answer: no password. `issuedAt` is UTC, to the second. */
+/** The result of a revoke or a dry run, which has no password. `issuedAt` is UTC, to the second. */
 export interface Issued {
   readonly metadata: { readonly name: string; readonly namespace: string }
   readonly status: {
@@ -37,13 +37,13 @@ export interface Issued {
   }
 }
 
-/** What a mint answers. It is stored; the old password works until the engine has applied the new one. */
+/** The result of a mint. The old password works until the engine has applied the new one. */
 export interface Minted extends Issued {
   /** The password is shown this once. */
   readonly status: Issued['status'] & { readonly password: string }
 }
 
-/** What a sync answers: a `metav1.Status` that counts what was done, a cause each. */
+/** The result of a sync: a `metav1.Status` with one cause per counter. */
 export interface Synced {
   readonly message: string
   readonly details: { readonly causes: readonly { readonly reason: string; readonly message: string }[] }

@@ -3,7 +3,7 @@ import { isObject, own, parseJson, textAt } from '../core/json.ts'
 import type { ClientFailure } from './failure.ts'
 import { silenceOf } from './silence.ts'
 
-/** What one request brought, before anybody has judged it. */
+/** The result of one request, before retry advice is added. */
 export type Received =
   | { readonly ok: true; readonly body: unknown; readonly warnings: readonly string[] }
   | {
@@ -13,14 +13,14 @@ export type Received =
       readonly warnings: readonly string[]
     }
 
-/** The apiVersion and kind of an answer; `isWhole`: whether it has what was asked for. */
+/** Describes a successful response. `isWhole` checks its required fields. */
 export interface Expected {
   readonly apiVersion: string
   readonly kind: string
   readonly isWhole: (body: unknown) => boolean
 }
 
-/** Sends a request once. Of an answer that is not the expected one, nothing is kept but a Status. */
+/** Sends a request once. An unexpected body is discarded unless it is a Status. */
 export async function send(fetch: Fetch, request: Request, expected: Expected): Promise<Received> {
   let answer: Response
   let text: string
@@ -61,22 +61,21 @@ function failureOf(code: number, body: unknown, text: string): ClientFailure {
         reason: 'NotUnderstood',
         message: isRedirect(code)
           ? `a redirect (code ${code}), which is not followed: baseUrl is not where the API is`
-          : `the answer (code ${code}) is none of the function`,
+          : `the answer (code ${code}) is not a mintonce response`,
       }
 }
 
-/** 0: one that a browser keeps to itself (Fetch standard, "opaque-redirect filtered response"). */
+/** Browsers report a redirect as 0 (Fetch standard, "opaque-redirect filtered response"). */
 const isRedirect = (code: number): boolean => code === 0 || (code >= 300 && code < 400)
 
 /**
- * The aggregation layer's words when no backend is there, none could be dialled, or its certificate is not trusted.
- * Of other errors ("EOF", "connection reset") the request may have arrived
- * (k8s.io/kube-aggregator/pkg/apiserver/handler_proxy.go, k8s.io/apimachinery/pkg/util/proxy/transport.go).
+ * The aggregation layer's messages for a backend that is missing, unreachable or untrusted. After other errors, such as
+ * "EOF", the request may have arrived (k8s.io/kube-aggregator/pkg/apiserver/handler_proxy.go).
  */
 const UNDELIVERED =
   /^(service unavailable|error trying to reach service: (dial .*|tls: failed to verify certificate: .*))\s*$/
 
-/** The texts of `299 - "…"` (RFC 7234, section 5.5); several headers come joined by commas. */
+/** Extracts the texts from `299 - "…"` (RFC 7234, section 5.5). Repeated headers arrive joined by commas. */
 const warningsOf = (headers: Headers): readonly string[] =>
   [...(headers.get('Warning') ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text = '']) =>
     text.replace(/\\(.)/g, '$1'),
@@ -84,13 +83,13 @@ const warningsOf = (headers: Headers): readonly string[] =>
 
 interface Content {
   readonly query?: Readonly<Record<string, string | undefined>>
-  /** Makes a POST of it. */
+  /** A request with a body is a POST. */
   readonly body?: object
   readonly signal?: AbortSignal | undefined
   readonly token?: string | undefined
 }
 
-/** A request that no runtime sends twice, as far as it can be told not to. */
+/** Builds a request that the runtime will not repeat, as far as that can be controlled. */
 export function requestOf(address: string, { query = {}, body, signal, token }: Content): Request {
   const url = new URL(address)
   for (const [name, value] of Object.entries(query)) {
@@ -108,19 +107,18 @@ export function requestOf(address: string, { query = {}, body, signal, token }: 
 }
 
 /**
- * Node's fetch repeats a request that a 421 answers, unless its body is a stream (Fetch standard, "HTTP-network-or-cache
- * fetch": a body whose source is null). It takes a length with that, and so nothing on the wire is different. Browsers take a
- * stream over HTTP/2 only or not at all, and workerd does not repeat.
+ * Node's fetch repeats a request after a 421 unless the body is a stream. With an explicit length, a stream looks the same
+ * on the wire. Browsers stream only over HTTP/2, if at all, and workerd never repeats.
  */
 function sentOnce(json: string, headers: Headers): RequestInit {
   if (!isNode()) return { body: json }
   const bytes = new TextEncoder().encode(json)
   headers.set('Content-Length', String(bytes.byteLength))
-  // Such a body is an error for a 401 that a browser would ask its user about: not with `omit`. Node has no cookies.
+  // Without `omit`, a 401 to a streamed body becomes a network error.
   return { body: new Response(bytes).body, duplex: 'half', credentials: 'omit' } as RequestInit
 }
 
-/** As `navigator.userAgent` has it since Node 21; workerd and browsers say something else. */
+/** Node has set `navigator.userAgent` since version 21. */
 function isNode(): boolean {
   const navigator: unknown = Reflect.get(globalThis, 'navigator')
   return isObject(navigator) && /^Node\.js\//.test(String(Reflect.get(navigator, 'userAgent')))

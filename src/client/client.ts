@@ -12,25 +12,25 @@ export type { ClientFailure, ForeignAnswer, Outcome, Refusal, Retry, Silence } f
 
 export interface ClientOptions {
   /**
-   * Where the API is: `https://host:port`, with a path if it is behind one. Without one, or with a path alone, the origin of
-   * the page: no CORS headers are sent, so a browser reaches no other.
+   * `https://host:port`, optionally with a path. In a browser it defaults to the page's origin, which is the only one that
+   * works: the API sends no CORS headers.
    */
   readonly baseUrl?: string | undefined
   /**
-   * Sent as bearer token, with an audience that the function accepts; a function is asked before each call. Without one,
-   * `fetch` says who calls.
+   * A bearer token with an audience that mintonce accepts, or a function that is called before each request. Omit it if
+   * `fetch` authenticates.
    */
   readonly token?: string | (() => string | Promise<string>) | undefined
-  /** The runtime's own when it is left out. It must not send anything twice. */
+  /** Defaults to the global fetch. It must never repeat a request. */
   readonly fetch?: ((request: Request) => Promise<Response>) | undefined
   /** The API group that is served: `core.cozystack.io`, or `credentials.cozystack.io` behind an APIService. */
   readonly group?: string | undefined
 }
 
-/** What went wrong, whether it may have been stored all the same, and what to do. */
+/** What went wrong, whether the change may have been stored, and what to do. */
 export type Failure = ClientFailure & Outcome
 
-/** The warnings are those of the answer, a refusal's too; silence has none. */
+/** `warnings` holds the response's Warning headers, also after a refusal. */
 export type Answer<T> =
   | { readonly ok: true; readonly value: T; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly failure: Failure; readonly warnings: readonly string[] }
@@ -48,7 +48,7 @@ export interface ReleaseAddress {
 }
 
 export interface CallOptions {
-  /** Ends the waiting. A mint that was sent goes on, and its password is lost. */
+  /** Stops waiting. A mint that was already sent may still be stored, and its password is lost. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -58,20 +58,20 @@ export interface ListOptions extends CallOptions {
   readonly continue?: string | undefined
 }
 
-/** A field that is there and has no text, because it could not be read for example, is a mistake: it would guard nothing. */
+/** A field that is present but undefined throws, because it would guard nothing. */
 export interface Preconditions {
   readonly resourceVersion?: string
   readonly uid?: string
 }
 
 export interface IssueOptions extends CallOptions {
-  /** Of the Credential as it was read: when it has changed since, nothing is written and the answer is a 409. */
+  /** If the Credential no longer matches, nothing is written and the response is a 409. */
   readonly preconditions?: Preconditions | undefined
   /** Everything is checked, nothing is stored, and no password is shown. */
   readonly dryRun?: boolean | undefined
 }
 
-/** Each call is sent once: a mint that is repeated is another mint. Rejects with a TypeError for a name or a precondition that can be none. */
+/** Never retries, because each mint replaces the password. Rejects with a TypeError for an invalid name or precondition. */
 export interface Client {
   readonly list: (namespace: string, options?: ListOptions) => Promise<Answer<CredentialList>>
   readonly get: (address: Address, options?: CallOptions) => Promise<Answer<Credential>>
@@ -91,17 +91,17 @@ interface Call {
   /** Below `namespaces/`. */
   readonly path: readonly string[]
   readonly query?: Readonly<Record<string, string | undefined>>
-  /** Makes a POST of it. */
+  /** A request with a body is a POST. */
   readonly body?: object
   readonly signal?: AbortSignal | undefined
-  /** The apiVersion of the answer, when it is not the function's own. */
+  /** The response's apiVersion, if it differs from the request's. */
   readonly answeredAs?: string
   readonly kind: string
   readonly isWhole?: (body: unknown) => boolean
 }
 
 /**
- * The function as a typed client.
+ * Creates a typed client for the mintonce API.
  *
  * @example
  * ```ts
@@ -114,7 +114,7 @@ interface Call {
  * ```
  */
 export function createClient(options: ClientOptions = {}): Client {
-  // Not the function itself: browsers and workerd call it as a method of the global object only.
+  // Wrapped, because browsers and workerd require the global object as `this`.
   const { fetch = (request: Request) => globalThis.fetch(request) } = options
   const apiVersion = apiVersionOf(options.group)
   const base = baseOf(options.baseUrl)
@@ -179,14 +179,14 @@ export function createClient(options: ClientOptions = {}): Client {
 }
 
 function apiVersionOf(group = 'core.cozystack.io'): string {
-  if (!isName(group)) throw new TypeError('group is no API group, such as core.cozystack.io')
+  if (!isName(group)) throw new TypeError('group is not a valid API group, such as core.cozystack.io')
   return `${group}/v1alpha1`
 }
 
 function specOf(preconditions: Preconditions | undefined): object {
   for (const [field, value] of Object.entries(preconditions ?? {})) {
     if (typeof value !== 'string')
-      throw new TypeError(`preconditions.${field} is no text: it would guard nothing`)
+      throw new TypeError(`preconditions.${field} must be a string: it would guard nothing`)
   }
   return { preconditions }
 }
@@ -203,7 +203,7 @@ async function tokenOf(source: ClientOptions['token']): Promise<Said> {
   }
 }
 
-/** What the work comes to, or undefined when the signal says before that to stop waiting. */
+/** Resolves to undefined if the signal aborts before the work finishes. */
 function unlessAborted<T>(work: () => Promise<T>, signal: AbortSignal | undefined): Promise<T | undefined> {
   if (signal === undefined) return work()
   return new Promise((resolve, reject) => {

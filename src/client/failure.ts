@@ -1,9 +1,9 @@
 /**
- * What to do after a failure. Nothing here is done by the client: it sends each call once.
+ * What to do after a failure. The client itself never retries.
  *
  * - `never`: nothing was changed, and the same call would fail again. The message says what to correct.
  * - `after`: nothing was changed. The same call may work in so many seconds.
- * - `read-again`: nothing was changed, because somebody was faster, something is in the way, or what was read is too old.
+ * - `read-again`: nothing was changed, because of a conflict or an expired list.
  *   Read, then decide.
  * - `mint-again`: the password may have been replaced, and nobody has the new one. Mint again, once you can keep the answer:
  *   the newest password is the one that counts.
@@ -14,12 +14,12 @@ export type Retry =
   | { readonly advice: 'after'; readonly seconds: number }
 
 export interface Outcome {
-  /** `unknown`: it may have been stored all the same. */
+  /** `unknown`: the change may have been stored despite the failure. */
   readonly outcome: 'unchanged' | 'unknown'
   readonly retry: Retry
 }
 
-/** The function refused: a `metav1.Status`. */
+/** The server refused with a `metav1.Status`. */
 export interface Refusal {
   readonly kind: 'status'
   /** The HTTP status. */
@@ -30,10 +30,10 @@ export interface Refusal {
   readonly message: string
 }
 
-/** Somebody between here and the function answered, or what came is no answer of it. What it said is not kept. */
+/** A response that came from a proxy or could not be understood. Its body is discarded. */
 export interface ForeignAnswer {
   readonly kind: 'foreign'
-  /** The HTTP status; 0 for a redirect that a browser keeps to itself. */
+  /** The HTTP status. Browsers report a redirect as 0. */
   readonly code: number
   readonly reason: 'NotReached' | 'NotUnderstood'
   readonly message: string
@@ -41,12 +41,12 @@ export interface ForeignAnswer {
   readonly undelivered?: true
 }
 
-/** No answer. A mint or a revoke may have been stored all the same, unless it was certainly never sent. */
+/** No response arrived. Unless `neverSent` is set, a mint or revoke may have been stored. */
 export interface Silence {
   readonly kind: 'silence'
   readonly reason: 'NoAnswer'
   readonly message: string
-  /** Of the error, `ECONNREFUSED` and the like; `NO_CREDENTIALS`: no token; `BAD_PORT`: none that may be called. */
+  /** An error code such as `ECONNREFUSED`. `NO_CREDENTIALS` means no usable token; `BAD_PORT` a port that fetch blocks. */
   readonly code?: string
   readonly neverSent?: true
 }

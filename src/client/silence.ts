@@ -1,19 +1,19 @@
 import { codeOf, isUntrusted, wasNeverSent } from '../core/error-code.ts'
 import type { Silence } from './failure.ts'
 
-/** In place of the error of `Headers`, which would quote the token. */
+/** Replaces the error of `Headers`, which would quote the token. */
 export const noToken: Silence = {
   kind: 'silence',
   reason: 'NoAnswer',
-  message: 'the token is none that a header can hold',
+  message: 'the token contains characters that an HTTP header cannot carry',
   code: 'NO_CREDENTIALS',
   neverSent: true,
 }
 
-/** What the source of the token threw may quote one, and is not repeated. */
+/** The token function's error is dropped, because it may quote a token. */
 export const noTokenSource: Silence = { ...noToken, message: 'there is no token: its source has failed' }
 
-/** Somebody had given up before anything was sent. */
+/** The caller aborted before anything was sent. */
 export const aborted: Silence = {
   kind: 'silence',
   reason: 'NoAnswer',
@@ -21,7 +21,7 @@ export const aborted: Silence = {
   neverSent: true,
 }
 
-/** Of the Fetch standard ("bad port"), which has browsers and Node send nothing there. */
+/** The Fetch standard blocks some ports. */
 const badPort: Silence = {
   kind: 'silence',
   reason: 'NoAnswer',
@@ -31,9 +31,8 @@ const badPort: Silence = {
 }
 
 /**
- * What an error of a fetch means. Words are kept of an error that says what became of a file, a connection or a certificate
- * and has itself the code of that. All others may quote what they could not take, a header for example: whoever throws can
- * make up a code, wrap an error in words of his own, or abort with a reason of his own.
+ * Describes an error thrown by fetch. Only errors with a known file, network or certificate code keep their message,
+ * because any other message may quote a header.
  */
 export function silenceOf(error: unknown): Silence {
   const silence = { kind: 'silence', reason: 'NoAnswer' } as const
@@ -46,7 +45,7 @@ export function silenceOf(error: unknown): Silence {
   return { ...silence, message: words || code, code, ...sent }
 }
 
-/** The error that has the code, in a chain of causes. */
+/** Finds the error with this code in a chain of causes. */
 function coded(error: unknown, code: string): Error | undefined {
   if (!(error instanceof Error)) return undefined
   return 'code' in error && error.code === code ? error : coded(error.cause, code)
@@ -54,7 +53,7 @@ function coded(error: unknown, code: string): Error | undefined {
 
 const hasKnownWords = (code: string): boolean => KNOWN.has(code) || isUntrusted(code)
 
-/** Of Node and its system calls; `NO_CREDENTIALS` is this project's own. */
+/** Node's error codes, and our own `NO_CREDENTIALS`. */
 const KNOWN = new Set([
   'ABORT_ERR',
   'EACCES',

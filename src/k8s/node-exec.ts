@@ -9,37 +9,37 @@ import type { ExecAnswer, ExecInPod, ExecTarget } from './exec-in-pod.ts'
 import { isDnsLabel, isDnsSubdomain } from './names.ts'
 import type { HeaderLists, TlsOptions } from './node-https.ts'
 
-/** The Kubernetes API as a connection of its own reaches it. */
+/** How to open a WebSocket to the Kubernetes API. */
 export interface ExecWay {
-  /** `https://host:port`, with a path or without. */
+  /** `https://host:port`, optionally with a path. */
   readonly server: string
-  /** Asked for every command. Rejects with the code `NO_CREDENTIALS` when there are none to be had. */
+  /** Called for every command. Rejects with the code `NO_CREDENTIALS` if logging in fails. */
   readonly credentials: () => Promise<{ readonly headers: HeaderLists; readonly tls: TlsOptions }>
 }
 
 interface ExecOptions {
-  /** For a whole command, from the connection to its exit status. */
+  /** Covers the whole command, from connecting to the exit status. */
   readonly timeoutMs: number
-  /** Of stdout and stderr together. */
+  /** The limit for stdout and stderr together. */
   readonly maxBytes: number
 }
 
 type Socket = Awaited<ReturnType<Exec['exec']>>
-/** `isomorphic-ws` hands this to the caller of `onerror`. */
+/** What `isomorphic-ws` passes to `onerror`. */
 type Failed = { readonly error?: unknown; readonly message?: unknown }
 
 const WHAT = 'create pods/exec'
-/** The first protocol in which a client can end the input alone (KEP-4006). */
+/** The first protocol version that can close standard input separately (KEP-4006). */
 const CAN_END_INPUT = 'v5.channel.k8s.io'
 
 /**
- * Commands in pods through `@kubernetes/client-node`'s Exec over WebSocket, which is loaded at the first of them: it costs
- * half a second. Nothing that a command reads or says is kept, logged or made part of a failure.
+ * Runs commands in pods with the Exec of `@kubernetes/client-node`, which is loaded on first use. A command's input and
+ * output never reach a log or a failure.
  */
 export function createExec(way: ExecWay, options: ExecOptions): ExecInPod {
   return async (target, stdin, { signal } = {}) => {
     if (!isDnsLabel(target.namespace) || !isDnsSubdomain(target.pod) || !isDnsLabel(target.container)) {
-      throw new TypeError('a pod and a container have names of DNS')
+      throw new TypeError('namespace, pod and container must be DNS names')
     }
     const late = AbortSignal.timeout(options.timeoutMs)
     const ending = signal === undefined ? late : AbortSignal.any([signal, late])
@@ -78,9 +78,9 @@ function run(
     connect(way, { target, input, output, status, timeoutMs, broken: () => end(fail(SENSELESS)) }).then(
       (connected) => {
         socket = connected
-        // It is a moment ago that it was connected: enough for a status, or for the end of our patience.
+        // The status or the timeout may have arrived already.
         if (isOver) return connected.terminate()
-        // Its status comes before: whoever hears of the end first has not heard it.
+        // The status arrives before `close`. A `close` without one means that the connection broke.
         connected.on('close', () => end(fail(CUT_OFF)))
         connected.on('error', () => end(fail(CUT_OFF)))
         input.write(stdin)
@@ -104,7 +104,7 @@ interface Streams {
   readonly input: PassThrough
   readonly output: Output
   readonly status: (said: V1Status) => void
-  /** The API server said what no protocol has. */
+  /** Called when the API server violates the protocol. */
   readonly broken: () => void
   readonly timeoutMs: number
 }
@@ -114,7 +114,7 @@ async function connect(
   { target, input, output, status, broken, timeoutMs }: Streams,
 ): Promise<Socket> {
   const [{ Exec }, { headers, tls }] = await Promise.all([import('@kubernetes/client-node'), credentials()])
-  // All that the handler asks of a kubeconfig.
+  // The handler uses only these two methods.
   const kubeconfig = {
     getCurrentCluster: () => ({ server: server.replace(/\/+$/, '') }),
     applyToHTTPSOptions: async (options: object) => {
@@ -122,12 +122,12 @@ async function connect(
     },
   } as unknown as KubeConfig
   const { handler } = new Exec(kubeconfig)
-  // An API server that ends a stream would have it end that of this process.
+  // Otherwise, closing a remote stream would close this process's own stream.
   Object.assign(handler, { streams: nowhere() })
   const exec = new Exec(kubeconfig, {
     connect: (path, onText, onBinary) =>
       handler.connect(path, onText, (stream, bytes) => {
-        // That a stream of the other side has ended is nothing to know; a throw here would end the process.
+        // Ignore closed streams. Catch errors, which would otherwise crash the process.
         if (stream === CLOSED) return true
         try {
           return onBinary?.(stream, bytes) ?? true
@@ -160,7 +160,7 @@ const MAX_MESSAGE_BYTES = 1_048_576
 interface Output {
   readonly stdout: Writable
   readonly stderr: Writable
-  /** UTF-8, with replacement characters for what is none. */
+  /** Decodes UTF-8, replacing invalid bytes. */
   readonly textOf: (stream: 'stdout' | 'stderr') => string
 }
 
@@ -168,7 +168,7 @@ function collector(maxBytes: number, tooMuch: () => void): Output {
   const collected = { stdout: createCollector(maxBytes), stderr: createCollector(maxBytes) }
   let length = 0
   const writable = (stream: 'stdout' | 'stderr') =>
-    // More of it after its end is an error that nobody waits for.
+    // A write after the end emits an error, which is ignored.
     new Writable({
       write: (chunk: Buffer, _encoding, done) => {
         length += chunk.length
@@ -184,7 +184,7 @@ function collector(maxBytes: number, tooMuch: () => void): Output {
   }
 }
 
-/** The last message: a `metav1.Status`, with the exit code as a cause when it is not 0 (`k8s.io/client-go/tools/remotecommand/v4.go`). */
+/** The last message is a `metav1.Status`. A non-zero exit code is one of its causes. */
 function answerOf(status: V1Status, { textOf }: Output): Result<ExecAnswer> {
   const exitCode = exitCodeIn(status)
   if (exitCode === undefined) return fail({ reason: 'kube_error', call: WHAT, code: status.code ?? 500 })
@@ -202,7 +202,7 @@ function exitCodeIn(status: unknown): number | undefined {
   return Number.isInteger(code) ? code : undefined
 }
 
-/** Before there was a connection. `ws` says which status an API server answered instead of 101. */
+/** Describes a failure to connect. `ws` puts the HTTP status in its message. */
 function failureOf(error: unknown): KubeFailure {
   const { error: inner, message } = isObject(error) ? (error as Failed) : {}
   const cause = error instanceof Error ? error : inner
@@ -215,7 +215,7 @@ function failureOf(error: unknown): KubeFailure {
   return { reason: 'kube_unreachable', call: WHAT, why, sent: false }
 }
 
-/** 404 as well: a pod that has gone since it was listed comes back under its name, so that asking again may do. */
+/** A 404 is worth retrying too: a deleted pod comes back under the same name. */
 function refusalOf(code: number): KubeFailure {
   if (code === 401) return { reason: 'kube_unauthenticated' }
   return code === 403 ? { reason: 'kube_forbidden', call: WHAT } : { reason: 'kube_error', call: WHAT, code }

@@ -10,50 +10,45 @@ import { urlToHttpOptions } from 'node:url'
 import type { Fetch } from '../core/deps.ts'
 import { markNeverSent } from '../core/error-code.ts'
 
-/** TLS of a connection: CA, client certificate, server name; and how that name is looked up. */
+/** The TLS and DNS options of a connection. */
 export type TlsOptions = Pick<
   AgentOptions,
   'ca' | 'cert' | 'key' | 'passphrase' | 'pfx' | 'servername' | 'rejectUnauthorized' | 'lookup'
 >
 
 export interface HttpsClient {
-  /**
-   * `more` goes in place of what the request says: a list is a header line for each item, which `Headers` cannot say.
-   */
+  /** `more` overrides the request's headers. Each list item becomes its own header line, which `Headers` cannot express. */
   readonly fetch: (request: Request, more?: HeaderLists) => ReturnType<Fetch>
-  /** The same without the Fetch API's objects, which cost more than the call. `to` is a URL, or a path of the server. */
+  /** Like `fetch`, without the cost of the Fetch API's objects. `to` is a URL or a path on the server. */
   readonly open: (to: string, request: PlainRequest) => Promise<IncomingMessage>
-  /** Idle connections end now, busy ones after their answer. */
+  /** Closes idle connections now, and busy ones after their response. */
   readonly close: () => void
 }
 
-/** By names in lower case. */
+/** Header names are lower case. */
 export type HeaderLists = Readonly<Record<string, string[]>>
 
-/** One whose body is at hand: a body that fails half-way must not be half a request. */
+/** The body is buffered, so that a failing stream cannot send half a request. */
 interface PlainRequest {
   readonly method: string
-  /** By names in lower case. */
+  /** Header names are lower case. */
   readonly headers: Readonly<Record<string, string | string[]>>
   readonly body: string | Uint8Array
   readonly signal: AbortSignal
 }
 
-/** Where a request goes, as `node:http` wants it. */
 type Address = Pick<ReturnType<typeof urlToHttpOptions>, 'protocol' | 'hostname' | 'port' | 'auth'> & {
   readonly path: string
 }
 
-/** Shorter than servers keep idle connections: one that is closed under a request loses its answer. */
+/** Shorter than servers' idle timeouts, so that a server does not close a connection under a request. */
 const IDLE_MS = 30_000
 const BODILESS = new Set([204, 205, 304])
 
 /**
- * A fetch to one server over `node:https` with one keep-alive agent. What the global fetch does behind a caller's back
- * it does not: no redirect is followed and nothing is ever sent twice (RFC 9110, section 9.2.2: a POST or a guarded
- * PUT is not for a client to repeat). Whatever origin a request names, it goes to `server`, below its path if it has
- * one. An answer must be read or cancelled: until then it holds its connection. An error from before there was a
- * connection (with TLS: one that is secured) is marked as that.
+ * A keep-alive HTTP client that never follows a redirect or repeats a request. If `server` is given, every request goes
+ * there, below its path. Read or cancel each response to free its connection. Errors from before the connection was
+ * established are marked as never sent.
  */
 export function createHttpsClient(server: string | undefined, tls: TlsOptions = {}): HttpsClient {
   const options = { keepAlive: true, timeout: IDLE_MS, scheduling: 'lifo' as const }
@@ -65,7 +60,7 @@ export function createHttpsClient(server: string | undefined, tls: TlsOptions = 
     return secure
   }
   const base = server === undefined ? undefined : addressOf(server)
-  /** Requests that are under way: one that was collected passes no abort on, its signal follows the one it was made with weakly. */
+  /** Keeps pending requests reachable: a garbage-collected Request no longer forwards aborts. */
   const alive = new Set<Request>()
   const open: HttpsClient['open'] = async (url, request) => {
     const to = base === undefined ? addressOf(url) : below(base, url)
@@ -92,7 +87,7 @@ export function createHttpsClient(server: string | undefined, tls: TlsOptions = 
   }
 }
 
-/** Parsed once for all connections. And an agent looks for one by all that is in its options: by a CA in PEM, with each request. */
+/** Parses the PEM once. This also keeps it out of the pool key that the agent builds for each request. */
 function withContext({ ca, cert, key, passphrase, pfx, ...rest }: TlsOptions): AgentOptions {
   return { ...rest, secureContext: createSecureContext({ ca, cert, key, passphrase, pfx }) }
 }
@@ -108,7 +103,7 @@ function addressOf(url: string): Address {
   }
 }
 
-/** A Request's URL is normalised: what comes after its authority is the path, the query and a fragment. */
+/** A Request's URL is normalised, so the path starts at the first slash after the authority. */
 function below(base: Address, asked: string): Address {
   const from = asked.startsWith('/') ? 0 : asked.indexOf('/', asked.indexOf('//') + 2)
   const [path = ''] = asked.slice(from).split('#', 1)
@@ -128,7 +123,7 @@ function send(
   agentFor: (to: Address) => HttpAgent,
 ): Promise<IncomingMessage> {
   const { method, signal, body } = request
-  // Always with a length: `node:http` would frame neither a DELETE's body nor its absence.
+  // Always send a length: `node:http` does not frame the body of a DELETE.
   const headers = { ...request.headers, 'content-length': String(Buffer.byteLength(body)) }
   const start = to.protocol === 'https:' ? httpsRequest : httpRequest
   return new Promise((resolve, reject) => {
@@ -139,7 +134,7 @@ function send(
     }
     const outgoing = begin(() => start({ ...to, method, headers, agent: agentFor(to) }, answered))
     const mayHaveLeft = watchConnection(outgoing)
-    // Not by `node:http`'s option, which makes much of it. The error is what that would throw.
+    // Cheaper than the `signal` option of `node:http`, with the same error.
     const abort = () =>
       outgoing.destroy(Object.assign(new Error('aborted', { cause: signal.reason }), { code: 'ABORT_ERR' }))
     if (signal.aborted) abort()
@@ -148,14 +143,14 @@ function send(
       .once('error', (error) => reject(mayHaveLeft() ? error : markNeverSent(error)))
       .once('close', () => {
         signal.removeEventListener('abort', abort)
-        // Without an error: another protocol than the one that was asked for (101).
+        // A 101 response closes the request without an error.
         if (!isAnswered) reject(new Error('no answer'))
       })
       .end(body)
   })
 }
 
-/** What is thrown here, because of a header or a certificate that is none, was thrown before there was a connection. */
+/** An invalid header or certificate throws here, before any connection exists. */
 function begin(start: () => ClientRequest): ClientRequest {
   try {
     return start()
@@ -164,7 +159,7 @@ function begin(start: () => ClientRequest): ClientRequest {
   }
 }
 
-/** Whether any of it may have been written: on a kept connection at once, on a new one when its (TLS) handshake is over. */
+/** Tracks whether bytes may have been sent: at once on a reused connection, and after the handshake on a new one. */
 function watchConnection(outgoing: ClientRequest): () => boolean {
   let isOpen = false
   const opened = () => {
@@ -187,13 +182,13 @@ function toResponse(answer: IncomingMessage, method: string): Response {
   try {
     return new Response(hasBody ? streamOf(answer) : null, { status, headers })
   } catch (error) {
-    // A status that no Response may have.
+    // `Response` rejects a status outside 200 to 599.
     answer.destroy()
     throw error
   }
 }
 
-/** What `Readable.toWeb` does, at a fraction of what that costs: with an error, or an end, as the answer has it. */
+/** A much cheaper equivalent of `Readable.toWeb`. */
 function streamOf(answer: IncomingMessage): ReadableStream<Uint8Array> {
   let isOver = false
   return new ReadableStream({

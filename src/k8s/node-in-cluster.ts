@@ -14,15 +14,14 @@ interface InClusterOptions {
   readonly now: () => number
 }
 
-/** How long a file is believed: the kubelet replaces a token at 80 % of its life, an hour as a rule. */
+/** How long a file is cached. The kubelet replaces a token at 80 % of its lifetime, which is usually an hour. */
 const READ_AGAIN_MS = 10_000
 /** Reviews are POSTs that store nothing. */
 const REVIEWS = /\/(tokenreviews|subjectaccessreviews|selfsubjectreviews)(\?|$)/
 
 /**
- * The Kubernetes API with the credentials that the kubelet mounts, reread as they are rotated. After a 401 both files
- * are reread at once and, when the token was another, what stores nothing is asked again; a write is never sent twice.
- * A file that holds no token rejects with the code `NO_CREDENTIALS`: nothing is sent.
+ * Calls the Kubernetes API with the pod's rotating credentials. A 401 rereads them at once. If the token changed, a read
+ * is repeated; a write never is. Rejects with the code `NO_CREDENTIALS` if there has never been a valid token.
  */
 export function inClusterSend({ url, caFile, tokenFile, now }: InClusterOptions): Send {
   const token = createFileReader(() => readText(tokenFile).then(tokenIn), now)
@@ -58,11 +57,11 @@ export function inClusterSend({ url, caFile, tokenFile, now }: InClusterOptions)
 export function tokenIn(text: string): string {
   const token = text.trim()
   if (isBearerToken(token)) return token
-  // Never in its words: `Headers` would quote it.
+  // Fail here, because an error about an invalid header could quote the token.
   throw Object.assign(new Error('the token file holds no token'), { code: 'NO_CREDENTIALS' })
 }
 
-/** Reads a small file again every few seconds. A clock that was set back makes nothing younger. */
+/** Caches a file for a few seconds. Setting the clock back expires the cache. */
 function createFileReader(read: () => Promise<string>, now: () => number) {
   let kept: { readonly text: string; readonly readAt: number } | undefined
   return {

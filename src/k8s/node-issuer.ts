@@ -2,7 +2,7 @@ import type { Get } from '../core/http.ts'
 import { createHttpsClient } from './node-https.ts'
 import { openAnswer } from './node-send.ts'
 
-/** The way to an issuer of tokens that trusts its CA (PEM), or the public ones when it has none of its own. */
+/** Fetches from a token issuer. Trusts the given CA (PEM), or else the public CAs. */
 export function createIssuerGet(certificateAuthority: string | undefined): Get {
   const client = createHttpsClient(
     undefined,

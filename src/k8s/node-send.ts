@@ -2,14 +2,14 @@ import { bytesOf } from './node-bytes.ts'
 import type { HeaderLists, HttpsClient } from './node-https.ts'
 import type { KubeAnswer, KubeRequest } from './send.ts'
 
-/** An answer of which the head is there. Must be read or dropped: until then it holds its connection. */
+/** A response whose headers have arrived. Read or drop it to free its connection. */
 export interface OpenAnswer {
   readonly status: number
   readonly read: () => Promise<KubeAnswer>
   readonly drop: () => void
 }
 
-/** Sends to the client's server, `more` with what the request says. Rejects as the client does. */
+/** Sends a request with the additional headers in `more`. */
 export async function openAnswer(
   { open }: Pick<HttpsClient, 'open'>,
   { method, path, headers, body = '', signal, maxBytes }: KubeRequest,
@@ -17,7 +17,7 @@ export async function openAnswer(
 ): Promise<OpenAnswer> {
   const answer = await open(path, { method, headers: { ...headers, ...more }, body, signal })
   const { statusCode: status = 0 } = answer
-  // From here on: it may break off before anybody asks for it.
+  // Start reading now: the body may break off before the caller asks for it.
   const whole = bytesOf(answer, maxBytes)
   whole.then(
     (bytes) => bytes === undefined && answer.destroy(),

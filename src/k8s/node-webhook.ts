@@ -3,11 +3,11 @@ import { BlockList, isIPv6, type LookupFunction } from 'node:net'
 import { createHttpsClient, type HttpsClient } from './node-https.ts'
 
 interface Server {
-  /** Who must answer, by the certificate. */
+  /** The name that the certificate must have. */
   readonly host: string
-  /** PEM. Undefined: the authorities that Node trusts. */
+  /** PEM. Defaults to the CAs that Node trusts. */
   readonly ca: string | undefined
-  /** Whether the name may lead to this machine or to its link. */
+  /** Whether the name may resolve to a loopback or link-local address. */
   readonly mayBeLocal: boolean
 }
 
@@ -17,7 +17,7 @@ type Resolve = (
   done: (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void,
 ) => void
 
-/** Loopback, link-local, multicast, unspecified, broadcast (RFC 6890) and the metadata addresses that are none of these. */
+/** Loopback, link-local, multicast, unspecified and broadcast addresses (RFC 6890), and cloud metadata services. */
 const NEVER = new BlockList()
 for (const [net, prefix] of [
   ['0.0.0.0', 8],
@@ -29,15 +29,15 @@ for (const [net, prefix] of [
   NEVER.addSubnet(net, prefix, 'ipv4')
 }
 for (const [net, prefix] of [
-  // Addresses of version 4 inside of version 6, but for the mapped ones, which are looked at as what they are: compatible
-  // (RFC 4291, 2.5.5.1), translated (RFC 6052, 2.1; RFC 8215; RFC 2765), 6to4 (RFC 3056). No Service has one.
+  // IPv6 ranges that embed IPv4: compatible (RFC 4291), translated (RFC 6052, 8215, 2765) and 6to4 (RFC 3056). No Service
+  // uses them. Mapped addresses are checked as IPv4.
   ['::', 96],
   ['64:ff9b::', 96],
   ['64:ff9b:1::', 48],
   ['::ffff:0:0:0', 96],
   ['2002::', 16],
   ['fe80::', 10],
-  // Site-local (RFC 3879): gone, and still routed here and there.
+  // Site-local (RFC 3879): deprecated, but sometimes still routed.
   ['fec0::', 10],
   // Metadata and pod identity of AWS, metadata of Google.
   ['fd00:ec2::', 32],
@@ -51,13 +51,13 @@ NEVER.addAddress('168.63.129.16', 'ipv4')
 // Oracle.
 NEVER.addAddress('192.0.0.192', 'ipv4')
 
-/** Whether nothing that a definition names may be at this address. An IPv4 address in IPv6 (RFC 4291, 2.5.5.2) is one. */
+/** Whether a definition's webhook is barred from this address. */
 export const isForbiddenAddress = (address: string): boolean => {
   const bare = address.replace(/%.*$/, '')
   return NEVER.check(bare, isIPv6(bare) ? 'ipv6' : 'ipv4')
 }
 
-/** As the system looks up, and an error of code `ADDRESS_NOT_ALLOWED` when any address of the name is forbidden. */
+/** A DNS lookup that fails with `ADDRESS_NOT_ALLOWED` if any address of the name is forbidden. */
 export const guardedLookup =
   (resolve: Resolve): LookupFunction =>
   (hostname, options, done) => {
@@ -71,7 +71,7 @@ export const guardedLookup =
     })
   }
 
-/** A connection to one webhook. The certificate must be for its host; where that leads is checked as it is looked up. */
+/** A client for one webhook. It verifies the certificate, and checks the addresses on every lookup. */
 export const createWebhookClient = ({ host, ca, mayBeLocal }: Server): HttpsClient =>
   createHttpsClient(undefined, {
     ...(ca === undefined ? {} : { ca }),
@@ -80,5 +80,5 @@ export const createWebhookClient = ({ host, ca, mayBeLocal }: Server): HttpsClie
     rejectUnauthorized: true,
   })
 
-/** An address is no server name (RFC 6066, section 3); Node then checks the certificate for the address. */
+/** SNI cannot carry an IP address (RFC 6066, section 3). Node then checks the certificate against the address. */
 const isName = (host: string): boolean => !/^(\[.*\]|[\d.]+)$/.test(host)

@@ -8,7 +8,7 @@ export type Command =
   | { readonly is: 'mistake'; readonly message: string }
   | Issue
 
-/** One call, as it was asked for. */
+/** A request to mint or revoke. */
 export interface Issue {
   readonly is: 'issue'
   readonly name: string
@@ -16,7 +16,7 @@ export interface Issue {
   readonly output: Output
   readonly preconditions: { readonly resourceVersion?: string; readonly uid?: string }
   readonly dryRun: boolean
-  /** Undefined: no limit of ours. */
+  /** Undefined means no timeout. */
   readonly timeoutMs: number | undefined
 }
 
@@ -32,7 +32,7 @@ export type Output =
   | { readonly as: 'env'; readonly prefix: string }
   | { readonly as: 'uri'; readonly template: Template }
 
-/** The values of the flags, by name; the last of several counts, as for kubectl. */
+/** Flag values by flag name. As in kubectl, the last value wins. */
 type Values = ReadonlyMap<string, readonly string[]>
 
 interface Given {
@@ -40,7 +40,7 @@ interface Given {
   readonly positionals: readonly string[]
 }
 
-/** The arguments after `kubectl mint`. Nothing here ends the process: a mistake is a value too. */
+/** Parses the arguments after `kubectl mint`. Usage errors are returned, not thrown. */
 export function parseCommandLine(verb: Verb, args: readonly string[]): Command {
   const given = readArgs(flagsOf(verb), args)
   if (typeof given === 'string') return { is: 'mistake', message: given }
@@ -63,13 +63,13 @@ export function parseCommandLine(verb: Verb, args: readonly string[]): Command {
   }
 }
 
-/** What has been typed so far, good or not: enough to look for names. */
+/** Reads the target from an unfinished command line, for completion. */
 export function targetSoFar(verb: Verb, args: readonly string[]): Target | undefined {
   const given = readArgs(flagsOf(verb), args)
   return typeof given === 'string' ? undefined : targetIn(given.values)
 }
 
-/** How many names stand between the flags. Undefined: the flags are no flags. */
+/** Counts the positional arguments. Undefined if the flags cannot be parsed. */
 export function countNames(verb: Verb, args: readonly string[]): number | undefined {
   const given = readArgs(flagsOf(verb), args)
   return typeof given === 'string' ? undefined : given.positionals.length
@@ -96,7 +96,7 @@ function readArgs(flags: readonly Flag[], args: readonly string[]): Given | stri
   }
 }
 
-/** For a flag at the end, or before another one: there it is "ambiguous" to `parseArgs`. */
+/** Rewords the error of `parseArgs` for a flag without its value. */
 function missingValue(flags: readonly Flag[], message: string): string | undefined {
   const [, said, alias = said] =
     /^Option '(-[a-z-]+)(?:, (-[a-z-]+))?.*' argument (?:missing|is ambiguous)/.exec(message) ?? []
@@ -108,7 +108,7 @@ function missingValue(flags: readonly Flag[], message: string): string | undefin
 
 const oneOf = (texts: readonly string[]): string => texts.join(', ').replace(/, (?=[^,]*$)/, ' or ')
 
-/** `-n=ns` is `-n ns` for kubectl (github.com/spf13/pflag), and not for `parseArgs`. */
+/** kubectl accepts `-n=ns` for `-n ns`; `parseArgs` does not. */
 function plainShorts(args: readonly string[]): string[] {
   const end = args.indexOf('--')
   return args.flatMap((arg, index) => {
@@ -122,7 +122,7 @@ const last = (values: Values, name: string): string | undefined => values.get(na
 const entry = <K extends string>(key: K, value: string | undefined) =>
   (value === undefined ? {} : { [key]: value }) as { readonly [P in K]?: string }
 
-/** Also as `kubectl get credentials -o name` prints it. */
+/** Strips the prefix that `kubectl get credentials -o name` prints. */
 const nameIn = (given: string): string => given.replace(/^credentials?(\.[a-z0-9.-]+)?\//, '')
 
 const targetIn = (values: Values): Target => ({
@@ -142,10 +142,10 @@ function outputIn(values: Values): Output {
 const isDryRun = (values: Values): boolean => last(values, 'dry-run') === 'server'
 
 const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
-/** What a timer can wait (`setTimeout` of Node): about 24 days. */
+/** The longest delay that `setTimeout` supports, about 24 days. */
 const LONGEST_MS = 2 ** 31 - 1
 
-/** Seconds, or Go's durations, as `--request-timeout` of kubectl is read; `NaN` for anything else. */
+/** Accepts seconds or a Go duration, as kubectl does. Returns `NaN` for anything else. */
 function timeoutIn(values: Values): number | undefined {
   const given = last(values, 'request-timeout') ?? '0'
   const parts = [...given.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)]
@@ -157,10 +157,9 @@ function timeoutIn(values: Values): number | undefined {
   return milliseconds === 0 ? undefined : Math.min(Math.ceil(milliseconds), LONGEST_MS)
 }
 
-/** In the order in which they are told; the first one is. */
+/** Only the first mistake is reported. */
 const mistakes = (verb: Verb, { values, positionals }: Given): readonly (string | undefined)[] => [
-  // An unset variable in a script must not widen what is asked for: no namespace, no precondition.
-  // Spaces are nothing in a header: nobody would be impersonated.
+  // An unset shell variable must not silently drop a namespace, a precondition or an impersonation.
   ...[...values].map(([name, given]) =>
     given.some((text) => !text.trim()) ? `--${name} is empty` : undefined,
   ),
@@ -170,7 +169,7 @@ const mistakes = (verb: Verb, { values, positionals }: Given): readonly (string 
   wrongOutput(values),
   wrongImpersonation(values),
   wrongGroup(last(values, 'group')),
-  Number.isNaN(timeoutIn(values)) ? '--request-timeout is a time: 30, 30s, 1m30s' : undefined,
+  Number.isNaN(timeoutIn(values)) ? '--request-timeout must be a duration: 30, 30s, 1m30s' : undefined,
 ]
 
 function wrongName([name, ...more]: readonly string[]): string | undefined {
@@ -189,19 +188,19 @@ const wrongValue = ({ name, values }: Flag, given: string | undefined): string |
 const wrongNamespace = (namespace: string | undefined): string | undefined =>
   namespace === undefined || (isName(namespace) && !namespace.includes('.'))
     ? undefined
-    : `${JSON.stringify(namespace)} is no name of a namespace`
+    : `${JSON.stringify(namespace)} is not a valid namespace`
 
 const wrongGroup = (group: string | undefined): string | undefined =>
-  group === undefined || isName(group) ? undefined : `${JSON.stringify(group)} is no API group`
+  group === undefined || isName(group) ? undefined : `${JSON.stringify(group)} is not a valid API group`
 
 function wrongOutput(values: Values): string | undefined {
   const as = last(values, 'output')
   const template = last(values, 'template')
   const prefix = last(values, 'prefix')
-  if (template !== undefined && as !== 'uri') return '--template goes with -o uri'
-  if (prefix !== undefined && as !== 'env') return '--prefix goes with -o env'
+  if (template !== undefined && as !== 'uri') return '--template requires -o uri'
+  if (prefix !== undefined && as !== 'env') return '--prefix requires -o env'
   if (prefix !== undefined && !/^[A-Za-z_][A-Za-z0-9_]*$/.test(prefix)) {
-    return `--prefix ${JSON.stringify(prefix)} begins no name of a variable`
+    return `--prefix ${JSON.stringify(prefix)} is not a valid start of a variable name`
   }
   if (isDryRun(values) && as !== undefined && as !== 'json') {
     return `a dry run shows no password: -o ${as} has nothing to print`
@@ -213,11 +212,11 @@ function wrongOutput(values: Values): string | undefined {
   return typeof parsed === 'string' ? `--template: ${parsed}` : undefined
 }
 
-/** Nothing that ends a header's line (RFC 9110, section 5.5). Without `--as` client-go refuses the other two as well. */
+/** These values become HTTP headers, which cannot carry control characters. */
 function wrongImpersonation(values: Values): string | undefined {
   const flags = ['as', 'as-group', 'as-uid', 'as-user-extra']
   const broken = flags.find((name) => values.get(name)?.some((text) => /\p{Cc}/u.test(text)))
   if (broken !== undefined) return `--${broken} has a control character`
   const lonely = flags.find((name) => values.has(name) && !values.has('as'))
-  return lonely === undefined ? undefined : `--${lonely} goes with --as`
+  return lonely === undefined ? undefined : `--${lonely} requires --as`
 }

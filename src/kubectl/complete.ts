@@ -6,7 +6,7 @@ import { countNames, type Target, targetSoFar } from './command-line.ts'
 import { DEFAULT_GROUP, type Flag, flagsOf, type Verb } from './flags.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
 
-/** cobra's ShellCompDirective (github.com/spf13/cobra/completions.go): a bit each. */
+/** Values of cobra's ShellCompDirective (github.com/spf13/cobra/completions.go). */
 const DEFAULT = 0
 const NO_FILES = 4
 
@@ -20,9 +20,8 @@ export interface Completing {
 const PAGE = 500
 
 /**
- * What `kubectl_complete-mint` prints: candidates for the last of `args`, with a word about each after a tab, and the line
- * that tells kubectl what the shell shall do (k8s.io/kubectl/pkg/cmd/plugin/plugin_completion.go). Never fails: no
- * candidates are an answer too.
+ * Completes the last argument in cobra's protocol: one candidate per line, with a description after a tab, and then a
+ * directive for the shell. Never fails.
  */
 export async function completionsOf(
   verb: Verb,
@@ -82,13 +81,13 @@ const offer = (candidates: readonly Candidate[], word: string): Completions => (
   directive: NO_FILES,
 })
 
-/** All pages, or as many as there was time for. */
+/** Lists credentials until the last page or the deadline. */
 async function credentials(target: Target, around: Completing): Promise<readonly Candidate[]> {
   const found: Candidate[] = []
   try {
     await Promise.race([collect(target, around, found), whenAborted(around.signal)])
   } catch {
-    // A completion has no place for an error.
+    // Completion cannot show errors.
   }
   return found
 }

@@ -3,7 +3,7 @@ import type { ClientFailure, Silence } from '../client/client.ts'
 import { visible } from '../core/visible.ts'
 import type { Verb } from './flags.ts'
 
-/** How a command ends: a kind of failure each, so that a script knows what to do without reading messages. */
+/** One exit code per kind of failure, so that scripts need not parse messages. */
 export const EXIT = {
   done: 0,
   failed: 1,
@@ -18,19 +18,19 @@ export const EXIT = {
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 
 export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
-  [EXIT.done, 'it is stored'],
+  [EXIT.done, 'the change is stored'],
   [EXIT.failed, 'refused for another reason, or something is broken; nothing was changed'],
   [
     EXIT.usage,
     'the command line or the kubeconfig is wrong, or nobody would see the password; nothing was sent',
   ],
-  [
-    EXIT.forbidden,
-    'not allowed: who you are, or what you may (401, 403, a plug-in that gives no credentials)',
-  ],
+  [EXIT.forbidden, 'not logged in or not allowed (401, 403, or a credential plug-in failed)'],
   [EXIT.notFound, 'no such account, or the cluster has no such API (404)'],
-  [EXIT.conflict, 'it has changed meanwhile, or something is in the way (409); nothing was changed'],
-  [EXIT.unknown, 'nobody knows whether it was stored, or the answer was lost: do it again'],
+  [
+    EXIT.conflict,
+    'the credential changed in the meantime, or another object is in the way (409); nothing was changed',
+  ],
+  [EXIT.unknown, 'the change may have been stored, but the response was lost: run the command again'],
   [
     EXIT.unavailable,
     'not reached, or overloaded (408, 429, 503, 504 from mintonce); nothing was changed: try later',
@@ -49,7 +49,7 @@ export class KubectlError extends Error {
 
 export interface Outcome {
   readonly code: ExitCode
-  /** For standard error. Holds nothing of an answer but the message of a Status. */
+  /** For standard error. Of a response, only a Status message is ever quoted. */
   readonly lines: readonly string[]
 }
 
@@ -61,7 +61,7 @@ interface Asked {
   readonly dryRun: boolean
 }
 
-/** What a failed call means for who asked. Whatever is not certain to have changed nothing is unknown. */
+/** Maps a failure to an exit code and a message. When in doubt, the outcome is unknown. */
 export function outcomeOf(failure: ClientFailure | KubectlError, asked: Asked): Outcome {
   const [code, lines, hint] =
     failure instanceof KubectlError
@@ -72,7 +72,7 @@ export function outcomeOf(failure: ClientFailure | KubectlError, asked: Asked): 
   return asked.dryRun ? { code: EXIT.unavailable, lines } : { code, lines: [...lines, whatNow(asked)] }
 }
 
-/** After a call that may have been stored: what to do about it. */
+/** The advice for an unknown outcome. */
 export function whatNow({ verb, name }: Pick<Asked, 'verb' | 'name'>): string {
   return verb === 'mint'
     ? `The password of ${name} may have been replaced. Mint again: the newest password is the one that counts.`
@@ -93,7 +93,7 @@ const BY_STATUS: Readonly<Record<number, ExitCode>> = {
   429: EXIT.unavailable,
 }
 
-/** Of an answer after which it is certain that nothing was stored. */
+/** For responses that prove that nothing was stored. */
 function certainCode(failure: Exclude<ClientFailure, Silence>): ExitCode {
   const { code } = failure
   const known = BY_STATUS[code]
@@ -102,7 +102,7 @@ function certainCode(failure: Exclude<ClientFailure, Silence>): ExitCode {
   return code === 503 || code === 504 ? EXIT.unavailable : EXIT.failed
 }
 
-/** As kubectl words it, where it has words. */
+/** Follows kubectl's wording. */
 function messageOf(failure: ClientFailure, { group }: Asked): string {
   switch (failure.kind) {
     case 'status':
@@ -123,17 +123,17 @@ function hintFor(failure: ClientFailure, { verb, namespace, group }: Asked): str
     if (failure.undelivered || failure.code === 404) {
       return `kubectl get apiservice v1alpha1.${group} says more; --group names another API group.`
     }
-    // What Go's server answers to plain HTTP on a TLS port (net/http/server.go).
+    // A Go server answers plain HTTP on a TLS port with 400.
     return failure.code === 400 ? 'Check that the server in the kubeconfig starts with https://.' : undefined
   }
-  // In kube-apiserver's words, whatever verb it is (KEP-5284 has several).
+  // Matches every impersonation verb of KEP-5284.
   if (failure.code === 403 && failure.message.includes(' cannot impersonate')) {
-    return 'RBAC has to let you impersonate them: the verb "impersonate" on users, and on groups and uids as they are named.'
+    return 'RBAC has to let you impersonate them: the verb "impersonate" on users, and on any groups, uids and extras that you name.'
   }
   if (failure.code === 403) {
     return `RBAC has to allow "create" on "credentials/${verb}" in ${group}, as the ClusterRole mintonce:mint does.`
   }
   return failure.code === 404
-    ? `kubectl -n ${namespace} get credentials.${group} shows which there are so far.`
+    ? `kubectl -n ${namespace} get credentials.${group} shows the existing credentials.`
     : undefined
 }

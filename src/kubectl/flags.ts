@@ -1,15 +1,15 @@
-/** As the aggregation layer serves it. */
+/** The group of the APIService. */
 export const DEFAULT_GROUP = 'credentials.cozystack.io'
 
-/** What the plug-ins do, by the name of the subresource that they call. */
+/** The subresource that a plug-in calls. */
 export type Verb = 'mint' | 'revoke'
 
 export interface Flag {
   readonly name: string
   readonly short?: string
-  /** How its value is called in the help. Undefined: it has none. */
+  /** The placeholder in the help. Undefined for a boolean flag. */
   readonly value?: string
-  /** All values that there are. */
+  /** The allowed values. */
   readonly values?: readonly string[]
   readonly isFile?: true
   readonly help: string
@@ -21,18 +21,18 @@ const flagsOfMint: readonly Flag[] = [
     short: 'o',
     value: 'FORMAT',
     values: ['json', 'env', 'password', 'uri'],
-    help: 'json (as it came), env (two lines for a shell), password (just that), uri',
+    help: 'json (the API response), env (for a shell), password, uri',
   },
   {
     name: 'template',
     value: 'TEXT',
     help: 'for -o uri: text with {username} and {password}, each percent-encoded',
   },
-  { name: 'prefix', value: 'NAME', help: 'for -o env: how the two names begin (default DB_)' },
+  { name: 'prefix', value: 'NAME', help: 'for -o env: the prefix of both variables (default DB_)' },
 ]
 
 const flagsOfRevoke: readonly Flag[] = [
-  { name: 'output', short: 'o', value: 'FORMAT', values: ['json'], help: 'json (as it came)' },
+  { name: 'output', short: 'o', value: 'FORMAT', values: ['json'], help: 'json (the API response)' },
 ]
 
 /** Passed on to kubectl unchanged. */
@@ -55,8 +55,8 @@ const sharedFlags: readonly Flag[] = [
     help: "the credential's namespace (default: the context's)",
   },
   ...KUBECTL_FLAGS,
-  { name: 'resource-version', value: 'VERSION', help: 'only when the credential still has this one' },
-  { name: 'uid', value: 'UID', help: 'only when the credential still has this one' },
+  { name: 'resource-version', value: 'VERSION', help: 'fail unless the credential still has this value' },
+  { name: 'uid', value: 'UID', help: 'fail unless the credential still has this value' },
   {
     name: 'dry-run',
     value: 'HOW',
@@ -66,18 +66,18 @@ const sharedFlags: readonly Flag[] = [
   {
     name: 'request-timeout',
     value: 'TIME',
-    help: 'for the answer: 30, 30s, 1m (default 0: as long as it takes)',
+    help: 'how long to wait: 30, 30s, 1m (default 0: no limit)',
   },
   {
     name: 'group',
     value: 'NAME',
     help: `API group (default: $MINTONCE_API_GROUP, then ${DEFAULT_GROUP})`,
   },
-  { name: 'help', short: 'h', help: 'this page' },
-  { name: 'version', help: 'of this command' },
+  { name: 'help', short: 'h', help: 'show this help' },
+  { name: 'version', help: 'show the version' },
 ]
 
-/** Every flag of a command, in the order of its help. */
+/** In the order of the help. */
 export const flagsOf = (verb: Verb): readonly Flag[] => [
   ...(verb === 'mint' ? flagsOfMint : flagsOfRevoke),
   ...sharedFlags,

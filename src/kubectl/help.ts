@@ -1,7 +1,6 @@
 import { EXIT_MEANINGS } from './exit-codes.ts'
 import { type Flag, flagsOf, type Verb } from './flags.ts'
 
-/** What `--help` prints. */
 export const helpOf = (verb: Verb): string => `${TEXTS[verb].trim()}
 
 Options:
@@ -18,9 +17,6 @@ function lineOf({ name, short, value, help }: Flag): string {
   return `  ${names.padEnd(COLUMN)}${help}`
 }
 
-const ONCE = `This command never sends a call twice, and neither should a script around it without looking at the
-exit code: each mint is another password.`
-
 const MINT = `
 Mint a password for an account. It is shown this once: the cluster keeps what
 the database needs to check it, and nobody can read it again.
@@ -32,7 +28,7 @@ Examples:
   # User name, password and time, on the terminal
   kubectl mint postgres-orders.web -n tenant-acme
 
-  # Into a Secret of your own: on no command line, without a newline, and only when there is one
+  # Into a Secret of your own: kept off the command line, and only if the mint succeeded
   password=$(kubectl mint postgres-orders.web -o password) && printf %s "$password" |
     kubectl create secret generic orders-login --from-literal=username=web \\
       --from-file=password=/dev/stdin
@@ -44,23 +40,23 @@ Examples:
   # Into a file that nobody else may read: DB_USERNAME='…' and DB_PASSWORD='…', for a shell to source
   (umask 077 && kubectl mint postgres-orders.web -o env > orders.env)
 
-  # As a URI, with everything encoded that needs to be
+  # As a URI, percent-encoded
   kubectl mint postgres-orders.web -o uri --template 'postgresql://{username}:{password}@postgres-orders-rw/app'
 
   # Would it work? Nothing changes
   kubectl mint postgres-orders.web --dry-run=server
 
-  # Only if nobody was faster
+  # Only if the credential has not changed
   version=$(kubectl get credentials postgres-orders.web -o jsonpath='{.metadata.resourceVersion}')
   kubectl mint postgres-orders.web --resource-version "$version"
 
 What it means:
   When it is done (the API answers 201), the password is stored. It works as soon as the operator of the
-  database has applied it, within seconds as a rule. Until then the old one does, and open sessions stay
+  database has applied it, usually within seconds. Until then the old one does, and open sessions stay
   open.
   When the answer was lost (exit code 6, or an interruption), the password may have been replaced, and
   nobody has seen the new one. Mint again: the newest password is the one that counts.
-  ${ONCE.replaceAll('\n', '\n  ')}
+  This command never retries. A script should check the exit code first: each mint replaces the password.
 `
 
 const REVOKE = `
@@ -76,7 +72,7 @@ Examples:
   # Would it work? Nothing changes
   kubectl revoke postgres-orders.web --dry-run=server
 
-  # Only if it is still the one that was looked at
+  # Only if the credential has not been re-created
   uid=$(kubectl get credentials postgres-orders.web -o jsonpath='{.metadata.uid}')
   kubectl revoke postgres-orders.web --uid "$uid"
 

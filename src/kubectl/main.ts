@@ -5,12 +5,11 @@ import type { Verb } from './flags.ts'
 import { openKubectl } from './kubectl.ts'
 import { run } from './run.ts'
 
-/** Longer than a person waits for a word. */
+/** How long completion waits for the cluster. */
 const PATIENCE_MS = 3000
 
-/** `kubectl mint …` or `kubectl revoke …`, in this process. */
 export async function main(verb: Verb): Promise<void> {
-  // Told by the callback of the write; nobody listening would end the process before it says so.
+  // The write's callback reports errors. Without a listener, the process would crash first.
   process.stdout.on('error', () => undefined)
   process.stderr.on('error', () => undefined)
   process.exitCode = await run(verb, process.argv.slice(2), {
@@ -24,7 +23,6 @@ export async function main(verb: Verb): Promise<void> {
   })
 }
 
-/** `kubectl_complete-mint …`: quiet, and over soon. */
 export async function mainOfCompletion(verb: Verb): Promise<void> {
   const output = await completionsOf(verb, process.argv.slice(2), {
     env: process.env,
@@ -32,7 +30,7 @@ export async function mainOfCompletion(verb: Verb): Promise<void> {
     signal: AbortSignal.timeout(PATIENCE_MS),
   })
   await print(output).catch(() => undefined)
-  // A plug-in or a server that does not answer must not be waited for.
+  // Do not wait for a hanging login or server.
   process.exit(0)
 }
 
@@ -45,10 +43,10 @@ const print = (text: string): Promise<void> =>
     process.stdout.write(text, (error) => (error ? reject(error) : resolve()))
   })
 
-/** Node opens `/dev/null` in place of a standard output that is closed (src/node.cc of Node, `PlatformInit`). */
+/** Node replaces a closed standard output with `/dev/null`, so both cases look the same. */
 function whyUnseen(): string | undefined {
   try {
-    // Of nothing: it is the permission that is asked for.
+    // An empty write checks that the descriptor is writable.
     writeSync(1, '')
     const { rdev } = fstatSync(1)
     const isNowhere = rdev !== 0 && rdev === statSync('/dev/null', { throwIfNoEntry: false })?.rdev
@@ -58,7 +56,7 @@ function whyUnseen(): string | undefined {
   }
 }
 
-/** 128 and the number of the signal, as a shell reports it. */
+/** The exit code is 128 plus the signal's number, as in a shell. */
 const SIGNALS = [
   ['SIGHUP', 129],
   ['SIGINT', 130],

@@ -4,7 +4,7 @@ import type { Issue } from './command-line.ts'
 import type { Verb } from './flags.ts'
 import { fillTemplate } from './template.ts'
 
-/** What a call answered, in the form that was asked for: it ends in a newline, and is all that standard output gets. */
+/** Formats everything that goes to standard output. */
 export function render(issued: Issued, verb: Verb, { output, dryRun, name }: Issue): string {
   const { username, password = '', issuedAt } = issued.status
   switch (output.as) {
@@ -25,14 +25,14 @@ export function render(issued: Issued, verb: Verb, { output, dryRun, name }: Iss
 
 const PAST = { mint: 'minted', revoke: 'revoked' } as const
 
-/** One word for every POSIX shell, whatever stands in it (IEEE Std 1003.1, Shell Command Language, section 2.2.2). */
+/** Quotes any text as one word for a POSIX shell. */
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
-/** Beside the output, for people. */
+/** A note for standard error. */
 export const afterwards = (verb: Verb): string =>
   verb === 'mint'
-    ? 'Shown this once. It works as soon as the operator of the database has applied it; until then the old one does.'
-    : 'Nobody can log in any more as soon as the operator of the database has applied it; open sessions stay open.'
+    ? 'Shown this once. It works once the database operator has applied the change; until then the old one does.'
+    : 'Logins stop once the database operator has applied the change; open sessions stay open.'
 
 export const ON_A_TERMINAL =
-  'warning: the password stands on your terminal, which keeps it in its scroll-back: clear that, or pipe with -o password'
+  'warning: the password stays in the scroll-back of your terminal: clear it, or pipe with -o password'

@@ -10,22 +10,22 @@ import { helpOf } from './help.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
 import { afterwards, ON_A_TERMINAL, render } from './output.ts'
 
-/** What a command needs of its process. */
+/** What a command needs from its process. */
 export interface Surroundings {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly open: (flags: readonly string[]) => Promise<Kubectl>
-  /** To standard output. Rejects when it could not be written. */
+  /** Writes to standard output. Rejects if the write fails. */
   readonly print: (text: string) => Promise<void>
-  /** Why nothing that is printed would be seen. Undefined: it may be. */
+  /** Returns a reason if output would be discarded. */
   readonly whyUnseen: () => string | undefined
   readonly isTerminal: boolean
-  /** A line to standard error. */
+  /** Writes a line to standard error. */
   readonly say: (line: string) => void
-  /** From now on an interruption says this line before it ends the process. Answers how to take that back. */
+  /** Prints this line if a signal ends the process. Returns a function that cancels this. */
   readonly whenInterrupted: (line: string) => () => void
 }
 
-/** Runs `kubectl mint` or `kubectl revoke` with these arguments, and answers the exit code. Every call is sent once. */
+/** Runs `kubectl mint` or `kubectl revoke` and returns the exit code. Never retries. */
 export async function run(verb: Verb, args: readonly string[], around: Surroundings): Promise<ExitCode> {
   const command = parseCommandLine(verb, args)
   switch (command.is) {
@@ -54,7 +54,7 @@ async function issue(verb: Verb, asked: Issue, around: Surroundings): Promise<Ex
   if (unseen !== undefined)
     return misused(verb, `${unseen}: the password would be lost. Nothing was sent`, around)
   const group = asked.target.group ?? (around.env.MINTONCE_API_GROUP || DEFAULT_GROUP)
-  if (!isName(group)) return misused(verb, `MINTONCE_API_GROUP: ${group} is no API group`, around)
+  if (!isName(group)) return misused(verb, `MINTONCE_API_GROUP: ${group} is not a valid API group`, around)
   let kubectl: Kubectl
   try {
     kubectl = await around.open(asked.target.flags)
@@ -65,8 +65,8 @@ async function issue(verb: Verb, asked: Issue, around: Surroundings): Promise<Ex
   }
   const namespace = asked.target.namespace ?? kubectl.namespace
   if (!isName(namespace))
-    return misused(verb, `the kubeconfig: ${namespace} is no name of a namespace`, around)
-  // Until it is printed: what ends the process before that loses it.
+    return misused(verb, `the kubeconfig: ${namespace} is not a valid namespace`, around)
+  // An interruption can lose the password until it has been printed.
   const relax = asked.dryRun
     ? undefined
     : around.whenInterrupted(`interrupted. ${whatNow({ verb, name: asked.name })}`)
@@ -108,7 +108,7 @@ async function callAndTell(
   return code
 }
 
-/** From here on it is stored: what cannot be shown is lost. */
+/** The change is stored by now, so a password that cannot be printed is lost. */
 async function deliver(
   verb: Verb,
   asked: Issue,
@@ -121,7 +121,9 @@ async function deliver(
     await print(render(value, verb, asked))
   } catch (error) {
     const lost = shows ? `: the password is lost. ${whatNow({ verb, name: asked.name })}` : ''
-    say(`error: it is done, and could not be written (${codeOf(error) ?? 'no reason'})${lost}`)
+    say(
+      `error: the request succeeded, but the output could not be written (${codeOf(error) ?? 'no reason'})${lost}`,
+    )
     return shows ? EXIT.unknown : EXIT.failed
   }
   if (asked.output.as === 'text' && !asked.dryRun) say(afterwards(verb))

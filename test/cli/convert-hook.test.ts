@@ -79,7 +79,7 @@ describe('convert hook', { timeout: TIMEOUT_MS }, () => {
     expect(stdout.replace(/ {2,}/g, '  ').split('\n')).toEqual(
       expect.arrayContaining([
         'NAMESPACE  RELEASE  USER  SECRET  WOULD BE',
-        'tenant-acme  postgres-orders  web  postgres-orders.web.account  created with the value of the password from before',
+        'tenant-acme  postgres-orders  web  postgres-orders.web.account  created with the value of the existing password',
         'NAMESPACE  RELEASE  SKIPPED  WHAT',
         `PasswordMissing: ${hintOf('PasswordMissing')}`,
         '2  releases of the kinds to convert (dry run: nothing was written)',
@@ -95,7 +95,7 @@ describe('convert hook', { timeout: TIMEOUT_MS }, () => {
     const { code, stdout, stderr } = await run(...definitions('postgres'))
     expect({ code, stdout: stdout.replace(/ {2,}/g, '  ') }).toEqual({
       code: 0,
-      stdout: expect.stringMatching(/\n1 {2}releases that were left out, or a part of them\n$/),
+      stdout: expect.stringMatching(/\n1 {2}releases left out, fully or partly\n$/),
     })
     const events = linesOf(stderr).map(({ event }) => event)
     expect(events.filter((event) => event === 'conversion_release')).toHaveLength(2)
@@ -132,7 +132,7 @@ describe('convert hook', { timeout: TIMEOUT_MS }, () => {
         },
       ],
     })
-    expect(stderr).toMatch(/^2 {3}account Secrets that were there and were left alone$/m)
+    expect(stderr).toMatch(/^2 {3}existing account Secrets left alone$/m)
   })
 
   test.each([

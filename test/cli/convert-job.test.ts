@@ -94,11 +94,11 @@ test('says how many of what it did, in a table, and what it does line by line', 
     '0 releases that do not exist any more',
     '0 account Secrets that were still missing',
     '1 passwords taken out of the values of releases',
-    '3 passwords of tenants deleted from the Secrets from before',
+    '3 tenant passwords deleted from the old Secrets',
     '1 of these Secrets deleted as a whole',
     '1 passwords of the platform rotated',
-    '0 passwords of the platform that nobody here can rotate',
-    '0 releases that were left out, or a part of them',
+    '0 platform passwords that mintonce cannot rotate',
+    '0 releases left out, fully or partly',
   ])
   const lines = err.split('\n').map((line) => JSON.parse(line))
   expect(lines.filter(({ event }) => event === 'conversion_release')).toHaveLength(2)

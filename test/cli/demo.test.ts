@@ -248,6 +248,6 @@ test('a word that is no command ends with 2, and says where help is', { timeout:
   expect(await runCommand(['dmeo'])).toEqual({
     code: 2,
     stdout: '',
-    stderr: 'mintonce: there is no command "dmeo"\nmintonce --help shows what there is\n',
+    stderr: 'mintonce: there is no command "dmeo"\nmintonce --help lists the commands\n',
   })
 })

@@ -164,7 +164,7 @@ describe('a sweep at a terminal', () => {
     await cluster.order('events', ['etl'], { kind: 'ClickHouse' })
     expect(await sweepOf(cluster)).toBe(true)
     expect(printed.join()).toMatch(
-      /^1 {3}releases of kinds with minted credentials\n1 {3}of them needed something\n/,
+      /^1 {3}releases of kinds with minted credentials\n1 {3}of them needed a change\n/,
     )
     const { items } = await cluster.admin.get('/apis/events.k8s.io/v1/namespaces/tenant-acme/events')
     expect(items).toMatchObject([{ reason: 'ValuesNotWired' }])
@@ -175,6 +175,6 @@ describe('a sweep at a terminal', () => {
     await cluster.order('orders', ['web'])
     cluster.way.add({ when: ({ method }) => method === 'POST', fault: { answer: 500, body: '' } })
     expect(await sweepOf(cluster)).toBe(false)
-    expect(complained.join()).toContain('1 could not be dealt with')
+    expect(complained.join()).toContain('1 failed')
   })
 })

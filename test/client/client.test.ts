@@ -36,7 +36,7 @@ const notUnderstood = (code: number) => ({
   kind: 'foreign',
   code,
   reason: 'NotUnderstood',
-  message: `the answer (code ${code}) is none of the function`,
+  message: `the answer (code ${code}) is not a mintonce response`,
 })
 const NEVER = { outcome: 'unchanged', retry: { advice: 'never' } }
 const LATER = { outcome: 'unchanged', retry: { advice: 'after', seconds: 5 } }
@@ -142,7 +142,7 @@ describe('what is sent', () => {
     },
   )
 
-  test.each(['', 'a/b', '..'])('%j is no API group', (group) => {
+  test.each(['', 'a/b', '..'])('%j is not a valid API group', (group) => {
     expect(() => clientOf(answer(ISSUED, 201), group)).toThrow(TypeError)
   })
 })
@@ -239,7 +239,7 @@ describe('what comes back', () => {
     const { ok, ...rest } = await createClient({ baseUrl: 'https://mintonce.test', token, fetch }).mint(
       ADDRESS,
     )
-    const message = 'the token is none that a header can hold'
+    const message = 'the token contains characters that an HTTP header cannot carry'
     expect({ ok, ...rest }).toStrictEqual({
       ok: false,
       failure: {

@@ -66,7 +66,7 @@ describe('docs/converting.md', () => {
 
   test('2. a dry run says what would be, and writes nothing', async () => {
     const printed = await page.run('2. The hook, dry')
-    expect(printed.match(/created with the value of the password from before$/gm)).toHaveLength(3)
+    expect(printed.match(/created with the value of the existing password$/gm)).toHaveLength(3)
     expect(await succeed(plane, ['get', 'secrets', '-n', TENANT, '-o', 'name'])).not.toContain('.account')
   })
 

@@ -303,7 +303,7 @@ describe('kubectl’s own completion asks the plug-ins', () => {
 
   test('for flags, and for what they take', async () => {
     expect(await completed('mint', '--resource')).toEqual([
-      '--resource-version\tonly when the credential still has this one',
+      '--resource-version\tfail unless the credential still has this value',
       ':4',
     ])
     expect(await completed('mint', WEB, '-o', '')).toEqual(['json', 'env', 'password', 'uri', ':4'])

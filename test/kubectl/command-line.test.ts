@@ -133,8 +133,8 @@ describe('a mistake is named', () => {
     ['a bare dry run before the name', ['--dry-run', NAME], /--dry-run is none or server, not "postgres/],
     ['a value for a flag that has none', [NAME, '--version=1'], /'--version' does not take an argument$/],
     ['a person of spaces', [NAME, '--as', ' '], /^--as is empty$/],
-    ['a namespace that is none', [NAME, '-n', 'a.b'], /"a\.b" is no name of a namespace/],
-    ['a group that is none', [NAME, '--group', 'a/b'], /"a\/b" is no API group/],
+    ['a namespace that is none', [NAME, '-n', 'a.b'], /"a\.b" is not a valid namespace/],
+    ['a group that is none', [NAME, '--group', 'a/b'], /"a\/b" is not a valid API group/],
     ['an unknown output', [NAME, '-o', 'yaml'], /--output is json, env, password or uri, not "yaml"/],
     ['another dry run', [NAME, '--dry-run=client'], /--dry-run is none or server, not "client"/],
     [
@@ -144,15 +144,19 @@ describe('a mistake is named', () => {
     ],
     ['nothing to print', [NAME, '--dry-run=server', '-o', 'password'], /dry run shows no password/],
     ['a URI without a template', [NAME, '-o', 'uri'], /-o uri needs --template 'postgresql:\/\/\{username\}/],
-    ['a template without a URI', [NAME, '--template', '{password}'], /--template goes with -o uri/],
-    ['an unknown placeholder', [NAME, '-o', 'uri', '--template', '{password}@{host}'], /knows no \{host\}/],
+    ['a template without a URI', [NAME, '--template', '{password}'], /--template requires -o uri/],
+    [
+      'an unknown placeholder',
+      [NAME, '-o', 'uri', '--template', '{password}@{host}'],
+      /unknown placeholder \{host\}/,
+    ],
     ['a lost password', [NAME, '-o', 'uri', '--template', 'x:{username}'], /no \{password\}/],
-    ['a prefix for nothing', [NAME, '--prefix', 'X'], /--prefix goes with -o env/],
-    ['a prefix that would be a command', [NAME, '-o', 'env', '--prefix', 'X;rm '], /begins no name/],
-    ['a group without a user', [NAME, '--as-group', 'admins'], /--as-group goes with --as/],
+    ['a prefix for nothing', [NAME, '--prefix', 'X'], /--prefix requires -o env/],
+    ['a prefix that would be a command', [NAME, '-o', 'env', '--prefix', 'X;rm '], /not a valid start/],
+    ['a group without a user', [NAME, '--as-group', 'admins'], /--as-group requires --as/],
     ['a header of their own', [NAME, '--as', 'a\r\nX: y'], /--as has a control character/],
-    ['a time that is none', [NAME, '--request-timeout', 'soon'], /--request-timeout is a time/],
-    ['a negative time', [NAME, '--request-timeout=-1s'], /--request-timeout is a time/],
+    ['a time that is none', [NAME, '--request-timeout', 'soon'], /--request-timeout must be a duration/],
+    ['a negative time', [NAME, '--request-timeout=-1s'], /--request-timeout must be a duration/],
   ])('%s', (_what, args, message) => {
     expect(mistake('mint', ...args)).toMatch(message)
   })

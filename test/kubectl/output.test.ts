@@ -95,11 +95,11 @@ describe('a URI', () => {
   })
 
   test.each([
-    ['{user}{password}', 'it knows no {user}'],
-    ['{Password}', 'it knows no {Password}'],
-    ['{}{password}', 'it knows no {}'],
-    ['{{password}}', 'a brace stands alone'],
-    ['{password', 'a brace stands alone'],
+    ['{user}{password}', 'unknown placeholder {user}'],
+    ['{Password}', 'unknown placeholder {Password}'],
+    ['{}{password}', 'unknown placeholder {}'],
+    ['{{password}}', 'unmatched brace'],
+    ['{password', 'unmatched brace'],
     ['postgresql://h', 'it has no {password}'],
     ['', 'it has no {password}'],
   ])('%s is no template for one', (template, message) => {

@@ -137,7 +137,7 @@ describe('exit codes', () => {
   test.each([
     ['a command line', { args: [] }, 'error: a credential is missing'],
     ['an API group', { env: { MINTONCE_API_GROUP: 'a/b' } }, 'error: MINTONCE_API_GROUP: a/b'],
-    ['a namespace of the context', { namespace: 'A' }, 'error: the kubeconfig: A is no name'],
+    ['a namespace of the context', { namespace: 'A' }, 'error: the kubeconfig: A is not a valid'],
   ])('a wrong %s is 2, and nothing is sent', async (_what, script, said) => {
     const { code, stderr, stdout, requests } = await ran(answer(), script)
     expect({ code, stdout, requests }).toEqual({ code: 2, stdout: '', requests: [] })

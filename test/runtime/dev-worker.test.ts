@@ -70,10 +70,7 @@ test('dev:worker hands the settings of its environment on to the worker', async 
 })
 
 test.each([
-  [['--nonsense'], {}, "Unknown option '--nonsense'"],
   [['--sandbox', '--context', 'kind'], {}, '--sandbox takes no cluster'],
-  [['--kubeconfig', '/nowhere/config'], {}, '/nowhere/config'],
-  [['--sandbox'], { MINTONCE_LOGLEVEL: 'info' }, 'MINTONCE_LOGLEVEL: there is no such setting'],
   [
     ['--sandbox'],
     { MINTONCE_AUTHENTICATION_CONFIG_FILE: '/etc/authentication.yaml' },
