@@ -1,6 +1,6 @@
 import { Hono } from 'hono'
 import type { Env } from './handlers/context.ts'
-import { get, list, logRefusal, namespacedOnly } from './handlers/credentials.ts'
+import { get, list, logRefusal } from './handlers/credentials.ts'
 import { discovery } from './handlers/discovery.ts'
 import { livez, readyz, version } from './handlers/health.ts'
 import { hints } from './handlers/hints.ts'
@@ -25,11 +25,12 @@ export function createApp(services: Services): Hono<Env> {
   // Each handler runs its own access review, beside its reads. As middleware it would cost a round trip.
   const caller = authenticated(services)
   const reading = [logRefusal(services), caller] as const
+  const listing = [countAs('list'), ...reading, list(services)] as const // and watching
   const issuing = [audited(services, 'credential'), noRetries, writeDeadlines(services), caller] as const
   const syncing = [audited(services, 'sync'), deadline(services.deadlineMs), caller] as const
 
   const namespaced = new Hono<Env>()
-    .get('/credentials', countAs('list'), ...reading, list(services))
+    .get('/credentials', ...listing)
     .get('/credentials/:credential', countAs('get'), ...reading, get(services))
     .post('/credentials/:credential/mint', countAs('mint'), ...issuing, mint(services))
     .post('/credentials/:credential/revoke', countAs('revoke'), ...issuing, revoke(services))
@@ -44,6 +45,6 @@ export function createApp(services: Services): Hono<Env> {
 
   const api = `/apis/${services.group}/${API_VERSION}`
   app.route(`${api}/namespaces/:namespace`, namespaced)
-  app.all(`${api}/credentials`, namespacedOnly)
+  app.get(`${api}/credentials`, ...listing)
   return app
 }

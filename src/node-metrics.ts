@@ -92,6 +92,13 @@ function metricsIn(registry: Registry, version: string): Metrics {
     buckets: BUCKETS,
     registers,
   })
+  const applying = new Histogram({
+    name: 'mintonce_apply_duration_seconds',
+    help: 'How long engines took to apply a password that somebody waited for.',
+    labelNames: ['engine'],
+    buckets: BUCKETS,
+    registers,
+  })
   new Gauge({
     name: 'mintonce_build_info',
     help: 'Always 1: the version is a label.',
@@ -106,6 +113,7 @@ function metricsIn(registry: Registry, version: string): Metrics {
       requests.inc({ verb, code, kind })
       durations.observe({ verb, kind }, seconds)
     },
+    applied: (labels, seconds) => applying.observe(labels, seconds),
     kubeCall({ call, outcome }, seconds) {
       calls.observe({ call, outcome }, seconds)
     },

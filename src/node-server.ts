@@ -1,7 +1,9 @@
+import { setMaxListeners } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { getRequestListener, type HttpBindings, RequestError } from '@hono/node-server'
+import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import type { Log } from './core/deps.ts'
 import { linesOf } from './core/headers.ts'
 import { crashResponse, statusResponse } from './handlers/answer.ts'
@@ -20,6 +22,7 @@ import {
 } from './node-limits.ts'
 import { malformed, refusalOf, refuseBytes } from './node-refusals.ts'
 import type { Tls } from './node-tls.ts'
+import { isWebSocketWatch, sendOverWebSocket, UpgradeResponse } from './node-websocket.ts'
 
 /** A Hono app, or a wrapper around one. */
 export interface App {
@@ -68,6 +71,7 @@ const SETTINGS = {
   requestTimeout: RECEIVE_MS,
   // The listener checks this instead, and responds with a Status.
   requireHostHeader: false,
+  shouldUpgradeCallback: isWebSocketWatch,
 } as const
 
 /** Serves the app over HTTP/1.1. Rejects when the address cannot be listened on. */
@@ -77,7 +81,9 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   const later = createLater(unanswered)
   const server = tls === undefined ? createServer(SETTINGS) : tls.createServer(SETTINGS)
   const { quiet, headerLimitsOf } = limitConnections(server, limits.connections)
-  const listener = createListener(options, limits, headerLimitsOf, later)
+  const stopping = new AbortController()
+  setMaxListeners(0, stopping.signal)
+  const listener = createListener({ ...options, stopping: stopping.signal }, limits, headerLimitsOf, later)
   const pipelined = new WeakMap<Socket, number>()
   const handle = (incoming: IncomingMessage, outgoing: ServerResponse) => {
     const { socket } = incoming
@@ -97,6 +103,10 @@ export async function serve(options: ServeOptions): Promise<Serving> {
     listener(incoming, outgoing).catch(() => outgoing.destroy())
   }
   server.on('request', handle)
+  server.on('upgrade', (incoming: IncomingMessage, socket: Socket) =>
+    // An earlier response still owns the socket.
+    pipelined.get(socket) ? socket.destroy() : handle(incoming, new UpgradeResponse(incoming, socket)),
+  )
   server.on('checkContinue', (incoming: IncomingMessage, outgoing: ServerResponse) => {
     // kube-apiserver mistakes a 100 for the final response, and its caller would see 200 whatever follows.
     if (tls?.certificateOf(incoming.socket) === undefined) outgoing.writeContinue()
@@ -114,12 +124,16 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   await listen(server, options)
   const { address, port } = server.address() as AddressInfo
   log('info', options.event ?? 'listening', { address, port })
-  return { address, port, stop: () => stop({ server, unanswered, quiet, pending: later.pending }, options) }
+  return {
+    address,
+    port,
+    stop: () => stop({ server, unanswered, quiet, stopping, pending: later.pending }, options),
+  }
 }
 
 /** Passes each request to the app, with the bindings that only Node can provide. */
 function createListener(
-  { app, tls, group }: ServeOptions,
+  { app, tls, group, stopping }: ServeOptions & { readonly stopping: AbortSignal },
   limits: Limits,
   headerLimitsOf: Connections['headerLimitsOf'],
   later: ReturnType<typeof createLater>,
@@ -137,14 +151,18 @@ function createListener(
     const body = receiveBody(incoming, reserve)
     const afterwards: Promise<unknown>[] = []
     try {
-      return await app.fetch(request, {
+      const response = await app.fetch(request, {
         rawTarget: incoming.url,
         headerLines: linesOf(incoming.rawHeaders),
         clientCertificate,
         readBody: body.read,
         reserve,
+        stopping,
         afterResponse: (work) => void afterwards.push(later.after(outgoing, work)),
       })
+      if (!(outgoing instanceof UpgradeResponse && response.ok && response.body)) return response
+      await sendOverWebSocket(incoming, response.body)
+      return RESPONSE_ALREADY_SENT
     } finally {
       body.discard()
       later.answered(outgoing)
@@ -211,6 +229,7 @@ const flushed = (unanswered: ReadonlySet<ServerResponse>): Promise<unknown> => {
 
 interface Running {
   readonly server: Server
+  readonly stopping: AbortController
   readonly unanswered: ReadonlySet<ServerResponse>
   /** `closeIdleConnections` skips connections that have never sent a request. */
   readonly quiet: Connections['quiet']
@@ -218,7 +237,7 @@ interface Running {
 }
 
 async function stop(
-  { server, unanswered, quiet, pending }: Running,
+  { server, unanswered, quiet, stopping, pending }: Running,
   { drainMs, log }: ServeOptions,
 ): Promise<void> {
   log('info', 'draining', { drainMs })
@@ -229,6 +248,8 @@ async function stop(
   for (const outgoing of unanswered) announceEnd(outgoing)
   server.prependListener('request', (_incoming, outgoing) => announceEnd(outgoing))
   await sleep(drainMs)
+  // Ends watches, and mints that wait for their engine.
+  stopping.abort()
   // A streamed response may never end by itself.
   for (const outgoing of unanswered) if (outgoing.chunkedEncoding) outgoing.end()
   await flushed(unanswered)

@@ -24,7 +24,7 @@ import { VERSION } from './version.ts'
 async function main(): Promise<void> {
   const config = await readConfig(process.env, {
     readText,
-    parseYaml: async (text) => (await import('yaml')).parse(text),
+    parseYaml: async (text) => (await import('./k8s/node-yaml.ts')).parseSettings(text),
     serviceAccountIssuers: await ownIssuer(process.env.MINTONCE_KUBE_TOKEN_FILE),
   })
   await requireFiles(config)

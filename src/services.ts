@@ -11,6 +11,7 @@ import { ok } from './core/result.ts'
 import { sweep } from './credentials/sweep.ts'
 import { createDefinitionLookup } from './definitions/lookup.ts'
 import { createWebhooks, type WebhookFetch } from './definitions/webhook-client.ts'
+import { createEngines } from './engines/applied.ts'
 import type { Services } from './handlers/services.ts'
 import { createKube } from './k8s/adapter.ts'
 import type { Kube } from './k8s/kube.ts'
@@ -73,6 +74,7 @@ export function createServices(
     version: VERSION,
     deps,
     kube,
+    engines: createEngines({ kube, now, metrics, timeoutMs }),
     definitions: createDefinitionLookup({
       kube,
       now,

@@ -18,7 +18,16 @@ export interface Credential {
     readonly password: { readonly origin: string; readonly at?: string; readonly by?: string }
     /** The newest ten operations, the newest first. */
     readonly history: readonly { readonly operation: string; readonly at: string; readonly by: string }[]
+    readonly conditions?: readonly Condition[]
   }
+}
+
+/** The type `Applied` says whether the engine has applied the stored password. */
+export interface Condition {
+  readonly type: string
+  readonly status: 'True' | 'False' | 'Unknown'
+  readonly reason: string
+  readonly message: string
 }
 
 export interface CredentialList {
@@ -34,6 +43,9 @@ export interface Issued {
     readonly username: string
     readonly password?: string
     readonly issuedAt: string
+    /** Only with `waitSeconds`: whether the engine has confirmed the change. If not, `conditions` says why. */
+    readonly applied?: boolean
+    readonly conditions?: readonly Condition[]
   }
 }
 

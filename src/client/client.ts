@@ -7,7 +7,7 @@ import { requestOf, send } from './call.ts'
 import type { ClientFailure, Outcome, Silence } from './failure.ts'
 import { aborted, noToken, noTokenSource } from './silence.ts'
 
-export type { Credential, CredentialList, Issued, Minted, Synced } from './api.ts'
+export type { Condition, Credential, CredentialList, Issued, Minted, Synced } from './api.ts'
 export type { ClientFailure, ForeignAnswer, Outcome, Refusal, Retry, Silence } from './failure.ts'
 
 export interface ClientOptions {
@@ -69,6 +69,8 @@ export interface IssueOptions extends CallOptions {
   readonly preconditions?: Preconditions | undefined
   /** Everything is checked, nothing is stored, and no password is shown. */
   readonly dryRun?: boolean | undefined
+  /** 1 to 30: respond when the engine has applied the change, or after this time. See `status.applied`. */
+  readonly waitSeconds?: number | undefined
 }
 
 /** Never retries, because each mint replaces the password. Rejects with a TypeError for an invalid name or precondition. */
@@ -136,13 +138,13 @@ export function createClient(options: ClientOptions = {}): Client {
     (verb: 'mint' | 'revoke') =>
     async <T extends Issued>(
       { namespace, name }: Address,
-      { preconditions, dryRun = false, signal }: IssueOptions = {},
+      { preconditions, dryRun = false, waitSeconds, signal }: IssueOptions = {},
     ): Promise<Answer<T>> =>
       call<T>({
         verb: dryRun ? 'read' : verb,
         path: [namespace, 'credentials', name, verb],
         query: { dryRun: dryRun ? 'All' : undefined },
-        body: { apiVersion, kind: 'CredentialRequest', spec: specOf(preconditions) },
+        body: { apiVersion, kind: 'CredentialRequest', spec: { ...specOf(preconditions), waitSeconds } },
         signal,
         kind: 'CredentialRequest',
         isWhole: (body) => isIssued(body) && (dryRun || verb === 'revoke' || hasPassword(body)),

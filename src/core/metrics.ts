@@ -6,12 +6,15 @@ export interface Metrics {
   readonly request: (labels: RequestLabels, seconds: number) => void
   /** A call to the Kubernetes API was answered, refused, or given up. */
   readonly kubeCall: (labels: KubeCallLabels, seconds: number) => void
+  /** An engine has applied a password that somebody was waiting for. */
+  readonly applied: (labels: { readonly engine: string }, seconds: number) => void
 }
 
 /** What a route does. Everything without a route, an unknown method too, is `other`. */
 export type Verb =
   | 'get'
   | 'list'
+  | 'watch'
   | 'mint'
   | 'revoke'
   | 'sync'
@@ -37,7 +40,11 @@ export interface KubeCallLabels {
 }
 
 /** For runtimes that are not scraped. */
-export const noMetrics: Metrics = { request: () => undefined, kubeCall: () => undefined }
+export const noMetrics: Metrics = {
+  request: () => undefined,
+  kubeCall: () => undefined,
+  applied: () => undefined,
+}
 
 /** Never negative, even if the clock was set back. */
 export const secondsBetween = (from: number, to: number): number => Math.max(0, to - from) / 1000

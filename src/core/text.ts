@@ -88,3 +88,15 @@ export function parseHttpDate(text: string): number | undefined {
 }
 
 export const capitalize = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1)
+
+const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
+
+/** Seconds or a Go duration, as kubectl takes them, in milliseconds. `NaN` for anything else. */
+export function parseDuration(text: string): number {
+  if (/^\d+$/.test(text)) return Number(text) * 1000
+  if (!/^(\d+(\.\d+)?(ms|s|m|h))+$/.test(text)) return Number.NaN
+  return [...text.matchAll(/([\d.]+)([a-z]+)/g)].reduce(
+    (sum, [, count, unit = '']) => sum + Number(count) * (UNITS_MS[unit] ?? 0),
+    0,
+  )
+}

@@ -39,6 +39,8 @@ export interface Issued {
   readonly password: string | undefined
   readonly issuedAt: string
   readonly warnings: readonly string[]
+  /** The Secret as it was written. */
+  readonly secret: StoredSecret
 }
 
 interface Services {
@@ -89,7 +91,7 @@ export async function issue(
     if (isKnown(holder)) emit(leftoverEvent(declaration, secretName))
   }
   const shown = order.operation === 'Mint' && !order.dryRun
-  return ok({ username, password: shown ? password : undefined, issuedAt, warnings })
+  return ok({ username, password: shown ? password : undefined, issuedAt, warnings, secret: written.value })
 }
 
 /** Whether the name is free for a write of ours, and is still what the caller saw. */

@@ -1,4 +1,7 @@
 import { textAt } from '../core/json.ts'
+import { decodeData } from '../core/text.ts'
+import type { Applied } from '../engines/applied.ts'
+import type { Stored } from '../engines/engine.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { ACCOUNT_LABEL, hasAccountLabel, usernameIn } from './account-secret.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
@@ -25,8 +28,46 @@ export interface CredentialView {
   readonly status: {
     readonly password: { readonly origin: Origin; readonly at?: string; readonly by?: string }
     readonly history: readonly HistoryEntry[]
+    readonly conditions?: readonly Applied[]
   }
 }
+
+/** `view` is for the caller, `stored` for asking the engine. */
+export interface Credential {
+  readonly view: CredentialView
+  readonly stored: Stored
+}
+
+export function credentialIn(secret: StoredSecret): Credential | undefined {
+  const view = viewOf(secret)
+  if (view === undefined) return undefined
+  const { namespace = '', name: secretName, resourceVersion, annotations = {} } = secret.metadata
+  const declared = declarerOf(secret) === 'secret' ? readDeclaration(secret) : undefined
+  const value = decodeData(textAt(secret.data, declared?.ok ? declared.value.key : 'password')) ?? ''
+  // A watch keeps this in memory. What operators report in annotations is short.
+  const short = Object.fromEntries(Object.entries(annotations).filter(([, text]) => text.length <= 64))
+  const at = view.status.password.at ?? ''
+  return {
+    view,
+    stored: {
+      namespace,
+      secretName,
+      resourceVersion,
+      username: view.spec.user,
+      value,
+      at,
+      annotations: short,
+    },
+  }
+}
+
+export const withApplied = ({
+  view,
+  applied,
+}: Credential & { readonly applied: Applied }): CredentialView => ({
+  ...view,
+  status: { ...view.status, conditions: [applied] },
+})
 
 /** The only labels that a Credential shows and that a selector may name. */
 export const SHOWN_LABELS: readonly string[] = [GROUP_LABEL, KIND_LABEL, NAME_LABEL]

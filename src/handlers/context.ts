@@ -21,6 +21,8 @@ export interface Bindings {
   /** The server has already started to collect the body, so `c.req.raw.body` is unusable. See `body.ts`. */
   readonly readBody?: ReadBody
   readonly reserve?: Reserve
+  /** Fires when the process stops taking requests. */
+  readonly stopping?: AbortSignal
   /** Starts the work once the response is sent or the caller has gone, and keeps the process alive for it. */
   readonly afterResponse?: Later
 }

@@ -2,7 +2,7 @@ import type { Cause } from '../core/failure.ts'
 import { isObject, own, parseJson } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { duplicateFields } from '../core/strict-json.ts'
-import { cutBytes, fromUtf8 } from '../core/text.ts'
+import { cutBytes, fromUtf8, parseDuration } from '../core/text.ts'
 import type { CallerPreconditions } from '../credentials/issue.ts'
 import { parseQuery, type Query } from './params.ts'
 
@@ -10,6 +10,8 @@ import { parseQuery, type Query } from './params.ts'
 export interface CredentialRequest {
   readonly preconditions: CallerPreconditions
   readonly dryRun: boolean
+  /** How long to hold the response until the engine has applied the password. */
+  readonly waitMs?: number
   /** Fields that `fieldValidation=Warn` lets pass. */
   readonly warnings: readonly string[]
 }
@@ -35,7 +37,7 @@ const SHAPE: Shape = {
   apiVersion: 'any',
   kind: 'any',
   metadata: { name: 'any', namespace: 'any', creationTimestamp: 'any' },
-  spec: { preconditions: { resourceVersion: 'any', uid: 'any' } },
+  spec: { preconditions: { resourceVersion: 'any', uid: 'any' }, waitSeconds: 'any' },
   // Typed clients send an empty one; nothing in it is read.
   status: 'any',
 }
@@ -63,7 +65,41 @@ export function parseCredentialRequest(
   if (!strict.ok) return strict
   const preconditions = readPreconditions(parsed, addressed.name)
   if (!preconditions.ok) return preconditions
-  return ok({ preconditions: preconditions.value, dryRun: query.value.dryRun, warnings: strict.value })
+  const wait = readWait(parsed, parameters, addressed.name)
+  if (!wait.ok) return wait
+  return ok({
+    preconditions: preconditions.value,
+    dryRun: query.value.dryRun,
+    warnings: strict.value,
+    ...wait.value,
+  })
+}
+
+const MAX_WAIT_SECONDS = 30
+
+function readWait(
+  body: unknown,
+  parameters: URLSearchParams,
+  name: string,
+): Result<Pick<CredentialRequest, 'waitMs'>> {
+  const seconds = own(own(body, 'spec'), 'waitSeconds') ?? undefined
+  if (seconds === undefined) return ok({})
+  if (
+    typeof seconds !== 'number' ||
+    !Number.isInteger(seconds) ||
+    seconds < 1 ||
+    seconds > MAX_WAIT_SECONDS
+  ) {
+    const message = `must be a whole number from 1 to ${MAX_WAIT_SECONDS}`
+    return fail({
+      reason: 'request_invalid',
+      name,
+      causes: [{ reason: 'FieldValueInvalid', field: 'spec.waitSeconds', message }],
+    })
+  }
+  // kube-apiserver cuts the call at ?timeout=, and the password would be lost.
+  const timeoutMs = parseDuration(parameters.get('timeout') ?? '') || Number.POSITIVE_INFINITY
+  return ok({ waitMs: Math.min(seconds * 1000, timeoutMs * 0.8) })
 }
 
 const malformed = (message: string): Result<never> => fail({ reason: 'request_malformed', message })

@@ -4,7 +4,8 @@ import { hasAccountLabel } from '../credentials/account-secret.ts'
 import { howToDeclare } from '../credentials/declared-by-secret.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { declarerOf } from '../credentials/ownership.ts'
-import { ACCOUNT_SELECTOR, type CredentialView, viewOf } from '../credentials/view.ts'
+import { ACCOUNT_SELECTOR, type CredentialView, credentialIn, withApplied } from '../credentials/view.ts'
+import type { StoredSecret } from '../k8s/objects.ts'
 import { json, refuse } from './answer.ts'
 import { type Env, queryOf } from './context.ts'
 import { authorize } from './identity.ts'
@@ -14,8 +15,9 @@ import { levelOf } from './middleware.ts'
 import { parseNamespace, parseTarget } from './params.ts'
 import { API_VERSION, type Services } from './services.ts'
 import { tableOf } from './table.ts'
+import { createWatcher } from './watch.ts'
 
-/** `GET …/credentials/{name}`. Reads only the account Secret, so a broken definition hides nothing. */
+/** `GET …/credentials/{name}`. Reads no definition, so a broken one hides nothing. */
 export const get =
   (services: Services): Handler<Env> =>
   async (c) => {
@@ -31,7 +33,7 @@ export const get =
       signal: c.get('signal'),
     })
     if (!secret.ok) return refuse(c, secret.failure)
-    const view = secret.value && viewOf(secret.value)
+    const [view] = await viewsOf(services, secret.value ? [secret.value] : [])
     if (view === undefined) {
       const isFaulty = secret.value && hasAccountLabel(secret.value) && declarerOf(secret.value) === 'secret'
       return refuse(c, {
@@ -41,42 +43,64 @@ export const get =
       })
     }
     c.set('kind', view.spec.application?.kind)
-    if (as.value === 'object') return json({ ...typeOf(services, 'Credential'), ...view })
-    return json(table(services, c, [view], { resourceVersion: view.metadata.resourceVersion }))
+    return json(present(services, c, as.value, view))
   }
 
-/** `GET …/credentials`. */
-export const list =
-  (services: Services): Handler<Env> =>
-  async (c) => {
-    const namespace = parseNamespace(c.req.param('namespace'))
-    if (!namespace.ok) return refuse(c, namespace.failure)
+/** `GET …/credentials`, in one namespace or in all, with or without `?watch`. */
+export function list(services: Services): Handler<Env> {
+  const stream = createWatcher(services)
+  return async (c) => {
+    const namespace = c.req.param('namespace')
+    const checked = parseNamespace(namespace)
+    if (namespace && !checked.ok) return refuse(c, checked.failure)
     const query = parseListQuery(queryOf(c))
     if (!query.ok) return refuse(c, query.failure)
-    const { labelSelector, exactName, ...rest } = query.value
+    const { exactName, watch, ...selection } = query.value
+    const verb = watch ? 'watch' : 'list'
+    c.set('verb', verb)
     const allowed = await authorize(services, c, {
-      verb: 'list',
+      verb,
       resource: 'credentials',
-      namespace: namespace.value,
-      ...(exactName !== undefined && { name: exactName }),
+      ...(namespace && { namespace }),
+      ...(exactName && { name: exactName }),
     })
     if (!allowed.ok) return refuse(c, allowed.failure)
     const as = representationOf(c)
     if (!as.ok) return refuse(c, as.failure)
 
-    const selector = labelSelector === '' ? ACCOUNT_SELECTOR : `${ACCOUNT_SELECTOR},${labelSelector}`
-    const options = { ...rest, labelSelector: selector, signal: c.get('signal') }
-    const page = await services.kube.listSecrets(namespace.value, options)
+    const labelSelector = [ACCOUNT_SELECTOR, selection.labelSelector].filter(Boolean).join()
+    // Nobody would read, and so end, the stream of a HEAD.
+    if (watch && c.req.method === 'GET') {
+      return stream(c, {
+        ...selection,
+        ...watch,
+        namespace,
+        labelSelector,
+        isTable: as.value === 'table',
+        present: (view) => present(services, c, as.value, view),
+      })
+    }
+    const page = await services.kube.listSecrets(namespace, {
+      ...selection,
+      labelSelector,
+      signal: c.get('signal'),
+    })
     if (!page.ok) return refuse(c, page.failure)
     const metadata = { resourceVersion: page.value.resourceVersion, continue: page.value.continue }
-    const views = page.value.items.flatMap((secret) => viewOf(secret) ?? [])
+    const views = await viewsOf(services, page.value.items)
     if (as.value === 'table') return json(table(services, c, views, metadata))
-    const items = views.map((view) => ({ ...typeOf(services, 'Credential'), ...view }))
+    const items = views.map((view) => present(services, c, 'object', view))
     return json({ ...typeOf(services, 'CredentialList'), metadata, items })
   }
+}
 
-export const namespacedOnly: Handler<Env> = (c) =>
-  refuse(c, { reason: 'method_not_allowed', allow: [], message: 'credentials are listed by namespace only' })
+const viewsOf = async ({ engines }: Services, secrets: readonly StoredSecret[]) =>
+  (await engines.check(secrets.flatMap((secret) => credentialIn(secret) ?? []))).map(withApplied)
+
+const present = (services: Services, c: Context<Env>, as: Representation, view: CredentialView): unknown =>
+  as === 'table'
+    ? table(services, c, [view], { resourceVersion: view.metadata.resourceVersion })
+    : { ...typeOf(services, 'Credential'), ...view }
 
 /** Reads are logged only when they fail. */
 export const logRefusal =

@@ -21,7 +21,7 @@ interface Resource {
 
 /** No short names, which clash across groups, and no category, to stay out of `kubectl get all`. */
 const CREDENTIALS: readonly Resource[] = [
-  { name: 'credentials', singularName: 'credential', kind: 'Credential', verbs: ['get', 'list'] },
+  { name: 'credentials', singularName: 'credential', kind: 'Credential', verbs: ['get', 'list', 'watch'] },
   { name: 'credentials/mint', singularName: '', kind: 'CredentialRequest', verbs: ['create'] },
   { name: 'credentials/revoke', singularName: '', kind: 'CredentialRequest', verbs: ['create'] },
   syncOf('helmreleases'),

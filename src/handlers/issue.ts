@@ -4,6 +4,10 @@ import { timeLimit } from '../core/time-limit.ts'
 import type { Target } from '../credentials/account.ts'
 import { readAccount } from '../credentials/find-account.ts'
 import { type Issued, issue, type Order } from '../credentials/issue.ts'
+import { credentialIn } from '../credentials/view.ts'
+import { waitUntilApplied } from '../credentials/wait.ts'
+import type { Applied } from '../engines/applied.ts'
+import type { Stored } from '../engines/engine.ts'
 import { json, refuse, warningHeader } from './answer.ts'
 import { readBody } from './body.ts'
 import { afterResponse, type Env, queryOf } from './context.ts'
@@ -30,12 +34,17 @@ const issueHandler =
     const issued = await attempt(services, c, operation, target.value)
     if (!issued.ok) return refuse(c, issued.failure)
 
-    const { username, password, issuedAt, warnings } = issued.value
+    const { username, password, issuedAt, applied } = issued.value
+    const isApplied = applied?.status === 'True'
+    const warnings = [
+      ...issued.value.warnings,
+      ...(applied && !isApplied ? [`stored, but not known to be applied: ${applied.message}`] : []),
+    ]
     const body = {
       apiVersion: `${services.group}/${API_VERSION}`,
       kind: 'CredentialRequest',
       metadata: { name: target.value.name, namespace: target.value.namespace },
-      status: { username, password, issuedAt },
+      status: { username, password, issuedAt, ...(applied && { applied: isApplied, conditions: [applied] }) },
     }
     return json(body, 201, warnings.length === 0 ? {} : { Warning: warnings.map(warningHeader).join(', ') })
   }
@@ -45,7 +54,8 @@ async function attempt(
   c: Context<Env>,
   operation: Operation,
   target: Target,
-): Promise<Result<Issued>> {
+): Promise<Result<Issued & { readonly applied?: Applied | undefined }>> {
+  const startedAt = services.deps.now()
   const signal = c.get('signal')
   const request = await readRequest(c, target)
   // No time is left. Further calls would fail and blame the API server.
@@ -62,7 +72,7 @@ async function attempt(
   // Nothing that was read may be used or revealed until the review has allowed the request.
   if (!allowed.ok) return allowed
   if (!request.ok) return request
-  const { dryRun, preconditions, warnings } = request.value
+  const { dryRun, preconditions, warnings, waitMs } = request.value
   if (dryRun) c.set('logFields', { dryRun })
   const account = await resolve()
   if (!account.ok) return account
@@ -78,7 +88,18 @@ async function attempt(
   }
   const emit = deferredEmitter(services, afterResponse(c))
   const issued = await issue({ kube: services.kube, deps: services.deps, emit }, target, account.value, order)
-  return issued.ok ? ok({ ...issued.value, warnings: [...warnings, ...issued.value.warnings] }) : issued
+  if (!issued.ok) return issued
+  const written = dryRun ? undefined : credentialIn(issued.value.secret)?.stored
+  if (written) services.engines.written(written)
+  const applied = written && waitMs ? await wait(services, c, written, startedAt + waitMs) : undefined
+  return ok({ ...issued.value, applied, warnings: [...warnings, ...issued.value.warnings] })
+}
+
+/** A process that is stopping answers at once, so that the password does not go down with it. */
+function wait(services: Services, c: Context<Env>, written: Stored, until: number): Promise<Applied> {
+  const { signal, release } = timeLimit(Math.max(0, until - services.deps.now()), c.env.stopping)
+  c.req.raw.signal.addEventListener('abort', release)
+  return waitUntilApplied(services, written, signal).finally(release)
 }
 
 async function readRequest(c: Context<Env>, target: Target): Promise<Result<CredentialRequest>> {

@@ -8,26 +8,29 @@ interface ListQuery {
   readonly exactName?: string
   readonly limit?: number
   readonly continue?: string
+  readonly watch?: WatchQuery
+}
+
+export interface WatchQuery {
+  readonly after: string | undefined
+  readonly sendsInitialEvents: boolean
+  /** Whether a bookmark marks their end, as informers ask (KEP-3157). */
+  readonly marksInitialEvents: boolean
+  readonly allowsBookmarks: boolean
+  /** 0 if not given. */
+  readonly timeoutSeconds: number
 }
 
 const ONCE = ['labelSelector', 'fieldSelector', 'limit', 'continue', 'watch', 'resourceVersionMatch']
 /** A list always shows the newest state, which satisfies `NotOlderThan`. */
 const SERVED_MATCH = new Set(['', 'NotOlderThan'])
 
-/**
- * Fails with `request_malformed`, or with `method_not_allowed` for a watch. Ignores unknown parameters, as
- * kube-apiserver does.
- */
+/** Fails with `request_malformed`. Ignores unknown parameters, as kube-apiserver does. */
 export function parseListQuery(parameters: URLSearchParams): Result<ListQuery> {
   const repeated = ONCE.find((name) => parameters.getAll(name).length > 1)
   if (repeated !== undefined) return malformed(`${repeated} may be given once only`)
-  if (isTrue(parameters.get('watch'))) {
-    return fail({
-      reason: 'method_not_allowed',
-      allow: ['GET'],
-      message: 'watch is not supported on credentials: get or list them again',
-    })
-  }
+  const watch = isTrue(parameters.get('watch')) ? parseWatch(parameters) : undefined
+  if (watch?.ok === false) return watch
   if (!SERVED_MATCH.has(parameters.get('resourceVersionMatch') ?? '')) {
     return malformed(
       'resourceVersionMatch must be "NotOlderThan" or left out: lists always show the newest state',
@@ -44,7 +47,24 @@ export function parseListQuery(parameters: URLSearchParams): Result<ListQuery> {
     labelSelector: labelSelector.value,
     ...(fieldSelector.value === '' ? {} : { fieldSelector: fieldSelector.value }),
     ...(exactName === undefined ? {} : { exactName }),
-    ...window.value,
+    ...(watch ? { watch: watch.value } : window.value),
+  })
+}
+
+function parseWatch(parameters: URLSearchParams): Result<WatchQuery> {
+  const wrong = ['resourceVersion', 'timeoutSeconds'].find(
+    (name) => !/^\d{0,19}$/.test(parameters.get(name) ?? ''),
+  )
+  if (wrong !== undefined) return malformed(`${wrong} must be a whole number`)
+  const version = parameters.get('resourceVersion')?.replace(/^0+/, '') || undefined
+  const initial = parameters.get('sendInitialEvents')
+  const sendsInitialEvents = initial === null ? version === undefined : isTrue(initial)
+  return ok({
+    after: sendsInitialEvents ? undefined : version,
+    sendsInitialEvents,
+    marksInitialEvents: isTrue(initial),
+    allowsBookmarks: isTrue(parameters.get('allowWatchBookmarks')),
+    timeoutSeconds: Number(parameters.get('timeoutSeconds')),
   })
 }
 

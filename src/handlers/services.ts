@@ -7,6 +7,7 @@ import type { Result } from '../core/result.ts'
 import type { SweepOptions } from '../credentials/sweep.ts'
 import type { SyncServices } from '../credentials/sync.ts'
 import type { DefinitionLookup } from '../definitions/lookup.ts'
+import type { Engines } from '../engines/applied.ts'
 import type { Kube } from '../k8s/kube.ts'
 import type { Legs } from '../trust-anchor/services.ts'
 
@@ -21,6 +22,7 @@ export interface Services {
   readonly version: string
   readonly deps: Deps
   readonly kube: Kube
+  readonly engines: Engines
   readonly definitions: DefinitionLookup
   /** Fails with `unauthenticated` when nobody knows the caller. */
   readonly authenticate: (presented: Parameters<Authenticator['authenticate']>[0]) => Promise<Result<Caller>>

@@ -26,7 +26,7 @@ export const kubeRows: { readonly [R in KubeFailure['reason']]: Row<R> } = {
   kube_expired: () => ({
     code: 410,
     reason: 'Expired',
-    message: 'the continue parameter is too old: start the list again without it',
+    message: 'the resourceVersion or the continue parameter is too old: start the list again without it',
   }),
   kube_overloaded: ({ retryAfterSeconds = 1 }) => ({
     code: 429,

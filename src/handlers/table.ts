@@ -16,6 +16,14 @@ const COLUMNS = [
   { name: 'Kind', type: 'string', format: '', description: 'Kind of the application', priority: 1 },
   { name: 'Issued', type: 'string', format: '', description: 'When the password last changed', priority: 1 },
   { name: 'By', type: 'string', format: '', description: 'Who changed the password last', priority: 1 },
+  // Last, so that the other columns keep their positions for scripts.
+  {
+    name: 'Applied',
+    type: 'string',
+    format: '',
+    description: 'Whether the engine has the password',
+    priority: 0,
+  },
 ] as const
 
 type IncludeObject = 'None' | 'Metadata' | 'Object'
@@ -44,8 +52,11 @@ function cellsOf({ metadata, spec, status }: CredentialView, now: number): reado
   const { origin, at = '<none>', by = '<none>' } = status.password
   const age = ageOf(metadata.creationTimestamp, now)
   const { name = '<none>', kind = '<none>' } = spec.application ?? {}
-  return [metadata.name, name, spec.user, origin, age, kind, at, by]
+  return [metadata.name, name, spec.user, origin, age, kind, at, by, appliedIn(status)]
 }
+
+const appliedIn = ({ conditions: [applied] = [] }: CredentialView['status']): string =>
+  applied?.status === 'False' ? applied.reason : (applied?.status ?? 'Unknown')
 
 function objectOf(view: CredentialView, { apiVersion, includeObject }: TableOptions): { object?: unknown } {
   if (includeObject === 'None') return {}

@@ -2,10 +2,18 @@ import type { Deps } from '../core/deps.ts'
 import { isObject, type Json, own } from '../core/json.ts'
 import { ok } from '../core/result.ts'
 import { parseHttpDate } from '../core/text.ts'
-import { listDefinitions, listHelmReleases, listSecrets, releaseOf } from './adapter-lists.ts'
+import {
+  listCallOf,
+  listDefinitions,
+  listHelmReleases,
+  listPage,
+  listSecrets,
+  releaseOf,
+} from './adapter-lists.ts'
 import { guard, optional, releasePath, stored, writeOf } from './adapter-objects.ts'
 import { projectionsOf } from './adapter-projections.ts'
 import { reviewAccess, reviewToken, whoAmI } from './adapter-reviews.ts'
+import { watchSecrets } from './adapter-watch.ts'
 import { type Caller, createCaller, type KubeResult, measured } from './call.ts'
 import { eventOf } from './event.ts'
 import type { CallOptions, Kube } from './kube.ts'
@@ -34,12 +42,23 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     return answer
   }
   const call = measured(createCaller(dated, timeoutMs), deps)
+  const ifServed = skippingMissingKinds(call, deps.now)
   return {
     serverNow: () => parseHttpDate(date ?? '') ?? deps.now(),
     ...readsOf(call),
     ...writesOf(call),
     ...projectionsOf(call),
-    getCredentialTemplate: templateReader(call, deps.now),
+    getCredentialTemplate: templateReader(ifServed),
+    listEngineObjects: ({ apiVersion, kind, plural }, namespace, options) => {
+      const path = pathOf(
+        'apis',
+        ...apiVersion.split('/'),
+        ...(namespace ? ['namespaces', namespace] : []),
+        plural,
+      )
+      return listPage(ifServed, { path, what: `list ${kind}s`, kind: `${kind}List`, ...listCallOf(options) })
+    },
+    watchSecrets: (namespace, options) => watchSecrets(send, timeoutMs, namespace, options),
     listDefinitions: (options) => listDefinitions(call, options?.signal),
     listSecrets: (namespace, options) => listSecrets(call, namespace, options),
     listHelmReleases: (namespace, options) => listHelmReleases(call, namespace, options),
@@ -92,13 +111,23 @@ function readsOf(call: Caller): Reads {
   }
 }
 
-/** How long a cluster without CredentialTemplates is not asked again. */
 const MISSING_KIND_MS = 30_000
 
-function templateReader(call: Caller, now: Deps['now']): Kube['getCredentialTemplate'] {
-  let missedAt = Number.NEGATIVE_INFINITY
+/** For kinds that most clusters lack: after a "not served", the same call is not sent for a while. */
+function skippingMissingKinds(call: Caller, now: Deps['now']): Caller {
+  const missed = new Map<string, { readonly at: number; readonly answer: KubeResult<Json> }>()
+  return async (each) => {
+    const last = missed.get(each.what)
+    if (last && Math.abs(now() - last.at) < MISSING_KIND_MS) return last.answer
+    const answer = await call(each)
+    if (!answer.ok && answer.failure.reason === 'kube_not_served')
+      missed.set(each.what, { at: now(), answer })
+    return answer
+  }
+}
+
+function templateReader(call: Caller): Kube['getCredentialTemplate'] {
   return async (namespace, name, options) => {
-    if (Math.abs(now() - missedAt) < MISSING_KIND_MS) return ok(undefined)
     const path = pathOf(
       'apis',
       'cozystack.io',
@@ -114,7 +143,6 @@ function templateReader(call: Caller, now: Deps['now']): Kube['getCredentialTemp
     )
     if (answer.ok) return ok(answer.value as unknown as CredentialTemplate | undefined)
     const { reason } = answer.failure
-    if (reason === 'kube_not_served') missedAt = now()
     return reason === 'kube_not_served' || reason === 'kube_forbidden' ? ok(undefined) : answer
   }
 }

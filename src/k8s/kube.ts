@@ -1,4 +1,5 @@
-import type { Access } from '../core/failure.ts'
+import type { Access, KubeFailure } from '../core/failure.ts'
+import type { Json } from '../core/json.ts'
 import type { Result } from '../core/result.ts'
 import type {
   ApplicationDefinition,
@@ -32,6 +33,24 @@ export interface ListOptions extends CallOptions {
   readonly fieldSelector?: string
   readonly limit?: number
   readonly continue?: string
+}
+
+export interface WatchOptions extends Pick<ListOptions, 'labelSelector' | 'fieldSelector'> {
+  readonly resourceVersion: string
+  /** Ends the watch. */
+  readonly signal: AbortSignal
+}
+
+/** The object of a bookmark has only a resourceVersion. */
+export type SecretEvent =
+  | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'; readonly object: StoredSecret }
+  | { readonly type: 'ERROR'; readonly failure: KubeFailure }
+
+/** A custom resource of an engine's operator. */
+export interface EngineKind {
+  readonly apiVersion: string
+  readonly kind: string
+  readonly plural: string
 }
 
 export interface Page<T> {
@@ -92,6 +111,15 @@ export interface Kube {
     namespace: string | undefined,
     options: ListOptions,
   ) => Promise<Result<Page<StoredSecret>>>
+  readonly watchSecrets: (
+    namespace: string | undefined,
+    options: WatchOptions,
+  ) => Promise<Result<AsyncIterator<SecretEvent>>>
+  readonly listEngineObjects: (
+    kind: EngineKind,
+    namespace: string | undefined,
+    options: ListOptions,
+  ) => Promise<Result<Page<Json>>>
   readonly createSecret: (secret: Secret, options?: WriteOptions) => Promise<Result<StoredSecret>>
   /** A PUT guarded by the object's own uid and resourceVersion. */
   readonly updateSecret: (secret: StoredSecret, options?: WriteOptions) => Promise<Result<StoredSecret>>

@@ -12,11 +12,15 @@ export interface OpenAnswer {
 /** Sends a request with the additional headers in `more`. */
 export async function openAnswer(
   { open }: Pick<HttpsClient, 'open'>,
-  { method, path, headers, body = '', signal, maxBytes }: KubeRequest,
+  { method, path, headers, body = '', signal, maxBytes, isStream }: KubeRequest,
   more: HeaderLists,
 ): Promise<OpenAnswer> {
   const answer = await open(path, { method, headers: { ...headers, ...more }, body, signal })
   const { statusCode: status = 0 } = answer
+  const head = { status, header: (name: string) => textOf(answer.headers[name]) }
+  const drop = () => void answer.destroy()
+  if (isStream && status === 200)
+    return { status, drop, read: async () => ({ ...head, bytes: undefined, chunks: answer }) }
   // Start reading now: the body may break off before the caller asks for it.
   const whole = bytesOf(answer, maxBytes)
   whole.then(
@@ -25,8 +29,8 @@ export async function openAnswer(
   )
   return {
     status,
-    read: async () => ({ status, header: (name) => textOf(answer.headers[name]), bytes: await whole }),
-    drop: () => void answer.destroy(),
+    read: async () => ({ ...head, bytes: await whole }),
+    drop,
   }
 }
 

@@ -13,6 +13,8 @@ export interface KubeRequest {
   readonly signal: AbortSignal
   /** Of the answer: a longer one is not read to its end. */
   readonly maxBytes: number
+  /** Return the body of a 200 as `chunks`, until `signal` fires. */
+  readonly isStream?: true
 }
 
 export interface KubeAnswer {
@@ -21,6 +23,7 @@ export interface KubeAnswer {
   readonly header: (name: string) => string | null
   /** All of its body; undefined when there is more than `maxBytes`. */
   readonly bytes: Uint8Array | undefined
+  readonly chunks?: AsyncIterable<Uint8Array>
 }
 
 /**
@@ -36,7 +39,7 @@ const KUBE_ORIGIN = 'https://kubernetes.default.svc'
 /** Over the Fetch API, for what speaks that: a worker's binding, a sandbox. */
 export const sendOver =
   (fetch: Fetch): Send =>
-  async ({ method, path, headers, body, signal: asked, maxBytes }) => {
+  async ({ method, path, headers, body, signal: asked, maxBytes, isStream }) => {
     const { signal, release } = releasable(asked)
     const init = {
       method,
@@ -47,9 +50,19 @@ export const sendOver =
     } as const
     try {
       const answer = await fetch(new Request(`${KUBE_ORIGIN}${path}`, init))
-      const bytes = await readBytes(answer.body, maxBytes)
-      return { status: answer.status, header: (name) => answer.headers.get(name), bytes }
+      const head = { status: answer.status, header: (name: string) => answer.headers.get(name) }
+      if (isStream && answer.status === 200 && answer.body)
+        return { ...head, bytes: undefined, chunks: chunksOf(answer.body, signal) }
+      return { ...head, bytes: await readBytes(answer.body, maxBytes) }
     } finally {
-      release()
+      if (!isStream) release()
     }
   }
+
+function chunksOf(body: ReadableStream<Uint8Array>, signal: AbortSignal): AsyncIterable<Uint8Array> {
+  const reader = body.getReader()
+  signal.addEventListener('abort', () => void reader.cancel().catch(() => undefined))
+  return {
+    [Symbol.asyncIterator]: () => ({ next: () => reader.read() as Promise<IteratorResult<Uint8Array>> }),
+  }
+}

@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util'
 import { isName } from '../client/address.ts'
+import { parseDuration } from '../core/text.ts'
 import { type Flag, flagsOf, KUBECTL_FLAGS, type Verb } from './flags.ts'
 import { parseTemplate, type Template } from './template.ts'
 
@@ -18,6 +19,8 @@ export interface Issue {
   readonly dryRun: boolean
   /** Undefined means no timeout. */
   readonly timeoutMs: number | undefined
+  /** Undefined means not to wait for the engine. */
+  readonly waitMs: number | undefined
 }
 
 export interface Target {
@@ -59,7 +62,8 @@ export function parseCommandLine(verb: Verb, args: readonly string[]): Command {
       ...entry('uid', last(values, 'uid')),
     },
     dryRun: isDryRun(values),
-    timeoutMs: timeoutIn(values),
+    timeoutMs: durationIn(values, 'request-timeout'),
+    waitMs: durationIn(values, 'wait'),
   }
 }
 
@@ -87,7 +91,11 @@ function readArgs(flags: readonly Flag[], args: readonly string[]): Given | stri
     ]),
   )
   try {
-    const { values, positionals } = parseArgs({ args: plainShorts(args), options, allowPositionals: true })
+    const { values, positionals } = parseArgs({
+      args: spelledOut(flags, args),
+      options,
+      allowPositionals: true,
+    })
     const texts = Object.entries(values).map(([name, given]) => [name, [given].flat().map(String)] as const)
     return { values: new Map(texts), positionals }
   } catch (error) {
@@ -108,12 +116,14 @@ function missingValue(flags: readonly Flag[], message: string): string | undefin
 
 const oneOf = (texts: readonly string[]): string => texts.join(', ').replace(/, (?=[^,]*$)/, ' or ')
 
-/** kubectl accepts `-n=ns` for `-n ns`; `parseArgs` does not. */
-function plainShorts(args: readonly string[]): string[] {
+/** kubectl accepts `-n=ns` for `-n ns`, and flags with an optional value; `parseArgs` does not. */
+function spelledOut(flags: readonly Flag[], args: readonly string[]): string[] {
   const end = args.indexOf('--')
   return args.flatMap((arg, index) => {
-    const isFlag = /^-[a-z]=/.test(arg) && (end < 0 || index < end)
-    return isFlag ? [arg.slice(0, 2), arg.slice(3)] : [arg]
+    if (end >= 0 && index > end) return [arg]
+    const implied = flags.find(({ name }) => arg === `--${name}`)?.implied
+    if (implied) return [`${arg}=${implied}`]
+    return /^-[a-z]=/.test(arg) ? [arg.slice(0, 2), arg.slice(3)] : [arg]
   })
 }
 
@@ -141,19 +151,12 @@ function outputIn(values: Values): Output {
 
 const isDryRun = (values: Values): boolean => last(values, 'dry-run') === 'server'
 
-const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
 /** The longest delay that `setTimeout` supports, about 24 days. */
 const LONGEST_MS = 2 ** 31 - 1
 
-/** Accepts seconds or a Go duration, as kubectl does. Returns `NaN` for anything else. */
-function timeoutIn(values: Values): number | undefined {
-  const given = last(values, 'request-timeout') ?? '0'
-  const parts = [...given.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)]
-  const isDuration = parts.length > 0 && parts.map(([part]) => part).join('') === given
-  if (!isDuration && !/^\d+$/.test(given)) return Number.NaN
-  const milliseconds = isDuration
-    ? parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (UNITS_MS[unit] ?? 0), 0)
-    : Number(given) * 1000
+/** Undefined for zero or a missing flag, `NaN` for an invalid duration. */
+function durationIn(values: Values, flag: string): number | undefined {
+  const milliseconds = parseDuration(last(values, flag) ?? '0')
   return milliseconds === 0 ? undefined : Math.min(Math.ceil(milliseconds), LONGEST_MS)
 }
 
@@ -164,12 +167,17 @@ const mistakes = (verb: Verb, { values, positionals }: Given): readonly (string 
     given.some((text) => !text.trim()) ? `--${name} is empty` : undefined,
   ),
   ...flagsOf(verb).map((flag) => wrongValue(flag, last(values, flag.name))),
+  values.has('wait') && positionals.length > 1 && positionals.some((each) => parseDuration(each) > 0)
+    ? '--wait takes its time after "=": --wait=30s'
+    : undefined,
   wrongName(positionals),
   wrongNamespace(last(values, 'namespace')),
   wrongOutput(values),
   wrongImpersonation(values),
   wrongGroup(last(values, 'group')),
-  Number.isNaN(timeoutIn(values)) ? '--request-timeout must be a duration: 30, 30s, 1m30s' : undefined,
+  ...['request-timeout', 'wait'].map((flag) =>
+    Number.isNaN(durationIn(values, flag)) ? `--${flag} must be a duration: 30, 30s, 1m30s` : undefined,
+  ),
 ]
 
 function wrongName([name, ...more]: readonly string[]): string | undefined {

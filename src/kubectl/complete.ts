@@ -44,7 +44,10 @@ async function complete(verb: Verb, args: readonly string[], around: Completing)
   const word = args.at(-1) ?? ''
   const flags = flagsOf(verb)
   const [, head, tail = ''] = /^(-[a-z]|--[a-z-]+)=(.*)$/s.exec(word) ?? []
-  const flag = valued(flags, head ?? before.at(-1))
+  const flag = valued(
+    flags.filter(({ implied }) => head || !implied),
+    head ?? before.at(-1),
+  )
   if (flag !== undefined && (head !== undefined || !before.slice(0, -1).includes('--'))) {
     return valuesOf(flag, head === undefined ? word : tail)
   }

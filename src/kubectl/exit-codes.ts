@@ -13,6 +13,8 @@ export const EXIT = {
   conflict: 5,
   unknown: 6,
   unavailable: 7,
+  notApplied: 8,
+  notReported: 9,
 } as const
 
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
@@ -35,6 +37,8 @@ export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
     EXIT.unavailable,
     'not reached, or overloaded (408, 429, 503, 504 from mintonce); nothing was changed: try later',
   ],
+  [EXIT.notApplied, 'with --wait: stored and printed, but not applied in time, or replaced since'],
+  [EXIT.notReported, 'with --wait: stored and printed, but mintonce cannot tell when the engine applies it'],
 ]
 
 /** kubectl received no response. The message is ready to print. */

@@ -11,6 +11,8 @@ export interface Flag {
   readonly value?: string
   /** The allowed values. */
   readonly values?: readonly string[]
+  /** Makes the value optional. It must then follow a `=`. */
+  readonly implied?: string
   readonly isFile?: true
   readonly help: string
 }
@@ -58,6 +60,12 @@ const sharedFlags: readonly Flag[] = [
   { name: 'resource-version', value: 'VERSION', help: 'fail unless the credential still has this value' },
   { name: 'uid', value: 'UID', help: 'fail unless the credential still has this value' },
   {
+    name: 'wait',
+    value: 'TIME',
+    implied: '30s',
+    help: 'print, then wait until the engine has applied the change (30s)',
+  },
+  {
     name: 'dry-run',
     value: 'HOW',
     values: ['none', 'server'],
@@ -66,7 +74,7 @@ const sharedFlags: readonly Flag[] = [
   {
     name: 'request-timeout',
     value: 'TIME',
-    help: 'how long to wait: 30, 30s, 1m (default 0: no limit)',
+    help: 'limit for the request: 30, 30s, 1m (default 0: no limit)',
   },
   {
     name: 'group',

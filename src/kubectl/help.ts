@@ -12,8 +12,9 @@ ${EXIT_MEANINGS.map(([code, meaning]) => `  ${code}  ${meaning}`).join('\n')}
 
 const COLUMN = 34
 
-function lineOf({ name, short, value, help }: Flag): string {
-  const names = `${short === undefined ? '    ' : `-${short}, `}--${name}${value === undefined ? '' : ` ${value}`}`
+function lineOf({ name, short, value, implied, help }: Flag): string {
+  const placeholder = implied ? `[=${value}]` : ` ${value}`
+  const names = `${short === undefined ? '    ' : `-${short}, `}--${name}${value === undefined ? '' : placeholder}`
   return `  ${names.padEnd(COLUMN)}${help}`
 }
 

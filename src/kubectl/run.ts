@@ -9,6 +9,7 @@ import { DEFAULT_GROUP, type Verb } from './flags.ts'
 import { helpOf } from './help.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
 import { afterwards, ON_A_TERMINAL, render } from './output.ts'
+import { waitUntilApplied } from './wait.ts'
 
 /** What a command needs from its process. */
 export interface Surroundings {
@@ -71,7 +72,7 @@ async function issue(verb: Verb, asked: Issue, around: Surroundings): Promise<Ex
     ? undefined
     : around.whenInterrupted(`interrupted. ${whatNow({ verb, name: asked.name })}`)
   try {
-    return await callAndTell(verb, asked, { kubectl, group, namespace, around })
+    return await callAndTell(verb, asked, { kubectl, group, namespace, around, relax })
   } finally {
     relax?.()
   }
@@ -84,12 +85,14 @@ interface Call {
   readonly group: string
   readonly namespace: string
   readonly around: Surroundings
+  /** Call this once an interruption can no longer lose the password. */
+  readonly relax: (() => void) | undefined
 }
 
 async function callAndTell(
   verb: Verb,
   asked: Issue,
-  { kubectl, group, namespace, around }: Call,
+  { kubectl, group, namespace, around, relax }: Call,
 ): Promise<ExitCode> {
   const { name, preconditions, dryRun, timeoutMs } = asked
   // The client discards the messages of errors that it does not know, so keep kubectl's here.
@@ -102,7 +105,14 @@ async function callAndTell(
   const client = createClient({ baseUrl: BASE_URL, fetch, group })
   const signal = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs)
   const answer = await client[verb]({ namespace, name }, { preconditions, dryRun, signal })
-  if (answer.ok) return deliver(verb, asked, answer.value, around)
+  if (answer.ok) {
+    const delivered = await deliver(verb, asked, answer.value, around)
+    if (delivered !== EXIT.done || dryRun || asked.waitMs === undefined) return delivered
+    relax?.()
+    const waited = await waitUntilApplied(client, answer.value, asked.waitMs)
+    if (waited.but) around.say(`error: the change is stored, but ${visible(waited.but)}`)
+    return waited.code
+  }
   const { code, lines } = outcomeOf(kubectlError ?? answer.failure, { verb, name, namespace, group, dryRun })
   for (const line of lines) around.say(line)
   return code
@@ -126,6 +136,6 @@ async function deliver(
     )
     return shows ? EXIT.unknown : EXIT.failed
   }
-  if (asked.output.as === 'text' && !asked.dryRun) say(afterwards(verb))
+  if (asked.output.as === 'text' && !asked.dryRun && !asked.waitMs) say(afterwards(verb))
   return EXIT.done
 }

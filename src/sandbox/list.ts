@@ -98,7 +98,7 @@ interface ListQuery {
 }
 
 /** If a parameter is repeated, the first value counts. */
-function readQuery(type: ResourceType, query: URLSearchParams): Outcome<ListQuery> {
+export function readQuery(type: ResourceType, query: URLSearchParams): Outcome<ListQuery> {
   const text = (name: string) => query.get(name) ?? ''
   const limit = query.get('limit') ?? '0'
   if (!/^[+-]?\d+$/.test(limit))

@@ -10,7 +10,6 @@ import {
   answer,
   answerRefused,
   answerText,
-  badRequest,
   forbidden,
   forbiddenPath,
   methodNotAllowed,
@@ -19,6 +18,7 @@ import {
   type Refused,
   unknownResource,
 } from './status.ts'
+import { watch } from './watch.ts'
 
 /** The cluster's state and its known tokens. */
 export interface Server extends Cluster {
@@ -111,7 +111,7 @@ function onTarget(
   const isWhole = target.rest.length === 0 && (target.subresource === '' || isStatus)
   if (type === undefined || !isWhole) return notServed(target, type)
   if (method === 'HEAD') return ok(new Response(null, { status: 405 }))
-  if (target.verb === 'watch') return badRequest('the sandbox serves no watch')
+  if (target.verb === 'watch') return watch(server.store, type, target.namespace, content.query)
   if (REVIEW_TYPES.includes(type)) return onReview(server, identity, type, target.verb, content)
   const namespace = type.namespaced ? target.namespace : ''
   return onResource(server, { ...content, type, namespace, name: target.name, isStatus, verb: target.verb })

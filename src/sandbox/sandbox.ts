@@ -15,7 +15,7 @@ import { create, update } from './write.ts'
 
 /**
  * An in-memory version of the part of the Kubernetes API that this project uses. It does not check the
- * schemas of custom resources, has no watch, and supports only JSON Patch and JSON merge patch.
+ * schemas of custom resources, and supports only JSON Patch and JSON merge patch.
  */
 export interface Sandbox {
   /** Calls as this user, subject to RBAC. */

@@ -18,6 +18,8 @@ export interface Store {
   /** Counts as a write. */
   readonly remove: (type: ResourceType, object: StoredObject) => void
   readonly version: () => number
+  /** Reports every change after a version, and returns how to stop. Undefined if the version is too old. */
+  readonly follow: (after: number, listener: (change: Change) => void) => (() => void) | undefined
   readonly newUid: () => string
   /** The five-character suffix for `generateName` (`k8s.io/apiserver/pkg/storage/names`). */
   readonly newSuffix: () => string
@@ -25,6 +27,14 @@ export interface Store {
   readonly timestamp: () => string
 }
 
+export interface Change {
+  readonly type: ResourceType
+  readonly version: number
+  readonly before: StoredObject | undefined
+  readonly after: StoredObject | undefined
+}
+
+const KEPT_CHANGES = 1000
 const SUFFIX_LETTERS = 'bcdfghjklmnpqrstvwxz2456789'
 
 /** The objects of one type in one namespace, by name. */
@@ -40,6 +50,21 @@ const shelfKey = ({ group, plural }: ResourceType, namespace: string): string =>
 export function createStore({ now, randomBytes }: Pick<Deps, 'now' | 'randomBytes'>): Store {
   const shelves = new Map<string, Shelf>()
   let version = 100
+  const changes: Change[] = []
+  const listeners = new Set<(change: Change) => void>()
+
+  function write(
+    type: ResourceType,
+    { namespace = '', name }: StoredObject['metadata'],
+    after?: StoredObject,
+  ): void {
+    const { objects } = shelfOf(type, namespace)
+    const change = { type, version, before: objects.get(name), after }
+    if (after) objects.set(name, after)
+    else objects.delete(name)
+    if (changes.push(change) > KEPT_CHANGES) changes.shift()
+    for (const listener of listeners) listener(change)
+  }
 
   function shelfOf(type: ResourceType, namespace: string): Shelf {
     const key = shelfKey(type, namespace)
@@ -63,17 +88,22 @@ export function createStore({ now, randomBytes }: Pick<Deps, 'now' | 'randomByte
       [...shelves.values()].flatMap((shelf) => byName(shelf).map((object) => ({ type: shelf.type, object }))),
     put(type, object) {
       version += 1
-      const { namespace = '', name } = object.metadata
       const metadata = { ...object.metadata, resourceVersion: String(version) }
       const stored = structuredClone({ ...object, metadata })
-      shelfOf(type, namespace).objects.set(name, stored)
+      write(type, metadata, stored)
       return stored
     },
     remove(type, { metadata }) {
       version += 1
-      shelfOf(type, metadata.namespace ?? '').objects.delete(metadata.name)
+      write(type, metadata)
     },
     version: () => version,
+    follow(after, listener) {
+      if (after < version - changes.length) return undefined
+      for (const change of changes) if (change.version > after) listener(change)
+      listeners.add(listener)
+      return () => listeners.delete(listener)
+    },
     newUid: () => uuid(randomBytes(16)),
     newSuffix: () =>
       Array.from(randomBytes(5), (byte) => SUFFIX_LETTERS[byte % SUFFIX_LETTERS.length]).join(''),

@@ -75,14 +75,6 @@ describe('the bundles that ship', { timeout: TIMEOUT_MS }, () => {
       expect(sourcesIn(await filesLoadedBy(file('dist'), 'node.js')).filter(isIn)).toEqual([])
       expect(sourcesIn(await filesLoadedBy(file('dist'), 'node.js', true)).filter(isIn)).not.toEqual([])
     })
-
-    test('finds what a late part exports by default', async () => {
-      const late = await filesLoadedBy(file('dist'), 'node.js', true)
-      const yaml = file(`dist/${late.find((name) => name.includes('browser'))}`)
-      const script = `import('${yaml}').then((all) => console.log(all.default.parse === all.parse))`
-      const { stdout } = await ended(spawn(process.execPath, ['-e', script]))
-      expect(stdout).toBe('true\n')
-    })
   })
 
   describe('as plug-ins of kubectl, found by their names in bin/', () => {

@@ -100,7 +100,7 @@ describe('kube-apiserver', () => {
         resources: [
           expect.objectContaining({
             resource: 'credentials',
-            verbs: ['get', 'list'],
+            verbs: ['get', 'list', 'watch'],
             responseKind: { group: GROUP, version: 'v1alpha1', kind: 'Credential' },
             subresources: [
               expect.objectContaining({ subresource: 'mint', verbs: ['create'] }),
@@ -172,7 +172,7 @@ describe('kubectl', () => {
         .split('\n')
         .slice(1)
         .map((line) => line.trim().split(/\s+/)),
-    ).toEqual([['credentials', `${GROUP}/v1alpha1`, 'true', 'Credential', 'get,list']])
+    ).toEqual([['credentials', `${GROUP}/v1alpha1`, 'true', 'Credential', 'get,list,watch']])
   })
 
   test('takes helmreleases for those of Flux, of which ours names a sub-resource only', async () => {

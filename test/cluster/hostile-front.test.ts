@@ -237,11 +237,10 @@ describe('through the aggregator', () => {
     expect(await versionOf(acme)).toBe(before)
   })
 
-  test('a watch, by parameter or by path, is a watch: refused', async () => {
+  test('a watch needs its verb', async () => {
     const path = `/apis/${GROUP}/v1alpha1/namespaces/tenant-acme/credentials?watch=1`
-    const admin = await aggregated.plane.clientCertificateFor('root', ['system:masters'])
-    expect(await send({ client: admin, method: 'GET', path, body: '' })).toMatchObject({ status: 405 })
-    expect(await send({ client: jane, method: 'GET', path, body: '' })).toMatchObject({ status: 403 })
+    const client = await aggregated.plane.clientCertificateFor('nobody', [])
+    expect(await send({ client, method: 'GET', path, body: '' })).toMatchObject({ status: 403 })
   })
 })
 

@@ -42,7 +42,7 @@ const NAMES = ['mariadb-shop.app', 'postgres-orders.report', 'postgres-orders.we
 describe('kubectl get', () => {
   test('prints a table', async () => {
     expect(lines(await tenant.jane(['get', 'credentials', ...IN]))).toEqual([
-      ['NAME', 'APPLICATION', 'USER', 'ORIGIN', 'AGE'],
+      ['NAME', 'APPLICATION', 'USER', 'ORIGIN', 'AGE', 'APPLIED'],
       ['mariadb-shop.app', 'shop', 'app', 'Minted', expect.stringMatching(/^\d+[sm]/)],
       ['postgres-orders.report', 'orders', 'report', 'Minted', expect.stringMatching(/^\d+[sm]/)],
       ['postgres-orders.web', 'orders', 'web', 'Minted', expect.stringMatching(/^\d+[sm]/)],
@@ -53,7 +53,17 @@ describe('kubectl get', () => {
     const [header, row] = lines(
       await tenant.jane(['get', 'credential', 'postgres-orders.web', '-o', 'wide', ...IN]),
     )
-    expect(header).toEqual(['NAME', 'APPLICATION', 'USER', 'ORIGIN', 'AGE', 'KIND', 'ISSUED', 'BY'])
+    expect(header).toEqual([
+      'NAME',
+      'APPLICATION',
+      'USER',
+      'ORIGIN',
+      'AGE',
+      'KIND',
+      'ISSUED',
+      'BY',
+      'APPLIED',
+    ])
     expect(row?.slice(5)).toEqual(['Postgres', expect.stringMatching(/^\d{4}-.*Z$/), 'jane'])
   })
 
@@ -117,11 +127,9 @@ describe('kubectl get', () => {
     expect({ stdout, stderr }).toEqual({ stdout: '', stderr: 'No resources found in default namespace.\n' })
   })
 
-  test('all namespaces, a watch, and writes are refused in words', async () => {
+  test('writes are refused in words', async () => {
     const { plane } = aggregated
     const refusals = await Promise.all([
-      plane.kubectl(['get', 'credentials', '-A']),
-      plane.kubectl(['get', 'credentials', '--watch-only', '--request-timeout=10s', ...IN]),
       plane.kubectl(['delete', 'credentials', 'postgres-orders.web', ...IN]),
       plane.kubectl(['label', 'credentials', 'postgres-orders.web', 'a=b', ...IN]),
       plane.kubectl(
@@ -137,10 +145,7 @@ describe('kubectl get', () => {
       expect(code).toBe(1)
       expect(stderr).toMatch(/MethodNotAllowed|not allow this method/)
     }
-    const [all, watch, ...writes] = refusals.map(({ stderr }) => stderr)
-    expect(all).toContain('credentials are listed by namespace only')
-    expect(watch).toContain('watch is not supported on credentials: get or list them again')
-    for (const stderr of writes)
+    for (const { stderr } of refusals)
       expect(stderr).toContain('credentials are read only. POST to .../credentials/NAME/mint')
   })
 })

@@ -44,7 +44,9 @@ const COMMON = [
 
 test('on Knative, the function can neither create Secrets nor read HelmReleases', async () => {
   await page.run('On Knative')
-  await expect.poll(rights, { timeout: 30_000 }).toEqual([...COMMON, 'secrets [get list watch update]'].sort())
+  await expect
+    .poll(rights, { timeout: 30_000 })
+    .toEqual([...COMMON, 'secrets [get list watch update]'].sort())
 })
 
 test('for CredentialTemplates it can do both, and still deletes nothing', async () => {

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe } from 'vitest'
 import type { Backend } from './backend.ts'
 import { access } from './suite/access.ts'
+import { applied, watches } from './suite/applied.ts'
 import { concurrency } from './suite/concurrency.ts'
 import { definitions } from './suite/definitions.ts'
 import { discovery } from './suite/discovery.ts'
@@ -33,6 +34,7 @@ export function contract(name: string, start: () => Promise<Backend>): void {
   contractOf(name, start, (context) => {
     objects(context)
     access(context)
+    watches(context)
     forged(context)
     impersonation(context)
     requests(context)
@@ -54,6 +56,7 @@ function objects(context: Contract): void {
   holders(context)
   selfDeclared(context)
   templates(context)
+  applied(context)
   surroundings(context)
   read(context)
   definitions(context)

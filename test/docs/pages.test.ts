@@ -87,6 +87,7 @@ describe('commands are run, or the page says why they are not', () => {
       served: 'test/pods/install.test.ts',
       pods: 'test/plain/accounts.test.ts',
     },
+    'docs/applied.md': { pods: 'test/plain/applied.ts' },
     'docs/accounts.md': { pods: 'test/plain/accounts.test.ts' },
     'docs/worker.md': {
       ci: 'test/docs/worker.test.ts',

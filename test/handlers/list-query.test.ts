@@ -27,19 +27,12 @@ test.each<[query: string, value: object]>([
 })
 
 // `strings.EqualFold(v, "false")` and "0" are a no, the empty text a yes: k8s.io/apimachinery/pkg/runtime/conversion.go.
-test.each([
-  'watch',
-  'watch=',
-  'watch=1',
-  'watch=true',
-  'watch=TRUE',
-  'watch=t',
-  'watch=f',
-  'watch=no',
-  'watch=true&limit=x',
-])('?%s is a watch, and there is none', (query) => {
-  expect(read(query)).toMatchObject({ ok: false, failure: { reason: 'method_not_allowed', allow: ['GET'] } })
-})
+test.each(['watch', 'watch=', 'watch=1', 'watch=true', 'watch=TRUE', 'watch=t', 'watch=f', 'watch=no'])(
+  '?%s is a watch',
+  (query) => {
+    expect(read(query)).toMatchObject({ value: { watch: { sendsInitialEvents: true } } })
+  },
+)
 
 test.each([
   'limit=-1',

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { createEngines } from '../../src/engines/applied.ts'
 import { createApp } from '../../src/app.ts'
 import { createAuthorize } from '../../src/auth/access-review.ts'
 import { authorizationHeader, createAuthenticate } from '../../src/auth/authenticate.ts'
@@ -101,6 +102,7 @@ export function scriptedApp(
       metrics: { ...noMetrics, request: (labels) => counted.push(labels) },
     },
     kube,
+    engines: createEngines({ kube, now: () => 0, metrics: noMetrics, timeoutMs: 5000 }),
     definitions: {
       load: async () => ok(definitions),
       read: async () => ok(definitions),

@@ -46,6 +46,7 @@ export function scriptedKube(script: Partial<Kube>): ScriptedKube {
   return {
     kube: {
       getCredentialTemplate: script.getCredentialTemplate ?? (async () => ({ ok: true, value: undefined })),
+      listEngineObjects: async () => ({ ok: true, value: { items: [], resourceVersion: '1' } }),
       serverNow: script.serverNow ?? Date.now,
       ...Object.fromEntries(METHODS.map((method) => [method, record(method)])),
     } as unknown as Kube,

@@ -1,6 +1,7 @@
 import { cp, glob, mkdtemp, readdir, realpath, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { getCACertificates } from 'node:tls'
+import { VERSION } from '../../src/version.ts'
 import { cachedFolder, cacheFolder, removeAbandoned, report } from '../control-plane/cache.ts'
 import { succeed } from '../control-plane/command.ts'
 import { fromCondaForge } from '../control-plane/conda.ts'
@@ -69,10 +70,14 @@ async function mintonce(base: Archive): Promise<Archive> {
     ...['Dockerfile', 'package-lock.json', ...BUILD_FILES].map((name) => join(ROOT, name)),
     ...sources.map(({ parentPath, name }) => join(parentPath, name)).toSorted(),
   ]
-  const image = await build([IMAGES.mintonce], inputs, async (scratch) => {
-    await buildah(scratch, 'pull', `docker-archive:${base.file}`)
-    return ['--build-arg', `NODE=${IMAGES.node}`, ROOT]
-  })
+  const image = await build(
+    [IMAGES.mintonce, `ghcr.io/mintonce/mintonce:${VERSION}`],
+    inputs,
+    async (scratch) => {
+      await buildah(scratch, 'pull', `docker-archive:${base.file}`)
+      return ['--build-arg', `NODE=${IMAGES.node}`, ROOT]
+    },
+  )
   // Every change of the source makes another one. Recent ones may belong to another checkout.
   for await (const older of glob(join(cacheFolder(), 'image-mintonce-*-*'))) {
     const isStale = Date.now() - (await stat(older)).mtimeMs > 24 * 60 * 60 * 1000

@@ -11,10 +11,12 @@ import { controlPlanePrograms, installed, program } from '../control-plane/progr
 import { fromDebian } from '../engines/install.ts'
 import { downloadManifests } from '../pods/platform.ts'
 import { createCgroup, removeCgroups } from './cgroups.ts'
+import { watchClients } from './clients.ts'
 import { buildImages, CONTAINED } from './images.ts'
 
-const PACKAGES = 'buildah containerd containernetworking-plugins debootstrap iproute2 netavark nftables runc'
-const PROGRAMS = 'buildah containerd ctr debootstrap ip nft runc'
+const PACKAGES =
+  'buildah containerd containernetworking-plugins debootstrap iproute2 netavark nftables postgresql-client procps runc'
+const PROGRAMS = 'buildah containerd ctr debootstrap ip nft pgrep psql runc'
 /** The first process of a namespace has to collect orphans, which a shell does and Node does not. */
 const INIT = ['bash', '-c', '"$@"; exit', 'init']
 
@@ -41,6 +43,7 @@ async function onOwnNode(): Promise<void> {
   for (const name of ['kube-scheduler', 'kubelet', 'kube-proxy', 'coredns', 'helm'] as const)
     await program(name)
   await downloadManifests()
+  await watchClients()
   const settings = JSON.stringify({ archives: await buildImages(), cgroup: await createCgroup() })
   const inside = [process.execPath, join(import.meta.dirname, 'inside.ts'), settings, ...command]
   await run(['setpriv', ...CONTAINED, '--net', ...INIT, ...inside], 'SIGKILL').finally(removeCgroups)

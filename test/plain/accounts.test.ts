@@ -1,7 +1,7 @@
 /** The README and docs/accounts.md, word for word, on a cluster without Cozystack, Flux or cert-manager. */
 import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Followed } from '../cluster/follow.ts'
 import { succeed } from '../control-plane/command.ts'
 import { apply, get, kubectl, retry } from '../pods/cluster.ts'
@@ -12,6 +12,7 @@ import {
   installMariadbOperator,
   inTemporaryFolder,
 } from '../pods/platform.ts'
+import { applied } from './applied.ts'
 
 const EXAMPLES = 'examples/any-cluster'
 const TRAEFIK_KINDS =
@@ -54,6 +55,8 @@ test('from an empty cluster to a login to PostgreSQL', async () => {
   expect(printed).toMatch(/^web$/m)
   expect(await kubectl('get credentials')).toMatch(/orders\.web +<none> +web +Minted/)
 })
+
+describe('when the password works', () => applied(() => readme.folder))
 
 test('the check accepts every example, without a warning', async () => {
   expect(await accounts.run('A Secret that declares itself')).toMatch(/^(.*: ok: .*\n){4}$/)

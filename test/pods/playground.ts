@@ -10,5 +10,5 @@ await installApiService(page).finally(page.remove)
 await logsIn('web', await mint('postgres-orders.web'))
 console.log(`A minted password has logged in. Try it yourself:
 
-  password=$(bin/kubectl-mint postgres-orders.web -n tenant-acme -o password); sleep 2
+  password=$(bin/kubectl-mint postgres-orders.web -n tenant-acme --wait -o password)
   kubectl -n toolbox exec toolbox -c psql -- psql "postgresql://web:$password@postgres-orders-rw.tenant-acme/app" -c 'select user'`)

@@ -274,7 +274,7 @@ describe('a request', () => {
     expect((await asking(sandbox.admin)('GET', `${SECRETS}/a`)).status).toBe(404)
   })
 
-  test('to watch is refused, for there is none', async () => {
+  test('a watch needs a version', async () => {
     expect((await asking(testSandbox().admin)('GET', `${SECRETS}?watch=true`)).status).toBe(400)
   })
 

@@ -21,7 +21,10 @@ export function discovery({ backend, tenant }: Contract): void {
       expect(body).toMatchObject({ kind: 'APIGroupDiscoveryList', apiVersion: 'apidiscovery.k8s.io/v2' })
       const [{ metadata, versions }] = body.items
       expect([metadata.name, versions[0].version]).toEqual([GROUP, 'v1alpha1'])
-      expect(versions[0].resources[0]).toMatchObject({ resource: 'credentials', verbs: ['get', 'list'] })
+      expect(versions[0].resources[0]).toMatchObject({
+        resource: 'credentials',
+        verbs: ['get', 'list', 'watch'],
+      })
     })
 
     test('AGG-01: answers the groups as plain JSON to everybody else', async () => {
@@ -34,7 +37,7 @@ export function discovery({ backend, tenant }: Contract): void {
       const { body } = await ask(VERSION)
       const verbs = body.resources.map(({ name, verbs: of }: { name: string; verbs: string[] }) => [name, of])
       expect(Object.fromEntries(verbs)).toEqual({
-        credentials: ['get', 'list'],
+        credentials: ['get', 'list', 'watch'],
         'credentials/mint': ['create'],
         'credentials/revoke': ['create'],
         'helmreleases/sync': ['create'],

@@ -150,6 +150,7 @@ export function read({ tenant }: Contract): void {
         'Kind',
         'Issued',
         'By',
+        'Applied',
       ])
       const wide = body.columnDefinitions.filter(({ priority }: Anything) => priority > 0)
       expect(wide.map(({ name }: Anything) => name)).toEqual(['Kind', 'Issued', 'By'])

@@ -191,19 +191,6 @@ export function requests({ backend, tenant }: Contract): void {
       await untouched(acme)
     })
 
-    test.each(['watch=1', 'watch=true', 'watch='])(
-      'a list with ?%s is a watch, which there is none of',
-      async (query) => {
-        const acme = await tenant()
-        const answer = await acme.list(query)
-        expect(answer.status).toBe(405)
-        expect(answer.body).toMatchObject({
-          kind: 'Status',
-          message: 'watch is not supported on credentials: get or list them again',
-        })
-      },
-    )
-
     test('?pretty, ?fieldManager and ?timeout of clients are taken', async () => {
       const acme = await orders()
       const answer = await acme.mint(CREDENTIAL, {

@@ -122,10 +122,7 @@ export function templates({ tenant, backend }: Contract): void {
       for (let round = 0; round < 100; round += 1) {
         const theirs = () =>
           round % 2 === 0 ? relabel(round) : platform(round % 5 === 0 ? 'Revoke' : 'Mint')
-        const [we, they] = await Promise.all([
-          ours(round),
-          sleep((round % 9) * 3).then(theirs),
-        ])
+        const [we, they] = await Promise.all([ours(round), sleep((round % 9) * 3).then(theirs)])
         // Only a changed template gives the controller work, and only once.
         if (round % 2 === 0) await platform()
         expect((await platform()).wrote).toBe(false)

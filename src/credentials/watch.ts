@@ -1,0 +1,184 @@
+/**
+ * A watch of Credentials is a watch of their Secrets, translated. The condition Applied changes without the Secret, so it is
+ * polled, and sent under the Secret's unchanged resourceVersion.
+ */
+import type { Failure } from '../core/failure.ts'
+import { fail, ok, type Result } from '../core/result.ts'
+import { parseTimestamp } from '../core/text.ts'
+import type { Applied, Engines } from '../engines/applied.ts'
+import type { Kube, ListOptions, SecretEvent } from '../k8s/kube.ts'
+import { listAll } from '../k8s/list-all.ts'
+import type { ObjectMeta } from '../k8s/objects.ts'
+import { type Credential, type CredentialView, credentialIn, withApplied } from './view.ts'
+import { isUnsettled } from './wait.ts'
+
+export type CredentialEvent =
+  | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly view: CredentialView }
+  | { readonly type: 'BOOKMARK'; readonly resourceVersion: string; readonly endsInitialEvents?: true }
+  | { readonly type: 'ERROR'; readonly failure: Failure }
+
+interface WatchOptions extends Pick<ListOptions, 'labelSelector' | 'fieldSelector'> {
+  readonly namespace: string | undefined
+  /** The version that the caller has seen. Undefined: start now. */
+  readonly after: string | undefined
+  readonly sendsInitialEvents: boolean
+  /** A person reads the events, so avoid repeating rows. */
+  readonly isQuiet: boolean
+  /** Accounts for the memory that this watch holds. False when all watches together hold too much. */
+  readonly reserve: (bytes: number) => boolean
+  readonly signal: AbortSignal
+}
+
+interface Services {
+  readonly kube: Pick<Kube, 'listSecrets' | 'watchSecrets' | 'serverNow'>
+  readonly engines: Engines
+}
+
+/** `applied` is what the caller was told. It is missing while the Secret's own event is still to come. */
+type Known = Credential & { readonly bytes: number; readonly applied?: Applied }
+
+const TICK_MS = 1000
+/** Settled credentials are checked too, now and then: a Cluster can start to read a Secret at any time. */
+const TICKS_FOR_ALL = 15
+const SHARED_MS = 500
+const RECENT_MS = 10_000
+
+/** The events end when `signal` fires, when the API server ends its watch, or after an ERROR. */
+export async function watchCredentials(
+  { kube, engines }: Services,
+  options: WatchOptions,
+): Promise<Result<AsyncGenerator<CredentialEvent>>> {
+  const { namespace, after, sendsInitialEvents, isQuiet, reserve, ...selection } = options
+  const known = createKnown(reserve)
+  let listedAt = ''
+  const list = async (page: ListOptions): ReturnType<Kube['listSecrets']> => {
+    const listed = known.isFull() ? fail(FULL) : await kube.listSecrets(namespace, page)
+    if (listed.ok) listedAt = listed.value.resourceVersion
+    return listed
+  }
+  const listed = await listAll(list, selection, (secret) => known.set(secret.metadata, credentialIn(secret)))
+  if (!listed.ok) return listed
+  let seen = after ?? listedAt
+  const changes = await kube.watchSecrets(namespace, { ...selection, resourceVersion: seen })
+  if (!changes.ok) return changes
+
+  /** Sends the credentials whose condition is news, then puts the caller's position back where it was. */
+  async function* recheck(
+    credentials: readonly Known[],
+    type: 'ADDED' | 'MODIFIED',
+    isNews: (now: Required<Known>) => boolean,
+  ): AsyncGenerator<CredentialEvent> {
+    const checked = await engines.check(credentials, SHARED_MS)
+    const news = checked.filter(isNews)
+    for (const each of checked) known.told(each)
+    for (const each of news) yield { type, view: withApplied(each) }
+    if (type === 'ADDED') yield { type: 'BOOKMARK', resourceVersion: seen, endsInitialEvents: true }
+    else if (news.length > 0) yield { type: 'BOOKMARK', resourceVersion: seen }
+  }
+
+  /** The engine may have answered between the caller's list and this watch, and no version records that. */
+  const mayBeMissed = ({ applied, stored }: Required<Known>) =>
+    after !== undefined &&
+    applied.status !== 'Unknown' &&
+    (!isQuiet || kube.serverNow() - (parseTimestamp(stored.at) ?? 0) < RECENT_MS)
+
+  async function translate(change: SecretEvent): Promise<CredentialEvent | undefined> {
+    if (change.type === 'ERROR') return change
+    const { metadata } = change.object
+    seen = metadata.resourceVersion
+    if (change.type === 'BOOKMARK') return { type: 'BOOKMARK', resourceVersion: seen }
+    const [before, current] = [known.get(metadata), credentialIn(change.object)]
+    const isReplayed = BigInt(seen) <= BigInt(listedAt)
+    known.set(metadata, change.type === 'DELETED' ? undefined : current)
+    const [checked] = await engines.check([known.get(metadata) ?? []].flat(), SHARED_MS)
+    if (checked) {
+      known.told(checked)
+      return { type: before || isReplayed ? change.type : 'ADDED', view: withApplied(checked) }
+    }
+    const { view } = current ?? before ?? {}
+    if (view)
+      return { type: 'DELETED', view: { ...view, metadata: { ...view.metadata, resourceVersion: seen } } }
+    // It may have been a Credential when the caller listed. Only a new list can tell.
+    return isReplayed && change.type === 'MODIFIED'
+      ? { type: 'ERROR', failure: { reason: 'kube_expired' } }
+      : undefined
+  }
+
+  async function* events(secrets: AsyncIterator<SecretEvent>): AsyncGenerator<CredentialEvent> {
+    const isCurrent = ({ stored }: Known) => BigInt(stored.resourceVersion) <= BigInt(seen)
+    yield* sendsInitialEvents
+      ? recheck(known.all(), 'ADDED', () => true)
+      : recheck(known.all().filter(isCurrent), 'MODIFIED', mayBeMissed)
+    for await (const next of withTicks(secrets, selection.signal)) {
+      if (typeof next === 'number') {
+        const due = known
+          .all()
+          .filter(({ applied }) => applied && (next % TICKS_FOR_ALL === 0 || isUnsettled(applied)))
+        yield* recheck(due, 'MODIFIED', known.differs)
+      }
+      const event = typeof next === 'number' ? undefined : await translate(next)
+      if (event) yield event
+      if (event?.type === 'ERROR') return
+      if (known.isFull()) return yield { type: 'ERROR', failure: FULL }
+    }
+  }
+  return known.isFull() ? fail(FULL) : ok(events(changes.value))
+}
+
+const FULL = { reason: 'overloaded' } as const
+
+/** The Credentials in one watch. */
+function createKnown(reserve: WatchOptions['reserve']) {
+  const entries = new Map<string, Known>()
+  const keyOf = ({ namespace, name }: ObjectMeta) => `${namespace}/${name}`
+  const keyIn = ({ stored }: Known) => keyOf({ namespace: stored.namespace, name: stored.secretName })
+  let isFull = false
+  return {
+    isFull: () => isFull,
+    all: () => [...entries.values()],
+    get: (secret: ObjectMeta) => entries.get(keyOf(secret)),
+    set(secret: ObjectMeta, credential: Credential | undefined): undefined {
+      const key = keyOf(secret)
+      const bytes = credential ? JSON.stringify(credential).length : 0
+      const more = bytes - (entries.get(key)?.bytes ?? 0)
+      if (!reserve(more)) isFull = true
+      if (credential) entries.set(key, { ...credential, bytes })
+      else entries.delete(key)
+    },
+    told: (credential: Known) => entries.set(keyIn(credential), credential),
+    differs: (credential: Known) =>
+      entries.get(keyIn(credential))?.applied?.message !== credential.applied?.message,
+  }
+}
+
+/** The items, with a counting tick every second. `Promise.race` would leak one reaction per tick while no item comes. */
+async function* withTicks<T>(items: AsyncIterator<T>, signal: AbortSignal): AsyncGenerator<T | number> {
+  const ready: (IteratorResult<T> | 'tick')[] = []
+  let wake: (() => void) | undefined
+  const push = (item: (typeof ready)[number]) => {
+    ready.push(item)
+    wake?.()
+  }
+  let timer = setTimeout(push, TICK_MS, 'tick')
+  let ticks = 0
+  void items.next().then(push)
+  try {
+    while (!signal.aborted) {
+      const next = ready.shift()
+      if (next === undefined) {
+        await new Promise<void>((resolve) => {
+          wake = resolve
+        })
+      } else if (next === 'tick') {
+        yield ++ticks
+        timer = setTimeout(push, TICK_MS, 'tick')
+      } else {
+        if (next.done) return
+        yield next.value
+        void items.next().then(push)
+      }
+    }
+  } finally {
+    clearTimeout(timer)
+  }
+}

@@ -1,0 +1,101 @@
+import type { Context } from 'hono'
+import { utf8 } from '../core/text.ts'
+import { timeLimit } from '../core/time-limit.ts'
+import type { CredentialView } from '../credentials/view.ts'
+import { type CredentialEvent, watchCredentials } from '../credentials/watch.ts'
+import { JSON_HEADERS, refuse, statusBody } from './answer.ts'
+import type { Env } from './context.ts'
+import type { WatchQuery } from './list-query.ts'
+import { API_VERSION, type Services } from './services.ts'
+import { toStatus } from './status.ts'
+
+/** For all watches of one process. This leaves connections and memory for mints. */
+const MAX_WATCHES = 200
+const MAX_BYTES = 16 * 2 ** 20
+/** Rights are checked only at the start, so a watch must end some time. Clients then start another. */
+const MAX_SECONDS = 1800
+
+interface Watched extends WatchQuery {
+  readonly namespace: string | undefined
+  readonly labelSelector: string
+  readonly fieldSelector?: string
+  readonly isTable: boolean
+  readonly present: (view: CredentialView) => unknown
+}
+
+/** Streams the events of `GET …/credentials?watch`, one line each. The caller is already authorised. */
+export function createWatcher(services: Services) {
+  const { now } = services.deps
+  const open = new Set<{ bytes: number; readonly endsAt: number }>()
+  const held = () => [...open].reduce((sum, { bytes }) => sum + bytes, 0)
+
+  return async (c: Context<Env>, watched: Watched): Promise<Response> => {
+    // A worker can be stopped in the middle of a request, without a chance to clean up.
+    for (const each of open) if (each.endsAt < now()) open.delete(each)
+    if (open.size >= MAX_WATCHES) return refuse(c, { reason: 'overloaded' })
+    const {
+      timeoutSeconds,
+      allowsBookmarks,
+      marksInitialEvents: _,
+      isTable,
+      present: __,
+      ...selection
+    } = watched
+    const lifetimeMs = Math.min(timeoutSeconds || MAX_SECONDS, MAX_SECONDS) * 1000
+    const { signal, release } = timeLimit(lifetimeMs, c.env.stopping)
+    const share = { bytes: 0, endsAt: now() + lifetimeMs }
+    const end = () => {
+      open.delete(share)
+      release()
+    }
+    const reserve = (bytes: number) => {
+      share.bytes += bytes
+      return bytes <= 0 || held() <= MAX_BYTES
+    }
+    open.add(share)
+    for (const each of [signal, c.req.raw.signal]) each.addEventListener('abort', end)
+    if (c.req.raw.signal.aborted) end()
+
+    const events = await watchCredentials(services, { ...selection, isQuiet: isTable, reserve, signal })
+    if (!events.ok) {
+      end()
+      return refuse(c, c.req.raw.signal.aborted ? { reason: 'caller_gone' } : events.failure)
+    }
+    // Frees the watch's memory even if the caller has stopped reading.
+    signal.addEventListener('abort', () => void events.value.return(undefined))
+    // Pulled, so a slow caller slows down the API server's watch instead of filling a buffer.
+    const body = new ReadableStream<Uint8Array>({
+      cancel: end,
+      async pull(controller) {
+        let next = await events.value.next()
+        while (!next.done && next.value.type === 'BOOKMARK' && !(allowsBookmarks && !isTable))
+          next = await events.value.next()
+        if (next.done) {
+          end()
+          return controller.close()
+        }
+        controller.enqueue(
+          utf8(
+            `${JSON.stringify({ type: next.value.type, object: objectOf(next.value, services.group, watched) })}\n`,
+          ),
+        )
+      },
+    })
+    // Without the second header, a worker would buffer the events to compress them.
+    return new Response(body, {
+      headers: { ...JSON_HEADERS, 'Transfer-Encoding': 'chunked', 'Content-Encoding': 'identity' },
+    })
+  }
+}
+
+function objectOf(event: CredentialEvent, group: string, { present, marksInitialEvents }: Watched): unknown {
+  if (event.type === 'ERROR') return statusBody(toStatus(event.failure, group))
+  if (event.type !== 'BOOKMARK') return present(event.view)
+  const annotations =
+    event.endsInitialEvents && marksInitialEvents ? { 'k8s.io/initial-events-end': 'true' } : undefined
+  return {
+    apiVersion: `${group}/${API_VERSION}`,
+    kind: 'Credential',
+    metadata: { resourceVersion: event.resourceVersion, annotations },
+  }
+}

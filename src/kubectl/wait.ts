@@ -1,0 +1,57 @@
+import type { Client, Credential, Issued } from '../client/client.ts'
+import { sleep } from '../core/time-limit.ts'
+import { EXIT, type ExitCode } from './exit-codes.ts'
+
+const FIRST_PAUSE_MS = 100
+const LONGEST_PAUSE_MS = 1000
+
+interface Waited {
+  readonly code: ExitCode
+  /** Continues the sentence "the change is stored, but". */
+  readonly but?: string
+}
+
+const cannotTell = (why: string): Waited => ({
+  code: EXIT.notReported,
+  but: `mintonce cannot tell when the engine applies it: ${why}`,
+})
+
+/** `--wait`: reads the Credential until the engine has applied the change. The password is already printed, so nothing can be lost. */
+export async function waitUntilApplied(
+  client: Pick<Client, 'get'>,
+  { metadata, status }: Issued,
+  waitMs: number,
+): Promise<Waited> {
+  const signal = AbortSignal.timeout(waitMs)
+  let first: Credential | undefined
+  let why = 'the credential could not be read'
+  for (let pause = FIRST_PAUSE_MS; !signal.aborted; pause = Math.min(pause * 1.3, LONGEST_PAUSE_MS)) {
+    const read = await client.get(metadata, { signal })
+    if (read.ok) {
+      first ??= read.value
+      const outcome = outcomeOf(read.value, first, status.issuedAt)
+      if (typeof outcome !== 'string') return outcome
+      why = outcome
+    } else if (read.failure.kind === 'status' && [401, 403, 404].includes(read.failure.code))
+      return cannotTell(read.failure.message)
+    await sleep(pause)
+  }
+  return { code: EXIT.notApplied, but: `the engine has not applied it yet: ${why}` }
+}
+
+/** How the wait ends, or why it goes on. */
+function outcomeOf(
+  { status: { password, history, conditions } }: Credential,
+  first: Credential,
+  issuedAt: string,
+): Waited | string {
+  if (password.at !== issuedAt || JSON.stringify(history) !== JSON.stringify(first.status.history)) {
+    return { code: EXIT.notApplied, but: `${password.by ?? 'somebody'} has replaced it since` }
+  }
+  const applied = conditions?.find(({ type }) => type === 'Applied')
+  if (applied === undefined) return cannotTell('the server is older than this plug-in')
+  if (applied.status === 'True') return { code: EXIT.done }
+  return applied.status === 'Unknown' && applied.reason !== 'Unreadable'
+    ? cannotTell(applied.message)
+    : applied.message
+}

@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest'
+import { run } from '../../src/kubectl/run.ts'
+
+const apiVersion = 'credentials.cozystack.io/v1alpha1'
+const metadata = { name: 'web', namespace: 'a' }
+const credential = (status: string, more: object = {}) => ({
+  apiVersion,
+  kind: 'Credential',
+  status: {
+    password: { at: 'now', by: 'jane' },
+    history: [],
+    conditions: [{ type: 'Applied', status, message: 'its words' }],
+    ...more,
+  },
+})
+const refusal = (code: number) => ({
+  apiVersion: 'v1',
+  kind: 'Status',
+  status: 'Failure',
+  reason: 'No',
+  code,
+  message: 'may not get',
+})
+
+test.each<[string, object[], number, RegExp]>([
+  ['--wait', [credential('False'), refusal(503), credential('True')], 0, /^pw\ngetgetget$/],
+  ['--wait=50ms', [credential('False')], 8, /^pw\n.*has not applied it yet: its words/],
+  ['--wait', [credential('False'), credential('True', { history: [{}] })], 8, /jane has replaced it/],
+  ['--wait', [credential('True', { password: { at: 'later' } })], 8, /has replaced it/],
+  ['--wait', [credential('Unknown')], 9, /^pw\n.*cannot tell.*its words/],
+  ['--wait', [credential('True', { conditions: undefined })], 9, /server is older/],
+  ['--wait', [refusal(403)], 9, /may not get/],
+  ['--wait 10s', [], 2, /^error.*--wait=30s/],
+  ['--wait=soon', [], 2, /^error.*must be a duration/],
+])('kubectl mint %s (%#)', async (flags, reads, code, says) => {
+  let output = ''
+  const say = (text: string) => {
+    output += text
+  }
+  const fetch = async ({ method }: Request) => {
+    const status = { username: 'web', password: 'pw', issuedAt: 'now' }
+    if (method === 'POST')
+      return Response.json({ apiVersion, kind: 'CredentialRequest', metadata, status }, { status: 201 })
+    say('get')
+    const body = (reads.length > 1 ? reads.shift() : reads[0]) as { code?: number }
+    return Response.json(body, { status: body.code ?? 200 })
+  }
+  const ended = await run('mint', [...flags.split(' '), 'web', '-o', 'password'], {
+    env: {},
+    open: async () => ({ namespace: 'a', fetch }),
+    print: async (text) => say(text),
+    say,
+    whyUnseen: () => undefined,
+    isTerminal: false,
+    whenInterrupted: () => () => undefined,
+  })
+  expect([ended, output]).toEqual([code, expect.stringMatching(says)])
+})
