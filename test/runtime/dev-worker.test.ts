@@ -28,7 +28,7 @@ describe('dev:worker, by default on the sandbox', () => {
   test('prints lines that list, mint, read and revoke when they are pasted', async () => {
     const answers = await answersTo(pasteable(sandbox.output()))
     expect(answers).toMatchObject([
-      { kind: 'CredentialList', items: [] },
+      { kind: 'CredentialList', items: [{ metadata: { name: 'orders.web' } }] },
       { kind: 'CredentialRequest', status: { username: 'web', password: expect.stringMatching(/^\w{32}$/) } },
       { kind: 'Credential', status: { password: { origin: 'Minted', by: 'jane@example.org' } } },
       { kind: 'CredentialRequest', status: { username: 'web' } },
