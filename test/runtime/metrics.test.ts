@@ -95,6 +95,7 @@ const CALLS: readonly (readonly [RegExp, string])[] = [
   [/^POST .*\/tokenreviews$/, 'create TokenReview'],
   [/^POST .*\/subjectaccessreviews$/, 'create SubjectAccessReview'],
   [/^GET .*\/helmreleases\/[^/]+$/, 'get HelmRelease'],
+  [/^GET .*\/credentialtemplates\/[^/]+$/, 'get CredentialTemplate'],
   [/^GET .*\/applicationdefinitions$/, 'list ApplicationDefinitions'],
   [/^GET .*\/secrets$/, 'list Secrets'],
   [/^GET .*\/secrets\/[^/]+$/, 'get Secret'],
