@@ -1,4 +1,3 @@
-import type { HeaderFields } from '../core/http.ts'
 import { ok, type Result } from '../core/result.ts'
 import type { Authenticator, Caller, Presented } from './authenticator.ts'
 import { refuse } from './refuse.ts'
@@ -27,7 +26,7 @@ const BEARER = /^bearer +([!-+\--~]+)$/i
  * Reads the bearer token (RFC 6750, section 2.1). Any other Authorization header is refused rather than
  * ignored, because its sender expects to be identified by it.
  */
-export function presentedBy(headers: HeaderFields): Pick<Presented, 'token' | 'refused'> {
+export function presentedBy(headers: Headers): Pick<Presented, 'token' | 'refused'> {
   const header = headers.get('Authorization')
   if (header === null) return { token: undefined }
   const token = BEARER.exec(header.trim())?.[1]

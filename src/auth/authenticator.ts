@@ -1,5 +1,4 @@
 import type { HeaderLines } from '../core/headers.ts'
-import type { ClientCertificate } from '../core/http.ts'
 import type { Failed, Result } from '../core/result.ts'
 import type { Subject } from '../k8s/kube.ts'
 
@@ -52,3 +51,8 @@ export const isAnonymous = ({
 export const withAuthenticated = (groups: readonly string[]): readonly string[] => [
   ...new Set([...groups.filter((group) => group !== ''), AUTHENTICATED]),
 ]
+
+export interface ClientCertificate {
+  /** The subject's common name. */
+  readonly commonName: string
+}

@@ -1,6 +1,6 @@
 import { decodeJwt, decodeProtectedHeader, errors, type JWTVerifyOptions, jwtVerify } from 'jose'
 import type { Deps } from '../core/deps.ts'
-import type { Get } from '../core/http.ts'
+import type { Get } from '../core/get.ts'
 import { type Json, textAt } from '../core/json.ts'
 import { ok, type Result } from '../core/result.ts'
 import type { IssuerConfig } from './authentication-config.ts'

@@ -1,6 +1,6 @@
 import { createLocalJWKSet, type JSONWebKeySet } from 'jose'
 import type { Deps } from '../core/deps.ts'
-import type { Get } from '../core/http.ts'
+import type { Get } from '../core/get.ts'
 import { at, isObject, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { createShare } from '../core/share.ts'

@@ -37,7 +37,6 @@ export const statusBody = ({ message, reason, details, code }: StatusAnswer) => 
 
 /** The response to an unexpected error. */
 export const crashResponse = (): Response => statusResponse(internal('internal error'))
-export const crashed = () => ({ body: JSON.stringify(statusBody(internal('internal error'))) })
 
 /** RFC 7234, section 5.5, as Kubernetes uses it (KEP-1693): printable ASCII, quoted. */
 export const warningHeader = (warning: string): string =>

@@ -1,4 +1,4 @@
-import type { Get } from '../core/http.ts'
+import type { Get } from '../core/get.ts'
 import { createHttpsClient } from './node-https.ts'
 import { openAnswer } from './node-send.ts'
 

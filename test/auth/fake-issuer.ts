@@ -10,7 +10,7 @@ import {
 import type { IssuerConfig } from '../../src/auth/authentication-config.ts'
 import { createJwtAuthenticator, type JwtAuthenticatorOptions } from '../../src/auth/jwt.ts'
 import type { Fetch, Log } from '../../src/core/deps.ts'
-import { getOver } from '../../src/core/http-fetch.ts'
+import { getOver } from '../../src/core/get.ts'
 
 export const ISSUER = 'https://idp.example'
 export const DISCOVERY = 'https://idp.example/.well-known/openid-configuration'

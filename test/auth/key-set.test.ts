@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { createKeySet } from '../../src/auth/key-set.ts'
-import { getOver } from '../../src/core/http-fetch.ts'
+import { getOver } from '../../src/core/get.ts'
 import {
   authenticatorOn,
   DISCOVERY,

@@ -4,7 +4,7 @@ import { mayBeStored, outcomeOf } from '../../src/client/advice.ts'
 import { createClient } from '../../src/client/client.ts'
 import type { ClientFailure } from '../../src/client/failure.ts'
 import type { Failure, KubeFailure } from '../../src/core/failure.ts'
-import { crashed } from '../../src/handlers/answer.ts'
+import { crashResponse } from '../../src/handlers/answer.ts'
 import { toStatus } from '../../src/handlers/status.ts'
 import { GROUP, kubeTable, NAME, table } from '../handlers/status-rows.ts'
 
@@ -105,8 +105,8 @@ describe('the words of the function', () => {
     },
   )
 
-  test('a crash', () => {
-    const { code, reason, message } = JSON.parse(crashed().body)
+  test('a crash', async () => {
+    const { code, reason, message } = JSON.parse(await crashResponse().text())
     expect(mayBeStored({ kind: 'status', code, reason, message })).toBe(true)
   })
 })

@@ -1,7 +1,24 @@
 import { readBytes } from './bytes.ts'
 import type { Fetch } from './deps.ts'
-import type { Get } from './http.ts'
 import { releasable } from './time-limit.ts'
+
+/**
+ * Fetches JSON, without retries. Follows no redirect, which would extend trust to an address that nobody configured.
+ * Rejects if the response is incomplete.
+ */
+export type Get = (url: string, options: GetOptions) => Promise<Got>
+
+interface GetOptions {
+  readonly signal: AbortSignal
+  /** A longer body is not read to its end. */
+  readonly maxBytes: number
+}
+
+interface Got {
+  readonly status: number
+  /** Undefined above `maxBytes`, and for any status but 200. */
+  readonly bytes: Uint8Array | undefined
+}
 
 /** Implements `Get` with the Fetch API. */
 export const getOver =
