@@ -59,7 +59,8 @@ async function call(
   preconditions?: Version,
 ): Promise<Outcome<Answered>> {
   const what = `${verb ?? 'get'} of ${credential}`
-  const body = JSON.stringify({ kind: 'CredentialRequest', spec: { preconditions } })
+  // The response comes when the engine has applied the change, if its operator reports that.
+  const body = JSON.stringify({ kind: 'CredentialRequest', spec: { preconditions, waitSeconds: 30 } })
   try {
     const answer = await fetch(`${url}/credentials/${credential}${verb === undefined ? '' : `/${verb}`}`, {
       redirect: 'error',

@@ -84,7 +84,7 @@ async function stored<T>(call: () => Promise<Outcome<T>>, { pause }: Steps): Pro
   throw new Error(message)
 }
 
-/** `201` means stored: the engine has it a moment later. */
+/** The mint has waited for the engine, so the first login works. The retries are for operators that report nothing. */
 async function applied(login: Login, { letsIn, pause }: Steps): Promise<void> {
   for (let tries = 0; tries < LOGINS; tries += 1) {
     if (await letsIn(login)) return

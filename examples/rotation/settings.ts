@@ -46,8 +46,8 @@ function readAccounts(value: string): readonly [string, string] {
     throw new Error('ACCOUNTS does not name two different Credentials')
   }
   for (const name of [first, second]) {
-    if (!/^[a-z0-9-]+(?:\.[a-z0-9-]+)+$/.test(name))
-      throw new Error(`ACCOUNTS: ${name} is no RELEASE.ACCOUNT`)
+    if (!/^[a-z0-9-]+(?:\.[a-z0-9-]+)*$/.test(name))
+      throw new Error(`ACCOUNTS: ${name} is not the name of a Credential`)
   }
   return [first, second]
 }

@@ -43,9 +43,9 @@ describe('kubectl get', () => {
   test('prints a table', async () => {
     expect(lines(await tenant.jane(['get', 'credentials', ...IN]))).toEqual([
       ['NAME', 'APPLICATION', 'USER', 'ORIGIN', 'AGE', 'APPLIED'],
-      ['mariadb-shop.app', 'shop', 'app', 'Minted', expect.stringMatching(/^\d+[sm]/)],
-      ['postgres-orders.report', 'orders', 'report', 'Minted', expect.stringMatching(/^\d+[sm]/)],
-      ['postgres-orders.web', 'orders', 'web', 'Minted', expect.stringMatching(/^\d+[sm]/)],
+      ['mariadb-shop.app', 'shop', 'app', 'Minted', expect.stringMatching(/^\d+[sm]/), 'Unknown'],
+      ['postgres-orders.report', 'orders', 'report', 'Minted', expect.stringMatching(/^\d+[sm]/), 'Unknown'],
+      ['postgres-orders.web', 'orders', 'web', 'Minted', expect.stringMatching(/^\d+[sm]/), 'Unknown'],
     ])
   })
 
@@ -64,7 +64,7 @@ describe('kubectl get', () => {
       'BY',
       'APPLIED',
     ])
-    expect(row?.slice(5)).toEqual(['Postgres', expect.stringMatching(/^\d{4}-.*Z$/), 'jane'])
+    expect(row?.slice(5)).toEqual(['Postgres', expect.stringMatching(/^\d{4}-.*Z$/), 'jane', 'Unknown'])
   })
 
   test('-o yaml is the Credential and no Secret', async () => {

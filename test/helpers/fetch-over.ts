@@ -9,13 +9,15 @@ export const fetchOver =
   async (request) => {
     const { pathname, search } = new URL(request.url)
     const text = await request.text()
-    const { status, bytes = new Uint8Array() } = await send({
+    const { status, chunks, bytes = new Uint8Array() } = await send({
       method: request.method as KubeRequest['method'],
       path: `${pathname}${search}`,
       headers: Object.fromEntries(request.headers),
       body: text === '' ? undefined : text,
       signal: request.signal,
       maxBytes: Number.MAX_SAFE_INTEGER,
+      ...(search.includes('watch=') && { isStream: true }),
     })
+    if (chunks) return new Response(ReadableStream.from(chunks))
     return new Response(NO_BODY.has(status) ? null : new Uint8Array(bytes), { status })
   }

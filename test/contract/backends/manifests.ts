@@ -6,7 +6,13 @@ import { exampleTenant } from '../../../src/sandbox/example.ts'
 const ROOT = join(import.meta.dirname, '../../..')
 
 /** The roles that are shipped, as objects: those that come with publishing CAs too. */
-export async function shippedRoles(): Promise<readonly object[]> {
+export function shippedRoles(): Promise<readonly object[]> {
+  roles ??= readRoles()
+  return roles
+}
+let roles: Promise<readonly object[]> | undefined
+
+async function readRoles(): Promise<readonly object[]> {
   const folder = join(ROOT, 'deploy/base/rbac')
   const files = (await readdir(folder)).filter(
     (name) => name.endsWith('.yaml') && name !== 'kustomization.yaml',
