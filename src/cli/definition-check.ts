@@ -15,9 +15,9 @@ import { tableOf } from './table.ts'
 
 interface DefinitionCheckOptions {
   readonly files: readonly string[]
-  /** A file with HelmReleases whose accounts are to be shown. */
+  /** A file of HelmReleases whose accounts to show. */
   readonly release: string | undefined
-  /** All documents of a YAML or JSON file. Throws an Error that says why it cannot be read. */
+  /** Reads all documents of a YAML or JSON file. Its errors are safe to show. */
   readonly readDocuments: (file: string) => Promise<readonly unknown[]>
   readonly hosts: Webhooks['hosts']
   readonly print: (text: string) => void
@@ -27,8 +27,8 @@ interface DefinitionCheckOptions {
 const NOT_ASKED = 'a check asks no webhook'
 
 /**
- * Reads definitions as the server does, without a cluster, and prints what it would make of each. Answers the exit code: 0
- * when all is well, 1 when a definition is wrong or a release has problems, 2 when there is nothing to check.
+ * Checks definitions with the server's own code, without a cluster. Returns the exit code: 0 if all is well, 1
+ * for problems, 2 if there is nothing to check.
  */
 export async function runDefinitionCheck(options: DefinitionCheckOptions): Promise<0 | 1 | 2> {
   const { files, release, print, complain } = options
@@ -70,7 +70,7 @@ function secretsToCheck(read: readonly Found[]): readonly Found[] {
 const nameOf = ({ object }: Found): string => JSON.stringify(textAt(object, 'metadata', 'name') ?? '')
 const kindOf = ({ object }: Found): string => textAt(object, 'spec', 'application', 'kind') ?? ''
 
-/** As the server keeps them: two that define one kind are both of no use. */
+/** Uses the server's lookup, which rejects two definitions of one kind. */
 async function definitionsOf(found: readonly Found[], hosts: Webhooks['hosts']): Promise<Definitions> {
   const { read } = createDefinitionLookup({
     kube: { listDefinitions: async () => ok(found.map(({ object }) => definitionOf(object))) },
@@ -103,7 +103,7 @@ async function problemWith(found: Found, { rulesFor }: Definitions): Promise<str
 
 const BLOCK_ANNOTATION = 'credentials.cozystack.io/definition'
 
-/** A block that somebody wrote, and that nobody would read: the kind would silently not be served. */
+/** Finds a misplaced or empty block, which the server would silently ignore. */
 function lostBlock({ object }: Found): string | undefined {
   const { metadata, spec } = object
   if (isObject(spec) && Object.hasOwn(spec, 'credentials')) return 'spec.credentials: is empty'
@@ -124,7 +124,7 @@ function summaryOf(found: Found, { rulesFor }: Definitions): string {
   return `ok: ${kind}, format ${format.name}, accounts from ${sources.map((source) => source.kind).join(', ')}${values}`
 }
 
-/** Prints the accounts of a release, and answers what is wrong with it. */
+/** Prints the accounts of a release, and returns its problems. */
 async function showAccounts(
   { object }: Found,
   { kinds, rulesFor }: Definitions,

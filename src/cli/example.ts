@@ -7,13 +7,13 @@ import { createSandbox, type Sandbox } from '../sandbox/sandbox.ts'
 
 interface ExampleOptions {
   readonly deps: Pick<Deps, 'now' | 'randomBytes'>
-  /** A folder URL, with a slash at its end: the roles that are shipped, in force here too. */
+  /** The folder of the shipped RBAC roles. The URL must end with a slash. */
   readonly rolesFolder: URL
-  /** What the tokens of the example are good for. */
+  /** The audiences of the example tokens. */
   readonly audiences: readonly string[]
 }
 
-/** The example tenant in a Kubernetes API in memory, and that API as the function is let into it. */
+/** Starts an in-memory Kubernetes API with the example tenant. */
 export async function openExample({
   deps,
   rolesFolder,

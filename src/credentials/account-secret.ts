@@ -6,9 +6,9 @@ import { declarerOf, isHelmRelease, RELEASE_UID, releaseUidsOf } from './ownersh
 import { type AccountRecord, mayBeKnown, readRecord, writeRecord } from './record.ts'
 
 export const ACCOUNT_LABEL = 'credentials.cozystack.io/account'
-/** An operator's mark from around a backup and restore: the next release of this name may take the Secret over. */
+/** Set by an administrator before a backup: the next release with this name may take the Secret over. */
 const ADOPT = 'credentials.cozystack.io/adopt'
-/** By which rules the account was declared when that was looked at last. */
+/** The fingerprint of the rules that last declared the account. */
 const DECLARED_BY = 'credentials.cozystack.io/declared-by'
 /** When the account was first seen undeclared. */
 const UNDECLARED_SINCE = 'credentials.cozystack.io/undeclared-since'
@@ -24,14 +24,14 @@ const DECLARED_ELSEWHERE = {
   secret: { why: 'it declares an account itself, but a definition serves the application of this name' },
 }
 
-/** What stands at an account Secret's name. Only `ours` is updated and only a `leftover` is replaced. */
+/** The object at an account Secret's name. Only `ours` is updated, and only a `leftover` is replaced. */
 export type Holder =
   | { readonly is: 'absent' }
   | { readonly is: 'ours'; readonly secret: StoredSecret; readonly record: AccountRecord }
   | { readonly is: 'leftover'; readonly secret: StoredSecret; readonly record: AccountRecord }
   | { readonly is: 'foreign'; readonly secret: StoredSecret; readonly why: string; readonly advice?: string }
 
-/** What an account Secret is written for. */
+/** The account that a Secret is written for. */
 export interface AccountSecretOf {
   readonly name: string
   readonly namespace: string
@@ -53,21 +53,20 @@ export function withoutReleaseMarks(annotations: ObjectMeta['annotations'] = {})
   return Object.fromEntries(Object.entries(annotations).filter(([key]) => !marks.includes(key)))
 }
 
-/** The username that an account Secret holds; undefined when it is missing or no UTF-8. */
+/** Undefined if the username is missing or is not UTF-8. */
 export const usernameIn = (secret: Secret): string | undefined =>
   decodeData(textAt(secret, 'data', 'username'))
 
-/** What the engine is given; undefined when it is missing or no UTF-8. */
+/** The value that the engine receives. Undefined if it is missing or is not UTF-8. */
 export const storedValueIn = (secret: Secret): string | undefined =>
   decodeData(textAt(secret, 'data', 'password'))
 
-/** Whether the stored value is exactly this one. */
 export const holdsValue = (secret: Secret, stored: string): boolean =>
   textAt(secret, 'data', 'password') === encodeData(stored)
 
 /**
- * Ours: our origin, our type, this username, and every mark of a release there is names this very HelmRelease by UID.
- * A leftover is an account Secret of another release UID or username. Anything else is foreign.
+ * A Secret is ours if it has a record, the right type and username, and refers only to this release's UID. An
+ * account Secret of another release or user is a leftover. Anything else is foreign.
  */
 export function holderOf(secret: StoredSecret | undefined, username: string, releaseUid: string): Holder {
   if (secret === undefined) return { is: 'absent' }
@@ -83,11 +82,11 @@ export function holderOf(secret: StoredSecret | undefined, username: string, rel
   return { is: marked && usernameIn(secret) === username ? 'ours' : 'leftover', secret, record }
 }
 
-/** Whether a holder's password may be in somebody's hands: replacing it deserves a warning. */
+/** Whether somebody may know a leftover's password, so that replacing it deserves a warning. */
 export const isKnown = (holder: Holder): boolean =>
   holder.is === 'leftover' && mayBeKnown(holder.record.origin)
 
-/** Whether both marks are there and name this release, and an operator's mark is used up. */
+/** Whether both the owner and the annotation name this release, and the adopt mark is gone. */
 export function isAdopted({ metadata }: StoredSecret, releaseUid: string): boolean {
   const { annotations, ownerReferences } = metadata
   const isOwner = (reference: unknown) => isHelmRelease(reference) && own(reference, 'uid') === releaseUid
@@ -99,39 +98,33 @@ export function isAdopted({ metadata }: StoredSecret, releaseUid: string): boole
   )
 }
 
-/** The UID of the release that a Secret says it is of; undefined when it says nothing, or two things. */
+/** The UID of the Secret's release. Undefined if the Secret names none, or several. */
 export function releaseUidIn({ metadata }: StoredSecret): string | undefined {
   const uids = new Set(releaseUidsOf(metadata))
   const [uid] = uids
   return uids.size === 1 && typeof uid === 'string' ? uid : undefined
 }
 
-/** Whether a HelmRelease owns it: then the garbage collector removes it with its owner. */
+/** Whether a HelmRelease owns the Secret, so that the garbage collector removes it. */
 export const hasOwner = ({ metadata }: StoredSecret): boolean =>
   Array.isArray(metadata.ownerReferences) && metadata.ownerReferences.some(isHelmRelease)
 
-/** Whether it is of the one type that account Secrets have. */
 export const hasOurType = ({ type }: Secret): boolean => type === BASIC_AUTH
 
-/** Whether an operator has marked it for the next release of its name. */
 export const isAdoptable = ({ metadata }: StoredSecret): boolean =>
   textAt(metadata.annotations, ADOPT) === 'true'
 
-/** Since when the account is undeclared, RFC 3339; undefined when it is declared, as far as anybody has seen. */
+/** When a sync first found the account undeclared, in RFC 3339. */
 export const undeclaredSince = ({ metadata }: StoredSecret): string | undefined =>
   textAt(metadata.annotations, UNDECLARED_SINCE)
 
-/** By which rules the account was declared when it was looked at last; undefined when it does not say. */
 export const declaredByIn = ({ metadata }: StoredSecret): string | undefined =>
   textAt(metadata.annotations, DECLARED_BY)
 
 const declaredMark = (declaredBy: string | undefined): Readonly<Record<string, string>> =>
   declaredBy === undefined ? {} : { [DECLARED_BY]: declaredBy }
 
-/**
- * The object that was read, adopted by its release and declared again, by these rules (`CredentialRules.declaredBy`).
- * Its value stays, and its record as it reads.
- */
+/** Gives the Secret to its release and marks it as declared. Keeps its value and record. */
 export function adoptedSecret(
   current: StoredSecret,
   release: HelmRelease,
@@ -144,16 +137,15 @@ export function adoptedSecret(
   })
 }
 
-/** The object that was read, as a seed for the release that is about to be stored: by its UID, and nobody's yet. */
+/** Reuses a seed for a release that is not stored yet, and so cannot be an owner. */
 export function reassignedSeed(current: StoredSecret, releaseUid: string): StoredSecret {
   return withMeta(current, { annotations: { ...repaired(current), [RELEASE_UID]: releaseUid } })
 }
 
-/** The object that was read, marked as undeclared at this time. */
 export const undeclaredSecret = (current: StoredSecret, at: string): StoredSecret =>
   withMeta(current, { annotations: { ...repaired(current), [UNDECLARED_SINCE]: at } })
 
-/** The object that was read, given up by its release: the next release of its name may take it over. */
+/** Detaches the Secret from its release, so that the next release with that name can adopt it. */
 export function adoptableSecret(current: StoredSecret): StoredSecret {
   const { [RELEASE_UID]: _release, [UNDECLARED_SINCE]: _undeclared, ...annotations } = repaired(current)
   return withMeta(current, {
@@ -162,10 +154,7 @@ export function adoptableSecret(current: StoredSecret): StoredSecret {
   })
 }
 
-/**
- * Its annotations, with the record as it reads: a history that somebody has made as long as annotations may be
- * (`k8s.io/apimachinery/pkg/api/validation`, TotalAnnotationSizeLimitB) would leave no room for one more.
- */
+/** Rewrites the record, because an oversized, hand-edited history could leave no room for another annotation. */
 function repaired({ metadata: { annotations } }: StoredSecret): Readonly<Record<string, string>> {
   const record = readRecord(annotations)
   return { ...annotations, ...(record && writeRecord(record)) }
@@ -176,14 +165,13 @@ const withMeta = (current: StoredSecret, more: Partial<ObjectMeta>): StoredSecre
   metadata: { ...current.metadata, ...more },
 })
 
-/** The object for a name that nothing holds, without an owner: for a release that is about to be stored. */
+/** A new Secret without an owner, for a release that is not stored yet. */
 export function newSeed(of: AccountSecretOf, stored: string, record: AccountRecord): Secret {
   const { metadata, ...secret } = newSecret(of, stored, record)
   const { ownerReferences: _notYet, ...rest } = metadata
   return { ...secret, metadata: rest }
 }
 
-/** The object for a name that nothing holds. */
 export function newSecret(of: AccountSecretOf, stored: string, record: AccountRecord): Secret {
   return {
     apiVersion: 'v1',
@@ -194,7 +182,7 @@ export function newSecret(of: AccountSecretOf, stored: string, record: AccountRe
   }
 }
 
-/** The object that was read with a new value and record. Keys, labels, annotations and owners of others stay. */
+/** Sets a new value and record. Keeps the keys, labels, annotations and owners that others added. */
 export function changedSecret(
   of: AccountSecretOf,
   current: StoredSecret,

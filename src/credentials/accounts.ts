@@ -6,10 +6,8 @@ import { holderOf, usernameIn } from './account-secret.ts'
 import { accountNameOf, type CredentialName, credentialNameOf } from './naming.ts'
 
 /**
- * The one tenant account that a Credential's name stands for. Fails with `credential_not_found` (undeclared, or a
- * platform account: the API does not show those), `accounts_collide` (two usernames map to the name: neither is
- * served) or `account_invalid` (this entry is wrong; or a source could not be read as a whole, and then nobody knows
- * which names it would have reserved), or with the failure of a source that is not the release's fault.
+ * Finds the tenant account behind a Credential's name. Platform accounts are reported as not found. If any
+ * source fails, no account is served, because that source might have reserved the name.
  */
 export function findAccount(declared: Declarations, name: CredentialName): Result<Declared> {
   const credential = credentialNameOf(name)

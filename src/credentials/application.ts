@@ -1,7 +1,7 @@
 import { filledAt } from '../core/json.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 
-/** A HelmRelease that is an application: the three labels are the only tie between the two names. */
+/** The application behind a HelmRelease. Only three labels link the two. */
 export interface Application {
   readonly group: string
   readonly kind: string
@@ -13,7 +13,7 @@ export const GROUP_LABEL = 'apps.cozystack.io/application.group'
 export const KIND_LABEL = 'apps.cozystack.io/application.kind'
 export const NAME_LABEL = 'apps.cozystack.io/application.name'
 
-/** Undefined for a release without the labels: a nested release has none, and so no accounts. */
+/** Undefined for a release without the labels, such as a nested one. */
 export function applicationOf({ metadata }: Pick<HelmRelease, 'metadata'>): Application | undefined {
   const group = filledAt(metadata, 'labels', GROUP_LABEL)
   const kind = filledAt(metadata, 'labels', KIND_LABEL)

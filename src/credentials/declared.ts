@@ -3,7 +3,7 @@ import type { Declarations } from '../definitions/resolve.ts'
 import { isDnsSubdomain } from '../k8s/names.ts'
 import { accountNameOf, type CredentialName, secretNameOf } from './naming.ts'
 
-/** A tenant account whose name is its own: the one for which there is to be an account Secret. */
+/** A tenant account with a valid, unique name. It should have an account Secret. */
 export interface NamedAccount {
   readonly username: string
   readonly name: CredentialName
@@ -12,20 +12,19 @@ export interface NamedAccount {
 
 export interface NamedAccounts {
   readonly accounts: readonly NamedAccount[]
-  /** Usernames that get no account Secret, each with why, in the words of somebody who wrote them. */
+  /** The usernames that get no account Secret, and why. */
   readonly problems: readonly NameProblem[]
 }
 
 export interface NameProblem {
-  /** Those that it is about, sorted. */
+  /** The affected usernames, sorted. */
   readonly usernames: readonly string[]
   readonly cause: Cause
 }
 
 /**
- * The tenant accounts of a release by the names of their Credentials. A username that maps to no valid name, to
- * another's name, or to a platform account's is a problem of its own, and so is an entry that is malformed; the
- * others stand.
+ * Names the tenant accounts of a release. Malformed entries and invalid or colliding names are reported as
+ * problems, and do not affect the other accounts.
  */
 export function nameAccounts(declared: Declarations, release: string): NamedAccounts {
   const malformed = new Set(declared.malformed.flatMap(({ username }) => username ?? []))
@@ -62,7 +61,7 @@ export function nameAccounts(declared: Declarations, release: string): NamedAcco
   return { accounts, problems }
 }
 
-/** Of one name, several usernames or one that makes no valid name. */
+/** Describes a collision or an invalid name. */
 function problemOf(name: CredentialName, usernames: readonly string[], hasPlatform: boolean): string {
   const named = usernames.map((username) => JSON.stringify(username)).join(' and ')
   if (usernames.length > 1) {

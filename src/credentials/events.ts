@@ -48,12 +48,12 @@ export const leftoverEvent = (regarding: Regarding, secret: string): KubeEvent =
   regarding,
 })
 
-/** How many of the others an Event names. */
+/** How many further accounts an Event lists. */
 const NAMED = 3
 
 /**
- * What a sync found and may not mend: said as long as it is so. One for each reason, however many accounts it is about,
- * because each is a write, and every tick says it again.
+ * Reports what a sync found but must not fix. There is one Event for each reason, not for each account, because
+ * every sweep writes them again.
  */
 export function warningEvents(release: HelmRelease, warnings: readonly Warning[]): readonly KubeEvent[] {
   return [...Map.groupBy(warnings, ({ is }) => is).values()].flatMap(([first, ...others]) => {
@@ -131,7 +131,7 @@ function warningEvent(release: HelmRelease, warning: Warning): KubeEvent {
   }
 }
 
-/** A Secret of a release that is gone, whose password somebody may know: about itself, there being nothing else. */
+/** Reports an orphaned Secret whose password may be known. The release is gone, so the Event goes to the Secret. */
 export const orphanEvent = ({ metadata }: StoredSecret): KubeEvent => ({
   type: 'Warning',
   reason: 'AccountSecretOrphaned',

@@ -13,7 +13,7 @@ import { generatePassword } from './password.ts'
 import { type AccountRecord, addEntry } from './record.ts'
 import { type Intent, store } from './store.ts'
 
-/** What a caller may demand of the Secret that is about to be replaced. */
+/** The caller's conditions on the current Secret. */
 export interface CallerPreconditions {
   readonly uid?: string
   readonly resourceVersion?: string
@@ -24,18 +24,18 @@ export interface Order {
   readonly operation: 'Mint' | 'Revoke'
   readonly preconditions: CallerPreconditions
   readonly dryRun: boolean
-  /** Who asked, as the record keeps it. */
+  /** The caller's name, for the record. */
   readonly by: string
   readonly impersonator?: string
-  /** Fires when the caller has gone or the deadline is over: nothing is written then. */
+  /** Fires when the caller disconnects or time runs out. Prevents the write. */
   readonly signal: AbortSignal
-  /** Fires when the deadline is over: ends a write that is under way. */
+  /** Fires at the final deadline. Interrupts a write in progress. */
   readonly deadline: AbortSignal
 }
 
 export interface Issued {
   readonly username: string
-  /** Only of a mint that was stored. */
+  /** Undefined for a revoke or a dry run. */
   readonly password: string | undefined
   readonly issuedAt: string
   readonly warnings: readonly string[]
@@ -46,15 +46,11 @@ export interface Issued {
 interface Services {
   readonly kube: Kube
   readonly deps: Pick<Deps, 'now' | 'randomBytes'>
-  /** Events: best effort, after the answer. */
+  /** Best effort, after the response. */
   readonly emit: (event: KubeEvent) => void
 }
 
-/**
- * Replaces an account's password by one conditional write, and answers the new one. Fails with a `secret_*` reason
- * (the name is held by something that we may not write), `credential_changed`, `write_refused`, `outcome_unknown`,
- * `value_not_canonical`, `webhook_failed`, or, before the write, `caller_gone`.
- */
+/** Replaces an account's password with one conditional write, and returns the new password. */
 export async function issue(
   { kube, deps, emit }: Services,
   { namespace, name }: Target,
@@ -94,7 +90,7 @@ export async function issue(
   return ok({ username, password: shown ? password : undefined, issuedAt, warnings, secret: written.value })
 }
 
-/** Whether the name is free for a write of ours, and is still what the caller saw. */
+/** Checks that we may write the Secret, and that the caller's preconditions hold. */
 function checkHolder(holder: Holder, credential: string, { preconditions }: Order): Result<undefined> {
   if (holder.is === 'absent') return checkPreconditions(undefined, credential, preconditions)
   const { secret } = holder
@@ -132,7 +128,7 @@ function checkPreconditions(
   return fail({ reason: 'credential_changed', name, message: describeChange(name, secret), fields })
 }
 
-/** A leftover's history belongs to another account: the record starts anew. */
+/** A leftover's history belongs to another account, so it is dropped. */
 function recordOf(order: Order, holder: Holder, at: string): AccountRecord {
   const { operation, by, impersonator } = order
   const history = holder.is === 'ours' ? holder.record.history : []

@@ -7,16 +7,13 @@ import type { StoredSecret } from '../k8s/objects.ts'
 import { credentialOfSecret } from './naming.ts'
 import { ACCOUNT_SELECTOR } from './view.ts'
 
-/** An account Secret as a sweep keeps it while it looks at all the others. */
+/** What a sweep keeps in memory for each account Secret. */
 export interface ListedSecret {
-  /** Without its managed fields, which are as long as all the rest. */
+  /** Without `managedFields`, which would double its size. */
   readonly secret: StoredSecret
   /** The release that its name begins with. */
   readonly release: string
-  /**
-   * When it was written last, in milliseconds since the epoch; undefined when it does not say, or has an owner: nobody
-   * asks then.
-   */
+  /** The time of the last write, in epoch milliseconds. Undefined if it is unknown or the Secret has an owner. */
   readonly touchedAt: number | undefined
 }
 
@@ -26,7 +23,7 @@ export type ListedSecrets = ReadonlyMap<string, readonly ListedSecret[]>
 export const releaseKey = (namespace: string | undefined, release: string): string =>
   `${namespace ?? ''}/${release}`
 
-/** The Secrets of all namespaces that have our label and the name of an account Secret, by their releases. */
+/** Lists the account Secrets of all namespaces, grouped by release. */
 export async function listAccountSecrets(
   { listSecrets }: Pick<Kube, 'listSecrets'>,
   options: CallOptions,
@@ -50,11 +47,11 @@ function listedOf(secret: StoredSecret): ListedSecret | undefined {
   return { secret: { ...secret, metadata }, release: name.release, touchedAt }
 }
 
-/** When each writer wrote last (`metav1.ManagedFieldsEntry`): a seed that is taken over keeps its date of creation. */
+/** The time of each manager's last write. `creationTimestamp` is not enough, because a reused seed keeps it. */
 const timesIn = (managedFields: unknown): readonly (string | undefined)[] =>
   Array.isArray(managedFields) ? managedFields.map((entry) => textAt(entry, 'time')) : []
 
-/** Without the first of them, which each object has, nothing is known. */
+/** Undefined without a creation time. */
 function latestOf([created, ...written]: readonly (string | undefined)[]): number | undefined {
   const first = parseTimestamp(created ?? '')
   if (first === undefined) return undefined

@@ -10,8 +10,8 @@ export const SECRET_SUFFIX = '.account'
 const PLAIN = /^[a-z0-9-]*$/
 
 /**
- * The account's part of a name: the username in ASCII lower case, every code point outside `[a-z0-9-]` replaced by
- * `-`. Not injective: whoever uses it compares the names of all accounts of a release.
+ * Lowercases ASCII letters, and replaces every other code point outside `[a-z0-9-]` with `-`. Different
+ * usernames can get the same name, so callers must check for collisions.
  */
 export const accountNameOf = (username: string): string =>
   PLAIN.test(username)
@@ -22,7 +22,7 @@ export const credentialNameOf = ({ release, account }: CredentialName): string =
 
 export const secretNameOf = (name: CredentialName): string => `${credentialNameOf(name)}${SECRET_SUFFIX}`
 
-/** Splits at the first dot: a release has none. Undefined for what cannot be the name of a Credential. */
+/** Splits at the first dot, so a release name must not contain one. Undefined for an invalid name. */
 export function parseCredentialName(name: string): CredentialName | undefined {
   const dot = name.indexOf('.')
   if (dot < 1 || !isDnsSubdomain(`${name}${SECRET_SUFFIX}`)) return undefined

@@ -11,15 +11,15 @@ import type { SyncServices } from './sync.ts'
 interface Surroundings {
   /** The UIDs of all releases that were listed. */
   readonly living: ReadonlySet<string>
-  /** Whether the rules of a kind are known: nothing of any other kind is taken away. */
+  /** Whether the kind has valid rules. Secrets of other kinds are never deleted. */
   readonly isServed: (kind: string) => boolean
   readonly now: number
   readonly graceMs: number
 }
 
 /**
- * Account Secrets without an owner whose release may be gone: seeds of creates that failed, and what a restore left. An
- * operator's mark keeps one out of this for ever; one with an owner is the collector's.
+ * Finds ownerless account Secrets whose release may be gone, such as those left by a failed create or a restore.
+ * Secrets marked for adoption are never orphans.
  */
 export function orphansIn(secrets: ListedSecrets, surroundings: Surroundings): readonly ListedSecret[] {
   return [...secrets.values()].flat().filter((listed) => isOrphan(listed, surroundings))
@@ -35,13 +35,13 @@ function isOrphan({ secret, touchedAt }: ListedSecret, { living, isServed, now, 
     !isAdoptable(secret) &&
     holderOf(secret, usernameIn(secret) ?? '', uid).is === 'ours' &&
     isServed(textAt(metadata.labels, KIND_LABEL) ?? '') &&
-    // A create that is under way has its seed already.
+    // The seed may belong to a create that is still in progress.
     touchedAt !== undefined &&
     now - touchedAt >= graceMs
   )
 }
 
-/** How the orphans fared: the deleted, those that somebody may know the password of, and those that failed. */
+/** How many orphans were deleted, kept with a warning, or failed. */
 export interface OrphanReport {
   readonly deleted: number
   readonly warnings: number
@@ -54,8 +54,8 @@ interface Options {
 }
 
 /**
- * Deletes those whose password nobody can know, the very objects that were listed, after their release was looked for
- * once more by its name. The others are an Event each.
+ * Checks again that the release is gone, then deletes the orphans whose password nobody knows. Each of the
+ * others gets an Event.
  */
 export async function sweepOrphans(
   services: SyncServices,
@@ -93,12 +93,12 @@ async function sweepOrphan(
     deps.log('info', 'account_secret', { what: 'deleted', namespace, secret: secretName })
     return 'deleted'
   }
-  // Somebody has written it since, or was faster.
+  // It has been changed or deleted since the list.
   const { reason } = deleted.failure
   return reason === 'kube_conflict' || reason === 'kube_absent' ? undefined : failed(reason)
 }
 
-/** Whether nobody can hold the password that works now. */
+/** Whether nobody knows the current password. */
 function isUnknown({ metadata }: StoredSecret): boolean {
   const record = readRecord(metadata.annotations)
   return record !== undefined && !mayBeKnown(record.origin)

@@ -24,19 +24,19 @@ import { entriesOf } from './written.ts'
 
 type Held<Is extends Holder['is']> = Extract<Holder, { readonly is: Is }>
 
-/** One thing to be done for a release, or to be said about it. */
+/** One action or warning for a release. */
 export type Step =
   /** The Secret is missing: create it with a password that nobody knows. */
   | { readonly do: 'seed'; readonly account: NamedAccount }
-  /** The same where a leftover stands whose password nobody knows. */
+  /** Replace a leftover whose password nobody knows. */
   | { readonly do: 'replace'; readonly account: NamedAccount; readonly holder: Held<'leftover'> }
   /** Its value is empty, which some engines take for "no password". */
   | { readonly do: 'refill'; readonly account: NamedAccount; readonly holder: Held<'ours'> }
-  /** The marks of the release are to be completed, and a mark of being undeclared to be taken away. */
+  /** Complete the owner and annotations, and remove the undeclared mark. */
   | { readonly do: 'adopt'; readonly account: NamedAccount; readonly holder: Held<'ours'> }
-  /** No longer declared: the first look. */
+  /** The account is no longer declared: start the grace period. */
   | { readonly do: 'mark'; readonly name: CredentialName; readonly secret: StoredSecret }
-  /** The second look, after time for second thoughts. */
+  /** The grace period is over. */
   | { readonly do: 'delete'; readonly name: CredentialName; readonly secret: StoredSecret }
   | { readonly do: 'warn'; readonly about: Warning }
 
@@ -45,7 +45,7 @@ export type Warning =
   | { readonly is: 'leftover'; readonly account: NamedAccount }
   | { readonly is: 'foreign'; readonly account: NamedAccount; readonly why: string }
   | { readonly is: 'unsound'; readonly account: NamedAccount }
-  /** Its account is not declared, and that may have other reasons than that somebody took it out of the release. */
+  /** The account is undeclared, but perhaps not because somebody removed it. */
   | { readonly is: 'kept'; readonly secretName: string; readonly why: string }
   /** The chart does not get the stored values: `spec.valuesFrom` lacks them, and only admission writes that. */
   | { readonly is: 'unwired' }
@@ -55,20 +55,19 @@ export interface PlanInput {
   readonly release: HelmRelease
   readonly rules: CredentialRules
   readonly declared: Declarations
-  /** What stands at the names of account Secrets in the namespace, by name. */
+  /** The Secrets that have an account Secret's name, by name. */
   readonly secrets: ReadonlyMap<string, StoredSecret>
   /** By the API server's clock. */
   readonly now: number
-  /** From the first look at an undeclared account to the second, in milliseconds. */
+  /** How long an undeclared account keeps its Secret, in milliseconds. */
   readonly graceMs: number
   /** An administrator asked to seed the release, however old it is. */
   readonly seedsDeployed?: boolean
 }
 
 /**
- * What a sync has to do for a release: nothing, when everything is as it should be. A plan, so that a sweep over
- * thousands of releases can be made from lists; whoever carries it out reads afresh. It never changes a value that
- * somebody may know, and without complete knowledge it takes nothing away: a source that failed leaves all as it is.
+ * Decides what a sync must do for a release. It makes no calls, so a sweep can plan thousands of releases from
+ * lists. A plan never changes a password that somebody may know, and deletes nothing if a source has failed.
  */
 export function planOf(input: PlanInput): readonly Step[] {
   const { release, declared } = input
@@ -84,12 +83,12 @@ export function planOf(input: PlanInput): readonly Step[] {
   ]
 }
 
-/** A plan, and whether the chart gets the stored values. */
+/** The plan, plus a warning if the chart does not receive the stored values. */
 export async function stepsOf(input: PlanInput): Promise<readonly Step[]> {
   return [...planOf(input), ...(await wiringSteps(input))]
 }
 
-/** This function has no right to update HelmReleases: admission wires, and a sync says when it has not. */
+/** mintonce may not update HelmReleases. Only admission sets `valuesFrom`, so a sync can only warn. */
 async function wiringSteps({
   release,
   rules: { valuesPath },
@@ -98,7 +97,7 @@ async function wiringSteps({
   const current = valuesFromOf(release)
   if (valuesPath === undefined || current === undefined || release.metadata.deletionTimestamp !== undefined)
     return []
-  // Without all accounts nobody knows what should be there.
+  // The expected entries are unknown unless all accounts are known.
   if (declared.causes.length > 0) return []
   const { accounts } = nameAccounts(declared, release.metadata.name)
   const wanted = await referencesTo(accounts, valuesPath)
@@ -152,7 +151,7 @@ function isNew({ release, secrets, now, graceMs }: PlanInput): boolean {
     .every(({ at }) => (parseTimestamp(at) ?? since) > since)
 }
 
-/** Of another create of this name: its value may even be the one that the chart has rendered. */
+/** Keep the seed of another create with this name: the chart may already have rendered its value. */
 function isAbandoned(
   { username }: NamedAccount,
   holder: Held<'leftover'>,
@@ -166,7 +165,7 @@ function isAbandoned(
   )
 }
 
-/** What is going away is the collector's. */
+/** Leave a Secret alone while it is being deleted. */
 const isTerminating = ({ metadata }: StoredSecret): boolean => metadata.deletionTimestamp !== undefined
 
 function stepsForOurs(
@@ -177,7 +176,7 @@ function stepsForOurs(
   const { secret } = holder
   if (isTerminating(secret)) return []
   const stored = storedValueIn(secret) ?? ''
-  // Bytes that are no text are a value all the same: not ours to replace.
+  // A value that is not UTF-8 still counts, and must not be replaced.
   const isEmpty = !textAt(secret.data, 'password')
   if (isEmpty && secret.immutable !== true) return [{ do: 'refill', account, holder }]
   const isSettled =
@@ -192,7 +191,7 @@ function stepsForOurs(
   ]
 }
 
-/** Secrets of this release for accounts that it no longer declares, in any form, once it has landed without them. */
+/** Handles the Secrets of removed accounts, once Flux has applied the release without them. */
 function undeclaredSteps(input: PlanInput): readonly Step[] {
   const { release, declared, secrets } = input
   if (!declared.complete || !hasLanded(release)) return []
@@ -213,7 +212,7 @@ function undeclaredSteps(input: PlanInput): readonly Step[] {
   })
 }
 
-/** The first look, or the second. A time that is none, or is still to come, says nothing: the first look is now. */
+/** Marks the Secret, or deletes it after the grace period. An invalid or future mark restarts the period. */
 function looksAt(secret: StoredSecret, name: CredentialName, { now, graceMs }: PlanInput): readonly Step[] {
   const since = parseTimestamp(undeclaredSince(secret) ?? '')
   if (since === undefined || since > now) return [{ do: 'mark', name, secret }]

@@ -29,14 +29,13 @@ const MAX_ENTRIES = 10
 const MAX_BY_BYTES = 256
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/
 
-/** Undefined when the annotations carry no origin: then the object is no account Secret. */
+/** Undefined if the annotations have no origin. */
 export function readRecord(annotations: Annotations | undefined): AccountRecord | undefined {
   const origin = textAt(annotations, ORIGIN)
   if (!isTerm(origin)) return undefined
   return { origin, history: readHistory(textAt(annotations, HISTORY)) }
 }
 
-/** The annotations of a record with one entry more. */
 export function writeRecord(record: AccountRecord): Annotations {
   return { [ORIGIN]: record.origin, [HISTORY]: JSON.stringify(record.history) }
 }
@@ -52,7 +51,7 @@ export const mayBeKnown = (origin: Origin): boolean => origin !== 'NotIssued' &&
 /** Origins and operations appear in tables and messages, so they must be short and printable. */
 const isTerm = (value: string | undefined): value is string => /^[ -~]{1,64}$/.test(value ?? '')
 
-/** People edit annotations: what is no history reads as an empty one, and the next write repairs it. */
+/** People edit annotations. An invalid history reads as empty, and the next write repairs it. */
 function readHistory(text: string | undefined): readonly HistoryEntry[] {
   const parsed = text === undefined ? undefined : parseJson(text)
   if (!Array.isArray(parsed)) return []
@@ -84,7 +83,7 @@ function unknownFields({ operation: _operation, at: _at, by: _by, impersonator: 
   }
 }
 
-/** Field by field: an annotation is read by many tools, and nothing gets into it by the way. */
+/** Copies field by field, so that nothing else can slip into an annotation. */
 const trim = ({ operation, at, by, impersonator }: HistoryEntry): HistoryEntry => ({
   operation,
   at,

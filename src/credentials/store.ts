@@ -5,7 +5,7 @@ import type { Kube, WriteOptions } from '../k8s/kube.ts'
 import type { Secret, StoredSecret } from '../k8s/objects.ts'
 import { describeChange } from './changes.ts'
 
-/** One conditional write, and what must be known to tell how it ended. */
+/** One conditional write, with what is needed to determine its outcome. */
 export interface Intent {
   /** The Credential's name, for messages. */
   readonly credential: string
@@ -24,9 +24,9 @@ export interface Intent {
 type Writer = Pick<Kube, 'getSecret' | 'createSecret' | 'updateSecret' | 'deleteSecret'>
 
 /**
- * Writes once and never again: a second try could be another mint. Fails with `credential_changed` (somebody was
- * faster), `write_refused` (nothing was stored), `value_altered` (something else was), or `outcome_unknown` (it may
- * have been stored).
+ * Writes once and never retries, because a retry could overwrite another mint. Fails with `credential_changed`
+ * (another write won), `write_refused` (nothing was stored), `value_altered` (a different value was stored) or
+ * `outcome_unknown`.
  */
 export async function store(
   kube: Writer,
@@ -70,7 +70,7 @@ async function clearLeftover(
   return fail({ reason: 'outcome_unknown', name: intent.credential, leftoverDeleted: true })
 }
 
-/** After a write that failed: one read tells success from conflict; a write whose answer was lost may have worked. */
+/** Reads the Secret after a failed write, because the write may have succeeded and only its response been lost. */
 async function settle(
   kube: Writer,
   intent: Intent,
@@ -81,7 +81,7 @@ async function settle(
   const conflict = failure.reason === 'kube_conflict' || failure.reason === 'kube_exists'
   if (!conflict && (options.dryRun || isCertain(failure))) return refused(intent, failure, leftoverDeleted)
 
-  // Without the request's signal: the caller may be gone and the deadline over, the answer is needed all the same.
+  // No signal: the outcome is needed even after a disconnect or the deadline.
   const now = await kube.getSecret(intent.namespace, intent.secretName)
   if (!options.dryRun && now.ok && now.value !== undefined && isWhatWeWrote(intent, now.value)) {
     return ok(now.value)
@@ -89,7 +89,7 @@ async function settle(
   return conflict ? changed(intent, now) : unknownOutcome(intent)
 }
 
-/** Somebody was faster. Names who, when the object can still be read. */
+/** Reports a lost race, and names the winner if the Secret can be read. */
 function changed(
   { credential, secretName, before, key }: Intent,
   now: Result<StoredSecret | undefined>,

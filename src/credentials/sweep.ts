@@ -15,9 +15,9 @@ import { type SyncReport, type SyncServices, type SyncTarget, sync } from './syn
 
 /** What a sweep found and did, in numbers. */
 export interface SweepReport {
-  /** That it looked at. */
+  /** Releases examined. */
   readonly releases: number
-  /** That needed something: the others were left alone without a call. */
+  /** Releases that needed a sync. */
   readonly synced: number
   readonly created: number
   readonly adopted: number
@@ -25,14 +25,14 @@ export interface SweepReport {
   readonly deleted: number
   /** Secrets of releases that are gone. */
   readonly orphansDeleted: number
-  /** How many things it found and may not mend: for each release and reason there is an Event. */
+  /** Problems that it must not fix. They are reported as Events. */
   readonly warnings: number
-  /** Releases, Secrets and kinds that it could not deal with: each is a line of the log. */
+  /** Releases, Secrets and kinds that failed. Each is logged. */
   readonly failures: number
 }
 
 export interface SweepOptions {
-  /** Whom records name. */
+  /** The author of new history entries. */
   readonly by: string
   readonly signal?: AbortSignal
   /** How many releases at a time. */
@@ -40,14 +40,13 @@ export interface SweepOptions {
 }
 
 const CONCURRENCY = 8
-/** Of a label: no release can be of any other kind (`k8s.io/apimachinery/pkg/util/validation`, IsValidLabelValue). */
+/** A kind must be a valid label value, or no release can have it. */
 const LABEL_VALUE = /^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/
 
 /**
- * Brings the account Secrets of all releases in step, and removes those of releases that are gone. Plans are made from
- * lists: one of definitions, one of Secrets and one of releases for each kind that is served, in pages. Only a release
- * whose plan is not empty is then synced, which reads it afresh. A list that fails ends it before anything is written;
- * what is of a kind without rules, or with wrong ones, is left alone. Fails with a `kube_*` reason or `caller_gone`.
+ * Syncs all releases and removes orphaned account Secrets. It plans from paged lists, then syncs only the
+ * releases that need it, with fresh reads. If a list fails, nothing is written. Kinds without valid rules are
+ * left alone.
  */
 export async function sweep(
   services: SyncServices,
@@ -62,7 +61,7 @@ export async function sweep(
   const seen = await lookAtReleases(services, served, secrets.value, options)
   if (!seen.ok) return seen
   const inNeed = seen.value.flatMap(({ target }) => target ?? [])
-  // What a release that lives may take over is no orphan, whether its sync succeeds or not.
+  // A Secret that an existing release may take over is not an orphan, even if the sync fails.
   const claimed = new Set(inNeed.map(({ namespace, release }) => releaseKey(namespace, release)))
   const orphans = orphansIn(secrets.value, {
     living: new Set(seen.value.map(({ uid }) => uid)),
@@ -86,7 +85,7 @@ export async function sweep(
 
 type Served = ReadonlyMap<string, CredentialRules>
 
-/** The kinds that have rules, and how many have wrong ones. */
+/** The kinds with valid rules, and the number with invalid ones. */
 function kindsOf(
   { deps }: SyncServices,
   { kinds, rulesFor }: Definitions,
@@ -103,7 +102,7 @@ function kindsOf(
   return { served, skipped }
 }
 
-/** A release that was listed; with a target when it needs something. */
+/** A listed release. It has a target if it needs a sync. */
 interface Seen {
   readonly uid: string
   readonly target?: SyncTarget
@@ -134,7 +133,7 @@ async function lookAt(
   secrets: ListedSecrets,
   release: HelmRelease,
 ): Promise<Seen | undefined> {
-  // Nothing that a selector let through is believed for that.
+  // Do not rely on the selector alone.
   if (applicationOf(release) === undefined) return undefined
   const { namespace = '', name, uid } = release.metadata
   const ofRelease = secrets.get(releaseKey(namespace, name)) ?? []

@@ -21,9 +21,9 @@ export interface SyncServices {
   readonly kube: Kube
   readonly definitions: DefinitionLookup
   readonly deps: Pick<Deps, 'now' | 'randomBytes' | 'log'>
-  /** Events: best effort, after the answer. */
+  /** Best effort, after the response. */
   readonly emit: (event: KubeEvent) => void
-  /** From the first look at an undeclared account to the second, in milliseconds. */
+  /** How long an undeclared account keeps its Secret, in milliseconds. */
   readonly graceMs: number
 }
 
@@ -38,7 +38,7 @@ export interface SyncReport {
   readonly adopted: readonly string[]
   readonly marked: readonly string[]
   readonly deleted: readonly string[]
-  /** How many things it found that it may not mend: an Event on the release for each reason. */
+  /** The number of problems that it must not fix. They are reported as Events on the release. */
   readonly warnings: number
 }
 
@@ -46,10 +46,10 @@ export type SyncOutcome =
   | { readonly is: 'synced'; readonly report: SyncReport }
   /** There is no such release. */
   | { readonly is: 'absent' }
-  /** It is no application, or of a kind without minted credentials. */
+  /** The release is not an application, or its kind has no minted credentials. */
   | { readonly is: 'unserved'; readonly why: string }
 
-/** Everything that a plan is made of, read just now. */
+/** The freshly read inputs of a plan. */
 interface Read {
   readonly release: HelmRelease
   readonly application: Application
@@ -57,13 +57,12 @@ interface Read {
   readonly steps: readonly Step[]
 }
 
-/** Writes that lose a race are planned anew, from what is there then. */
+/** After a lost race, the sync reads and plans again. */
 const MAX_ROUNDS = 4
 
 /**
- * Brings the account Secrets of one release in step with what it declares. Idempotent: a second one does nothing. It
- * seeds, adopts, marks and deletes as `planOf` says and leaves everything else byte for byte alone. Fails with a
- * `kube_*` reason, or `definition_wrong`/`definitions_ambiguous`/`webhook_failed`; what was done before stays done, and is right.
+ * Makes the account Secrets of one release match what it declares, following `planOf`. It is idempotent, and
+ * safe to repeat after a failure.
  */
 export async function sync(
   services: SyncServices,
@@ -79,7 +78,7 @@ export async function sync(
     const carried = await carryOut(services, read.value, { ...asker, ...options })
     done.push(...carried.done)
     if (carried.is === 'failed') return fail(carried.failure)
-    // What was left to be done is done; what the warnings are about, nobody did.
+    // Only warnings remain.
     if (carried.is === 'finished') return ok({ is: 'synced', report: reportOf(services, read.value, done) })
   }
   return fail({ reason: 'kube_conflict' })
@@ -101,7 +100,7 @@ function reportOf({ emit }: SyncServices, { release, steps }: Read, done: readon
 
 type Options = { readonly signal?: AbortSignal }
 
-/** A release that is written after it was read here is noticed before anything is deleted: it is read once more then. */
+/** The release is read again before any deletion, in case it changes after this read. */
 export async function readPlan(
   services: SyncServices,
   { namespace, release: name }: SyncTarget,
@@ -109,7 +108,7 @@ export async function readPlan(
 ): Promise<Result<Read | Exclude<SyncOutcome, { is: 'synced' }>>> {
   const { kube, definitions, graceMs } = services
   if (!isDnsLabel(namespace) || !isDnsSubdomain(name)) return ok({ is: 'absent' })
-  // At the first dot the names of Credentials and of their Secrets end to speak of a release.
+  // Names are split at the first dot, so a release name must not contain one.
   if (!isDnsLabel(name)) return ok({ is: 'unserved', why: 'the name of the HelmRelease is no DNS label' })
   const [read, known] = await Promise.all([
     kube.getHelmRelease(namespace, name, options),
@@ -140,7 +139,7 @@ export async function readPlan(
 
 type Secrets = ReadonlyMap<string, StoredSecret>
 
-/** The account Secrets of the application: one list, in pages, and never of a whole namespace. */
+/** Lists the account Secrets of this application only. */
 async function secretsOfRelease(
   { kube }: SyncServices,
   { kind, name }: Application,
@@ -155,10 +154,10 @@ async function secretsOfRelease(
   return found.ok ? ok(new Map(found.value)) : found
 }
 
-/** An API server is not to be flooded by one release. */
+/** Keeps one release from flooding the API server. */
 const READS_AT_ONCE = 8
 
-/** Beside those with our label: whatever else stands at the name of an account Secret. */
+/** Adds Secrets that have an account Secret's name but were not listed. */
 async function withOthers(
   { kube }: SyncServices,
   listed: Secrets,
@@ -179,7 +178,7 @@ async function withOthers(
   return ok(all)
 }
 
-/** While a chart from before keeps a password in the clear, that one works: a seed would cut its holders off. */
+/** A plaintext password from the old chart still works, and a seed would lock its users out. */
 async function withLegacy(
   { kube }: SyncServices,
   steps: readonly Step[],
@@ -192,7 +191,7 @@ async function withLegacy(
     const has = isSeeding(step, release) ? await legacy.has(step.account.username) : ok(false)
     if (!has.ok) return has
     if (!isSeeding(step, release) || !has.value) kept.push(step)
-    // Instead of a leftover nobody's, or of nothing.
+    // The old password still works: warn, and write nothing.
     else
       kept.push({
         do: 'warn',
@@ -202,7 +201,7 @@ async function withLegacy(
   return ok(kept)
 }
 
-/** Whether a step gives the release a value that it did not have: the seed of another create is one too. */
+/** Whether a step gives the account a new value. Taking over another create's seed counts. */
 const isSeeding = (
   step: Step,
   { metadata }: HelmRelease,
