@@ -66,7 +66,7 @@ export function createServices(
   const { now, log, metrics } = deps
   const { audiences, issuers, clockToleranceSeconds } = settings
   const timeoutMs = settings.kubeTimeoutMs
-  const kube = createKube({ send, timeoutMs, reportingInstance: instance, now, metrics })
+  const kube = createKube({ send, timeoutMs, reportingInstance: instance, now, metrics, log })
   return {
     group: settings.group,
     deadlineMs: settings.deadlineMs,

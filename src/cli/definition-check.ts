@@ -2,12 +2,15 @@ import { isObject, own, textAt } from '../core/json.ts'
 import { ok } from '../core/result.ts'
 import { applicationOf } from '../credentials/application.ts'
 import { nameAccounts, reservedNames } from '../credentials/declared.ts'
+import { deliveryProblems } from '../credentials/delivery.ts'
 import { credentialNameOf } from '../credentials/naming.ts'
 import { createDefinitionLookup, type Definitions } from '../definitions/lookup.ts'
 import { resolveDeclared } from '../definitions/resolve.ts'
 import type { CredentialRules } from '../definitions/rules.ts'
+import { schemaProblem } from '../definitions/schema-check.ts'
 import type { Webhooks } from '../definitions/webhook.ts'
 import { toStatus } from '../handlers/status.ts'
+import { isDnsSubdomain } from '../k8s/names.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import { definitionOf, type Found, metadataOf, readAll } from './definition-files.ts'
 import { checkSecret, isMeantAsAccount } from './secret-check.ts'
@@ -24,6 +27,7 @@ interface DefinitionCheckOptions {
   readonly complain: (text: string) => void
 }
 
+const BAD_NAME = 'metadata.name: required, in lower-case letters, digits, "-" and "."'
 const NOT_ASKED = 'a check asks no webhook'
 
 /**
@@ -85,6 +89,8 @@ async function definitionsOf(found: readonly Found[], hosts: Webhooks['hosts']):
 }
 
 async function problemWith(found: Found, { rulesFor }: Definitions): Promise<string | undefined> {
+  const definition = definitionOf(found.object)
+  if (!isDnsSubdomain(definition.metadata.name)) return BAD_NAME
   if (kindOf(found) === '') return 'spec.application.kind: required'
   const rules = rulesFor(kindOf(found))
   if (!rules.ok) {
@@ -98,7 +104,7 @@ async function problemWith(found: Found, { rulesFor }: Definitions): Promise<str
     const problem = await source.check?.()
     if (problem !== undefined) return `${problem.field}: ${problem.problem}`
   }
-  return undefined
+  return schemaProblem(definition, rules.value.schema)
 }
 
 const BLOCK_ANNOTATION = 'credentials.cozystack.io/definition'
@@ -137,6 +143,7 @@ async function showAccounts(
   }
   const application = applicationOf(release)
   if (application === undefined) return ['has not the labels of an application']
+  if (!isDnsSubdomain(release.metadata.name)) return [BAD_NAME]
   if (!kinds.includes(application.kind)) return [`no definition of its kind ${application.kind} was given`]
   const rules = rulesFor(application.kind)
   if (!rules.ok) return [`its kind ${application.kind} is not served while its definition is wrong`]
@@ -164,7 +171,8 @@ async function accountsOf(
   }
   const isAsked = rules.sources.some(({ kind }) => kind === 'Webhook')
   if (isAsked) print(`${NOT_ASKED}: the accounts that a Webhook source would answer are not shown`)
-  return [...[...problems, ...reservedNames(declared)].map(({ cause }) => cause), ...declared.causes]
+  const all = [...problems, ...reservedNames(declared), ...deliveryProblems(rules, release, accounts)]
+  return [...all.map(({ cause }) => cause), ...declared.causes]
     .filter(({ message }) => !message.endsWith(NOT_ASKED))
     .map(({ field, message }) => (field === undefined ? message : `${field}: ${message}`))
 }

@@ -57,7 +57,7 @@ export const CAUSES = {
   },
   NameInvalid: {
     what: 'the username or the release name does not map to a valid account name',
-    hint: `rename the user, ${AGAIN}; if the release name is the cause, move to an application with another name`,
+    hint: `rename the user, ${AGAIN}; if the release is the cause, correct that field or move to an application with another name`,
   },
   NameReserved: {
     what: 'the username collides with a platform account',

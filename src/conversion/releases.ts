@@ -8,6 +8,7 @@ import {
   KIND_LABEL,
 } from '../credentials/application.ts'
 import { type NamedAccount, type NameProblem, nameAccounts } from '../credentials/declared.ts'
+import { deliveryProblems } from '../credentials/delivery.ts'
 import { takesUnreadValues } from '../credentials/release-state.ts'
 import { said } from '../credentials/written.ts'
 import { type Declarations, resolveDeclared } from '../definitions/resolve.ts'
@@ -121,9 +122,11 @@ export async function accountsOf(
   }
   const { accounts, problems } = nameAccounts(declared, name)
   const { reserved = [] } = declared
+  const lost = deliveryProblems(rules, release, accounts)
   return {
     accounts,
     skips: [
+      ...lost.map(({ cause }): Skip => ({ cause: 'NameInvalid', message: said(cause) })),
       ...(takesUnreadValues(release) ? [unread(about, declared)] : []),
       ...problems.map((problem) => skipOf(problem, declared)),
       ...reserved.map((username) => skip('NameReserved', `user ${JSON.stringify(username)}`)),

@@ -1,4 +1,3 @@
-import type { Cause } from '../core/failure.ts'
 import { resolveDeclared } from '../definitions/resolve.ts'
 import type { WriteOptions } from '../k8s/kube.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
@@ -56,12 +55,8 @@ async function createNew(
   if (problems.length > 0) return refused(invalid({ release, application, rules }, problems))
   const { accounts } = nameAccounts(declared, release.metadata.name)
   if (accounts.length === 0) return ALLOWED
-  const { name, uid } = release.metadata
-  if (name.includes('.')) {
-    return refused({ is: 'invalid', application, causes: [DOTTED] })
-  }
   // Mutating webhooks run before the UID is assigned, and the Secret needs it to identify its release.
-  if (uid === '') return refused({ is: 'forbidden', messages: [WITHOUT_UID] })
+  if (release.metadata.uid === '') return refused({ is: 'forbidden', messages: [WITHOUT_UID] })
   const seeding = { release, application, rules, isStored: false }
   const seeded = await seedAccounts(services, seeding, accounts, options)
   if (!seeded.ok) return refusedSeeding(seeded.failure)
@@ -83,12 +78,6 @@ export const invalid = ({ application }: Served, problems: readonly Problem[]): 
   application,
   causes: problems.map(({ cause }) => cause),
 })
-
-const DOTTED: Cause = {
-  reason: 'FieldValueInvalid',
-  field: 'metadata.name',
-  message: 'must hold no dot: names of credentials are split at the first one',
-}
 
 const WITHOUT_UID =
   'the object of this review has no uid yet, as in a mutating webhook: account Secrets are made by a validating one'

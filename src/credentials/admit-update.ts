@@ -14,6 +14,7 @@ import {
   servedBy,
 } from './admit-served.ts'
 import { type NamedAccount, nameAccounts } from './declared.ts'
+import { placementProblems } from './delivery.ts'
 import { type ReadSecrets, readHolders } from './holders.ts'
 import { judge, type Seeding } from './judge.ts'
 import { credentialNameOf } from './naming.ts'
@@ -33,7 +34,7 @@ export async function admitUpdate(
   review: Review,
   options: Options,
 ): Promise<Verdict> {
-  if (!changesValues(review)) return admitOther(services, review, options)
+  if (!changesValues(review) && !movesAway(review)) return admitOther(services, review, options)
   if (applicationServed(review.object) === undefined) return ALLOWED
   // In parallel, because the API server is waiting.
   const [served, stored, ahead] = await Promise.all([
@@ -52,10 +53,10 @@ export async function admitUpdate(
   if (declared.failure !== undefined) {
     return refused({ is: 'failed', what: READING, failure: declared.failure })
   }
-  const { introduced, found } = ratchet(
-    problemsOf(rules, declared, release),
-    problemsOf(rules, declaredBefore, before),
-  )
+  const { introduced, found } = ratchet(problemsOf(rules, declared, release), [
+    ...problemsOf(rules, declaredBefore, before),
+    ...placementProblems(before),
+  ])
   if (introduced.length > 0) return refused(invalid(served.value, introduced))
   const warnings = [
     ...(await removalWarnings(services, release, { declared, declaredBefore }, options)),
@@ -91,6 +92,10 @@ async function removalWarnings(
 }
 
 const EMPTY: HelmRelease = { metadata: { name: '', uid: '' }, spec: {} }
+
+/** Whether an update moves the chart away from its account Secrets. */
+const movesAway = ({ object = EMPTY, oldObject = EMPTY }: Review): boolean =>
+  ratchet(placementProblems(object), placementProblems(oldObject)).introduced.length > 0
 
 /** An update that leaves the values alone needs only cached definitions. */
 async function admitOther(

@@ -1,6 +1,7 @@
 /** Accounts that `spec.credentials` of an ApplicationDefinition finds in a HelmRelease. */
+
 import { textAt } from '../core/json.ts'
-import { ok, type Result } from '../core/result.ts'
+import { fail, ok, type Result } from '../core/result.ts'
 import { resolveDeclared } from '../definitions/resolve.ts'
 import type { CredentialRules } from '../definitions/rules.ts'
 import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
@@ -8,8 +9,10 @@ import type { Account } from './account.ts'
 import { changedSecret, holderOf, newSecret } from './account-secret.ts'
 import { findAccount, isPlatformAccount, ownUsername } from './accounts.ts'
 import { type Application, isSuspended, KIND_LABEL } from './application.ts'
+import { deliveryProblems } from './delivery.ts'
 import { regardingApplication, regardingRelease } from './events.ts'
-import { type CredentialName, secretNameOf } from './naming.ts'
+import { type CredentialName, credentialNameOf, secretNameOf } from './naming.ts'
+import { said } from './written.ts'
 
 /** A Credential's name, and the application that it points to. */
 export interface Served {
@@ -28,12 +31,27 @@ export async function declaredByDefinition(
   const { name, application, release, rules } = served
   const declared = await resolveDeclared(rules, release)
   const found = findAccount(declared, name)
-  if (found.ok) return ok(accountOf(served, found.value.username, secret))
+  if (found.ok) return ifDeliverable(served, accountOf(served, found.value.username, secret), isRevoke)
   if (!isRevoke || isPlatformAccount(declared, name)) return found
   // A Secret made for another kind needs that kind's format.
   if (textAt(secret, 'metadata', 'labels', KIND_LABEL) !== application.kind) return found
   const username = secret && ownUsername(secret, name, release)
   return username === undefined ? found : ok(accountOf(served, username, secret, true))
+}
+
+/** A stored password can be revoked even if a new one would not reach the engine. */
+function ifDeliverable(
+  { name, release, rules }: Served,
+  account: Account,
+  isRevoke: boolean,
+): Result<Account> {
+  const causes = deliveryProblems(rules, release, [account]).map(({ cause }) => cause)
+  if (causes.length === 0) return ok(account)
+  if (!isRevoke || account.holder.is === 'absent') {
+    return fail({ reason: 'account_invalid', name: credentialNameOf(name), causes })
+  }
+  const warnings = causes.map((cause) => `check that the old password is refused: ${said(cause)}`)
+  return ok({ ...account, warnings: [...account.warnings, ...warnings] })
 }
 
 export function accountOf(

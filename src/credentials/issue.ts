@@ -1,6 +1,7 @@
 import type { Deps } from '../core/deps.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { toTimestamp } from '../core/text.ts'
+import { timeLimit } from '../core/time-limit.ts'
 import { deriveStored } from '../formats/derive.ts'
 import type { Kube } from '../k8s/kube.ts'
 import type { KubeEvent, Secret, StoredSecret } from '../k8s/objects.ts'
@@ -8,6 +9,7 @@ import type { Account, Target } from './account.ts'
 import { type Holder, isKnown } from './account-secret.ts'
 import { describeChange } from './changes.ts'
 import { foreignEvent, issuedEvent, leftoverEvent } from './events.ts'
+import { fitRecord } from './fit-record.ts'
 import { SECRET_SUFFIX } from './naming.ts'
 import { generatePassword } from './password.ts'
 import { type AccountRecord, addEntry } from './record.ts'
@@ -57,7 +59,7 @@ export async function issue(
   account: Account,
   order: Order,
 ): Promise<Result<Issued>> {
-  const { username, format, valuesPath, declaration, holder, key, warnings } = account
+  const { username, format, valuesPath, declaration, holder, key } = account
   const secretName = `${name}${SECRET_SUFFIX}`
   const free = checkHolder(holder, name, order)
   if (!free.ok) {
@@ -76,18 +78,48 @@ export async function issue(
   if (!stored.ok) return stored
 
   const issuedAt = toTimestamp(deps.now())
-  const write = writeOf(holder, account.secretWith(stored.value, recordOf(order, holder, issuedAt)))
+  const fitted = fitRecord(name, recordOf(order, holder, issuedAt), (record) =>
+    account.secretWith(stored.value, record),
+  )
+  if (!fitted.ok) return fitted
+  const warnings = [...account.warnings, ...fitted.value.warnings]
+  const write = writeOf(holder, fitted.value.secret)
   const before = holder.is === 'absent' ? undefined : holder.secret
   const intent = { credential: name, namespace, secretName, key, write, before }
-  const written = await store(kube, intent, { dryRun: order.dryRun, signal: order.deadline })
+  const written = await store(kube, intent, {
+    dryRun: order.dryRun,
+    signal: order.deadline,
+    replaces: before,
+  })
   if (!written.ok) return written
 
   if (!order.dryRun) {
+    if (write.kind !== 'update' && (await isGone(kube, declaration, order.deadline))) {
+      const message = `${declaration.kind} "${declaration.name}" was deleted during this request, and the new Secret goes with it: try again`
+      return fail({ reason: 'credential_changed', name, message, fields: [] })
+    }
     emit(issuedEvent(order.operation, account.regarding ?? declaration, { username, by: order.by }))
     if (isKnown(holder)) emit(leftoverEvent(declaration, secretName))
   }
   const shown = order.operation === 'Mint' && !order.dryRun
   return ok({ username, password: shown ? password : undefined, issuedAt, warnings, secret: written.value })
+}
+
+const CONFIRM_MS = 2000
+
+/**
+ * Unlike an update, a create has no precondition, and succeeds even if the Secret's owner was just deleted. A slow or
+ * failed read counts as "still there", because the password is already stored.
+ */
+async function isGone(
+  kube: Kube,
+  { kind, namespace, name, uid }: Account['declaration'],
+  deadline: AbortSignal,
+): Promise<boolean> {
+  const { signal, end } = timeLimit(CONFIRM_MS, deadline)
+  const read = kind === 'HelmRelease' ? kube.getHelmRelease : kube.getCredentialTemplate
+  const owner = await read(namespace, name, { signal }).finally(end)
+  return owner.ok && owner.value?.metadata.uid !== uid
 }
 
 /** Checks that we may write the Secret, and that the caller's preconditions hold. */

@@ -5,6 +5,7 @@ import type { Declarations } from '../definitions/resolve.ts'
 import type { CredentialRules, Entry } from '../definitions/rules.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import { type NameProblem, nameAccounts, reservedNames } from './declared.ts'
+import { deliveryProblems } from './delivery.ts'
 
 /**
  * A problem in what a release declares, with the application's field names. It has no usernames if it
@@ -35,13 +36,17 @@ export function problemsOf(
   for (const entry of entriesOf(rules, release)) {
     if (!places.has(entry.username)) places.set(entry.username, fieldOf(entry))
   }
-  const { problems } = nameAccounts(declared, release.metadata.name)
+  const { accounts, problems } = nameAccounts(declared, release.metadata.name)
   return [
     ...declared.causes.map((cause) => ({ usernames: [], cause: asWritten(cause) })),
     ...[...problems, ...reservedNames(declared)].map(({ usernames, cause }) => {
       const place = usernames.map((username) => places.get(username)).find((field) => field !== undefined)
       return { usernames, cause: asWritten(cause, place) }
     }),
+    ...deliveryProblems(rules, release, accounts).map(({ usernames, cause }) => ({
+      usernames,
+      cause: asWritten(cause),
+    })),
   ]
 }
 

@@ -1,8 +1,10 @@
+import type { Log } from '../core/deps.ts'
 import type { Access } from '../core/failure.ts'
 import { isObject, type Json, own, textAt, textsOf } from '../core/json.ts'
 import { fail, ok } from '../core/result.ts'
+import { cutBytes } from '../core/text.ts'
 import { type Caller, type KubeResult, senseless } from './call.ts'
-import type { Subject, TokenReviewStatus } from './kube.ts'
+import type { CallOptions, Subject, TokenReviewStatus } from './kube.ts'
 import { pathOf } from './names.ts'
 
 /** The version of our own API, as an access review names it. */
@@ -24,12 +26,17 @@ export async function reviewAccess(
   call: Caller,
   subject: Subject,
   access: Access,
-  signal: AbortSignal | undefined,
+  { signal, log }: CallOptions & { readonly log: Log | undefined },
 ): Promise<KubeResult<boolean>> {
   const spec = accessSpecOf(subject, access)
   const status = await review(call, 'authorization.k8s.io', 'SubjectAccessReview', spec, signal)
   if (!status.ok) return status
-  return ok(own(status.value, 'allowed') === true && own(status.value, 'denied') !== true)
+  const isAllowed = own(status.value, 'allowed') === true && own(status.value, 'denied') !== true
+  const error = textAt(status.value, 'evaluationError')
+  if (error && !isAllowed) {
+    log?.('warn', 'access_review_error', { user: subject.username, ...access, error: cutBytes(error, 1000) })
+  }
+  return ok(isAllowed)
 }
 
 /** Who this function is to the API server: `authentication.k8s.io/v1` SelfSubjectReview. */

@@ -23,6 +23,8 @@ import type { Send } from './send.ts'
 
 interface KubeOptions extends Pick<Deps, 'now' | 'metrics'> {
   readonly send: Send
+  /** Receives the API server's reasons for refusals. */
+  readonly log?: Deps['log']
   /** For each call, from before it is sent until its answer is read. */
   readonly timeoutMs: number
   /** The name of this replica in Events. */
@@ -41,7 +43,7 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     if (answer.status < 300) date = answer.header('date')
     return answer
   }
-  const call = measured(createCaller(dated, timeoutMs), deps)
+  const call = measured(createCaller(dated, timeoutMs, deps.log), deps)
   const ifServed = skippingMissingKinds(call, deps.now)
   return {
     serverNow: () => parseHttpDate(date ?? '') ?? deps.now(),
@@ -63,7 +65,8 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     listSecrets: (namespace, options) => listSecrets(call, namespace, options),
     listHelmReleases: (namespace, options) => listHelmReleases(call, namespace, options),
     reviewToken: (token, audiences, options) => reviewToken(call, token, audiences, options?.signal),
-    reviewAccess: (subject, access, options) => reviewAccess(call, subject, access, options?.signal),
+    reviewAccess: (subject, access, options) =>
+      reviewAccess(call, subject, access, { ...options, log: deps.log }),
     whoAmI: (options) => whoAmI(call, options?.signal),
     createEvent: async (event, atMilliseconds) => {
       const { namespace } = event.regarding
@@ -153,7 +156,14 @@ function writesOf(call: Caller): Pick<Kube, 'createSecret' | 'updateSecret' | 'd
     createSecret: async (secret, options = {}) => {
       const path = secretsPath(namespaceOf(secret))
       const what = 'create Secret'
-      const answer = await call({ method: 'POST', path, body: { ...secret }, what, ...writeOf(options) })
+      const answer = await call({
+        method: 'POST',
+        path,
+        body: { ...secret },
+        what,
+        secrets: [secret],
+        ...writeOf(options),
+      })
       // What would be created has no version yet.
       return secretOf(stored(answer, 'Secret', what, options.dryRun))
     },
@@ -161,7 +171,15 @@ function writesOf(call: Caller): Pick<Kube, 'createSecret' | 'updateSecret' | 'd
       guard(secret.metadata)
       const path = secretsPath(namespaceOf(secret), secret.metadata.name)
       const what = 'update Secret'
-      const answer = await call({ method: 'PUT', path, body: { ...secret }, what, ...writeOf(options) })
+      const secrets = [secret, options.replaces ?? []].flat()
+      const answer = await call({
+        method: 'PUT',
+        path,
+        body: { ...secret },
+        what,
+        secrets,
+        ...writeOf(options),
+      })
       return secretOf(stored(answer, 'Secret', what))
     },
     deleteSecret: async (namespace, name, { uid, resourceVersion }, options = {}) => {

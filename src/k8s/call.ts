@@ -1,4 +1,4 @@
-import type { Deps } from '../core/deps.ts'
+import type { Deps, Log } from '../core/deps.ts'
 import { codeOf, wasNeverSent } from '../core/error-code.ts'
 import type { KubeFailure } from '../core/failure.ts'
 import { isObject, type Json, parseJson } from '../core/json.ts'
@@ -6,6 +6,8 @@ import { secondsBetween } from '../core/metrics.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { fromUtf8 } from '../core/text.ts'
 import { timeLimit, whenAborted } from '../core/time-limit.ts'
+import type { Secret } from './objects.ts'
+import { redactedReason } from './redact.ts'
 import { refusalOf } from './refusal.ts'
 import type { KubeRequest, Send } from './send.ts'
 
@@ -23,6 +25,8 @@ interface Call {
   readonly what: string
   /** A longer answer is a failure. */
   readonly maxBytes?: number
+  /** Every Secret that a refusal could quote. Without this list, its text is not logged. */
+  readonly secrets?: readonly Secret[]
 }
 
 export type KubeResult<T> = Result<T, KubeFailure>
@@ -36,12 +40,12 @@ const MAX_OBJECT_BYTES = 4 * 1024 * 1024
 export const MAX_LIST_BYTES = 32 * 1024 * 1024
 
 /** Sends a call once and reads its answer, an object, within `timeoutMs` also when `send` does not heed its signal. */
-export function createCaller(send: Send, timeoutMs: number): Caller {
+export function createCaller(send: Send, timeoutMs: number, log?: Log): Caller {
   return async (call) => {
     const { signal, end } = timeLimit(timeoutMs, call.signal)
     try {
       signal.throwIfAborted()
-      return await Promise.race([exchange(send, call, signal), whenAborted(signal)])
+      return await Promise.race([exchange(send, call, signal, log), whenAborted(signal)])
     } catch (error) {
       return fail(lostCall(error, signal, call.what))
     } finally {
@@ -61,15 +65,19 @@ export function measured(call: Caller, { now, metrics }: Pick<Deps, 'now' | 'met
   }
 }
 
-async function exchange(send: Send, call: Call, signal: AbortSignal): Promise<KubeResult<Json>> {
+async function exchange(send: Send, call: Call, signal: AbortSignal, log?: Log): Promise<KubeResult<Json>> {
   const { status, header, bytes } = await send(requestOf(call, signal))
   const text = bytes === undefined ? undefined : fromUtf8(bytes)
   const answer = text === undefined ? undefined : parseJson(text)
-  const isDone = status >= 200 && status < 300
-  if (!isDone)
-    return fail(refusalOf({ code: status, status: answer, retryAfter: header('retry-after') }, call))
-  return isObject(answer) ? ok(answer) : fail(senseless(call.what, status))
+  if (status >= 200 && status < 300) return isObject(answer) ? ok(answer) : fail(senseless(call.what, status))
+  const failure = refusalOf({ code: status, status: answer, retryAfter: header('retry-after') }, call)
+  const message = UNEXPLAINED.includes(failure.reason) && redactedReason(answer, call.secrets)
+  if (message) log?.('warn', 'kube_refused', { call: call.what, path: call.path, code: status, message })
+  return fail(failure)
 }
+
+/** Failures whose reason alone does not tell an administrator what to fix. */
+const UNEXPLAINED: readonly KubeFailure['reason'][] = ['kube_forbidden', 'kube_invalid', 'kube_error']
 
 /** A success that is not what was asked for. */
 export const senseless = (what: string, code = 200): KubeFailure => ({

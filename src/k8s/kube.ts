@@ -18,6 +18,8 @@ export interface CallOptions {
 }
 
 export interface WriteOptions extends CallOptions {
+  /** The stored Secret, if an update changes its values. They are kept out of the log. */
+  readonly replaces?: Secret | undefined
   /** `dryRun=All`: every check of the API server, nothing stored. */
   readonly dryRun?: boolean
 }

@@ -93,13 +93,13 @@ const definitions = (): readonly object[] => [
   definition('MariaDB', 'mariadbs', {
     format: { kind: 'BuiltIn', name: 'mysql-native' },
     secretLabels: { 'k8s.mariadb.com/watch': '' },
-    accounts: [{ kind: 'ValuesMap', path: 'users' }, ...platform('root', 'mariadb.sys')],
+    accounts: [{ kind: 'ValuesMap', path: 'users' }, ...platform('root', 'mariadb.sys', 'repl')],
   }),
   definition('ClickHouse', 'clickhouses', {
     format: { kind: 'BuiltIn', name: 'sha256' },
     secretLabels: { 'reconcile.fluxcd.io/watch': 'Enabled' },
     valuesPath: '_accounts',
-    accounts: [{ kind: 'ValuesMap', path: 'users' }, ...platform('backup', 'default')],
+    accounts: [{ kind: 'ValuesMap', path: 'users' }, ...platform('backup', 'default', 'clickhouse_operator')],
   }),
   definition(
     'Redis',

@@ -244,3 +244,37 @@ test('a user with the name of a platform account is reported', async () => {
     stderr: expect.stringContaining('"postgres" is reserved for a platform account'),
   })
 })
+
+test('a definition that contradicts its schema, or has no name, is reported', async () => {
+  const properties = {
+    users: { type: 'object', additionalProperties: { required: ['maxUserConnections', 'password'] } },
+    list: { type: 'array', items: { properties: { name: {} } } },
+    open: { properties: { other: {} }, 'x-kubernetes-preserve-unknown-fields': true },
+  }
+  const fine = { kind: 'ValuesMap', path: 'open.users' }
+  const wrong: [source: object, says: string, parts?: object][] = [
+    [{ kind: 'ValuesMap', path: 'users' }, 'accounts[1].path: openAPISchema requires a password'],
+    [{ kind: 'ValuesMap', path: 'user' }, 'no field "user", only "users"'],
+    [{ kind: 'ValuesMap', path: 'spec.users' }, 'write users', { openAPISchema: '{}' }],
+    [{ kind: 'ValuesMap', path: 'list' }, 'openAPISchema says "array"'],
+    [{ kind: 'ValuesList', path: 'list', nameField: 'id' }, 'nameField: openAPISchema has no field "id"'],
+    [{ kind: 'Static', name: 'web', when: 'auth' }, 'when: openAPISchema has no field "auth"'],
+    [fine, 'openAPISchema: must be', { openAPISchema: '{' }],
+    [fine, 'metadata.name: required', { name: '' }],
+  ]
+  const openAPISchema = JSON.stringify({ properties })
+  const documents = wrong.map(([source, , parts], index) =>
+    definition({ ...postgres, accounts: [fine, source] }, { kind: `Kind${index}`, openAPISchema, ...parts }),
+  )
+  const { code, stderr } = await check(await file(documents.join('---\n')))
+  expect(stderr.trim().split('\n')).toEqual(wrong.map(([, says]) => expect.stringContaining(says)))
+  expect(code).toBe(1)
+})
+
+test('a release whose chart would not find its Secrets is reported', async () => {
+  const renamed = await file(release({ users: { web: {} } }, { releaseName: 'custom' }))
+  expect(await check(await file(definition(postgres)), '--release', renamed)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('spec.releaseName'),
+  })
+})

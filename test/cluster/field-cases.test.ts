@@ -177,8 +177,8 @@ describe('what is declared', () => {
 
   test.each([
     ['Postgres', ['postgres', 'streaming_replica']],
-    ['MariaDB', ['root', 'mariadb.sys']],
-    ['ClickHouse', ['default', 'backup']],
+    ['MariaDB', ['root', 'mariadb.sys', 'repl']],
+    ['ClickHouse', ['default', 'backup', 'clickhouse_operator']],
   ])('ACC-10: accounts of the engine itself get no Secret of a %s, and others do', async (kind, reserved) => {
     const users = Object.fromEntries([...reserved, 'web'].map((name) => [name, {}]))
     expect((await create(kind, 'orders', { users })).body.message).toContain(

@@ -138,6 +138,12 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       release: 'postgres-orders.eu',
     },
     {
+      what: 'a user whose Secret the chart would not find',
+      arrange: (place) => place.order('orders', { web: 'hunter2' }, { spec: { releaseName: 'custom' } }),
+      says: /spec\.releaseName/,
+      converted: ['web'],
+    },
+    {
       what: 'a user of 64 bytes',
       arrange: (place) => place.order('orders', { ['x'.repeat(64)]: 'hunter2', web: 'hunter2' }),
       says: /is longer than 63 bytes/,

@@ -41,6 +41,7 @@ const mint: Order = {
 
 /** Takes every write as a real API server would. */
 const taking: Partial<Kube> = {
+  getHelmRelease: async () => ok(release),
   createSecret: async (secret) => ok(storedAs(secret, 'secret-uid-2', '1')),
   updateSecret: async (secret) => ok(storedAs(secret, secret.metadata.uid, '11')),
   deleteSecret: async () => ok(undefined),
@@ -89,7 +90,7 @@ describe('a mint', () => {
       ok: true,
       value: { username: 'web', password: expect.stringMatching(P32), issuedAt: NOW_TEXT, warnings: [] },
     })
-    expect(called).toEqual(['createSecret'])
+    expect(called).toEqual(['createSecret', 'getHelmRelease'])
     expect(storedIn(written)).toBe(reversed(result.ok ? result.value.password : undefined))
     expect(readRecord(written?.metadata.annotations)).toEqual({
       origin: 'Minted',

@@ -48,6 +48,7 @@ data:
           - {kind: ValuesMap, path: users}
           - {kind: Static, name: root, owner: platform}
           - {kind: Static, name: mariadb.sys, owner: platform}
+          - {kind: Static, name: repl, owner: platform}
     ---
     apiVersion: cozystack.io/v1alpha1
     kind: ApplicationDefinition
@@ -65,3 +66,4 @@ data:
           - {kind: ValuesMap, path: users}
           - {kind: Static, name: backup, owner: platform}
           - {kind: Static, name: default, owner: platform}
+          - {kind: Static, name: clickhouse_operator, owner: platform}

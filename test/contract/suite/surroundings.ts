@@ -6,7 +6,7 @@ const CREDENTIAL = 'mariadb-shop.app'
 /** Refusals for reasons that lie outside the account Secret: its name, its namespace. */
 export function surroundings({ tenant }: Contract): void {
   describe('names', () => {
-    test.each(['root', 'Root', 'ROOT', 'mariadb.sys', 'mariadb-sys'])(
+    test.each(['root', 'Root', 'ROOT', 'mariadb.sys', 'mariadb-sys', 'repl'])(
       'ACC-10: the user %s of a tenant is not minted: the name is the platform’s',
       async (username) => {
         const acme = await tenant()

@@ -1,0 +1,68 @@
+/** Compares account sources with the application's schema. The server does not: it would stop serving the kind. */
+import { at, isObject, type Json, own, textAt, textsOf } from '../core/json.ts'
+import { fail } from '../core/result.ts'
+import type { ApplicationDefinition } from '../k8s/objects.ts'
+import { ROOT, readBlock } from './block.ts'
+
+/** The first contradiction in a definition whose block is valid. */
+export function schemaProblem(
+  definition: ApplicationDefinition,
+  schema: Json | undefined,
+): string | undefined {
+  if (schema === undefined && at(definition.spec, 'application', 'openAPISchema')) {
+    return 'spec.application.openAPISchema: must be a string that contains a JSON object'
+  }
+  const block = readBlock(definition, (field, problem) =>
+    fail({ reason: 'definition_wrong', definition: definition.metadata.name, field, problem }),
+  )
+  const sources = block.ok ? own(block.value, 'accounts') : undefined
+  for (const [index, source] of (Array.isArray(sources) ? sources : []).entries()) {
+    const problem = sourceProblem(source, schema)
+    if (problem !== undefined) return `${ROOT}.accounts[${index}].${problem}`
+  }
+  return undefined
+}
+
+/** For each kind of source: the field that holds a path, the type there, and the schema keyword for one entry. */
+const READS: Readonly<Record<string, { field: string; type: string; entry?: string }>> = {
+  ValuesMap: { field: 'path', type: 'object', entry: 'additionalProperties' },
+  ValuesList: { field: 'path', type: 'array', entry: 'items' },
+  Static: { field: 'when', type: 'boolean' },
+}
+
+function sourceProblem(source: unknown, schema: unknown): string | undefined {
+  const reads = READS[textAt(source, 'kind') ?? '']
+  const path = reads && textAt(source, reads.field)
+  if (reads === undefined || path === undefined) return undefined
+  if (path.startsWith('spec.') && at(schema, 'properties', 'spec') === undefined) {
+    return `${reads.field}: paths start inside the values: write ${path.replace(/^spec\.(values\.)?/, '')}`
+  }
+  let node = schema
+  for (const name of path.split('.')) {
+    const unknown = unknownField(node, name)
+    if (unknown !== undefined) return `${reads.field}: ${unknown}`
+    node = at(node, 'properties', name)
+  }
+  const type = textAt(node, 'type') ?? reads.type
+  if (type !== reads.type)
+    return `${reads.field}: must point to the type ${reads.type}, but openAPISchema says ${JSON.stringify(type)}`
+  return reads.entry && entryProblem(source, own(node, reads.entry))
+}
+
+function entryProblem(source: unknown, entry: unknown): string | undefined {
+  if (own(source, 'owner') !== 'platform' && textsOf(own(entry, 'required')).includes('password')) {
+    return 'path: openAPISchema requires a password for each user, but passwords are minted: remove it from "required"'
+  }
+  const nameField = textAt(source, 'nameField')
+  const unknown = nameField && unknownField(entry, nameField)
+  return unknown && `nameField: ${unknown}`
+}
+
+/** A schema that lists no fields, or allows others, rules nothing out. Names with `_` are set by the platform. */
+function unknownField(node: unknown, name: string): string | undefined {
+  const properties = own(node, 'properties')
+  const known = isObject(properties) ? Object.keys(properties) : []
+  const isOpen = own(node, 'additionalProperties') || own(node, 'x-kubernetes-preserve-unknown-fields')
+  if (isOpen || known.length === 0 || known.includes(name) || name.startsWith('_')) return undefined
+  return `openAPISchema has no field ${JSON.stringify(name)}, only ${known.map((each) => JSON.stringify(each)).join(', ')}`
+}

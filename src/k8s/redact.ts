@@ -1,0 +1,49 @@
+/** Makes the API server's reason for a refusal safe to log. A policy may quote the old or the new Secret in it. */
+import { at, textAt } from '../core/json.ts'
+import { decodeData } from '../core/text.ts'
+import type { Secret } from './objects.ts'
+
+const MAX_LENGTH = 1000
+const HIDDEN = '…'
+/** Shorter pieces of a value also occur in ordinary words. */
+const FRAGMENT = 4
+
+/** The start of an object or a list of bytes, as JSON and Go print them. */
+const DUMP = /\{\s*\\*"[^"]*"\s*:|map\[|\b\{|(?:\b\d+[ ,]+){3}/
+const WORD = /[\p{L}\p{N}…]+/gu
+const PLAIN_WORD = /^(?=.{1,30}$)(?:[A-Z]?[a-z]+(?:[A-Z][a-z]{2,})*|\d{1,6}|k8s|v1|x509|API|RBAC)$/
+const POLICY = /admission webhook "[a-z0-9.-]+"|ValidatingAdmissionPolicy '[a-z0-9.-]+'/
+
+/**
+ * Hides every fragment of the Secrets' values, in plain text or base64. To catch other encodings, it also hides dumps
+ * and anything that does not look like a word. If the values are unknown, only the policy's name is kept.
+ */
+export function redactedReason(status: unknown, secrets: readonly Secret[] | undefined): string | undefined {
+  const text = reasonIn(status).slice(0, MAX_LENGTH)
+  if (secrets === undefined) return POLICY.exec(text)?.[0]
+  const characters = text.split('')
+  for (const value of secrets.flatMap(valuesOf)) {
+    const length = Math.min(FRAGMENT, value.length)
+    for (let start = 0; start + length <= text.length; start += 1) {
+      if (value.includes(text.slice(start, start + length))) characters.fill(HIDDEN, start, start + length)
+    }
+  }
+  const dump = text.search(DUMP)
+  const kept = dump < 0 ? characters : [...characters.slice(0, dump), HIDDEN]
+  return kept.join('').replace(WORD, (word) => (PLAIN_WORD.test(word) ? word : HIDDEN))
+}
+
+const valuesOf = ({ data }: Secret): readonly string[] =>
+  Object.entries(data ?? {}).flatMap(([key, value]) =>
+    key === 'username' || !value ? [] : [value, decodeData(value) ?? value],
+  )
+
+/** The message of a Status, and the causes that it does not already include. */
+function reasonIn(status: unknown): string {
+  const message = textAt(status, 'message') ?? ''
+  const causes = at(status, 'details', 'causes')
+  const more = (Array.isArray(causes) ? causes : [])
+    .filter((cause) => !message.includes(textAt(cause, 'message') ?? ''))
+    .map((cause) => [textAt(cause, 'field') ?? [], textAt(cause, 'message')].flat().join(': '))
+  return [message, ...more].join('; ')
+}

@@ -1,0 +1,126 @@
+import { beforeEach, describe, expect, test } from 'vitest'
+import { validate } from '../../src/credentials/admit.ts'
+import { mutate } from '../../src/credentials/admit-mutate.ts'
+import { createOf, newRelease, refusalIn, updateOf } from '../helpers/admission.ts'
+import { callOver } from '../helpers/app-over.ts'
+import { TENANT } from '../helpers/sync-cluster.ts'
+import { DEFINITION, RELEASE, RELEASES, type SyncPlace, syncPlace, users } from '../helpers/sync-place.ts'
+
+let place: SyncPlace
+beforeEach(async () => {
+  place = await syncPlace()
+})
+
+const post = (path: string, release = RELEASE) => callOver(place, 'POST', `credentials/${release}.${path}`)
+const admit = (review: Parameters<typeof validate>[1]) => validate(place.services, review, {})
+const define = (block: object) =>
+  place.admin.change(DEFINITION, ({ spec }) => Object.assign(spec.credentials, block))
+const invalidAt = (field: string) => ({ status: 422, body: { details: { causes: [{ field }] } } })
+const BY_VALUES = { format: { name: 'sha256' }, valuesPath: '_accounts' }
+
+describe.each([
+  [{ releaseName: 'custom' }, 'spec.releaseName'],
+  [{ targetNamespace: 'tenant-b', releaseName: RELEASE }, 'spec.targetNamespace'],
+  [{ targetNamespace: TENANT }, 'spec.targetNamespace'],
+  [{ kubeConfig: { secretRef: { name: 'workload' } } }, 'spec.kubeConfig'],
+])('a release with %j', (spec, field) => {
+  const namesField = expect.stringContaining(field)
+
+  test('cannot be minted for, but a stored password can be revoked', async () => {
+    await place.orders(users('web'), { spec })
+    for (const verb of ['mint', 'revoke']) expect(await post(`web/${verb}`)).toMatchObject(invalidAt(field))
+    expect(await place.secrets()).toEqual([])
+    await place.put('web')
+    expect(await post('web/mint')).toMatchObject(invalidAt(field))
+    expect(await post('web/revoke')).toMatchObject({ status: 201, warning: namesField })
+  })
+
+  test('cannot be introduced by a create or an update', async () => {
+    expect(refusalIn(await admit(createOf(newRelease('Postgres', 'orders', users('web'), spec))))).toEqual([
+      namesField,
+    ])
+    expect(refusalIn(await admit(updateOf(await place.orders(users('web')), spec)))).toEqual([namesField])
+  })
+
+  test('can be updated if it already exists', async () => {
+    const release = await place.orders(users(), { spec })
+    expect(await admit(updateOf(release, { values: users('web') }))).toMatchObject({
+      is: 'allowed',
+      warnings: [namesField],
+    })
+  })
+
+  test('works with valuesPath', async () => {
+    await define(BY_VALUES)
+    await place.orders(users('web'), { spec })
+    expect((await post('web/mint')).status).toBe(201)
+  })
+})
+
+test('releaseName and targetNamespace may repeat the defaults', async () => {
+  await place.orders(users('web'), { spec: { releaseName: RELEASE, targetNamespace: TENANT } })
+  expect((await post('web/mint')).status).toBe(201)
+})
+
+test.each([
+  [53, { status: 201 }],
+  [54, invalidAt('metadata.name')],
+])('a release name of %d characters', async (length, expected) => {
+  const name = 'r'.repeat(length)
+  await place.orders(users('web'), { metadata: { name } })
+  expect(await post('web/mint', name)).toMatchObject(expected)
+})
+
+test.each(['a\u212ab', 'a\u0130b'])(
+  'the username %s, which Helm lowercases differently, is refused',
+  async (name) => {
+    await place.orders(users(name, 'cÄd'))
+    expect(await post('a-b/mint')).toMatchObject(invalidAt('spec.values'))
+    expect((await post('c-d/mint')).status).toBe(201)
+  },
+)
+
+test('a user who is listed twice is refused, but stays in valuesFrom', async () => {
+  await define({ ...BY_VALUES, accounts: [{ kind: 'ValuesList', path: 'users' }] })
+  const release = await place.orders({ users: ['web', 'etl', 'web'] })
+  expect(await post('web/mint')).toMatchObject(invalidAt('spec.values.users[2]'))
+  expect((await post('etl/mint')).status).toBe(201)
+  const shifted = updateOf(release, { values: { users: ['web', 'web'] } })
+  expect((await admit(shifted)).is).toBe('allowed')
+  expect(await mutate(place.services, shifted, {})).toMatchObject({
+    patch: [{ value: [{ name: `${RELEASE}.web.account` }] }],
+  })
+})
+
+describe('between the reads and the write of a mint', () => {
+  function mintWhile(happens: () => unknown) {
+    const fetch = async (request: Request) => {
+      if (request.method !== 'GET' && request.url.includes('/secrets')) await happens()
+      return place.way.fetch(request)
+    }
+    return callOver({ ...place, way: { ...place.way, fetch } }, 'POST', `credentials/${RELEASE}.web/mint`)
+  }
+
+  test.each([true, false])(
+    'the application is deleted and created again (it had a Secret: %s)',
+    async (had) => {
+      await place.orders(users('web'))
+      if (had) await place.put('web')
+      const { status } = await mintWhile(async () => {
+        await place.sandbox.admin(
+          new Request(`https://kube.test${RELEASES}/${RELEASE}`, { method: 'DELETE' }),
+        )
+        place.sandbox.collect()
+        await place.orders(users('web'))
+      })
+      expect(status).toBe(409)
+    },
+  )
+
+  test('releases become unreadable: the stored password is still returned', async () => {
+    await place.orders(users('web'))
+    const breaks = () =>
+      place.way.add({ when: ({ path }) => path.startsWith(RELEASES), fault: { answer: 500 } })
+    expect((await mintWhile(breaks)).status).toBe(201)
+  })
+})
