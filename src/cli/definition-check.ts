@@ -28,7 +28,7 @@ interface DefinitionCheckOptions {
 }
 
 const BAD_NAME = 'metadata.name: required, in lower-case letters, digits, "-" and "."'
-const NOT_ASKED = 'a check asks no webhook'
+const NOT_ASKED = 'this check does not call webhooks'
 
 /**
  * Checks definitions with the server's own code, without a cluster. Returns the exit code: 0 if all is well, 1
@@ -118,7 +118,7 @@ function lostBlock({ object }: Found): string | undefined {
     return `spec[${JSON.stringify(similar)}]: unknown field; did you mean credentials?`
   const annotations = own(metadata, 'annotations')
   if (own(annotations, BLOCK_ANNOTATION) === undefined) return undefined
-  return `metadata.annotations[${BLOCK_ANNOTATION}]: must be JSON in a text`
+  return `metadata.annotations[${BLOCK_ANNOTATION}]: must be a string that contains JSON`
 }
 
 function summaryOf(found: Found, { rulesFor }: Definitions): string {
@@ -142,7 +142,7 @@ async function showAccounts(
     spec: isObject(spec) ? spec : {},
   }
   const application = applicationOf(release)
-  if (application === undefined) return ['has not the labels of an application']
+  if (application === undefined) return ['lacks the application labels']
   if (!isDnsSubdomain(release.metadata.name)) return [BAD_NAME]
   if (!kinds.includes(application.kind)) return [`no definition of its kind ${application.kind} was given`]
   const rules = rulesFor(application.kind)
@@ -170,7 +170,7 @@ async function accountsOf(
     print(`values that it takes from references (${declared.valuesFrom.join(', ')}) are not read`)
   }
   const isAsked = rules.sources.some(({ kind }) => kind === 'Webhook')
-  if (isAsked) print(`${NOT_ASKED}: the accounts that a Webhook source would answer are not shown`)
+  if (isAsked) print(`${NOT_ASKED}: the accounts that a Webhook source would return are not shown`)
   const all = [...problems, ...reservedNames(declared), ...deliveryProblems(rules, release, accounts)]
   return [...all.map(({ cause }) => cause), ...declared.causes]
     .filter(({ message }) => !message.endsWith(NOT_ASKED))

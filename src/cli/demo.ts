@@ -8,19 +8,19 @@ import { scramAccepts } from './verifier.ts'
 interface DemoOptions {
   readonly baseUrl: string
   readonly fetch: Fetch
-  /** Stores a HelmRelease, as the platform does. Answers whether the cluster took it. */
+  /** Stores a HelmRelease, as the platform does. Returns whether the cluster accepted it. */
   readonly storeRelease: (release: object) => Promise<boolean>
   /** What the cluster holds for an account: `data.password` of its Secret, decoded. Undefined when there is none. */
   readonly readStored: (namespace: string, secret: string) => Promise<string | undefined>
   readonly print: (text: string) => void
 }
 
-/** What one step saw: undefined stands for "as expected". */
+/** What went wrong in a step, if anything. */
 type Problem = string | undefined
 
 interface Step {
   readonly title: string
-  /** Makes at most one call, and answers what it proves, or what is wrong. */
+  /** Makes at most one call, and returns what it proves, or what is wrong. */
   readonly run: (demo: Demo) => Promise<{ readonly proves: string; readonly problem: Problem }>
 }
 
@@ -36,7 +36,7 @@ const SECRET = `${WEB.name}.account`
 const PIPELINE = 'system:serviceaccount:tenant-acme:pipeline'
 const PASSWORD = /^[A-Za-z0-9]{32}$/
 
-/** Walks through the main job, and prints every step. Answers whether all of them went as they should. */
+/** Walks through the main job, and prints every step. Returns whether all of them passed. */
 export async function runDemo({
   baseUrl,
   fetch,
@@ -64,8 +64,8 @@ export async function runDemo({
   }
   print(
     failed.length === 0
-      ? '\nAll steps went as they should.'
-      : `\nNot as it should be:\n${failed.map((title) => `  - ${title}`).join('\n')}`,
+      ? '\nAll steps passed.'
+      : `\nThese steps failed:\n${failed.map((title) => `  - ${title}`).join('\n')}`,
   )
   return failed.length === 0
 }
@@ -93,7 +93,7 @@ const STEPS: readonly Step[] = [
       const minted = await as('tenant-admin').mint(WEB)
       seen.password = passwordIn(minted)
       return {
-        proves: 'the password is in this answer, and will be in no other',
+        proves: 'this response is the only one that shows the password',
         problem: PASSWORD.test(seen.password) ? undefined : unexpected(minted),
       }
     },
@@ -174,7 +174,7 @@ const STEPS: readonly Step[] = [
       const isStored = await storeRelease(release)
       return {
         proves: 'the cluster has it; nothing of it is deployed yet',
-        problem: isStored ? undefined : 'the cluster did not take it',
+        problem: isStored ? undefined : 'the cluster refused it',
       }
     },
   },
@@ -237,9 +237,9 @@ function refusal(answer: Answer<Issued>, code: number, says: string): Problem {
 }
 
 function unexpected(answer: Answer<unknown>): string {
-  if (answer.ok) return 'this is not the answer that was expected'
+  if (answer.ok) return 'unexpected response'
   const { failure } = answer
   if (failure.kind === 'silence') return `no answer: ${failure.message}`
-  if (failure.kind === 'foreign') return `not an answer of the function (code ${failure.code})`
+  if (failure.kind === 'foreign') return `the response is not from mintonce (code ${failure.code})`
   return `not expected: ${failure.code} ${failure.reason}: ${failure.message}`
 }

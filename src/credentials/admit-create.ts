@@ -9,7 +9,7 @@ import { type Problem, problemsOf, ratchet } from './written.ts'
 
 type Options = WriteOptions & { readonly by: string }
 
-export const READING = 'the accounts of the application could not be looked at'
+export const READING = 'the accounts of the application could not be checked'
 
 /**
  * Validates a new release and seeds its account Secrets, so that the chart finds them. The API server also
@@ -80,4 +80,4 @@ export const invalid = ({ application }: Served, problems: readonly Problem[]): 
 })
 
 const WITHOUT_UID =
-  'the object of this review has no uid yet, as in a mutating webhook: account Secrets are made by a validating one'
+  'the object has no uid yet: register this endpoint as a validating webhook, not a mutating one'

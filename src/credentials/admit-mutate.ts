@@ -123,4 +123,4 @@ async function missingOf(
 }
 
 const UNNAMED =
-  'spec.valuesFrom does not name the account Secrets, as the name is still to be generated: write the object once more'
+  'spec.valuesFrom does not name the account Secrets, because the name has not been generated yet: update the object once it exists'

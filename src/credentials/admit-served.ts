@@ -59,10 +59,10 @@ const valuesOf = (release: HelmRelease | undefined): unknown => own(release?.spe
 export function definitionWarning(failure: Failure): string {
   switch (failure.reason) {
     case 'definition_wrong':
-      return `passwords of this kind are not looked after: ApplicationDefinition ${JSON.stringify(failure.definition)} is wrong: ${failure.field}: ${failure.problem}`
+      return `passwords of this kind are not managed: ApplicationDefinition ${JSON.stringify(failure.definition)} is wrong: ${failure.field}: ${failure.problem}`
     case 'definitions_ambiguous':
-      return `passwords of this kind are not looked after: several ApplicationDefinitions define the kind ${failure.kind}: ${failure.definitions.join(', ')}`
+      return `passwords of this kind are not managed: several ApplicationDefinitions define the kind ${failure.kind}: ${failure.definitions.join(', ')}`
     default:
-      return 'the accounts of this application were not looked at: the ApplicationDefinitions could not be read'
+      return 'the accounts of this application were not checked: the ApplicationDefinitions could not be read'
   }
 }

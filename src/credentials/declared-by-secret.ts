@@ -159,7 +159,7 @@ export function warningsAbout(
       `${TRAEFIK}: for a web server, use the type Opaque and the annotation ${HTPASSWD_KEY}`,
     isHtpasswd &&
       Object.keys(data ?? {}).some((each) => each !== key) &&
-      `the Secret has other keys than ${key}, and Traefik accepts exactly one`,
+      `the Secret has keys other than ${key}, and Traefik accepts exactly one`,
     (at(applied, 'data', key) ?? at(applied, 'stringData', key)) !== undefined &&
       `the Secret's manifest sets the key ${key}, so the next kubectl apply undoes this: remove the key from the manifest, apply it, and mint again`,
   ])

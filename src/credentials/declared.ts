@@ -66,10 +66,10 @@ function problemOf(name: CredentialName, usernames: readonly string[], hasPlatfo
   const named = usernames.map((username) => JSON.stringify(username)).join(' and ')
   if (usernames.length > 1) {
     return hasPlatform
-      ? `the usernames ${named} map to one account name, ${JSON.stringify(name.account)}, which is an account of the platform: rename the one that is yours`
+      ? `the usernames ${named} map to one account name, ${JSON.stringify(name.account)}, which is an account of the platform: rename your user`
       : `the usernames ${named} map to one account name, ${JSON.stringify(name.account)}: rename one of them`
   }
-  return `the username ${named} makes no valid name: ${JSON.stringify(secretNameOf(name))} must be at most 253 characters, each part beginning and ending with a letter or digit`
+  return `the username ${named} does not map to a valid name: ${JSON.stringify(secretNameOf(name))} must be at most 253 characters, each part beginning and ending with a letter or digit`
 }
 
 /** Separate from `nameAccounts`: a sync has nothing to report about a release that already has such a user. */

@@ -63,7 +63,7 @@ export function placementProblems({
 }
 
 function dotted({ metadata }: HelmRelease): readonly NameProblem[] {
-  const message = 'must hold no dot: names of credentials are split at the first one'
+  const message = 'must not contain a dot: credential names are split at the first dot'
   return metadata.name.includes('.') ? [{ usernames: [], cause: invalid('metadata.name', message) }] : []
 }
 

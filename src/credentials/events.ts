@@ -44,7 +44,7 @@ export const leftoverEvent = (regarding: Regarding, secret: string): KubeEvent =
   type: 'Warning',
   reason: 'AccountSecretReplaced',
   action: 'Replace',
-  note: `Secret ${secret} of an earlier release or user was replaced; its password, which somebody may know, is void`,
+  note: `Secret ${secret} of an earlier release or user was replaced; its password, which somebody may know, is no longer valid`,
   regarding,
 })
 
@@ -101,7 +101,7 @@ function warningEvent(release: HelmRelease, warning: Warning): KubeEvent {
       return {
         ...standing,
         reason: 'AccountSecretLeftover',
-        note: `Secret ${warning.account.secretName} is of an earlier release or user and is left alone: mint or revoke the password of user ${warning.account.username} to replace it, or adopt it`,
+        note: `Secret ${warning.account.secretName} belongs to an earlier release or user and is left alone: mint or revoke the password of user ${warning.account.username} to replace it, or adopt it`,
       }
     case 'foreign':
       return {
@@ -118,7 +118,7 @@ function warningEvent(release: HelmRelease, warning: Warning): KubeEvent {
       return {
         ...standing,
         reason: 'AccountSecretKept',
-        note: `Secret ${warning.secretName} is of an account that is no longer declared, and is kept: ${warning.why}; delete it when the user is gone from the engine`,
+        note: `Secret ${warning.secretName} belongs to an account that is no longer declared, and is kept: ${warning.why}; delete it when the user is gone from the engine`,
       }
     case 'unwired':
       return {
@@ -136,7 +136,7 @@ export const orphanEvent = ({ metadata }: StoredSecret): KubeEvent => ({
   type: 'Warning',
   reason: 'AccountSecretOrphaned',
   action: 'Sweep',
-  note: `Secret ${metadata.name} is of a release that is gone and is left alone, as somebody may know its password: adopt it for the next release of that name, or delete it`,
+  note: `Secret ${metadata.name} belongs to a deleted release and is kept, because somebody may know its password: adopt it for the next release of that name, or delete it`,
   isStanding: true,
   regarding: regardingSecret(metadata),
 })

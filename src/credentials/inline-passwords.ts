@@ -105,7 +105,7 @@ function kept(path: string, entry: Entry, release: HelmRelease, value: unknown):
   const isSame = isSameJson(passwordAt(entry, release), value)
   return {
     patch: isSame ? [] : [{ op: 'replace', path, value }],
-    warning: `${fieldOf(entry)}.password ${isSame ? 'is kept' : 'keeps what it was'} until the account is converted: mint a password instead`,
+    warning: `${fieldOf(entry)}.password ${isSame ? 'is kept' : 'keeps its old value'} until the account is converted: mint a password instead`,
   }
 }
 

@@ -41,7 +41,7 @@ export function judge(holder: Holder, { username }: NamedAccount, seeding: Seedi
   const { secret } = holder
   const refuse = (why: string): Judgement => ({
     do: 'refuse',
-    why: `Secret ${JSON.stringify(secret.metadata.name)} holds the name of the one for user ${JSON.stringify(username)}: ${why}`,
+    why: `Secret ${JSON.stringify(secret.metadata.name)} has the name needed for user ${JSON.stringify(username)}: ${why}`,
   })
   if (holder.is === 'foreign') {
     return refuse(
@@ -77,15 +77,15 @@ function judgeOurs(secret: StoredSecret, { release, isStored, rules: { declaredB
 function whyLeftover({ secret, record }: Extract<Holder, { is: 'leftover' }>, username: string): string {
   const other = usernameIn(secret)
   if (other !== undefined && other !== username) {
-    return `it is of user ${JSON.stringify(other)}: delete it when that user is gone, or rename one of them`
+    return `it belongs to user ${JSON.stringify(other)}: delete it when that user is gone, or rename one of them`
   }
-  const what = 'it is of an earlier application of this name'
+  const what = 'it belongs to an earlier application of this name'
   if (mayBeKnown(record.origin)) {
-    return `${what}, and somebody may know its password: delete it, or hand it on with \`mintonce adopt\`, then try again`
+    return `${what}, and somebody may know its password: delete it, or transfer it with \`mintonce adopt\`, then try again`
   }
   if (hasOwner(secret)) return `${what}: wait until it has been collected, or delete it, then try again`
   // The garbage collector ignores a Secret without an owner. A sweep deletes it after the grace period.
   return releaseUidIn(secret) === undefined
     ? `${what}: delete it, then try again`
-    : `${what}, and nothing owns it: delete it, or wait until a sweep has, after its time of grace, then try again`
+    : `${what}, and nothing owns it: delete it, or wait until a sweep deletes it after the grace period, then try again`
 }

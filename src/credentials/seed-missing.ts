@@ -65,4 +65,4 @@ async function seedRelease(
   return rows
 }
 
-const HAS_PASSWORD = 'the user has a password from before; convert it'
+const HAS_PASSWORD = 'the user has a legacy password; convert it'

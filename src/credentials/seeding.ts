@@ -121,7 +121,7 @@ async function writeJudged(
 }
 
 const fromBefore = ({ username }: NamedAccount, { secretName }: LegacyPasswords): string =>
-  `user ${JSON.stringify(username)} has a password from before in Secret ${JSON.stringify(secretName)}: convert it`
+  `user ${JSON.stringify(username)} has a legacy password in Secret ${JSON.stringify(secretName)}: convert it`
 
 async function createSeed(
   { kube, deps }: SeedingServices,

@@ -109,7 +109,7 @@ export async function readPlan(
   const { kube, definitions, graceMs } = services
   if (!isDnsLabel(namespace) || !isDnsSubdomain(name)) return ok({ is: 'absent' })
   // Names are split at the first dot, so a release name must not contain one.
-  if (!isDnsLabel(name)) return ok({ is: 'unserved', why: 'the name of the HelmRelease is no DNS label' })
+  if (!isDnsLabel(name)) return ok({ is: 'unserved', why: 'the name of the HelmRelease is not a DNS label' })
   const [read, known] = await Promise.all([
     kube.getHelmRelease(namespace, name, options),
     definitions.read(options),
@@ -118,7 +118,7 @@ export async function readPlan(
   if (read.value === undefined) return ok({ is: 'absent' })
   const release = read.value
   const application = applicationOf(release)
-  if (application === undefined) return ok({ is: 'unserved', why: 'the HelmRelease is no application' })
+  if (application === undefined) return ok({ is: 'unserved', why: 'the HelmRelease is not an application' })
   if (!known.ok) return known
   const rules = known.value.rulesFor(application.kind)
   if (!rules.ok) return rules

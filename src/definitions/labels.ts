@@ -16,10 +16,10 @@ export function labelProblem(key: string, value: unknown): string | undefined {
   const slash = key.lastIndexOf('/')
   const domain = slash < 0 ? '' : key.slice(0, slash)
   if (!NAME.test(key.slice(slash + 1)) || (slash >= 0 && (domain.length > 253 || !PREFIX.test(domain)))) {
-    return 'is no label key'
+    return 'is not a valid label key'
   }
   const reserved = RESERVED_DOMAINS.find((each) => domain === each || domain.endsWith(`.${each}`))
   if (reserved !== undefined) return `labels under ${reserved} are not allowed`
   if (typeof value !== 'string') return 'must be a string'
-  return VALUE.test(value) ? undefined : 'is no label value'
+  return VALUE.test(value) ? undefined : 'is not a valid label value'
 }

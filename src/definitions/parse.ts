@@ -86,7 +86,7 @@ function readFormat(value: unknown, context: WebhookContext, wrong: Wrong): Resu
   }
   const format = formats.get(textAt(value, 'name') ?? '')
   return format === undefined
-    ? wrong(`${path}.name`, `unknown format; known are ${[...formats.keys()].join(', ')}`)
+    ? wrong(`${path}.name`, `unknown format; use one of ${[...formats.keys()].join(', ')}`)
     : ok(format)
 }
 
@@ -103,7 +103,7 @@ function readSecretLabels(value: unknown, wrong: Wrong): Result<Readonly<Record<
 function readValuesPath(value: unknown, format: NamedFormat, wrong: Wrong): Result<string | undefined> {
   const path = `${ROOT}.valuesPath`
   if (value === undefined) return ok(undefined)
-  if (typeof value !== 'string' || !PATH_PATTERN.test(value)) return wrong(path, 'must be dotted names')
+  if (typeof value !== 'string' || !PATH_PATTERN.test(value)) return wrong(path, 'must be a dotted path')
   if (!value.startsWith('_')) return wrong(path, 'must start with "_", which tenants cannot set')
   if (format.storesPlaintext)
     return wrong(path, `format ${format.name} would put passwords into Helm history`)
@@ -141,7 +141,7 @@ function readSource(
   if (!isObject(entry)) return wrong(path, 'must be an object')
   const kind = textAt(entry, 'kind') ?? ''
   const source = sourceKinds.get(kind)
-  if (source === undefined) return wrong(`${path}.kind`, `known are ${[...sourceKinds.keys()].join(', ')}`)
+  if (source === undefined) return wrong(`${path}.kind`, `must be one of ${[...sourceKinds.keys()].join(', ')}`)
   const fields = checkFields(entry, ['kind', ...source.fields], path, wrong)
   if (!fields.ok) return fields
   const parsed = source.parse(entry, path, context)

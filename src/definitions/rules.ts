@@ -22,8 +22,8 @@ const MAX_USERNAME_BYTES = 63
 /** Why no engine could use this username, if that is so. */
 export function usernameProblem(username: string): string | undefined {
   if (username === '') return 'is empty'
-  if (!username.isWellFormed()) return 'is no well-formed Unicode'
-  if (/\p{Cc}/u.test(username)) return 'holds a control character'
+  if (!username.isWellFormed()) return 'is not well-formed Unicode'
+  if (/\p{Cc}/u.test(username)) return 'contains a control character'
   return cutBytes(username, MAX_USERNAME_BYTES) !== username
     ? `is longer than ${MAX_USERNAME_BYTES} bytes`
     : undefined

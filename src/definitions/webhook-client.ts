@@ -25,7 +25,7 @@ interface Options extends Randomness {
   readonly connect: WebhookFetch | undefined
 }
 
-const UNABLE = 'this runtime calls no webhook: it cannot check a caBundle, nor where a name leads'
+const UNABLE = 'this runtime cannot call webhooks: it cannot check a caBundle or the address that a name resolves to'
 
 /** Calls webhooks without retries or redirects. Errors never quote the response. */
 export const createWebhooks = ({ hosts, connect, randomBytes }: Options): Webhooks => ({
@@ -90,19 +90,19 @@ async function exchange(
 function refusalOf({ status, headers }: Response): string | undefined {
   if (status >= 300 && status < 400) return `answered ${status}: redirects are not followed`
   if (status !== 200) return `answered ${status}`
-  return JSON_TYPE.test(headers.get('Content-Type') ?? '') ? undefined : 'answered no application/json'
+  return JSON_TYPE.test(headers.get('Content-Type') ?? '') ? undefined : 'did not return application/json'
 }
 
 function answerIn(review: unknown, kind: string, uid: string): Asked {
   if (!isObject(review)) return failed('answered no JSON object')
   if (own(review, 'apiVersion') !== API_VERSION || own(review, 'kind') !== kind) {
-    return failed(`answered no ${kind} of ${API_VERSION}`)
+    return failed(`returned no ${kind} of ${API_VERSION}`)
   }
   const response: unknown = own(review, 'response')
   if (!isObject(response)) return failed('answered without a response')
   return own(response, 'uid') === uid
     ? { ok: true, response: response as Json }
-    : failed('answered another uid')
+    : failed('returned a different uid')
 }
 
 /** A random UUID (RFC 9562, section 5.4). */

@@ -22,7 +22,7 @@ export function readWebhookFormat(
 ): ReadFormat {
   const name = own(block, 'name')
   if (typeof name !== 'string' || name === '') {
-    return { ok: false, field: `${path}.name`, problem: 'required: what the webhook is sent as its name' }
+    return { ok: false, field: `${path}.name`, problem: 'required: the format name to send to the webhook' }
   }
   const field = `${path}.webhook`
   const read = readWebhook(own(block, 'webhook'), field, webhooks, ['storesPlaintext'])
@@ -44,7 +44,7 @@ export function readWebhookFormat(
         const asked = await webhooks.ask(read.webhook, review, signal)
         if (!asked.ok) return refuse(asked.why)
         const value = own(asked.response, 'value')
-        return typeof value === 'string' ? value : refuse('answered no value')
+        return typeof value === 'string' ? value : refuse('returned no value')
       },
     },
   }

@@ -147,7 +147,7 @@ function readAuthorities(value: unknown, at: string): Authorities {
   if (value === undefined) return { ok: true, ca: undefined }
   const pem = typeof value === 'string' ? decodeData(value) : undefined
   if (pem === undefined || certificatesIn(pem) === undefined) {
-    return problem(at, 'must be certificates, PEM in base64')
+    return problem(at, 'must be base64-encoded PEM certificates')
   }
   return { ok: true, ca: pem }
 }

@@ -87,7 +87,7 @@ describe('mintonce definition check', () => {
       'an unknown format',
       { ...postgres, format: { name: 'md5' } },
       {},
-      'spec.credentials.format.name: unknown format; known are ',
+      'spec.credentials.format.name: unknown format; use one of ',
     ],
     [
       'a label that is not allowed',
@@ -157,7 +157,7 @@ describe('mintonce definition check', () => {
       'the usernames "a-b" and "a.b" map to one account name, "a-b": rename one of them',
     )
     expect(stderr).toMatch(/"Postgres" and "postgres" map to one account name.* an account of the platform/)
-    expect(stderr).toContain('the username "-a" makes no valid name')
+    expect(stderr).toContain('the username "-a" does not map to a valid name')
     expect(stderr).toContain('spec.values.users["odd"]: must be a map, and is a number')
   })
 
@@ -171,7 +171,7 @@ describe('mintonce definition check', () => {
       await file(release({ users: { web: {} } })),
     )
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
-    expect(stdout).toContain('a check asks no webhook')
+    expect(stdout).toContain('this check does not call webhooks')
     expect(stdout).toContain('postgres-orders.web')
   })
 
@@ -179,7 +179,7 @@ describe('mintonce definition check', () => {
     [
       'no application',
       stringify({ kind: 'HelmRelease', metadata: { name: 'x' } }),
-      'has not the labels of an application',
+      'lacks the application labels',
     ],
     [
       'another kind',

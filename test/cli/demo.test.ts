@@ -184,7 +184,7 @@ describe('fails, and names the step, when', () => {
   ])('%s', async (_what, fault, title) => {
     const { passed, text } = await demoWith(fault)
     expect(passed).toBe(false)
-    expect(text).toMatch(new RegExp(`Not as it should be:\n(.*\n)*  - ${title.replace('(', '\\(')}`))
+    expect(text).toMatch(new RegExp(`These steps failed:\n(.*\n)*  - ${title.replace('(', '\\(')}`))
   })
 })
 
@@ -225,7 +225,7 @@ describe('as it is shipped', { timeout: TIMEOUT_MS }, () => {
 
   test('ends by itself, with 0, whatever the environment says', () => {
     expect({ code: run.code, stderr: run.stderr }).toEqual({ code: 0, stderr: '' })
-    expect(run.stdout.trim().split('\n').at(-1)).toBe('All steps went as they should.')
+    expect(run.stdout.trim().split('\n').at(-1)).toBe('All steps passed.')
   })
 
   test('shows a read, a mint, a conflict, a refusal, a revoke and a sync, each with its curl and its answer', () => {

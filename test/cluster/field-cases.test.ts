@@ -96,7 +96,7 @@ describe('names', () => {
     const before = await accountSecrets()
     const { status, body } = await create('Postgres', 'pg.a', { users: { b: {} } })
     expect(status).toBe(422)
-    expect(body.message).toContain('must hold no dot')
+    expect(body.message).toContain('must not contain a dot')
     expect(await accountSecrets()).toEqual(before)
   })
 

@@ -44,7 +44,7 @@ test('a password in the clear from before outlives that its user is taken out an
   })
   const { status, body, warnings } = await create('old', { web: {} })
   expect(status).toBe(201)
-  expect(warnings.join()).toContain('has a password from before in Secret')
+  expect(warnings.join()).toContain('has a legacy password in Secret')
   await deploy(body)
   await patch('old', { spec: { values: { users: { web: null } } } })
   const added = await patch('old', { spec: { values: { users: { web: {}, report: {} } } } })

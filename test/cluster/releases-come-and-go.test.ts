@@ -73,7 +73,7 @@ async function createAgain(name: string, metadata?: object): Promise<Answer> {
   await eventually(`postgres-${name} can be created again`, async () => {
     if (answer.status !== 201) {
       expect(answer).toMatchObject({ status: 403, body: { reason: 'Forbidden' } })
-      expect(answer.body.message).toMatch(/it is of an earlier application|it is being deleted/)
+      expect(answer.body.message).toMatch(/it belongs to an earlier application|it is being deleted/)
       answer = await create(name, metadata)
     }
     return answer.status === 201

@@ -90,16 +90,16 @@ describe('names that are wrong', () => {
       'one that maps to one of the platform',
       { Postgres: {} },
       [
-        'spec.users["Postgres"]: the usernames "Postgres" and "postgres" map to one account name, "postgres", which is an account of the platform: rename the one that is yours',
+        'spec.users["Postgres"]: the usernames "Postgres" and "postgres" map to one account name, "postgres", which is an account of the platform: rename your user',
       ],
     ],
     [
       'one that makes no name',
       { '-a': {} },
-      [expect.stringMatching(/^spec\.users\["-a"\]: the username "-a" makes no valid name/)],
+      [expect.stringMatching(/^spec\.users\["-a"\]: the username "-a" does not map to a valid name/)],
     ],
     ['an empty one', { '': {} }, [expect.stringMatching(/^spec\.users\[""\]: the username "" is empty$/)]],
-    ['one of another shape', { web: 'hunter2' }, ['spec.users["web"]: must be a map, and is a text']],
+    ['one of another shape', { web: 'hunter2' }, ['spec.users["web"]: must be a map, and is a string']],
     ['a list of them', ['web'], ['spec.users: must be a map of users, and is a list']],
     [
       'too many',
@@ -117,7 +117,7 @@ describe('names that are wrong', () => {
     const release = billing()
     const dotted = { ...release, metadata: { ...release.metadata, name: 'postgres-a.b' } }
     expect(refusalIn(await admit(dotted))).toEqual([
-      'metadata.name: must hold no dot: names of credentials are split at the first one',
+      'metadata.name: must not contain a dot: credential names are split at the first dot',
     ])
     expect(cluster.writes()).toEqual([])
   })
@@ -180,22 +180,22 @@ describe('what stands at the name of a Secret', () => {
     [
       'one that was revoked',
       annotated({ origin: 'Revoked' }),
-      /nothing owns it: delete it, or wait until a sweep has/,
+      /nothing owns it: delete it, or wait until a sweep deletes it/,
     ],
     [
       'a seed that was minted in between',
       annotated({ history: '[{"operation":"Revoke","at":"2026-10-02T09:14:07Z","by":"x"}]' }),
-      /nothing owns it: delete it, or wait until a sweep has/,
+      /nothing owns it: delete it, or wait until a sweep deletes it/,
     ],
     [
       'a seed whose history was edited',
       annotated({ history: 'x' }),
-      /nothing owns it: delete it, or wait until a sweep has/,
+      /nothing owns it: delete it, or wait until a sweep deletes it/,
     ],
-    ['a seed of another kind', labelled('MariaDB'), /nothing owns it: delete it, or wait until a sweep has/],
+    ['a seed of another kind', labelled('MariaDB'), /nothing owns it: delete it, or wait until a sweep deletes it/],
     ['a seed of another user', named('WEB'), /is of user "WEB"/],
     ['a seed of an application that there was', owned, /wait until it has been collected/],
-    ['a seed in another format', valued('Kg=='), /nothing owns it: delete it, or wait until a sweep has/],
+    ['a seed in another format', valued('Kg=='), /nothing owns it: delete it, or wait until a sweep deletes it/],
   ])('%s refuses the create, and stays as it is', async (_, change, said) => {
     await admit(billing({ web: {} }))
     const seed = await secret()

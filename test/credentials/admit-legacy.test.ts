@@ -18,7 +18,7 @@ beforeEach(() => {
 })
 
 const LEGACY = 'postgres-billing-credentials'
-const SAID = `user "web" has a password from before in Secret "${LEGACY}": convert it`
+const SAID = `user "web" has a legacy password in Secret "${LEGACY}": convert it`
 
 const billing = (users: unknown = { web: {}, report: {} }) => newRelease('Postgres', 'billing', { users })
 const secret = (user = 'web') => cluster.secret(`postgres-billing.${user}.account`)
@@ -91,7 +91,7 @@ describe('a password in the clear from before', () => {
     await cluster.setBlock('postgres', { legacy: { secretName: '{release}-auth', key: 'password' } })
     await putLegacy({ password: HUNTER2.web }, 'postgres-billing-auth')
     expect(await review(createOf(billing({ web: {} })))).toMatchObject({
-      warnings: ['user "web" has a password from before in Secret "postgres-billing-auth": convert it'],
+      warnings: ['user "web" has a legacy password in Secret "postgres-billing-auth": convert it'],
     })
     expect(await secret()).toBeUndefined()
   })

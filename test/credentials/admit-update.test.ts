@@ -101,7 +101,7 @@ describe('an account that a write adds', () => {
     [
       'of an earlier application',
       { origin: 'NotIssued', 'release-uid': 'gone' },
-      /of an earlier application/,
+      /to an earlier application/,
     ],
     [
       'of an earlier application, and known',
@@ -154,7 +154,7 @@ describe('an account that was there before', () => {
     await annotate({ origin: 'Revoked', 'release-uid': 'gone' })
     expect(await update({ web: { x: 1 } })).toEqual({
       ...ALLOWED,
-      warnings: [expect.stringContaining('it is of an earlier application of this name')],
+      warnings: [expect.stringContaining('it belongs to an earlier application of this name')],
     })
   })
 

@@ -57,7 +57,7 @@ describe('the platform', () => {
     const { accounts, problems, messages } = named([['root', 'platform'], [username], ['web']])
     expect(accounts).toEqual([['web', 'postgres-orders.web.account']])
     expect(problems).toEqual([[username, 'root'].toSorted()])
-    expect(messages[0]).toContain('an account of the platform: rename the one that is yours')
+    expect(messages[0]).toContain('an account of the platform: rename your user')
   })
 
   test('may have two accounts of one name, which nobody mints', () => {

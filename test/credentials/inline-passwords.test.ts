@@ -13,7 +13,7 @@ const PLACE = '/spec/values/users/web/password'
 const KEPT = 'spec.users["web"].password is kept until the account is converted: mint a password instead'
 const IGNORED = 'spec.users["web"].password is ignored: mint a password instead'
 const HELD =
-  'spec.users["web"].password keeps what it was until the account is converted: mint a password instead'
+  'spec.users["web"].password keeps its old value until the account is converted: mint a password instead'
 
 const billing = (users: unknown = { web: { password: 'hunter2' } }) =>
   newRelease('Postgres', 'billing', { users })

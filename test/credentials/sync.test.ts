@@ -89,7 +89,7 @@ describe('a release that was never deployed', () => {
       created: [`${RELEASE}.constructor`, `${RELEASE}.tostring`],
       warnings: 1,
     })
-    expect(place.events[0]?.note).toContain('"__proto__" makes no valid name')
+    expect(place.events[0]?.note).toContain('"__proto__" does not map to a valid name')
     expect(await isSettled()).toBe(true)
   })
 

@@ -105,7 +105,7 @@ describe('EXT-01 a webhook is asked once, and nothing is stored when it', () => 
 
   test.each([
     ['nothing', '', /the value is empty/],
-    ['no text', 7, /answered no value/],
+    ['no text', 7, /returned no value/],
     ['a value of more than 8 KiB', 'x'.repeat(8193), /longer than 8192 bytes/],
     ['the password', P32, /contains the password/],
     ['the password among other things', `{"p":"${P32}"}`, /contains the password/],

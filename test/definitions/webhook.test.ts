@@ -112,7 +112,7 @@ describe('a webhook', () => {
     ).toEqual({
       ok: false,
       field: 'at.clientConfig',
-      problem: 'this runtime calls no webhook: it cannot check a caBundle, nor where a name leads',
+      problem: 'this runtime cannot call webhooks: it cannot check a caBundle or the address that a name resolves to',
     })
     expect(readWebhook({ clientConfig: { service } }, 'at', NO_WEBHOOKS, [])).toMatchObject({ ok: false })
   })

@@ -6,8 +6,8 @@ const type = { 'content-type': 'application/json' }
 export const misbehaving = (
   elsewhere: () => number,
 ): readonly (readonly [what: string, behaviour: Behaviour, says: RegExp])[] => [
-  ['answers for another uid', answering(() => ({ uid: 'other', value: 'v' })), /answered another uid/],
-  ['answers no uid', answering(() => ({ uid: undefined, value: 'v' })), /answered another uid/],
+  ['answers for another uid', answering(() => ({ uid: 'other', value: 'v' })), /returned a different uid/],
+  ['answers no uid', answering(() => ({ uid: undefined, value: 'v' })), /returned a different uid/],
   [
     'redirects to another server',
     (_, outgoing) => void outgoing.writeHead(307, { location: `https://localhost:${elsewhere()}/` }).end(),

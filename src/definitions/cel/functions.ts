@@ -126,7 +126,7 @@ function tooLarge(name: string, given: readonly CelValue[], meter: Meter): strin
   if (isCelList(left)) {
     return size > MAX_LIST ? meter.refuse(`makes a list of more than ${MAX_LIST} entries`) : undefined
   }
-  return size > MAX_TEXT ? meter.refuse(`makes a text of more than ${MAX_TEXT} characters`) : undefined
+  return size > MAX_TEXT ? meter.refuse(`makes a string of more than ${MAX_TEXT} characters`) : undefined
 }
 
 const arrays = new WeakMap<object, readonly CelValue[]>()

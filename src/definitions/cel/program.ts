@@ -45,7 +45,7 @@ export function compile(source: string, names: readonly string[]): Compiled {
   if (found !== undefined) return wrong(`${found.problem}${placeOf(found.id)}`)
   meterLoops(expr)
   const evaluate = planned(env, expr)
-  if (evaluate === undefined) return wrong('is no CEL expression that can be evaluated')
+  if (evaluate === undefined) return wrong('is not a valid CEL expression')
   const run = (variables: Json): List => {
     const tooLarge = sizeProblem(variables)
     if (tooLarge !== undefined) return { ok: false, problem: tooLarge }
@@ -88,7 +88,7 @@ type Parsed =
 function parsedOf(source: string): Parsed {
   try {
     const { expr, sourceInfo } = parse(source)
-    if (expr === undefined) return { ok: false, problem: 'is no CEL expression' }
+    if (expr === undefined) return { ok: false, problem: 'is not a valid CEL expression' }
     const placeOf = (id: bigint | undefined) => {
       const offset = id === undefined ? undefined : sourceInfo?.positions[id.toString()]
       return offset === undefined ? '' : placeAt(source, offset)
@@ -96,7 +96,7 @@ function parsedOf(source: string): Parsed {
     return { ok: true, expr, placeOf }
   } catch (error) {
     if (error instanceof RangeError) return { ok: false, problem: 'nests too deep' }
-    return { ok: false, problem: `is no CEL expression${placeAt(source, offsetIn(error))}` }
+    return { ok: false, problem: `is not a valid CEL expression${placeAt(source, offsetIn(error))}` }
   }
 }
 

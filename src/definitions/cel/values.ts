@@ -45,7 +45,7 @@ export type List =
 
 /** Converts an expression's result, which must be a list. */
 export function listIn(value: CelValue): List {
-  if (!isCelList(value)) return { ok: false, problem: 'returns no list' }
+  if (!isCelList(value)) return { ok: false, problem: 'does not return a list' }
   if (value.size > MAX_ENTRIES) {
     return { ok: false, problem: `returns more than ${MAX_ENTRIES} entries` }
   }

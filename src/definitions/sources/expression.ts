@@ -81,9 +81,9 @@ function accountOf(entry: unknown): Declared | string {
   const name = own(entry, 'name')
   if (!isObject(entry) || name === undefined) return 'is neither a username nor a map with a name'
   const username = own(entry, 'username') ?? name
-  if (typeof name !== 'string' || typeof username !== 'string') return 'has a username that is no text'
+  if (typeof name !== 'string' || typeof username !== 'string') return 'has a username that is not a string'
   if (!Object.keys(entry).every((key) => FIELDS.includes(key)))
-    return `has other fields than ${FIELDS.join(', ')}`
+    return `has fields other than ${FIELDS.join(', ')}`
   const owner = ownerOf(entry)
   return owner === undefined ? 'has an owner that is neither tenant nor platform' : { username, owner }
 }

@@ -23,7 +23,7 @@ export const staticAccount: SourceKind = {
     const when = own(entry, 'when')
     if (when === undefined) return bound(async () => declared([{ username, owner }]))
     if (typeof when !== 'string' || !PATH_PATTERN.test(when)) {
-      return wrong('when', 'must be dotted names, such as authEnabled')
+      return wrong('when', 'must be a dotted path, such as authEnabled')
     }
     return bound(async ({ values, schema }) => {
       const setting = readPath(values, when, schema)

@@ -27,7 +27,7 @@ export const valuesList: SourceKind = {
     })
     const path = own(entry, 'path')
     if (typeof path !== 'string' || !PATH_PATTERN.test(path)) {
-      return wrong('path', 'must be dotted names, such as accounts')
+      return wrong('path', 'must be a dotted path, such as accounts')
     }
     const nameField = own(entry, 'nameField')
     if (nameField !== undefined && (typeof nameField !== 'string' || nameField === '')) {

@@ -11,7 +11,7 @@ export const valuesMap: SourceKind = {
   parse(entry, field) {
     const path = own(entry, 'path')
     if (typeof path !== 'string' || !PATH_PATTERN.test(path)) {
-      return { ok: false, field: `${field}.path`, problem: 'must be dotted names, such as users' }
+      return { ok: false, field: `${field}.path`, problem: 'must be a dotted path, such as users' }
     }
     const owner = ownerOf(entry)
     if (owner === undefined) {

@@ -19,7 +19,7 @@ export const webhookSource: SourceKind = {
     if (!read.ok) return read
     const paths: unknown = own(read.block, 'values') ?? []
     if (!isPaths(paths)) {
-      return { ok: false, field: `${field}.values`, problem: 'must be a list of dotted names, such as users' }
+      return { ok: false, field: `${field}.values`, problem: 'must be a list of dotted paths, such as users' }
     }
     const failed = (why: string) => {
       const failure = { reason: 'webhook_failed', definition, field, why } as const
@@ -62,7 +62,7 @@ function valuesAt(values: Json, paths: readonly string[]): Reading {
 
 /** Returns the accounts, or a problem that does not quote the response. */
 function accountsIn(answered: unknown): readonly Declared[] | string {
-  if (!Array.isArray(answered)) return 'answered no list of accounts'
+  if (!Array.isArray(answered)) return 'did not return a list of accounts'
   const accounts: Declared[] = []
   for (const entry of answered) {
     const account = accountIn(entry)
@@ -74,14 +74,14 @@ function accountsIn(answered: unknown): readonly Declared[] | string {
 
 /** Reads `{name, username?, owner?}`. */
 function accountIn(entry: unknown): Declared | string {
-  if (!isObject(entry)) return 'answered an account that is no object'
-  if (typeof own(entry, 'name') !== 'string') return 'answered an account without a name'
+  if (!isObject(entry)) return 'returned an account that is not an object'
+  if (typeof own(entry, 'name') !== 'string') return 'returned an account without a name'
   const username = own(entry, 'username') ?? own(entry, 'name')
-  if (typeof username !== 'string') return 'answered an account whose username is no text'
+  if (typeof username !== 'string') return 'returned an account whose username is not a string'
   const problem = usernameProblem(username)
-  if (problem !== undefined) return `answered an account whose username ${problem}`
+  if (problem !== undefined) return `returned an account whose username ${problem}`
   const owner = ownerOf(entry)
   return owner === undefined
-    ? 'answered an account whose owner is neither tenant nor platform'
+    ? 'returned an account whose owner is neither tenant nor platform'
     : { username, owner }
 }

@@ -230,7 +230,7 @@ export function definitions({ tenant }: Contract): void {
         {
           reason: 'FieldValueTypeInvalid',
           field: 'spec.values.users["u7"]',
-          message: 'must be a map, and is a text',
+          message: 'must be a map, and is a string',
         },
       ])
       expect(answers[3]?.text).not.toContain('inline')
@@ -265,7 +265,7 @@ export function definitions({ tenant }: Contract): void {
       expect((await acme.mint('redis-cache.default')).status).toBe(status)
     })
 
-    test('with a username that is too long or holds a control character are 422 for that one', async () => {
+    test('with a username that is too long or contains a control character are 422 for that one', async () => {
       const acme = await tenant()
       const long = 'u'.repeat(64)
       await acme.release('ClickHouse', 'events', { users: { [long]: {}, 'a\tb': {}, ok: {} } })

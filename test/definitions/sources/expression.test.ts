@@ -67,15 +67,15 @@ describe('what an expression returns', () => {
   })
 
   test.each([
-    ["'app'", 'returns no list'],
-    ["{'app': {}}", 'returns no list'],
+    ["'app'", 'does not return a list'],
+    ["{'app': {}}", 'does not return a list'],
     ['[1]', 'returns a list whose entry 0 is neither a username nor a map with a name'],
     ["['app', null]", 'returns a list whose entry 1 is neither a username nor a map with a name'],
     ["[['app']]", 'returns a list whose entry 0 is neither a username nor a map with a name'],
     ['[type(1)]', 'returns a list whose entry 0 is neither a username nor a map with a name'],
     ["[{'user': 'app'}]", 'returns a list whose entry 0 is neither a username nor a map with a name'],
-    ["[{'name': 7}]", 'returns a list whose entry 0 has a username that is no text'],
-    ["[{'name': 'a', 'username': []}]", 'returns a list whose entry 0 has a username that is no text'],
+    ["[{'name': 7}]", 'returns a list whose entry 0 has a username that is not a string'],
+    ["[{'name': 'a', 'username': []}]", 'returns a list whose entry 0 has a username that is not a string'],
     [
       "[{'name': 'a', 'owner': 'Platform'}]",
       'returns a list whose entry 0 has an owner that is neither tenant nor platform',
@@ -86,7 +86,7 @@ describe('what an expression returns', () => {
     ],
     [
       "[{'name': 'root', 'onwer': 'platform'}]",
-      'returns a list whose entry 0 has other fields than name, username, owner',
+      'returns a list whose entry 0 has fields other than name, username, owner',
     ],
   ])('is refused as a whole: %s', async (expression, problem) => {
     expect(await resolve(expression)).toEqual(failed(problem))
@@ -144,7 +144,7 @@ describe('what goes wrong for a release is said without its values', () => {
 
 describe('EXT-05: an expression that does not compile is the definition’s mistake, with its position', () => {
   test.each([
-    ['spec.users.map(', 'is no CEL expression (line 1, character 11)'],
+    ['spec.users.map(', 'is not a valid CEL expression (line 1, character 11)'],
     ['spec.users.map(u,\n  v.name)', 'unknown name "v" (line 2, character 3)'],
     ["install == 'x'", 'unknown name "install" (line 1, character 1)'],
     ['values.users', 'unknown name "values" (line 1, character 1)'],
@@ -155,7 +155,7 @@ describe('EXT-05: an expression that does not compile is the definition’s mist
       "google.protobuf.Value{string_value: 'a'}",
       'unknown type "google.protobuf.Value" (line 1, character 1)',
     ],
-    ['@turns([1], 0)', 'is no CEL expression (line 1, character 1)'],
+    ['@turns([1], 0)', 'is not a valid CEL expression (line 1, character 1)'],
     ['('.repeat(2000), 'nests too deep'],
     [`${'['.repeat(2000)}1${']'.repeat(2000)}`, 'nests too deep'],
     [`${'['.repeat(200)}1${']'.repeat(200)}`, 'nests deeper than 100'],
@@ -216,7 +216,7 @@ describe('EXT-05: an expression that costs too much is stopped', () => {
       "spec.list.filter(x, spec.text.matches('(a.{1,900}[cd])'))",
       STEPS,
     ],
-    ['a text that doubles', doubled("['aaaa']", 40), 'makes a text of more than 65536 characters'],
+    ['a text that doubles', doubled("['aaaa']", 40), 'makes a string of more than 65536 characters'],
     ['a list that doubles', doubled('[[1]]', 40), 'makes a list of more than 10000 entries'],
     ['a list of ten million', doubled('[spec.big]', 7), 'makes a list of more than 10000 entries'],
     ['a result that is too long', 'spec.list', 'returns more than 1000 entries'],

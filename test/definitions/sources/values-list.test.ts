@@ -52,7 +52,7 @@ test.each([
 test.each([
   ['a map', {}],
   ['a map of users', { web: {} }],
-  ['a text', 'abc'],
+  ['a string', 'abc'],
   ['a number', 5],
   ['a boolean', false],
 ])('%s in place of the list fails, and names the path', async (_, accounts) => {
@@ -84,7 +84,7 @@ test('ACC-03: an entry of another shape, or without its name, is wrong for itsel
     answer(
       ['u5', 'u8'],
       [
-        shape('accounts[2]', 'must be a map, and is a text'),
+        shape('accounts[2]', 'must be a map, and is a string'),
         {
           cause: {
             reason: 'FieldValueRequired',
@@ -94,7 +94,7 @@ test('ACC-03: an entry of another shape, or without its name, is wrong for itsel
         },
         shape('accounts[5].name', 'must be a username, and is a number'),
         shape('accounts[6]', 'must be a map, and is a list'),
-        shape('accounts[7]', 'must be a map, and is a text'),
+        shape('accounts[7]', 'must be a map, and is a string'),
       ],
     ),
   )

@@ -36,7 +36,7 @@ test.each([
 test.each([
   ['a list', []],
   ['a list of names', ['web']],
-  ['a text', 'abc'],
+  ['a string', 'abc'],
   ['a number', 5],
   ['a boolean', false],
 ])('%s in place of the map fails, and names the path', async (_, users) => {
@@ -77,7 +77,7 @@ test('ACC-03: an empty user is one, null is none, and another shape is wrong for
           cause: {
             reason: 'FieldValueTypeInvalid',
             field: 'spec.values.users["u7"]',
-            message: 'must be a map, and is a text',
+            message: 'must be a map, and is a string',
           },
         },
         {
