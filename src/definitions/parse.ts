@@ -141,7 +141,8 @@ function readSource(
   if (!isObject(entry)) return wrong(path, 'must be an object')
   const kind = textAt(entry, 'kind') ?? ''
   const source = sourceKinds.get(kind)
-  if (source === undefined) return wrong(`${path}.kind`, `must be one of ${[...sourceKinds.keys()].join(', ')}`)
+  if (source === undefined)
+    return wrong(`${path}.kind`, `must be one of ${[...sourceKinds.keys()].join(', ')}`)
   const fields = checkFields(entry, ['kind', ...source.fields], path, wrong)
   if (!fields.ok) return fields
   const parsed = source.parse(entry, path, context)

@@ -25,7 +25,8 @@ interface Options extends Randomness {
   readonly connect: WebhookFetch | undefined
 }
 
-const UNABLE = 'this runtime cannot call webhooks: it cannot check a caBundle or the address that a name resolves to'
+const UNABLE =
+  'this runtime cannot call webhooks: it cannot check a caBundle or the address that a name resolves to'
 
 /** Calls webhooks without retries or redirects. Errors never quote the response. */
 export const createWebhooks = ({ hosts, connect, randomBytes }: Options): Webhooks => ({

@@ -192,10 +192,18 @@ describe('what stands at the name of a Secret', () => {
       annotated({ history: 'x' }),
       /nothing owns it: delete it, or wait until a sweep deletes it/,
     ],
-    ['a seed of another kind', labelled('MariaDB'), /nothing owns it: delete it, or wait until a sweep deletes it/],
-    ['a seed of another user', named('WEB'), /is of user "WEB"/],
+    [
+      'a seed of another kind',
+      labelled('MariaDB'),
+      /nothing owns it: delete it, or wait until a sweep deletes it/,
+    ],
+    ['a seed of another user', named('WEB'), /belongs to user "WEB"/],
     ['a seed of an application that there was', owned, /wait until it has been collected/],
-    ['a seed in another format', valued('Kg=='), /nothing owns it: delete it, or wait until a sweep deletes it/],
+    [
+      'a seed in another format',
+      valued('Kg=='),
+      /nothing owns it: delete it, or wait until a sweep deletes it/,
+    ],
   ])('%s refuses the create, and stays as it is', async (_, change, said) => {
     await admit(billing({ web: {} }))
     const seed = await secret()

@@ -239,7 +239,7 @@ describe('what holds the name', () => {
     async (origin, warned) => {
       const { result, called, written, events } = await run(accountWith(leftoverOf(origin)))
       expect(result).toMatchObject({ ok: true, value: { password: expect.stringMatching(P32) } })
-      expect(called).toEqual(['deleteSecret', 'createSecret'])
+      expect(called).toEqual(['deleteSecret', 'createSecret', 'getHelmRelease'])
       expect(readRecord(written?.metadata.annotations)?.history).toHaveLength(1)
       expect(events.map(({ reason }) => reason)).toEqual(
         warned ? ['CredentialIssued', 'AccountSecretReplaced'] : ['CredentialIssued'],
@@ -250,7 +250,7 @@ describe('what holds the name', () => {
   test('when it is the Secret of a user who is no longer declared is replaced and never updated', async () => {
     const other = accountSecret({ data: { username: encodeData('WEB'), password: encodeData('theirs') } })
     const { called } = await run(accountWith(other))
-    expect(called).toEqual(['deleteSecret', 'createSecret'])
+    expect(called).toEqual(['deleteSecret', 'createSecret', 'getHelmRelease'])
   })
 })
 

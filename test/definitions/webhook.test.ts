@@ -112,7 +112,8 @@ describe('a webhook', () => {
     ).toEqual({
       ok: false,
       field: 'at.clientConfig',
-      problem: 'this runtime cannot call webhooks: it cannot check a caBundle or the address that a name resolves to',
+      problem:
+        'this runtime cannot call webhooks: it cannot check a caBundle or the address that a name resolves to',
     })
     expect(readWebhook({ clientConfig: { service } }, 'at', NO_WEBHOOKS, [])).toMatchObject({ ok: false })
   })

@@ -33,7 +33,7 @@ export const misbehaving = (
     'answers a page',
     (review, outgoing) =>
       void outgoing.writeHead(200, { 'content-type': 'text/html' }).end(answerWith(review, { value: 'v' })),
-    /answered no application\/json/,
+    /did not return application\/json/,
   ],
   ['fails', (_, outgoing) => void outgoing.writeHead(500, type).end('{}'), /answered 500/],
   [
@@ -47,7 +47,7 @@ export const misbehaving = (
       void outgoing
         .writeHead(200, type)
         .end(answerWith({ ...review, kind: 'TokenReview' } as Asked, { value: 'v' })),
-    /answered no (Format|Account)Review/,
+    /returned no (Format|Account)Review/,
   ],
   ['resets the connection', (_, outgoing) => void outgoing.socket?.destroy(), /no answer \(ECONNRESET\)/],
 ]

@@ -118,11 +118,11 @@ describe('EXT-01 a source fails as a whole, asked once, when its server', () => 
   })
 
   test.each([
-    ['no accounts', undefined, /no list of accounts/],
-    ['a map of accounts', {}, /no list of accounts/],
-    ['a bare name', ['web'], /no object/],
+    ['no accounts', undefined, /not return a list of accounts/],
+    ['a map of accounts', {}, /not return a list of accounts/],
+    ['a bare name', ['web'], /not an object/],
     ['an account without a name', [{ username: 'web' }], /without a name/],
-    ['a number for a username', [{ name: 'web', username: 7 }], /no text/],
+    ['a number for a username', [{ name: 'web', username: 7 }], /not a string/],
     ['an empty username', [{ name: '' }], /username is empty/],
     ['a username of 64 bytes', [{ name: 'n'.repeat(64) }], /longer than 63 bytes/],
     ['another owner', [{ name: 'web', owner: 'Platform' }], /neither tenant nor platform/],
