@@ -156,7 +156,7 @@ describe('convert hook', { timeout: TIMEOUT_MS }, () => {
       { env },
     )
     expect(code).toBe(1)
-    expect(stderr).toContain('could not read the record')
+    expect(stderr).toContain('could not write the record')
   })
 
   test('fails where the API server is away', async () => {

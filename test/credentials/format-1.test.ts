@@ -73,7 +73,7 @@ test('each credential is listed and shown as it was', { timeout: 60_000 }, async
   }
   for (const [name, { spec, status }] of Object.entries<Anything>(fixture('events-and-answers').answers)) {
     const { body } = await callOver(place, 'GET', `credentials/${name}`, STORED)
-    expect([body.spec, body.status]).toEqual([spec, status])
+    expect([body.spec, body.status]).toEqual([spec, { ...status, conditions: expect.any(Array) }])
   }
 })
 

@@ -88,7 +88,13 @@ describe('a mint', () => {
     const { result, called, written } = await run(accountWith(undefined))
     expect(result).toEqual({
       ok: true,
-      value: { username: 'web', password: expect.stringMatching(P32), issuedAt: NOW_TEXT, warnings: [] },
+      value: {
+        username: 'web',
+        password: expect.stringMatching(P32),
+        issuedAt: NOW_TEXT,
+        warnings: [],
+        secret: expect.objectContaining({ data: written?.data }),
+      },
     })
     expect(called).toEqual(['createSecret', 'getHelmRelease'])
     expect(storedIn(written)).toBe(reversed(result.ok ? result.value.password : undefined))
@@ -143,7 +149,13 @@ describe('a revoke', () => {
       const { result, written, events } = await run(accountWith(secret), { operation: 'Revoke' })
       expect(result).toEqual({
         ok: true,
-        value: { username: 'web', password: undefined, issuedAt: NOW_TEXT, warnings: [] },
+        value: {
+          username: 'web',
+          password: undefined,
+          issuedAt: NOW_TEXT,
+          warnings: [],
+          secret: expect.objectContaining({ data: written?.data }),
+        },
       })
       expect(storedIn(written)).toMatch(/^reversed:[A-Za-z0-9]{32}$/)
       const record = readRecord(written?.metadata.annotations)

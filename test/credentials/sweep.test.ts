@@ -221,7 +221,10 @@ describe('nothing is deleted', () => {
       { answer: 403, body: 'no' },
     ]) {
       cluster.way.add({ when: ({ path }) => path.includes(resource), fault: answer, times: 1 })
-      expect(await run()).toMatchObject({ ok: false })
+      // A cluster may have no definitions at all.
+      expect(await run()).toMatchObject({
+        ok: resource === '/applicationdefinitions' && answer.answer === 404,
+      })
     }
     expect(await everything()).toEqual(before)
   })

@@ -147,7 +147,8 @@ describe('nothing happens at all when', () => {
       })
       const before = await place.secrets()
       place.way.add({ when: (call) => call.path.split('?')[0] === path, fault })
-      await expect(place.sync()).rejects.toThrow(/^kube_/)
+      const hasNoDefinitions = path === DEFINITIONS && 'answer' in fault && fault.answer === 404
+      await expect(place.sync()).rejects.toThrow(hasNoDefinitions ? 'unserved' : /^kube_/)
       expect(await place.secrets()).toEqual(before)
       expect(place.writes()).toEqual([])
       expect(place.events).toEqual([])
