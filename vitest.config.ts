@@ -18,7 +18,7 @@ export default defineConfig({
     hookTimeout: 60_000,
     projects: [
       project('unit', [
-        '{core,k8s,auth,credentials,definitions,formats,handlers,sandbox,client,docs,cli,dev,kubectl,trust-anchor,conversion}/**/*',
+        '{core,k8s,auth,credentials,sync,definitions,formats,handlers,sandbox,client,docs,cli,dev,kubectl,trust-anchor,conversion}/**/*',
       ]),
       project('contract', ['contract/**/*']),
       project('runtime', ['runtime/**/*']),

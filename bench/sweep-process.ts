@@ -4,11 +4,11 @@
  */
 import { readFileSync } from 'node:fs'
 import { noMetrics } from '../src/core/metrics.ts'
-import { type SweepReport, sweep } from '../src/credentials/sweep.ts'
 import { createDefinitionLookup } from '../src/definitions/lookup.ts'
 import { createKube } from '../src/k8s/adapter.ts'
 import { inClusterSend } from '../src/k8s/node-in-cluster.ts'
 import type { Send } from '../src/k8s/send.ts'
+import { type SweepReport, sweep } from '../src/sync/sweep.ts'
 import { createBareClient } from './bare-client.ts'
 
 /** What it does: `sweep`; `list`, each page dropped; or `keep`, all of them held until the end. */

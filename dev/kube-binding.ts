@@ -10,7 +10,11 @@ export const bindingTo =
     const bytes = await request.arrayBuffer()
     const { method, url } = request
     const body = bytes.byteLength === 0 ? {} : { body: bytes }
-    return kube(new Request(url, { method, headers: [...request.headers], ...body }))
+    const response = await kube(new Request(url, { method, headers: [...request.headers], ...body }))
+    if (!new URL(url).searchParams.has('watch')) return response
+    // Miniflare holds back the headers until the first byte, and a watch may have nothing to say.
+    const primed = new TransformStream({ start: (controller) => controller.enqueue(Buffer.from(' ')) })
+    return new Response(response.body?.pipeThrough(primed) ?? null, { status: response.status })
   }
 
 /**

@@ -1,5 +1,5 @@
 import { getDefaultDevRegistryPath, Miniflare } from 'miniflare'
-import { readConfig } from '../src/config.ts'
+import { readConfig } from '../src/config/config.ts'
 import { bindingTo, guardedBy } from './kube-binding.ts'
 import { openKubernetes } from './kubernetes.ts'
 import { parseOptions } from './options.ts'

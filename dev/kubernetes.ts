@@ -1,6 +1,6 @@
 import { openExample } from '../src/cli/example.ts'
 import { createDeps } from '../src/cli/run-app.ts'
-import type { Config } from '../src/config.ts'
+import type { Config } from '../src/config/config.ts'
 import type { Fetch } from '../src/core/deps.ts'
 import { openKubeconfig } from '../src/k8s/node-kubeconfig.ts'
 import { orBadGateway } from './kube-binding.ts'

@@ -1,8 +1,8 @@
-import './node-required.ts'
+import './node/require-version.ts'
 import { randomBytes as random } from 'node:crypto'
 import { hostname } from 'node:os'
 import { createApp } from './app.ts'
-import { type Config, readConfig } from './config.ts'
+import { type Config, readConfig } from './config/config.ts'
 import type { Log } from './core/deps.ts'
 import { parseJson, textAt } from './core/json.ts'
 import { createLog } from './core/log.ts'
@@ -13,10 +13,10 @@ import { readText } from './k8s/node-files.ts'
 import { inClusterSend } from './k8s/node-in-cluster.ts'
 import { createIssuerGet } from './k8s/node-issuer.ts'
 import { createWebhookClient } from './k8s/node-webhook.ts'
-import { openFront } from './node-front.ts'
-import { openLogOutput } from './node-log.ts'
-import type { MetricsServing } from './node-metrics.ts'
-import { type Serving, serve } from './node-server.ts'
+import { openFront } from './node/front-proxy.ts'
+import { openLogOutput } from './node/log.ts'
+import type { MetricsServing } from './node/metrics.ts'
+import { type Serving, serve } from './node/server.ts'
 import { createServices } from './services.ts'
 import { VERSION } from './version.ts'
 
@@ -85,7 +85,7 @@ async function requireFiles({ kubeUrl, kubeCaFile, kubeTokenFile }: Config): Pro
 /** Loaded only if an admission port is configured. */
 async function openAdmission(config: Config, services: Services): Promise<Serving | undefined> {
   if (config.admission === undefined || config.tls === undefined) return undefined
-  const { openAdmission: open } = await import('./node-admission.ts')
+  const { openAdmission: open } = await import('./node/admission.ts')
   return open(config.admission, config.tls, config, services)
 }
 
@@ -95,7 +95,7 @@ async function openMetrics(
   log: Log,
 ): Promise<MetricsServing | undefined> {
   if (port === undefined) return undefined
-  const { openMetrics: open } = await import('./node-metrics.ts')
+  const { openMetrics: open } = await import('./node/metrics.ts')
   return open({ port, address, version: VERSION, log })
 }
 

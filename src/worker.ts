@@ -1,6 +1,6 @@
 import type { Hono } from 'hono'
 import { createApp } from './app.ts'
-import { readConfig } from './config.ts'
+import { readConfig } from './config/config.ts'
 import { isBearerToken } from './core/bearer.ts'
 import type { Fetch, Later } from './core/deps.ts'
 import type { Get } from './core/get.ts'

@@ -1,6 +1,6 @@
-import { type AdoptTarget, adopt, type Given } from '../credentials/adopt.ts'
-import type { SeedRow } from '../credentials/seed-missing.ts'
 import type { Kube } from '../k8s/kube.ts'
+import { type AdoptTarget, adopt, type Given } from '../sync/adopt.ts'
+import type { SeedRow } from '../sync/seed-missing.ts'
 import { wordsOf } from './sweep.ts'
 import { tableOf } from './table.ts'
 

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os'
-import type { Config } from '../config.ts'
+import type { Config } from '../config/config.ts'
 import type { Services } from '../handlers/services.ts'
 import type { ExecWay } from '../k8s/node-exec.ts'
 import { readText } from '../k8s/node-files.ts'

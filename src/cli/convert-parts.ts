@@ -1,4 +1,4 @@
-import type { Config } from '../config.ts'
+import type { Config } from '../config/config.ts'
 import type { Wait } from '../conversion/rotate/rotator.ts'
 import type { Deps } from '../core/deps.ts'
 import type { ConversionKube } from '../k8s/conversion-kube.ts'

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Config } from '../config.ts'
+import type { Config } from '../config/config.ts'
 import type { Deps } from '../core/deps.ts'
 import { createKube } from '../k8s/adapter.ts'
 import { createConversionKube } from '../k8s/adapter-conversion.ts'

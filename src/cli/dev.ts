@@ -1,9 +1,9 @@
 import { createApp } from '../app.ts'
-import type { Config } from '../config.ts'
+import type { Config } from '../config/config.ts'
 import { createHttpsClient } from '../k8s/node-https.ts'
 import type { Send } from '../k8s/send.ts'
-import { serve } from '../node-server.ts'
-import { openTls } from '../node-tls.ts'
+import { serve } from '../node/server.ts'
+import { openTls } from '../node/tls.ts'
 import { servicesFor } from './cluster.ts'
 import { createDeps, originOf, whyNotListening } from './run-app.ts'
 

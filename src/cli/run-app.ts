@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
 import { createApp } from '../app.ts'
-import type { Config } from '../config.ts'
+import type { Config } from '../config/config.ts'
 import type { Deps } from '../core/deps.ts'
 import { createLog } from '../core/log.ts'
 import { noMetrics } from '../core/metrics.ts'
 import { createIssuerGet } from '../k8s/node-issuer.ts'
 import { createWebhookClient } from '../k8s/node-webhook.ts'
 import type { Send } from '../k8s/send.ts'
-import { type Serving, serve } from '../node-server.ts'
+import { type Serving, serve } from '../node/server.ts'
 import { createServices } from '../services.ts'
 
 /** Commands log to standard error, apart from their own output. */

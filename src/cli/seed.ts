@@ -1,6 +1,6 @@
-import { type SeedRow, seedMissing } from '../credentials/seed-missing.ts'
 import type { Services } from '../handlers/services.ts'
 import { syncServicesWith } from '../handlers/sync-services.ts'
+import { type SeedRow, seedMissing } from '../sync/seed-missing.ts'
 import { type AdoptCommandOptions, problemWith, tableOfGiven } from './adopt.ts'
 import { wordsOf } from './sweep.ts'
 

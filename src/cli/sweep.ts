@@ -1,6 +1,6 @@
 import type { Failure } from '../core/failure.ts'
-import type { SweepReport } from '../credentials/sweep.ts'
 import { type Swept, sweepOnce } from '../handlers/sweep-once.ts'
+import type { SweepReport } from '../sync/sweep.ts'
 import type { AnchorSweepReport } from '../trust-anchor/sweep.ts'
 import { tableOf } from './table.ts'
 

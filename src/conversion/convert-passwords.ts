@@ -1,7 +1,7 @@
 import type { Deps } from '../core/deps.ts'
 import { ok, type Result } from '../core/result.ts'
 import { fromBase64, fromUtf8 } from '../core/text.ts'
-import type { NamedAccount } from '../credentials/declared.ts'
+import type { NamedAccount } from '../credentials/release-accounts.ts'
 import type { CredentialRules } from '../definitions/rules.ts'
 import { deriveStored } from '../formats/derive.ts'
 import type { StoredSecret } from '../k8s/objects.ts'

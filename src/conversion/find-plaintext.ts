@@ -1,10 +1,10 @@
 import { isObject, own, parseJson, textAt } from '../core/json.ts'
-import { takesUnreadValues } from '../credentials/release-state.ts'
 import { entriesOf } from '../credentials/written.ts'
 import type { Declarations } from '../definitions/resolve.ts'
 import type { CredentialRules } from '../definitions/rules.ts'
 import { type JsonPatchOperation, pointerTo } from '../k8s/conversion-kube.ts'
 import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
+import { takesUnreadValues } from '../sync/release-state.ts'
 import type { Note } from './notes.ts'
 import { rotatorOf } from './rotate/rotator.ts'
 

@@ -8,12 +8,12 @@ import {
   newSecret,
   storedValueIn,
 } from '../credentials/account-secret.ts'
-import { accountSecretOf } from '../credentials/carry-out.ts'
-import type { NamedAccount } from '../credentials/declared.ts'
-import { readHolder } from '../credentials/holders.ts'
 import { credentialNameOf } from '../credentials/naming.ts'
 import { type AccountRecord, addEntry, type HistoryEntry } from '../credentials/record.ts'
+import type { NamedAccount } from '../credentials/release-accounts.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
+import { accountSecretOf } from '../sync/carry-out.ts'
+import { readHolder } from '../sync/holders.ts'
 import { type Skip, skip } from './causes.ts'
 import type { Convertible, ConvertOptions, ConvertServices } from './releases.ts'
 

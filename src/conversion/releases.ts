@@ -7,9 +7,8 @@ import {
   GROUP_LABEL,
   KIND_LABEL,
 } from '../credentials/application.ts'
-import { type NamedAccount, type NameProblem, nameAccounts } from '../credentials/declared.ts'
 import { deliveryProblems } from '../credentials/delivery.ts'
-import { takesUnreadValues } from '../credentials/release-state.ts'
+import { type NamedAccount, type NameProblem, nameAccounts } from '../credentials/release-accounts.ts'
 import { said } from '../credentials/written.ts'
 import { type Declarations, resolveDeclared } from '../definitions/resolve.ts'
 import { type CredentialRules, usernameProblem } from '../definitions/rules.ts'
@@ -17,6 +16,7 @@ import type { CallOptions, Kube, ListOptions, WriteOptions } from '../k8s/kube.t
 import { listAll } from '../k8s/list-all.ts'
 import { isDnsLabel } from '../k8s/names.ts'
 import type { HelmRelease, ObjectMeta } from '../k8s/objects.ts'
+import { takesUnreadValues } from '../sync/release-state.ts'
 import { type CauseName, type Skip, skip } from './causes.ts'
 import type { ConvertedKind } from './definitions.ts'
 import type { Note } from './notes.ts'

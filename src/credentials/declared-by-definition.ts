@@ -7,11 +7,11 @@ import type { CredentialRules } from '../definitions/rules.ts'
 import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
 import type { Account } from './account.ts'
 import { changedSecret, holderOf, newSecret } from './account-secret.ts'
-import { findAccount, isPlatformAccount, ownUsername } from './accounts.ts'
 import { type Application, isSuspended, KIND_LABEL } from './application.ts'
 import { deliveryProblems } from './delivery.ts'
 import { regardingApplication, regardingRelease } from './events.ts'
 import { type CredentialName, credentialNameOf, secretNameOf } from './naming.ts'
+import { findAccount, isPlatformAccount, ownUsername } from './release-accounts.ts'
 import { said } from './written.ts'
 
 /** A Credential's name, and the application that it points to. */

@@ -3,7 +3,7 @@ import type { Cause } from '../core/failure.ts'
 import { filledAt, isObject, own } from '../core/json.ts'
 import type { CredentialRules } from '../definitions/rules.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
-import type { NameProblem } from './declared.ts'
+import type { NameProblem } from './release-accounts.ts'
 
 /** Flux replaces the end of a longer name with a hash (helm-controller, `ShortenName`). */
 const MAX_RELEASE_NAME = 53

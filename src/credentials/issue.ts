@@ -7,13 +7,12 @@ import type { Kube } from '../k8s/kube.ts'
 import type { KubeEvent, Secret, StoredSecret } from '../k8s/objects.ts'
 import type { Account, Target } from './account.ts'
 import { type Holder, isKnown } from './account-secret.ts'
-import { describeChange } from './changes.ts'
 import { foreignEvent, issuedEvent, leftoverEvent } from './events.ts'
 import { fitRecord } from './fit-record.ts'
 import { SECRET_SUFFIX } from './naming.ts'
 import { generatePassword } from './password.ts'
 import { type AccountRecord, addEntry } from './record.ts'
-import { type Intent, store } from './store.ts'
+import { describeChange, type Intent, store } from './store.ts'
 
 /** The caller's conditions on the current Secret. */
 export interface CallerPreconditions {

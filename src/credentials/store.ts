@@ -3,7 +3,7 @@ import { textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import type { Kube, WriteOptions } from '../k8s/kube.ts'
 import type { Secret, StoredSecret } from '../k8s/objects.ts'
-import { describeChange } from './changes.ts'
+import { readRecord } from './record.ts'
 
 /** One conditional write, with what is needed to determine its outcome. */
 export interface Intent {
@@ -130,3 +130,24 @@ const unknownOutcome = (intent: Intent): Result<never> =>
     name: intent.credential,
     leftoverDeleted: intent.write.kind === 'replace',
   })
+
+const WORDS = { Mint: 'password issued', Revoke: 'password revoked', Migrate: 'password migrated' }
+
+/**
+ * Explains a failed precondition by naming who changed the credential. `before` is the Secret as read earlier
+ * in the request; if its value is unchanged, only metadata changed.
+ */
+export function describeChange(
+  name: string,
+  now: Secret | undefined,
+  before?: Secret,
+  key = 'password',
+): string {
+  if (now === undefined) return `credential ${name} no longer exists`
+  const newest = readRecord(now.metadata.annotations)?.history[0]
+  const holdsTheSame = before !== undefined && textAt(now.data, key) === textAt(before.data, key)
+  if (newest === undefined || holdsTheSame) return `credential ${name} changed: read it again`
+  const { operation, by, at } = newest
+  if (operation === 'Create') return `credential ${name} created at ${at}`
+  return `credential ${name} changed: ${textAt(WORDS, operation) ?? operation} by ${by} at ${at}`
+}

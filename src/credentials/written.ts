@@ -4,8 +4,8 @@ import { cutBytes } from '../core/text.ts'
 import type { Declarations } from '../definitions/resolve.ts'
 import type { CredentialRules, Entry } from '../definitions/rules.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
-import { type NameProblem, nameAccounts, reservedNames } from './declared.ts'
 import { deliveryProblems } from './delivery.ts'
+import { type NameProblem, nameAccounts, reservedNames } from './release-accounts.ts'
 
 /**
  * A problem in what a release declares, with the application's field names. It has no usernames if it

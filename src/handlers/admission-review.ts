@@ -1,9 +1,9 @@
 import { isObject, type Json, own, parseJson, shapeOf, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { fromUtf8 } from '../core/text.ts'
-import type { Review } from '../credentials/verdict.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 import type { HelmRelease, ObjectMeta } from '../k8s/objects.ts'
+import type { Review } from '../sync/admission/verdict.ts'
 import type { Reserve } from './context.ts'
 
 export const REVIEW_VERSION = 'admission.k8s.io/v1'

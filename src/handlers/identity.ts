@@ -32,7 +32,7 @@ async function callerOf(services: Services, c: Context<Env>): Promise<Result<Cal
   if (!caller.ok) return unlessGone(c, caller)
   if (caller.value.vouchedBy === 'front-proxy') {
     // The proxy would wait for a protocol switch and discard the response, and the password with it.
-    if (headers.has('Upgrade') && c.req.method !== 'GET') {
+    if (headers.has('Upgrade') && c.get('verb') !== 'list') {
       return fail({ reason: 'request_malformed', message: 'Upgrade is not supported: leave the header out' })
     }
     // kube-apiserver has already applied impersonation, so any remaining headers are ignored.

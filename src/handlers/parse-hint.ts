@@ -1,8 +1,8 @@
 import type { Failure } from '../core/failure.ts'
 import { isObject, own, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
-import type { SyncTarget } from '../credentials/sync.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
+import type { SyncTarget } from '../sync/sync.ts'
 import type { CloudEvent } from './cloud-event.ts'
 
 /** An object that may have changed. A hint is not trusted: the object is always read again. */

@@ -4,11 +4,11 @@ import type { AuthenticateSender } from '../auth/event-sender.ts'
 import type { Deps } from '../core/deps.ts'
 import type { Access } from '../core/failure.ts'
 import type { Result } from '../core/result.ts'
-import type { SweepOptions } from '../credentials/sweep.ts'
-import type { SyncServices } from '../credentials/sync.ts'
 import type { DefinitionLookup } from '../definitions/lookup.ts'
 import type { Engines } from '../engines/applied.ts'
 import type { Kube } from '../k8s/kube.ts'
+import type { SweepOptions } from '../sync/sweep.ts'
+import type { SyncServices } from '../sync/sync.ts'
 import type { Legs } from '../trust-anchor/services.ts'
 
 /** What the routes work with. Built once by an entry. */

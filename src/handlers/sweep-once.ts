@@ -1,6 +1,6 @@
 import type { Later } from '../core/deps.ts'
 import { ok, type Result } from '../core/result.ts'
-import { type SweepReport, sweep } from '../credentials/sweep.ts'
+import { type SweepReport, sweep } from '../sync/sweep.ts'
 import type { AnchorSweepReport } from '../trust-anchor/sweep.ts'
 import type { Services } from './services.ts'
 import { type SyncParts, sweepAnchorsWith, syncServicesWith } from './sync-services.ts'

@@ -1,7 +1,7 @@
 import type { Later } from '../core/deps.ts'
 import { ok, type Result } from '../core/result.ts'
-import type { SyncServices } from '../credentials/sync.ts'
 import type { KubeEvent } from '../k8s/objects.ts'
+import type { SyncServices } from '../sync/sync.ts'
 import type { AnchorServices } from '../trust-anchor/services.ts'
 import type { AnchorSweepReport } from '../trust-anchor/sweep.ts'
 import type { Services } from './services.ts'

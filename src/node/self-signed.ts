@@ -4,8 +4,8 @@
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
-import type { Config } from '../config.ts'
-import type { SelfSignedConfig, TlsConfig } from '../config-tls.ts'
+import type { Config } from '../config/config.ts'
+import type { SelfSignedConfig, TlsConfig } from '../config/tls.ts'
 import type { Deps } from '../core/deps.ts'
 import { isObject, type Json, textAt } from '../core/json.ts'
 import { type Caller, JSON_PATCH, type KubeResult } from '../k8s/call.ts'

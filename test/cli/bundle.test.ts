@@ -69,7 +69,7 @@ describe('the bundles that ship', { timeout: TIMEOUT_MS }, () => {
       'src/formats/sha-crypt.ts',
       'src/formats/saslprep.ts',
       'src/trust-anchor/certificates.ts',
-      'src/node-admission.ts',
+      'src/node/admission.ts',
     ])('does not load %s', async (source) => {
       const isIn = (name: string) => name.startsWith(source)
       expect(sourcesIn(await filesLoadedBy(file('dist'), 'node.js')).filter(isIn)).toEqual([])

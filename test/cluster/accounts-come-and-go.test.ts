@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { type SweepReport, sweep } from '../../src/credentials/sweep.ts'
+import { type SweepReport, sweep } from '../../src/sync/sweep.ts'
 import { type Anything, decode } from '../contract/kube.ts'
 import { createTenant, type Tenant } from '../contract/tenant.ts'
 import { accepts } from '../contract/verify.ts'

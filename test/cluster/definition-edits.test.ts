@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { sweep } from '../../src/credentials/sweep.ts'
+import { sweep } from '../../src/sync/sweep.ts'
 import { type RealApiServer, startRealApiServer } from '../contract/backends/real-api-server.ts'
 import { type Admin, type Anything, adminOf } from '../contract/kube.ts'
 import { both, EDITS, edited, putLosersSeed, setPath } from '../helpers/definition-edits.ts'

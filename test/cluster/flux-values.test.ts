@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { accountNameOf } from '../../src/credentials/naming.ts'
 import { generatePassword } from '../../src/credentials/password.ts'
-import { referencesTo, wired } from '../../src/credentials/wiring.ts'
 import { deriveStored } from '../../src/formats/derive.ts'
 import type { Format } from '../../src/formats/format.ts'
 import { formats } from '../../src/formats/index.ts'
+import { referencesTo, wired } from '../../src/sync/values-from.ts'
 import { type Composed, type Composition, fluxValues } from '../control-plane/build-flux-values.ts'
 
 /** Values as helm-controller composes them, with its own code: `github.com/fluxcd/pkg/chartutil`. */

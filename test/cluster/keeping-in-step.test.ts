@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { readConfig } from '../../src/config.ts'
+import { readConfig } from '../../src/config/config.ts'
 import { decode } from '../contract/kube.ts'
 import { type ControlPlane, startControlPlane } from '../control-plane/start.ts'
 import { type Followed, follow } from './follow.ts'

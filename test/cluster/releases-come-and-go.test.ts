@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { sweep } from '../../src/credentials/sweep.ts'
+import { sweep } from '../../src/sync/sweep.ts'
 import { type Anything, decode } from '../contract/kube.ts'
 import { createTenant, releaseOf, type Tenant } from '../contract/tenant.ts'
 import { accepts } from '../contract/verify.ts'

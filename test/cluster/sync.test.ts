@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { type SyncReport, sync } from '../../src/credentials/sync.ts'
+import { type SyncReport, sync } from '../../src/sync/sync.ts'
 import { type RealApiServer, startRealApiServer } from '../contract/backends/real-api-server.ts'
 import { type Admin, adminOf } from '../contract/kube.ts'
 import { withFaults } from '../helpers/faults.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { sync } from '../../src/credentials/sync.ts'
+import { sync } from '../../src/sync/sync.ts'
 import { decode } from '../contract/kube.ts'
 import { accepts } from '../contract/verify.ts'
 import { GRACE_MS, syncServicesOver } from '../helpers/sync-cluster.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { describeChange } from '../../src/credentials/changes.ts'
 import type { HistoryEntry, Operation } from '../../src/credentials/record.ts'
+import { describeChange } from '../../src/credentials/store.ts'
 import { accountAnnotations, accountSecret, CREDENTIAL } from '../helpers/orders.ts'
 
 const withHistory = (history: string) =>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { nameAccounts } from '../../src/credentials/declared.ts'
+import { nameAccounts } from '../../src/credentials/release-accounts.ts'
 import type { Declarations } from '../../src/definitions/resolve.ts'
 import type { Owner } from '../../src/definitions/rules.ts'
 

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest'
-import { validate } from '../../src/credentials/admit.ts'
-import { mutate } from '../../src/credentials/admit-mutate.ts'
+import { mutate } from '../../src/sync/admission/mutate.ts'
+import { validate } from '../../src/sync/admission/validate.ts'
 import { createOf, newRelease, refusalIn, updateOf } from '../helpers/admission.ts'
 import { callOver } from '../helpers/app-over.ts'
 import { TENANT } from '../helpers/sync-cluster.ts'

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest'
-import { sweep } from '../../src/credentials/sweep.ts'
+import { sweep } from '../../src/sync/sweep.ts'
 import { sweepAnchors } from '../../src/trust-anchor/sweep.ts'
 import { type Anything, decode } from '../contract/kube.ts'
 import { releaseOf } from '../contract/tenant.ts'

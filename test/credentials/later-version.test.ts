@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest'
-import { describeChange } from '../../src/credentials/changes.ts'
-import { sweep } from '../../src/credentials/sweep.ts'
+import { describeChange } from '../../src/credentials/store.ts'
+import { sweep } from '../../src/sync/sweep.ts'
 import { callOver } from '../helpers/app-over.ts'
 import { BY, GRACE_MS } from '../helpers/sync-cluster.ts'
 import { RELEASE, type SyncPlace, syncPlace, users } from '../helpers/sync-place.ts'

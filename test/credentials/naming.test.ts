@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { findAccount } from '../../src/credentials/accounts.ts'
 import {
   accountNameOf,
   credentialNameOf,
@@ -7,6 +6,7 @@ import {
   parseCredentialName,
   secretNameOf,
 } from '../../src/credentials/naming.ts'
+import { findAccount } from '../../src/credentials/release-accounts.ts'
 import type { Declarations } from '../../src/definitions/resolve.ts'
 
 const declaring = (...usernames: readonly string[]): Declarations => ({

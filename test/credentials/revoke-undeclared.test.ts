@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest'
-import { validate } from '../../src/credentials/admit.ts'
+import { validate } from '../../src/sync/admission/validate.ts'
 import { updateOf } from '../helpers/admission.ts'
 import { callOver } from '../helpers/app-over.ts'
 import { aboutToDelete, RELEASE, type SyncPlace, syncPlace, users } from '../helpers/sync-place.ts'

@@ -1,8 +1,8 @@
-import { readFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
-import { readConfig } from '../../src/config.ts'
+import { readConfig } from '../../src/config/config.ts'
 import { answersTo, ROOT, runCommand, serveCommand } from '../cli/command.ts'
 import { includesCommand, markedForCi, readPage, runByCi, scriptsIn } from './blocks.ts'
 
@@ -112,15 +112,7 @@ describe('the table of settings', () => {
   const host = { readText: async () => authentication, parseYaml: async (yaml: string) => parse(yaml) }
 
   test('has every variable that the function reads, and no other', async () => {
-    const parts = [
-      'config',
-      'config-admission',
-      'config-anchors',
-      'config-senders',
-      'config-tls',
-      'config-webhooks',
-    ]
-    const sources = parts.map((part) => `src/${part}.ts`)
+    const sources = (await readdir(join(ROOT, 'src/config'))).map((name) => `src/config/${name}`)
     const source = (await Promise.all(sources.map(text))).join('\n')
     // The environment is read through quoted names, and through `env.NAME`.
     const read = [...source.matchAll(/(?:'|env\.)(PORT|MINTONCE(?:_[A-Z]+)+)\b/g)].map(([, name]) => name)

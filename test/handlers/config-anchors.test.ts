@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { readConfig } from '../../src/config.ts'
+import { readConfig } from '../../src/config/config.ts'
 import { DEFAULT_NAMES, nameRuleOf, releaseFor, sourceFor } from '../../src/trust-anchor/names.ts'
 
 const ON = { MINTONCE_TRUST_ANCHORS: 'on' }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readConfig } from '../../src/config.ts'
+import { readConfig } from '../../src/config/config.ts'
 
 const problemsOf = async (env: Readonly<Record<string, string>>): Promise<readonly string[]> => {
   const error = await readConfig(env).then(

@@ -1,5 +1,5 @@
 import { createApp } from '../../src/app.ts'
-import { readConfig } from '../../src/config.ts'
+import { readConfig } from '../../src/config/config.ts'
 import { noMetrics } from '../../src/core/metrics.ts'
 import { sendOver } from '../../src/k8s/send.ts'
 import { createServices } from '../../src/services.ts'

@@ -9,7 +9,11 @@ export const fetchOver =
   async (request) => {
     const { pathname, search } = new URL(request.url)
     const text = await request.text()
-    const { status, chunks, bytes = new Uint8Array() } = await send({
+    const {
+      status,
+      chunks,
+      bytes = new Uint8Array(),
+    } = await send({
       method: request.method as KubeRequest['method'],
       path: `${pathname}${search}`,
       headers: Object.fromEntries(request.headers),

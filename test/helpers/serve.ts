@@ -1,8 +1,8 @@
 import { Hono } from 'hono'
 import { onTestFinished } from 'vitest'
 import type { Bindings } from '../../src/handlers/context.ts'
-import { type Limits, MAIN_LIMITS } from '../../src/node-limits.ts'
-import { type Serving, serve } from '../../src/node-server.ts'
+import { type Limits, MAIN_LIMITS } from '../../src/node/limits.ts'
+import { type Serving, serve } from '../../src/node/server.ts'
 
 export type Received = Required<Bindings> & Pick<Request, 'method' | 'headers' | 'signal'> & { path: string }
 

@@ -1,6 +1,6 @@
-import { type SyncOutcome, type SyncReport, type SyncServices, sync } from '../../src/credentials/sync.ts'
 import { parseRules } from '../../src/definitions/parse.ts'
 import type { Kube } from '../../src/k8s/kube.ts'
+import { type SyncOutcome, type SyncReport, type SyncServices, sync } from '../../src/sync/sync.ts'
 import type { Anything } from '../contract/kube.ts'
 import { BY, type SyncCluster, syncCluster, TENANT } from './sync-cluster.ts'
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Serving, serve } from '../../src/node-server.ts'
+import { type Serving, serve } from '../../src/node/server.ts'
 import { fuzzedRequest, seeded } from '../helpers/fuzz-http.ts'
 import { connectTo, type Heard, hear } from '../helpers/raw-http.ts'
 import { CREDENTIALS, GROUP, scriptedApp, TOKEN } from '../helpers/scripted-app.ts'

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { text } from '../../src/handlers/answer.ts'
-import type { Limits } from '../../src/node-limits.ts'
+import type { Limits } from '../../src/node/limits.ts'
 import { send } from '../helpers/raw-http.ts'
 import { type Received, serveHandler } from '../helpers/serve.ts'
 import { startStorm } from '../helpers/storm.ts'

@@ -1,6 +1,6 @@
 import { createServer } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { type MetricsServing, openMetrics } from '../../src/node-metrics.ts'
+import { type MetricsServing, openMetrics } from '../../src/node/metrics.ts'
 import { parseMetrics } from '../helpers/prometheus-text.ts'
 import { connectTo, hear } from '../helpers/raw-http.ts'
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { createApp } from '../../../src/app.ts'
-import { readConfig } from '../../../src/config.ts'
+import { readConfig } from '../../../src/config/config.ts'
 import { linesOf } from '../../../src/core/headers.ts'
 import { noMetrics } from '../../../src/core/metrics.ts'
 import { createWebhookClient } from '../../../src/k8s/node-webhook.ts'

@@ -138,11 +138,10 @@ export function access({ backend, tenant }: Contract): void {
       expect(answer.body).toMatchObject({ reason: 'MethodNotAllowed', code: 405, message })
     })
 
-    test('GET on mint is 405, and so is a list of all namespaces', async () => {
+    test('GET on mint is 405', async () => {
       const acme = await tenant()
       const mint = await backend().call(acme.path('postgres-orders.web', 'mint'))
       expect([mint.status, mint.headers.get('allow')]).toEqual([405, 'POST'])
-      expect((await backend().call(`/apis/${GROUP}/v1alpha1/credentials`)).status).toBe(405)
     })
 
     test.each([

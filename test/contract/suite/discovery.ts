@@ -65,7 +65,7 @@ export function discovery({ backend, tenant }: Contract): void {
       for (const path of ['/openapi/v2', serverRelativeURL]) {
         const { status, body } = await ask(path)
         expect(status).toBe(200)
-        expect(Object.keys(body.paths)).toHaveLength(6)
+        expect(Object.keys(body.paths)).toHaveLength(7)
         expect(danglingRefs(body)).toEqual([])
       }
     })

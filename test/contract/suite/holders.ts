@@ -83,7 +83,11 @@ export function holders({ tenant }: Contract): void {
           secret.metadata.annotations[HISTORY] = history
         })
         const read = await acme.get(CREDENTIAL)
-        expect(read.body.status).toEqual({ password: { origin: 'Minted' }, history: [] })
+        expect(read.body.status).toEqual({
+          password: { origin: 'Minted' },
+          history: [],
+          conditions: expect.anything(),
+        })
         expect((await acme.list()).body.items).toHaveLength(1)
         expect((await acme.mint(CREDENTIAL)).status).toBe(201)
         expect((await acme.get(CREDENTIAL)).body.status.history).toMatchObject([{ operation: 'Mint' }])

@@ -48,6 +48,9 @@ export function read({ tenant }: Contract): void {
         status: {
           password: { origin: 'Minted', at: expect.any(String), by: adminOfTenant(acme) },
           history: [{ operation: 'Mint', at: expect.any(String), by: adminOfTenant(acme) }],
+          conditions: [
+            { type: 'Applied', status: 'Unknown', reason: 'NotReported', message: expect.any(String) },
+          ],
         },
       })
       for (const hidden of ['cnpg.io', 'managedFields', 'SCRAM', 'ownerReferences', secret.data.password]) {
@@ -163,7 +166,12 @@ export function read({ tenant }: Contract): void {
         metadata: { name: 'postgres-orders.web' },
       })
       expect(text).not.toContain('SCRAM')
-      expect(row.cells.slice(5)).toEqual(['Postgres', expect.stringMatching(/Z$/), adminOfTenant(acme)])
+      expect(row.cells.slice(5)).toEqual([
+        'Postgres',
+        expect.stringMatching(/Z$/),
+        adminOfTenant(acme),
+        'Unknown',
+      ])
       const one = await acme.get('postgres-orders.web', { headers: { Accept: KUBECTL } })
       expect(one.body.rows).toHaveLength(1)
     })

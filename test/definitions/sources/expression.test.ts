@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Json } from '../../../src/core/json.ts'
-import { findAccount } from '../../../src/credentials/accounts.ts'
+import { findAccount } from '../../../src/credentials/release-accounts.ts'
 import { parseRules } from '../../../src/definitions/parse.ts'
 import { resolveDeclared } from '../../../src/definitions/resolve.ts'
 import { definitionWith, inputWith, releaseWith, rulesOf } from '../definition.ts'

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Json } from '../../../src/core/json.ts'
-import { findAccount } from '../../../src/credentials/accounts.ts'
-import { nameAccounts } from '../../../src/credentials/declared.ts'
+import { findAccount, nameAccounts } from '../../../src/credentials/release-accounts.ts'
 import { resolveDeclared } from '../../../src/definitions/resolve.ts'
 import { inputWith, releaseWith, rulesOf } from '../definition.ts'
 

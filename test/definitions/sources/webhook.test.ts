@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { findAccount } from '../../../src/credentials/accounts.ts'
+import { findAccount } from '../../../src/credentials/release-accounts.ts'
 import { parseRules } from '../../../src/definitions/parse.ts'
 import { resolveDeclared } from '../../../src/definitions/resolve.ts'
 import { late, misbehaving } from '../../helpers/misbehaving.ts'

@@ -1,0 +1,156 @@
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
+import type { Log } from '../core/deps.ts'
+import type { Metrics } from '../core/metrics.ts'
+import { cutOff } from './limits.ts'
+
+interface MetricsOptions {
+  /** 0 picks a free port. */
+  readonly port: number
+  /** Undefined: all interfaces. */
+  readonly address: string | undefined
+  readonly version: string
+  readonly log: Log
+}
+
+export interface MetricsServing {
+  readonly metrics: Metrics
+  readonly address: string
+  readonly port: number
+  readonly stop: () => Promise<void>
+}
+
+/** In seconds, up to the longest deadline that can be configured. */
+const BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20, 50]
+const RECEIVE_MS = 10_000
+/** A valid kind of a CRD: a DNS-1035 label in any case. */
+const KIND = /^[A-Za-z]([-A-Za-z0-9]{0,61}[A-Za-z0-9])?$/
+const MAX_CONNECTIONS = 32
+const MAX_KINDS = 100
+
+/**
+ * Serves `GET /metrics` for Prometheus on a separate port, which does not keep the process alive. Rejects if it cannot
+ * listen.
+ */
+export async function openMetrics({ port, address, version, log }: MetricsOptions): Promise<MetricsServing> {
+  const registry = new Registry()
+  collectDefaultMetrics({ register: registry })
+  const metrics = metricsIn(registry, version)
+  const server = createServer(
+    { requestTimeout: RECEIVE_MS, headersTimeout: RECEIVE_MS },
+    (asked, outgoing) => {
+      asked.resume()
+      // A pipelined response has no socket yet. Scrapers do not pipeline, and each response would wait in memory.
+      if (outgoing.socket === null) return cutOff(asked.socket)
+      answer(registry, asked, outgoing).catch((error: unknown) => {
+        log('error', 'metrics_failed', { error: error instanceof Error ? error.name : 'thrown value' })
+        outgoing.destroy()
+      })
+    },
+  )
+  server.maxConnections = MAX_CONNECTIONS
+  server.listen({ port, ...(address === undefined ? {} : { host: address }) })
+  await once(server, 'listening')
+  server.unref()
+  const at = server.address() as AddressInfo
+  log('info', 'metrics_listening', { address: at.address, port: at.port })
+  return {
+    metrics,
+    address: at.address,
+    port: at.port,
+    stop: async () => {
+      const closed = once(server, 'close')
+      server.close()
+      server.closeAllConnections()
+      await closed
+    },
+  }
+}
+
+/** Creates what docs/metrics.md lists. */
+function metricsIn(registry: Registry, version: string): Metrics {
+  const registers = [registry]
+  const requests = new Counter({
+    name: 'mintonce_requests_total',
+    help: 'Requests answered, excluding probes.',
+    labelNames: ['verb', 'code', 'kind'],
+    registers,
+  })
+  const durations = new Histogram({
+    name: 'mintonce_request_duration_seconds',
+    help: 'How long requests took.',
+    labelNames: ['verb', 'kind'],
+    buckets: BUCKETS,
+    registers,
+  })
+  const calls = new Histogram({
+    name: 'mintonce_kube_call_duration_seconds',
+    help: 'How long calls to the Kubernetes API took.',
+    labelNames: ['call', 'outcome'],
+    buckets: BUCKETS,
+    registers,
+  })
+  const applying = new Histogram({
+    name: 'mintonce_apply_duration_seconds',
+    help: 'How long engines took to apply a password that somebody waited for.',
+    labelNames: ['engine'],
+    buckets: BUCKETS,
+    registers,
+  })
+  new Gauge({
+    name: 'mintonce_build_info',
+    help: 'Always 1: the version is a label.',
+    labelNames: ['version'],
+    registers,
+  }).set({ version }, 1)
+
+  const bounded = boundedKinds()
+  return {
+    request({ verb, code, kind: given }, seconds) {
+      const kind = bounded(given)
+      requests.inc({ verb, code, kind })
+      durations.observe({ verb, kind }, seconds)
+    },
+    applied: (labels, seconds) => applying.observe(labels, seconds),
+    kubeCall({ call, outcome }, seconds) {
+      calls.observe({ call, outcome }, seconds)
+    },
+  }
+}
+
+/** The kind comes from a label that anyone who writes Secrets can set, so only the first hundred get their own series. */
+function boundedKinds(): (kind: string) => string {
+  const known = new Set([''])
+  return (kind) => {
+    if (!known.has(kind) && known.size <= MAX_KINDS && KIND.test(kind)) known.add(kind)
+    return known.has(kind) ? kind : 'other'
+  }
+}
+
+async function answer(registry: Registry, asked: IncomingMessage, outgoing: ServerResponse): Promise<void> {
+  const [path] = (asked.url ?? '').split('?', 1)
+  if (path !== '/metrics') return end(outgoing, 404, 'there is only /metrics here\n')
+  if (asked.method !== 'GET' && asked.method !== 'HEAD') {
+    return end(outgoing, 405, 'GET or HEAD only\n', { Allow: 'GET, HEAD' })
+  }
+  const text = await registry.metrics()
+  end(outgoing, 200, text, { 'Content-Type': registry.contentType })
+}
+
+function end(
+  outgoing: ServerResponse,
+  code: number,
+  text: string,
+  headers: Readonly<Record<string, string>> = {},
+): void {
+  outgoing.writeHead(code, {
+    'Content-Type': 'text/plain; charset=utf-8',
+    'Content-Length': Buffer.byteLength(text),
+    'Cache-Control': 'no-store',
+    'X-Content-Type-Options': 'nosniff',
+    ...headers,
+  })
+  outgoing.end(text)
+}

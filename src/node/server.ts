@@ -1,0 +1,264 @@
+import { setMaxListeners } from 'node:events'
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { AddressInfo, Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { getRequestListener, type HttpBindings, RequestError } from '@hono/node-server'
+import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
+import type { Log } from '../core/deps.ts'
+import { linesOf } from '../core/headers.ts'
+import { crashResponse, statusResponse } from '../handlers/answer.ts'
+import type { Bindings } from '../handlers/context.ts'
+import type { StatusAnswer } from '../handlers/status-answer.ts'
+import { LingeringResponse, receiveBody } from './body.ts'
+import {
+  type Connections,
+  createBudget,
+  cutOff,
+  type Limits,
+  limitConnections,
+  MAIN_LIMITS,
+  peerOf,
+  TLS_LIMITS,
+} from './limits.ts'
+import { malformed, refusalOf, refuseBytes } from './refusals.ts'
+import type { Tls } from './tls.ts'
+import { isWebSocketWatch, sendOverWebSocket, UpgradeResponse } from './websocket.ts'
+
+/** A Hono app, or a wrapper around one. */
+export interface App {
+  readonly fetch: (request: Request, bindings: Bindings) => Response | Promise<Response>
+}
+
+interface ServeOptions {
+  readonly app: App
+  readonly port: number
+  /** Undefined: all interfaces. */
+  readonly address: string | undefined
+  readonly group: string
+  /** How long to keep accepting connections after `stop`, because proxies notice late. */
+  readonly drainMs: number
+  readonly limits?: Limits
+  readonly log: Log
+  /** Undefined for plain HTTP. */
+  readonly tls?: Tls | undefined
+  /** The log event that announces the port. */
+  readonly event?: string
+}
+
+export interface Serving {
+  readonly address: string
+  readonly port: number
+  /** Finishes what is in flight, events included. */
+  readonly stop: () => Promise<void>
+}
+
+/** Longer than a proxy keeps idle connections (Go's default transport: 90 s), so that it never reuses a dead one. */
+const KEEP_ALIVE_MS = 120_000
+const RECEIVE_MS = 30_000
+/** How long an unread response may delay the work that follows it. */
+const UNREAD_MS = 1000
+/** How long callers get to read their responses at shutdown. */
+const FLUSH_MS = 5000
+/** How long a new connection gets to send its request after the drain. */
+const UNUSED_MS = 1000
+/** The most requests that one connection may pipeline. Node would parse hundreds, and keep each unread response in memory. */
+const MAX_PIPELINED = 10
+
+const SETTINGS = {
+  ServerResponse: LingeringResponse,
+  keepAliveTimeout: KEEP_ALIVE_MS,
+  headersTimeout: RECEIVE_MS,
+  requestTimeout: RECEIVE_MS,
+  // The listener checks this instead, and responds with a Status.
+  requireHostHeader: false,
+  shouldUpgradeCallback: isWebSocketWatch,
+} as const
+
+/** Serves the app over HTTP/1.1. Rejects when the address cannot be listened on. */
+export async function serve(options: ServeOptions): Promise<Serving> {
+  const { log, group, tls, limits = tls === undefined ? MAIN_LIMITS : TLS_LIMITS } = options
+  const unanswered = new Set<ServerResponse>()
+  const later = createLater(unanswered)
+  const server = tls === undefined ? createServer(SETTINGS) : tls.createServer(SETTINGS)
+  const { quiet, headerLimitsOf } = limitConnections(server, limits.connections)
+  const stopping = new AbortController()
+  setMaxListeners(0, stopping.signal)
+  const listener = createListener({ ...options, stopping: stopping.signal }, limits, headerLimitsOf, later)
+  const pipelined = new WeakMap<Socket, number>()
+  const handle = (incoming: IncomingMessage, outgoing: ServerResponse) => {
+    const { socket } = incoming
+    quiet.delete(peerOf(socket))
+    const waiting = (pipelined.get(socket) ?? 0) + 1
+    // Unread responses stay in memory, so a busy port allows no pipelining.
+    const allowed = unanswered.size < limits.requests ? MAX_PIPELINED : 1
+    if (waiting > allowed || socket.destroyed) return cutOff(socket)
+    pipelined.set(socket, waiting)
+    unanswered.add(outgoing)
+    outgoing.once('close', () => {
+      unanswered.delete(outgoing)
+      const left = (pipelined.get(socket) ?? 1) - 1
+      pipelined.set(socket, left)
+      if (left === 0 && !socket.destroyed) quiet.set(peerOf(socket), socket)
+    })
+    listener(incoming, outgoing).catch(() => outgoing.destroy())
+  }
+  server.on('request', handle)
+  server.on('upgrade', (incoming: IncomingMessage, socket: Socket) =>
+    // An earlier response still owns the socket.
+    pipelined.get(socket) ? socket.destroy() : handle(incoming, new UpgradeResponse(incoming, socket)),
+  )
+  server.on('checkContinue', (incoming: IncomingMessage, outgoing: ServerResponse) => {
+    // kube-apiserver mistakes a 100 for the final response, and its caller would see 200 whatever follows.
+    if (tls?.certificateOf(incoming.socket) === undefined) outgoing.writeContinue()
+    server.emit('request', incoming, outgoing)
+  })
+  server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
+    // Send no error if another response is due or has started. The client could mistake it for the result of a running
+    // mint.
+    const waits = [...unanswered].some(
+      ({ req, headersSent }) => req.socket === socket && (req.complete || headersSent),
+    )
+    if (waits) socket.destroy()
+    else refuseBytes(error, socket as Socket, { group, limits: headerLimitsOf(socket as Socket) })
+  })
+  await listen(server, options)
+  const { address, port } = server.address() as AddressInfo
+  log('info', options.event ?? 'listening', { address, port })
+  return {
+    address,
+    port,
+    stop: () => stop({ server, unanswered, quiet, stopping, pending: later.pending }, options),
+  }
+}
+
+/** Passes each request to the app, with the bindings that only Node can provide. */
+function createListener(
+  { app, tls, group, stopping }: ServeOptions & { readonly stopping: AbortSignal },
+  limits: Limits,
+  headerLimitsOf: Connections['headerLimitsOf'],
+  later: ReturnType<typeof createLater>,
+) {
+  const shareFor = createBudget(limits)
+  const respond = async (request: Request, { incoming, outgoing }: HttpBindings): Promise<Response> => {
+    const refusal = refusalOf(incoming, headerLimitsOf(incoming.socket), group)
+    if (refusal !== undefined) return refuseAndClose(refusal)
+    const clientCertificate = tls?.certificateOf(incoming.socket)
+    // A certificate is verified during the handshake. If its CA has become trusted since, the client must reconnect.
+    if (clientCertificate === undefined && tls?.hasCertificate(incoming.socket)) {
+      outgoing.setHeader('Connection', 'close')
+    }
+    const { reserve, release } = shareFor(incoming)
+    const body = receiveBody(incoming, reserve)
+    const afterwards: Promise<unknown>[] = []
+    try {
+      const response = await app.fetch(request, {
+        rawTarget: incoming.url,
+        headerLines: linesOf(incoming.rawHeaders),
+        clientCertificate,
+        readBody: body.read,
+        reserve,
+        stopping,
+        afterResponse: (work) => void afterwards.push(later.after(outgoing, work)),
+      })
+      if (!(outgoing instanceof UpgradeResponse && response.ok && response.body)) return response
+      await sendOverWebSocket(incoming, response.body)
+      return RESPONSE_ALREADY_SENT
+    } finally {
+      body.discard()
+      later.answered(outgoing)
+      // A request counts until its work ends, even if the caller has hung up.
+      void Promise.all(afterwards).then(release)
+    }
+  }
+  return getRequestListener((request, bindings) => respond(request, bindings as HttpBindings), {
+    // `receiveBody` and `LingeringResponse` deal with unread bodies.
+    autoCleanupIncoming: false,
+    errorHandler: (error) =>
+      error instanceof RequestError
+        ? refuseAndClose(malformed('the path or the header host is missing or malformed'))
+        : crashResponse(),
+  })
+}
+
+const refuseAndClose = (status: StatusAnswer): Response =>
+  statusResponse({ ...status, headers: { ...status.headers, Connection: 'close' } })
+
+/** Tracks work that starts once a response has been sent or its connection has closed. */
+function createLater(unanswered: ReadonlySet<ServerResponse>) {
+  const pending = new Set<Promise<unknown>>()
+  const waiting = new WeakMap<ServerResponse, PromiseWithResolvers<void>>()
+  const goneFrom = (outgoing: ServerResponse): Promise<void> => {
+    const gone = waiting.get(outgoing) ?? Promise.withResolvers<void>()
+    if (!unanswered.has(outgoing)) gone.resolve()
+    else if (!waiting.has(outgoing)) outgoing.once('close', gone.resolve)
+    waiting.set(outgoing, gone)
+    return gone.promise
+  }
+  return {
+    pending,
+    after: (outgoing: ServerResponse, work: () => Promise<unknown>): Promise<unknown> => {
+      const done = goneFrom(outgoing)
+        .then(work)
+        .catch(() => undefined)
+      pending.add(done)
+      return done.then(() => pending.delete(done))
+    },
+    /** Call this when the response is ready. A caller must not be able to suppress a mint's Event by not reading. */
+    answered: (outgoing: ServerResponse): void => {
+      const gone = waiting.get(outgoing)
+      if (gone !== undefined) setTimeout(gone.resolve, UNREAD_MS).unref()
+    },
+  }
+}
+
+const listen = (server: Server, { port, address }: ServeOptions): Promise<void> =>
+  new Promise((resolve, reject) => {
+    server.once('error', reject)
+    server.listen({ port, ...(address === undefined ? {} : { host: address }) }, () => {
+      server.off('error', reject)
+      resolve()
+    })
+  })
+
+/** Waits for responses to be read. Node treats a connection as idle once its response has ended, even if unread. */
+const flushed = (unanswered: ReadonlySet<ServerResponse>): Promise<unknown> => {
+  const ended = [...unanswered].filter(({ writableEnded }) => writableEnded)
+  const gone = ended.map((outgoing) => new Promise<void>((resolve) => outgoing.once('close', resolve)))
+  return Promise.race([Promise.all(gone), sleep(FLUSH_MS, undefined, { ref: false })])
+}
+
+interface Running {
+  readonly server: Server
+  readonly stopping: AbortController
+  readonly unanswered: ReadonlySet<ServerResponse>
+  /** `closeIdleConnections` skips connections that have never sent a request. */
+  readonly quiet: Connections['quiet']
+  readonly pending: ReadonlySet<Promise<unknown>>
+}
+
+async function stop(
+  { server, unanswered, quiet, stopping, pending }: Running,
+  { drainMs, log }: ServeOptions,
+): Promise<void> {
+  log('info', 'draining', { drainMs })
+  // This header stops clients from reusing a connection that is about to close.
+  const announceEnd = (outgoing: ServerResponse) => {
+    if (!outgoing.headersSent) outgoing.setHeader('Connection', 'close')
+  }
+  for (const outgoing of unanswered) announceEnd(outgoing)
+  server.prependListener('request', (_incoming, outgoing) => announceEnd(outgoing))
+  await sleep(drainMs)
+  // Ends watches, and mints that wait for their engine.
+  stopping.abort()
+  // A streamed response may never end by itself.
+  for (const outgoing of unanswered) if (outgoing.chunkedEncoding) outgoing.end()
+  await flushed(unanswered)
+  const closed = new Promise((resolve) => server.close(resolve))
+  server.closeIdleConnections()
+  // A connection that is still uploading becomes idle later.
+  for (const outgoing of unanswered) outgoing.once('close', () => server.closeIdleConnections())
+  await Promise.race([closed, sleep(UNUSED_MS, undefined, { ref: false })])
+  for (const socket of quiet.values()) socket.destroy()
+  await closed
+  await Promise.allSettled(pending)
+}

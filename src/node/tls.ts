@@ -1,0 +1,142 @@
+import { constants, createPrivateKey, X509Certificate } from 'node:crypto'
+import { createServer, type Server, type ServerOptions } from 'node:https'
+import type { Socket } from 'node:net'
+import { createSecureContext, TLSSocket } from 'node:tls'
+import type { ClientCertificate } from '../auth/authenticator.ts'
+import type { Log } from '../core/deps.ts'
+import { cutBytes } from '../core/text.ts'
+import { readText } from '../k8s/node-files.ts'
+
+interface TlsOptions {
+  readonly certFile: string
+  readonly keyFile: string
+  /** The current CA for client certificates, in PEM. Undefined if there is none. */
+  readonly clientAuthority: () => string | undefined
+  readonly now: () => number
+  readonly log: Log
+}
+
+/** The HTTPS side of a server. */
+export interface Tls {
+  readonly createServer: (options: ServerOptions) => Server
+  /** Reloads the certificate, the key and the client CA for new handshakes. Open connections stay open. */
+  readonly refresh: () => Promise<void>
+  /** The connection's client certificate, if the *current* CA verifies it. */
+  readonly certificateOf: (socket: Socket) => ClientCertificate | undefined
+  /** Whether the client presented a certificate, trusted or not. */
+  readonly hasCertificate: (socket: Socket) => boolean
+}
+
+interface Pair {
+  readonly cert: string
+  readonly key: string
+}
+
+const MAX_NAME_BYTES = 128
+
+/** Throws an Error that names the files if they do not hold a matching certificate and key. */
+export async function openTls(options: TlsOptions): Promise<Tls> {
+  const { certFile, keyFile, clientAuthority, now, log } = options
+  let pair = await readPair(options).catch((error: unknown) => {
+    throw new Error(`no serving certificate: ${certFile}, ${keyFile}: ${whyOf(error)}`, { cause: error })
+  })
+  let inForce = { pair, authority: clientAuthority() }
+  const servers = new Set<Server>()
+  /** The authority that was in force when a connection was made. */
+  const shownUnder = new WeakMap<Socket, string | undefined>()
+  const checked = new WeakMap<Socket, { readonly authority: string; readonly shown: Shown | undefined }>()
+
+  const contextOf = () => ({
+    ...pair,
+    ...(inForce.authority === undefined ? {} : { ca: inForce.authority }),
+    // No session resumption: a resumed session presents no certificate (RFC 8446, section 2.2).
+    secureOptions: constants.SSL_OP_NO_TICKET,
+  })
+
+  /**
+   * The handshake has verified the key and the chain. If the CA has changed since, the new CA must have signed the
+   * certificate directly. A chain with intermediates needs a new handshake.
+   */
+  function check(socket: TLSSocket, authority: string): Shown | undefined {
+    const isChecked =
+      socket.authorized && (shownUnder.get(socket) === authority || isSignedBy(socket, authority))
+    const shown = shownBy(socket)
+    if (isChecked || shown === undefined) return isChecked ? shown : undefined
+    log('warn', 'client_certificate_untrusted', { commonName: cutBytes(shown.commonName, MAX_NAME_BYTES) })
+    return undefined
+  }
+
+  return {
+    createServer(more) {
+      // Client certificates are optional: probes and callers with a token have none. `certificateOf` checks them.
+      const clients = { requestCert: true, rejectUnauthorized: false }
+      const server = createServer({ ...more, ...contextOf(), ...clients, minVersion: 'TLSv1.2' })
+      servers.add(server)
+      server.on('secureConnection', (socket) => shownUnder.set(socket, inForce.authority))
+      server.once('close', () => servers.delete(server))
+      return server
+    },
+    async refresh() {
+      pair = await readPair(options).catch((error: unknown) => {
+        // The two files may briefly mismatch while they are replaced. Keep the old pair.
+        log('warn', 'serving_certificate_unread', { why: whyOf(error) })
+        return pair
+      })
+      const authority = clientAuthority()
+      if (pair.cert === inForce.pair.cert && pair.key === inForce.pair.key && authority === inForce.authority)
+        return
+      if (pair.cert !== inForce.pair.cert) log('info', 'serving_certificate_read', {})
+      inForce = { pair, authority }
+      for (const server of servers) server.setSecureContext(contextOf())
+    },
+    certificateOf(socket) {
+      const authority = clientAuthority()
+      if (!(socket instanceof TLSSocket) || authority === undefined) return undefined
+      const known = checked.get(socket)
+      const shown = known?.authority === authority ? known.shown : check(socket, authority)
+      checked.set(socket, { authority, shown })
+      return shown !== undefined && shown.validTo > now() ? { commonName: shown.commonName } : undefined
+    },
+    hasCertificate: (socket) => socket instanceof TLSSocket && socket.getPeerX509Certificate() !== undefined,
+  }
+}
+
+async function readPair({ certFile, keyFile }: Pick<TlsOptions, 'certFile' | 'keyFile'>): Promise<Pair> {
+  const [cert, key] = await Promise.all([readText(certFile), readText(keyFile)])
+  // Throws if either is invalid. OpenSSL misses a mismatch if the key has another type, so check that too.
+  createSecureContext({ cert, key })
+  if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) {
+    throw Object.assign(new Error('key values mismatch'), { code: 'ERR_OSSL_X509_KEY_VALUES_MISMATCH' })
+  }
+  return { cert, key }
+}
+
+/** Only the error's code: messages from OpenSSL and the file system say more than a log needs. */
+const whyOf = (error: unknown): string =>
+  error instanceof Error && 'code' in error ? String(error.code) : 'no certificate and key in PEM'
+
+interface Shown {
+  readonly commonName: string
+  readonly validTo: number
+}
+
+function shownBy(socket: TLSSocket): Shown | undefined {
+  const { subject, valid_to: validTo } = socket.getPeerCertificate()
+  const commonName = subject?.CN
+  return typeof commonName === 'string' ? { commonName, validTo: Date.parse(validTo) } : undefined
+}
+
+const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
+
+/** Whether one of these CAs signed the client certificate directly. */
+function isSignedBy(socket: TLSSocket, authority: string): boolean {
+  const shown = socket.getPeerX509Certificate()
+  try {
+    return (authority.match(PEM_CERTIFICATE) ?? [])
+      .map((block) => new X509Certificate(block))
+      .some((each) => shown?.checkIssued(each) === true && shown.verify(each.publicKey))
+  } catch {
+    // An unreadable CA verifies nothing.
+    return false
+  }
+}
