@@ -17,7 +17,7 @@ import { mariadb } from './mariadb.ts'
 import { perconaMongodb } from './percona-mongodb.ts'
 
 /** A new engine is a file, a line here, and a rule in deploy/base/rbac/engines.yaml. */
-const ENGINES: readonly Engine[] = [cloudNativePg, mariadb, perconaMongodb, clickhouse]
+export const ENGINES: readonly Engine[] = [cloudNativePg, mariadb, perconaMongodb, clickhouse]
 
 export type Applied = Verdict & { readonly type: 'Applied' }
 

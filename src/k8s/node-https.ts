@@ -135,8 +135,11 @@ function send(
     const outgoing = begin(() => start({ ...to, method, headers, agent: agentFor(to) }, answered))
     const mayHaveLeft = watchConnection(outgoing)
     // Cheaper than the `signal` option of `node:http`, with the same error.
-    const abort = () =>
+    const abort = () => {
+      // If the response is complete but unread, Node removes its own listener before the socket emits this error.
+      outgoing.socket?.once('error', () => undefined)
       outgoing.destroy(Object.assign(new Error('aborted', { cause: signal.reason }), { code: 'ABORT_ERR' }))
+    }
     if (signal.aborted) abort()
     else signal.addEventListener('abort', abort, { once: true })
     outgoing

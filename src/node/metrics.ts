@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
 import type { Log } from '../core/deps.ts'
 import type { Metrics } from '../core/metrics.ts'
+import { ENGINES } from '../engines/applied.ts'
 import { cutOff } from './limits.ts'
 
 interface MetricsOptions {
@@ -99,6 +100,7 @@ function metricsIn(registry: Registry, version: string): Metrics {
     buckets: BUCKETS,
     registers,
   })
+  for (const { name } of ENGINES) applying.zero({ engine: name })
   new Gauge({
     name: 'mintonce_build_info',
     help: 'Always 1: the version is a label.',

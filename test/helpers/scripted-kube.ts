@@ -47,6 +47,7 @@ export function scriptedKube(script: Partial<Kube>): ScriptedKube {
     kube: {
       getCredentialTemplate: script.getCredentialTemplate ?? (async () => ({ ok: true, value: undefined })),
       listEngineObjects: async () => ({ ok: true, value: { items: [], resourceVersion: '1' } }),
+      watchSecrets: async () => ({ ok: false, failure: { reason: 'kube_expired' } }),
       serverNow: script.serverNow ?? Date.now,
       ...Object.fromEntries(METHODS.map((method) => [method, record(method)])),
     } as unknown as Kube,

@@ -92,6 +92,9 @@ const requests: readonly (readonly [string, string, string | undefined, string])
 
 /** The calls that a server sees, by what docs/metrics.md calls them. */
 const CALLS: readonly (readonly [RegExp, string])[] = [
+  [/\/clusters$/, 'list Clusters'],
+  [/\/databaseroles$/, 'list DatabaseRoles'],
+  [/\/users$/, 'list Users'],
   [/^POST .*\/tokenreviews$/, 'create TokenReview'],
   [/^POST .*\/subjectaccessreviews$/, 'create SubjectAccessReview'],
   [/^GET .*\/helmreleases\/[^/]+$/, 'get HelmRelease'],

@@ -46,10 +46,9 @@ async function start(flags: readonly string[]): Promise<Worker> {
   return {
     judge: async (values) => {
       const body = JSON.stringify(values.map((value) => Buffer.from(value).toString('base64')))
-      return (await (await fetch(origin, { method: 'POST', body })).json()) as readonly (
-        | Published
-        | 'thrown'
-      )[]
+      return (await (
+        await fetch(origin, { method: 'POST', body, headers: { connection: 'close' } })
+      ).json()) as readonly (Published | 'thrown')[]
     },
     globals: async () => (await fetch(origin)).json(),
   }
