@@ -38,8 +38,7 @@ const SCRATCH = ['/dev/shm', 'mintonce-image.'] as const
 /** Builds every image that is not in the cache yet. */
 export async function buildImages(): Promise<readonly Archive[]> {
   const base = await debian()
-  const traefik = join(await fromCondaForge('traefik=3.7.1'), 'traefik')
-  const archives = [base, await mintonce(base), await ofProgram(IMAGES.traefik, traefik, [])]
+  const archives = [base, await mintonce(base), await traefik()]
   const knative = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
   const programs: readonly (readonly [image: string, module: string, tool: string, ...paths: string[]])[] = [
     [IMAGES.pause, 'small', 'pause'],
@@ -100,6 +99,18 @@ function debian(): Promise<Archive> {
       await cp(file, join(root, 'usr/local/bin', basename(file)))
     await writeFile(join(root, 'usr/local/share/host-ca.crt'), getCACertificates().join('\n'))
     return ['--file', recipe, dirname(root)]
+  })
+}
+
+/** conda-forge's build needs no library, but it does need the dynamic loader. */
+async function traefik(): Promise<Archive> {
+  const files = [join(await fromCondaForge('traefik=3.7.1'), 'traefik'), '/lib64/ld-linux-x86-64.so.2']
+  return build([IMAGES.traefik], files, async (scratch) => {
+    const context = join(scratch, 'context')
+    for (const file of files) await cp(file, join(context, basename(file)), { dereference: true })
+    const recipe = ['FROM scratch', 'COPY traefik /', 'COPY ld-* /lib64/', 'ENTRYPOINT ["/traefik"]']
+    await writeFile(join(context, 'Containerfile'), recipe.join('\n'))
+    return [context]
   })
 }
 
