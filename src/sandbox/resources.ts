@@ -2,11 +2,10 @@ import { isObject } from '../core/json.ts'
 import { ok } from '../core/result.ts'
 import { aggregateRoles, collectGarbage, emptyNamespaces } from './controllers.ts'
 import { decodeBody, decodeObject, mediaTypeOf, parseBody } from './decode.ts'
-import { jsonPatch } from './json-patch.ts'
 import { type Lister, listOf } from './list.ts'
 import { DEFINITIONS, QUOTAS, type ResourceType, type StoredObject } from './objects.ts'
 import { readDeleteOptions, readDryRun } from './options.ts'
-import { mergePatch } from './patch.ts'
+import { jsonPatch, mergePatch } from './patch.ts'
 import { withQuotaStatus } from './quotas.ts'
 import { end, remove, removedDetails } from './remove.ts'
 import {
@@ -20,13 +19,12 @@ import {
 import type { Store } from './store.ts'
 import { create, update, type WriteTarget } from './write.ts'
 
-/** The API of what is stored. */
 export interface Cluster {
   readonly store: Store
   readonly lister: Lister
   /** Whether the CRD of ApplicationDefinition keeps `spec.credentials`. */
   isDefinitionPatched: boolean
-  /** Whether the garbage collector looks after every write, not only after a delete. */
+  /** Whether the garbage collector runs after every write, not only after a delete. */
   readonly collectsOnWrite: boolean
 }
 
@@ -50,7 +48,7 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
   deletecollection: onDeleteCollection,
 }
 
-/** Whether the path takes the method, before a body is looked at. */
+/** Refuses a method that the path does not support. */
 function checkMethod({ verb, type, namespace, name, isStatus }: ResourceRequest): Refused | undefined {
   const isOne = name !== ''
   const fits =
@@ -62,7 +60,7 @@ function checkMethod({ verb, type, namespace, name, isStatus }: ResourceRequest)
   return fits && !isMisplaced ? undefined : methodNotAllowed()
 }
 
-/** One request, at once: nothing comes between its reads and its write. */
+/** Synchronous, so nothing happens between a request's reads and its write. */
 export function onResource(cluster: Cluster, request: ResourceRequest): Outcome<Response> {
   return checkMethod(request) ?? HANDLERS[request.verb]?.(cluster, request) ?? methodNotAllowed()
 }
@@ -160,14 +158,14 @@ function onDeleteCollection(cluster: Cluster, request: ResourceRequest): Outcome
   return ok(answer(listOf(type, page.value, (object) => shown(cluster, type, object))))
 }
 
-/** What the controllers make of a write. */
+/** Runs the controllers after a write. */
 function settle({ store, collectsOnWrite }: Cluster, type: ResourceType, isDeletion = false): void {
   if (type.kind === 'ClusterRole') aggregateRoles(store)
   if (isDeletion) emptyNamespaces(store)
   if (isDeletion || collectsOnWrite) collectGarbage(store)
 }
 
-/** The released CRD of ApplicationDefinition knows no `spec.credentials`: it is dropped when it is written and read. */
+/** The released CRD of ApplicationDefinition prunes `spec.credentials`, on writes and on reads. */
 function pruned({ isDefinitionPatched }: Cluster, type: ResourceType, body: unknown): unknown {
   if (type !== DEFINITIONS || isDefinitionPatched || !isObject(body) || !isObject(body.spec)) return body
   const { credentials: _pruned, ...spec } = body.spec
