@@ -10,7 +10,7 @@ import { accountNameOf, credentialNamedBy, credentialOfSecret } from './naming.t
 import { declarerOf } from './ownership.ts'
 import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from './record.ts'
 
-/** What the API shows of an account Secret: never its data, nor labels that are the operators'. */
+/** What the API shows of an account Secret. It has neither the data nor the operators' labels. */
 export interface CredentialView {
   readonly metadata: {
     readonly name: string

@@ -10,14 +10,14 @@ import type { Send } from './send.ts'
 
 interface ConversionKubeOptions extends Pick<Deps, 'now' | 'metrics'> {
   readonly send: Send
-  /** For each call, from before it is sent until its answer is read. */
+  /** The time limit for each call, including reading its response. */
   readonly timeoutMs: number
 }
 
 const configMapsPath = (namespace: string, ...name: readonly string[]): string =>
   pathOf('api', 'v1', 'namespaces', namespace, 'configmaps', ...name)
 
-/** The conversion's own port over its seam. No entry that serves requests imports it. */
+/** The calls that only a conversion makes. The serving function does not import them. */
 export function createConversionKube({ send, timeoutMs, ...deps }: ConversionKubeOptions): ConversionKube {
   const call = measured(createCaller(send, timeoutMs), deps)
   return {
@@ -47,7 +47,7 @@ export function createConversionKube({ send, timeoutMs, ...deps }: ConversionKub
   }
 }
 
-/** kube-apiserver applies a patch to whatever is there, and again when that has changed meanwhile. */
+/** kube-apiserver applies a patch to the latest version, so these tests serve as its preconditions. */
 const testsOf = ({ uid, resourceVersion }: Preconditions): readonly JsonPatchOperation[] => [
   { op: 'test', path: '/metadata/uid', value: uid },
   { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },

@@ -6,10 +6,9 @@ import { pathOf } from './names.ts'
 import type { ApplicationDefinition, HelmRelease, StoredSecret } from './objects.ts'
 
 const PAGE_SIZE = '500'
-/** A server whose pages never end must not hold a mint for ever. */
+/** Stops a list whose pages never end. */
 const MAX_PAGES = 100
 
-/** One page of a namespace's Secrets, or of all. Fails with `kube_expired` when the `continue` token is too old. */
 export async function listSecrets(
   call: Caller,
   namespace: string | undefined,
@@ -31,7 +30,6 @@ export async function listSecrets(
   return ok({ ...page.value, items: items as unknown as readonly StoredSecret[] })
 }
 
-/** The same of HelmReleases. */
 export async function listHelmReleases(
   call: Caller,
   namespace: string | undefined,
@@ -53,16 +51,15 @@ export const listCallOf = ({ signal, limit, labelSelector, fieldSelector, contin
   query: { labelSelector, fieldSelector, limit: limit?.toString(), continue: next },
 })
 
-/** The CRD asks for no `spec`. */
+/** The CRD does not require `spec`. */
 export function releaseOf(item: Json): HelmRelease {
   const spec = own(item, 'spec')
   return { ...item, spec: isObject(spec) ? spec : {} } as unknown as HelmRelease
 }
 
 /**
- * All definitions, page by page. One failed page fails the list: a definition that is not seen would be a kind without
- * rules. When the list expires under way (410) it is started again, once, rather than continued with the token for an
- * inconsistent list that the answer offers.
+ * One failed page fails the list, because a missing definition would look like a kind without rules. An expired list (410)
+ * starts again once, since continuing it would be inconsistent.
  */
 export async function listDefinitions(
   call: Caller,
@@ -91,7 +88,7 @@ async function listAllDefinitions(
   return fail(senseless(what))
 }
 
-/** One without a `spec` declares nothing; it must not hide the others. */
+/** A definition without `spec` declares nothing, and must not hide the others. */
 function definitionOf(item: Json): ApplicationDefinition {
   const spec = own(item, 'spec')
   return { ...item, spec: isObject(spec) ? spec : {} } as unknown as ApplicationDefinition

@@ -7,7 +7,7 @@ import { pathOf } from './names.ts'
 export const releasePath = (namespace: string, name: string): string =>
   pathOf('apis', 'helm.toolkit.fluxcd.io', 'v2', 'namespaces', namespace, 'helmreleases', name)
 
-/** An empty version, or "0", means "whatever is there" to the API server: a bug here would overwrite in silence. */
+/** The API server reads an empty version or "0" as "any version", so a bug here would silently overwrite. */
 export function guard({ uid, resourceVersion }: Preconditions): void {
   const isUnset = (value: string) => value === '' || value === '0'
   if (isUnset(uid) || isUnset(resourceVersion)) {
@@ -20,7 +20,7 @@ export const writeOf = ({ dryRun, signal }: WriteOptions) => ({
   query: { dryRun: dryRun ? 'All' : undefined, fieldManager: 'mintonce' },
 })
 
-/** The object of an answer, as it was parsed, when it is of this kind and says which object it is. */
+/** Checks that the response is an object of this kind, with a name, a UID and a version. */
 export function stored(
   answer: KubeResult<Json>,
   kind: string,

@@ -18,7 +18,7 @@ type Projections = Pick<
   'getTenantProjection' | 'listTenantProjections' | 'updateTenantProjectionStatus'
 >
 
-/** What asks for the CA of an engine to be published: `internal.cozystack.io/v1alpha1`. */
+/** The calls for TenantProjections, which ask for an engine's CA to be published. */
 export function projectionsOf(call: Caller): Projections {
   return {
     getTenantProjection: async (namespace, name, options) => {
@@ -53,7 +53,7 @@ export function projectionsOf(call: Caller): Projections {
   }
 }
 
-/** The CRD asks for a `spec`; what was stored before it did may have none. */
+/** The CRD requires `spec`, but older objects may lack it. */
 function projectionOf(item: Json): TenantProjection {
   const spec = own(item, 'spec')
   return { ...item, spec: isObject(spec) ? spec : {} } as unknown as TenantProjection

@@ -10,7 +10,6 @@ import { pathOf } from './names.ts'
 /** The version of our own API, as an access review names it. */
 const API_VERSION = 'v1alpha1'
 
-/** Whose token it is: `authentication.k8s.io/v1` TokenReview. */
 export async function reviewToken(
   call: Caller,
   token: string,
@@ -21,7 +20,7 @@ export async function reviewToken(
   return status.ok ? ok(tokenStatusOf(status.value)) : status
 }
 
-/** `authorization.k8s.io/v1` SubjectAccessReview. An answer that is none is a failure: neither yes nor no. */
+/** A malformed response is a failure, not a denial. */
 export async function reviewAccess(
   call: Caller,
   subject: Subject,
@@ -39,7 +38,6 @@ export async function reviewAccess(
   return ok(isAllowed)
 }
 
-/** Who this function is to the API server: `authentication.k8s.io/v1` SelfSubjectReview. */
 export async function whoAmI(call: Caller, signal: AbortSignal | undefined): Promise<KubeResult<string>> {
   const status = await review(call, 'authentication.k8s.io', 'SelfSubjectReview', {}, signal)
   if (!status.ok) return status
@@ -47,7 +45,7 @@ export async function whoAmI(call: Caller, signal: AbortSignal | undefined): Pro
   return username ? ok(username) : fail(senseless('create SelfSubjectReview', 201))
 }
 
-/** The `status` of the answer, which must be a review of this kind. */
+/** Returns the review's `status`. */
 async function review(
   call: Caller,
   group: string,

@@ -25,15 +25,15 @@ interface KubeOptions extends Pick<Deps, 'now' | 'metrics'> {
   readonly send: Send
   /** Receives the API server's reasons for refusals. */
   readonly log?: Deps['log']
-  /** For each call, from before it is sent until its answer is read. */
+  /** The time limit for each call, including reading its response. */
   readonly timeoutMs: number
   /** The name of this replica in Events. */
   readonly reportingInstance: string
 }
 
 /**
- * The port over its seam: with its parts in `adapter-*.ts` the only code that knows URLs of the Kubernetes API. Names are
- * validated by callers: a TypeError says that one was not. Fails with the arms of `KubeFailure`; each call is sent once.
+ * Implements `Kube`, together with `adapter-*.ts`. Each call is sent once. Callers must validate names: an invalid one
+ * throws a TypeError.
  */
 export function createKube({ send, timeoutMs, reportingInstance, ...deps }: KubeOptions): Kube {
   let date: string | null = null
@@ -150,7 +150,6 @@ function templateReader(call: Caller): Kube['getCredentialTemplate'] {
   }
 }
 
-/** Each of them is sent once. */
 function writesOf(call: Caller): Pick<Kube, 'createSecret' | 'updateSecret' | 'deleteSecret'> {
   return {
     createSecret: async (secret, options = {}) => {
@@ -164,7 +163,7 @@ function writesOf(call: Caller): Pick<Kube, 'createSecret' | 'updateSecret' | 'd
         secrets: [secret],
         ...writeOf(options),
       })
-      // What would be created has no version yet.
+      // A dry run returns no resourceVersion.
       return secretOf(stored(answer, 'Secret', what, options.dryRun))
     },
     updateSecret: async (secret, options = {}) => {
@@ -189,7 +188,7 @@ function writesOf(call: Caller): Pick<Kube, 'createSecret' | 'updateSecret' | 'd
         kind: 'DeleteOptions',
         preconditions: { uid, resourceVersion },
         propagationPolicy: 'Background',
-        // A body replaces the query's options on the server: a dry run must be in both to be one.
+        // The server ignores the query's options when there is a body, so the body must repeat `dryRun`.
         ...(options.dryRun ? { dryRun: ['All'] } : {}),
       }
       const path = secretsPath(namespace, name)

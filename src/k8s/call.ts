@@ -18,10 +18,10 @@ interface Call {
   readonly path: string
   readonly query?: Readonly<Record<string, string | undefined>>
   readonly body?: Json | readonly unknown[]
-  /** Of the body, when it is not plain JSON. */
+  /** Defaults to application/json. */
   readonly contentType?: string
   readonly signal?: AbortSignal | undefined
-  /** What it does, for messages and metrics: `get Secret`. Never with a name in it. */
+  /** For messages and metrics, such as `get Secret`. It never contains an object's name. */
   readonly what: string
   /** A longer answer is a failure. */
   readonly maxBytes?: number
@@ -35,11 +35,11 @@ export type Caller = (call: Call) => Promise<KubeResult<Json>>
 /** RFC 6902, section 6. */
 export const JSON_PATCH = 'application/json-patch+json'
 
-/** etcd takes no object of more than 1.5 MiB; base64, managed fields and escapes make it longer on the wire. */
+/** etcd limits an object to 1.5 MiB. Base64, managed fields and escapes make it longer on the wire. */
 const MAX_OBJECT_BYTES = 4 * 1024 * 1024
 export const MAX_LIST_BYTES = 32 * 1024 * 1024
 
-/** Sends a call once and reads its answer, an object, within `timeoutMs` also when `send` does not heed its signal. */
+/** Sends a call once and parses the response. `timeoutMs` holds even if `send` ignores its signal. */
 export function createCaller(send: Send, timeoutMs: number, log?: Log): Caller {
   return async (call) => {
     const { signal, end } = timeLimit(timeoutMs, call.signal)
@@ -54,7 +54,7 @@ export function createCaller(send: Send, timeoutMs: number, log?: Log): Caller {
   }
 }
 
-/** The same caller, each of whose calls is counted and timed. */
+/** Counts and times each call. */
 export function measured(call: Caller, { now, metrics }: Pick<Deps, 'now' | 'metrics'>): Caller {
   return async (each) => {
     const startedAt = now()
@@ -79,7 +79,7 @@ async function exchange(send: Send, call: Call, signal: AbortSignal, log?: Log):
 /** Failures whose reason alone does not tell an administrator what to fix. */
 const UNEXPLAINED: readonly KubeFailure['reason'][] = ['kube_forbidden', 'kube_invalid', 'kube_error']
 
-/** A success that is not what was asked for. */
+/** The failure for a successful response with an unexpected body. */
 export const senseless = (what: string, code = 200): KubeFailure => ({
   reason: 'kube_error',
   call: what,
@@ -98,7 +98,7 @@ function requestOf(
   return { ...common, headers, body: JSON.stringify(body) }
 }
 
-/** Whatever an error says stays here but for its code: texts of proxies and servers may quote what was sent. */
+/** Keeps only the error's code, because proxies and servers may quote the request in their messages. */
 function lostCall(error: unknown, signal: AbortSignal, what: string): KubeFailure {
   if (signal.aborted) return { reason: 'kube_timeout', call: what }
   const why = codeOf(error) ?? 'no answer'

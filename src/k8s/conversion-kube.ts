@@ -19,7 +19,7 @@ export interface StoredConfigMap extends ConfigMap {
   readonly metadata: ObjectMeta & { readonly uid: string; readonly resourceVersion: string }
 }
 
-/** `rbac.authorization.k8s.io/v1`, as far as we look into it: what its rules are is not checked. */
+/** `rbac.authorization.k8s.io/v1`. The rules are not validated. */
 export interface Role {
   readonly metadata: ObjectMeta
   readonly rules?: unknown
@@ -32,10 +32,7 @@ export interface Pod {
   readonly status?: Readonly<Record<string, unknown>>
 }
 
-/**
- * What only the conversion asks of a cluster, beside what the function asks (`Kube`). Fails as that one does. The function
- * that is deployed knows none of it, and has no right to it.
- */
+/** The calls that a conversion needs in addition to `Kube`. The serving function has no rights for them. */
 export interface ConversionKube {
   /** The whole object, so that it can be written back. Undefined when it is not there. */
   readonly getConfigMap: (
@@ -49,10 +46,7 @@ export interface ConversionKube {
     configMap: StoredConfigMap,
     options?: WriteOptions,
   ) => Promise<Result<StoredConfigMap>>
-  /**
-   * Changes the very HelmRelease that was read: a patch of any other one, or of a later version, does not apply and is
-   * `kube_conflict`. So is an operation on what is not there.
-   */
+  /** Patches exactly the version that was read. Any other version, or a missing path, fails with `kube_conflict`. */
   readonly patchHelmRelease: (
     namespace: string,
     name: string,

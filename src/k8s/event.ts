@@ -29,7 +29,7 @@ export function eventOf(event: KubeEvent, atMilliseconds: number, reportingInsta
   }
 }
 
-/** A standing one has a name that says what it says, so that the API server knows it again. */
+/** A standing Event is named after its content, so the API server rejects repeats. */
 function nameOf({ regarding, reason, note, isStanding }: KubeEvent): Json {
   const prefix = `${regarding.name.slice(0, MAX_PREFIX).replace(/[^a-z0-9]+$/, '')}-`
   if (isStanding !== true) return { generateName: prefix }

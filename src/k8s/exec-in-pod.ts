@@ -1,6 +1,6 @@
 import type { Result } from '../core/result.ts'
 
-/** A container and what to run in it, as `pods/exec` takes it. Whoever lists processes sees the command: no secret in it. */
+/** A container and a command for `pods/exec`. The command shows in process lists, so it must not contain a secret. */
 export interface ExecTarget {
   readonly namespace: string
   readonly pod: string
@@ -15,9 +15,9 @@ export interface ExecAnswer {
 }
 
 /**
- * Runs a command in a container, with this text as its input. Not every API server can end the input: the command must
- * know by itself where it ends. A command that fails is an answer, with its exit code. Fails with a `kube_*` reason when
- * it was not run, was cut off by `signal` or a time limit (it may go on in the container), or said too much.
+ * Runs a command in a container. Some API servers cannot close its input, so the command must know where the input ends. A
+ * non-zero exit code is a result. Fails with a `kube_*` reason if the command did not start, printed too much, or was cut
+ * off; it may then still be running.
  */
 export type ExecInPod = (
   target: ExecTarget,

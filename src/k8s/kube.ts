@@ -12,7 +12,7 @@ import type {
   TenantProjection,
 } from './objects.ts'
 
-/** Every call carries a time limit of its own; `signal` ends it earlier. */
+/** Every call has a time limit. `signal` ends it earlier. */
 export interface CallOptions {
   readonly signal?: AbortSignal
 }
@@ -20,11 +20,11 @@ export interface CallOptions {
 export interface WriteOptions extends CallOptions {
   /** The stored Secret, if an update changes its values. They are kept out of the log. */
   readonly replaces?: Secret | undefined
-  /** `dryRun=All`: every check of the API server, nothing stored. */
+  /** The API server checks everything and stores nothing. */
   readonly dryRun?: boolean
 }
 
-/** A write happens only to the very object that was read. Neither may be empty or `"0"`. */
+/** Limits a write to the version that was read. Neither field may be empty or `"0"`. */
 export interface Preconditions {
   readonly uid: string
   readonly resourceVersion: string
@@ -82,20 +82,23 @@ export interface Subject {
   readonly extra: Readonly<Record<string, readonly string[]>>
 }
 
-/** What this function asks of a cluster, and nothing else. A write is sent once and never again. */
+/**
+ * Every call that the function makes to the Kubernetes API. Writes are never retried. A get returns undefined for a
+ * missing object. A list returns one page, covers all namespaces if given none, and fails with `kube_expired` if its
+ * `continue` token is too old.
+ */
 export interface Kube {
   /**
    * The API server's time at its latest successful response, in milliseconds; call it right after a read. Replicas agree on
    * it whatever their own clocks say. Falls back to the local clock if the response had no `Date` header.
    */
   readonly serverNow: () => number
-  /** Undefined when the API server says NotFound about this very name. */
   readonly getHelmRelease: (
     namespace: string,
     name: string,
     options?: CallOptions,
   ) => Promise<Result<HelmRelease | undefined>>
-  /** All of them, page by page; one failed page fails the call. */
+  /** Reads all pages. */
   readonly listDefinitions: (options?: CallOptions) => Promise<Result<readonly ApplicationDefinition[]>>
   /** Undefined also when the cluster lacks the kind, or the function's role does not include it. */
   readonly getCredentialTemplate: (
@@ -108,7 +111,6 @@ export interface Kube {
     name: string,
     options?: CallOptions,
   ) => Promise<Result<StoredSecret | undefined>>
-  /** One page of the Secrets of a namespace, or of all when it is undefined. Fails with `kube_expired` as lists do. */
   readonly listSecrets: (
     namespace: string | undefined,
     options: ListOptions,
@@ -132,7 +134,6 @@ export interface Kube {
     options?: WriteOptions,
   ) => Promise<Result<undefined>>
   readonly getNamespace: (name: string, options?: CallOptions) => Promise<Result<Namespace | undefined>>
-  /** One page of the HelmReleases of a namespace, or of all when it is undefined. Fails with `kube_expired` as lists do. */
   readonly listHelmReleases: (
     namespace: string | undefined,
     options: ListOptions,
@@ -142,7 +143,6 @@ export interface Kube {
     name: string,
     options?: CallOptions,
   ) => Promise<Result<TenantProjection | undefined>>
-  /** One page of the TenantProjections of a namespace, or of all when it is undefined. Fails as lists do. */
   readonly listTenantProjections: (
     namespace: string | undefined,
     options: ListOptions,
@@ -167,7 +167,7 @@ export interface Kube {
   readonly reviewAccess: (subject: Subject, access: Access, options?: CallOptions) => Promise<Result<boolean>>
   /** The username of this function itself (`authentication.k8s.io/v1` SelfSubjectReview). */
   readonly whoAmI: (options?: CallOptions) => Promise<Result<string>>
-  /** One try. An Event that has been there already is no failure. */
+  /** An Event that already exists counts as success. */
   readonly createEvent: (event: KubeEvent, atMilliseconds: number) => Promise<Result<undefined>>
   /** Whether the API server answers at all. */
   readonly ping: (options?: CallOptions) => Promise<Result<undefined>>

@@ -3,14 +3,13 @@ import { fail, ok, type Result } from '../core/result.ts'
 import type { ListOptions, Page } from './kube.ts'
 
 const PAGE_SIZE = 500
-/** Half a million objects: a server whose pages never end holds nobody for ever. */
+/** Half a million objects. Stops a list whose pages never end. */
 const MAX_PAGES = 1000
 const MAX_STARTS = 3
 
 /**
- * What is kept of each object of a list, page by page; of which it keeps nothing are left out. One failed page fails the
- * list. When it expires under way (410) it is begun again, at most twice, and never continued with the token for an
- * inconsistent list that the answer offers (`k8s.io/apiserver/pkg/storage/etcd3`, `inconsistentContinue`).
+ * Reads all pages, and collects what `keep` returns for each object. One failed page fails the list. An expired list (410)
+ * starts again, at most twice, since continuing it would be inconsistent.
  */
 export async function listAll<T, Kept>(
   list: (options: ListOptions) => Promise<Result<Page<T>>>,
@@ -25,7 +24,7 @@ export async function listAll<T, Kept>(
   return expired
 }
 
-/** The server makes up the next page while this one is looked at: two are there at a time, and one is asked for. */
+/** Requests the next page while it processes the current one. */
 async function listOnce<T, Kept>(
   list: (options: ListOptions) => Promise<Result<Page<T>>>,
   options: Omit<ListOptions, 'limit' | 'continue'>,
@@ -39,9 +38,9 @@ async function listOnce<T, Kept>(
     const next = page.value.continue
     if (next !== undefined && pages < MAX_PAGES) {
       asked = list({ ...options, limit: PAGE_SIZE, continue: next })
-      // Handled when its turn comes.
+      // The next round awaits it.
       asked.catch(() => undefined)
-      // It is sent before anything else is done, which may take long without a pause.
+      // Let the request go out before `keep` occupies the event loop.
       await nextTurn()
     }
     for (const item of page.value.items) {

@@ -1,6 +1,6 @@
 /**
- * Names as Kubernetes checks them (`k8s.io/apimachinery/pkg/util/validation`). Every part of a URL that we build
- * goes through `pathOf`: `encodeURIComponent` leaves `..` alone, and `new URL` then climbs.
+ * Names as Kubernetes validates them (`k8s.io/apimachinery/pkg/util/validation`). Build every path with `pathOf`:
+ * `encodeURIComponent` does not escape `..`.
  */
 
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?'
@@ -13,7 +13,7 @@ export const isDnsLabel = (name: string): boolean => name.length <= 63 && DNS_LA
 /** RFC 1123 subdomain, at most 253 characters: the name of most objects. */
 export const isDnsSubdomain = (name: string): boolean => name.length <= 253 && DNS_SUBDOMAIN.test(name)
 
-/** Joins segments to a path and throws on one that is no name: callers have validated what came from outside. */
+/** Joins segments into a path. Throws if one is not a valid name. */
 export function pathOf(...segments: readonly string[]): string {
   for (const segment of segments) {
     if (!isDnsSubdomain(segment)) throw new TypeError('a path segment is not a DNS-1123 name')

@@ -1,4 +1,4 @@
-/** The objects that we read and write, as far as we look into them. Fields that we do not know are kept. */
+/** The fields of Kubernetes objects that mintonce uses. Writes preserve all other fields. */
 
 export interface OwnerReference {
   readonly apiVersion: string
@@ -77,7 +77,7 @@ export interface KubeEvent {
   readonly action: string
   /** At most 1,024 bytes reach the API server; a longer one is cut. */
   readonly note: string
-  /** Said again and again as long as it is so: one Event for as long as the API server keeps it. */
+  /** The Event describes a lasting state, so repeats are stored only once. */
   readonly isStanding?: true
   readonly regarding: {
     readonly apiVersion: string

@@ -12,7 +12,7 @@ interface Called {
 
 type Row = (refusal: Refusal) => KubeFailure
 
-/** What a refused call is judged by: code, reason and causes of a Status. Its message is looked at and never kept. */
+/** A refusal is classified by its Status. The message never becomes part of the failure. */
 interface Refusal {
   readonly call: Called
   readonly status: unknown
@@ -33,11 +33,10 @@ const byCode: ReadonlyMap<number, Row> = new Map<number, Row>([
   [429, ({ retryAfter }) => ({ reason: 'kube_overloaded', retryAfterSeconds: secondsOf(retryAfter) })],
 ])
 
-/** An answer that is no success. */
 interface Refused {
-  /** Of HTTP. */
+  /** The HTTP status code. */
   readonly code: number
-  /** Its body, where that is JSON. */
+  /** The parsed body, if it is JSON. */
   readonly status: unknown
   readonly retryAfter: string | null
 }
@@ -57,7 +56,7 @@ const hasCause = (status: unknown, test: (cause: unknown) => boolean): boolean =
   return Array.isArray(causes) && causes.some(test)
 }
 
-/** Quotas and namespaces that go away are 403 too (`plugin/pkg/admission/{resourcequota,namespace/lifecycle}`). */
+/** An exceeded quota and a terminating namespace also give 403. */
 function forbidden({ call, status }: Refusal): KubeFailure {
   const message = textAt(status, 'message') ?? ''
   const isTerminating =
@@ -76,8 +75,8 @@ function forbidden({ call, status }: Refusal): KubeFailure {
 }
 
 /**
- * "Absent" is a NotFound Status about what was asked for; a group version that is not served answers in plain text. A
- * write may also miss its namespace.
+ * A missing object gives a Status that names it, and a write may name its missing namespace. A group version that is not
+ * served gives plain text.
  */
 function notFound({ call, status }: Refusal): KubeFailure {
   const missing = reasonOf(status) === 'NotFound' ? textAt(status, 'details', 'name') : undefined
@@ -87,11 +86,11 @@ function notFound({ call, status }: Refusal): KubeFailure {
   return { reason: 'kube_not_served', groupVersion: groupVersionOf(call.path) }
 }
 
-/** The object that a path names, or whose subresource. */
+/** The object's name in a path, with or without a subresource. */
 const namedIn = (path: string): string | undefined =>
   /\/namespaces\/[^/]+\/[^/]+\/([^/]+)(?:\/[^/]+)?$/.exec(path)?.[1] ?? path.split('/').at(-1)
 
-/** `k8s.io/kubernetes/pkg/apis/core/validation` ValidateSecretUpdate: data of an immutable Secret. */
+/** Recognises an immutable Secret by the message of Kubernetes' ValidateSecretUpdate. */
 function invalid(refusal: Refusal): KubeFailure {
   if (isUnapplied(refusal)) return { reason: 'kube_conflict' }
   const isImmutable = hasCause(refusal.status, (cause) =>
@@ -100,10 +99,7 @@ function invalid(refusal: Refusal): KubeFailure {
   return isImmutable ? { reason: 'kube_immutable' } : kubeInvalid(refusal)
 }
 
-/**
- * A JSON patch that does not apply, because of a failed `test` or of a place that is not there: 422 that names neither
- * an object nor a field (`k8s.io/apiserver/pkg/endpoints/handlers/patch.go`, applyJSPatch).
- */
+/** A failed `test` or a missing path in a JSON patch gives a 422 that names neither an object nor a field. */
 const isUnapplied = ({ call, status }: Refusal): boolean =>
   call.method === 'PATCH' &&
   at(status, 'details', 'name') === undefined &&

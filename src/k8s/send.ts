@@ -2,16 +2,16 @@ import { readBytes } from '../core/bytes.ts'
 import type { Fetch } from '../core/deps.ts'
 import { releasable } from '../core/time-limit.ts'
 
-/** A request to the Kubernetes API as plain values. Whoever sends it knows the address, and adds who asks. */
+/** A request to the Kubernetes API. The sender adds the address and the credentials. */
 export interface KubeRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   /** Absolute, with its query. */
   readonly path: string
-  /** By names in lower case. */
+  /** Names are in lower case. */
   readonly headers: Readonly<Record<string, string>>
   readonly body?: string | undefined
   readonly signal: AbortSignal
-  /** Of the answer: a longer one is not read to its end. */
+  /** The limit for the response body. */
   readonly maxBytes: number
   /** Return the body of a 200 as `chunks`, until `signal` fires. */
   readonly isStream?: true
@@ -19,24 +19,23 @@ export interface KubeRequest {
 
 export interface KubeAnswer {
   readonly status: number
-  /** By a name in lower case; null when there is none. */
+  /** Takes a lower-case name. */
   readonly header: (name: string) => string | null
-  /** All of its body; undefined when there is more than `maxBytes`. */
+  /** Undefined if the body is larger than `maxBytes`. */
   readonly bytes: Uint8Array | undefined
   readonly chunks?: AsyncIterable<Uint8Array>
 }
 
 /**
- * The seam to the Kubernetes API: sends a request once and reads its answer, whatever the status. Follows no redirect: that
- * would carry the body, a token review's token for example, to another host. Rejects when no whole answer came, with an
- * error of which `wasNeverSent` can tell whether the request may have left.
+ * Sends one request to the Kubernetes API and reads the response, whatever its status. It follows no redirect, which could
+ * carry a token to another host. If it rejects, `wasNeverSent` tells whether the request may have left.
  */
 export type Send = (request: KubeRequest) => Promise<KubeAnswer>
 
-/** In the cluster this is the API server's name; elsewhere whoever sends maps it to an address. */
+/** Outside a cluster, the sender maps this name to an address. */
 const KUBE_ORIGIN = 'https://kubernetes.default.svc'
 
-/** Over the Fetch API, for what speaks that: a worker's binding, a sandbox. */
+/** Sends over the Fetch API, for a worker's binding or the sandbox. */
 export const sendOver =
   (fetch: Fetch): Send =>
   async ({ method, path, headers, body, signal: asked, maxBytes, isStream }) => {
