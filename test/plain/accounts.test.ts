@@ -93,9 +93,9 @@ test('kubectl apply, server-side apply and helm upgrade keep the passwords; a re
     const helm = `helm upgrade --install --take-ownership examples ${chart}`
     for (const line of [
       `kubectl apply -f ${templates}`,
-      `kubectl apply --server-side -f ${templates}`,
-      helm,
-      helm,
+      `kubectl apply --server-side --force-conflicts -f ${templates}`,
+      `${helm} --force-conflicts`,
+      `${helm} --force-conflicts`,
       `${helm} --server-side=false`,
     ]) {
       await succeed('sh', ['-c', line])
