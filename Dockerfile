@@ -2,7 +2,8 @@
 # docker buildx imagetools inspect node:24-slim
 ARG NODE=node:24-slim
 
-FROM ${NODE} AS build
+# The bundles are the same for every architecture, so this stage needs no emulation.
+FROM --platform=$BUILDPLATFORM ${NODE} AS build
 WORKDIR /src
 COPY package.json package-lock.json ./
 # The optional packages stay: esbuild's binary is one of them. None of them needs its install script.
@@ -11,6 +12,7 @@ COPY tsconfig.json tsconfig.client.json ./
 COPY dev dev
 COPY src src
 RUN npm run build
+RUN node dev/release/third-party.ts third-party
 
 # Node and the libraries that it loads, with their licences and the package records that vulnerability scanners read.
 FROM ${NODE} AS runtime
@@ -30,8 +32,9 @@ WORKDIR /app
 # The bundle is all there is: package.json only says that it is made of modules.
 COPY package.json LICENSE ./
 COPY --from=build /src/dist dist
-# In 256Mi Node makes do with so little space for new objects that a mint costs a seventh more: docs/performance.md. The entry point
-# gives it at once: until the first password nothing is collected then (docs/adr/0005-cold-start.md). NODE_OPTIONS may not say that.
+COPY --from=build /src/third-party third-party
+# With 256Mi, V8 picks a small young generation, which slows mints (docs/performance.md). The minimum is set in the
+# entry point, because NODE_OPTIONS does not allow that flag.
 ENV PATH=/usr/local/bin NODE_ENV=production NODE_OPTIONS=--max-semi-space-size=8 PORT=8080
 # glibc would raise this threshold by itself, and then keep the memory of large request bodies after they are freed.
 ENV MALLOC_MMAP_THRESHOLD_=131072

@@ -32,6 +32,7 @@ export default defineConfig({
       project('plain', ['plain/**/*'], { ...REAL, testTimeout: 400_000 }),
       project('node', ['node/**/*'], { testTimeout: 1_800_000 }),
       project('engines', ['engines/**/*'], REAL),
+      project('release', ['release/**/*'], { ...REAL, testTimeout: 900_000 }),
     ],
   },
 })

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { VERSION } from '../../src/version.ts'
 import { adminOf, decode } from '../contract/kube.ts'
 import { accepts } from '../contract/verify.ts'
 import { type ControlPlane, startControlPlane } from '../control-plane/start.ts'
@@ -73,7 +74,7 @@ describe('docs/converting.md', () => {
   test('3. the hook converts them, and the page shows it', async () => {
     await page.run('3. The hook')
     const job = await read(plane, 'job/mintonce-convert-hook', '-n', 'mintonce')
-    expect(job.spec.template.spec.containers[0].image).toBe('registry.example.org/mintonce:0.1.0')
+    expect(job.spec.template.spec.containers[0].image).toBe(`registry.example.org/mintonce:${VERSION}`)
     const hook = async () => {
       const { code, output } = await finish(await startPart(plane, 'hook'))
       expect({ code, output }).toMatchObject({ code: 0 })

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { VERSION } from '../../src/version.ts'
 import { type Anything, decode } from '../contract/kube.ts'
 import { freePorts } from '../control-plane/ports.ts'
 import { type ControlPlane, startControlPlane } from '../control-plane/start.ts'
@@ -105,13 +106,13 @@ describe('docs/upgrade-and-uninstall.md', () => {
   })
 
   test('upgrading: the diff shows the new image, and then it is there', async () => {
-    await edit(join(page.folder, TAG), '\n    newTag: 0.1.0\n', '\n    newTag: 0.2.0\n')
+    await edit(join(page.folder, TAG), `\n    newTag: ${VERSION}\n`, '\n    newTag: next\n')
     const output = await page.run('Upgrading', 'cluster')
     expect(output).toContain(
-      '-        image: ghcr.io/mintonce/mintonce:0.1.0\n+        image: ghcr.io/mintonce/mintonce:0.2.0\n',
+      `-        image: ghcr.io/mintonce/mintonce:${VERSION}\n+        image: ghcr.io/mintonce/mintonce:next\n`,
     )
     expect(output).toMatch(/applicationdefinitions\.cozystack\.io patched/)
-    expect(await imageOf('deployment/mintonce-apiserver')).toBe('ghcr.io/mintonce/mintonce:0.2.0')
+    expect(await imageOf('deployment/mintonce-apiserver')).toBe('ghcr.io/mintonce/mintonce:next')
     expect((await read(plane, API_SERVICE)).spec.caBundle).toBeDefined()
   })
 
@@ -140,7 +141,7 @@ describe('docs/upgrade-and-uninstall.md', () => {
       return items.length === 2
     })
     await page.run('Rolling back')
-    expect(await imageOf('deployment/mintonce-apiserver')).toBe('ghcr.io/mintonce/mintonce:0.1.0')
+    expect(await imageOf('deployment/mintonce-apiserver')).toBe(`ghcr.io/mintonce/mintonce:${VERSION}`)
     const { spec } = await read(plane, 'ksvc/mintonce', ...IN)
     expect(spec.traffic).toEqual([{ revisionName: 'mintonce-00001', percent: 100 }])
   })

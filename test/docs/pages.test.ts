@@ -133,6 +133,8 @@ describe('commands are run, or the page says why they are not', () => {
       install: 'test/runtime/client-package.test.ts',
     },
     'docs/install.md': { pods: 'test/plain/install.test.ts', cluster: 'test/cluster/standalone.test.ts' },
+    'docs/install-release.md': { pods: 'test/pods/install.ts' },
+    'docs/releasing.md': { release: 'test/release/release.test.ts' },
     'docs/install-apiservice.md': { pods: 'test/pods/install.ts' },
     'docs/install-knative.md': { pods: 'test/pods/install.ts', 'in a pod': 'test/pods/knative.test.ts' },
     'docs/upgrade-and-uninstall.md': {

@@ -23,7 +23,7 @@ export const IMAGES = {
   pause: 'dev.local/pause:1',
   smallest: 'dev.local/smallest:1',
   /** The name in the install pages. */
-  mintonce: 'registry.example.org/mintonce:0.1.0',
+  mintonce: `registry.example.org/mintonce:${VERSION}`,
 } as const
 
 export interface Archive {
@@ -85,7 +85,7 @@ async function mintonce(base: Archive): Promise<Archive> {
   return image
 }
 
-function debian(): Promise<Archive> {
+export function debian(): Promise<Archive> {
   const recipe = join(import.meta.dirname, 'debian.Containerfile')
   const entrypoint = join(import.meta.dirname, 'mariadb-entrypoint.sh')
   const inputs = [recipe, entrypoint, process.execPath]

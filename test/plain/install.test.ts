@@ -9,7 +9,7 @@ import type { Anything } from '../contract/kube.ts'
 import { accepts } from '../contract/verify.ts'
 import { succeed } from '../control-plane/command.ts'
 import { get, kubectl, passwordsIn, patch, retry, rolledOut } from '../pods/cluster.ts'
-import { API_PODS, open } from '../pods/install.ts'
+import { API_PODS, everything, open } from '../pods/install.ts'
 
 const MINT = '/apis/credentials.cozystack.io/v1alpha1/namespaces/trial/credentials/web/mint'
 const CA_SECRET = '-n mintonce secret mintonce-ca'
@@ -132,10 +132,7 @@ test('with chosen namespaces, it serves only those that bind its role', async ()
 test('uninstalling leaves the account Secret, and nothing of mintonce', async () => {
   const minted = await mint()
   await page.run('Uninstall')
-  const kinds = (await retry(() => kubectl('api-resources --verbs=list -o name'))).trim().split('\n')
-  const names = await kubectl(
-    `get ${kinds.filter((kind) => !kind.startsWith('events'))} --all-namespaces -o name`,
-  )
+  const names = await everything()
   expect(names).toContain('secret/web.account')
   expect(names.match(/.*(mintonce|cozystack).*/g)).toBeNull()
   await expectStored(minted)

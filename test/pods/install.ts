@@ -1,9 +1,10 @@
 /** Installs and uninstalls mintonce by running the commands of its pages. */
 import { readFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { type Followed, follow } from '../cluster/follow.ts'
 import type { Anything } from '../contract/kube.ts'
 import { createAuthority } from '../control-plane/certificates.ts'
-import { installed } from '../control-plane/programs.ts'
+import { installed, program } from '../control-plane/programs.ts'
 import { IMAGES } from '../node/images.ts'
 import { apply, CREDENTIALS, get, kubectl, patch, retry, TENANT } from './cluster.ts'
 import { inTemporaryFolder } from './platform.ts'
@@ -27,6 +28,20 @@ export function open(path: string, replace = (block: string) => block): Promise<
   ])
 }
 
+/** The page about the install files and the chart, with both built. */
+export async function openRelease(replace = (block: string) => block): Promise<Followed> {
+  const helm = dirname(await program('helm'))
+  const page = await open('docs/install-release.md', (block) => `PATH=$PATH:${helm}\n${replace(block)}`)
+  await page.run('The files')
+  return page
+}
+
+/** The names of all objects in the cluster, except Events. */
+export async function everything(): Promise<string> {
+  const kinds = (await retry(() => kubectl('api-resources --verbs=list -o name'))).trim().split('\n')
+  return kubectl(`get ${kinds.filter((kind) => !kind.startsWith('events'))} --all-namespaces -o name`)
+}
+
 /** Steps 1 to 5. */
 export async function prepareApiService(): Promise<Followed> {
   const page = await open('docs/install-apiservice.md')
@@ -48,6 +63,11 @@ export async function installApiService(page: Followed): Promise<void> {
     injectCa('validatingwebhookconfiguration/mintonce'),
     injectCa('mutatingwebhookconfiguration/mintonce'),
   ])
+  await declareAccounts(page)
+}
+
+/** Steps 7 and 8. */
+export async function declareAccounts(page: Followed): Promise<void> {
   await page.run('7. Which accounts a kind has')
   await retry(() => page.run('8. Who may'))
   // Discovery and the pods' cache of definitions may be some seconds behind.
@@ -91,7 +111,7 @@ export async function issueCertificate(): Promise<void> {
 }
 
 /** Stands in for cert-manager's cainjector. */
-async function injectCa(object: string): Promise<void> {
+export async function injectCa(object: string): Promise<void> {
   const { metadata, webhooks } = await retry(() => get(object))
   const [namespace, name] = metadata.annotations['cert-manager.io/inject-ca-from'].split('/')
   const { spec } = await get(`-n ${namespace} certificates.cert-manager.io ${name}`)

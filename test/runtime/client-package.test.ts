@@ -8,6 +8,7 @@ import { build } from 'esbuild'
 import { Miniflare } from 'miniflare'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { RUNTIME } from '../../dev/bundle-worker.ts'
+import { VERSION } from '../../src/version.ts'
 import { type Ended, ended, ROOT, type Served, serveCommand } from '../cli/command.ts'
 import type { Anything } from '../contract/kube.ts'
 import { freePorts } from '../control-plane/ports.ts'
@@ -52,7 +53,7 @@ beforeAll(async () => {
   const packed = block('package')
   expect(packed).toBe('npm ci && npm pack\n')
   await succeed(packed.replace('npm ci && ', ''), file('clone'))
-  await cp(file('clone/mintonce-0.1.0.tgz'), file('caller/mintonce-0.1.0.tgz'))
+  await cp(file(`clone/mintonce-${VERSION}.tgz`), file(`caller/mintonce-${VERSION}.tgz`))
   await writeFile(file('caller/package.json'), '{"type":"module","private":true}')
   await succeed(block('install'), file('caller'))
   for (const mark of ['node', 'worker', 'browser']) await writeFile(file(`caller/${mark}.ts`), block(mark))

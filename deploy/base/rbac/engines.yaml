@@ -5,6 +5,7 @@ metadata:
   name: mintonce:engines
   labels:
     app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: engines
 rules:
   - apiGroups: [postgresql.cnpg.io]
     resources: [clusters, databaseroles]
@@ -23,6 +24,7 @@ metadata:
   name: mintonce:engines
   labels:
     app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: engines
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole

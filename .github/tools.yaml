@@ -1,0 +1,10 @@
+# The programs that the workflows take from conda-forge.
+name: tools
+channels: [conda-forge]
+dependencies:
+  - cosign=3.0.4
+  - go-nocgo=1.26
+  - kubernetes-client=1.34.3
+  - kubernetes-helm=4.2.0
+  - nodejs=24
+  - syft=1.44.0

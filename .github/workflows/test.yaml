@@ -1,0 +1,34 @@
+# The suites that need no root. .ci/run runs all of them.
+name: test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+defaults:
+  run:
+    # A login shell has the programs of tools.yaml on its PATH.
+    shell: bash -leo pipefail {0}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: [test, "test:cluster", "test:newest"]
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          environment-file: .github/tools.yaml
+      - run: npm ci
+      - run: npm run ${{ matrix.suite }}

@@ -1,0 +1,37 @@
+{{- /* Reads what kustomize built for the variant, and applies the values to it. */}}
+{{- if ne .Release.Namespace "mintonce" }}
+  {{- fail "install with --namespace mintonce: the admission policies name that namespace" }}
+{{- end }}
+{{- if and (hasPrefix "platform" .Values.variant) (not .Values.rbac.allNamespaces) }}
+  {{- fail "the platform variants serve every namespace: remove rbac.allNamespaces=false" }}
+{{- end }}
+{{- $manifests := .Files.Get (printf "manifests/%s.yaml" .Values.variant) | required "this is the chart's source: build the chart with npm run release" }}
+
+{{- range splitList "\n---\n" $manifests }}
+{{- with fromYaml . }}
+  {{- if eq .kind "Deployment" }}
+    {{- $_ := set .spec "replicas" $.Values.replicas }}
+  {{- end }}
+  {{- with dig "spec" "template" "spec" nil . }}
+    {{- include "mintonce.pod" (list . $.Values) }}
+    {{- $_ := mergeOverwrite (first .containers).resources ($.Values.resources | default dict) }}
+  {{- end }}
+  {{- if eq .kind "CronJob" }}
+    {{- include "mintonce.pod" (list .spec.jobTemplate.spec.template.spec $.Values) }}
+  {{- end }}
+  {{- range .webhooks }}
+    {{- include "mintonce.webhook" (list . $.Values.webhooks) }}
+  {{- end }}
+
+  {{- $isLeftOut := or
+    (eq .kind "Namespace")
+    (and (not $.Values.networkPolicy) (eq .kind "NetworkPolicy"))
+    (and (not $.Values.rbac.engines) (eq .metadata.name "mintonce:engines"))
+    (and (not $.Values.rbac.allNamespaces) (eq .kind "ClusterRoleBinding") (eq .metadata.name "mintonce:accounts" "mintonce:engines"))
+  }}
+  {{- if not $isLeftOut }}
+---
+{{ toYaml . }}
+  {{- end }}
+{{- end }}
+{{- end }}

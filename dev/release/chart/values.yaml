@@ -1,0 +1,38 @@
+# standalone, cozystack, knative, platform, platform-cert-manager or platform-knative. See docs/install-release.md.
+variant: standalone
+
+# A full reference, with a tag or a digest. Empty means the image of this release.
+image: ""
+imagePullSecrets: []
+
+# Settings for the function and the sweep, such as MINTONCE_LOG_LEVEL: debug.
+env: {}
+
+# Merged into the requests and limits of the function.
+resources: {}
+
+# Knative scales by itself, and ignores this.
+replicas: 2
+
+# On Knative, these need its feature flags.
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+
+rbac:
+  # Read what the operators report, for the condition Applied. This includes `get` on every ConfigMap.
+  engines: true
+  # Serve every namespace. If false, bind the roles in each namespace (docs/install.md). Not for the platform variants.
+  allNamespaces: true
+
+# Turn this off to bring your own policies, for example if your API server listens on neither 443 nor 6443.
+networkPolicy: true
+
+# For the variants platform and platform-cert-manager.
+webhooks:
+  # While no pod answers, Ignore lets new applications and values pass unchecked, and Fail refuses them.
+  failurePolicy: Ignore
+  # How long each webhook waits for a pod that hangs.
+  timeoutSeconds: 10
+  # The kinds of application to cover. Empty means Postgres, MariaDB, ClickHouse and Redis.
+  kinds: []

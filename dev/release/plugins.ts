@@ -1,0 +1,57 @@
+import { hash } from 'node:crypto'
+import { cp, readdir, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { stringify } from 'yaml'
+import { VERSION } from '../../src/version.ts'
+import { bundle } from '../bundles.ts'
+import { ROOT, run, scratchFolder } from './common.ts'
+
+const PLUGINS = {
+  mint: 'Mint a password that is shown only once',
+  revoke: 'Replace a password with one nobody knows',
+}
+
+/** Writes the archives of the kubectl plug-ins into `out`, and a krew manifest for each plug-in. */
+export async function writePlugins(out: string, homepage: string): Promise<void> {
+  await using scratch = await scratchFolder()
+  const folder = scratch.path
+  const entryPoints = Object.keys(PLUGINS).map((name) => `src/kubectl-${name}.ts`)
+  await bundle('cli', folder, { entryPoints, legalComments: 'eof' })
+  await writeFile(join(folder, 'package.json'), '{"type":"module"}\n')
+  await cp(join(ROOT, 'LICENSE'), join(folder, 'LICENSE'))
+
+  async function pack(name: string, systems: readonly string[]) {
+    const file = `kubectl-plugins-${name}.tar.gz`
+    await run('tar', ['-czf', join(out, file), ...(await readdir(folder))], folder)
+    return {
+      selector: { matchExpressions: [{ key: 'os', operator: 'In', values: systems }] },
+      uri: `${homepage}/releases/download/v${VERSION}/${file}`,
+      sha256: hash('sha256', await readFile(join(out, file))),
+    }
+  }
+
+  const unix = await pack('linux-macos', ['linux', 'darwin'])
+  // Windows on Arm runs amd64 programs too.
+  const build = ['GOOS=windows', 'GOARCH=amd64', 'go', 'build', '-trimpath', '-ldflags=-s -w', '-o']
+  for (const name of Object.keys(PLUGINS))
+    await run('env', [...build, join(folder, `kubectl-${name}.exe`), 'dev/release/launcher.go'])
+  const windows = await pack('windows', ['windows'])
+
+  for (const [name, shortDescription] of Object.entries(PLUGINS)) {
+    const spec = {
+      version: `v${VERSION}`,
+      homepage,
+      shortDescription,
+      caveats: 'Needs Node.js 24 or newer on the PATH, and mintonce in the cluster.',
+      platforms: [
+        { ...unix, bin: `kubectl-${name}.js` },
+        { ...windows, bin: `kubectl-${name}.exe` },
+      ],
+    }
+    const apiVersion = 'krew.googlecontainertools.github.com/v1alpha2'
+    await writeFile(
+      join(out, `${name}.yaml`),
+      stringify({ apiVersion, kind: 'Plugin', metadata: { name }, spec }),
+    )
+  }
+}
