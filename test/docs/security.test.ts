@@ -7,7 +7,7 @@ import { readConfig } from '../../src/config/config.ts'
 const ROOT = join(import.meta.dirname, '../..')
 const text = (path: string): Promise<string> => readFile(join(ROOT, path), 'utf8')
 
-const security = await text('SECURITY.md')
+const security = await text('docs/security.md')
 
 interface ClusterRole {
   readonly kind: string
@@ -39,7 +39,7 @@ test('what is cached is kept for as long as the threat model says', async () => 
   const keySet = await text('src/auth/key-set.ts')
   const inCluster = await text('src/k8s/node-in-cluster.ts')
   const { definitionsMaxAgeMs, requestHeaderMaxAgeMs } = await readConfig({})
-  expect(row('whom to believe as front proxy')).toContain(`${requestHeaderMaxAgeMs / 1000} seconds`)
+  expect(row("the front proxy's CA and names")).toContain(`${requestHeaderMaxAgeMs / 1000} seconds`)
   expect(row('definitions')).toContain(`${definitionsMaxAgeMs / 1000} seconds`)
   expect(row("an issuer's keys")).toContain(`${secondsIn(keySet, 'MAX_AGE_MS') / 60} minutes`)
   expect(row("an issuer's keys")).toContain(`every ${secondsIn(keySet, 'UNKNOWN_KEY_COOL_DOWN_MS')} seconds`)
@@ -86,14 +86,12 @@ test('it is the one of the page about the APIService; on Knative there is no min
   expect(onKnative).toEqual({ ...rule, resources: rule?.resources.slice(0, 2) })
 })
 
-test('the one ConfigMap that the function may read is the one that is named', async () => {
+test('the Role in kube-system reads only the ConfigMap that the page names', async () => {
   const objects = parseAllDocuments(await text('deploy/base/rbac/function.yaml')).map((each) => each.toJS())
   const roles: readonly ClusterRole[] = objects.filter(({ kind }) => kind === 'Role')
   expect(roles).toMatchObject([{ metadata: { namespace: 'kube-system' } }])
   const name = 'extension-apiserver-authentication'
   const rule = { apiGroups: [''], resources: ['configmaps'], resourceNames: [name], verbs: ['get'] }
   expect(roles.flatMap(({ rules }) => rules)).toEqual([rule])
-  expect(security).toContain(
-    `In \`kube-system\` a Role lets it \`get\` one ConfigMap beside that, \`${name}\``,
-  )
+  expect(security).toContain(`kube-system/${name}`)
 })
