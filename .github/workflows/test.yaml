@@ -31,4 +31,5 @@ jobs:
         with:
           environment-file: .github/tools.yaml
       - run: npm ci
-      - run: npm run ${{ matrix.suite }}
+      # The modules under test may ask for a newer Go than conda-forge has.
+      - run: GOTOOLCHAIN=auto npm run ${{ matrix.suite }}
