@@ -37,7 +37,7 @@ Options:
   -h, --help
   --version
 
-dev, sweep and convert read the same environment variables as the function that is deployed (PORT, MINTONCE_API_GROUP, ...: see README.md).
+dev, sweep and convert read the same environment variables as the function that is deployed (PORT, MINTONCE_API_GROUP, ...: see docs/settings.md).
 PORT=0 takes any port that is free.
 
 In a clone of the project, "npm run dev --" stands for "mintonce dev":

@@ -19,7 +19,7 @@ export const hmacSha256: typeof Digests.hmacSha256 = (key, data) =>
   createHmac('sha256', key).update(data).digest()
 
 /**
- * Synchronous: 4,096 rounds take 0.5 ms, and the thread pool would add half of that (docs/performance.md).
+ * Synchronous: 4,096 rounds take 0.5 ms, and the thread pool would add half of that (ADR 3).
  */
 export const pbkdf2Sha256: typeof Digests.pbkdf2Sha256 = async (password, salt, iterations) =>
   pbkdf2Sync(password, salt, iterations, 32, 'sha256')

@@ -16,7 +16,7 @@ import { type Followed, follow } from './follow.ts'
 
 /** The pages about CI and curl, in front of a real kube-apiserver with its own RBAC. */
 
-const page = await readPage('docs/callers/ci-oidc.md')
+const page = await readPage('docs/calling.md#ci')
 const CREDENTIALS = '/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials'
 const WEB = `${CREDENTIALS}/postgres-orders.web`
 
@@ -72,7 +72,7 @@ const call = async (token: string, path: string, method = 'POST') =>
     }),
   )
 
-describe('the roles of docs/callers/ci-oidc.md', () => {
+describe('the roles of docs/calling.md#ci', () => {
   test('are accepted as they stand', async () => {
     for (const object of rolesOf(page)) {
       await admin.create(`${pathOf(object)}?dryRun=All&fieldValidation=Strict`, object)
@@ -108,7 +108,7 @@ describe('ServiceAccounts', () => {
 
   test('a runner in the cluster mints with a token for the function', async () => {
     const mints = called(`${WEB}/mint`, '-X POST')
-    const followed = await follow('docs/callers/ci-oidc.md', api.plane, (block) => `${block}\n${mints}`)
+    const followed = await follow('docs/calling.md#ci', api.plane, (block) => `${block}\n${mints}`)
     await writeFile(join(followed.folder, 'who-may.yaml'), page.blocks('rbac').join(''))
     const { status } = await run(followed, 'Runners in the cluster')
     expect(status.password).toMatch(/^[A-Za-z0-9]{32}$/)
@@ -123,7 +123,7 @@ describe('ServiceAccounts', () => {
     expect(body.message).toContain('--audience mintonce')
   })
 
-  test('the token of docs/callers/curl.md is one that the function takes', async () => {
+  test('the token of docs/calling.md#curl is one that the function takes', async () => {
     await succeed(api.plane.binaries.kubectl, [
       ...['--kubeconfig', api.plane.kubeconfig, '-n', 'tenant-acme'],
       ...['create', 'serviceaccount', 'pipeline'],
@@ -136,7 +136,7 @@ describe('ServiceAccounts', () => {
       subjects: [{ kind: 'ServiceAccount', name: 'pipeline', namespace: 'tenant-acme' }],
     })
     const lists = called(CREDENTIALS)
-    const followed = await follow('docs/callers/curl.md', api.plane, (block) => `${block}\n${lists}`)
+    const followed = await follow('docs/calling.md#curl', api.plane, (block) => `${block}\n${lists}`)
     const { items } = await run(followed, 'The token, in a file')
     expect(items.map(({ metadata }: Anything) => metadata.name)).toEqual(['postgres-orders.web'])
   })

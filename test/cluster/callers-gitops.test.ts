@@ -16,7 +16,7 @@ import { answering, NO_ANSWERS, pausedBefore } from './kubectl-between.ts'
 import { seedOrders } from './seed.ts'
 import { edit, succeed } from './stand-ins.ts'
 
-/** What `docs/callers/gitops.md` puts into Git: what kube-apiserver says of it, and what its Job does. */
+/** What `docs/calling.md#gitops` puts into Git: what kube-apiserver says of it, and what its Job does. */
 
 const WEB = 'postgres-orders.web'
 const SECRETS = '/api/v1/namespaces/tenant-acme/secrets'
@@ -37,7 +37,7 @@ beforeAll(async () => {
   await applySecretsOperatorCrds(plane)
   await plane.apply([{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'argocd' } }])
   tenant = await createAggregatedTenant(aggregated, 'tenant-acme')
-  page = await follow('docs/callers/gitops.md', plane)
+  page = await follow('docs/calling.md#gitops', plane)
   await succeed(plane, ['apply', '-k', join(page.folder, LOGIN)])
   kubeconfig = join(page.folder, 'job.kubeconfig')
   await writeKubeconfig()
@@ -108,7 +108,7 @@ async function letsIn({ data }: Anything): Promise<boolean> {
 
 describe('the manifests', () => {
   test('kube-apiserver takes them, strictly', async () => {
-    const login = await page.run('Once, and not at each reconciliation')
+    const login = await page.run('The Job that mints once')
     expect(login.match(/\((?:server dry run|dry run)\)/g)).toHaveLength(5)
     expect(await page.run('Flux')).toMatch(/^(?:kustomization\.\S+ created \(server dry run\)\n){3}$/)
     expect(await page.run('With External Secrets Operator')).toMatch(/externalsecret\S* created/)

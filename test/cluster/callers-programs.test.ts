@@ -33,7 +33,7 @@ interface Caller {
 
 const CALLERS: readonly Caller[] = [
   {
-    page: 'docs/callers/go.md',
+    page: 'docs/calling.md#go',
     program: ['./go-client'],
     folder: 'examples/go-client',
     // Above it client-go says on its own account what broke.
@@ -41,7 +41,7 @@ const CALLERS: readonly Caller[] = [
     refused: /^(?!.*nobody knows)/s,
   },
   {
-    page: 'docs/callers/python.md',
+    page: 'docs/calling.md#python',
     program: ['.venv/bin/python', 'credentials.py'],
     folder: 'examples/python-client',
     unknown: /^Unknown: /,
@@ -311,7 +311,7 @@ function half(response: ServerResponse): void {
 }
 
 test('Python, where somebody has turned on all logs: other answers are in them, that of a mint is not', async () => {
-  const page = await follow('docs/callers/python.md', { ...aggregated.plane, kubeconfig: kubeconfigs.jane })
+  const page = await follow('docs/calling.md#python', { ...aggregated.plane, kubeconfig: kubeconfigs.jane })
   try {
     await page.run('Build it')
     const code = `
@@ -337,7 +337,7 @@ custom.get_namespaced_custom_object("${GROUP}", "v1alpha1", "tenant-acme", "cred
 })
 
 test('Go: vet has nothing to say', async () => {
-  const page = await follow('docs/callers/go.md', aggregated.plane)
+  const page = await follow('docs/calling.md#go', aggregated.plane)
   try {
     await succeed('go', ['vet', './...'], { cwd: join(page.folder, 'examples/go-client') })
   } finally {

@@ -13,7 +13,7 @@ import { type Followed, follow } from './follow.ts'
 import { answering, NO_ANSWERS, pausedBefore } from './kubectl-between.ts'
 import { succeed } from './stand-ins.ts'
 
-/** OpenTofu's own program does what `docs/callers/terraform.md` says, against a real kube-apiserver. */
+/** OpenTofu's own program does what `docs/calling.md#terraform` says, against a real kube-apiserver. */
 
 const SECRETS = '/api/v1/namespaces/tenant-acme/secrets'
 
@@ -36,7 +36,7 @@ beforeAll(async () => {
   await tenant.release('Postgres', 'orders', { users: { web: {} } })
   const set = Object.entries(MANNERS).map(([name, value]) => `export ${name}=${value}\n`)
   page = await follow(
-    'docs/callers/terraform.md',
+    'docs/calling.md#terraform',
     aggregated.plane,
     (block) => `PATH=${openTofu}:$PATH\n${set.join('')}${block}`,
   )

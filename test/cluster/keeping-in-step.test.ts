@@ -109,7 +109,7 @@ test('what is waiting to be deleted, and what was said, can be looked at', async
   }
   const patch = ['--type=merge', '--patch', JSON.stringify({ metadata: marks })]
   await succeed(plane, ['patch', 'secret', 'postgres-orders.web.account', '-n', 'tenant-acme', ...patch])
-  expect(await page.run('An account goes')).toMatch(
+  expect(await page.run('Removing an account')).toMatch(
     /^tenant-acme +postgres-orders\.web\.account +2026-10-02T09:14:07Z$/m,
   )
 })

@@ -87,7 +87,7 @@ describe('docs/restore.md', () => {
     await page.run('4. The restore')
     await collected()
     expect((await find()).metadata.uid).not.toBe(before.metadata.uid)
-    const shown = await page.run('5. Whose they are now')
+    const shown = await page.run('5. Adopt the Secrets')
     expect(JSON.parse(shown.split('\n').find((line) => line.startsWith('{')) ?? '').sweep).toMatchObject({
       created: 0,
       adopted: 1,

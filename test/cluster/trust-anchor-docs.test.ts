@@ -68,8 +68,8 @@ test('The names that operators use: the table that is built in', async () => {
   expect(await published()).toEqual({ labels: false, names: DEFAULT_NAMES })
 })
 
-test('Have it looked at now: the answer has the reason', async () => {
-  const { status, message, details } = JSON.parse(await page.run('Have it looked at now'))
+test('Sync it now: the answer has the reason', async () => {
+  const { status, message, details } = JSON.parse(await page.run('Sync it now'))
   expect(status).toBe('Success')
   expect(message).toBe(
     'Projected: 1 certificate of Secret postgres-orders-ca published as Secret postgres-orders.tenant-ca',
@@ -92,7 +92,7 @@ test('Why it is not published: reasons, messages and Events are found', async ()
   await admin.change(`${secretsIn(NAMESPACE)}/${SOURCE}`, (secret) => {
     secret.data = encoded({ 'ca.crt': ca.certificate + ca.key })
   })
-  await page.run('Have it looked at now')
+  await page.run('Sync it now')
   // Events are written after the answer.
   await expect
     .poll(() => page.run('Why it is not published'), { timeout: 30_000, interval: 500 })

@@ -9,9 +9,20 @@ export interface Page {
   readonly blocks: (mark: string) => readonly string[]
 }
 
-/** By its path in the checkout. */
+/** The anchor that GitHub gives a heading. */
+export const anchorOf = (heading: string): string =>
+  heading.toLowerCase().replace(/[^\w\- ]/g, '').replaceAll(' ', '-')
+
+/** The `##` sections of a page, by anchor. */
+export const sectionsOf = (page: string): ReadonlyMap<string, string> =>
+  new Map(page.split(/^(?=## )/m).map((text) => [anchorOf(/^#+ (.*)/.exec(text)?.[1] ?? ''), text]))
+
+/** Reads a page by its path in the checkout, or one section of it: `docs/calling.md#curl`. */
 export async function readPage(path: string): Promise<Page> {
-  const text = await readFile(join(ROOT, path), 'utf8')
+  const [file = '', anchor] = path.split('#')
+  const whole = await readFile(join(ROOT, file), 'utf8')
+  const text = anchor === undefined ? whole : sectionsOf(whole).get(anchor)
+  if (text === undefined) throw new Error(`${file} has no section #${anchor}`)
   const fences = fencesIn(text)
   return {
     text,

@@ -20,8 +20,8 @@ import {
 } from '../helpers/ci-place.ts'
 import { fencesIn, readPage } from './blocks.ts'
 
-const page = await readPage('docs/callers/ci-oidc.md')
-const curlPage = await readPage('docs/callers/curl.md')
+const page = await readPage('docs/calling.md#ci')
+const curlPage = await readPage('docs/calling.md#curl')
 const CREDENTIALS = '/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials'
 const WEB = `${CREDENTIALS}/postgres-orders.web`
 const PASSWORD = /^[A-Za-z0-9]{32}$/

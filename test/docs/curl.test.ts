@@ -8,7 +8,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { type Ended, ended, ROOT, type Served, serveCommand } from '../cli/command.ts'
 import { fencesIn, readPage } from './blocks.ts'
 
-const page = await readPage('docs/callers/curl.md')
+const page = await readPage('docs/calling.md#curl')
 const [TOKEN, CALL, MINT, USE, FILE, OTHERS, GUARDED, REVOKE, PAGES, ...more] = page.blocks('sandbox')
 const WEB = 'postgres-orders.web'
 const PASSWORD = /^[A-Za-z0-9]{32}$/
@@ -105,7 +105,7 @@ const left = async (): Promise<readonly string[]> =>
 /** Of curl itself. */
 const complaint = (code: number): string => `curl: (22) The requested URL returned error: ${code}\n`
 
-describe('docs/callers/curl.md', () => {
+describe('docs/calling.md#curl', () => {
   test('has the blocks that are run here', () => {
     expect([TOKEN, CALL, MINT, USE, FILE, OTHERS, GUARDED, REVOKE, PAGES].every(Boolean)).toBe(true)
     expect(more).toEqual([])

@@ -114,21 +114,21 @@ describe('commands are run, or the page says why they are not', () => {
       cluster: 'test/cluster/trust-anchor-docs.test.ts',
       served: 'test/cluster/trust-anchor-docs.test.ts',
     },
-    'docs/callers/external-secrets.md': {
+    'docs/calling.md#external-secrets': {
       cluster: 'test/engines/external-secrets.test.ts',
       served: 'test/engines/external-secrets.test.ts',
     },
-    'docs/callers/rotation.md': { served: 'test/engines/rotation.test.ts' },
-    'docs/callers/go.md': { served: 'test/cluster/callers-programs.test.ts' },
-    'docs/callers/python.md': { served: 'test/cluster/callers-programs.test.ts' },
-    'docs/callers/gitops.md': { served: 'test/cluster/callers-gitops.test.ts' },
-    'docs/callers/terraform.md': { served: 'test/cluster/callers-terraform.test.ts' },
-    'docs/callers/curl.md': {
+    'docs/calling.md#rotation': { served: 'test/engines/rotation.test.ts' },
+    'docs/calling.md#go': { served: 'test/cluster/callers-programs.test.ts' },
+    'docs/calling.md#python': { served: 'test/cluster/callers-programs.test.ts' },
+    'docs/calling.md#gitops': { served: 'test/cluster/callers-gitops.test.ts' },
+    'docs/calling.md#terraform': { served: 'test/cluster/callers-terraform.test.ts' },
+    'docs/calling.md#curl': {
       sandbox: 'test/docs/curl.test.ts',
       cluster: 'test/cluster/callers-ci.test.ts',
     },
-    'docs/callers/ci-oidc.md': { cluster: 'test/cluster/callers-ci.test.ts' },
-    'docs/callers/typescript.md': {
+    'docs/calling.md#ci': { cluster: 'test/cluster/callers-ci.test.ts' },
+    'docs/calling.md#typescript': {
       package: 'test/runtime/client-package.test.ts',
       install: 'test/runtime/client-package.test.ts',
     },

@@ -17,7 +17,7 @@ import { NAMESPACE, operatorOf } from './served.ts'
 
 /** The operator's own program does what its page says, against a real kube-apiserver and a real PostgreSQL. */
 
-const PAGE = 'docs/callers/external-secrets.md'
+const PAGE = 'docs/calling.md#external-secrets'
 const MINTER = `system:serviceaccount:${NAMESPACE}:orders-minter`
 const IN = ['-n', NAMESPACE]
 const SECRETS = `/api/v1/namespaces/${NAMESPACE}/secrets`
@@ -217,7 +217,7 @@ test('a Secret that was deleted, or edited by hand, is minted for again', async 
 test('the pods are replaced after a rotation, and only then', async () => {
   await succeed(aggregated.plane, ['apply', '-k', join(page.folder, 'examples/gitops/api')])
   const learn = async () => {
-    await page.run('How an application learns of it')
+    await page.run('Restarting the application')
     const { metadata, spec } = await read(aggregated.plane, 'deployment', 'orders-api', ...IN)
     const seen: string = spec.template.metadata.annotations['orders-login']
     return { generation: metadata.generation as number, seen }
@@ -291,7 +291,7 @@ test('refused: nothing is minted, the condition has the code only, and it goes o
 async function doesNotReplacePods(): Promise<void> {
   const { kubeconfig, binaries } = aggregated.plane
   const fences = fencesIn((await readPage(PAGE)).text)
-  const fence = fences.find(({ heading }) => heading === 'How an application learns of it')
+  const fence = fences.find(({ heading }) => heading === 'Restarting the application')
   const before = await read(aggregated.plane, 'deployment', 'orders-api', ...IN)
   const env = { KUBECONFIG: kubeconfig, PATH: `${dirname(binaries.kubectl)}:${process.env.PATH}` }
   const { code, stderr } = await command('sh', ['-c', fence?.block ?? ''], { env })

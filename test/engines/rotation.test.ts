@@ -12,7 +12,7 @@ import { NAMESPACE, operatorOf, type Served, startServed } from './served.ts'
 
 /** `examples/rotation` as its page says to run it, while the pods of a Deployment log in without a pause. */
 
-const PAGE = 'docs/callers/rotation.md'
+const PAGE = 'docs/calling.md#rotation'
 const PODS = 4
 const USERS = ['web-a', 'web-b', 'alone'] as const
 const FIRST = 'node examples/rotation/main.ts --first\n'
@@ -48,8 +48,6 @@ beforeAll(async () => {
       ['http://mintonce.mintonce.svc.cluster.local', `http://127.0.0.1:${served.entry.port}`],
       ['/var/run/secrets/mintonce/token', tokenFile],
       ['psql -h postgres-orders-rw -d app', `${engine.psql} ${engine.address}`],
-      // Whom they end, ends at once.
-      [' && sleep 30', ''],
       [FIRST, isGiven ? '' : FIRST],
       ['node examples', `${settings} ${process.execPath} examples`],
     ].reduce((text, [from = '', to = '']) => {

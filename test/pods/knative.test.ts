@@ -46,7 +46,7 @@ test("it scales to zero, and the page's first call brings a pod and a password t
 })
 
 test.each([
-  ['README.md', 'Calling it'],
+  ['docs/api.md', 'Tokens'],
   ['docs/worker.md', 'Miniflare, on a kubeconfig'],
 ])('the token of %s is accepted', async (path, heading) => {
   expect(await curl(await tokenOf(path, heading), `${API}/credentials`)).toContain('"kind":"CredentialList"')

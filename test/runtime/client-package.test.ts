@@ -15,7 +15,7 @@ import { freePorts } from '../control-plane/ports.ts'
 import { readPage } from '../docs/blocks.ts'
 import { BUILD_FILES } from '../helpers/build-files.ts'
 
-const PAGE = 'docs/callers/typescript.md'
+const PAGE = 'docs/calling.md#typescript'
 const CREDENTIAL = '/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials/postgres-orders.web'
 const PASSWORD = /^[A-Za-z0-9]{32}$/
 /** Of the example tenant: her token is its name. */
