@@ -7,7 +7,7 @@ import { readSenders, SENDER_VARIABLES, type Senders } from './senders.ts'
 import { readTls, TLS_VARIABLES, type TlsConfig } from './tls.ts'
 import { readWebhookHosts, WEBHOOK_VARIABLES } from './webhooks.ts'
 
-/** The settings, read once at startup. The README lists their variables. */
+/** The settings, read once at startup. docs/settings.md lists their variables. */
 export interface Config extends Senders, Anchors {
   /** The API group served, version `v1alpha1`. */
   readonly group: string

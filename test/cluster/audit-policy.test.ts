@@ -7,7 +7,6 @@ import { type ControlPlane, startControlPlane } from '../control-plane/start.ts'
 import { eventually } from './eventually.ts'
 
 const DOCS = join(import.meta.dirname, '../../docs')
-const PAGES = ['install-apiservice.md', 'install-knative.md']
 const STORED = Buffer.from('what a plaintext format stores').toString('base64')
 const MARK = 'what every other body shows'
 
@@ -19,7 +18,7 @@ async function policyOf(page: string): Promise<object> {
   return { ...policy, rules: [...policy.rules, { level: 'RequestResponse' }] }
 }
 
-describe.each(PAGES)('with the audit policy of %s, kube-apiserver', (page) => {
+describe('with the audit policy of docs/security.md, kube-apiserver', () => {
   let plane: ControlPlane
   let folder: string
   let token: string
@@ -27,7 +26,7 @@ describe.each(PAGES)('with the audit policy of %s, kube-apiserver', (page) => {
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'mintonce-audit.'))
     const file = join(folder, 'policy.json')
-    await writeFile(file, JSON.stringify(await policyOf(page)))
+    await writeFile(file, JSON.stringify(await policyOf('security.md')))
     plane = await startControlPlane({ apiServerFlags: [`--audit-policy-file=${file}`] })
     token = await plane.tokenOf('default', 'default', ['mintonce'])
     await create('apis/authentication.k8s.io/v1/tokenreviews', { kind: 'TokenReview', spec: { token } })

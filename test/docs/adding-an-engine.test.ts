@@ -46,8 +46,7 @@ test('the roles are those of the chart that runs in pods', async () => {
   expect(page.blocks('roles')).toEqual([template])
 })
 
-test('the table names every format, and every source', () => {
-  for (const name of formats.keys()) expect(page.text, name).toContain(`| \`${name}\` |`)
+test('the table names every source', () => {
   for (const kind of sourceKinds.keys()) expect(page.text, kind).toContain(`| \`{kind: ${kind}, `)
 })
 

@@ -11,7 +11,10 @@ export interface Page {
 
 /** The anchor that GitHub gives a heading. */
 export const anchorOf = (heading: string): string =>
-  heading.toLowerCase().replace(/[^\w\- ]/g, '').replaceAll(' ', '-')
+  heading
+    .toLowerCase()
+    .replace(/[^\w\- ]/g, '')
+    .replaceAll(' ', '-')
 
 /** The `##` sections of a page, by anchor. */
 export const sectionsOf = (page: string): ReadonlyMap<string, string> =>
@@ -81,3 +84,19 @@ export const includesCommand = (commands: readonly string[], wanted: string): bo
 /** The npm scripts that a page names. */
 export const scriptsIn = ({ text }: Page): readonly string[] =>
   [...text.matchAll(/npm run ([\w:]+)/g)].map(([, name = '']) => name)
+
+/** The rows of all tables with these columns, as cells. Throws when there is none. */
+export function rowsOf({ text }: Page, ...columns: readonly string[]): readonly (readonly string[])[] {
+  const [, ...tables] = text.split(`| ${columns.join(' | ')} |\n`)
+  if (tables.length === 0) throw new Error(`the page has no table with the columns ${columns.join(', ')}`)
+  const lines = tables.flatMap((table) => table.split('\n\n', 1)[0]?.trim().split('\n').slice(1) ?? [])
+  return lines.map((line) => line.slice(2, -2).split(' | '))
+}
+
+/** The code spans of a text. */
+export const codesIn = (text = ''): readonly string[] =>
+  [...text.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code)
+
+/** The code spans in the first column of such tables. */
+export const keysOf = (page: Page, ...columns: readonly string[]): readonly string[] =>
+  rowsOf(page, ...columns).flatMap(([first]) => codesIn(first))

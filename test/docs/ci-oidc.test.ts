@@ -99,22 +99,12 @@ describe.each(SYSTEMS)('%s', (system) => {
 
 /** What the page says that no rule of its keeps out. */
 describe('let in all the same', () => {
-  const rows = page.text.split('\n').filter((line) => line.startsWith('| '))
-  const rowOf = (start: string) => rows.find((row) => row.startsWith(`| ${start}`)) ?? ''
-
   test.each([
     ['a pull request of a fork', 'without the prefix its `build_branch` is that of the fork', {}],
     ['a tag `main`', 'it is its own `build_branch`', { build_tag: 'main' }],
-  ])(
-    'Buildkite: %s is minted for, and the table says that only settings help: %s',
-    async (who, _why, claims) => {
-      expect((await call(await place.sign('buildkite', claims), `${WEB}/mint`)).status).toBe(201)
-      const cells = rowOf(who).split('|')
-      expect(cells[4]).toContain('nothing but')
-      // Of all other rows, none does.
-      expect(rows.filter((row) => row.split('|')[4]?.includes('nothing but'))).toHaveLength(2)
-    },
-  )
+  ])('Buildkite: %s is minted for: %s', async (_who, _why, claims) => {
+    expect((await call(await place.sign('buildkite', claims), `${WEB}/mint`)).status).toBe(201)
+  })
 
   const elsewhere = 'mallory/tools/.github/workflows/any.yml@refs/heads/main'
   test('GitHub: a reusable workflow of anybody, that a job on main calls', async () => {

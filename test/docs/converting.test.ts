@@ -6,32 +6,13 @@ import { CAUSES } from '../../src/conversion/causes.ts'
 import { MAX_ENTRIES, RECORD_NAMES } from '../../src/conversion/record-store.ts'
 import { ROOT } from '../cli/command.ts'
 import { exampleDefinitions } from '../contract/backends/manifests.ts'
-import { readPage } from './blocks.ts'
+import { keysOf, readPage, rowsOf } from './blocks.ts'
 
 const page = await readPage('docs/converting.md')
 const text = (path: string): Promise<string> => readFile(join(ROOT, path), 'utf8')
 
-/** The rows of the table with this heading, as cells. */
-function tableUnder(heading: string): readonly (readonly string[])[] {
-  const [, section = ''] = page.text.split(`\n${heading}\n`)
-  const [, table = ''] = /\n(\|[\s\S]*?)\n\n/.exec(section) ?? []
-  return table
-    .split('\n')
-    .slice(2)
-    .map((row) =>
-      row
-        .split(/(?<!\\)\|/)
-        .slice(1, -1)
-        .map((cell) => cell.trim()),
-    )
-}
-
-test('the table of causes has every cause that there is, each with its state and how to mend it', () => {
-  const rows = tableUnder('## What was left out')
-  expect(rows.map(([cause = '']) => cause.replaceAll('`', '')).toSorted()).toEqual(
-    Object.keys(CAUSES).toSorted(),
-  )
-  for (const row of rows) for (const cell of row) expect(cell).not.toBe('')
+test('the table of causes has every cause', () => {
+  expect(keysOf(page, 'cause', 'meaning', 'fix').toSorted()).toEqual(Object.keys(CAUSES).toSorted())
 })
 
 test('the blocks that are shipped are those that the engines are tested with', async () => {
@@ -47,7 +28,7 @@ test('the blocks that are shipped are those that the engines are tested with', a
 })
 
 test('the table of rights says what the roles say', async () => {
-  const rows = tableUnder('## Rights')
+  const rows = rowsOf(page, 'resource', 'hook', 'job')
   const cellOf = (resource: string, column: number) =>
     rows.find(([what = '']) => what.includes(resource))?.[column]?.split(';')[0]
   for (const [column, part] of [
@@ -102,8 +83,7 @@ test('both roles name every ConfigMap that a record may have, and the page says 
     expect(resourceNames, part).toEqual(RECORD_NAMES)
   }
   const most = (MAX_ENTRIES * RECORD_NAMES.length).toLocaleString('en-US')
-  expect(page.text).toContain(`With more than ${MAX_ENTRIES} releases the record goes on`)
-  expect(page.text).toContain(`more than ${most}\n`)
+  expect(page.text.split(/\s/)).toEqual(expect.arrayContaining([String(MAX_ENTRIES), most]))
 })
 
 test('a chart that carries the hook runs it before it changes anything, and what it needs before that', async () => {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { type Ended, ended, ROOT, type Served, serveCommand } from '../cli/command.ts'
+import { type Ended, ended, type Served, serveCommand } from '../cli/command.ts'
 import { fencesIn, readPage } from './blocks.ts'
 
 const page = await readPage('docs/calling.md#curl')
@@ -296,13 +296,11 @@ describe('docs/calling.md#curl', () => {
     },
   )
 
-  test('no page leaves the file of a token behind', async () => {
-    const pages = (await readdir(join(ROOT, 'docs/callers'))).filter((name) => name.endsWith('.md'))
-    for (const name of pages) {
-      const { text: whole } = await readPage(`docs/callers/${name}`)
-      const makes = fencesIn(whole).filter(({ block }) => block.includes('AUTH='))
-      for (const { block } of makes) expect(block, name).toMatch(/mktemp\)\n *trap 'rm -f "\$+AUTH"' EXIT/)
-    }
+  test('no script leaves the file of a token behind', async () => {
+    const { text: whole } = await readPage('docs/calling.md')
+    const makes = fencesIn(whole).filter(({ block }) => block.includes('AUTH='))
+    expect(makes).not.toEqual([])
+    for (const { block } of makes) expect(block).toMatch(/mktemp\)\n *trap 'rm -f "\$+AUTH"' EXIT/)
   })
 
   test('a list in pages has every name once', async () => {

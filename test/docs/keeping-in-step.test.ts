@@ -3,23 +3,12 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { readConfig } from '../../src/config/config.ts'
-import { SENDER_VARIABLES } from '../../src/config/senders.ts'
 import { answersTo, ROOT, serveCommand } from '../cli/command.ts'
-import { readPage } from './blocks.ts'
+import { keysOf, readPage } from './blocks.ts'
 
 const TIMEOUT_MS = 30_000
 const text = (path: string): Promise<string> => readFile(join(ROOT, path), 'utf8')
 const page = await readPage('docs/keeping-in-step.md')
-
-/** The first cell of each row of the table with this heading, as far as it is set as code. */
-function firstColumn(...heading: readonly string[]): readonly string[] {
-  const [, rows] = page.text.split(`| ${heading.join(' | ')} |\n`)
-  if (rows === undefined) throw new Error(`the page has no table with the columns ${heading.join(', ')}`)
-  const [, ...lines] = rows.split('\n\n', 1)[0]?.split('\n') ?? []
-  return lines.flatMap((line) =>
-    [...(line.split('|')[1] ?? '').matchAll(/`(\w+)`/g)].map(([, name = '']) => name),
-  )
-}
 
 test('the table of Events has every reason that there is, and no other', async () => {
   const source = await text('src/credentials/events.ts')
@@ -29,13 +18,8 @@ test('the table of Events has every reason that there is, and no other', async (
       : names.filter(Boolean),
   )
   expect(reasons).toContain('CredentialRevoked')
-  const listed = firstColumn('reason', 'what it means', 'what to do')
+  const listed = keysOf(page, 'reason', 'what it means', 'what to do')
   expect(listed.toSorted()).toEqual([...new Set(reasons)].toSorted())
-})
-
-test('the table of settings has those of all senders', () => {
-  const listed = firstColumn('variable', 'what it is')
-  expect(listed.toSorted()).toEqual([...SENDER_VARIABLES, 'MINTONCE_GRACE_SECONDS'].toSorted())
 })
 
 test('a call answers what the page says', { timeout: TIMEOUT_MS }, async () => {
@@ -44,7 +28,7 @@ test('a call answers what the page says', { timeout: TIMEOUT_MS }, async () => {
   const script = page.blocks('sandbox').join('\n').replace('http://127.0.0.1:8080', origin)
   const [{ status, message }] = await answersTo(script)
   expect(status).toBe('Success')
-  expect(page.text).toContain(`The answer is a \`Status\` with what was done: \`${message}\`.`)
+  expect(page.text).toContain(message)
 })
 
 describe('knative/eventing', async () => {

@@ -4,22 +4,32 @@ import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { ROOT } from '../cli/command.ts'
 import { exampleDefinitions } from '../contract/backends/manifests.ts'
-import { fencesIn, isForShell, markedForCi, readPage, runByCi, scriptsIn } from './blocks.ts'
+import {
+  anchorOf,
+  fencesIn,
+  includesCommand,
+  isForShell,
+  markedForCi,
+  readPage,
+  runByCi,
+  scriptsIn,
+  sectionsOf,
+} from './blocks.ts'
 
 const text = (path: string): Promise<string> => readFile(join(ROOT, path), 'utf8')
 
 const pages = (await readdir(join(ROOT, 'docs'), { recursive: true }))
   .filter((name) => name.endsWith('.md'))
   .map((name) => join('docs', name))
+  .concat('README.md', 'CONTRIBUTING.md', 'SECURITY.md')
+
+/** Each section of this page has its own test. */
+const CALLING = 'docs/calling.md'
+const callers = [...sectionsOf(await text(CALLING)).keys()].map((anchor) => `${CALLING}#${anchor}`)
 
 /** The anchors that a page has: its headings, as GitHub makes them. */
 const anchorsOf = (page: string): readonly string[] =>
-  [...page.matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
-    heading
-      .toLowerCase()
-      .replace(/[^\w\- ]/g, '')
-      .replaceAll(' ', '-'),
-  )
+  [...page.matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) => anchorOf(heading))
 
 test.each(pages)('%s: what is linked is there', async (page) => {
   const links = [...(await text(page)).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g)]
@@ -31,17 +41,21 @@ test.each(pages)('%s: what is linked is there', async (page) => {
   }
 })
 
-test('the pages for installing are among them, and link to each other', async () => {
-  expect(pages).toEqual(
-    expect.arrayContaining([
-      'docs/install-apiservice.md',
-      'docs/install-knative.md',
-      'docs/upgrade-and-uninstall.md',
-    ]),
-  )
-  for (const page of ['docs/install-apiservice.md', 'docs/install-knative.md']) {
-    expect(await text(page)).toContain('](upgrade-and-uninstall.md)')
-  }
+test('the table of contents links to every page', async () => {
+  const contents = await text('docs/README.md')
+  for (const name of await readdir(join(ROOT, 'docs'))) expect(contents).toContain(`${name})`)
+})
+
+test('the npm scripts that pages name exist', async () => {
+  const { scripts } = JSON.parse(await text('package.json'))
+  for (const page of pages)
+    for (const name of scriptsIn(await readPage(page))) expect(Object.keys(scripts), page).toContain(name)
+})
+
+test.each(['README.md', 'docs/worker.md'])('CI runs what %s marks for it', async (page) => {
+  const run = await runByCi()
+  for (const command of markedForCi(await readPage(page)))
+    expect(includesCommand(run, command), command).toBe(true)
 })
 
 test('the blocks of engines are those that the engines are tested with', async () => {
@@ -80,17 +94,13 @@ test('CI runs every suite of docs/testing.md', async () => {
 describe('commands are run, or the page says why they are not', () => {
   /** Who runs the blocks with these marks: the test asks for each mark by its name. */
   const RUN_BY: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-    'README.md': {
-      ci: 'test/docs/readme.test.ts',
-      sandbox: 'test/docs/readme.test.ts',
-      cluster: 'test/pods/knative.test.ts',
-      served: 'test/pods/install.test.ts',
-      pods: 'test/plain/accounts.test.ts',
-    },
+    'README.md': { ci: 'test/docs/pages.test.ts', pods: 'test/plain/accounts.test.ts' },
+    'docs/api.md': { sandbox: 'test/docs/reference.test.ts', cluster: 'test/pods/knative.test.ts' },
+    'docs/calling.md#kubectl': { served: 'test/pods/install.test.ts' },
     'docs/applied.md': { pods: 'test/plain/applied.ts' },
     'docs/accounts.md': { pods: 'test/plain/accounts.test.ts' },
     'docs/worker.md': {
-      ci: 'test/docs/worker.test.ts',
+      ci: 'test/docs/pages.test.ts',
       sandbox: 'test/docs/worker.test.ts',
       worker: 'test/docs/worker.test.ts',
       beside: 'test/docs/worker.test.ts',
@@ -143,9 +153,9 @@ describe('commands are run, or the page says why they are not', () => {
       pods: 'test/pods/disruption.test.ts',
     },
   }
-  const shellBlocksOf = async (page: string) => fencesIn(await text(page)).filter(isForShell)
+  const shellBlocksOf = async (page: string) => fencesIn((await readPage(page)).text).filter(isForShell)
 
-  test.each(['README.md', 'CONTRIBUTING.md', 'SECURITY.md', ...pages])('%s', async (page) => {
+  test.each(pages.flatMap((page) => (page === CALLING ? callers : page)))('%s', async (page) => {
     for (const { mark = '', block } of await shellBlocksOf(page)) {
       const [, reason] = /^not run: (.{10,})$/.exec(mark) ?? []
       const runner = RUN_BY[page]?.[mark]
@@ -165,7 +175,7 @@ describe('commands are run, or the page says why they are not', () => {
   )
 
   test('every code block of a page is found, and under its heading', async () => {
-    for (const page of ['README.md', ...pages]) {
+    for (const page of pages) {
       const fences = (await text(page)).match(/^ *```/gm) ?? []
       expect(fencesIn(await text(page)).length * 2, page).toBe(fences.length)
     }

@@ -218,7 +218,7 @@ describe('a call of it', () => {
     answer = [201, JSON.stringify({ status: { username: 'web-a', password: 'first' } })]
     expect(await mint(to(url), A.credential, since)).toEqual({ kind: 'Stored', value: A })
     const path = `/credentials/${A.credential}`
-    const body = { kind: 'CredentialRequest', spec: { preconditions: since } }
+    const body = { kind: 'CredentialRequest', spec: { preconditions: since, waitSeconds: 30 } }
     expect(asked).toEqual([`GET ${path} `, `POST ${path}/mint ${JSON.stringify(body)}`])
   })
 

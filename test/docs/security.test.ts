@@ -79,13 +79,6 @@ test('the audit policy keeps bodies of tokens, Secrets and mints out of the log'
   )
 })
 
-test('it is the one of the page about the APIService; on Knative there is no mint to leave out', async () => {
-  const [rule] = auditRulesOf(security)
-  expect(auditRulesOf(await text('docs/install-apiservice.md'))).toEqual([rule])
-  const [onKnative] = auditRulesOf(await text('docs/install-knative.md'))
-  expect(onKnative).toEqual({ ...rule, resources: rule?.resources.slice(0, 2) })
-})
-
 test('the Role in kube-system reads only the ConfigMap that the page names', async () => {
   const objects = parseAllDocuments(await text('deploy/base/rbac/function.yaml')).map((each) => each.toJS())
   const roles: readonly ClusterRole[] = objects.filter(({ kind }) => kind === 'Role')

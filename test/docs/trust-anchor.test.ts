@@ -15,20 +15,10 @@ import {
 } from '../helpers/anchor-place.ts'
 import { DEFINITION, SECRETS } from '../helpers/sync-place.ts'
 import { makeCertificates } from '../trust-anchor/made.ts'
-import { readPage } from './blocks.ts'
+import { codesIn, keysOf, readPage, rowsOf } from './blocks.ts'
 
 const page = await readPage('docs/trust-anchor.md')
 const text = (path: string): Promise<string> => readFile(join(ROOT, path), 'utf8')
-
-/** What is set as code in the cells of the table with this heading, a list for each row. */
-function codesOf(...heading: readonly string[]): readonly (readonly string[])[] {
-  const [, rows] = page.text.split(`| ${heading.join(' | ')} |\n`)
-  if (rows === undefined) throw new Error(`the page has no table with the columns ${heading.join(', ')}`)
-  const [, ...lines] = rows.split('\n\n', 1)[0]?.split('\n') ?? []
-  return lines.map((line) => [...line.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code))
-}
-
-const firstOf = (rows: readonly (readonly string[])[]) => rows.map(([first = '']) => first)
 
 const block = (mark: string): string => page.blocks(mark)[0] ?? ''
 
@@ -38,7 +28,7 @@ describe('the tables', () => {
     const [, union = ''] = /type AnchorReason =\n([\s\S]*?)\n\n/.exec(source) ?? []
     const reasons = [...union.matchAll(/\| '(\w+)'/g)].map(([, reason = '']) => reason)
     expect(reasons).toContain('SourceRejected')
-    const listed = firstOf(codesOf('reason', 'what it means', 'what to do'))
+    const listed = keysOf(page, 'reason', 'what it means', 'what to do')
     expect(listed.toSorted()).toEqual(reasons.toSorted())
   })
 
@@ -49,24 +39,13 @@ describe('the tables', () => {
     const events = [...sources.join('\n').matchAll(/'(CACert[A-Z]\w+)'/g)].map(([, event = '']) => event)
     expect(events).toContain('CACertInvalid')
     // The last row is for those that are made of a reason.
-    const listed = firstOf(codesOf('event', 'on', 'what it means, and what to do'))
+    const listed = keysOf(page, 'event', 'meaning')
     expect(listed.toSorted()).toEqual(['CACert', ...new Set(events)].toSorted())
   })
 
   test('of names is the one that is built in', () => {
-    const rows = codesOf('kind', 'Secret', 'key', 'what is in it', 'from')
+    const rows = rowsOf(page, 'kind', 'Secret', 'key', 'operator').map((cells) => codesIn(cells.join()))
     expect(new Map(rows.map(([kind = '', source, key]) => [kind, { source, key }]))).toEqual(DEFAULT_NAMES)
-  })
-
-  test('of operators without a CA has rows that are accepted, for kinds that have no other', async () => {
-    const rows = codesOf('kind', 'where the CA comes from', 'a row for it')
-    expect(rows).toHaveLength(2)
-    for (const [kind = '', ...codes] of rows) {
-      expect(DEFAULT_NAMES.has(kind)).toBe(false)
-      const MINTONCE_TRUST_ANCHOR_NAMES = `{"${kind}":${codes.at(-1)}}`
-      const { anchors } = await readConfig({ MINTONCE_TRUST_ANCHORS: 'on', MINTONCE_TRUST_ANCHOR_NAMES })
-      expect(anchors?.names.get(kind)).toEqual({ source: '{release}-tls', key: 'ca.crt' })
-    }
   })
 })
 

@@ -7,7 +7,7 @@ import { bindingTo } from '../../dev/kube-binding.ts'
 import { answersTo, ROOT, serveWorker } from '../cli/command.ts'
 import { startSandboxApiServer } from '../contract/backends/sandbox-api-server.ts'
 import { createWorkerProject, startListening } from '../helpers/worker-project.ts'
-import { includesCommand, markedForCi, readPage, runByCi, scriptsIn } from './blocks.ts'
+import { readPage } from './blocks.ts'
 
 const TIMEOUT_MS = 120_000
 const page = await readPage('docs/worker.md')
@@ -28,18 +28,6 @@ async function expectMint(origin: string): Promise<void> {
 }
 
 describe('commands', { timeout: TIMEOUT_MS }, () => {
-  test('what is marked for CI is run by CI', async () => {
-    const run = await runByCi()
-    for (const command of markedForCi(page)) expect(includesCommand(run, command), command).toBe(true)
-  })
-
-  test('npm scripts that are named are there', async () => {
-    const { scripts } = JSON.parse(await text('package.json'))
-    expect(Object.keys(scripts)).toEqual(expect.arrayContaining([...scriptsIn(page)]))
-    expect(scripts['dev:worker']).toBe('exec node dev/worker.ts')
-    expect(scripts['dev:kube']).toBe('exec node dev/kube.ts')
-  })
-
   test('the worker in Miniflare mints as the page says', async () => {
     const [line = '', ...more] = linesOf('worker')
     expect(more).toEqual([])
@@ -134,10 +122,10 @@ describe('the ways to start it', () => {
     for (const [, name, variable] of bound) expect(name).toBe(variable)
     expect(bound.map(([, name]) => name)).toEqual(['KUBE_TOKEN', ...listed])
 
-    const readme = await text('README.md')
-    const known = [...readme.matchAll(/^\| `(MINTONCE_\w+)` \|/gm)].map(([, name = '']) => name)
+    const settings = await text('docs/settings.md')
+    const known = [...settings.matchAll(/^\| `(MINTONCE_\w+)` \|/gm)].map(([, name = '']) => name)
     const isElsewhere =
-      /_(FILE|URL|PORT|ADDRESS)$|_(DRAIN|REQUEST_HEADER_MAX_AGE)_SECONDS$|_FRONT_PROXY$|_WEBHOOK_HOSTS$/
+      /_TLS_|_(FILE|URL|PORT|ADDRESS)$|_(DRAIN|REQUEST_HEADER_MAX_AGE)_SECONDS$|_FRONT_PROXY$|_WEBHOOK_HOSTS$/
     expect(known.filter((name) => !isElsewhere.test(name)).toSorted()).toEqual(listed.toSorted())
   })
 
@@ -149,10 +137,4 @@ describe('the ways to start it', () => {
     const keypair = ',keypair=(privateKey=embed"client.key",certificateChain=embed"client.crt")'
     expect(plain(certificate).replace(keypair, '')).toBe(plain(token))
   })
-})
-
-test('files that are linked are there', async () => {
-  const links = [...page.text.matchAll(/\]\((\.?[\w./-]+)(?:#[\w-]+)?\)/g)].map(([, path = '']) => path)
-  expect(links.length).toBeGreaterThan(1)
-  for (const path of links) await expect(text(join('docs', path)), path).resolves.not.toBe('')
 })

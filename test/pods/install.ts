@@ -69,7 +69,7 @@ export async function installApiService(page: Followed): Promise<void> {
 /** Steps 7 and 8. */
 export async function declareAccounts(page: Followed): Promise<void> {
   await page.run('7. Which accounts a kind has')
-  await retry(() => page.run('8. Who may'))
+  await retry(() => page.run('8. Grant access'))
   // Discovery and the pods' cache of definitions may be some seconds behind.
   await retry(() => kubectl(`-n ${TENANT} get credentials`))
   await retry(() => kubectl(`create --raw ${CREDENTIALS}/postgres-orders.web/mint?dryRun=All -f -`))

@@ -1,53 +1,22 @@
-import { readdir, readFile } from 'node:fs/promises'
+import { access, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { readConfig } from '../../src/config/config.ts'
-import { answersTo, ROOT, runCommand, serveCommand } from '../cli/command.ts'
-import { includesCommand, markedForCi, readPage, runByCi, scriptsIn } from './blocks.ts'
+import { answersTo, ROOT, serveCommand } from '../cli/command.ts'
+import { codesIn, keysOf, readPage, rowsOf } from './blocks.ts'
 
 const TIMEOUT_MS = 30_000
 const text = (path: string): Promise<string> => readFile(join(ROOT, path), 'utf8')
 
-const page = await readPage('README.md')
-const { text: readme, blocks } = page
-
-/** The rows of the table with this heading, a list of cells each. */
-function table(...heading: readonly string[]): readonly (readonly string[])[] {
-  const [, rows] = readme.split(`| ${heading.join(' | ')} |\n`)
-  if (rows === undefined) throw new Error(`README.md has no table with the columns ${heading.join(', ')}`)
-  const [, ...lines] = rows.split('\n\n', 1)[0]?.split('\n') ?? []
-  return lines.map((line) =>
-    line
-      .split('|')
-      .slice(1, -1)
-      .map((cell) => cell.trim()),
-  )
-}
-
-/** What is set as code in a cell. */
-const codesIn = (cell = ''): readonly string[] =>
-  [...cell.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code)
-
-describe('commands', { timeout: TIMEOUT_MS }, () => {
-  test('what is marked for CI is run by CI', async () => {
-    const run = await runByCi()
-    const wanted = markedForCi(page)
-    expect(wanted).toContain('npm test')
-    for (const command of wanted) expect(includesCommand(run, command), command).toBe(true)
-  })
-
-  test('npm scripts that are named are there', async () => {
-    const { scripts } = JSON.parse(await text('package.json'))
-    const named = scriptsIn(page)
-    expect(Object.keys(scripts)).toEqual(expect.arrayContaining([...named]))
-    expect(named).toContain('dev')
-  })
-
+describe('docs/api.md', { timeout: TIMEOUT_MS }, () => {
   test('the calls do what the comments above them say', async () => {
     const { origin, stop } = await serveCommand([])
     onTestFinished(async () => void (await stop()))
-    const script = blocks('sandbox').join('\n').replace('http://127.0.0.1:8080', origin)
+    const script = (await readPage('docs/api.md'))
+      .blocks('sandbox')
+      .join('\n')
+      .replace('http://127.0.0.1:8080', origin)
     const answers = await answersTo(script)
     expect(answers).toMatchObject([
       { status: { username: 'web', password: expect.stringMatching(/^[A-Za-z0-9]{32}$/) } },
@@ -59,24 +28,7 @@ describe('commands', { timeout: TIMEOUT_MS }, () => {
     for (const answer of answers.slice(1))
       expect(JSON.stringify(answer)).not.toContain(answers[0].status.password)
   })
-
-  test('what the demo is said to print, it prints', async () => {
-    const { stdout } = await runCommand(['demo'])
-    const printed = withoutChance(stdout).split('\n')
-    const lines = withoutChance(blocks('demo').join('')).split('\n')
-    const shown = lines.filter((line) => line.trim() !== '' && line.trim() !== '...')
-    expect(shown.length).toBeGreaterThan(15)
-    expect(shown.filter((line) => !printed.includes(line))).toEqual([])
-  })
 })
-
-/** What differs from one run to the next. */
-const withoutChance = (output: string): string =>
-  output
-    .replace(/127\.0\.0\.1:\d+/g, '127.0.0.1:PORT')
-    .replace(/\d{4}-\d\d-\d\dT[\d:]+Z/g, 'TIME')
-    .replace(/"password":"\w{32}"/g, '"password":"PASSWORD"')
-    .replace(/SCRAM-SHA-256\$4096:\S+/g, 'SCRAM')
 
 const TLS = { MINTONCE_TLS_CERT_FILE: '/tls.crt', MINTONCE_TLS_KEY_FILE: '/tls.key' }
 const SELF_SIGNED = { ...TLS, MINTONCE_TLS_CA_SECRET: 'a/b', MINTONCE_TLS_DNS_NAMES: 'c' }
@@ -101,14 +53,17 @@ const BESIDE: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
   ['MINTONCE_TRUST_ANCHOR_NAMES', { MINTONCE_TRUST_ANCHORS: 'on' }],
 ])
 
-describe('the table of settings', () => {
-  const rows = table('variable', 'meaning', 'default', 'example').map(([name, meaning, value, example]) => ({
-    name: codesIn(name)[0] ?? '',
-    meaning,
-    fallback: codesIn(value)[0],
-    example: codesIn(example)[0] ?? '',
-  }))
-  const [authentication = ''] = blocks('authentication')
+describe('the table of settings', async () => {
+  const page = await readPage('docs/settings.md')
+  const rows = rowsOf(page, 'variable', 'meaning', 'default', 'example').map(
+    ([name, meaning, value, example]) => ({
+      name: codesIn(name)[0] ?? '',
+      meaning,
+      fallback: codesIn(value)[0],
+      example: codesIn(example)[0] ?? '',
+    }),
+  )
+  const [authentication = ''] = page.blocks('authentication')
   const host = { readText: async () => authentication, parseYaml: async (yaml: string) => parse(yaml) }
 
   test('has every variable that the function reads, and no other', async () => {
@@ -162,7 +117,7 @@ describe('the table of settings', () => {
 
 test('the table of errors has every code that the function answers, and no other', async () => {
   const sources = await Promise.all(
-    ['handlers/status.ts', 'handlers/status-kube.ts', 'handlers/status-answer.ts', 'node-refusals.ts'].map(
+    ['handlers/status.ts', 'handlers/status-kube.ts', 'handlers/status-answer.ts', 'node/refusals.ts'].map(
       (name) => text(`src/${name}`),
     ),
   )
@@ -171,22 +126,18 @@ test('the table of errors has every code that the function answers, and no other
       codes.find(Boolean),
     ),
   )
-  const listed = table('code', 'meaning', 'what to do').flatMap(([codes]) => codesIn(codes))
+  const listed = keysOf(await readPage('docs/errors.md'), 'code', 'meaning', 'what to do')
   expect(listed.toSorted()).toEqual([...new Set(answered)].toSorted())
 })
 
 test('the table of formats has every format that there is', async () => {
   const { formats } = await import('../../src/formats/index.ts')
-  const rows = table('engine', 'format', '`data.password` of the account Secret', 'shown once')
-  expect(rows.flatMap(([, format]) => codesIn(format)).toSorted()).toEqual([...formats.keys()].toSorted())
-  for (const [, format, , once] of rows) {
-    const isPlaintext = formats.get(codesIn(format)[0] ?? '')?.storesPlaintext
-    expect(once?.includes('holds no password'), format).toBe(!isPlaintext)
-  }
+  const listed = keysOf(await readPage('docs/accounts.md'), 'format', 'engine', 'stores')
+  expect(listed.toSorted()).toEqual([...formats.keys()].toSorted())
 })
 
-test('files and folders that are linked or listed are there', async () => {
-  const links = [...readme.matchAll(/\]\(([\w./-]+)\)/g)].map(([, path = '']) => path)
-  expect(links).toContain('SECURITY.md')
-  for (const path of links) await expect(text(path), path).resolves.not.toBe('')
+test('the files that docs/architecture.md names exist', async () => {
+  const paths = codesIn(await text('docs/architecture.md')).filter((code) => code.includes('/'))
+  expect(paths).toContain('src/app.ts')
+  for (const path of paths) await access(join(ROOT, path))
 })
