@@ -309,6 +309,6 @@ describe('docs/calling.md#curl', () => {
     const done = await paste(TOKEN, CALL, PAGES)
     expect(done).toMatchObject({ code: 0, stderr: '' })
     expect(done.stdout.trim().split('\n')).toEqual(['orders.web', 'postgres-orders.report', WEB])
-    expect(asked).toHaveLength(2)
+    expect(asked).toHaveLength(3)
   })
 })

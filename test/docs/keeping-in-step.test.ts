@@ -11,7 +11,7 @@ const text = (path: string): Promise<string> => readFile(join(ROOT, path), 'utf8
 const page = await readPage('docs/keeping-in-step.md')
 
 test('the table of Events has every reason that there is, and no other', async () => {
-  const source = await text('src/credentials/events.ts')
+  const source = (await text('src/credentials/events.ts')) + (await text('src/sync/warnings.ts'))
   const reasons = [...source.matchAll(/reason: .*?'(\w+)'(?: : '(\w+)')?,/g)].flatMap(([line, ...names]) =>
     line.includes('===')
       ? [...line.matchAll(/[?:] '(\w+)'/g)].map(([, name]) => name)
