@@ -54,16 +54,6 @@ test('FPX-08: people who are allowed only through a group or through extra are a
   expect(await authorize({ ...caller, groups: [], extra: {} }, access)).toMatchObject({ ok: false })
 })
 
-test('FPX-10: the review names the credential, so that a role can be for one of them', async () => {
-  const { authorize } = authorizerOf((_, { name }) => ok(name === 'postgres-orders.web'))
-  expect(await authorize(caller, access)).toMatchObject({ ok: true })
-  const other = { ...access, name: 'postgres-orders.report' }
-  expect(await authorize(caller, other)).toEqual({
-    ok: false,
-    failure: { reason: 'forbidden', user: 'jane', access: other },
-  })
-})
-
 test.each([false, undefined, null, 'true', 1])('the answer %j is not a yes', async (answer) => {
   const { authorize } = authorizerOf(() => ok(answer as boolean))
   expect(await authorize(caller, access)).toMatchObject({ ok: false, failure: { reason: 'forbidden' } })

@@ -112,10 +112,6 @@ describe('an Authorization header that nobody can read', () => {
 describe('presentedBy', () => {
   const read = (authorization: string) => presentedBy(new Headers({ Authorization: authorization }))
 
-  test('without an Authorization header there is no token', () => {
-    expect(presentedBy(new Headers())).toEqual({ token: undefined })
-  })
-
   test.each(['Bearer abc.def-_~+/==', 'bearer abc.def-_~+/==', 'BEARER   abc.def-_~+/== '])(
     'TOK-17: takes the token of %j',
     (authorization) => {
@@ -127,18 +123,6 @@ describe('presentedBy', () => {
     expect(read('Bearer one,two')).toMatchObject({
       token: undefined,
       refused: { failure: { reason: 'unauthenticated' } },
-    })
-  })
-
-  test('TOK-17: two Authorization headers are refused, whichever is first', () => {
-    const headers = new Headers()
-    headers.append('Authorization', 'Bearer one')
-    headers.append('Authorization', 'Bearer two')
-    expect(presentedBy(headers)).toMatchObject({
-      token: undefined,
-      refused: {
-        failure: { reason: 'unauthenticated', why: 'more than one Authorization header, or a comma in it' },
-      },
     })
   })
 

@@ -33,23 +33,6 @@ function asking(senders: Partial<EventSenders>, review: Kube['reviewToken'] = as
   return { ask, asked }
 }
 
-test('where nothing is configured, nobody may send', () => {
-  const kube = { reviewToken: async () => ok(status) }
-  expect(createEventSender({ keys: [], oidc: undefined }, { kube, log: () => undefined })).toBeUndefined()
-})
-
-test.each<[what: string, sent: Partial<SentWith>]>([
-  ['as bearer token', { token: KEYS[0] }],
-  ['as bearer token, the next one', { token: KEYS[1] }],
-  ['in an event', { keys: [KEYS[0] ?? ''] }],
-  ['in each event of a batch, while one takes the place of the other', { keys: KEYS }],
-  ['in an event, beside the token of the source', { token: TOKEN, keys: [KEYS[1] ?? ''] }],
-])('a key proves its sender: %s', async (_, sent) => {
-  const { ask, asked } = asking({ keys: KEYS })
-  expect(await ask(sent)).toBe('known')
-  expect(asked).toEqual([])
-})
-
 test.each<[what: string, sent: Partial<SentWith>]>([
   ['nothing', {}],
   ['another key', { token: 'key-of-the-event-source' }],

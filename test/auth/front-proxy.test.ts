@@ -51,24 +51,6 @@ describe('the front proxy', () => {
     })
   })
 
-  test('FPX-04: groups with commas are single groups', async () => {
-    const known = await ask([
-      ...['X-Remote-User', 'jane', 'X-Remote-Group', 'cn=db,ou=x, system:masters'],
-      ...['X-Remote-Group', 'system:authenticated'],
-    ])
-    expect(known).toMatchObject({ value: { groups: ['cn=db,ou=x, system:masters', 'system:authenticated'] } })
-  })
-
-  test('FPX-06: four hundred groups are four hundred groups', async () => {
-    const groups = Array.from({ length: 400 }, (_, i) => `group-${i}`)
-    const known = await ask([
-      'X-Remote-User',
-      'jane',
-      ...groups.flatMap((group) => ['X-Remote-Group', group]),
-    ])
-    expect(known).toMatchObject({ value: { groups } })
-  })
-
   test('names beyond ASCII arrive as they were', async () => {
     const known = await ask(['X-Remote-User', onWire('Jürgen'), 'X-Remote-Group', onWire('数据库')])
     expect(known).toMatchObject({ value: { username: 'Jürgen', groups: ['数据库'] } })

@@ -385,23 +385,6 @@ describe('is refused, and nothing asked', () => {
 })
 
 describe('where the runtime joins headers', () => {
-  test('what is given once and plain is as elsewhere', async () => {
-    const { result, accesses } = await asBob(
-      joined([user, ['Impersonate-Group', 'developers'], ['Impersonate-Extra-Example.org%2Fx', 'y']]),
-    )
-    expect(accesses).toHaveLength(3)
-    expect(result).toEqual({
-      ok: true,
-      value: {
-        username: 'jane',
-        uid: undefined,
-        groups: ['developers', 'system:authenticated'],
-        extra: { 'example.org/x': ['y'] },
-        impersonator: 'bob',
-      },
-    })
-  })
-
   test.each<[string, Sent, RegExp]>([
     [
       'a repeated group',

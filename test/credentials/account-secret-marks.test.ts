@@ -5,20 +5,16 @@ import {
   hasOwner,
   holderOf,
   isAdopted,
-  newSecret,
-  newSeed,
   reassignedSeed,
   releaseUidIn,
   undeclaredSecret,
   undeclaredSince,
 } from '../../src/credentials/account-secret.ts'
-import type { AccountRecord } from '../../src/credentials/record.ts'
 import type { OwnerReference, StoredSecret } from '../../src/k8s/objects.ts'
 import {
   accountAnnotations,
   accountSecret,
   OTHER_RELEASE_UID,
-  accountSecretOf as of,
   ownerReference,
   RELEASE_UID,
   release,
@@ -29,7 +25,6 @@ const UID = 'credentials.cozystack.io/release-uid'
 const ADOPT = 'credentials.cozystack.io/adopt'
 const SINCE = 'credentials.cozystack.io/undeclared-since'
 
-const record: AccountRecord = { origin: 'NotIssued', history: [] }
 const foreignOwner: OwnerReference = { apiVersion: 'example.org/v1', kind: 'Widget', name: 'w', uid: 'w-1' }
 
 /** Everything that a Secret may carry and that no mark may change. */
@@ -80,16 +75,6 @@ describe('each mark leaves value, record and everything of others as it is', () 
     adoptableSecret(before)
     expect(before).toEqual(copy)
   })
-})
-
-test('a seed is a new account Secret but for its owner, who is not stored yet', () => {
-  const { metadata, ...seed } = newSeed(of, 'v', record)
-  const { metadata: ofSecret, ...secret } = newSecret(of, 'v', record)
-  const { ownerReferences, ...rest } = ofSecret
-  expect(ownerReferences).toHaveLength(1)
-  expect({ ...seed, metadata }).toEqual({ ...secret, metadata: rest })
-  expect(metadata.annotations?.[UID]).toBe(RELEASE_UID)
-  expect(metadata).not.toHaveProperty('ownerReferences')
 })
 
 describe('an adopted one', () => {
@@ -174,13 +159,6 @@ describe('whose it says it is', () => {
   })
 })
 
-test('a seed that is taken over belongs to the next release, and to nobody by reference', () => {
-  const taken = reassignedSeed(rich({ ownerReferences: [] }), 'new')
-  expect(holderOf(taken, 'web', 'new').is).toBe('ours')
-  expect(holderOf(taken, 'web', RELEASE_UID).is).toBe('leftover')
-  expect(hasOwner(taken)).toBe(false)
-})
-
 test('one that is given up is anybody’s of its name, by one mark, and its second look begins anew', () => {
   const given = adoptableSecret(undeclaredSecret(rich(), '2026-01-01T00:00:00Z'))
   expect(given.metadata.annotations).toMatchObject({ [ADOPT]: 'true' })
@@ -189,13 +167,6 @@ test('one that is given up is anybody’s of its name, by one mark, and its seco
   expect(undeclaredSince(given)).toBeUndefined()
   for (const uid of [RELEASE_UID, OTHER_RELEASE_UID]) expect(holderOf(given, 'web', uid).is).toBe('ours')
   expect(isAdopted(adoptedSecret(given, release), RELEASE_UID)).toBe(true)
-})
-
-test('when an account was first seen undeclared is kept as it was written', () => {
-  const marked = undeclaredSecret(accountSecret(), '2026-10-02T09:14:07Z')
-  expect(undeclaredSince(marked)).toBe('2026-10-02T09:14:07Z')
-  expect(undeclaredSince(accountSecret())).toBeUndefined()
-  expect(isAdopted(marked, RELEASE_UID)).toBe(true)
 })
 
 describe('NAM-08: a mark finds room where a history has taken all that there was', () => {

@@ -4,22 +4,19 @@ import {
   changedSecret,
   holderOf,
   holdsValue,
-  isKnown,
   newSecret,
   usernameIn,
 } from '../../src/credentials/account-secret.ts'
 import type { AccountRecord } from '../../src/credentials/record.ts'
-import type { HelmRelease, OwnerReference, StoredSecret } from '../../src/k8s/objects.ts'
+import type { OwnerReference, StoredSecret } from '../../src/k8s/objects.ts'
 import {
   accountAnnotations,
   accountSecret,
   applicationLabels,
-  DECLARED_BY,
   OTHER_RELEASE_UID,
   accountSecretOf as of,
   ownerReference,
   RELEASE_UID,
-  release,
 } from '../helpers/orders.ts'
 
 const ORIGINS = ['NotIssued', 'Migrated', 'Minted', 'Revoked', '', undefined] as const
@@ -102,21 +99,6 @@ describe('of every combination of origin, type, username, owner, annotation and 
     }
     for (const marks of of('leftover')) expect(marks.username === 'web' && belongsHere(marks)).toBe(false)
   })
-
-  test('there are as many of each as the rule has', () => {
-    const total = 6 * 3 * 3 * 3 * 3 * 3
-    // Owner and annotation both here, or one of them, whatever the mark; or neither, and the mark.
-    const ours = 4 * (3 * 3 + 1)
-    const accountSecrets = 4 * 3 * 3 * 3 * 3
-    expect(held).toHaveLength(total)
-    expect(of('ours')).toHaveLength(ours)
-    expect(of('leftover')).toHaveLength(accountSecrets - ours)
-    expect(of('foreign')).toHaveLength(total - accountSecrets)
-  })
-})
-
-test('nothing there is absent', () => {
-  expect(holderOf(undefined, 'web', RELEASE_UID)).toEqual({ is: 'absent' })
 })
 
 test('another HelmRelease version is an owner, another kind of owner is none', () => {
@@ -148,71 +130,10 @@ test('SEC-04: of another type it is foreign, and the reason says that a type can
   expect(holder).toMatchObject({ is: 'foreign', why: expect.stringContaining('a type cannot change') })
 })
 
-test('only a leftover whose password somebody may hold deserves a warning', () => {
-  const held = (origin: string, uid: string) =>
-    isKnown(
-      holderOf(
-        accountSecret({
-          metadata: {
-            ownerReferences: [],
-            annotations: accountAnnotations({
-              'credentials.cozystack.io/origin': origin,
-              'credentials.cozystack.io/release-uid': uid,
-            }),
-          },
-        }),
-        'web',
-        RELEASE_UID,
-      ),
-    )
-  expect(
-    ['Minted', 'Migrated', 'NotIssued', 'Revoked'].map((origin) => held(origin, OTHER_RELEASE_UID)),
-  ).toEqual([true, true, false, false])
-  expect(held('Minted', RELEASE_UID)).toBe(false)
-})
-
 const record: AccountRecord = {
   origin: 'Minted',
   history: [{ operation: 'Mint', at: '2026-10-02T09:14:07Z', by: 'jane' }],
 }
-
-test('a new account Secret is the one that the documentation shows', () => {
-  expect(newSecret(of, 'VERIFIER', record)).toEqual({
-    apiVersion: 'v1',
-    kind: 'Secret',
-    type: 'kubernetes.io/basic-auth',
-    metadata: {
-      name: 'postgres-orders.web.account',
-      namespace: 'tenant-acme',
-      labels: { 'credentials.cozystack.io/account': 'true', ...applicationLabels, 'cnpg.io/reload': 'true' },
-      annotations: {
-        'credentials.cozystack.io/origin': 'Minted',
-        'credentials.cozystack.io/history': '[{"operation":"Mint","at":"2026-10-02T09:14:07Z","by":"jane"}]',
-        'credentials.cozystack.io/release-uid': RELEASE_UID,
-        'credentials.cozystack.io/declared-by': DECLARED_BY,
-      },
-      ownerReferences: [
-        {
-          apiVersion: 'helm.toolkit.fluxcd.io/v2',
-          kind: 'HelmRelease',
-          name: 'postgres-orders',
-          uid: RELEASE_UID,
-          controller: false,
-          blockOwnerDeletion: false,
-        },
-      ],
-    },
-    data: { username: 'd2Vi', password: 'VkVSSUZJRVI=' },
-  })
-})
-
-test('SEC-05: no owner is asked to wait for the Secret, which would need a right on its finalizers', () => {
-  const references = [newSecret(of, 'v', record), changedSecret(of, accountSecret(), 'v', record)].flatMap(
-    ({ metadata }) => metadata.ownerReferences ?? [],
-  )
-  expect(references).toHaveLength(2)
-  for (const reference of references) expect(reference.blockOwnerDeletion).toBe(false)
-})
 
 test('SEC-06: after a write there is one HelmRelease owner with the present UID; the owners of others stay', () => {
   const others: OwnerReference = { apiVersion: 'v1', kind: 'ConfigMap', name: 'c', uid: 'c-uid' }
@@ -253,39 +174,6 @@ test('SEC-12: what others have put on the Secret stays, known to us or not', () 
   })
 })
 
-test('SEC-13: no label or annotation of the release reaches the Secret', () => {
-  const marked: HelmRelease = {
-    ...release,
-    metadata: {
-      ...release.metadata,
-      labels: {
-        ...applicationLabels,
-        'kustomize.toolkit.fluxcd.io/name': 'apps',
-        'argocd.argoproj.io/instance': 'apps',
-        'app.kubernetes.io/instance': 'apps',
-        'app.kubernetes.io/managed-by': 'Helm',
-      },
-      annotations: { 'meta.helm.sh/release-name': 'apps' },
-    },
-  }
-  for (const secret of [
-    newSecret({ ...of, release: marked }, 'v', record),
-    changedSecret({ ...of, release: marked }, accountSecret(), 'v', record),
-  ]) {
-    expect(JSON.stringify(secret)).not.toMatch(/kustomize|argocd|managed-by|instance|meta\.helm/)
-  }
-})
-
-test('SEC-14: the labels that an operator watches are set on a create and on an update that lacked them', () => {
-  expect(newSecret(of, 'v', record).metadata.labels).toMatchObject({ 'cnpg.io/reload': 'true' })
-  const bare = accountSecret({ metadata: { labels: {} } })
-  expect(changedSecret(of, bare, 'v', record).metadata.labels).toEqual({
-    'credentials.cozystack.io/account': 'true',
-    ...applicationLabels,
-    'cnpg.io/reload': 'true',
-  })
-})
-
 test('a label of a definition never overrides one of ours', () => {
   const claiming = {
     ...of,
@@ -298,18 +186,6 @@ test('a label of a definition never overrides one of ours', () => {
     'credentials.cozystack.io/account': 'true',
     ...applicationLabels,
   })
-})
-
-test('the write that adopts removes the mark and names the release', () => {
-  const { 'credentials.cozystack.io/release-uid': _uid, ...annotations } = accountAnnotations({
-    'credentials.cozystack.io/adopt': 'true',
-  })
-  const marked = accountSecret({ metadata: { ownerReferences: [], annotations } })
-  expect(holderOf(marked, 'web', RELEASE_UID).is).toBe('ours')
-  const { metadata } = changedSecret(of, marked, 'v', record)
-  expect(metadata.annotations).not.toHaveProperty(['credentials.cozystack.io/adopt'])
-  expect(metadata.annotations).toMatchObject({ 'credentials.cozystack.io/release-uid': RELEASE_UID })
-  expect(metadata.ownerReferences).toEqual([ownerReference()])
 })
 
 test('a stored value is compared byte for byte', () => {

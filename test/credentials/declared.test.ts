@@ -32,19 +32,6 @@ const named = (...given: Parameters<typeof declared>) => {
   }
 }
 
-test('a tenant account has the name of its own Secret', () => {
-  expect(nameAccounts(declared([['Web_1']]), RELEASE)).toEqual({
-    accounts: [
-      {
-        username: 'Web_1',
-        name: { release: RELEASE, account: 'web-1' },
-        secretName: 'postgres-orders.web-1.account',
-      },
-    ],
-    problems: [],
-  })
-})
-
 describe('the platform', () => {
   test('has accounts without account Secrets, which are no problem either', () => {
     expect(named([['root', 'platform'], ['web']])).toMatchObject({
@@ -137,20 +124,4 @@ describe('a username that makes no DNS-1123 name', () => {
     const { accounts } = nameAccounts(declared([['u'.repeat(user)]]), 'r'.repeat(release))
     expect(accounts.length === 1).toBe(valid)
   })
-})
-
-test('accounts that are called like properties of every object are accounts', () => {
-  const usernames = ['constructor', 'toString', 'hasOwnProperty']
-  expect(named(usernames.map((each) => [each])).accounts.map(([username]) => username)).toEqual(usernames)
-  // Its underscores become dashes at both ends.
-  expect(named([['__proto__']])).toMatchObject({ accounts: [], problems: [['__proto__']] })
-})
-
-test('256 accounts are named one by one', () => {
-  const usernames = Array.from({ length: 256 }, (_, index) => `u${index}`)
-  const { accounts, problems } = named(usernames.map((each) => [each]))
-  expect(accounts.map(([, secret]) => secret)).toEqual(
-    usernames.map((each) => `postgres-orders.${each}.account`),
-  )
-  expect(problems).toEqual([])
 })

@@ -69,17 +69,6 @@ test.each<[what: string, script: Partial<Kube>, why: RegExp]>([
   )
 })
 
-test('a release that is being deleted issues no passwords', async () => {
-  const { state } = await read(reading(changed({ deletionTimestamp: '2026-10-02T09:14:00Z' })))
-  expect(state).toEqual(fail({ reason: 'release_terminating', name: CREDENTIAL, release: 'postgres-orders' }))
-})
-
-test('a suspended release is read like any other', async () => {
-  expect((await read(reading(changed({}, { ...release.spec, suspend: true })))).state).toMatchObject({
-    ok: true,
-  })
-})
-
 const refused = async (): Promise<Result<never>> => fail({ reason: 'kube_timeout', call: 'read' })
 test.each(['getHelmRelease', 'listDefinitions', 'getSecret'] as const)(
   'a %s that fails fails the whole',

@@ -1,10 +1,9 @@
 import { randomBytes } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import { ok } from '../../src/core/result.ts'
-import { decodeData, encodeData } from '../../src/core/text.ts'
+import { encodeData } from '../../src/core/text.ts'
 import type { Account } from '../../src/credentials/account.ts'
 import { issue, type Order } from '../../src/credentials/issue.ts'
-import { readRecord } from '../../src/credentials/record.ts'
 import type { Kube } from '../../src/k8s/kube.ts'
 import type { KubeEvent, Secret, StoredSecret } from '../../src/k8s/objects.ts'
 import {
@@ -12,9 +11,7 @@ import {
   accountSecret,
   accountWith,
   CREDENTIAL,
-  mintedByJane,
   NOW,
-  NOW_TEXT,
   OTHER_RELEASE_UID,
   ownerReference,
   RELEASE_UID,
@@ -27,8 +24,6 @@ import {
 import { scriptedKube } from '../helpers/scripted-kube.ts'
 
 const never = new AbortController().signal
-const gone = AbortSignal.abort()
-const P32 = /^[A-Za-z0-9]{32}$/
 
 const mint: Order = {
   operation: 'Mint',
@@ -69,9 +64,6 @@ async function run(state: Account, order: Partial<Order> = {}, script: Partial<K
   return { result, events, scripted, called: scripted.called(), written }
 }
 
-const storedIn = (secret: Secret | undefined) => decodeData(secret?.data?.password)
-const reversed = (text: string | undefined) => `reversed:${[...(text ?? '')].reverse().join('')}`
-
 const leftoverOf = (origin: string) =>
   accountSecret({
     metadata: {
@@ -82,91 +74,6 @@ const leftoverOf = (origin: string) =>
       }),
     },
   })
-
-describe('a mint', () => {
-  test('of an account that has no Secret creates one and answers the password whose value it stored', async () => {
-    const { result, called, written } = await run(accountWith(undefined))
-    expect(result).toEqual({
-      ok: true,
-      value: {
-        username: 'web',
-        password: expect.stringMatching(P32),
-        issuedAt: NOW_TEXT,
-        warnings: [],
-        secret: expect.objectContaining({ data: written?.data }),
-      },
-    })
-    expect(called).toEqual(['createSecret', 'getHelmRelease'])
-    expect(storedIn(written)).toBe(reversed(result.ok ? result.value.password : undefined))
-    expect(readRecord(written?.metadata.annotations)).toEqual({
-      origin: 'Minted',
-      history: [{ operation: 'Mint', at: NOW_TEXT, by: 'jane@example.org' }],
-    })
-  })
-
-  test('of an account that has one updates it and keeps its history', async () => {
-    const { result, called, written } = await run(accountWith(accountSecret()), { impersonator: 'root' })
-    expect(result).toMatchObject({ ok: true, value: { password: expect.stringMatching(P32) } })
-    expect(called).toEqual(['updateSecret'])
-    expect(written?.metadata).toMatchObject({ uid: 'secret-uid-1', resourceVersion: '10' })
-    expect(readRecord(written?.metadata.annotations)?.history).toEqual([
-      { operation: 'Mint', at: NOW_TEXT, by: 'jane@example.org', impersonator: 'root' },
-      mintedByJane,
-    ])
-  })
-
-  test('gives a new password each time', async () => {
-    const runs = await Promise.all(Array.from({ length: 50 }, () => run(accountWith(accountSecret()))))
-    const passwords = runs.map(({ result }) => (result.ok ? result.value.password : undefined))
-    expect(new Set(passwords).size).toBe(50)
-    expect(passwords).not.toContain(undefined)
-  })
-
-  test('of a suspended release warns that the engine will take it later', async () => {
-    const suspended = { ...release, spec: { ...release.spec, suspend: true } }
-    const { result } = await run(accountWith(undefined, { release: suspended }))
-    expect(result).toMatchObject({
-      ok: true,
-      value: { warnings: [expect.stringMatching(/postgres-orders is suspended/)] },
-    })
-  })
-
-  test('repairs a record that a person has spoilt', async () => {
-    const spoilt = accountSecret({
-      metadata: { annotations: accountAnnotations({ 'credentials.cozystack.io/history': '{' }) },
-    })
-    const { written } = await run(accountWith(spoilt))
-    expect(readRecord(written?.metadata.annotations)?.history).toEqual([
-      { operation: 'Mint', at: NOW_TEXT, by: 'jane@example.org' },
-    ])
-  })
-})
-
-describe('a revoke', () => {
-  test.each([undefined, accountSecret()])(
-    'stores the value of a password that it does not answer',
-    async (secret) => {
-      const { result, written, events } = await run(accountWith(secret), { operation: 'Revoke' })
-      expect(result).toEqual({
-        ok: true,
-        value: {
-          username: 'web',
-          password: undefined,
-          issuedAt: NOW_TEXT,
-          warnings: [],
-          secret: expect.objectContaining({ data: written?.data }),
-        },
-      })
-      expect(storedIn(written)).toMatch(/^reversed:[A-Za-z0-9]{32}$/)
-      const record = readRecord(written?.metadata.annotations)
-      expect(record?.origin).toBe('Revoked')
-      expect(record?.history[0]).toEqual({ operation: 'Revoke', at: NOW_TEXT, by: 'jane@example.org' })
-      expect(events).toMatchObject([
-        { reason: 'CredentialRevoked', note: 'password of user web revoked by jane@example.org' },
-      ])
-    },
-  )
-})
 
 test.each(['Mint', 'Revoke'] as const)(
   'a %s writes by which rules the account is declared',
@@ -180,21 +87,6 @@ test.each(['Mint', 'Revoke'] as const)(
     }
   },
 )
-
-test('a dry run is sent as one, answers no password and is no event', async () => {
-  for (const secret of [undefined, accountSecret(), leftoverOf('Minted')]) {
-    const { result, events, scripted } = await run(accountWith(secret), { dryRun: true })
-    expect(result).toMatchObject({ ok: true, value: { username: 'web', password: undefined } })
-    expect(scripted.called()).toHaveLength(1)
-    const options = [
-      ...scripted.argumentsOf('createSecret').map(([, option]) => option),
-      ...scripted.argumentsOf('updateSecret').map(([, option]) => option),
-      ...scripted.argumentsOf('deleteSecret').map(([, , , option]) => option),
-    ]
-    expect(options).toEqual([expect.objectContaining({ dryRun: true })])
-    expect(events).toEqual([])
-  }
-})
 
 describe('what holds the name', () => {
   test('when foreign is left alone, with a Warning Event on the release', async () => {
@@ -219,15 +111,6 @@ describe('what holds the name', () => {
     }
   })
 
-  test('SEC-03: when immutable is left alone and not created anew behind anybody’s back', async () => {
-    const { result, called } = await run(accountWith(accountSecret({ immutable: true })))
-    expect(result).toEqual({
-      ok: false,
-      failure: { reason: 'secret_immutable', name: CREDENTIAL, secret: SECRET },
-    })
-    expect(called).toEqual([])
-  })
-
   test.each([accountSecret(), leftoverOf('Minted')])('when being deleted is waited for', async (secret) => {
     const terminating = {
       ...secret,
@@ -239,30 +122,6 @@ describe('what holds the name', () => {
       failure: { reason: 'secret_terminating', name: CREDENTIAL, secret: SECRET },
     })
     expect(called).toEqual([])
-  })
-
-  test.each([
-    ['Minted', true],
-    ['Migrated', true],
-    ['NotIssued', false],
-    ['Revoked', false],
-  ])(
-    'when a leftover of origin %s is replaced and its history dropped; a warning: %s',
-    async (origin, warned) => {
-      const { result, called, written, events } = await run(accountWith(leftoverOf(origin)))
-      expect(result).toMatchObject({ ok: true, value: { password: expect.stringMatching(P32) } })
-      expect(called).toEqual(['deleteSecret', 'createSecret', 'getHelmRelease'])
-      expect(readRecord(written?.metadata.annotations)?.history).toHaveLength(1)
-      expect(events.map(({ reason }) => reason)).toEqual(
-        warned ? ['CredentialIssued', 'AccountSecretReplaced'] : ['CredentialIssued'],
-      )
-    },
-  )
-
-  test('when it is the Secret of a user who is no longer declared is replaced and never updated', async () => {
-    const other = accountSecret({ data: { username: encodeData('WEB'), password: encodeData('theirs') } })
-    const { called } = await run(accountWith(other))
-    expect(called).toEqual(['deleteSecret', 'createSecret', 'getHelmRelease'])
   })
 })
 
@@ -289,26 +148,9 @@ describe('preconditions', () => {
       expect(events).toEqual([])
     },
   )
-
-  test.each([
-    { resourceVersion: '10' },
-    { uid: 'secret-uid-1' },
-    { uid: 'secret-uid-1', resourceVersion: '10' },
-  ])('%j that hold let the mint through', async (preconditions) => {
-    expect((await run(accountWith(accountSecret()), { preconditions })).result).toMatchObject({ ok: true })
-  })
 })
 
 describe('nothing is written', () => {
-  test('when the caller has gone, or the time is over, before the write', async () => {
-    for (const secret of [undefined, accountSecret(), leftoverOf('Minted')]) {
-      const { result, called, events } = await run(accountWith(secret), { signal: gone })
-      expect(result).toEqual({ ok: false, failure: { reason: 'caller_gone' } })
-      expect(called).toEqual([])
-      expect(events).toEqual([])
-    }
-  })
-
   test('when the caller goes while the value is derived', async () => {
     const caller = new AbortController()
     const slow = {

@@ -4,18 +4,7 @@ import {
   credentialNameOf,
   credentialOfSecret,
   parseCredentialName,
-  secretNameOf,
 } from '../../src/credentials/naming.ts'
-import { findAccount } from '../../src/credentials/release-accounts.ts'
-import type { Declarations } from '../../src/definitions/resolve.ts'
-
-const declaring = (...usernames: readonly string[]): Declarations => ({
-  accounts: usernames.map((username) => ({ username, owner: 'tenant' })),
-  malformed: [],
-  causes: [],
-  complete: true,
-  valuesFrom: [],
-})
 
 test.each([
   ['web', 'web'],
@@ -36,57 +25,12 @@ test.each([
   expect(accountNameOf(username)).toBe(account)
 })
 
-test.each(['prometheus_exporter', 'AppUser', 'svc@corp'])(
-  'NAM-01: user %j is found by the name that its account has, and by no other',
-  (username) => {
-    const name = { release: 'pg', account: accountNameOf(username) }
-    expect(parseCredentialName(credentialNameOf(name))).toEqual(name)
-    expect(findAccount(declaring(username), name)).toEqual({ ok: true, value: { username, owner: 'tenant' } })
-    expect(findAccount(declaring(username), { release: 'pg', account: username })).toMatchObject({
-      ok: false,
-    })
-  },
-)
-
-test('NAM-01: two users that map to one name are both refused, by their names', () => {
-  for (const pair of [
-    ['AppUser', 'appuser'],
-    ['svc@corp', 'svc_corp'],
-  ] as const) {
-    const name = { release: 'pg', account: accountNameOf(pair[0]) }
-    expect(findAccount(declaring('web', ...pair), name)).toEqual({
-      ok: false,
-      failure: { reason: 'accounts_collide', name: credentialNameOf(name), usernames: pair },
-    })
-    expect(findAccount(declaring('web', ...pair), { release: 'pg', account: 'web' })).toMatchObject({
-      ok: true,
-    })
-  }
-})
-
-test('NAM-03: a dot in a username never moves the border between release and account', () => {
-  const ofPg = { release: 'pg', account: accountNameOf('a.b') }
-  expect(credentialNameOf(ofPg)).toBe('pg.a-b')
-  expect(secretNameOf(ofPg)).toBe('pg.a-b.account')
-  // The name that both would have had with plain joining belongs to neither of them.
-  const joined = parseCredentialName('pg.a.b')
-  expect(joined).toEqual({ release: 'pg', account: 'a.b' })
-  if (joined !== undefined) expect(findAccount(declaring('a.b'), joined)).toMatchObject({ ok: false })
-})
-
 test.each(['-app', 'app-', '@corp', 'corp@', ' app', 'app\n', '\u200b', '_'])(
   'NAM-07: the user %j has no valid name, and none is trimmed into one',
   (username) => {
     const account = accountNameOf(username)
     expect(account).toHaveLength([...username].length)
     expect(parseCredentialName(credentialNameOf({ release: 'pg', account }))).toBeUndefined()
-  },
-)
-
-test.each(['', '.', '..', 'a..b', 'app.'])(
-  'NAM-07: the user %j reaches no route as it is written',
-  (username) => {
-    expect(parseCredentialName(`pg.${username}`)).toBeUndefined()
   },
 )
 

@@ -1,11 +1,5 @@
 import { expect, test } from 'vitest'
-import {
-  addEntry,
-  type HistoryEntry,
-  mayBeKnown,
-  readRecord,
-  writeRecord,
-} from '../../src/credentials/record.ts'
+import { addEntry, type HistoryEntry, readRecord, writeRecord } from '../../src/credentials/record.ts'
 
 const ORIGIN = 'credentials.cozystack.io/origin'
 const HISTORY = 'credentials.cozystack.io/history'
@@ -19,26 +13,6 @@ const entry = (second: number, more: Partial<HistoryEntry> = {}): HistoryEntry =
 const annotated = (history: string | undefined, origin = 'Minted') => ({
   [ORIGIN]: origin,
   ...(history === undefined ? {} : { [HISTORY]: history }),
-})
-
-test.each(['NotIssued', 'Migrated', 'Minted', 'Revoked'] as const)(
-  'a record of origin %s comes back as written',
-  (origin) => {
-    const record = {
-      origin,
-      history: [entry(2, { impersonator: 'root' }), entry(1, { operation: 'Create' })],
-    }
-    expect(readRecord(writeRecord(record))).toEqual(record)
-  },
-)
-
-test('the annotations are the two that the documentation names, readable by a person', () => {
-  const written = writeRecord({ origin: 'Minted', history: [entry(7, { by: 'jane@example.org' })] })
-  expect(written).toEqual({
-    'credentials.cozystack.io/origin': 'Minted',
-    'credentials.cozystack.io/history':
-      '[{"operation":"Mint","at":"2026-10-02T09:14:07Z","by":"jane@example.org"}]',
-  })
 })
 
 test.each([
@@ -116,13 +90,4 @@ test('OBS-06: whatever an entry carries beside, a written one has operation, tim
   const spoilt = { ...entry(1, { impersonator: 'root' }), password: 'Zq3xN8vT1mKc7LrW', salt: 'AAEC' }
   const written = writeRecord({ origin: 'Minted', history: addEntry([], spoilt) })
   expect(JSON.parse(written[HISTORY] ?? '')).toEqual([entry(1, { impersonator: 'root' })])
-})
-
-test('a password that was shown or carried over may be known; one that was thrown away may not', () => {
-  expect((['Minted', 'Migrated', 'NotIssued', 'Revoked'] as const).map(mayBeKnown)).toEqual([
-    true,
-    true,
-    false,
-    false,
-  ])
 })

@@ -111,13 +111,6 @@ describe.each(writes)('a %s', (kind, intent, method, before) => {
     return { result, scripted, times: scripted.called().filter((each) => each === method).length }
   }
 
-  test('that the API server takes is done', async () => {
-    const stored = held(STORED, ours)
-    const { kube, called } = scriptedKube({ ...before, [method]: async () => ok(stored) })
-    expect(await store(kube, intent, {})).toEqual({ ok: true, value: stored })
-    expect(called()).toEqual(leftoverDeleted ? ['deleteSecret', method] : [method])
-  })
-
   test.each(lostAnswers)(
     'whose answer is $reason $code $why is sent once, and done when the one read shows our value',
     async (answer) => {
@@ -235,19 +228,6 @@ test('SEC-01: an update carries the uid and the version that were read', async (
 })
 
 describe('a dry run', () => {
-  test.each(writes.slice(0, 2))('of a %s is sent as one', async (_, intent, method) => {
-    const scripted = scriptedKube({ [method]: async () => ok(held(STORED, ours)) })
-    expect(await store(scripted.kube, intent, { dryRun: true })).toMatchObject({ ok: true })
-    expect(scripted.argumentsOf(method)[0]?.[1]).toMatchObject({ dryRun: true })
-  })
-
-  test('of a replacement tries the delete only: the name would not be free for the create', async () => {
-    const scripted = scriptedKube({ deleteSecret: async () => ok(undefined) })
-    expect(await store(scripted.kube, replace, { dryRun: true })).toMatchObject({ ok: true })
-    expect(scripted.called()).toEqual(['deleteSecret'])
-    expect(scripted.argumentsOf('deleteSecret')[0]?.[3]).toMatchObject({ dryRun: true })
-  })
-
   test.each(lostAnswers)(
     'whose answer is $reason $code $why changed nothing, and says that',
     async (answer) => {

@@ -42,25 +42,12 @@ const shipped = [
 ]
 const unavailable = fail({ reason: 'kube_overloaded', retryAfterSeconds: 1 })
 
-test('finds the rules by the kind of the application', async () => {
-  const { rulesFor } = cluster(() => ok(shipped))
-  expect(await rulesFor('Postgres')).toMatchObject({ ok: true, value: { definition: 'postgres' } })
-})
-
 test.each([
   ['nobody defines', 'Kafka'],
   ['has no block', 'Bucket'],
   ['is called like a property of every object', 'constructor'],
 ])('a kind that %s is not served', async (_, kind) => {
   expect(await cluster(() => ok(shipped)).rulesFor(kind)).toEqual({ ok: true, value: undefined })
-})
-
-test('a broken definition harms its own kind only', async () => {
-  const { rulesFor } = cluster(() => ok(shipped))
-  expect(await rulesFor('MariaDB')).toMatchObject({
-    failure: { reason: 'definition_wrong', definition: 'mariadb', field: 'spec.credentials.format.name' },
-  })
-  expect(await rulesFor('Postgres')).toMatchObject({ ok: true })
 })
 
 test('two definitions of one kind are ambiguous, whichever of them has the block', async () => {

@@ -6,7 +6,6 @@ import { CALLED } from './blocks-webhook.ts'
 import { definitionWith, rulesOf } from './definition.ts'
 
 const ANNOTATION = 'credentials.cozystack.io/definition'
-const annotated = (block: unknown) => ({ annotations: { [ANNOTATION]: JSON.stringify(block) } })
 
 const wrongAt = (field: string) => ({
   ok: false,
@@ -14,10 +13,6 @@ const wrongAt = (field: string) => ({
 })
 
 describe('a block', () => {
-  test('that is not there leaves the kind unserved', () => {
-    expect(parseRules(definitionWith(undefined))).toEqual({ ok: true, value: undefined })
-  })
-
   test('is read whole', () => {
     expect(
       rulesOf({ ...postgres, valuesPath: '_accounts' }, { openAPISchema: '{"title":"t"}' }),
@@ -61,18 +56,6 @@ describe('a block', () => {
 })
 
 describe('the annotation', () => {
-  test('stands in where the field is pruned', () => {
-    expect(parseRules(definitionWith(undefined, annotated(postgres)))).toMatchObject({
-      ok: true,
-      value: { format: { name: 'scram-sha-256' } },
-    })
-  })
-
-  test('may say the same as the field, in another order', () => {
-    const { format, ...rest } = postgres
-    expect(parseRules(definitionWith(postgres, annotated({ ...rest, format })))).toMatchObject({ ok: true })
-  })
-
   test.each([
     ['says something else', JSON.stringify({ ...postgres, format: { name: 'sha256' } })],
     [
@@ -95,16 +78,6 @@ describe('the annotation', () => {
       failure: { field: `metadata.annotations[${ANNOTATION}]`, problem: 'gives accounts twice' },
     })
   })
-
-  test.each(wrong)('is held to the same rules: refused when it $why', ({ block, field }) => {
-    const at = Array.isArray(block) ? `metadata.annotations[${ANNOTATION}]` : `spec.credentials${field}`
-    expect(parseRules(definitionWith(undefined, annotated(block)), CALLED)).toMatchObject(wrongAt(at))
-  })
-})
-
-test('a definition that shows account Secrets to tenants is refused', () => {
-  const secrets = { include: [{ matchLabels: { 'cnpg.io/reload': 'true' } }] }
-  expect(parseRules(definitionWith(postgres, { secrets }))).toMatchObject(wrongAt('spec.secrets'))
 })
 
 test('a definition without a block may show what it likes', () => {

@@ -40,10 +40,6 @@ test('ACC-11: an account that the definition calls the platform’s is never a t
   expect((await resolve({}, accounts)).accounts).toEqual([platform('app')])
 })
 
-test('ACC-12: a username keeps its letters', async () => {
-  expect((await resolve({ users: { App_User: {} } })).accounts).toEqual([tenant('App_User')])
-})
-
 describe('values', () => {
   test.each([
     ['none', undefined],

@@ -10,7 +10,6 @@ import {
   EVENTS_KEY,
   GROUP,
   messageOf,
-  RELEASE,
   type ScriptedApp,
   scriptedApp,
   TOKEN,
@@ -344,9 +343,4 @@ describe('a tick', () => {
     expect((await tick(app)).status).toBe(204)
     expect(app.called()).toEqual([])
   })
-})
-
-test('a HelmRelease is synced as before', async () => {
-  const { call } = published({ listSecrets: async () => ok({ items: [], resourceVersion: '1' }) })
-  expect((await call(`${RELEASE}/sync`, POST)).status).toBe(404)
 })

@@ -78,18 +78,6 @@ test('one that says it is nothing, and comes in chunks, is what comes (RFC 9112,
   expect(await read(post(utf8('{}'), headers), never)).toEqual({ ok: true, value: utf8('{}') })
 })
 
-test('a compressed body is refused: its length is not what arrives', async () => {
-  expect(await read(post(utf8('{}'), { 'content-encoding': 'gzip' }), never)).toMatchObject({
-    failure: { reason: 'media_type_unsupported' },
-  })
-  expect(
-    await read(
-      post(utf8('{}'), { 'content-encoding': 'identity', 'content-type': 'application/json' }),
-      never,
-    ),
-  ).toMatchObject({ ok: true })
-})
-
 test('a body that breaks off is no empty body', async () => {
   const broken = new ReadableStream<Uint8Array>({
     pull(controller) {

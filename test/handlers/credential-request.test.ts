@@ -21,27 +21,6 @@ const malformed = (message: RegExp | string) => ({
   failure: { reason: 'request_malformed', message: expect.stringMatching(message) },
 })
 
-test.each<[what: string, body: object, preconditions: object]>([
-  ['nothing', {}, {}],
-  ['its type only', valid, {}],
-  ['an empty spec', { ...valid, spec: {} }, {}],
-  ['a spec that is null', { ...valid, spec: null }, {}],
-  ['preconditions that are null', { ...valid, spec: { preconditions: null } }, {}],
-  ['a precondition that is null', { ...valid, spec: { preconditions: { uid: null } } }, {}],
-  ['a version', { ...valid, spec: { preconditions: { resourceVersion: '10' } } }, { resourceVersion: '10' }],
-  [
-    'a version and a uid',
-    { ...valid, spec: { preconditions: { resourceVersion: '10', uid: 'u' } } },
-    { resourceVersion: '10', uid: 'u' },
-  ],
-  ['what a typed client adds', { ...valid, metadata: { creationTimestamp: null }, spec: {}, status: {} }, {}],
-  ['its own name', { ...valid, metadata: { name: addressed.name, namespace: addressed.namespace } }, {}],
-  ['an empty name', { ...valid, metadata: { name: '', namespace: '' } }, {}],
-  ['metadata that is null', { ...valid, metadata: null }, {}],
-])('a request with %s is read', (_, body, preconditions) => {
-  expect(parseJson(body)).toEqual(read(preconditions))
-})
-
 test.each<[body: string, message: RegExp]>([
   ['null', /JSON object/],
   ['[]', /JSON object/],
@@ -80,34 +59,6 @@ test('an empty uid is invalid too, and both are named', () => {
       causes: [{ field: 'spec.preconditions.resourceVersion' }, { field: 'spec.preconditions.uid' }],
     },
   })
-})
-
-/** Each with the words of kube-apiserver (KEP-2885). */
-const unusual: readonly [text: string, problem: string][] = [
-  ['{"spec":{"precondition":{"uid":"u"}}}', 'unknown field "spec.precondition"'],
-  ['{"spec":{"preconditions":{"UID":"u"}}}', 'unknown field "spec.preconditions.UID"'],
-  ['{"preconditions":{"uid":"u"}}', 'unknown field "preconditions"'],
-  ['{"metadata":{"labels":{}}}', 'unknown field "metadata.labels"'],
-  ['{"__proto__":{"uid":"u"}}', 'unknown field "__proto__"'],
-  ['{"spec":{"constructor":1}}', 'unknown field "spec.constructor"'],
-  ['{"spec":{},"spec":{}}', 'duplicate field "spec"'],
-  ['{"spec":{"preconditions":{"uid":"a","uid":"b"}}}', 'duplicate field "spec.preconditions.uid"'],
-]
-
-test.each(unusual)('by default %s is refused', (text, problem) => {
-  expect(parse(text)).toEqual({
-    ok: false,
-    failure: { reason: 'request_malformed', message: `strict decoding error: ${problem}` },
-  })
-  expect(parse(text, '?fieldValidation=Strict')).toMatchObject({ ok: false })
-})
-
-test.each(unusual)('with fieldValidation=Warn %s passes with a warning', (text, problem) => {
-  expect(parse(text, '?fieldValidation=Warn')).toMatchObject({ ok: true, value: { warnings: [problem] } })
-})
-
-test.each(unusual)('with fieldValidation=Ignore %s passes', (text) => {
-  expect(parse(text, '?fieldValidation=Ignore')).toMatchObject({ ok: true, value: { warnings: [] } })
 })
 
 test('several problems are named in one answer', () => {

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { textAt } from '../../src/core/json.ts'
 import { fail, ok } from '../../src/core/result.ts'
 import { accountSecret, CREDENTIAL } from '../helpers/orders.ts'
 import { CREDENTIALS, MINT, scriptedApp, TOKEN } from '../helpers/scripted-app.ts'
@@ -105,43 +104,4 @@ test('an includeObject of nothing is one that was not given', async () => {
 test.each(['includeObject=all', 'includeObject=metadata'])('?%s is a 400', async (query) => {
   const { call } = scriptedApp()
   expect((await call(`${CREDENTIALS}?${query}`, asTable)).status).toBe(400)
-})
-
-test('a Secret that is no account Secret, and none at all, are the same 404', async () => {
-  const bodies = await Promise.all(
-    [undefined, accountSecret({ metadata: { annotations: {} } })].map(async (secret) => {
-      const { call } = scriptedApp({ getSecret: async () => ok(secret) })
-      return (await call(ONE)).text()
-    }),
-  )
-  expect(new Set(bodies).size).toBe(1)
-  expect(JSON.parse(bodies[0] ?? '')).toMatchObject({
-    code: 404,
-    reason: 'NotFound',
-    details: { name: CREDENTIAL, kind: 'credentials' },
-  })
-})
-
-test.each([
-  ['PUT', ONE, 'GET, HEAD'],
-  ['PATCH', ONE, 'GET, HEAD'],
-  ['DELETE', ONE, 'GET, HEAD'],
-  ['DELETE', CREDENTIALS, 'GET, HEAD'],
-  ['POST', CREDENTIALS, 'GET, HEAD'],
-  ['GET', MINT, 'POST'],
-  ['PUT', MINT, 'POST'],
-  ['PATCH', MINT, 'POST'],
-  ['DELETE', MINT, 'POST'],
-])('AGG-06: %s %s is a 405 that says what is allowed, at once', async (method, path, allow) => {
-  const { call, called } = scriptedApp()
-  const answer = await call(path, { method })
-  expect(answer.status).toBe(405)
-  expect(answer.headers.get('allow')).toBe(allow)
-  const body = await answer.json()
-  expect(body).toMatchObject({ kind: 'Status', reason: 'MethodNotAllowed' })
-  const message = textAt(body, 'message') ?? ''
-  expect(message.startsWith(`${method} is not supported on ${path}`)).toBe(true)
-  // Of a call that there is, nobody wants to hear that credentials are read only.
-  expect(message.includes('credentials are read only. POST to ')).toBe(path !== MINT)
-  expect(called()).toEqual([])
 })

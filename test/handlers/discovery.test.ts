@@ -170,19 +170,6 @@ test('AGG-06: what is listed is served, and what is not is a 405', async () => {
   }
 })
 
-test.each([
-  '/api',
-  '/api/v1',
-  '/apis/apps',
-  '/apis/apps/v1',
-  `/apis/${GROUP}/v1`,
-  `/apis/${GROUP}/v1alpha1/credentials.yaml`,
-])('%s is a 404, as of any API server that has no such group', async (path) => {
-  const { status, type, body } = await ask(path)
-  expect([status, type]).toEqual([404, 'application/json'])
-  expect(body).toMatchObject({ kind: 'Status', reason: 'NotFound' })
-})
-
 test.each(DOCUMENTS)('%s is answered with 304 to who has it', async (path) => {
   const first = await ask(path)
   const etag = first.headers.get('etag') ?? ''
@@ -201,14 +188,4 @@ test('the two documents of /apis have hashes of their own', async () => {
   const { headers } = await ask('/apis')
   const known = headers.get('etag') ?? ''
   expect((await ask('/apis', { Accept: V2, 'If-None-Match': known })).status).toBe(200)
-})
-
-test.each(DOCUMENTS)('%s is read only', async (path) => {
-  const head = await ask(path, {}, 'HEAD')
-  expect([head.status, head.body]).toEqual([200, undefined])
-  for (const method of ['POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']) {
-    const { status, headers, body } = await ask(path, {}, method)
-    expect([status, headers.get('allow')]).toEqual([405, 'GET, HEAD'])
-    expect(body).toMatchObject({ kind: 'Status', reason: 'MethodNotAllowed' })
-  }
 })

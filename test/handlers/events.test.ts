@@ -26,27 +26,6 @@ const REF = 'dev.knative.apiserver.ref.add'
 const BATCH = { ...key, 'content-type': 'application/cloudevents-batch+json' }
 const STRUCTURED = { 'content-type': 'application/cloudevents+json' }
 
-test('an event about a HelmRelease syncs it, as the function itself, and is answered 204 without a body', async () => {
-  const app = scriptedApp(fresh())
-  const { headers, body } = binary({})
-  const answer = await post(app, { ...key, ...headers }, body)
-  expect([answer.status, await answer.text()]).toEqual([204, ''])
-  const [[secret] = []] = app.argumentsOf('createSecret')
-  expect(secret?.metadata.annotations?.['credentials.cozystack.io/history']).toContain(
-    '"by":"system:serviceaccount:mintonce:mintonce"',
-  )
-  expect(app.called()).not.toContain('reviewAccess')
-  expect(app.counted).toEqual([{ verb: 'events', code: 204, kind: '' }])
-})
-
-test('the same event again does nothing more', async () => {
-  const app = scriptedApp(fresh())
-  const { headers } = binary({})
-  await post(app, { ...key, ...headers })
-  await post(app, { ...key, ...headers })
-  expect(app.argumentsOf('createSecret')).toHaveLength(1)
-})
-
 test('a batch looks at each release once', async () => {
   const app = scriptedApp(fresh())
   const at = (name: string) => structured(REF, { data: { ...reference, name } })

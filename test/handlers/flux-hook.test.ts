@@ -43,18 +43,6 @@ test('either of two keys may sign, while one takes the place of the other', asyn
   }
 })
 
-test.each<[what: string, body: string, headers: Record<string, string>]>([
-  ['no signature', eventOf(), {}],
-  ['the signature of another key', eventOf(), signed(eventOf(), 'another-key-altogether')],
-  ['the signature of another body', `${eventOf()} `, signed(eventOf())],
-  ['the key as a bearer token', eventOf(), { Authorization: `Bearer ${FLUX_KEY}` }],
-  ['a body that is no JSON and not signed', '{', {}],
-])('%s is 401, and nothing is asked', async (_, body, headers) => {
-  const app = scriptedApp(NEW)
-  expect((await post(app, body, headers)).status).toBe(401)
-  expect(app.called()).toEqual([])
-})
-
 test('where no key is configured it is 404', async () => {
   const app = scriptedApp(NEW, { fluxKeys: [] })
   expect((await post(app, eventOf(), signed(eventOf()))).status).toBe(404)

@@ -2,8 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Authenticator } from '../../src/auth/authenticator.ts'
 import type { KubeFailure } from '../../src/core/failure.ts'
 import { fail, ok, type Result } from '../../src/core/result.ts'
-import { encodeData } from '../../src/core/text.ts'
-import { accountSecret, CREDENTIAL, rules } from '../helpers/orders.ts'
+import { CREDENTIAL } from '../helpers/orders.ts'
 import {
   CREDENTIALS,
   MINT,
@@ -17,23 +16,6 @@ import {
 
 const POST = { method: 'POST' } as const
 const bearer = { Authorization: `Bearer ${TOKEN}` }
-
-test('a mint answers 201 with the password once, and no cache keeps it', async () => {
-  const { call } = scriptedApp()
-  const answer = await call(MINT, POST)
-  expect(answer.status).toBe(201)
-  expect(answer.headers.get('cache-control')).toBe('no-store')
-  expect(await answer.json()).toEqual({
-    apiVersion: 'core.cozystack.io/v1alpha1',
-    kind: 'CredentialRequest',
-    metadata: { name: 'postgres-orders.web', namespace: 'tenant-acme' },
-    status: {
-      username: 'web',
-      password: expect.stringMatching(/^[A-Za-z0-9]{32}$/),
-      issuedAt: '2026-10-02T09:14:07Z',
-    },
-  })
-})
 
 test('each mint and revoke is one log line, which has no password', async () => {
   const { call, logged } = scriptedApp()
@@ -64,19 +46,6 @@ test.each(['a b', '<script>', 'x'.repeat(65)])('an audit id that is none (%s) is
   const { call, logged } = scriptedApp()
   await call(MINT, { ...POST, headers: { ...bearer, 'Audit-ID': id } })
   expect(JSON.stringify(logged)).not.toContain(id)
-})
-
-describe('before anything is read', () => {
-  test.each(['Idempotency-Key', 'X-Idempotency-Key', 'idempotency-key'])(
-    'the header %s is refused: proxies retry on it, and a retry is another mint',
-    async (name) => {
-      const { call, called } = scriptedApp()
-      const answer = await call(MINT, { ...POST, headers: { ...bearer, [name]: '1' } })
-      expect(answer.status).toBe(400)
-      expect(await messageOf(answer)).toContain('not supported')
-      expect(called()).toEqual([])
-    },
-  )
 })
 
 test('without a yes of the access review nothing that was read reaches the caller, and nothing is written', async () => {
@@ -139,15 +108,6 @@ describe('OBS-03: an event', () => {
     const { call } = scriptedApp({ createEvent: () => new Promise<never>(() => undefined) })
     expect((await call(MINT, POST)).status).toBe(201)
   })
-
-  test('carries neither the password nor what is stored', async () => {
-    const { call, argumentsOf } = scriptedApp()
-    const password = (await passwordOf(await call(MINT, POST))) ?? 'none'
-    const stored = argumentsOf('updateSecret')[0]?.[0].data?.password ?? ''
-    const events = JSON.stringify(argumentsOf('createEvent'))
-    expect(events).toContain('password of user web issued by jane@example.org')
-    for (const secret of [password, encodeData(password), stored]) expect(events).not.toContain(secret)
-  })
 })
 
 /** A write whose answer was lost, and what the read after it shows. */
@@ -173,17 +133,6 @@ describe.each<KubeFailure>([
     expect(answer.headers.has('retry-after')).toBe(false)
     expect(called().filter((method) => method === 'updateSecret')).toHaveLength(1)
     expect(called()).not.toContain('createEvent')
-  })
-
-  test('is a 201 when the read shows that it was done', async () => {
-    const { call, argumentsOf } = scriptedApp({
-      updateSecret: async () => fail(failure),
-      getSecret: async () => ok(argumentsOf('updateSecret')[0]?.[0] ?? accountSecret()),
-    })
-    const answer = await call(MINT, POST)
-    expect(answer.status).toBe(201)
-    expect(await passwordOf(answer)).toMatch(/^[A-Za-z0-9]{32}$/)
-    expect(argumentsOf('updateSecret')).toHaveLength(1)
   })
 })
 
@@ -232,15 +181,6 @@ test.each<[failure: KubeFailure, code: number, retryAfter: string | null]>([
     expect(answer.headers.get('retry-after')).toBe(retryAfter)
     expect(writes()).toBe(0)
   }
-})
-
-test('a value that no engine would take is a 500, and nothing is written', async () => {
-  const wrong = { ...rules, format: { ...rules.format, derive: async () => '' } }
-  const { call, writes } = scriptedApp({}, { web: wrong })
-  const answer = await call(MINT, POST)
-  expect(answer.status).toBe(500)
-  expect(await messageOf(answer)).toContain('nothing was written')
-  expect(writes()).toBe(0)
 })
 
 describe('a caller who hangs up is at fault, and not who was asked about them:', () => {

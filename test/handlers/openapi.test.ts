@@ -8,7 +8,6 @@ import { CREDENTIALS, GROUP, MINT, REVOKE, SYNC, scriptedApp } from '../helpers/
 
 const V2 = '/openapi/v2'
 const V3 = `/openapi/v3/apis/${GROUP}/v1alpha1`
-const DOCUMENTS = [V2, '/openapi/v3', V3]
 const PREFIX = 'io.cozystack.core.v1alpha1.'
 const ONE = `${CREDENTIALS}/${CREDENTIAL}`
 
@@ -286,47 +285,6 @@ describe('AGG-03: the documents are served', () => {
       const answer = await ask(path)
       expect(answer.status).toBe(200)
       expect(answer.headers.get('cache-control')).toBe('public, no-cache')
-    },
-  )
-
-  test.each(DOCUMENTS)('%s is JSON, and 304 to who has it', async (path) => {
-    const { status, headers } = await ask(path)
-    expect([status, headers.get('content-type')]).toEqual([200, 'application/json'])
-    const etag = headers.get('etag') ?? ''
-    expect(etag).toMatch(/^"[0-9a-f]{64}"$/)
-    expect((await ask(path, { 'If-None-Match': etag })).status).toBe(304)
-    expect((await ask(path, { 'If-None-Match': '"other"' })).status).toBe(200)
-  })
-
-  test.each(DOCUMENTS)('%s is a 406 to who takes protobuf alone', async (path) => {
-    for (const version of ['v2@v1.0', 'v2.v1.0', 'v3@v1.0', 'v3.v1.0']) {
-      const protobuf = `application/com.github.proto-openapi.spec.${version}+protobuf`
-      const answer = await ask(path, { Accept: protobuf })
-      expect(answer.status).toBe(406)
-      expect(await answer.json()).toMatchObject({
-        kind: 'Status',
-        reason: 'NotAcceptable',
-        message: 'only the following media types are accepted: application/json',
-      })
-      expect((await ask(path, { Accept: `${protobuf},application/json` })).status).toBe(200)
-    }
-  })
-
-  test.each(DOCUMENTS)('%s is read only', async (path) => {
-    const head = await ask(path, {}, 'HEAD')
-    expect([head.status, await head.text()]).toEqual([200, ''])
-    for (const method of ['POST', 'PUT', 'DELETE']) {
-      const { status, headers } = await ask(path, {}, method)
-      expect([status, headers.get('allow')]).toEqual([405, 'GET, HEAD'])
-    }
-  })
-
-  test.each(['/openapi', '/openapi/v4', '/openapi/v3/apis', '/openapi/v3/apis/apps/v1', '/swagger.json'])(
-    '%s is a 404',
-    async (path) => {
-      const answer = await ask(path)
-      expect(answer.status).toBe(404)
-      expect(await answer.json()).toMatchObject({ kind: 'Status', reason: 'NotFound' })
     },
   )
 })

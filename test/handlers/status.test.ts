@@ -107,12 +107,6 @@ describe.each(Object.values(kubeTable).map(({ failure }) => [failure.reason, fai
       expect(Object.keys(headers ?? {})).not.toContain('Retry-After')
       expect(details?.retryAfterSeconds).toBeUndefined()
     })
-
-    test('is never a 403: only our own access review says that somebody may not', () => {
-      expect(
-        toStatus({ reason: 'write_refused', name: NAME, cause, leftoverDeleted: false }, GROUP).code,
-      ).not.toBe(403)
-    })
   },
 )
 

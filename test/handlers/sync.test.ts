@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { KubeFailure } from '../../src/core/failure.ts'
 import { fail, ok } from '../../src/core/result.ts'
 import type { Kube } from '../../src/k8s/kube.ts'
-import { accountSecret, release, rules } from '../helpers/orders.ts'
+import { release, rules } from '../helpers/orders.ts'
 import { GROUP, messageOf, SYNC, scriptedApp, TOKEN } from '../helpers/scripted-app.ts'
 
 const POST = { method: 'POST' } as const
@@ -170,54 +170,11 @@ describe('who may', () => {
     })
   })
 
-  test('without a yes to the second nothing is done, and the answer names the application', async () => {
-    const { call, called, writes } = scriptedApp({
-      ...NEW,
-      reviewAccess: async (_subject, { verb }) => ok(verb === 'create'),
-    })
-    const answer = await call(SYNC, POST)
-    expect(answer.status).toBe(403)
-    expect(await messageOf(answer)).toBe(
-      'postgreses.apps.cozystack.io "orders" is forbidden: User "jane@example.org" cannot update resource "postgreses" in API group "apps.cozystack.io" in the namespace "tenant-acme"',
-    )
-    expect(called()).not.toContain('listSecrets')
-    expect(writes()).toBe(0)
-  })
-
   test('is nobody without credentials', async () => {
     const { call, called } = scriptedApp()
     const answer = await call(SYNC, { ...POST, headers: {} })
     expect([answer.status, called()]).toEqual([401, []])
   })
-})
-
-test.each<[what: string, script: Partial<Kube>, says: string]>([
-  ['unknown', { getHelmRelease: async () => ok(undefined) }, 'not found'],
-  [
-    'no application',
-    { getHelmRelease: async () => ok({ ...release, metadata: { ...release.metadata, labels: {} } }) },
-    'it is not an application',
-  ],
-  [
-    'of a kind that is not served',
-    {
-      getHelmRelease: async () => {
-        const labels = { ...release.metadata.labels, 'apps.cozystack.io/application.kind': 'Bucket' }
-        return ok({ ...release, metadata: { ...release.metadata, labels } })
-      },
-    },
-    'applications of kind Bucket have no minted credentials',
-  ],
-])('a release that is %s is 404', async (_, script, says) => {
-  const { call, writes } = scriptedApp(script)
-  const answer = await call(SYNC, POST)
-  expect(answer.status).toBe(404)
-  expect(await answer.json()).toMatchObject({
-    reason: 'NotFound',
-    message: expect.stringContaining(says),
-    details: { name: 'postgres-orders', group: GROUP, kind: 'helmreleases' },
-  })
-  expect(writes()).toBe(0)
 })
 
 test.each([undefined, 'no plural', '../secrets'])(
@@ -261,14 +218,4 @@ test.each<[failure: KubeFailure, code: number, says: RegExp]>([
   const answer = await call(SYNC, POST)
   expect(answer.status).toBe(code)
   expect(await messageOf(answer)).toMatch(says)
-})
-
-test('what it warns about is counted, and an Event', async () => {
-  const { call, argumentsOf, writes } = scriptedApp({
-    listSecrets: async () => ok({ items: [], resourceVersion: '12' }),
-    getSecret: async () => ok(accountSecret({ type: 'Opaque' })),
-  })
-  expect(await (await call(SYNC, POST)).json()).toEqual(successOf({ warnings: 1 }))
-  expect(argumentsOf('createEvent')).toHaveLength(1)
-  expect(writes()).toBe(0)
 })

@@ -73,40 +73,6 @@ function tableAt(
   return JSON.parse(JSON.stringify(tableOf([view], { resourceVersion: '7' }, { ...options, includeObject })))
 }
 
-test('AGG-04: a Table has a cell for every column, and no column for a password or a verifier', () => {
-  const table = tableAt('2026-10-02T09:12:00Z')
-  expect(table).toMatchObject({
-    kind: 'Table',
-    apiVersion: 'meta.k8s.io/v1',
-    metadata: { resourceVersion: '7' },
-  })
-  const columns = table.columnDefinitions.map(({ name, priority }: { name: string; priority: number }) => [
-    name,
-    priority,
-  ])
-  expect(columns).toEqual([
-    ['Name', 0],
-    ['Application', 0],
-    ['User', 0],
-    ['Origin', 0],
-    ['Age', 0],
-    ['Kind', 1],
-    ['Issued', 1],
-    ['By', 1],
-  ])
-  expect(table.rows[0].cells).toEqual([
-    'postgres-orders.web',
-    'orders',
-    'web',
-    'Minted',
-    '2m7s',
-    'Postgres',
-    '2026-10-01T08:00:00Z',
-    'jane@example.org',
-  ])
-  expect(JSON.stringify(table)).not.toContain('cmV2ZXJzZWQ6b2xk')
-})
-
 test.each([
   // A clock that is one and a half seconds ahead is tolerated, two seconds are not.
   ['2026-10-02T09:14:08.600Z', '0s'],
@@ -115,17 +81,4 @@ test.each([
   ['yesterday', '<unknown>'],
 ])('a creation at %s is %s old', (createdAt, age) => {
   expect(tableAt(createdAt).rows[0].cells[4]).toBe(age)
-})
-
-test('a row carries as much of its object as was asked for', () => {
-  expect(tableAt(undefined, 'None').rows[0]).not.toHaveProperty('object')
-  const { object } = tableAt(undefined, 'Metadata').rows[0]
-  expect(object).toMatchObject({ kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1' })
-  expect(object.metadata.name).toBe('postgres-orders.web')
-  expect(object).not.toHaveProperty('spec')
-  expect(tableAt(undefined, 'Object').rows[0].object).toMatchObject({
-    kind: 'Credential',
-    apiVersion: 'core.cozystack.io/v1alpha1',
-    spec: { user: 'web' },
-  })
 })

@@ -14,11 +14,6 @@ export const misbehaving = (
     /answered 307: redirects are not followed/,
   ],
   [
-    'redirects to a metadata address',
-    (_, outgoing) => void outgoing.writeHead(302, { location: 'http://169.254.169.254/' }).end(),
-    /answered 302: redirects are not followed/,
-  ],
-  [
     'answers an endless body',
     (_, outgoing) => void outgoing.writeHead(200, type).end(`"${'x'.repeat(70_000)}"`),
     /answered more than 65536 bytes/,

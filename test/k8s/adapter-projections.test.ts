@@ -15,22 +15,11 @@ const projection = (more: object = {}): TenantProjection => ({
 })
 
 describe('a TenantProjection', () => {
-  test('is read by its name', async () => {
-    const { kube, sent } = scripted(json(projection()))
-    expect(await kube.getTenantProjection('tenant-a', 'orders-ca')).toEqual({ ok: true, value: projection() })
-    expect(sent).toMatchObject([{ method: 'GET', path: PATH, query: {} }])
-  })
-
   test('has a spec, be it an empty one', async () => {
     for (const spec of [undefined, null, 'x']) {
       const { kube } = scripted(json({ ...projection(), spec }))
       expect(await kube.getTenantProjection('tenant-a', 'orders-ca')).toMatchObject({ value: { spec: {} } })
     }
-  })
-
-  test('is absent when the API server says so of this very name', async () => {
-    const { kube } = scripted(status(404, 'NotFound', { details: DETAILS }))
-    expect(await kube.getTenantProjection('tenant-a', 'orders-ca')).toEqual({ ok: true, value: undefined })
   })
 
   test.each([

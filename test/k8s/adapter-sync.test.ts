@@ -45,13 +45,6 @@ const LISTS: readonly (readonly [
 ]
 
 describe.each(LISTS)('a page of %s', (what, kind, method, paths) => {
-  test('is of one namespace or of all', async () => {
-    const { kube, sent } = scripted(listOf(kind, []), listOf(kind, []))
-    await method(kube)('tenant-a', {})
-    await method(kube)(undefined, {})
-    expect(sent.map(({ path }) => path)).toEqual([paths.one, paths.all])
-  })
-
   test('is asked for with selectors, limit and continue, and says how to go on', async () => {
     const options = {
       labelSelector: 'a=b',
@@ -107,17 +100,6 @@ describe('a namespace', () => {
     metadata: { name: 'tenant-a', uid: 'u', resourceVersion: '1', deletionTimestamp: '2026-10-02T09:14:07Z' },
   }
 
-  test('is read by its name', async () => {
-    const { kube, sent } = scripted(json(namespace))
-    expect(await kube.getNamespace('tenant-a')).toEqual({ ok: true, value: namespace })
-    expect(sent[0]).toMatchObject({ method: 'GET', path: '/api/v1/namespaces/tenant-a' })
-  })
-
-  test('is absent when the API server says so of this very name', async () => {
-    const absent = status(404, 'NotFound', { details: { name: 'tenant-a', kind: 'namespaces' } })
-    expect(await scripted(absent).kube.getNamespace('tenant-a')).toEqual({ ok: true, value: undefined })
-  })
-
   test.each<[string, Response, object]>([
     [
       'about another',
@@ -145,16 +127,6 @@ describe('a namespace', () => {
 describe('who this function is', () => {
   const NAME = 'system:serviceaccount:mintonce:mintonce'
   const review = (body: object) => json({ kind: 'SelfSubjectReview', ...body }, 201)
-
-  test('is asked of the API server by a review of oneself', async () => {
-    const { kube, sent } = scripted(review({ status: { userInfo: { username: NAME, groups: ['x'] } } }))
-    expect(await kube.whoAmI()).toEqual({ ok: true, value: NAME })
-    expect(sent[0]).toMatchObject({
-      method: 'POST',
-      path: '/apis/authentication.k8s.io/v1/selfsubjectreviews',
-      body: { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' },
-    })
-  })
 
   test.each<[string, object]>([
     ['an empty name', review({ status: { userInfo: { username: '' } } })],

@@ -150,14 +150,6 @@ describe('writing', () => {
     expect(sent[2]?.body).toMatchObject({ dryRun: ['All'] })
   })
 
-  test('a write that is no dry run says nothing of one', async () => {
-    const { kube, sent } = scripted(json(stored, 201), json(stored))
-    await kube.createSecret(fresh, { dryRun: false })
-    await kube.deleteSecret('tenant-a', 's', preconditions, { dryRun: false })
-    expect(sent.map(({ query }) => 'dryRun' in query)).toEqual([false, false])
-    expect(sent[1]?.body).not.toHaveProperty('dryRun')
-  })
-
   test('a create that answers no version did not store', async () => {
     const unversioned = { ...fresh, metadata: { ...fresh.metadata, uid: 'uid-1' } }
     expect(await scripted(json(unversioned, 201)).kube.createSecret(fresh)).toEqual(

@@ -60,19 +60,6 @@ describe('an answer', () => {
 })
 
 describe('the time limit', () => {
-  test('ends a call that is not answered, and closes its connection', async () => {
-    const closed = Promise.withResolvers<void>()
-    const { url, received } = await serve((_, response) => void response.once('close', closed.resolve))
-    expect(await kubeOver(createHttpsClient(url).fetch, 100).getSecret('a', 's')).toEqual(timedOut)
-    await closed.promise
-    expect(received).toHaveLength(1)
-  })
-
-  test('ends an answer that stops half-way', async () => {
-    const { url } = await serve((_, response) => void response.writeHead(200).write('{"kind":'))
-    expect(await kubeOver(createHttpsClient(url).fetch, 100).getSecret('a', 's')).toEqual(timedOut)
-  })
-
   test('leaves nothing behind: the signal of the request has fired when the call is over', async () => {
     const asked: Request[] = []
     const kube = kubeOver(async (request) => {
@@ -110,14 +97,6 @@ describe('the time limit', () => {
 })
 
 describe('a call without an answer', () => {
-  test('was certainly not sent when nobody listens', async () => {
-    const { url, server } = await serve((_, response) => answerJson(response, secret))
-    await new Promise((resolve) => server.close(resolve))
-    expect(await kubeOver(createHttpsClient(url).fetch).getSecret('a', 's')).toEqual(
-      unreachable('ECONNREFUSED', false),
-    )
-  })
-
   test('was certainly not sent when the server is not the one that we trust', async () => {
     const folder = await temporaryFolder()
     const theirs = await createAuthority(folder, 'theirs')

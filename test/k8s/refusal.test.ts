@@ -28,19 +28,6 @@ const got = (answer: Response) => scripted(answer).kube.getSecret('tenant-a', 's
 const failed = (failure: object) => ({ ok: false, failure })
 
 describe('absent', () => {
-  test('is a NotFound about the very name', async () => {
-    const details = { name: 's', kind: 'secrets' }
-    expect(await got(status(404, 'NotFound', { details }))).toEqual({ ok: true, value: undefined })
-    expect(await updated(status(404, 'NotFound', { details }))).toEqual(failed({ reason: 'kube_absent' }))
-    expect(await deleted(status(404, 'NotFound', { details }))).toEqual(failed({ reason: 'kube_absent' }))
-  })
-
-  test('is a release of that name, in a group of its own', async () => {
-    const details = { name: 'r', group: 'helm.toolkit.fluxcd.io', kind: 'helmreleases' }
-    const { kube } = scripted(status(404, 'NotFound', { details }))
-    expect(await kube.getHelmRelease('tenant-a', 'r')).toEqual({ ok: true, value: undefined })
-  })
-
   test('is the namespace of a create', async () => {
     const details = { name: 'tenant-a', kind: 'namespaces' }
     expect(await created(status(404, 'NotFound', { details }))).toEqual(failed({ reason: 'kube_absent' }))

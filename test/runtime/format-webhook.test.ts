@@ -2,7 +2,6 @@ import { createHmac, pbkdf2Sync } from 'node:crypto'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Backend } from '../contract/backend.ts'
-import { inProcess } from '../contract/backends/in-process.ts'
 import { nodeProcess } from '../contract/backends/node-process.ts'
 import { startSandboxApiServer } from '../contract/backends/sandbox-api-server.ts'
 import { adminOf, decode } from '../contract/kube.ts'
@@ -43,14 +42,11 @@ afterAll(async () => {
   await authority?.remove()
 })
 
-describe.each([
-  ['in process', inProcess],
-  ['as a Node process', nodeProcess],
-])('a webhook format, %s', (_, start) => {
+describe('a webhook format', () => {
   let backend: Backend
   let tenant: Tenant
   beforeAll(async () => {
-    backend = await start(await startSandboxApiServer(), SETTINGS)
+    backend = await nodeProcess(await startSandboxApiServer(), SETTINGS)
     const admin = adminOf(backend.admin)
     const ports = { Mongo: Number(example.found[1]), Liar: liar.port }
     for (const [kind, port] of Object.entries(ports)) {

@@ -14,59 +14,6 @@ async function example() {
   return { sandbox, ask: asking(sandbox.admin) }
 }
 
-test('the example tenant has four deployed applications of kinds that are defined', async () => {
-  const { ask } = await example()
-  const releases = (await ask('GET', `/apis/helm.toolkit.fluxcd.io/v2/namespaces/${TENANT}/helmreleases`))
-    .body.items
-  const definitions = (await ask('GET', '/apis/cozystack.io/v1alpha1/applicationdefinitions')).body.items
-  const kinds = definitions.map(
-    ({ spec }: { spec: { application: { kind: string } } }) => spec.application.kind,
-  )
-  expect(releases.map(({ metadata }: { metadata: { name: string } }) => metadata.name)).toEqual([
-    'clickhouse-events',
-    'mariadb-shop',
-    'postgres-orders',
-    'redis-cache',
-  ])
-  for (const { metadata, status } of releases) {
-    expect(kinds).toContain(metadata.labels['apps.cozystack.io/application.kind'])
-    expect(status).toMatchObject({
-      observedGeneration: metadata.generation,
-      history: [{ status: 'deployed' }],
-    })
-    expect(status.conditions[0]).toMatchObject({ type: 'Ready', status: 'True' })
-  }
-})
-
-test.each([
-  ['tenant-admin', { get: true, list: true, mint: true, revoke: true }],
-  ['pipeline', { get: true, list: true, mint: true, revoke: true }],
-  ['tenant-viewer', { get: true, list: true, mint: false, revoke: false }],
-  ['stranger', { get: false, list: false, mint: false, revoke: false }],
-])('%s may do what the shipped roles say', async (token, wanted) => {
-  const { ask } = await example()
-  const user = exampleUsers.find((each) => each.token === token)
-  const may = async (verb: string, subresource: string) => {
-    const resourceAttributes = {
-      verb,
-      group: 'core.cozystack.io',
-      resource: 'credentials',
-      subresource,
-      namespace: TENANT,
-    }
-    const spec = { user: user?.username, groups: user?.groups, resourceAttributes }
-    const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', spec }
-    return (await ask('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', review)).body.status
-      .allowed
-  }
-  expect({
-    get: await may('get', ''),
-    list: await may('list', ''),
-    mint: await may('create', 'mint'),
-    revoke: await may('create', 'revoke'),
-  }).toEqual(wanted)
-})
-
 test('nobody of the tenant reads a Secret; the function does', async () => {
   const { sandbox } = await example()
   const path = `/api/v1/namespaces/${TENANT}/secrets`

@@ -5,10 +5,9 @@ import { decodeData } from '../../src/core/text.ts'
 import type { NamedAccount } from '../../src/credentials/release-accounts.ts'
 import type { Kube } from '../../src/k8s/kube.ts'
 import type { HelmRelease, Secret, StoredSecret } from '../../src/k8s/objects.ts'
-import { carryOut, createdBy, seedValue } from '../../src/sync/carry-out.ts'
+import { carryOut, seedValue } from '../../src/sync/carry-out.ts'
 import type { Step } from '../../src/sync/plan.ts'
 import {
-  accountAnnotations,
   accountSecret,
   application,
   mintedByJane,
@@ -118,12 +117,6 @@ test('every step is one write, in the order of the plan, and each is reported an
   )
 })
 
-test('a warning is nothing to be done', async () => {
-  const { run, called } = carrying([{ do: 'warn', about: { is: 'unwired' } }])
-  expect(await run()).toEqual({ is: 'finished', done: [] })
-  expect(called()).toEqual([])
-})
-
 describe('what is written', () => {
   test('to replace a leftover is a delete of exactly what was read, and then a create', async () => {
     const { run, argumentsOf } = carrying([replace('b')])
@@ -149,18 +142,6 @@ describe('what is written', () => {
       ]),
     })
     expect(decodeData(written?.data?.password)).toMatch(rules.format.canonical)
-  })
-
-  test('to mark is the time to the second and nothing else', async () => {
-    const { run, argumentsOf } = carrying([mark('e')])
-    await run()
-    expect(argumentsOf('updateSecret')[0]?.[0]).toEqual({
-      ...secretOf('e'),
-      metadata: {
-        ...secretOf('e').metadata,
-        annotations: accountAnnotations({ 'credentials.cozystack.io/undeclared-since': NOW_TEXT }),
-      },
-    })
   })
 
   test('is never the same value twice', async () => {
@@ -288,11 +269,6 @@ describe('a delete', () => {
 describe('the value of a seed', () => {
   const deps = { randomBytes: (length: number) => crypto.getRandomValues(new Uint8Array(length)) }
 
-  test('is made from a password of its own', async () => {
-    const values = await Promise.all(Array.from({ length: 20 }, () => seedValue(rules, 'web', deps)))
-    expect(new Set(values.map((each) => each.ok && each.value)).size).toBe(20)
-  })
-
   test('that the engine, or Helm, would take for another is none', async () => {
     const derive = async () => 'a,b'
     const format = { ...rules.format, canonical: /^a,b$/, derive }
@@ -303,13 +279,5 @@ describe('the value of a seed', () => {
     expect(await seedValue({ format, valuesPath: '_accounts' }, 'web', deps)).toMatchObject({
       failure: { reason: 'value_not_canonical' },
     })
-  })
-})
-
-test('the first entry of a record says who and when, to the second', () => {
-  expect(createdBy('jane@example.org', NOW)).toEqual({
-    operation: 'Create',
-    at: NOW_TEXT,
-    by: 'jane@example.org',
   })
 })

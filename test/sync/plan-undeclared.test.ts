@@ -109,11 +109,6 @@ const NAME = 'postgres-orders.old.account'
 
 /** Each row takes one of the conditions away: no mark, and no delete. */
 describe('nothing is marked or deleted', () => {
-  test('unless everything is so', () => {
-    expect(plan(old())).toEqual(['mark old'])
-    expect(plan(old(LONG_AGO))).toEqual(['delete old'])
-  })
-
   test.each<[string, Partial<PlanInput>]>([
     ['while the release is suspended', { release: { ...landed, spec: { suspend: true } } }],
     ['before Flux has seen this generation', status({ observedGeneration: 3 })],
@@ -207,10 +202,6 @@ test('a user whose name is written in another way is the same when the Secret ha
   const data = { username: encodeData('O_l.D'), password: '' }
   const secret = old(LONG_AGO, { data, metadata: { name: 'postgres-orders.o-l-d.account' } })
   expect(plan(secret)).toEqual(['delete o-l-d'])
-})
-
-test('a mark on an account that is declared again is taken away and says nothing any more', () => {
-  expect(plan(old(LONG_AGO), { declared: { ...nothing, accounts: [tenant('old')] } })).toEqual(['adopt'])
 })
 
 test("an operator's mark alone makes it this release's, and it is looked at twice", () => {

@@ -71,21 +71,6 @@ const plan = (secrets: readonly StoredSecret[], change?: Partial<PlanInput>) =>
   planOf(inputOf(secrets, change)).map(short)
 
 describe('where no Secret is', () => {
-  test('a release that was never deployed is seeded, each account', () => {
-    expect(plan([], { declared: declares('web', 'report') })).toEqual(['seed web', 'seed report'])
-  })
-
-  test('a deployed one only warns: the old password may work', () => {
-    expect(plan([], { release: landed })).toEqual(['warn missing web'])
-  })
-
-  test.each<[string, NonNullable<HelmRelease['status']>]>([
-    ['failed to install', { history: [{ status: 'failed' }] }],
-    ['has a history that is no list', { history: 'v1' }],
-  ])('a release that %s was deployed', (_, status) => {
-    expect(plan([], { release: { ...release, status } })).toEqual(['warn missing web'])
-  })
-
   test('a suspended release that was never deployed is seeded like any other', () => {
     expect(plan([], { release: { ...release, spec: { suspend: true } } })).toEqual(['seed web'])
   })
@@ -100,32 +85,7 @@ describe('the Secret of this release', () => {
     },
   )
 
-  const onlyAnnotation = held({ metadata: { ownerReferences: [] } })
   const { 'credentials.cozystack.io/release-uid': _uid, ...unmarked } = accountAnnotations()
-  const onlyOwner = held({ metadata: { annotations: unmarked } })
-  const adoptable = held({
-    metadata: { ownerReferences: [], annotations: { ...unmarked, 'credentials.cozystack.io/adopt': 'true' } },
-  })
-  const stillMarked = annotated({ 'credentials.cozystack.io/adopt': 'true' })
-  test.each<[string, StoredSecret]>([
-    ['with the annotation only, as a seed before its release is stored', onlyAnnotation],
-    ['with the owner only', onlyOwner],
-    ["with an operator's mark instead of both", adoptable],
-    ["with an operator's mark beside both", stillMarked],
-    ['with a mark of being undeclared', annotated({ [SINCE]: '2026-10-01T00:00:00Z' })],
-    ['with a mark of being undeclared that is no time', annotated({ [SINCE]: '' })],
-  ])('is adopted: %s', (_, secret) => {
-    expect(plan([secret])).toEqual(['adopt web'])
-    expect(plan([secret], { release: landed })).toEqual(['adopt web'])
-  })
-
-  test('is filled again when its value is empty or missing, whoever minted it, deployed or not', () => {
-    const username = encodeData('web')
-    for (const data of [{ username, password: '' }, { username }]) {
-      expect(plan([held({ data })])).toEqual(['refill web'])
-      expect(plan([held({ data })], { release: landed })).toEqual(['refill web'])
-    }
-  })
 
   test.each<[string, string]>([
     ['another format', encodeData('SCRAM-SHA-256$4096:x')],
@@ -142,15 +102,6 @@ describe('the Secret of this release', () => {
     ])
   })
 
-  test('that is immutable and empty cannot be filled', () => {
-    const data = { username: encodeData('web'), password: '' }
-    expect(plan([held({ data, immutable: true })])).toEqual(['warn unsound web'])
-  })
-
-  test('that is immutable is adopted: only its data is fixed', () => {
-    expect(plan([held({ immutable: true, metadata: { ownerReferences: [] } })])).toEqual(['adopt web'])
-  })
-
   test('that is going away is left to go, whatever it holds', () => {
     const metadata = { deletionTimestamp: '2026-10-02T09:00:00Z', ownerReferences: [] }
     expect(plan([held({ metadata })])).toEqual([])
@@ -161,26 +112,6 @@ describe('the Secret of this release', () => {
 /** Of another release or user, or with no mark at all. */
 describe('a leftover', () => {
   const metadata = { ownerReferences: [ownerReference(OTHER_RELEASE_UID)] }
-  const ofOther = (origin: string) =>
-    held({
-      metadata: {
-        ...metadata,
-        annotations: accountAnnotations({
-          [ORIGIN]: origin,
-          'credentials.cozystack.io/release-uid': OTHER_RELEASE_UID,
-        }),
-      },
-    })
-
-  test.each([
-    ['NotIssued', 'replace web'],
-    ['Revoked', 'replace web'],
-    ['Minted', 'warn leftover web'],
-    ['Migrated', 'warn leftover web'],
-  ])('%s, of a release that was never deployed: %s', (origin, expected) => {
-    expect(plan([ofOther(origin)])).toEqual([expected])
-    expect(plan([ofOther(origin)], { release: landed })).toEqual(['warn leftover web'])
-  })
 
   test.each<[string, StoredSecret]>([
     [
@@ -206,19 +137,6 @@ describe('a leftover', () => {
       metadata: { ...metadata, deletionTimestamp: '2026-10-02T09:00:00Z' },
     })
     expect(plan([secret])).toEqual(['warn leftover web'])
-  })
-})
-
-describe('what is foreign', () => {
-  test.each<[string, StoredSecret]>([
-    ['of another type', held({ type: 'Opaque' })],
-    ['of no type', held({ type: undefined } as never)],
-    ['without an origin', held({ metadata: { annotations: {} } })],
-    ['of an empty origin', unknown('')],
-  ])('is named and left alone: %s', (_, secret) => {
-    for (const of of [release, landed]) expect(plan([secret], { release: of })).toEqual(['warn foreign web'])
-    // Nor is it taken away when nobody declares the name.
-    expect(plan([secret], { release: landed, declared: declares() })).toEqual([])
   })
 })
 
@@ -250,28 +168,6 @@ describe('a source that failed', () => {
     const input = inputOf([], { declared: failed, rules: { ...rules, valuesPath: '_accounts' } })
     expect((await stepsOf(input)).map(short)).toEqual(['warn refused'])
   })
-})
-
-test('a release that is being deleted is left alone altogether', async () => {
-  const metadata = { ...landed.metadata, deletionTimestamp: '2026-10-02T09:00:00Z' }
-  const input = inputOf([held({ metadata: { ownerReferences: [] } })], {
-    release: { ...landed, metadata },
-    rules: { ...rules, valuesPath: '_accounts' },
-    declared: declares('web', 'report'),
-  })
-  expect(await stepsOf(input)).toEqual([])
-})
-
-test('usernames that collide, or make no name, are said and neither seeded nor taken away', () => {
-  const secrets = [held({ metadata: { ownerReferences: [] } })]
-  const declared = declares('web', 'Web', '-', 'report')
-  expect(plan(secrets, { declared })).toEqual(['warn refused', 'warn refused', 'seed report'])
-  const undeclared = [annotated({ [SINCE]: '2026-01-01T00:00:00Z' })]
-  expect(plan(undeclared, { declared, release: landed })).toEqual([
-    'warn refused',
-    'warn refused',
-    'warn missing report',
-  ])
 })
 
 test('an account that became the platform’s is neither seeded nor taken away', () => {

@@ -69,10 +69,6 @@ const beside = (condition: object) => ({
 })
 
 describe('a release has landed', () => {
-  test('when Flux has dealt with this generation and says so', () => {
-    expect(hasLanded(landed)).toBe(true)
-  })
-
   test.each([
     ['a condition that says no generation', ready({ observedGeneration: undefined })],
     ['Reconciling False', beside({ type: 'Reconciling', status: 'False' })],

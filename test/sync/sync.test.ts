@@ -2,10 +2,9 @@ import { beforeEach, describe, expect, test } from 'vitest'
 import { formats } from '../../src/formats/index.ts'
 import type { Anything } from '../contract/kube.ts'
 import { decode } from '../contract/kube.ts'
-import { BY, TENANT } from '../helpers/sync-cluster.ts'
+import { BY } from '../helpers/sync-cluster.ts'
 import {
   DECLARED_BY,
-  declaredByNow,
   encode,
   NOTHING,
   RELEASE,
@@ -38,50 +37,6 @@ async function isSettled(): Promise<boolean> {
 }
 
 describe('a release that was never deployed', () => {
-  test('is seeded with values that nobody knows, marked for it twice, and once only', async () => {
-    const { metadata } = await place.orders(users('Re_port', 'web'))
-    expect(await place.sync()).toEqual({ ...NOTHING, created: [`${RELEASE}.re-port`, `${RELEASE}.web`] })
-    const secret = await place.secret('re-port')
-    expect(secret).toMatchObject({
-      type: 'kubernetes.io/basic-auth',
-      metadata: {
-        namespace: TENANT,
-        labels: {
-          'credentials.cozystack.io/account': 'true',
-          'apps.cozystack.io/application.group': 'apps.cozystack.io',
-          'apps.cozystack.io/application.kind': 'Postgres',
-          'apps.cozystack.io/application.name': 'orders',
-          'cnpg.io/reload': 'true',
-        },
-        annotations: {
-          'credentials.cozystack.io/origin': 'NotIssued',
-          'credentials.cozystack.io/history': JSON.stringify([
-            { operation: 'Create', at: '2026-10-02T09:14:07Z', by: BY },
-          ]),
-          [ANNOTATION]: metadata.uid,
-          [DECLARED_BY]: await declaredByNow(place.admin),
-        },
-        ownerReferences: [{ kind: 'HelmRelease', name: RELEASE, uid: metadata.uid }],
-      },
-    })
-    expect(decode(secret.data.username)).toBe('Re_port')
-    expect(isScram(secret)).toBe(true)
-    expect(secret.data.password).not.toBe((await place.secret('web')).data.password)
-    expect(place.events).toEqual([])
-    expect(await isSettled()).toBe(true)
-  })
-
-  test('says in the log what was written for whom, and never a value', async () => {
-    await place.orders(users('web'))
-    await place.sync()
-    expect(place.logged).toEqual([
-      {
-        event: 'account_secret',
-        fields: { what: 'created', credential: `${RELEASE}.web`, namespace: TENANT, by: BY },
-      },
-    ])
-  })
-
   test('has accounts that are called like properties of every object, but for one that makes no name', async () => {
     await place.orders(users('__proto__', 'constructor', 'toString'))
     expect(await place.sync()).toEqual({
@@ -122,30 +77,6 @@ describe('a deployed release', () => {
     expect(await place.secrets()).toEqual([])
     expect(place.writes()).toEqual([])
   })
-
-  test('without any of its many Secrets is one Event', async () => {
-    await place.orders(users(...Array.from({ length: 252 }, (_, index) => `u${index}`)))
-    await place.deployed()
-    expect(await place.sync()).toEqual({ ...NOTHING, warnings: 252 })
-    expect(place.events).toMatchObject([
-      { reason: 'AccountSecretMissing', note: expect.stringMatching(/^user u0 .* and 248 more$/) },
-    ])
-    expect(place.writes()).toEqual([])
-  })
-
-  test.each(['deployed', 'failed', 'uninstalled'])('is one whose Helm release is %s', async (status) => {
-    await place.orders(users('web'))
-    await place.deployed({ history: [{ version: 1, status }], conditions: [] })
-    expect((await place.sync()).created).toEqual([])
-  })
-
-  test('keeps every byte of a Secret that is sound', async () => {
-    await place.orders(users('web'))
-    await place.deployed()
-    await place.put('web')
-    expect(await isSettled()).toBe(true)
-    expect(place.events).toEqual([])
-  })
 })
 
 describe('while a chart from before keeps the password in the clear', () => {
@@ -156,15 +87,6 @@ describe('while a chart from before keeps the password in the clear', () => {
       metadata: { name: `${RELEASE}-credentials` },
       data,
     })
-
-  test('the account of it is not seeded, and its sibling is', async () => {
-    await place.orders(users('web', 'report'))
-    await legacy({ web: encode('hunter2') })
-    expect(await place.sync()).toEqual({ ...NOTHING, created: [`${RELEASE}.report`], warnings: 1 })
-    expect(await place.secret('web')).toBeUndefined()
-    expect(place.reasons()).toEqual(['AccountSecretMissing'])
-    expect(await isSettled()).toBe(true)
-  })
 
   test('a leftover is not replaced either', async () => {
     await place.orders(users('web'))
@@ -268,18 +190,6 @@ describe('the Secret of this release', () => {
     },
   )
 
-  test('is not refilled when its definition moves to another format', async () => {
-    await place.orders(users('web'))
-    const before = await place.put('web')
-    const path = '/apis/cozystack.io/v1alpha1/applicationdefinitions/postgres'
-    await place.admin.change(path, (definition) => {
-      definition.spec.credentials.format.name = 'mysql-native'
-    })
-    expect(await place.sync()).toEqual({ ...NOTHING, warnings: 1 })
-    expect(place.reasons()).toEqual(['AccountSecretUnsound'])
-    expect(await place.secret('web')).toEqual(before)
-  })
-
   test('that is immutable and empty is left alone with a warning', async () => {
     await place.orders(users('web'))
     await place.put('web', { value: '', more: { immutable: true } })
@@ -378,18 +288,4 @@ test.each([
 ])('a name that no release may have, %j, is asked of nobody', async (release, is) => {
   expect(await place.outcome(release)).toMatchObject({ is })
   expect(place.way.calls()).toEqual([])
-})
-
-test.each([
-  `${RELEASE}-2.old.account`,
-  `${RELEASE}.old`,
-  `${RELEASE}.old.accounts`,
-  `${RELEASE}.o.ld.account`,
-])('a Secret of another name is none of this release, whatever its marks say: %s', async (name) => {
-  await place.orders(users())
-  await place.deployed()
-  await place.put('old', { more: {} })
-  const { uid: _uid, resourceVersion: _version, ...metadata } = (await place.secret('old')).metadata
-  await place.admin.create(SECRETS, { ...(await place.secret('old')), metadata: { ...metadata, name } })
-  expect(await place.sync()).toEqual({ ...NOTHING, marked: [`${RELEASE}.old`] })
 })

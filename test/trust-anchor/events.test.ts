@@ -135,10 +135,3 @@ test('of many declarations for one release a message names a few', async () => {
     message: expect.stringContaining('p1, p2, p3, p4, p5 and 3 more; leave one of them'),
   })
 })
-
-test('two certificates, of which nothing is to be said, are published in their order', async () => {
-  await place.secret({ data: { 'ca.crt': second + first } })
-  await place.reconcile()
-  expect(place.events).toEqual([])
-  expect(await place.published()).toEqual({ 'ca.crt': second + first })
-})

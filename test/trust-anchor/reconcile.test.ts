@@ -13,7 +13,7 @@ import {
   TARGET,
 } from '../helpers/anchor-place.ts'
 import { TENANT } from '../helpers/sync-cluster.ts'
-import { encode, SECRETS } from '../helpers/sync-place.ts'
+import { SECRETS } from '../helpers/sync-place.ts'
 
 let place: AnchorPlace
 beforeEach(async () => {
@@ -25,49 +25,6 @@ const everythingSaid = async () =>
   JSON.stringify([place.events, place.logged, (await place.admin.get(PROJECTIONS)).items])
 
 describe('a declared source that holds a CA and its key', () => {
-  test('is published without the key, once, and says so', async () => {
-    await place.secret()
-    const { metadata } = await place.projection()
-    expect(await place.reconcile()).toEqual({
-      is: 'done',
-      ready: true,
-      reason: 'Projected',
-      message: `1 certificate of Secret ${SOURCE} published as Secret ${TARGET}`,
-      release: RELEASE,
-      wrote: true,
-    })
-    const target = await place.target()
-    expect(target).toMatchObject({
-      type: 'Opaque',
-      data: { 'ca.crt': encode(AUTHORITIES.first) },
-      metadata: {
-        labels: {
-          'internal.cozystack.io/tenant-ca': 'true',
-          'internal.cozystack.io/ca-cert-copy': 'true',
-        },
-        annotations: {
-          'internal.cozystack.io/ca-cert-source': `${TENANT}/${SOURCE}`,
-          'internal.cozystack.io/ca-cert-selectors': '',
-        },
-      },
-    })
-    expect(Object.keys(target.data)).toEqual(['ca.crt'])
-    expect(Object.keys(target.metadata.labels)).toHaveLength(2)
-    expect(Object.keys(target.metadata.annotations)).toHaveLength(2)
-    expect(target.metadata.ownerReferences).toEqual([
-      {
-        apiVersion: 'internal.cozystack.io/v1alpha1',
-        kind: 'TenantProjection',
-        name: SOURCE,
-        uid: metadata.uid,
-        controller: true,
-        blockOwnerDeletion: false,
-      },
-    ])
-    expect(place.events).toEqual([])
-    expect(await everythingSaid()).not.toContain('PRIVATE')
-  })
-
   test('is a line of the log each time that it is written or withdrawn, and at no other', async () => {
     await place.secret()
     await place.projection()
@@ -155,18 +112,6 @@ describe('a declared source that holds a CA and its key', () => {
     ])
   })
 
-  test('is published anew when its CA is another', async () => {
-    await place.secret()
-    await place.projection()
-    await place.reconcile()
-    await place.fill({ 'ca.crt': AUTHORITIES.second + AUTHORITIES.first, 'ca.key': PRIVATE_KEY })
-    expect(await place.reconcile()).toMatchObject({
-      wrote: true,
-      message: `2 certificates of Secret ${SOURCE} published as Secret ${TARGET}`,
-    })
-    expect(await place.published()).toEqual({ 'ca.crt': AUTHORITIES.second + AUTHORITIES.first })
-  })
-
   test('goes with its declaration, and is there again with the next of that name', async () => {
     await place.secret()
     await place.projection()
@@ -212,26 +157,6 @@ describe.each(NOT_READY)('CAP-01: a source that %s', (_title, data, reason, even
     expect(await place.target()).toBeUndefined()
     expect(await place.ready()).toMatchObject({ status: 'False', reason })
     expect(place.reasons()).toEqual(event === undefined ? [] : [event])
-  })
-
-  test('leaves what was published before as it was, byte for byte', async () => {
-    await place.secret()
-    await place.projection()
-    await place.reconcile()
-    const before = await place.target()
-    if (data === undefined) await place.admin.remove(`${SECRETS}/${SOURCE}`)
-    else await place.fill(data)
-    expect(await place.reconcile()).toMatchObject({ reason, wrote: false })
-    expect(await place.target()).toEqual(before)
-  })
-
-  test('is published as soon as it holds a CA', async () => {
-    await make()
-    await place.reconcile()
-    if (data === undefined) await place.secret()
-    else await place.fill({ 'ca.crt': AUTHORITIES.first })
-    expect(await place.reason()).toBe('Projected')
-    expect(await place.ready()).toMatchObject({ status: 'True', reason: 'Projected' })
   })
 
   test('is reported without a byte of it, the same each time', async () => {

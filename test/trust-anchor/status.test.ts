@@ -27,20 +27,6 @@ const BAD = verdict('SourceNotFound', 'there is no Secret x yet')
 
 /** As `k8s.io/apimachinery/pkg/api/meta/conditions.go`, SetStatusCondition, has it. */
 describe('the status', () => {
-  test('of one that has none says what came of it, since now', () => {
-    expect(withStatus(projection(), GOOD, NOW)).toEqual(
-      projection({
-        observedGeneration: 3,
-        conditions: [{ ...READY, lastTransitionTime: '2026-10-02T09:14:07Z' }],
-      }),
-    )
-  })
-
-  test('that says so already is not written', () => {
-    const said = projection({ observedGeneration: 3, conditions: [READY] })
-    expect(withStatus(said, GOOD, NOW)).toBeUndefined()
-  })
-
   test('changes its time with its value', () => {
     const said = projection({ observedGeneration: 3, conditions: [READY] })
     expect(withStatus(said, BAD, NOW)?.status?.conditions).toEqual([

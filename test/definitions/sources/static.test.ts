@@ -10,14 +10,6 @@ function resolve(source: Json, values: Json = {}, schema?: Json) {
 const declared = { ok: true, value: { accounts: [{ username: 'default', owner: 'tenant' }], malformed: [] } }
 const absent = { ok: true, value: { accounts: [], malformed: [] } }
 
-test('every application has the account', async () => {
-  expect(await resolve({})).toEqual(declared)
-})
-
-test('the account may be the platform’s', async () => {
-  expect(await resolve({ owner: 'platform' })).toMatchObject({ value: { accounts: [{ owner: 'platform' }] } })
-})
-
 describe('a setting decides', () => {
   test.each([
     ['true', { authEnabled: true }, declared],

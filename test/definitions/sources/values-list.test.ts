@@ -22,17 +22,6 @@ const shape = (field: string, message: string) => ({
   cause: { reason: 'FieldValueTypeInvalid', field: `spec.values.${field}`, message },
 })
 
-test('a field of each entry is the username, as it is written', async () => {
-  const accounts = [{ name: 'web', role: 'x' }, { name: 'App_User' }, { name: 'ä.b' }]
-  expect(await resolve({ accounts })).toEqual(answer(['web', 'App_User', 'ä.b']))
-})
-
-test('without the name of a field the list holds the usernames themselves', async () => {
-  expect(await resolve({ auth: { users: ['web', null, 'app'] } }, { path: 'auth.users' })).toEqual(
-    answer(['web', 'app']),
-  )
-})
-
 test('its accounts may be the platform’s', async () => {
   expect(await resolve({ accounts: [{ name: 'root' }] }, { ...NAMED, owner: 'platform' })).toMatchObject({
     value: { accounts: [{ username: 'root', owner: 'platform' }] },

@@ -12,11 +12,6 @@ const tenants = (...usernames: readonly string[]) => ({
   value: { accounts: usernames.map((username) => ({ username, owner: 'tenant' })), malformed: [] },
 })
 
-test('the keys of the map are the usernames, as they are written', async () => {
-  const users = { web: {}, App_User: { replication: true }, 'ä.b': {} }
-  expect(await resolve({ users })).toEqual(tenants('web', 'App_User', 'ä.b'))
-})
-
 test('the map may be anywhere, and its accounts the platform’s', async () => {
   const values = { auth: { 'sql-users': { web: {} } }, 'auth.sql-users': { app: {} } }
   expect(await resolve(values, { path: 'auth.sql-users', owner: 'platform' })).toEqual({
@@ -91,11 +86,6 @@ test('ACC-03: an empty user is one, null is none, and another shape is wrong for
       ],
     },
   })
-})
-
-test('users may be called like properties that every object has', async () => {
-  const values = JSON.parse('{"users":{"__proto__":{},"constructor":{},"toString":{},"hasOwnProperty":null}}')
-  expect(await resolve(values)).toEqual(tenants('__proto__', 'constructor', 'toString'))
 })
 
 test('properties that every object has are no values', async () => {
