@@ -40,7 +40,7 @@ const AGGREGATED = {
               responseKind: CREDENTIAL_KIND,
               scope: 'Namespaced',
               singularResource: 'credential',
-              verbs: ['get', 'list'],
+              verbs: ['get', 'list', 'watch'],
               subresources: ['mint', 'revoke'].map((subresource) => ({
                 subresource,
                 responseKind: REQUEST_KIND,
@@ -129,7 +129,7 @@ test('AGG-06: the version lists its resources and what they can', async () => {
         singularName: 'credential',
         namespaced: true,
         ...CREDENTIAL_KIND,
-        verbs: ['get', 'list'],
+        verbs: ['get', 'list', 'watch'],
       },
       { name: 'credentials/mint', singularName: '', namespaced: true, ...REQUEST_KIND, verbs: ['create'] },
       { name: 'credentials/revoke', singularName: '', namespaced: true, ...REQUEST_KIND, verbs: ['create'] },
@@ -142,6 +142,7 @@ test('AGG-06: the version lists its resources and what they can', async () => {
 const CALLS: Readonly<Record<string, readonly [method: string, path: 'one' | 'all']>> = {
   get: ['GET', 'one'],
   list: ['GET', 'all'],
+  watch: ['GET', 'all'],
   create: ['POST', 'all'],
   update: ['PUT', 'one'],
   patch: ['PATCH', 'one'],
@@ -160,9 +161,11 @@ test('AGG-06: what is listed is served, and what is not is a 405', async () => {
         : { one: `${one}/${subresource}`, all: `${one}/${subresource}` }
     const served = await Promise.all(
       Object.entries(CALLS)
-        .filter(([verb]) => subresource === undefined || verb !== 'list')
+        .filter(([verb]) => subresource === undefined || !['list', 'watch'].includes(verb))
         .map(async ([verb, [method, path]]) => {
-          const { status } = await scriptedApp().call(paths[path], { method })
+          const query = verb === 'watch' ? '?watch=true' : ''
+          const { status, body } = await scriptedApp().call(paths[path] + query, { method })
+          await body?.cancel()
           return status === 405 ? [] : [verb]
         }),
     )

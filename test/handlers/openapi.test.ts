@@ -49,7 +49,7 @@ describe.each([
 
   test('declares every parameter of a path, and its operations once each', () => {
     const ids = operationsOf(document).map(({ operationId }) => operationId)
-    expect(new Set(ids).size).toBe(5)
+    expect(new Set(ids).size).toBe(ids.length)
     for (const { path, parameters } of operationsOf(document)) {
       const inPath = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => name)
       const declared = parameters.filter((parameter: Anything) => parameter.in === 'path')
@@ -75,6 +75,7 @@ describe.each([
       [`post ${path}/{name}/mint`, 'post', kind('CredentialRequest')],
       [`post ${path}/{name}/revoke`, 'post', kind('CredentialRequest')],
       [`post ${namespace}/helmreleases/{name}/sync`, 'post', { group: '', version: 'v1', kind: 'Status' }],
+      [`get /apis/${GROUP}/v1alpha1/credentials`, 'list', kind('Credential')],
     ])
     for (const name of ['Credential', 'CredentialList', 'CredentialRequest']) {
       const { 'x-kubernetes-group-version-kind': kinds } = schemasOf(document)[`${PREFIX}${name}`]
@@ -184,6 +185,7 @@ const EXCHANGES: readonly [
   ],
   ['a mint', MINT, body(FULL), {}, 201],
   ['a mint of nothing in particular', MINT, byJane({ method: 'POST' }), {}, 201],
+  ['a mint that waits', MINT, body({ spec: { waitSeconds: 1 } }), {}, 201],
   ['a dry run', `${MINT}?dryRun=All`, byJane({ method: 'POST' }), {}, 201],
   ['a revoke', REVOKE, body(FULL), {}, 201],
   ['a sync', SYNC, byJane({ method: 'POST' }), {}, 200],
@@ -264,6 +266,8 @@ describe('what is described is what is answered', () => {
 
 const SAMPLES: Readonly<Record<string, string>> = {
   labelSelector: 'apps.cozystack.io/application.kind=Postgres',
+  resourceVersion: '12',
+  watch: 'false',
   fieldSelector: `metadata.name=${CREDENTIAL}`,
 }
 
