@@ -1,12 +1,32 @@
+import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { cacheFolder } from './test/control-plane/cache.ts'
+
+const files = (patterns: readonly string[]) => patterns.map((pattern) => `test/${pattern}.test.ts`)
 
 const project = (name: string, include: readonly string[], more: object = {}) => ({
   extends: true as const,
-  test: { name, include: include.map((pattern) => `test/${pattern}.test.ts`), ...more },
+  test: { name, include: files(include), ...more },
 })
 
 /** What needs a control plane or engines starts them once, and runs its files one after the other. */
 const REAL = { fileParallelism: false, testTimeout: 120_000, hookTimeout: 900_000 }
+
+/** Files share a worker and its modules, so a test must undo what it changes globally. */
+const SHARED = { isolate: false }
+
+/** Tests that start mintonce as a process, in workerd or from a shell, or that build it. */
+const RUNTIME = [
+  'runtime/**/*',
+  'cli/{bundle,convert-hook,convert-job,definition-check,demo,dev,in-step}',
+  'conversion/job-loaded',
+  'dev/image',
+  'docs/{adding-an-engine,ci-oidc,curl,keeping-in-step,reference,worker}',
+  'kubectl/process',
+]
+
+/** Without this cache, each process strips the types from `src` again. */
+const NODE_COMPILE_CACHE = join(cacheFolder(), 'node-compile-cache')
 
 export default defineConfig({
   test: {
@@ -16,12 +36,17 @@ export default defineConfig({
     // Generous, so that a busy machine passes too.
     testTimeout: 60_000,
     hookTimeout: 60_000,
+    expect: { poll: { timeout: 20_000 } },
     projects: [
-      project('unit', [
-        '{core,k8s,auth,credentials,sync,definitions,formats,handlers,sandbox,client,docs,cli,dev,kubectl,trust-anchor,conversion}/**/*',
-      ]),
-      project('contract', ['contract/**/*']),
-      project('runtime', ['runtime/**/*']),
+      project(
+        'unit',
+        [
+          '{core,k8s,auth,credentials,sync,definitions,formats,handlers,sandbox,client,docs,cli,dev,kubectl,trust-anchor,conversion}/**/*',
+        ],
+        { ...SHARED, exclude: files(RUNTIME) },
+      ),
+      project('contract', ['contract/**/*'], { env: { NODE_COMPILE_CACHE } }),
+      project('runtime', RUNTIME, { env: { NODE_COMPILE_CACHE } }),
       // Two need kube-apiserver 1.36: the sandbox imitates that version, and the conversion's kubelet speaks only WebSocket.
       project('cluster', ['cluster/**/*'], { ...REAL, exclude: ['test/cluster/{convert-*,kube-api.*}'] }),
       project('newest', ['cluster/{convert-*,aggregation-layer,kube-api}'], {

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { Anything } from '../contract/kube.ts'
-import { type Running, startProgram } from '../helpers/program.ts'
+import { bareEnv, type Running, startProgram } from '../helpers/program.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
 const STANDIN = join(import.meta.dirname, 'curl-stand-in.ts')
@@ -14,14 +14,11 @@ export interface Ended {
   readonly stderr: string
 }
 
-/** The environment of a test is not the command's. */
-const bare = (env: Readonly<Record<string, string>>) => ({ PATH: process.env.PATH ?? '', ...env })
-
 /** `src/cli.ts`, or another build of it, until it ends. */
 export const runCommand = (
   args: readonly string[],
   { entry = join(ROOT, 'src/cli.ts'), env = {} }: CommandOptions = {},
-): Promise<Ended> => ended(spawn(process.execPath, [entry, ...args], { env: bare(env) }))
+): Promise<Ended> => ended(spawn(process.execPath, [entry, ...args], { env: bareEnv(env) }))
 
 interface CommandOptions {
   readonly entry?: string

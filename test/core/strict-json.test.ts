@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { duplicateFields } from '../../src/core/strict-json.ts'
+import { cpuTime } from '../helpers/cpu-time.ts'
 
 /** The function's contract is for text that parses: every row proves that it does. */
 const duplicatesOf = (text: string): readonly string[] => {
@@ -44,9 +45,9 @@ test.each<[what: string, text: string, paths: readonly string[]]>([
 
 test('a value of a million escaped characters costs little and hides nothing', () => {
   const long = '\\"'.repeat(1_000_000)
-  const startedAt = performance.now()
+  const startedAt = cpuTime()
   expect(duplicatesOf(`{"a":"${long}","b":1,"b":2}`)).toEqual(['b'])
-  expect(performance.now() - startedAt).toBeLessThan(2000)
+  expect(cpuTime() - startedAt).toBeLessThan(2000)
 })
 
 test('the repetitions of a small text cannot fill the memory: the first ten are named', () => {

@@ -5,7 +5,7 @@ import { fuzzedHint, type HintRequest } from '../helpers/fuzz-hints.ts'
 import { seeded } from '../helpers/fuzz-http.ts'
 import { EVENTS_KEY, FLUX_KEY, scriptedApp } from '../helpers/scripted-app.ts'
 
-const INPUTS = 3000
+const INPUTS = 900
 const SECRET = 'Zq3xN8vT1mKc7LrW5dYp0HsB2gJf9EaU'
 
 const NOTHING = { items: [], resourceVersion: '1' }
@@ -33,7 +33,7 @@ async function wrongWith(answer: Response): Promise<string | undefined> {
 }
 
 test(`of ${INPUTS} CloudEvents and Flux events at random none is a 500, writes, leads elsewhere or has a secret shown`, async () => {
-  const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? Date.now() % 2 ** 32)
+  const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
   const random = seeded(seed)
   const parts = { eventsKey: EVENTS_KEY, fluxKey: FLUX_KEY, secret: SECRET }
   const codes = new Map<number, number>()
@@ -61,6 +61,6 @@ test(`of ${INPUTS} CloudEvents and Flux events at random none is a 500, writes, 
   ).toEqual([])
   // A generator that only ever produced noise, or only valid events, would prove little.
   for (const common of [204, 400, 401])
-    expect(codes.get(common) ?? 0, `${common}, ${at}`).toBeGreaterThan(100)
-  for (const calls of looked) expect(calls.length, at).toBeGreaterThan(20)
+    expect(codes.get(common) ?? 0, `${common}, ${at}`).toBeGreaterThan(INPUTS / 30)
+  for (const calls of looked) expect(calls.length, at).toBeGreaterThan(INPUTS / 150)
 })

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { parseFieldSelector, parseLabelSelector } from '../../src/handlers/list-query.ts'
+import { cpuTime } from '../helpers/cpu-time.ts'
 
 const GROUP = 'apps.cozystack.io/application.group'
 const KIND = 'apps.cozystack.io/application.kind'
@@ -98,10 +99,10 @@ test.each([
   ['an open set of values', `${NAME} in (${'a,'.repeat(60_000)}`],
   ['white space', `${NAME}${' '.repeat(120_000)}x`],
 ])('a selector of 120,000 characters, %s, is refused at once', (_, selector) => {
-  const startedAt = performance.now()
+  const startedAt = cpuTime()
   expect(parseLabelSelector(selector)).toMatchObject({ ok: false })
   expect(parseFieldSelector(selector)).toMatchObject({ ok: false })
-  expect(performance.now() - startedAt).toBeLessThan(200)
+  expect(cpuTime() - startedAt).toBeLessThan(200)
 })
 
 test.each([
@@ -109,7 +110,7 @@ test.each([
   ['an open set of white space', `${NAME} in (${' '.repeat(4000)}`],
   ['an open set of values', `${NAME} in (${'a,'.repeat(2000)}`],
 ])('the longest selector that is looked at, %s, costs little', (_, selector) => {
-  const startedAt = performance.now()
+  const startedAt = cpuTime()
   expect(parseLabelSelector(selector)).toMatchObject({ ok: false })
-  expect(performance.now() - startedAt).toBeLessThan(500)
+  expect(cpuTime() - startedAt).toBeLessThan(500)
 })

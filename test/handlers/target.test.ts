@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { checkTarget } from '../../src/handlers/params.ts'
+import { cpuTime } from '../helpers/cpu-time.ts'
 
 const BASE = '/apis/core.cozystack.io/v1alpha1/namespaces/a/credentials'
 
@@ -51,7 +52,7 @@ test.each([
 })
 
 test('a target of 100,000 segments costs little', () => {
-  const startedAt = performance.now()
+  const startedAt = cpuTime()
   expect(checkTarget(`${'/a'.repeat(100_000)}%`)).toMatchObject({ ok: false })
-  expect(performance.now() - startedAt).toBeLessThan(500)
+  expect(cpuTime() - startedAt).toBeLessThan(500)
 })

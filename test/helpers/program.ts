@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { onProcessEnd } from '../control-plane/daemon.ts'
 
 interface ProgramOptions {
-  /** All of its environment, beside the path. */
+  /** All of its environment, beside what `bareEnv` keeps. */
   readonly env?: Readonly<Record<string, string>>
   readonly cwd?: string
   /** What it prints when it is ready. By default nothing: somebody else waits for it. */
@@ -31,6 +31,12 @@ const LOOK_AGAIN_MS = 5
 const LOGGED =
   'mkfifo "$0.pipe" && { (trap "" INT TERM; exec cat "$0.pipe" > "$0") & exec "$@" > "$0.pipe" 2>&1; }'
 
+/** The environment of a child process: it inherits only the path and Node's compile cache. */
+export function bareEnv(env: Readonly<Record<string, string>>): NodeJS.ProcessEnv {
+  const { PATH, NODE_COMPILE_CACHE } = process.env
+  return { PATH, NODE_COMPILE_CACHE, ...env }
+}
+
 const textIn = (file: string): string => (existsSync(file) ? readFileSync(file, 'utf8') : '')
 
 /**
@@ -44,7 +50,7 @@ export async function startProgram(
   const [program, ...args] = logFile === undefined ? command : ['/bin/sh', '-c', LOGGED, logFile, ...command]
   const child = spawn(program, args, {
     detached: true,
-    env: { PATH: process.env.PATH ?? '', ...env },
+    env: bareEnv(env),
     ...(cwd === undefined ? {} : { cwd }),
   })
   const hasEnded = () => child.exitCode !== null || child.signalCode !== null

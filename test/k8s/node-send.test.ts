@@ -4,6 +4,7 @@ import { createHttpsClient } from '../../src/k8s/node-https.ts'
 import { openAnswer } from '../../src/k8s/node-send.ts'
 import type { StoredSecret } from '../../src/k8s/objects.ts'
 import { type Send, sendOver } from '../../src/k8s/send.ts'
+import { stopTimers } from '../helpers/stop-timers.ts'
 import { answerJson, rawServer, serve } from './loopback.ts'
 import { kubeBy } from './scripted-fetch.ts'
 
@@ -114,8 +115,12 @@ describe.each(WAYS)('what is sent %s', (_, way) => {
   })
 
   test('ends with its time, on the wire as well', async () => {
+    const pass = stopTimers()
     const closed = Promise.withResolvers<void>()
-    const { url } = await serve((_, response) => void response.once('close', closed.resolve))
+    const { url } = await serve((_, response) => {
+      response.once('close', closed.resolve)
+      pass(50)
+    })
     expect(await kubeAt(url, 50).updateSecret(secret)).toEqual({
       ok: false,
       failure: { reason: 'kube_timeout', call: 'update Secret' },
@@ -124,10 +129,13 @@ describe.each(WAYS)('what is sent %s', (_, way) => {
   })
 
   test('ends with its time when half of an answer has come', async () => {
+    const pass = stopTimers()
     const closed = Promise.withResolvers<void>()
     const { url } = await rawServer((socket) => {
       socket.once('close', closed.resolve)
       socket.write('HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"kind":')
+      // Gives the client a turn to read that half.
+      setImmediate(() => setImmediate(pass, 50))
     })
     expect(await kubeAt(url, 50).updateSecret(secret)).toEqual({
       ok: false,

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { helpOf } from '../../src/kubectl/help.ts'
 import { ended, ROOT } from '../cli/command.ts'
+import { bareEnv } from '../helpers/program.ts'
 import { temporaryFolder } from '../k8s/loopback.ts'
 
 // A shell script plays kubectl here. The real one runs in test/cluster/kubectl-{plugins,login}.test.ts.
@@ -29,7 +30,7 @@ async function shell(script: string, { create = ANSWER, config = 'echo {}', vers
     esac`
   await writeFile(join(cwd, 'kubectl'), kubectl, { mode: 0o755 })
   const result = await ended(
-    spawn('sh', ['-ec', script], { cwd, env: { PATH: `${cwd}:${process.env.PATH}` } }),
+    spawn('sh', ['-ec', script], { cwd, env: bareEnv({ PATH: `${cwd}:${process.env.PATH}` }) }),
   )
   return { ...result, sent: await readFile(join(cwd, 'sent'), 'utf8').catch(() => '') }
 }

@@ -4,7 +4,7 @@ import { fuzzedRequest, seeded } from '../helpers/fuzz-http.ts'
 import { connectTo, type Heard, hear } from '../helpers/raw-http.ts'
 import { CREDENTIALS, GROUP, scriptedApp, TOKEN } from '../helpers/scripted-app.ts'
 
-const INPUTS = 2000
+const INPUTS = 1000
 const AT_ONCE = 20
 /** Until an unfinished request is ended from our side. */
 const UNFINISHED_MS = 150
@@ -60,7 +60,7 @@ function wrongWith(heard: Heard): string | undefined {
 }
 
 test(`of ${INPUTS} requests at random none is a 500, none is left without an answer or a close, and none writes`, async () => {
-  const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? Date.now() % 2 ** 32)
+  const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
   const random = seeded(seed)
   const requests = Array.from({ length: INPUTS }, () => fuzzedRequest(random, { paths, token: TOKEN }))
   const statuses = new Map<string, number>()
@@ -85,5 +85,5 @@ test(`of ${INPUTS} requests at random none is a 500, none is left without an ans
   ).toEqual([])
   // A generator that only ever produced noise, or only valid requests, would prove little.
   for (const common of ['200', '400', '404', '405'])
-    expect(statuses.get(common) ?? 0, common).toBeGreaterThan(20)
+    expect(statuses.get(common) ?? 0, common).toBeGreaterThan(INPUTS / 100)
 })

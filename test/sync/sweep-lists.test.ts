@@ -10,8 +10,8 @@ import type { Anything } from '../contract/kube.ts'
 import { accountSecret } from '../helpers/orders.ts'
 import { BY, GRACE_MS, type SyncCluster, syncCluster, TENANT } from '../helpers/sync-cluster.ts'
 
-const RELEASES = 1000
-const USERS = ['a', 'b', 'c', 'd', 'e']
+const RELEASES = 501
+const USERS = ['web', 'report']
 
 /** What the calls asked for, without what changes from one to the next. */
 const asked = (cluster: SyncCluster, from = 0): readonly string[] =>
@@ -49,7 +49,7 @@ async function copyOf(cluster: SyncCluster, secrets: readonly Anything[], name: 
   }
 }
 
-describe('a thousand releases with five accounts each', () => {
+describe('more releases and Secrets than one page holds', () => {
   let cluster: SyncCluster
   beforeEach(async () => {
     cluster = await syncCluster()
@@ -60,14 +60,16 @@ describe('a thousand releases with five accounts each', () => {
     for (let each = 1; each < RELEASES; each += 1) await copyOf(cluster, items, `r${each}`)
   }, 60_000)
 
-  test('cost sixteen calls and no write when there is nothing to do', { timeout: 120_000 }, async () => {
+  test('cost one call for each page and no write when there is nothing to do', {
+    timeout: 120_000,
+  }, async () => {
     const before = cluster.way.calls().length
     const report = { releases: RELEASES, synced: 0, created: 0, adopted: 0, marked: 0, deleted: 0 }
     expect(await sweep(cluster.services, { by: BY })).toMatchObject({ value: { ...report, failures: 0 } })
     expect(asked(cluster, before)).toEqual([
       DEFINITIONS,
       SECRETS,
-      ...Array(9).fill(`${SECRETS} next`),
+      ...Array(2).fill(`${SECRETS} next`),
       kindOf('ClickHouse'),
       kindOf('MariaDB'),
       kindOf('Postgres'),

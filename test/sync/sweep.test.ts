@@ -95,13 +95,15 @@ describe('releases', () => {
 
   test('never more of them at a time than is said', async () => {
     for (const name of ['a', 'b', 'c', 'd', 'e']) await cluster.order(name, ['web'])
+    const overlap = Promise.withResolvers<void>()
     let most = 0
     let now = 0
     const { kube } = cluster.services
     const counting: typeof kube.createSecret = async (...given) => {
       now += 1
       most = Math.max(most, now)
-      await new Promise((resolve) => setTimeout(resolve, 1))
+      if (now === 2) setTimeout(overlap.resolve, 20)
+      await overlap.promise
       now -= 1
       return kube.createSecret(...given)
     }

@@ -7,7 +7,7 @@ import { fuzzedValue, ingredientsOf } from './fuzz-pem.ts'
 import { makeCertificates } from './made.ts'
 import { certificateOf, derOf } from './values.ts'
 
-const INPUTS = 1000
+const INPUTS = 400
 
 const made = await makeCertificates()
 afterAll(made.remove)

@@ -2,7 +2,7 @@ export const EVENTS_KEY = 'key-of-the-event-sources'
 export const FLUX_KEY = 'key-of-the-notification-controller'
 
 /**
- * Definitions are read afresh, so that a test sees its own; everything is logged, so that nothing hides; and a thousand
+ * Definitions are read afresh, so that a test sees its own; everything is logged, so that nothing hides; and many
  * calls at once on a busy machine are slow, not wrong. Second thoughts have a second.
  */
 export const SETTINGS = {

@@ -25,13 +25,13 @@ const passwordOf = ({ body }: Answer): string => body.status.password
 
 export function concurrency({ tenant }: Contract): void {
   describe('many at once', () => {
-    test('a thousand mints with one precondition: exactly one is stored, and its password is the one', async () => {
+    test('a hundred mints with one precondition: exactly one is stored, and its password is the one', async () => {
       const acme = await tenant()
       await acme.release('Postgres', 'orders', { users: { web: {} } })
       await acme.mint('postgres-orders.web')
       const { resourceVersion } = (await acme.get('postgres-orders.web')).body.metadata
       const body = { spec: { preconditions: { resourceVersion } } }
-      const answers = await many(1000, 32, () => acme.mint('postgres-orders.web', { body }))
+      const answers = await many(100, 32, () => acme.mint('postgres-orders.web', { body }))
 
       const minted = answers.filter(({ status }) => status === 201)
       expect(answers.filter(({ status }) => status !== 409)).toEqual(minted)

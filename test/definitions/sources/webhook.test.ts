@@ -39,7 +39,7 @@ beforeEach(() => {
 
 async function declared(values: unknown, webhook: object = {}) {
   const clientConfig = localConfig(server.port, authority.caBundle)
-  const accounts = [{ kind: 'Webhook', webhook: { clientConfig, timeoutSeconds: 1, ...webhook } }]
+  const accounts = [{ kind: 'Webhook', webhook: { clientConfig, timeoutSeconds: 10, ...webhook } }]
   const block = { format: { name: 'sha256' }, accounts }
   const rules = parseRules(definitionWith(block), localWebhooks)
   if (!rules.ok || rules.value === undefined) throw new Error(JSON.stringify(rules))
@@ -114,7 +114,9 @@ describe('EXT-01 a source fails as a whole, asked once, when its server', () => 
 
   test.each(late)('%s', async (_, behaviour) => {
     server.behave(behaviour)
-    expect(await declared(VALUES)).toMatchObject(failed(/^no complete answer within 1 s$/))
+    expect(await declared(VALUES, { timeoutSeconds: 1 })).toMatchObject(
+      failed(/^no complete answer within 1 s$/),
+    )
   })
 
   test.each([
