@@ -13,7 +13,7 @@ const project = (name: string, include: readonly string[], more: object = {}) =>
 const REAL = { fileParallelism: false, testTimeout: 120_000, hookTimeout: 900_000 }
 
 /** Files share a worker and its modules, so a test must undo what it changes globally. */
-const SHARED = { isolate: false }
+const SHARED = { isolate: false, setupFiles: ['test/vitest/restore-globals.ts'] }
 
 /** Tests that start mintonce as a process, in workerd or from a shell, or that build it. */
 const RUNTIME = [

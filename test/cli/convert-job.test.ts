@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { getRequestListener } from '@hono/node-server'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import type { ConvertCommand } from '../../src/cli/convert-command-line.ts'
 import { convertJob } from '../../src/cli/convert-job.ts'
 import { createConvertOutput } from '../../src/cli/convert-output.ts'
@@ -14,9 +14,6 @@ import { type JobPlace, jobPlace, switchedDefinitions } from '../conversion/job-
 import { message, startExecEndpoint, statusMessage } from '../helpers/exec-endpoint.ts'
 import { temporaryFolder } from '../k8s/loopback.ts'
 import { runCommand } from './command.ts'
-
-// What runs commands in pods is loaded at the first of them, and takes its time on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
 
 const SECRETS_OF = /hunter|of-old/
 

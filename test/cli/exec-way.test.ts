@@ -1,13 +1,11 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { reachForExec } from '../../src/cli/cluster.ts'
 import { createExec } from '../../src/k8s/node-exec.ts'
 import { startExecEndpoint } from '../helpers/exec-endpoint.ts'
 import { kubeconfig } from '../k8s/kubeconfig-file.ts'
 import { createAuthority, temporaryFolder } from '../k8s/loopback.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const TARGET = { namespace: 'tenant-acme', pod: 'db-0', container: 'mariadb', command: ['true'] }
 const DONE = { ok: true, value: { stdout: '', stderr: '', exitCode: 0 } }

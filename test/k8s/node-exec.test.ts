@@ -1,11 +1,8 @@
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import type { ExecTarget } from '../../src/k8s/exec-in-pod.ts'
 import { createExec } from '../../src/k8s/node-exec.ts'
 import { type ExecEndpoint, message, startExecEndpoint, statusMessage } from '../helpers/exec-endpoint.ts'
 import { createAuthority, temporaryFolder } from './loopback.ts'
-
-// `@kubernetes/client-node` is loaded at the first command, and takes its time on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
 
 const TARGET: ExecTarget = {
   namespace: 'tenant-acme',

@@ -1,11 +1,8 @@
 import { networkInterfaces } from 'node:os'
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { createHttpsClient } from '../../src/k8s/node-https.ts'
 import { answerJson, createAuthority, rawServer, serve, temporaryFolder } from './loopback.ts'
 import { kubeOver } from './scripted-fetch.ts'
-
-// Certificates are made by a program of their own, which a busy machine keeps waiting.
-vi.setConfig({ testTimeout: 20_000 })
 
 const ORIGIN = 'https://kubernetes.default.svc'
 const secret = {

@@ -1,13 +1,10 @@
 import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { inClusterSend } from '../../src/k8s/node-in-cluster.ts'
 import { fetchOver } from '../helpers/fetch-over.ts'
 import { answerJson, createAuthority, rawServer, serve, temporaryFolder } from './loopback.ts'
 import { kubeBy } from './scripted-fetch.ts'
-
-// Certificates are made by a program of their own, which a busy machine keeps waiting.
-vi.setConfig({ testTimeout: 20_000 })
 
 const secret = {
   apiVersion: 'v1',

@@ -2,7 +2,7 @@ import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { beforeAll, describe, expect, test, vi } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 import { kubeconfig } from './kubeconfig-file.ts'
 import { answerJson, createAuthority, serve, temporaryFolder } from './loopback.ts'
@@ -10,7 +10,6 @@ import { kubeOver } from './scripted-fetch.ts'
 
 // Heavy to load, and not what any of these measures; certificates are made by a program of their own.
 beforeAll(() => import('@kubernetes/client-node'), 60_000)
-vi.setConfig({ testTimeout: 20_000 })
 
 const VERSION = new Request('https://kubernetes.default.svc/version')
 

@@ -1,14 +1,13 @@
 import { spawn } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { helpOf } from '../../src/kubectl/help.ts'
 import { ended, ROOT } from '../cli/command.ts'
 import { bareEnv } from '../helpers/program.ts'
 import { temporaryFolder } from '../k8s/loopback.ts'
 
 // A shell script plays kubectl here. The real one runs in test/cluster/kubectl-{plugins,login}.test.ts.
-vi.setConfig({ testTimeout: 60_000 })
 
 const MINT = `'${process.execPath}' '${join(ROOT, 'src/kubectl-mint.ts')}'`
 const ANSWER = `echo '${JSON.stringify({

@@ -85,8 +85,6 @@ describe('the Secret of this release', () => {
     },
   )
 
-  const { 'credentials.cozystack.io/release-uid': _uid, ...unmarked } = accountAnnotations()
-
   test.each<[string, string]>([
     ['another format', encodeData('SCRAM-SHA-256$4096:x')],
     ['a line break', encodeData(`${SOUND}\n`)],

@@ -13,7 +13,7 @@ import {
 } from '../helpers/anchor-place.ts'
 import { TENANT } from '../helpers/sync-cluster.ts'
 
-const { first, second, expired, early, leaf } = AUTHORITIES
+const { first, expired, early, leaf } = AUTHORITIES
 
 let place: AnchorPlace
 beforeEach(async () => {
