@@ -27,6 +27,11 @@ export async function mintBare(send: BareSend, mint: BareMint): Promise<string> 
   const [secret] = await Promise.all([
     send('GET', secretPath),
     send('GET', `/apis/helm.toolkit.fluxcd.io/v2/namespaces/${namespace}/helmreleases/${release}`),
+    // The cluster serves this kind, and has no such object.
+    send(
+      'GET',
+      `/apis/cozystack.io/v1alpha1/namespaces/${namespace}/credentialtemplates/${credential}`,
+    ).catch(() => undefined),
     mint.listsDefinitions ? send('GET', '/apis/cozystack.io/v1alpha1/applicationdefinitions') : undefined,
     send('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', accessReviewOf(mint, user)),
   ])

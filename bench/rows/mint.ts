@@ -139,7 +139,7 @@ function findings({
   ...others
 }: Samples): readonly Finding[] {
   const { tokenRequest, hop, hash } = others
-  const floor = 'its calls, raw: review; access review and two reads; write'
+  const floor = 'its calls, raw: review; access review and three reads; write'
   const withoutReview = 'the same without the TokenReview'
   /** Nothing is hashed for somebody who may not mint, so the hash waits for the calls before the write. */
   const least = (bare: readonly number[], beside: readonly number[], does: string, atMost = AT_MOST) =>

@@ -15,6 +15,7 @@ const KNOWN = [
   /^POST .*\/subjectaccessreviews$/,
   /^GET .*\/secrets\//,
   /^GET .*\/helmreleases\//,
+  /^GET .*\/credentialtemplates\//,
   WRITE,
 ]
 const WAIT_MS = 20_000
@@ -45,8 +46,8 @@ export const roundTrips: Row = {
       await byJwt.mint(CREDENTIAL)
       await until(() => eventsIn(between.calls()) === 2, between)
       return [
-        ...findingsOf('ServiceAccount token', await wavesOf(between, () => caller.mint(CREDENTIAL)), [3, 5]),
-        ...findingsOf('JWT', await wavesOf(between, () => byJwt.mint(CREDENTIAL)), [2, 4]),
+        ...findingsOf('ServiceAccount token', await wavesOf(between, () => caller.mint(CREDENTIAL)), [3, 6]),
+        ...findingsOf('JWT', await wavesOf(between, () => byJwt.mint(CREDENTIAL)), [2, 5]),
       ]
     } finally {
       await of.entry.stop()

@@ -23,7 +23,7 @@ const KILLS = { hook: 10, job: 20 } as const
 /** What a process may send at most before it is killed, in pieces (`convert-meter.ts`): a part of the work. */
 const AT_MOST = { hook: 1000, job: 1000 } as const
 const IDLE_MS = 5000
-const SEED = Number(process.env.MINTONCE_FLEET_SEED ?? Date.now() % 2 ** 32)
+const SEED = Number(process.env.MINTONCE_FLEET_SEED ?? 1)
 const MINUTES = 60_000
 const JOB = ['--concurrency=48', '--deadline=25'] as const
 

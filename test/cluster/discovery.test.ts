@@ -139,7 +139,7 @@ describe('kube-apiserver', () => {
     )
     const document = await merged()
     const { definitions, paths } = document
-    expect(Object.keys(paths).filter((path) => path.startsWith(VERSION))).toHaveLength(5)
+    expect(Object.keys(paths).filter((path) => path.startsWith(VERSION))).toHaveLength(6)
     expect(Object.keys(definitions)).toContain(`${OURS}Credential`)
     expect(Object.keys(definitions).filter((name) => /_v\d+$/.test(name))).toEqual([])
     expect(danglingRefs(document)).toEqual([])

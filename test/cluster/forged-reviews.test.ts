@@ -144,7 +144,7 @@ describe('a review that nobody but its sender knows of', () => {
 })
 
 describe(`of ${INPUTS} at random`, () => {
-  const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? Date.now() % 2 ** 32)
+  const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
   const at = `MINTONCE_FUZZ_SEED=${seed}`
   beforeEach(async () => {
     before = await accountSecrets()

@@ -224,7 +224,9 @@ describe('nothing is deleted', () => {
     const [sweeps, syncs] = await nothingIsWritten()
     // Without definitions there is nothing to do. Without HelmReleases every Secret would look like an orphan.
     expect(sweeps).toMatchObject({ ok: crd === DEFINITION_CRD })
-    expect(syncs).toBe(crd === DEFINITION_CRD ? 'unserved' : 'kube_not_served')
+    expect(syncs).toEqual(
+      crd === DEFINITION_CRD ? expect.objectContaining({ is: 'unserved' }) : 'kube_not_served',
+    )
     await admin.change(`${CRDS}/${crd}`, ({ spec }) => Object.assign(spec, { versions: before }))
     await eventually('it is served again', isServed)
     await isDeletedNow()
@@ -243,7 +245,7 @@ describe('nothing is deleted', () => {
     await eventually('the group is gone', async () => (await api.admin(new Request(path))).status === 404)
     const [sweeps, syncs] = await nothingIsWritten()
     expect(sweeps).toMatchObject({ ok: true, value: { releases: 0 } })
-    expect(syncs).toBe('unserved')
+    expect(syncs).toMatchObject({ is: 'unserved' })
     await api.plane.apply(await readFile(CRD_FILE, 'utf8'))
     await kubectlPatch(await readFile(PATCH_FILE, 'utf8'))
     await eventually('definitions are accepted', async () => {

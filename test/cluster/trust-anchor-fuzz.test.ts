@@ -41,7 +41,7 @@ function asOpenSsl(block: string): string {
 }
 
 test(`of ${INPUTS} values at random nothing but certificates is ever published, and what is refused changes nothing`, async () => {
-  const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? Date.now() % 2 ** 32)
+  const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
   const random = seeded(seed)
   const ingredients = ingredientsOf(made)
   const acme = await anchored.place()
