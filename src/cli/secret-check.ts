@@ -65,13 +65,7 @@ export function checkSecret(object: Json): {
   return { problems: [], notes: [summary, ...warnings.map((warning) => `warning: ${warning}`)] }
 }
 
-function* operatorHints({ type, data, metadata }: Secret, { format }: Declaration): Generator<string> {
-  const lacks = (label: string) => own(metadata.labels, label) === undefined
-  if (format.name === 'mysql-native' && lacks('k8s.mariadb.com/watch')) {
-    yield 'mariadb-operator notices a mint only with the label k8s.mariadb.com/watch: ""'
-  }
-  if (format.name !== 'scram-sha-256') return
-  if (lacks('cnpg.io/reload')) yield 'CloudNativePG notices a mint only with the label cnpg.io/reload: "true"'
-  if (type !== BASIC_AUTH || !own(data, 'username'))
-    yield `CloudNativePG expects the type ${BASIC_AUTH} and the key username`
-}
+const operatorHints = ({ type, data }: Secret, { format }: Declaration): readonly string[] =>
+  format.name === 'scram-sha-256' && (type !== BASIC_AUTH || !own(data, 'username'))
+    ? [`CloudNativePG expects the type ${BASIC_AUTH} and the key username`]
+    : []

@@ -16,8 +16,12 @@ import { type AccountRecord, readRecord, writeRecord } from './record.ts'
 const USERNAME = 'credentials.cozystack.io/username'
 const HTPASSWD_KEY = 'credentials.cozystack.io/htpasswd-key'
 const CRYPT_FORMATS = ['bcrypt', 'apr1', 'sha512-crypt']
-/** These labels show that an operator reads the Secret, not Traefik. */
-const OPERATOR_LABELS = ['cnpg.io/reload', 'k8s.mariadb.com/watch', 'reconcile.fluxcd.io/watch']
+/** An operator notices a mint by its label. It would take the value of any other format for the password itself. */
+const OPERATORS = [
+  { name: 'CloudNativePG', label: 'cnpg.io/reload', format: 'scram-sha-256' },
+  { name: 'mariadb-operator', label: 'k8s.mariadb.com/watch', format: 'mysql-native' },
+]
+const FLUX_LABEL = 'reconcile.fluxcd.io/watch'
 
 export interface Declaration {
   readonly username: string
@@ -46,7 +50,7 @@ export function declaredBySecret(
     declaration: regardingSecret(secret.metadata),
     holder: obstacle
       ? { is: 'foreign', secret, ...obstacle }
-      : { is: 'ours', secret, record: recordIn(secret, key) },
+      : { is: 'ours', secret, record: recordIn(secret, declared.value) },
     secretWith: (stored, record) => ({
       ...secret,
       metadata: {
@@ -61,6 +65,8 @@ export function declaredBySecret(
 
 /** A Secret without the label gets the same words as a missing one: the caller may have no right to know of it. */
 export function howToDeclare(name: string, secret: Secret | undefined): string {
+  const meant = credentialNamedBy(name)
+  if (meant) return `that is the name of a Secret: did you mean "${meant}"?`
   const declared = secret && hasAccountLabel(secret) ? readDeclaration(secret) : undefined
   return declared?.ok === false
     ? `Secret "${name}${SECRET_SUFFIX}" does not declare an account: ${declared.failure.join('; ')}`
@@ -121,18 +127,31 @@ const htpasswdProblems = ({ type }: Secret, key: string, format: Format | undefi
 
 const TRAEFIK = `Traefik takes the password in a ${BASIC_AUTH} Secret for plaintext, so the stored hash itself would log in`
 
-/** A value without a record was put there by somebody else, who may know the password. */
-export function recordIn({ metadata, data }: Secret, key: string): AccountRecord {
+/** A value without a record, or in another format, was put there by somebody else, who may know the password. */
+export function recordIn(
+  { metadata, data }: Secret,
+  { key, format, isHtpasswd }: Declaration,
+): AccountRecord {
   const { origin = 'Migrated', history = [] } = readRecord(metadata.annotations) ?? {}
-  return { origin: own(data, key) ? origin : 'NotIssued', history }
+  if (!own(data, key)) return { origin: 'NotIssued', history }
+  const text = decodeData(textAt(data, key)) ?? ''
+  const value = isHtpasswd ? text.slice(text.indexOf(':') + 1).trim() : text
+  return { origin: format.canonical.test(value) ? origin : 'Migrated', history }
 }
 
 /** Why a valid declaration still cannot be written. */
 export function obstacleIn(
   { immutable, data, metadata }: Secret,
-  { username, key, isHtpasswd }: Declaration,
+  { username, key, format, isHtpasswd }: Declaration,
 ) {
   if (immutable === true) return { why: 'it is immutable', advice: 'create it again without "immutable"' }
+  const operator = OPERATORS.find(({ label }) => own(metadata.labels, label) !== undefined)
+  if (operator && format.name !== operator.format && !format.storesPlaintext) {
+    return {
+      why: `it has the label ${operator.label}, and ${operator.name} cannot check a password against a ${format.name} hash`,
+      advice: `use the format ${operator.format}`,
+    }
+  }
   if (!isHtpasswd) return undefined
   const lines = (decodeData(textAt(data, key)) ?? '').split('\n').filter((line) => /^\s*[^#\s]/.test(line))
   // After a rename, the one line that a mint wrote has the old username.
@@ -148,10 +167,10 @@ export function warningsAbout(
   { type, data, metadata }: Secret,
   { format, key, isHtpasswd }: Declaration,
 ): readonly string[] {
-  const hasOperator = OPERATOR_LABELS.some((label) => own(metadata.labels, label) !== undefined)
-  const applied = parseJson(
-    textAt(metadata.annotations, 'kubectl.kubernetes.io/last-applied-configuration') ?? '{}',
+  const hasOperator = [FLUX_LABEL, ...OPERATORS.map(({ label }) => label)].some(
+    (label) => own(metadata.labels, label) !== undefined,
   )
+  const unaware = hasOperator ? undefined : OPERATORS.find((each) => each.format === format.name)
   return said([
     type === BASIC_AUTH &&
       CRYPT_FORMATS.includes(format.name) &&
@@ -160,9 +179,26 @@ export function warningsAbout(
     isHtpasswd &&
       Object.keys(data ?? {}).some((each) => each !== key) &&
       `the Secret has keys other than ${key}, and Traefik accepts exactly one`,
-    (at(applied, 'data', key) ?? at(applied, 'stringData', key)) !== undefined &&
+    unaware &&
+      `if ${unaware.name} reads this Secret, it notices a mint or revoke only with the label ${unaware.label}: "true"`,
+    isInManifest(metadata, key) &&
       `the Secret's manifest sets the key ${key}, so the next kubectl apply undoes this: remove the key from the manifest, apply it, and mint again`,
   ])
+}
+
+/** Client-side apply records its manifest in an annotation, and server-side apply in the managed fields. */
+function isInManifest(metadata: Secret['metadata'], key: string): boolean {
+  const applied = parseJson(
+    textAt(metadata.annotations, 'kubectl.kubernetes.io/last-applied-configuration') ?? '{}',
+  )
+  const appliers = [own(metadata, 'managedFields')]
+    .flat()
+    .filter((entry) => own(entry, 'operation') === 'Apply')
+  return ['data', 'stringData'].some(
+    (map) =>
+      at(applied, map, key) !== undefined ||
+      appliers.some((entry) => at(entry, 'fieldsV1', `f:${map}`, `f:${key}`)),
+  )
 }
 
 const said = (messages: readonly (string | false | undefined)[]): readonly string[] =>

@@ -7,7 +7,7 @@ import { ACCOUNT_LABEL, hasAccountLabel, usernameIn } from './account-secret.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
 import { readDeclaration, recordIn } from './declared-by-secret.ts'
 import { accountNameOf, credentialNamedBy, credentialOfSecret } from './naming.ts'
-import { declarerOf } from './ownership.ts'
+import { declarerOf, FORMAT } from './ownership.ts'
 import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from './record.ts'
 
 /** What the API shows of an account Secret. It has neither the data nor the operators' labels. */
@@ -46,6 +46,7 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
   const value = decodeData(textAt(secret.data, declared?.ok ? declared.value.key : 'password')) ?? ''
   // A watch keeps this in memory. What operators report in annotations is short.
   const short = Object.fromEntries(Object.entries(annotations).filter(([, text]) => text.length <= 64))
+  const hashedAs = annotations[FORMAT] === 'plaintext' ? undefined : annotations[FORMAT]
   const at = view.status.password.at ?? ''
   return {
     view,
@@ -55,6 +56,7 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
       resourceVersion,
       username: view.spec.user,
       value,
+      hashedAs,
       at,
       annotations: short,
     },
@@ -83,7 +85,9 @@ export function viewOf(secret: StoredSecret): CredentialView | undefined {
   if (name === undefined || account === undefined) return undefined
 
   const { user, application: app, record } = account
-  const [newest] = record.history
+  // If somebody else has replaced or removed the value, the history is about an earlier one.
+  const isReplaced = !app && record.origin !== readRecord(secret.metadata.annotations)?.origin
+  const newest = isReplaced ? undefined : record.history[0]
   const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
   return {
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp, labels },
@@ -102,7 +106,7 @@ function accountIn(
   if (declarer === 'secret') {
     const declared = readDeclaration(secret)
     return declared.ok
-      ? { user: declared.value.username, record: recordIn(secret, declared.value.key) }
+      ? { user: declared.value.username, record: recordIn(secret, declared.value) }
       : undefined
   }
   const record = readRecord(secret.metadata.annotations)

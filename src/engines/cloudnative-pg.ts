@@ -1,5 +1,14 @@
 import { at, type Json, own, textAt } from '../core/json.ts'
-import { applied, type Engine, failed, listOf, pending, type Stored, type Verdict } from './engine.ts'
+import {
+  applied,
+  type Engine,
+  failed,
+  listOf,
+  mistakes,
+  pending,
+  type Stored,
+  type Verdict,
+} from './engine.ts'
 
 const apiVersion = 'postgresql.cnpg.io/v1'
 const CLUSTERS = { apiVersion, kind: 'Cluster', plural: 'clusters' }
@@ -10,10 +19,12 @@ export const cloudNativePg: Engine = {
   name: 'cloudnative-pg',
   async judge(stored, { list }) {
     const [clusters, roles] = await Promise.all([list(CLUSTERS), list(ROLES)])
-    return [
+    const verdicts = [
       ...clusters.flatMap((cluster) => managedRoles(cluster, stored)),
       ...roles.filter(({ spec }) => reads(spec, stored)).map((role) => databaseRole(role, stored)),
     ]
+    const fits = (stored.hashedAs ?? 'scram-sha-256') === 'scram-sha-256'
+    return fits ? verdicts : verdicts.map(() => mistakes('CloudNativePG', 'use the format scram-sha-256'))
   },
 }
 

@@ -9,6 +9,8 @@ export interface Stored {
   readonly username: string
   /** Empty if the Secret has no value yet. */
   readonly value: string
+  /** The format, if the Secret names one that is not plaintext. */
+  readonly hashedAs?: string | undefined
   /** When the value was written, RFC 3339. Empty if the record does not say. */
   readonly at: string
   readonly annotations: Readonly<Record<string, string>>
@@ -60,6 +62,13 @@ export const unknown = (reason: Verdict['reason'], message: string): Verdict => 
   status: 'Unknown',
   reason,
   message,
+})
+
+/** The operator would report success, but it has made the hash itself the password. */
+export const mistakes = (who: string, advice: string): Verdict => ({
+  status: 'False',
+  reason: 'Failed',
+  message: `${who} takes the stored hash for the password itself: ${advice}, and mint again`,
 })
 
 export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])

@@ -1,5 +1,5 @@
 import { own, textAt } from '../core/json.ts'
-import { type Engine, failed, listOf, unknown } from './engine.ts'
+import { type Engine, failed, listOf, mistakes, unknown } from './engine.ts'
 
 const USERS = { apiVersion: 'k8s.mariadb.com/v1alpha1', kind: 'User', plural: 'users' }
 const REFERENCES = [
@@ -11,11 +11,13 @@ const REFERENCES = [
 /** mariadb-operator does not say which value it applied, so only failures can be told. */
 export const mariadb: Engine = {
   name: 'mariadb',
-  judge: async ({ secretName, at }, { list }) =>
+  judge: async ({ secretName, at, hashedAs }, { list }) =>
     (await list(USERS))
       .filter(({ spec }) => REFERENCES.some((path) => textAt(spec, ...path, 'name') === secretName))
-      .map(({ metadata, status }) => {
+      .map(({ metadata, spec, status }) => {
         const who = `User ${textAt(metadata, 'name')}`
+        if (hashedAs && textAt(spec, 'passwordSecretKeyRef', 'name') === secretName)
+          return mistakes(who, 'use passwordHashSecretKeyRef')
         const ready = listOf(own(status, 'conditions')).find((each) => own(each, 'type') === 'Ready')
         return own(ready, 'status') === 'False' && (textAt(ready, 'lastTransitionTime') ?? '') >= at
           ? failed(who, textAt(ready, 'message') ?? 'not ready')

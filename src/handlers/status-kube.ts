@@ -10,7 +10,7 @@ export const kubeRows: { readonly [R in KubeFailure['reason']]: Row<R> } = {
     internal(
       closedNamespace
         ? `the Kubernetes API does not let this function ${call}: mintonce is not installed for namespace "${closedNamespace}"; an administrator can bind the ClusterRole mintonce:accounts to its ServiceAccount there`
-        : `the Kubernetes API does not let this function ${call}: check its ClusterRole and admission policies`,
+        : `the Kubernetes API does not let this function ${call}: ${call === 'list Secrets' ? 'if it is installed for chosen namespaces, name one; otherwise ' : ''}check its ClusterRole and admission policies`,
     ),
   kube_quota_exceeded: ({ quota }) => internal(`resource quota ${quota} is exceeded`),
   kube_namespace_terminating: ({ namespace }) => internal(`namespace ${namespace} is being terminated`),

@@ -22,12 +22,13 @@ test.each([
     `${GOOD}---\n${ORDINARY}`,
   ],
   [0, /ok:/, WITH_PASSWORD.replace('  name:', '  uid: a\n  name:')],
-  [0, /warning: CloudNativePG notices/, UNWATCHED],
-  [0, /warning: mariadb-operator notices/, GOOD.replace('scram-sha-256', 'mysql-native')],
+  [0, /warning: if CloudNativePG reads/, UNWATCHED],
+  [0, /warning: if mariadb-operator reads/, UNWATCHED.replace('scram-sha-256', 'mysql-native')],
   [0, /warning: Traefik/, UNWATCHED.replace('scram-sha-256', 'bcrypt')],
   [1, /ends with .account\n.*needs the label.*\n.*format must be.*\n.*needs the key username/, ORDINARY],
   [1, /account"\] must be a string: quote it/, GOOD.replace('"true"', 'true')],
   [1, /remove the key password/, WITH_PASSWORD],
+  [1, /use the format scram-sha-256/, GOOD.replace('scram-sha-256', 'sha256')],
   [1, /immutable/, `${GOOD}immutable: true`],
 ])('definition check of a Secret ends with %i and says %s', async (code, says, text) => {
   const lines: string[] = []

@@ -82,6 +82,11 @@ test.each([
   ['Unknown NotReported', user('True', '2026-01-03T00:00:00Z')],
   ['Unknown NotReported', user('False', '2026-01-01T00:00:00Z')],
   ['False Failed', user('False', '2026-01-03T00:00:00Z')],
+  ['False Failed', { ...cluster('7'), stored: { hashedAs: 'sha256' } }],
+  [
+    'False Failed',
+    { User: { spec: { passwordSecretKeyRef: ROLE.passwordSecret } }, stored: { hashedAs: 'mysql-native' } },
+  ],
   ['True Applied', percona(STORED.value)],
   ['False Pending', percona('older')],
   ['Unknown NotPermitted', { Cluster: 'kube_forbidden' }],

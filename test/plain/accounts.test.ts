@@ -3,7 +3,7 @@ import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Followed } from '../cluster/follow.ts'
-import { succeed } from '../control-plane/command.ts'
+import { command, succeed } from '../control-plane/command.ts'
 import { apply, get, kubectl, retry } from '../pods/cluster.ts'
 import { open } from '../pods/install.ts'
 import {
@@ -121,6 +121,13 @@ test("Kubernetes' role admin may mint; edit may write Secrets, but not mint", as
   await expect(mint('orders.web', '--as=edit')).rejects.toThrow('cannot create resource')
   await expect(mint('other', '--as=admin')).rejects.toThrow('create a Secret "other.account" with the label')
   expect(await mint('orders.web', '--as=admin')).toHaveLength(32)
+})
+
+test('a mint warns when server-side apply would put a password back', async () => {
+  const [secret = ''] = (await readFile(`${EXAMPLES}/postgres.yaml`, 'utf8')).split('---')
+  await apply(`${secret.replace('orders.web', 'leftover')}  password: changeme\n`)
+  const { stderr } = await command(join(readme.folder, 'bin/kubectl-mint'), ['leftover'])
+  expect(stderr).toContain('the next kubectl apply undoes this')
 })
 
 test('a login to MariaDB', async () => {

@@ -72,7 +72,8 @@ describe('CloudNativePG, with examples/postgres-chart', () => {
 
   test('a second mint ends the first password, and a revoke the second', async () => {
     const second = await minted(CREDENTIAL)
-    await logsIn(JANE, second)
+    await kubectl(`-n ${TENANT} wait --for=condition=Applied --timeout=3m credential/${CREDENTIAL}`)
+    expect(await psql(JANE, second)).toBe(JANE)
     expect(await psql(JANE, password)).toContain(REFUSED)
     await revoke(CREDENTIAL)
     await retry(async () => expect(await psql(JANE, second)).toContain(REFUSED))

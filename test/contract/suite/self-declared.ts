@@ -5,6 +5,7 @@ import { adminOfTenant, type Tenant } from '../tenant.ts'
 import { accepts } from '../verify.ts'
 
 const KEY = 'credentials.cozystack.io/'
+const CNPG = { [`${KEY}account`]: 'true', 'cnpg.io/reload': 'true' }
 const HTPASSWD = {
   type: 'Opaque',
   stringData: {},
@@ -38,6 +39,7 @@ export function selfDeclared({ tenant }: Contract): void {
         const acme = await tenant()
         const before = await declare(acme, name, {
           stringData: { username: 'Web_1', host: 'db' },
+          labels: CNPG,
           annotations: { team: 'a' },
         })
         const { items } = (await acme.list()).body
@@ -89,6 +91,10 @@ export function selfDeclared({ tenant }: Contract): void {
       await declare(acme, 'web', { stringData: { username: 'web', password: 'old' } })
       expect(await origin()).toBe('Migrated')
       await acme.mint('web')
+      await acme.admin.change(acme.secretPath('web'), ({ data }) =>
+        Object.assign(data, { password: btoa('old') }),
+      )
+      expect((await acme.get('web')).body.status.password).toEqual({ origin: 'Migrated' })
       await acme.admin.change(acme.secretPath('web'), ({ data }) => delete data.password)
       expect(await origin()).toBe('NotIssued')
     })
@@ -111,6 +117,7 @@ export function selfDeclared({ tenant }: Contract): void {
 
     test.each([
       ['the stored hash itself would log in', { says: { format: 'apr1' } }],
+      ['only with the label cnpg.io/reload', {}],
       ['Traefik accepts exactly one', { ...HTPASSWD, stringData: { realm: 'x' } }],
       [
         'the next kubectl apply undoes this',
@@ -140,6 +147,7 @@ export function selfDeclared({ tenant }: Contract): void {
       [404, 'must not contain ":"', { ...HTPASSWD, says: { ...HTPASSWD.says, username: 'root:x' } }],
       [404, 'must name a key', { ...HTPASSWD, says: { ...HTPASSWD.says, 'htpasswd-key': 'a/b' } }],
       [409, 'lists other users', { ...HTPASSWD, stringData: { users: 'web:x\r\nbob:y\r\n' } }],
+      [409, 'use the format scram-sha-256', { labels: CNPG, says: { format: 'bcrypt' } }],
       [409, 'immutable', { immutable: true }],
     ])('is refused with %i: %s', async (code, words, more) => {
       const acme = await tenant()
@@ -158,6 +166,7 @@ export function selfDeclared({ tenant }: Contract): void {
         code: 404,
         message: expect.stringContaining('create a Secret "orders.web.account"'),
       })
+      expect((await acme.mint('orders.web.account')).body.message).toContain('did you mean "orders.web"')
       const before = await declare(acme, 'orders.web', { labels: {} })
       expect((await acme.mint('orders.web')).body).toEqual(body)
       expect((await acme.list()).body.items).toEqual([])
