@@ -1,77 +1,84 @@
-/** `npm run bench:watch [-- SECONDS]`: 200 watchers while 10 mints a second go on, in front of a real kube-apiserver. */
+/** `npm run bench:watch [-- SECONDS]`: 200 watchers and 10 mints a second, through kube-apiserver to one pod on the test node. */
 import { readFile } from 'node:fs/promises'
-import { get, type IncomingMessage } from 'node:http'
-import { join } from 'node:path'
+import type { IncomingMessage } from 'node:http'
+import { Agent, type RequestOptions, request } from 'node:https'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { backendOf } from '../test/contract/backends/node-process.ts'
-import { startRealApiServer } from '../test/contract/backends/real-api-server.ts'
-import { createTenant } from '../test/contract/tenant.ts'
-import { startEntry } from '../test/helpers/entry.ts'
+import { KubeConfig } from '@kubernetes/client-node'
+import { succeed } from '../test/control-plane/command.ts'
+import { apply, get, kubectl, retry } from '../test/pods/cluster.ts'
 
 const WATCHERS = 200
-const USERS = 20
-const seconds = process.argv[2] === '--quick' ? 5 : Number(process.argv[2] ?? 600)
+const ACCOUNTS = 20
+const CREDENTIALS = '/apis/credentials.cozystack.io/v1alpha1/namespaces/default/credentials'
+const seconds = process.argv[2] === '--quick' ? 2 : Number(process.argv[2] ?? 600)
 
-const dockerfile = await readFile(join(import.meta.dirname, '../Dockerfile'), 'utf8')
-const flags = dockerfile.match(/--max-[\w-]+=\d+/g) ?? []
-const api = await startRealApiServer()
-const entry = await startEntry(api, {}, { file: join(import.meta.dirname, '../dist/node.js'), flags })
-const backend = backendOf(api, entry)
-const rss = async () =>
-  Math.round(Number(/VmRSS:\s+(\d+)/.exec(await readFile(`/proc/${entry.pid}/status`, 'utf8'))?.[1]) / 1024)
+const [secret = ''] = (await readFile('examples/any-cluster/postgres.yaml', 'utf8')).split('---')
+await apply((await kubectl('kustomize deploy/standalone')).replace('replicas: 2', 'replicas: 1'))
+await apply(
+  Array.from({ length: ACCOUNTS }, (_, index) => secret.replace('orders.web', `u${index}`)).join('---\n'),
+)
+const { metadata } = JSON.parse(await retry(() => kubectl(`get --raw ${CREDENTIALS}`)))
+const pid = Number(await succeed('pgrep', ['--full', '--oldest', 'dist/node.js']))
+const mebibytes = async (field: string) =>
+  Math.round(
+    Number(new RegExp(`${field}:\\s+(\\d+)`).exec(await readFile(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024,
+  )
 
-try {
-  const acme = await createTenant(backend)
-  await acme.release('Postgres', 'orders', {
-    users: Object.fromEntries(Array.from({ length: USERS }, (_, index) => [`u${index}`, {}])),
+const config = new KubeConfig()
+const tls: RequestOptions = {}
+config.loadFromDefault()
+await config.applyToHTTPSOptions(tls)
+const agent = new Agent({ keepAlive: true })
+const send = (method: string, path: string) =>
+  new Promise<IncomingMessage>((resolve) => {
+    request(
+      `${config.getCurrentCluster()?.server}${CREDENTIALS}${path}`,
+      { ...tls, agent, method },
+      resolve,
+    ).end()
   })
-  const { resourceVersion } = (await acme.list()).body.metadata
-  const watchers = Array.from({ length: WATCHERS }, () => ({ version: Number(resourceVersion), changes: 0 }))
-  const total = { mints: 0, resumed: 0, leaks: 0, isOver: false }
 
-  /** The API server ends a watch that falls behind. Like any client, this one then resumes. */
-  async function watch(watcher: (typeof watchers)[number]): Promise<void> {
-    const url = `http://127.0.0.1:${entry.port}${acme.path('')}?watch=1&resourceVersion=${watcher.version}`
-    const input = await new Promise<IncomingMessage>((resolve) =>
-      get(url, { headers: { Authorization: `Bearer ${acme.tokens.viewer}` } }, resolve),
-    )
-    createInterface({ input })
-      .on('line', (line) => {
-        const version = Number(/"resourceVersion":"(\d+)"/.exec(line)?.[1])
-        if (version > watcher.version) Object.assign(watcher, { version, changes: watcher.changes + 1 })
-        if (/SCRAM|U0NSQU0t/.test(line)) total.leaks += 1
-      })
-      .on('close', () => {
-        if (total.isOver) return
-        total.resumed += 1
-        void watch(watcher)
-      })
-  }
-  for (const watcher of watchers) await watch(watcher)
+const watchers = Array.from({ length: WATCHERS }, () => ({
+  version: Number(metadata.resourceVersion),
+  changes: 0,
+}))
+const total = { mints: 0, resumed: 0, leaks: 0 }
 
-  const startedAt = performance.now()
-  const memory: number[] = []
-  const minting: Promise<unknown>[] = []
-  for (let index = 1; index <= seconds * 10; index += 1) {
-    await sleep(Math.max(0, startedAt + index * 100 - performance.now()))
-    minting.push(
-      acme.mint(`postgres-orders.u${index % USERS}`).then(({ status }) => status === 201 && total.mints++),
-    )
-    if (index % seconds === 0) memory.push(await rss())
-  }
-  await Promise.all(minting)
-  const behind = () => watchers.filter(({ changes }) => changes < total.mints).length
-  for (let tries = 0; behind() > 0 && tries < 600; tries += 1) await sleep(100)
-  total.isOver = true
-  console.log(
-    `${WATCHERS} watchers, ${total.mints} of ${seconds * 10} mints in ${seconds} s; ${total.resumed} watches resumed`,
-  )
-  console.log(
-    `RSS after each tenth: ${memory.join(' ')} MiB; last / second: ${(Number(memory.at(-1)) / Number(memory[1])).toFixed(2)}`,
-  )
-  console.log(`watchers that missed a change: ${behind()}; events with a stored value: ${total.leaks}`)
-  if (total.mints === 0 || behind() + total.leaks > 0) process.exitCode = 1
-} finally {
-  await backend.stop()
+/** The API server ends a watch that falls behind. Like any client, this one then resumes. */
+async function watch(watcher: (typeof watchers)[number]): Promise<void> {
+  createInterface({ input: await send('GET', `?watch=1&resourceVersion=${watcher.version}`) })
+    .on('line', (line) => {
+      const version = Number(/"resourceVersion":"(\d+)"/.exec(line)?.[1])
+      if (version > watcher.version) Object.assign(watcher, { version, changes: watcher.changes + 1 })
+      if (/SCRAM|U0NSQU0t/.test(line)) total.leaks += 1
+    })
+    .on('close', () => {
+      total.resumed += 1
+      setTimeout(watch, 1000, watcher)
+    })
 }
+for (const watcher of watchers) await watch(watcher)
+
+const startedAt = performance.now()
+const memory: number[] = []
+const minting: Promise<unknown>[] = []
+for (let index = 1; index <= seconds * 10; index += 1) {
+  await sleep(Math.max(0, startedAt + index * 100 - performance.now()))
+  minting.push(
+    send('POST', `/u${index % ACCOUNTS}/mint`).then(
+      (answer) => answer.resume().statusCode === 201 && total.mints++,
+    ),
+  )
+  if (index % seconds === 0) memory.push(await mebibytes('VmRSS'))
+}
+await Promise.all(minting)
+const behind = () => watchers.filter(({ changes }) => changes < total.mints).length
+for (let tries = 0; behind() > 0 && tries < 600; tries += 1) await sleep(100)
+
+const { restartCount } = (await get('-n mintonce pods')).items[0].status.containerStatuses[0]
+console.log(`${WATCHERS} watchers, ${total.mints} of ${seconds * 10} mints in ${seconds} s; ${total.resumed} watches resumed
+RSS after each tenth: ${memory.join(' ')} MiB; last / second: ${(Number(memory.at(-1)) / Number(memory[1])).toFixed(2)}
+highest RSS: ${await mebibytes('VmHWM')} MiB; restarts: ${restartCount}
+watchers that missed a change: ${behind()}; events with a stored value: ${total.leaks}`)
+process.exit(total.mints > 0 && behind() + total.leaks === 0 ? 0 : 1)

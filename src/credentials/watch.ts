@@ -8,7 +8,7 @@ import { parseTimestamp } from '../core/text.ts'
 import type { Applied, Engines } from '../engines/applied.ts'
 import type { Kube, ListOptions, SecretEvent } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
-import type { ObjectMeta } from '../k8s/objects.ts'
+import type { ObjectMeta, StoredSecret } from '../k8s/objects.ts'
 import { type Credential, type CredentialView, credentialIn, withApplied } from './view.ts'
 import { isUnsettled } from './wait.ts'
 
@@ -87,7 +87,7 @@ export async function watchCredentials(
     const { metadata } = change.object
     seen = metadata.resourceVersion
     if (change.type === 'BOOKMARK') return { type: 'BOOKMARK', resourceVersion: seen }
-    const [before, current] = [known.get(metadata), credentialIn(change.object)]
+    const [before, current] = [known.get(metadata), sharedCredentialIn(change.object)]
     const isReplayed = BigInt(seen) <= BigInt(listedAt)
     known.set(metadata, change.type === 'DELETED' ? undefined : current)
     const [checked] = await engines.check([known.get(metadata) ?? []].flat(), SHARED_MS)
@@ -123,6 +123,14 @@ export async function watchCredentials(
     }
   }
   return known.isFull() ? fail(FULL) : ok(events(changes.value))
+}
+
+/** Watches get the same object for the same event, so they can hold one Credential between them. */
+const shared = new WeakMap<StoredSecret, Credential | undefined>()
+
+function sharedCredentialIn(secret: StoredSecret): Credential | undefined {
+  if (!shared.has(secret)) shared.set(secret, credentialIn(secret))
+  return shared.get(secret)
 }
 
 const FULL = { reason: 'overloaded' } as const
@@ -180,5 +188,6 @@ async function* withTicks<T>(items: AsyncIterator<T>, signal: AbortSignal): Asyn
     }
   } finally {
     clearTimeout(timer)
+    void items.return?.()
   }
 }

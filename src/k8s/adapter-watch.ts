@@ -36,12 +36,27 @@ async function* eventsIn(chunks: KubeAnswer['chunks']): AsyncGenerator<SecretEve
     for await (const chunk of chunks ?? []) {
       const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n')
       rest = lines.pop() ?? ''
-      for (const line of lines) yield eventOf(parseJson(line))
+      for (const line of lines) yield sharedEventOf(line)
       if (rest.length > MAX_LINE) return yield eventOf(undefined)
     }
   } catch {
     return
+  } finally {
+    // Stored values must not outlive the last watch.
+    recent.clear()
   }
+}
+
+/** Every watch of a namespace receives the same lines. Parsing each once saves most of their memory. */
+const recent = new Map<string, SecretEvent>()
+const MAX_RECENT = 32
+const MAX_SHARED_LINE = 16 * 1024
+
+function sharedEventOf(line: string): SecretEvent {
+  const event = recent.get(line) ?? eventOf(parseJson(line))
+  if (recent.size > MAX_RECENT) recent.clear()
+  if (line.length <= MAX_SHARED_LINE) recent.set(line, event)
+  return event
 }
 
 function eventOf(event: unknown): SecretEvent {
