@@ -23,6 +23,8 @@ const RUNTIME = [
   'dev/image',
   'docs/{adding-an-engine,ci-oidc,curl,keeping-in-step,reference,worker}',
   'kubectl/process',
+  // Thousands of requests: too slow for `npm test`.
+  'handlers/admission-fuzz',
 ]
 
 /** Without this cache, each process strips the types from `src` again. */

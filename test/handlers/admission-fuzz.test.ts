@@ -98,7 +98,7 @@ test(`of ${INPUTS} reviews at random none crashes, none is echoed, and nothing i
   // A generator that only ever produced noise, or only valid reviews, would prove little.
   for (const common of ['allowed: true', 'allowed: false', '400'])
     expect(answers.filter((each) => each === common).length, common).toBeGreaterThan(INPUTS / 60)
-}, 60_000)
+}, 300_000)
 
 /** Every place of a value, the outermost first. */
 const placesIn = (value: unknown, depth = 0): readonly (readonly string[])[] =>
@@ -142,7 +142,7 @@ test('a review crashes nothing with any of its fields missing, nor with several 
   }
   expect(wrong).toEqual([])
   expect(cluster.logged.join('\n')).not.toContain('crashed')
-}, 60_000)
+}, 300_000)
 
 const MINTED = {
   apiVersion: 'v1',
