@@ -24,7 +24,7 @@ const refusal = (code: number) => ({
 
 test.each<[string, object[], number, RegExp]>([
   ['--wait', [credential('False'), refusal(503), credential('True')], 0, /^pw\ngetgetget$/],
-  ['--wait=50ms', [credential('False')], 8, /^pw\n.*has not applied it yet: its words/],
+  ['--wait=1s', [credential('False')], 8, /^pw\n.*has not applied it yet: its words/],
   ['--wait', [credential('False'), credential('True', { history: [{}] })], 8, /jane has replaced it/],
   ['--wait', [credential('True', { password: { at: 'later' } })], 8, /has replaced it/],
   ['--wait', [credential('Unknown')], 9, /^pw\n.*cannot tell.*its words/],

@@ -39,6 +39,8 @@ const addressOf = async (pods: string, port: number) => `${(await get(pods)).ite
 
 beforeAll(async () => {
   await installCloudNativePg()
+  // Its webhook becomes reachable a moment after its pod is ready.
+  await retry(() => kubectl(`apply --dry-run=server -f ${EXAMPLES}/postgres.yaml`))
   readme = await open('README.md')
   // The reader is still in the same shell.
   accounts = await open('docs/accounts.md', (block) => `cd ${readme.folder}; PATH=$PWD/bin:$PATH\n${block}`)
