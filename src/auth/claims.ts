@@ -18,7 +18,7 @@ export function callerFrom(claims: Json, rules: Rules): Result<Caller> {
     return refuse('it is a ServiceAccount token, and its issuer must not be configured: see TokenReview')
   }
   const missing = missingClaim(claims, rules.requiredClaims)
-  if (missing !== undefined) return refuse(`the claim ${missing} has not the required value`)
+  if (missing !== undefined) return refuse(`the claim ${missing} does not have the required value`)
   const username = usernameFrom(claims, rules.username)
   if (!username.ok) return username
   const groups = groupsFrom(claims, rules.groups)

@@ -2,12 +2,13 @@ import { textAt } from '../core/json.ts'
 import { decodeData } from '../core/text.ts'
 import type { Applied } from '../engines/applied.ts'
 import type { Stored } from '../engines/engine.ts'
+import { formats } from '../formats/index.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { ACCOUNT_LABEL, hasAccountLabel, usernameIn } from './account-secret.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
 import { readDeclaration, recordIn } from './declared-by-secret.ts'
 import { accountNameOf, credentialNamedBy, credentialOfSecret } from './naming.ts'
-import { declarerOf, FORMAT } from './ownership.ts'
+import { declarerOf } from './ownership.ts'
 import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from './record.ts'
 
 /** What the API shows of an account Secret. It has neither the data nor the operators' labels. */
@@ -38,6 +39,8 @@ export interface Credential {
   readonly stored: Stored
 }
 
+const HASHES = [...formats.values()].filter(({ storesPlaintext }) => !storesPlaintext)
+
 export function credentialIn(secret: StoredSecret): Credential | undefined {
   const view = viewOf(secret)
   if (view === undefined) return undefined
@@ -46,7 +49,11 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
   const value = decodeData(textAt(secret.data, declared?.ok ? declared.value.key : 'password')) ?? ''
   // A watch keeps this in memory. What operators report in annotations is short.
   const short = Object.fromEntries(Object.entries(annotations).filter(([, text]) => text.length <= 64))
-  const hashedAs = annotations[FORMAT] === 'plaintext' ? undefined : annotations[FORMAT]
+  // A password that somebody chose may look like a hash. A generated one never does.
+  const hashedAs =
+    view.status.password.origin === 'Migrated'
+      ? undefined
+      : HASHES.find(({ canonical }) => canonical.test(value))?.name
   const at = view.status.password.at ?? ''
   return {
     view,

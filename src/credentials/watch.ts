@@ -24,6 +24,8 @@ interface WatchOptions extends Pick<ListOptions, 'labelSelector' | 'fieldSelecto
   readonly sendsInitialEvents: boolean
   /** A person reads the events, so avoid repeating rows. */
   readonly isQuiet: boolean
+  /** Without bookmarks, a repeated event moves the caller's position back, so repeat fewer. */
+  readonly allowsBookmarks: boolean
   /** Accounts for the memory that this watch holds. False when all watches together hold too much. */
   readonly reserve: (bytes: number) => boolean
   readonly signal: AbortSignal
@@ -48,7 +50,7 @@ export async function watchCredentials(
   { kube, engines }: Services,
   options: WatchOptions,
 ): Promise<Result<AsyncGenerator<CredentialEvent>>> {
-  const { namespace, after, sendsInitialEvents, isQuiet, reserve, ...selection } = options
+  const { namespace, after, sendsInitialEvents, isQuiet, allowsBookmarks, reserve, ...selection } = options
   const known = createKnown(reserve)
   let listedAt = ''
   const list = async (page: ListOptions): ReturnType<Kube['listSecrets']> => {
@@ -77,10 +79,10 @@ export async function watchCredentials(
   }
 
   /** The engine may have answered between the caller's list and this watch, and no version records that. */
-  const mayBeMissed = ({ applied, stored }: Required<Known>) =>
-    after !== undefined &&
-    applied.status !== 'Unknown' &&
-    (!isQuiet || kube.serverNow() - (parseTimestamp(stored.at) ?? 0) < RECENT_MS)
+  function mayBeMissed({ applied, stored }: Required<Known>): boolean {
+    if (after === undefined || (applied.status === 'Unknown' && !allowsBookmarks)) return false
+    return !isQuiet || kube.serverNow() - (parseTimestamp(stored.at) ?? 0) < RECENT_MS
+  }
 
   async function translate(change: SecretEvent): Promise<CredentialEvent | undefined> {
     if (change.type === 'ERROR') return change

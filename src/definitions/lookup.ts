@@ -23,7 +23,7 @@ export interface Definitions {
 export interface DefinitionLookup {
   /** At most as old as the maximum age. */
   readonly load: (options?: CallOptions) => Promise<Result<Definitions>>
-  /** Read now: for whoever creates or deletes by them. */
+  /** Bypasses the cache, for callers that create or delete Secrets. */
   readonly read: (options?: CallOptions) => Promise<Result<Definitions>>
   /** What `load` would answer without a call: for guesses, of what to read beside a read of them. */
   readonly atHand: () => Definitions | undefined
@@ -67,7 +67,7 @@ export function createDefinitionLookup({
     const listed = await kube.listDefinitions(options)
     if (!listed.ok && listed.failure.reason !== 'kube_not_served') return listed
     const definitions = index(listed.ok ? listed.value : [], webhooks)
-    // One that was asked for later may have come earlier.
+    // A newer list may have arrived first.
     if (kept === undefined || !isFresh(kept.listedAt) || kept.listedAt <= listedAt) {
       kept = { listedAt, definitions }
     }

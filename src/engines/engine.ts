@@ -9,7 +9,7 @@ export interface Stored {
   readonly username: string
   /** Empty if the Secret has no value yet. */
   readonly value: string
-  /** The format, if the Secret names one that is not plaintext. */
+  /** The value's format, if it is a built-in hash. */
   readonly hashedAs?: string | undefined
   /** When the value was written, RFC 3339. Empty if the record does not say. */
   readonly at: string

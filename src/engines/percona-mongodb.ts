@@ -1,15 +1,18 @@
 import { sha256 } from '#digests'
 import { utf8 } from '../core/text.ts'
 import { toHex } from '../formats/hex.ts'
-import { applied, type Engine, pending } from './engine.ts'
+import { applied, type Engine, mistakes, pending } from './engine.ts'
 
 const WHO = "Percona's operator"
 
 /** The operator annotates the Secret with a digest of the value that it applied: `percona.com/<cluster>-<username>-hash`. */
 export const perconaMongodb: Engine = {
   name: 'percona-mongodb',
-  judge: async ({ annotations, username, value }) =>
+  judge: async ({ annotations, username, value, hashedAs }) =>
     Object.entries(annotations)
       .filter(([key]) => key.startsWith('percona.com/') && key.endsWith(`-${username}-hash`))
-      .map(([, digest]) => (digest === toHex(sha256(utf8(value))) ? applied(WHO) : pending(WHO))),
+      .map(([, digest]) => {
+        if (hashedAs) return mistakes(WHO, 'use the format plaintext')
+        return digest === toHex(sha256(utf8(value))) ? applied(WHO) : pending(WHO)
+      }),
 }

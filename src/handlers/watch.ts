@@ -56,7 +56,13 @@ export function createWatcher(services: Services) {
     for (const each of [signal, c.req.raw.signal]) each.addEventListener('abort', end)
     if (c.req.raw.signal.aborted) end()
 
-    const events = await watchCredentials(services, { ...selection, isQuiet: isTable, reserve, signal })
+    const events = await watchCredentials(services, {
+      ...selection,
+      isQuiet: isTable,
+      allowsBookmarks,
+      reserve,
+      signal,
+    })
     if (!events.ok) {
       end()
       return refuse(c, c.req.raw.signal.aborted ? { reason: 'caller_gone' } : events.failure)

@@ -103,13 +103,23 @@ async function callAndTell(
       throw error
     })
   const client = createClient({ baseUrl: BASE_URL, fetch, group })
+  const before =
+    asked.waitMs === undefined
+      ? undefined
+      : await client.get({ namespace, name }, { signal: AbortSignal.timeout(timeoutMs ?? asked.waitMs) })
+  kubectlError = undefined
   const signal = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs)
   const answer = await client[verb]({ namespace, name }, { preconditions, dryRun, signal })
   if (answer.ok) {
     const delivered = await deliver(verb, asked, answer.value, around)
     if (delivered !== EXIT.done || dryRun || asked.waitMs === undefined) return delivered
     relax?.()
-    const waited = await waitUntilApplied(client, answer.value, asked.waitMs)
+    const waited = await waitUntilApplied(
+      client,
+      answer.value,
+      asked.waitMs,
+      before?.ok ? before.value : undefined,
+    )
     if (waited.but) around.say(`error: the change is stored, but ${visible(waited.but)}`)
     return waited.code
   }

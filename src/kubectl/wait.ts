@@ -21,15 +21,14 @@ export async function waitUntilApplied(
   client: Pick<Client, 'get'>,
   { metadata, status }: Issued,
   waitMs: number,
+  before: Credential | undefined,
 ): Promise<Waited> {
   const signal = AbortSignal.timeout(waitMs)
-  let first: Credential | undefined
   let why = 'the credential could not be read'
   for (let pause = FIRST_PAUSE_MS; !signal.aborted; pause = Math.min(pause * 1.3, LONGEST_PAUSE_MS)) {
     const read = await client.get(metadata, { signal })
     if (read.ok) {
-      first ??= read.value
-      const outcome = outcomeOf(read.value, first, status.issuedAt)
+      const outcome = outcomeOf(read.value, before, status.issuedAt)
       if (typeof outcome !== 'string') return outcome
       why = outcome
     } else if (read.failure.kind === 'status' && [401, 403, 404].includes(read.failure.code))
@@ -40,14 +39,16 @@ export async function waitUntilApplied(
 }
 
 /** How the wait ends, or why it goes on. */
-function outcomeOf(
-  { status: { password, history, conditions } }: Credential,
-  first: Credential,
-  issuedAt: string,
-): Waited | string {
-  if (password.at !== issuedAt || JSON.stringify(history) !== JSON.stringify(first.status.history)) {
+function outcomeOf(now: Credential, before: Credential | undefined, issuedAt: string): Waited | string {
+  const { password, conditions } = now.status
+  // Times are to the second, so count the writes of that second to tell this one from another.
+  const writesIn = (credential?: Credential) =>
+    credential?.status.history.filter(({ at, operation }) => at === issuedAt && operation !== 'Create')
+      .length ?? 0
+  if (password.at !== issuedAt)
     return { code: EXIT.notApplied, but: `${password.by ?? 'somebody'} has replaced it since` }
-  }
+  if (writesIn(now) > writesIn(before) + 1)
+    return { code: EXIT.notApplied, but: 'another call in the same second may have replaced it' }
   const applied = conditions?.find(({ type }) => type === 'Applied')
   if (applied === undefined) return cannotTell('the server is older than this plug-in')
   if (applied.status === 'True') return { code: EXIT.done }

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { noMetrics } from '../../src/core/metrics.ts'
 import { fail, ok } from '../../src/core/result.ts'
+import { credentialIn } from '../../src/credentials/view.ts'
 import { watchCredentials } from '../../src/credentials/watch.ts'
 import { createEngines } from '../../src/engines/applied.ts'
 import { parseCredentialRequest } from '../../src/handlers/credential-request.ts'
@@ -88,6 +89,7 @@ test.each([
     { User: { spec: { passwordSecretKeyRef: ROLE.passwordSecret } }, stored: { hashedAs: 'mysql-native' } },
   ],
   ['True Applied', percona(STORED.value)],
+  ['False Failed', { stored: { ...percona(STORED.value).stored, hashedAs: 'sha256' } }],
   ['False Pending', percona('older')],
   ['Unknown NotPermitted', { Cluster: 'kube_forbidden' }],
   ['Unknown Unreadable', { ...cluster('7'), DatabaseRole: 'kube_timeout' }],
@@ -114,6 +116,14 @@ test('many namespaces cost one list for each kind, and each sees only its own ob
     'Unknown',
     'Unknown',
   ])
+})
+
+test.each([
+  [hash('sha256', ''), 'sha256'],
+  ['a'.repeat(32), undefined],
+])('the Secret of a definition names no format, so the value %s tells it', (value, format) => {
+  const secret = accountSecret({ data: { username: btoa('web'), password: btoa(value) } })
+  expect(credentialIn(secret)?.stored).toMatchObject({ hashedAs: format })
 })
 
 test('watchers share their reads', async () => {
@@ -160,6 +170,7 @@ test('a watch that does not fit into memory is refused without reading on', asyn
     after: undefined,
     sendsInitialEvents: true,
     isQuiet: false,
+    allowsBookmarks: false,
     reserve: () => false,
     signal: new AbortController().signal,
   }

@@ -92,7 +92,7 @@ describe.each(SYSTEMS)('%s', (system) => {
     const [rule] = parse(page.blocks(`${system}-config`).join('')).jwt[0].claimValidationRules.slice(1)
     await call(await place.sign(system, { [rule.claim]: 'value-of-another' }), `${WEB}/mint`)
     const logged = place.backend.logged()
-    expect(logged).toContain(`the claim ${rule.claim} has not the required value`)
+    expect(logged).toContain(`the claim ${rule.claim} does not have the required value`)
     expect(logged).not.toContain('value-of-another')
   })
 })

@@ -3,12 +3,14 @@ import { run } from '../../src/kubectl/run.ts'
 
 const apiVersion = 'credentials.cozystack.io/v1alpha1'
 const metadata = { name: 'web', namespace: 'a' }
+/** One mint comes earlier in the same second. */
+const NOW = { operation: 'Mint', at: 'now' }
 const credential = (status: string, more: object = {}) => ({
   apiVersion,
   kind: 'Credential',
   status: {
     password: { at: 'now', by: 'jane' },
-    history: [],
+    history: [NOW, NOW],
     conditions: [{ type: 'Applied', status, message: 'its words' }],
     ...more,
   },
@@ -25,7 +27,7 @@ const refusal = (code: number) => ({
 test.each<[string, object[], number, RegExp]>([
   ['--wait', [credential('False'), refusal(503), credential('True')], 0, /^pw\ngetgetget$/],
   ['--wait=1s', [credential('False')], 8, /^pw\n.*has not applied it yet: its words/],
-  ['--wait', [credential('False'), credential('True', { history: [{}] })], 8, /jane has replaced it/],
+  ['--wait', [credential('True', { history: [NOW, NOW, NOW] })], 8, /in the same second/],
   ['--wait', [credential('True', { password: { at: 'later' } })], 8, /has replaced it/],
   ['--wait', [credential('Unknown')], 9, /^pw\n.*cannot tell.*its words/],
   ['--wait', [credential('True', { conditions: undefined })], 9, /server is older/],
@@ -41,6 +43,7 @@ test.each<[string, object[], number, RegExp]>([
     const status = { username: 'web', password: 'pw', issuedAt: 'now' }
     if (method === 'POST')
       return Response.json({ apiVersion, kind: 'CredentialRequest', metadata, status }, { status: 201 })
+    if (output === '') return Response.json(credential('True', { history: [NOW] }))
     say('get')
     const body = (reads.length > 1 ? reads.shift() : reads[0]) as { code?: number }
     return Response.json(body, { status: body.code ?? 200 })

@@ -171,6 +171,16 @@ export function watches({ tenant, backend }: Contract): void {
       expect(events()).toHaveLength(3)
     })
 
+    test('tells an informer that an engine has stopped reporting while it was away', async () => {
+      const acme = await withClickHouse(await tenant())
+      await acme.mint(ETL)
+      const { resourceVersion } = (await acme.list()).body.metadata
+      await acme.admin.remove(`/api/v1/namespaces/${acme.namespace}/configmaps/chi-storage-clickhouse-events`)
+      await (await watch(acme, `resourceVersion=${resourceVersion}&allowWatchBookmarks=true`)).sees(
+        'MODIFIED Minted NotReported',
+      )
+    })
+
     test('deletes a Credential whose Secret stops being valid, and adds it again', async () => {
       const acme = await withClickHouse(await tenant())
       await acme.mint(ETL)
