@@ -144,6 +144,13 @@ const status =
 
 test.each<[string, Answer, number, string]>([
   ['an invalid request', status(422, 'Invalid', 'uid is wrong'), 1, 'uid is wrong'],
+  // Not with a real server: it also resets the connection, and kubectl sees whichever comes first.
+  [
+    'http:// in place of https://',
+    text(400, 'Client sent an HTTP request to an HTTPS server.\n'),
+    1,
+    'starts with https://',
+  ],
   ['a redirect', text(307, ''), 1, 'redirect'],
   ['a timeout in mintonce', status(504, 'Timeout', 'nothing was written'), 7, 'nothing was written'],
   ['a timeout in kube-apiserver', status(504, 'Timeout', 'request did not complete'), 6, 'Mint again'],
