@@ -42,7 +42,7 @@ spec:
               value: "5"
             - name: MINTONCE_LOG_LEVEL
               value: info
-          # Without a period, the queue proxy asks every few milliseconds, and a start from zero does not wait for the next second.
+          # Without a period, the queue proxy asks every 50 ms, and a start from zero does not wait for the next second.
           # Each answer then has 100 ms, which is too little for /readyz when the Kubernetes API is far away.
           readinessProbe:
             httpGet:
