@@ -2,7 +2,7 @@ import { own, textAt } from '../core/json.ts'
 import { decodeData, encodeData } from '../core/text.ts'
 import type { HelmRelease, ObjectMeta, OwnerReference, Secret, StoredSecret } from '../k8s/objects.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
-import { declarerOf, isHelmRelease, RELEASE_UID, releaseUidsOf } from './ownership.ts'
+import { declarerOf, isHelmRelease, ownersOf, RELEASE_UID, releaseUidsOf } from './ownership.ts'
 import { type AccountRecord, mayBeKnown, readRecord, writeRecord } from './record.ts'
 
 export const ACCOUNT_LABEL = 'credentials.cozystack.io/account'
@@ -88,11 +88,10 @@ export const isKnown = (holder: Holder): boolean =>
 
 /** Whether both the owner and the annotation name this release, and the adopt mark is gone. */
 export function isAdopted({ metadata }: StoredSecret, releaseUid: string): boolean {
-  const { annotations, ownerReferences } = metadata
+  const { annotations } = metadata
   const isOwner = (reference: unknown) => isHelmRelease(reference) && own(reference, 'uid') === releaseUid
   return (
-    Array.isArray(ownerReferences) &&
-    ownerReferences.some(isOwner) &&
+    ownersOf(metadata).some(isOwner) &&
     textAt(annotations, RELEASE_UID) === releaseUid &&
     textAt(annotations, ADOPT) === undefined
   )
@@ -106,8 +105,7 @@ export function releaseUidIn({ metadata }: StoredSecret): string | undefined {
 }
 
 /** Whether a HelmRelease owns the Secret, so that the garbage collector removes it. */
-export const hasOwner = ({ metadata }: StoredSecret): boolean =>
-  Array.isArray(metadata.ownerReferences) && metadata.ownerReferences.some(isHelmRelease)
+export const hasOwner = ({ metadata }: StoredSecret): boolean => ownersOf(metadata).some(isHelmRelease)
 
 export const hasOurType = ({ type }: Secret): boolean => type === BASIC_AUTH
 
@@ -150,7 +148,7 @@ export function adoptableSecret(current: StoredSecret): StoredSecret {
   const { [RELEASE_UID]: _release, [UNDECLARED_SINCE]: _undeclared, ...annotations } = repaired(current)
   return withMeta(current, {
     annotations: { ...annotations, [ADOPT]: 'true' },
-    ownerReferences: (current.metadata.ownerReferences ?? []).filter((each) => !isHelmRelease(each)),
+    ownerReferences: ownersOf(current.metadata).filter((each) => !isHelmRelease(each)),
   })
 }
 
@@ -223,7 +221,7 @@ function metaOf(of: AccountSecretOf, record: AccountRecord, current: ObjectMeta)
 }
 
 const ownersWith = (current: ObjectMeta, release: HelmRelease): readonly OwnerReference[] => [
-  ...(current.ownerReferences ?? []).filter((reference) => !isHelmRelease(reference)),
+  ...ownersOf(current).filter((reference) => !isHelmRelease(reference)),
   ownerOf(release),
 ]
 

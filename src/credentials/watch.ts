@@ -17,7 +17,8 @@ export type CredentialEvent =
   | { readonly type: 'BOOKMARK'; readonly resourceVersion: string; readonly endsInitialEvents?: true }
   | { readonly type: 'ERROR'; readonly failure: Failure }
 
-interface WatchOptions extends Pick<ListOptions, 'labelSelector' | 'fieldSelector'> {
+interface WatchOptions {
+  readonly selectors?: Pick<ListOptions, 'labelSelector' | 'fieldSelector'>
   readonly namespace: string | undefined
   /** The version that the caller has seen. Undefined: start now. */
   readonly after: string | undefined
@@ -50,7 +51,9 @@ export async function watchCredentials(
   { kube, engines }: Services,
   options: WatchOptions,
 ): Promise<Result<AsyncGenerator<CredentialEvent>>> {
-  const { namespace, after, sendsInitialEvents, isQuiet, allowsBookmarks, reserve, ...selection } = options
+  const { namespace, after, sendsInitialEvents, isQuiet, allowsBookmarks, reserve } = options
+  const { selectors, signal } = options
+  const selection = { ...selectors, signal }
   const known = createKnown(reserve)
   let listedAt = ''
   const list = async (page: ListOptions): ReturnType<Kube['listSecrets']> => {
@@ -111,7 +114,7 @@ export async function watchCredentials(
     yield* sendsInitialEvents
       ? recheck(known.all(), 'ADDED', () => true)
       : recheck(known.all().filter(isCurrent), 'MODIFIED', mayBeMissed)
-    for await (const next of withTicks(secrets, selection.signal)) {
+    for await (const next of withTicks(secrets, signal)) {
       if (typeof next === 'number') {
         const due = known
           .all()

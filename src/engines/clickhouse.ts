@@ -1,11 +1,12 @@
 import { parseJson, textAt } from '../core/json.ts'
+import { sha256 } from '../formats/sha256.ts'
 import { applied, type Engine, pending } from './engine.ts'
 
 /** Altinity's operator keeps the configuration that it rolled out last in a ConfigMap. The server reloads it within a minute. */
 export const clickhouse: Engine = {
   name: 'clickhouse',
   async judge({ secretName, username, value }, { configMap }) {
-    if (!/^[0-9a-f]{64}$/.test(value)) return []
+    if (!sha256.canonical.test(value)) return []
     const [release] = secretName.split('.')
     const completed = parseJson(
       textAt(await configMap(`chi-storage-${release}`), 'status-normalizedCompleted') ?? '{}',

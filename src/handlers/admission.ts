@@ -1,6 +1,6 @@
 import type { Handler } from 'hono'
 import { cutBytes, encodeData } from '../core/text.ts'
-import { timeLimit } from '../core/time-limit.ts'
+import { sleep, timeLimit } from '../core/time-limit.ts'
 import { said } from '../credentials/written.ts'
 import { mutate } from '../sync/admission/mutate.ts'
 import { adoptOf, validate } from '../sync/admission/validate.ts'
@@ -66,7 +66,7 @@ function logVerdict({ deps, group }: Services, review: Review, verdict: Verdict,
 }
 
 async function adopt(services: Services, review: Review): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, UNTIL_STORED_MS))
+  await sleep(UNTIL_STORED_MS)
   const { signal, end } = timeLimit(AFTERWARDS_MS)
   const adopted = await adoptOf(services, review, { signal }).finally(end)
   if (adopted.ok) return

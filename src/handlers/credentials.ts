@@ -72,10 +72,9 @@ export function list(services: Services): Handler<Env> {
     // Nobody would read, and so end, the stream of a HEAD.
     if (watch && c.req.method === 'GET') {
       return stream(c, {
-        ...selection,
         ...watch,
         namespace,
-        labelSelector,
+        selectors: { ...selection, labelSelector },
         isTable: as.value === 'table',
         present: (view) => present(services, c, as.value, view),
       })

@@ -17,8 +17,7 @@ const MAX_SECONDS = 1800
 
 interface Watched extends WatchQuery {
   readonly namespace: string | undefined
-  readonly labelSelector: string
-  readonly fieldSelector?: string
+  readonly selectors: { readonly labelSelector: string; readonly fieldSelector?: string }
   readonly isTable: boolean
   readonly present: (view: CredentialView) => unknown
 }
@@ -33,14 +32,7 @@ export function createWatcher(services: Services) {
     // A worker can be stopped in the middle of a request, without a chance to clean up.
     for (const each of open) if (each.endsAt < now()) open.delete(each)
     if (open.size >= MAX_WATCHES) return refuse(c, { reason: 'overloaded' })
-    const {
-      timeoutSeconds,
-      allowsBookmarks,
-      marksInitialEvents: _,
-      isTable,
-      present: __,
-      ...selection
-    } = watched
+    const { timeoutSeconds, allowsBookmarks, isTable } = watched
     const lifetimeMs = Math.min(timeoutSeconds || MAX_SECONDS, MAX_SECONDS) * 1000
     const { signal, release } = timeLimit(lifetimeMs, c.env.stopping)
     const share = { bytes: 0, endsAt: now() + lifetimeMs }
@@ -56,13 +48,7 @@ export function createWatcher(services: Services) {
     for (const each of [signal, c.req.raw.signal]) each.addEventListener('abort', end)
     if (c.req.raw.signal.aborted) end()
 
-    const events = await watchCredentials(services, {
-      ...selection,
-      isQuiet: isTable,
-      allowsBookmarks,
-      reserve,
-      signal,
-    })
+    const events = await watchCredentials(services, { ...watched, isQuiet: isTable, reserve, signal })
     if (!events.ok) {
       end()
       return refuse(c, c.req.raw.signal.aborted ? { reason: 'caller_gone' } : events.failure)

@@ -2,7 +2,7 @@ import { isObject, type Json, own, textAt } from '../core/json.ts'
 import { fail, ok } from '../core/result.ts'
 import { type Caller, type KubeResult, MAX_LIST_BYTES, senseless } from './call.ts'
 import type { ListOptions, Page } from './kube.ts'
-import { pathOf } from './names.ts'
+import { pathOf, scopeOf } from './names.ts'
 import type { ApplicationDefinition, HelmRelease, StoredSecret } from './objects.ts'
 
 const PAGE_SIZE = '500'
@@ -14,10 +14,7 @@ export async function listSecrets(
   namespace: string | undefined,
   options: ListOptions,
 ): Promise<KubeResult<Page<StoredSecret>>> {
-  const path =
-    namespace === undefined
-      ? pathOf('api', 'v1', 'secrets')
-      : pathOf('api', 'v1', 'namespaces', namespace, 'secrets')
+  const path = pathOf('api', 'v1', ...scopeOf(namespace), 'secrets')
   const page = await listPage(call, {
     path,
     what: 'list Secrets',
@@ -36,10 +33,7 @@ export async function listHelmReleases(
   options: ListOptions,
 ): Promise<KubeResult<Page<HelmRelease>>> {
   const group = ['apis', 'helm.toolkit.fluxcd.io', 'v2']
-  const path =
-    namespace === undefined
-      ? pathOf(...group, 'helmreleases')
-      : pathOf(...group, 'namespaces', namespace, 'helmreleases')
+  const path = pathOf(...group, ...scopeOf(namespace), 'helmreleases')
   const what = 'list HelmReleases'
   const page = await listPage(call, { path, what, kind: 'HelmReleaseList', ...listCallOf(options) })
   if (!page.ok) return page

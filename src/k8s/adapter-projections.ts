@@ -4,7 +4,7 @@ import { listCallOf, listPage } from './adapter-lists.ts'
 import { guard, optional, stored, writeOf } from './adapter-objects.ts'
 import type { Caller, KubeResult } from './call.ts'
 import type { Kube } from './kube.ts'
-import { pathOf } from './names.ts'
+import { pathOf, scopeOf } from './names.ts'
 import type { TenantProjection } from './objects.ts'
 
 const KIND = 'TenantProjection'
@@ -30,10 +30,7 @@ export function projectionsOf(call: Caller): Projections {
         : (found as KubeResult<undefined>)
     },
     listTenantProjections: async (namespace, options) => {
-      const path =
-        namespace === undefined
-          ? pathOf(...GROUP, 'tenantprojections')
-          : pathOf(...GROUP, 'namespaces', namespace, 'tenantprojections')
+      const path = pathOf(...GROUP, ...scopeOf(namespace), 'tenantprojections')
       const what = `list ${KIND}s`
       const page = await listPage(call, { path, what, kind: `${KIND}List`, ...listCallOf(options) })
       return page.ok ? ok({ ...page.value, items: page.value.items.map(projectionOf) }) : page

@@ -1,8 +1,9 @@
 import { at, own, parseJson, textAt } from '../core/json.ts'
 import { ok } from '../core/result.ts'
+import { utf8 } from '../core/text.ts'
 import { createCaller, type KubeResult, senseless } from './call.ts'
 import type { SecretEvent, WatchOptions } from './kube.ts'
-import { pathOf } from './names.ts'
+import { pathOf, scopeOf } from './names.ts'
 import type { KubeAnswer, Send } from './send.ts'
 
 const what = 'watch Secrets'
@@ -20,9 +21,9 @@ export async function watchSecrets(
   const open: Send = async (request) => {
     const answer = await send({ ...request, signal, isStream: true })
     chunks = answer.chunks
-    return chunks ? { ...answer, bytes: new TextEncoder().encode('{}') } : answer
+    return chunks ? { ...answer, bytes: utf8('{}') } : answer
   }
-  const path = pathOf('api', 'v1', ...(namespace === undefined ? [] : ['namespaces', namespace]), 'secrets')
+  const path = pathOf('api', 'v1', ...scopeOf(namespace), 'secrets')
   const query = { ...selection, watch: 'true', allowWatchBookmarks: 'true' }
   const opened = await createCaller(open, timeoutMs)({ method: 'GET', path, query, what, signal })
   return opened.ok ? ok(eventsIn(chunks)) : opened

@@ -17,7 +17,7 @@ import { watchSecrets } from './adapter-watch.ts'
 import { type Caller, createCaller, type KubeResult, measured } from './call.ts'
 import { eventOf } from './event.ts'
 import type { CallOptions, Kube } from './kube.ts'
-import { pathOf } from './names.ts'
+import { pathOf, scopeOf } from './names.ts'
 import type { CredentialTemplate, Namespace, Secret, StoredSecret } from './objects.ts'
 import type { Send } from './send.ts'
 
@@ -52,12 +52,7 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     ...projectionsOf(call),
     getCredentialTemplate: templateReader(ifServed),
     listEngineObjects: ({ apiVersion, kind, plural }, namespace, options) => {
-      const path = pathOf(
-        'apis',
-        ...apiVersion.split('/'),
-        ...(namespace ? ['namespaces', namespace] : []),
-        plural,
-      )
+      const path = pathOf('apis', ...apiVersion.split('/'), ...scopeOf(namespace), plural)
       return listPage(ifServed, { path, what: `list ${kind}s`, kind: `${kind}List`, ...listCallOf(options) })
     },
     watchSecrets: (namespace, options) => watchSecrets(send, timeoutMs, namespace, options),

@@ -20,3 +20,7 @@ export function pathOf(...segments: readonly string[]): string {
   }
   return `/${segments.join('/')}`
 }
+
+/** The path segments for a list in one namespace, or in all of them. */
+export const scopeOf = (namespace: string | undefined): readonly string[] =>
+  namespace === undefined ? [] : ['namespaces', namespace]
