@@ -19,7 +19,7 @@ export function outcomeOf(
 export function mayBeStored(failure: ClientFailure): boolean {
   if (failure.kind === 'silence') return failure.neverSent !== true
   const { code } = failure
-  // Redirects are not followed, and a 4xx is a refusal whoever sent it. Browsers report a redirect as 0.
+  // Redirects are not followed, and a 4xx is a refusal, even from a proxy. Browsers report a redirect as 0.
   if (code === 0 || (code >= 300 && code < 500)) return false
   if (failure.kind === 'foreign') {
     // The response came from a proxy, or was truncated.

@@ -127,7 +127,7 @@ const htpasswdProblems = ({ type }: Secret, key: string, format: Format | undefi
 
 const TRAEFIK = `Traefik takes the password in a ${BASIC_AUTH} Secret for plaintext, so the stored hash itself would log in`
 
-/** A value without a record, or in another format, was put there by somebody else, who may know the password. */
+/** mintonce did not write a value that has no record or another format, so its password counts as known. */
 export function recordIn(
   { metadata, data }: Secret,
   { key, format, isHtpasswd }: Declaration,

@@ -1,4 +1,4 @@
-/** Who an account Secret belongs to: a HelmRelease, a CredentialTemplate, or whoever deployed it. */
+/** An account Secret belongs to a HelmRelease or a CredentialTemplate, or it declares itself. */
 import { own, textAt } from '../core/json.ts'
 import type { ObjectMeta, OwnerReference, Secret } from '../k8s/objects.ts'
 

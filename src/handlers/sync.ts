@@ -113,7 +113,7 @@ export const syncRelease = (services: Services) =>
     },
   })
 
-/** Only a caller who may update the application may sync its accounts. */
+/** A sync requires the right to update the application. */
 async function updateAccess(
   { kube, definitions }: Services,
   { namespace, name }: Named,

@@ -61,7 +61,7 @@ What it means:
 `
 
 const REVOKE = `
-Revoke the password of an account: it is replaced by one that nobody has seen,
+Revoke the password of an account: it is replaced by a random one that is never shown,
 so that nobody can log in with a password any more. A mint gives access again.
 
 Usage:

@@ -95,8 +95,7 @@ const SPELT =
 function whyNoBegin(line: string): string {
   if (/^[ \t]/.test(line)) return 'is indented: markers must be at the start of a line'
   if (!line.startsWith('-')) return 'has something invisible before its first dash: retype that line'
-  if (/^-+[ \t]*end/i.test(line))
-    return 'has an end and no beginning, or its beginning is not on a line of its own'
+  if (/^-+[ \t]*end/i.test(line)) return 'has an end and no beginning, or its BEGIN line contains other text'
   const label = LABEL.exec(line)?.[1]
   const known = OTHER_LABELS.find(([other]) => other === label)
   if (known) return known[1]
