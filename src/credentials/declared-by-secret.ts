@@ -3,12 +3,12 @@ import { at, own, parseJson, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { cutBytes, decodeData, encodeData } from '../core/text.ts'
 import { usernameProblem } from '../definitions/rules.ts'
+import { engineWarnings, formatObstacle, refusedByEngine } from '../engines/index.ts'
 import type { Format } from '../formats/format.ts'
 import { formats } from '../formats/index.ts'
 import type { Secret, StoredSecret } from '../k8s/objects.ts'
 import type { Account } from './account.ts'
 import { ACCOUNT_LABEL, BASIC_AUTH, hasAccountLabel, usernameIn } from './account-secret.ts'
-import { refusedByEngine } from './delivery.ts'
 import { regardingSecret } from './events.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from './naming.ts'
 import { declarerOf, FORMAT } from './ownership.ts'
@@ -17,12 +17,6 @@ import { type AccountRecord, readRecord, writeRecord } from './record.ts'
 const USERNAME = 'credentials.cozystack.io/username'
 const HTPASSWD_KEY = 'credentials.cozystack.io/htpasswd-key'
 const CRYPT_FORMATS = ['bcrypt', 'apr1', 'sha512-crypt']
-/** An operator notices a mint by its label. It would take the value of any other format for the password itself. */
-const OPERATORS = [
-  { name: 'CloudNativePG', label: 'cnpg.io/reload', format: 'scram-sha-256' },
-  { name: 'mariadb-operator', label: 'k8s.mariadb.com/watch', format: 'mysql-native' },
-]
-const FLUX_LABEL = 'reconcile.fluxcd.io/watch'
 
 export interface Declaration {
   readonly username: string
@@ -146,15 +140,10 @@ export function recordIn(
 }
 
 /** Why a valid declaration still cannot be written. */
-export function obstacleIn({ data, metadata }: Secret, { username, key, format, isHtpasswd }: Declaration) {
-  const operator = OPERATORS.find(({ label }) => own(metadata.labels, label) !== undefined)
-  if (operator && format.name !== operator.format && !format.storesPlaintext) {
-    return {
-      why: `it has the label ${operator.label}, and ${operator.name} cannot check a password against a ${format.name} hash`,
-      advice: `use the format ${operator.format}`,
-    }
-  }
-  if (!isHtpasswd) return undefined
+export function obstacleIn(secret: Secret, { username, key, format, isHtpasswd }: Declaration) {
+  const misfit = formatObstacle(secret, format)
+  if (misfit || !isHtpasswd) return misfit
+  const { data, metadata } = secret
   const lines = (decodeData(textAt(data, key)) ?? '').split('\n').filter((line) => /^\s*[^#\s]/.test(line))
   // After a rename, the one line that a mint wrote has the old username.
   const isMinted = lines.length === 1 && readRecord(metadata.annotations) !== undefined
@@ -165,25 +154,11 @@ export function obstacleIn({ data, metadata }: Secret, { username, key, format, 
   }
 }
 
-export function warningsAbout(
-  { type, data, metadata }: Secret,
-  { format, key, isHtpasswd }: Declaration,
-): readonly string[] {
-  const hasOperator = [FLUX_LABEL, ...OPERATORS.map(({ label }) => label)].some(
-    (label) => own(metadata.labels, label) !== undefined,
-  )
-  const unaware = hasOperator ? undefined : OPERATORS.find((each) => each.format === format.name)
+export function warningsAbout(secret: Secret, declared: Declaration): readonly string[] {
+  const { key } = declared
   return onlyMessages([
-    type === BASIC_AUTH &&
-      CRYPT_FORMATS.includes(format.name) &&
-      !hasOperator &&
-      `${TRAEFIK}: for a web server, use the type Opaque and the annotation ${HTPASSWD_KEY}`,
-    isHtpasswd &&
-      Object.keys(data ?? {}).some((each) => each !== key) &&
-      `the Secret has keys other than ${key}, and Traefik accepts exactly one`,
-    unaware &&
-      `if ${unaware.name} reads this Secret, it notices a mint or revoke only with the label ${unaware.label}: "true"`,
-    isInManifest(metadata, key) &&
+    ...engineWarnings(secret, declared),
+    isInManifest(secret.metadata, key) &&
       `the Secret's manifest sets the key ${key}, so the next kubectl apply undoes this: remove the key from the manifest, apply it, and mint again`,
   ])
 }

@@ -2,8 +2,7 @@
 import type { Cause } from '../core/failure.ts'
 import { filledAt, isObject, own } from '../core/json.ts'
 import type { CredentialRules } from '../definitions/rules.ts'
-import type { NamedFormat } from '../formats/format.ts'
-import { formats } from '../formats/index.ts'
+import { refusedByEngine } from '../engines/index.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import type { NameProblem } from './release-accounts.ts'
 
@@ -32,21 +31,6 @@ export function deliveryProblems(
     return problem ? { usernames: [username], cause: invalid('spec.values', problem) } : []
   })
   return [...dotted(release), ...byName, ...refused, ...repeated(rules, release, usernames)]
-}
-
-/**
- * Why the engine would never create this user, if the Secret's format or labels identify the engine. The names are from
- * PostgreSQL's `RoleId` and `IsReservedName`, and CloudNativePG's `IsRoleReserved`. The last also lists `postgres`, but
- * a Cluster can read that password through `superuserSecret`.
- */
-export function refusedByEngine(username: string, format: NamedFormat, labels: unknown): string | undefined {
-  const isCloudNativePg = own(labels, 'cnpg.io/reload') !== undefined
-  const isPostgres = isCloudNativePg || format === formats.get('scram-sha-256')
-  const reserved = (by: string) =>
-    `the username ${JSON.stringify(username)} is reserved by ${by}: choose another name`
-  if (isPostgres && /^(pg_|public$|none$)/.test(username)) return reserved('PostgreSQL')
-  if (isCloudNativePg && /^(cnpg_|streaming_replica$)/.test(username)) return reserved('CloudNativePG')
-  return undefined
 }
 
 /** A chart looks for `<.Release.Name>.<account>.account` where it is installed. The Secret follows the HelmRelease. */

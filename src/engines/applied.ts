@@ -6,18 +6,11 @@ import { secondsBetween } from '../core/deps.ts'
 import type { Failure } from '../core/failure.ts'
 import { type Json, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
-import { cutBytes, encodeData } from '../core/text.ts'
 import type { EngineKind, Kube } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import { isDnsSubdomain } from '../k8s/names.ts'
-import { clickhouse } from './clickhouse.ts'
-import { cloudNativePg } from './cloudnative-pg.ts'
-import { type Engine, type Objects, type Stored, unknown, type Verdict } from './engine.ts'
-import { mariadb } from './mariadb.ts'
-import { perconaMongodb } from './percona-mongodb.ts'
-
-/** A new engine is a file, a line here, and a rule in deploy/base/rbac/engines.yaml. */
-export const ENGINES: readonly Engine[] = [cloudNativePg, mariadb, perconaMongodb, clickhouse]
+import type { Stored, Verdict } from './engine.ts'
+import { judge } from './index.ts'
 
 export type Applied = Verdict & { readonly type: 'Applied' }
 
@@ -42,8 +35,6 @@ interface Options extends Pick<Deps, 'now' | 'metrics'> {
 const FEW_NAMESPACES = 3
 /** How long reads and clocks are kept when nobody uses them. */
 const IDLE_MS = 2500
-/** If several objects read the Secret, the worst verdict counts. */
-const WORST_FIRST = ['Failed', 'Pending', 'Unreadable', 'NotReported', 'Applied', 'NotPermitted']
 
 export function createEngines(options: Options): Engines {
   const { kube, now, metrics } = options
@@ -84,46 +75,6 @@ export function createEngines(options: Options): Engines {
     },
   }
 }
-
-async function judge(
-  stored: Stored,
-  objects: Objects & { readonly failures: readonly Failure[] },
-): Promise<Verdict & { readonly engine?: string }> {
-  if (stored.value === '') return unknown('NoPassword', 'no password has been minted yet')
-  const verdicts = await Promise.all(
-    ENGINES.map(async ({ name, judge }) =>
-      (await judge(stored, objects)).map((verdict) => ({ ...verdict, engine: name })),
-    ),
-  )
-  const [worst] = [...verdicts.flat(), ...objects.failures.map(unreadable)].sort(
-    (a, b) => WORST_FIRST.indexOf(a.reason) - WORST_FIRST.indexOf(b.reason),
-  )
-  if (worst === undefined)
-    return unknown('NotReported', 'no operator that reports passwords reads this Secret')
-  return worst.reason === 'Failed' ? { ...worst, message: redacted(worst.message, stored.value) } : worst
-}
-
-const unreadable = ({ reason }: Failure): Verdict =>
-  reason === 'kube_forbidden'
-    ? unknown(
-        'NotPermitted',
-        "mintonce may not read the operators' objects: bind the ClusterRole mintonce:engines to it",
-      )
-    : unknown('Unreadable', `the operators' objects could not be read (${reason})`)
-
-/**
- * An operator may quote the statement that failed, with this value or an earlier one. Unlike `k8s/redact.ts`, this hides
- * no fragments: viewers read the result, and a gap in a word that they know would show them part of the value.
- */
-const redacted = (words: string, value: string): string =>
-  cutBytes(
-    words
-      .replaceAll(value, '***')
-      .replaceAll(encodeData(value), '***')
-      .replace(/SCRAM-SHA-256\$[^\s'"]+|[A-Za-z0-9]{32,}/g, '***')
-      .replace(/\p{Cc}+/gu, ' '),
-    1024,
-  )
 
 type Read = <T>(key: string, read: () => Promise<Result<T>>) => Promise<Result<T>>
 

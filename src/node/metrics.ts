@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
 import type { Log, Metrics } from '../core/deps.ts'
-import { ENGINES } from '../engines/applied.ts'
+import { ENGINES } from '../engines/index.ts'
 import { cutOff } from './limits.ts'
 
 interface MetricsOptions {
