@@ -55,19 +55,20 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
       ? undefined
       : HASHES.find(({ canonical }) => canonical.test(value))?.name
   const at = view.status.password.at ?? ''
-  return {
-    view,
-    stored: {
-      namespace,
-      secretName,
-      resourceVersion,
-      username: view.spec.user,
-      value,
-      hashedAs,
-      at,
-      annotations: short,
-    },
+  const stored = {
+    namespace,
+    secretName,
+    resourceVersion,
+    username: view.spec.user,
+    value,
+    hashedAs,
+    at,
+    annotations: short,
+    key: declared?.ok ? declared.value.key : 'password',
+    isSelfDeclared: declared !== undefined,
+    isRevoked: view.status.password.origin === 'Revoked',
   }
+  return { view, stored }
 }
 
 export const withApplied = ({

@@ -37,7 +37,7 @@ const FEW_NAMESPACES = 3
 const IDLE_MS = 2500
 
 export function createEngines(options: Options): Engines {
-  const { kube, now, metrics } = options
+  const { now, metrics } = options
   const recent = createRecentReads(options)
   const clocks = new Map<string, { readonly since: number; usedAt: number }>()
   const keyOf = ({ namespace, secretName, at }: Write) => `${namespace}/${secretName}@${at}`
@@ -66,7 +66,7 @@ export function createEngines(options: Options): Engines {
       await inTurns([...accounts.entries()], 16, async ([index, account]) => {
         const { engine = '', ...verdict } = await judge(
           account.stored,
-          objectsIn(kube, account.stored.namespace, isWide, once),
+          objectsIn(options, account.stored.namespace, isWide, once),
         )
         measure(account.stored, engine, verdict)
         checked[index] = { ...account, applied: { type: 'Applied', ...verdict } }
@@ -78,10 +78,11 @@ export function createEngines(options: Options): Engines {
 
 type Read = <T>(key: string, read: () => Promise<Result<T>>) => Promise<Result<T>>
 
-function objectsIn(kube: Options['kube'], namespace: string, isWide: boolean, read: Read) {
-  const failures: Failure[] = []
-  const found = <T>(result: Result<T>): T | undefined => {
-    if (!result.ok && result.failure.reason !== 'kube_not_served') failures.push(result.failure)
+function objectsIn({ kube, now }: Options, namespace: string, isWide: boolean, read: Read) {
+  const failures: (Failure & { kind?: EngineKind })[] = []
+  const found = <T>(result: Result<T>, kind?: EngineKind): T | undefined => {
+    if (!result.ok && result.failure.reason !== 'kube_not_served')
+      failures.push({ ...result.failure, kind } as (typeof failures)[number])
     return result.ok ? result.value : undefined
   }
   const scope = isWide ? undefined : namespace
@@ -97,10 +98,12 @@ function objectsIn(kube: Options['kube'], namespace: string, isWide: boolean, re
   }
   return {
     failures,
+    now,
     list: async (kind: EngineKind) =>
-      found(await read(`${scope ?? ''}/${kind.apiVersion}/${kind.plural}`, () => byNamespace(kind)))?.get(
-        namespace,
-      ) ?? [],
+      found(
+        await read(`${scope ?? ''}/${kind.apiVersion}/${kind.plural}`, () => byNamespace(kind)),
+        kind,
+      )?.get(namespace) ?? [],
     configMap: async (name: string) =>
       isDnsSubdomain(name)
         ? found(await read(`${namespace}/${name}`, () => kube.getConfigMap(namespace, name)))
