@@ -17,7 +17,7 @@ spec:
   matchConditions:
     - name: the-function-itself
       expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce'
-  # Two kinds of Opaque Secret that the function may update, but neither create nor delete.
+  # The Opaque Secrets that the function may update, but neither create nor delete.
   variables:
     - name: updatesOpaque
       expression: request.operation == 'UPDATE' && [oldObject, object].all(secret, secret.type == 'Opaque')
@@ -26,13 +26,20 @@ spec:
       expression: >-
         variables.updatesOpaque && request.name.endsWith('.account') && [oldObject, object].all(secret,
         secret.metadata.?labels[?'credentials.cozystack.io/account'].orValue('') == 'true')
+    # A minted password can still be revoked after the label is removed.
+    - name: revokesOpaqueAccount
+      expression: >-
+        variables.updatesOpaque && request.name.endsWith('.account')
+        && oldObject.metadata.?labels == object.metadata.?labels
+        && [oldObject, object].map(secret,
+        secret.metadata.?annotations[?'credentials.cozystack.io/origin'].orValue('')) == ['Minted', 'Revoked']
     # This Secret exists only with deploy/self-signed.
     - name: updatesOwnCa
       expression: variables.updatesOpaque && request.namespace == 'mintonce' && request.name == 'mintonce-ca'
   validations:
     # The existing Secret must be one that the function manages.
     - expression: >-
-        oldObject == null || variables.updatesOpaqueAccount || variables.updatesOwnCa
+        oldObject == null || variables.updatesOpaqueAccount || variables.revokesOpaqueAccount || variables.updatesOwnCa
         || (oldObject.metadata.name.endsWith('.account') && oldObject.type == 'kubernetes.io/basic-auth')
         || (oldObject.metadata.name.endsWith('.tenant-ca') && oldObject.type == 'Opaque')
       messageExpression: >-
@@ -41,7 +48,7 @@ spec:
         + '. It may also update an Opaque *.account that has the label credentials.cozystack.io/account=true'
     # So must the Secret that is written.
     - expression: >-
-        object == null || variables.updatesOpaqueAccount || variables.updatesOwnCa
+        object == null || variables.updatesOpaqueAccount || variables.revokesOpaqueAccount || variables.updatesOwnCa
         || (object.metadata.name.endsWith('.account') && object.type == 'kubernetes.io/basic-auth')
         || (object.metadata.name.endsWith('.tenant-ca') && object.type == 'Opaque')
       messageExpression: >-

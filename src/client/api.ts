@@ -14,8 +14,16 @@ export interface Credential {
     readonly user: string
   }
   readonly status: {
-    /** `origin`: `NotIssued`, `Migrated`, `Minted` or `Revoked`. For any other value, assume that somebody knows the password. */
-    readonly password: { readonly origin: string; readonly at?: string; readonly by?: string }
+    readonly password: {
+      /** `NotIssued`, `Migrated`, `Minted` or `Revoked`. For any other value, assume that somebody knows the password. */
+      readonly origin: string
+      /** Equals `status.id` of a mint or revoke for as long as the Secret holds its value. */
+      readonly id?: string
+      readonly at?: string
+      readonly by?: string
+      /** Set if the Secret or its declaration was changed in a way that needs attention. */
+      readonly message?: string
+    }
     /** The newest ten operations, the newest first. */
     readonly history: readonly { readonly operation: string; readonly at: string; readonly by: string }[]
     readonly conditions?: readonly Condition[]
@@ -43,6 +51,8 @@ export interface Issued {
     readonly username: string
     readonly password?: string
     readonly issuedAt: string
+    /** Identifies this password, and is not secret. Absent in a dry run. */
+    readonly id?: string
     /** Only with `waitSeconds`: whether the engine has confirmed the change. If not, `conditions` says why. */
     readonly applied?: boolean
     readonly conditions?: readonly Condition[]

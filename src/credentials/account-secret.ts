@@ -2,8 +2,9 @@ import { own, textAt } from '../core/json.ts'
 import { decodeData, encodeData } from '../core/text.ts'
 import type { HelmRelease, ObjectMeta, OwnerReference, Secret, StoredSecret } from '../k8s/objects.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
+import { mayBeKnown } from './origin.ts'
 import { declarerOf, isHelmRelease, ownersOf, RELEASE_UID, releaseUidsOf } from './ownership.ts'
-import { type AccountRecord, mayBeKnown, readRecord, writeRecord } from './record.ts'
+import { type AccountRecord, readRecord, writeRecord } from './record.ts'
 
 export const ACCOUNT_LABEL = 'credentials.cozystack.io/account'
 /** Set by an administrator before a backup: the next release with this name may take the Secret over. */
@@ -83,8 +84,7 @@ export function holderOf(secret: StoredSecret | undefined, username: string, rel
 }
 
 /** Whether somebody may know a leftover's password, so that replacing it deserves a warning. */
-export const isKnown = (holder: Holder): boolean =>
-  holder.is === 'leftover' && mayBeKnown(holder.record.origin)
+export const isKnown = (holder: Holder): boolean => holder.is === 'leftover' && mayBeKnown(holder.secret)
 
 /** Whether both the owner and the annotation name this release, and the adopt mark is gone. */
 export function isAdopted({ metadata }: StoredSecret, releaseUid: string): boolean {

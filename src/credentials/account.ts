@@ -2,6 +2,7 @@ import type { NamedFormat } from '../formats/format.ts'
 import type { KubeEvent, Secret } from '../k8s/objects.ts'
 import type { Holder } from './account-secret.ts'
 import type { Application } from './application.ts'
+import type { Place } from './places.ts'
 import type { AccountRecord } from './record.ts'
 
 /** Names a Credential. */
@@ -11,8 +12,7 @@ export interface Target {
 }
 
 /** What a mint needs to know about an account, however it is declared: see `declared-by-*.ts`. */
-export interface Account {
-  readonly username: string
+export interface Account extends Place {
   readonly format: NamedFormat
   /** Set when the stored value reaches the chart as a Helm value. */
   readonly valuesPath?: string | undefined
@@ -22,8 +22,6 @@ export interface Account {
   /** Where the event for a mint or revoke goes, if not to the declaration. */
   readonly regarding?: KubeEvent['regarding'] | undefined
   readonly holder: Holder
-  /** The key of `data` that gets the stored value. */
-  readonly key: string
   /** The Secret to write: the holder changed if it is ours, otherwise a new one. */
   readonly secretWith: (stored: string, record: AccountRecord) => Secret
   readonly warnings: readonly string[]

@@ -1,7 +1,7 @@
 /** Accounts on any cluster: a Secret with the account label, a format and a username declares itself. */
-import { at, own, parseJson, textAt } from '../core/json.ts'
+import { textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
-import { cutBytes, decodeData, encodeData } from '../core/text.ts'
+import { cutBytes } from '../core/text.ts'
 import { usernameProblem } from '../definitions/rules.ts'
 import { engineWarnings, formatObstacle, refusedByEngine } from '../engines/index.ts'
 import type { Format } from '../formats/format.ts'
@@ -11,11 +11,11 @@ import type { Account } from './account.ts'
 import { ACCOUNT_LABEL, BASIC_AUTH, hasAccountLabel, usernameIn } from './account-secret.ts'
 import { regardingSecret } from './events.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from './naming.ts'
-import { declarerOf, FORMAT } from './ownership.ts'
-import { type AccountRecord, readRecord, writeRecord } from './record.ts'
+import { overwriteWarnings } from './other-writers.ts'
+import { declarerOf, FORMAT, HTPASSWD_KEY, USERNAME } from './ownership.ts'
+import { isDataKey, withValue } from './places.ts'
+import { readRecord, writeRecord } from './record.ts'
 
-const USERNAME = 'credentials.cozystack.io/username'
-const HTPASSWD_KEY = 'credentials.cozystack.io/htpasswd-key'
 const CRYPT_FORMATS = ['bcrypt', 'apr1', 'sha512-crypt']
 
 export interface Declaration {
@@ -37,30 +37,31 @@ export function declaredBySecret(
     const why = [whyNoDefinition ?? [], howToDeclare(name, secret)].flat().join('; ')
     return fail({ reason: 'credential_not_found', name, why })
   }
-  const { username, format, key, isHtpasswd } = declared.value
+  const { username, format } = declared.value
   const message = refusedByEngine(username, format, secret.metadata.labels)
   if (message && !isRevoke) {
     return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueInvalid', message }] })
   }
   const obstacle = obstacleIn(secret, declared.value)
-  return ok({
-    username,
-    format,
-    key,
-    declaration: regardingSecret(secret.metadata),
-    holder: obstacle
-      ? { is: 'foreign', secret, ...obstacle }
-      : { is: 'ours', secret, record: recordIn(secret, declared.value) },
-    secretWith: (stored, record) => ({
+  const account = accountInPlace(secret, declared.value)
+  return ok(obstacle ? { ...account, holder: { is: 'foreign', secret, ...obstacle } } : account)
+}
+
+/** An account whose Secret somebody else manages. A write changes only the value and the record. */
+export function accountInPlace(secret: StoredSecret, declared: Declaration, annotate = writeRecord): Account {
+  const { metadata, data } = secret
+  const record = readRecord(metadata.annotations) ?? { origin: 'NotIssued', history: [] }
+  return {
+    ...declared,
+    declaration: regardingSecret(metadata),
+    holder: { is: 'ours', secret, record },
+    secretWith: (stored, next) => ({
       ...secret,
-      metadata: {
-        ...secret.metadata,
-        annotations: { ...secret.metadata.annotations, ...writeRecord(record) },
-      },
-      data: { ...secret.data, [key]: encodeData(isHtpasswd ? `${username}:${stored}\n` : stored) },
+      metadata: { ...metadata, annotations: { ...metadata.annotations, ...annotate(next) } },
+      data: withValue(data, declared, stored),
     }),
-    warnings: warningsAbout(secret, declared.value),
-  })
+    warnings: declarerOf(secret) === 'template' ? [] : warningsAbout(secret, declared),
+  }
 }
 
 /** A Secret without the label gets the same words as a missing one: the caller may have no right to know of it. */
@@ -116,8 +117,7 @@ function problemWithUsername(
 
 const htpasswdProblems = ({ type }: Secret, key: string, format: Format | undefined, username = '') => [
   type === BASIC_AUTH && `an htpasswd file needs the type Opaque: ${TRAEFIK}`,
-  !/^(?!\.$|\.\.|username$)[-.\w]{1,253}$/.test(key) &&
-    `the annotation ${HTPASSWD_KEY} must name a key for the file, such as users or auth`,
+  !isDataKey(key) && `the annotation ${HTPASSWD_KEY} must name a key for the file, such as users or auth`,
   format &&
     !CRYPT_FORMATS.includes(format.name) &&
     `an htpasswd file needs one of the formats ${CRYPT_FORMATS.join(', ')}`,
@@ -127,56 +127,13 @@ const htpasswdProblems = ({ type }: Secret, key: string, format: Format | undefi
 
 const TRAEFIK = `Traefik takes the password in a ${BASIC_AUTH} Secret for plaintext, so the stored hash itself would log in`
 
-/** mintonce did not write a value that has no record or another format, so its password counts as known. */
-export function recordIn(
-  { metadata, data }: Secret,
-  { key, format, isHtpasswd }: Declaration,
-): AccountRecord {
-  const { origin = 'Migrated', history = [] } = readRecord(metadata.annotations) ?? {}
-  if (!own(data, key)) return { origin: 'NotIssued', history }
-  const text = decodeData(textAt(data, key)) ?? ''
-  const value = isHtpasswd ? text.slice(text.indexOf(':') + 1).trim() : text
-  return { origin: format.canonical.test(value) ? origin : 'Migrated', history }
-}
-
 /** Why a valid declaration still cannot be written. */
-export function obstacleIn(secret: Secret, { username, key, format, isHtpasswd }: Declaration) {
-  const misfit = formatObstacle(secret, format)
-  if (misfit || !isHtpasswd) return misfit
-  const { data, metadata } = secret
-  const lines = (decodeData(textAt(data, key)) ?? '').split('\n').filter((line) => /^\s*[^#\s]/.test(line))
-  // After a rename, the one line that a mint wrote has the old username.
-  const isMinted = lines.length === 1 && readRecord(metadata.annotations) !== undefined
-  if (isMinted || lines.every((line) => line.startsWith(`${username}:`))) return undefined
-  return {
-    why: `its key ${key} lists other users, who would lose their logins`,
-    advice: 'move them to another Secret',
-  }
-}
+export const obstacleIn = (secret: Secret, { format }: Declaration) => formatObstacle(secret, format)
 
-export function warningsAbout(secret: Secret, declared: Declaration): readonly string[] {
-  const { key } = declared
-  return onlyMessages([
-    ...engineWarnings(secret, declared),
-    isInManifest(secret.metadata, key) &&
-      `the Secret's manifest sets the key ${key}, so the next kubectl apply undoes this: remove the key from the manifest, apply it, and mint again`,
-  ])
-}
-
-/** Client-side apply records its manifest in an annotation, and server-side apply in the managed fields. */
-function isInManifest(metadata: Secret['metadata'], key: string): boolean {
-  const applied = parseJson(
-    textAt(metadata.annotations, 'kubectl.kubernetes.io/last-applied-configuration') ?? '{}',
-  )
-  const appliers = [own(metadata, 'managedFields')]
-    .flat()
-    .filter((entry) => own(entry, 'operation') === 'Apply')
-  return ['data', 'stringData'].some(
-    (map) =>
-      at(applied, map, key) !== undefined ||
-      appliers.some((entry) => at(entry, 'fieldsV1', `f:${map}`, `f:${key}`)),
-  )
-}
+export const warningsAbout = (secret: Secret, declared: Declaration): readonly string[] => [
+  ...engineWarnings(secret, declared),
+  ...overwriteWarnings(secret, declared.key),
+]
 
 const onlyMessages = (messages: readonly (string | false | undefined)[]): readonly string[] =>
   messages.filter((message) => typeof message === 'string')

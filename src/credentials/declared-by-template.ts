@@ -70,7 +70,7 @@ export function declaredByTemplate(
       type: BASIC_AUTH,
       metadata: metadataOf(template, secret?.metadata ?? { name: `${name}${SECRET_SUFFIX}`, namespace }, {
         [FORMAT]: format.name,
-        ...annotationsOf(record),
+        ...platformRecord(record),
       }),
       data: { ...secret?.data, username: encodeData(username), password: encodeData(stored) },
     }),
@@ -124,10 +124,13 @@ function metadataOf(
   }
 }
 
-/** The platform's record repeats the newest entry, and has no field for an impersonator. */
-function annotationsOf({ origin, history }: AccountRecord): Readonly<Record<string, string>> {
+/** The platform's record repeats the newest entry, and has no field for an impersonator or for what was written. */
+export function platformRecord({ origin, history }: AccountRecord): Readonly<Record<string, string>> {
   return {
-    ...writeRecord({ origin, history: history.map(({ impersonator: _, ...entry }) => entry) }),
+    ...writeRecord({
+      origin,
+      history: history.map(({ impersonator: _as, wrote: _wrote, ...entry }) => entry),
+    }),
     'credentials.cozystack.io/at': history[0]?.at ?? '',
     'credentials.cozystack.io/by': history[0]?.by ?? '',
   }

@@ -1,10 +1,12 @@
+import { own } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import type { DefinitionLookup, Definitions } from '../definitions/lookup.ts'
 import type { CallOptions, Kube } from '../k8s/kube.ts'
-import type { HelmRelease } from '../k8s/objects.ts'
+import type { HelmRelease, StoredSecret } from '../k8s/objects.ts'
 import type { Account, Target } from './account.ts'
 import { applicationOf } from './application.ts'
 import { declaredByDefinition, type Served } from './declared-by-definition.ts'
+import { declaredByRecord } from './declared-by-record.ts'
 import { declaredBySecret } from './declared-by-secret.ts'
 import { declaredByTemplate } from './declared-by-template.ts'
 import { parseCredentialName, SECRET_SUFFIX } from './naming.ts'
@@ -19,7 +21,7 @@ interface Readers {
  * review has allowed the request: it may call webhooks, and its failures describe the cluster.
  *
  * A template wins over a definition, and a definition over the Secret. So creating a Secret never gives access to an
- * account of the platform.
+ * account of the platform. A revoke that none of them can serve follows the Secret's record.
  */
 export async function readAccount(
   { kube, definitions }: Readers,
@@ -36,15 +38,27 @@ export async function readAccount(
   ])
   return async () => {
     if (!secret.ok) return secret
-    if (!template.ok) return template
-    if (template.value)
-      return declaredByTemplate(template.value, secret.value, release.ok ? release.value : undefined)
-    if (!known.ok) return known
-    const served = findServed(name, release, known.value)
-    if (!served.ok) return served
-    if ('rules' in served.value) return declaredByDefinition(served.value, secret.value, isRevoke)
-    return declaredBySecret(name, secret.value, served.value.whyNot, isRevoke)
+    const orRecorded = (found: Result<Account>, isDisputed = false) =>
+      isRevoke && secret.value ? revocable(found, secret.value, isDisputed) : found
+    if (!template.ok) return orRecorded(template)
+    if (template.value) {
+      const found = declaredByTemplate(template.value, secret.value, release.ok ? release.value : undefined)
+      return orRecorded(found, found.ok)
+    }
+    const served = known.ok ? findServed(name, release, known.value) : known
+    if (!served.ok) return orRecorded(served)
+    if ('rules' in served.value)
+      return orRecorded(await declaredByDefinition(served.value, secret.value, isRevoke), true)
+    return orRecorded(declaredBySecret(name, secret.value, served.value.whyNot, isRevoke))
   }
+}
+
+/** Prefers the declaration, unless it is refused or points to a new key, which no engine reads yet. */
+function revocable(found: Result<Account>, secret: StoredSecret, isDisputed: boolean): Result<Account> {
+  const declared = found.ok && found.value.holder.is !== 'foreign' ? found.value : undefined
+  if (declared && own(secret.data, declared.key) !== undefined) return found
+  const recorded = declaredByRecord(secret, isDisputed)
+  return recorded && recorded.key !== declared?.key ? ok(recorded) : found
 }
 
 /** A cluster without definitions gives the function no right to read HelmReleases, so it does not keep asking. */

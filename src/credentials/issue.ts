@@ -10,8 +10,10 @@ import { type Holder, isKnown } from './account-secret.ts'
 import { foreignEvent, issuedEvent, leftoverEvent } from './events.ts'
 import { fitRecord } from './fit-record.ts'
 import { SECRET_SUFFIX } from './naming.ts'
+import { endOldValues } from './old-values.ts'
+import { passwordId } from './origin.ts'
 import { generatePassword } from './password.ts'
-import { type AccountRecord, addEntry } from './record.ts'
+import { type AccountRecord, addEntry, describeWrite, type Written } from './record.ts'
 import { describeChange, type Intent, store } from './store.ts'
 
 /** The caller's conditions on the current Secret. */
@@ -21,7 +23,7 @@ export interface CallerPreconditions {
 }
 
 export interface Order {
-  /** A revoke stores the value of a password that nobody has seen. */
+  /** A revoke stores the value of a password that is never shown. */
   readonly operation: 'Mint' | 'Revoke'
   readonly preconditions: CallerPreconditions
   readonly dryRun: boolean
@@ -38,6 +40,8 @@ export interface Issued {
   readonly username: string
   /** Undefined for a revoke or a dry run. */
   readonly password: string | undefined
+  /** Undefined for a dry run. */
+  readonly id: string | undefined
   readonly issuedAt: string
   readonly warnings: readonly string[]
   /** The Secret as it was written. */
@@ -73,16 +77,17 @@ export async function issue(
     { randomBytes: deps.randomBytes, signal: order.signal },
     { valuesPath },
   )
-  if (order.signal.aborted) return fail({ reason: 'caller_gone' })
-  if (!stored.ok) return stored
+  if (!stored.ok) return order.signal.aborted ? fail({ reason: 'caller_gone' }) : stored
 
   const issuedAt = toTimestamp(deps.now())
-  const fitted = fitRecord(name, recordOf(order, holder, issuedAt), (record) =>
-    account.secretWith(stored.value, record),
-  )
+  const record = recordOf(order, holder, issuedAt, describeWrite(account, format, stored.value))
+  const fitted = fitRecord(name, record, (fitting) => account.secretWith(stored.value, fitting))
   if (!fitted.ok) return fitted
-  const warnings = [...account.warnings, ...fitted.value.warnings]
-  const write = writeOf(holder, fitted.value.secret)
+  const cleaned = await endOldValues(fitted.value.secret, account, order.operation, deps)
+  if (order.signal.aborted) return fail({ reason: 'caller_gone' })
+
+  const warnings = [...account.warnings, ...cleaned.warnings, ...fitted.value.warnings]
+  const write = writeOf(holder, cleaned.secret)
   const before = holder.is === 'absent' ? undefined : holder.secret
   const intent = { credential: name, namespace, secretName, key, write, before }
   const written = await store(kube, intent, {
@@ -92,16 +97,19 @@ export async function issue(
   })
   if (!written.ok) return written
 
-  if (!order.dryRun) {
-    if (write.kind !== 'update' && (await isGone(kube, declaration, order.deadline))) {
-      const message = `${declaration.kind} "${declaration.name}" was deleted during this request, and the new Secret goes with it: try again`
-      return fail({ reason: 'credential_changed', name, message, fields: [] })
-    }
-    emit(issuedEvent(order.operation, account.regarding ?? declaration, { username, by: order.by }))
-    if (isKnown(holder)) emit(leftoverEvent(declaration, secretName))
+  const result = { username, issuedAt, warnings, secret: written.value }
+  if (order.dryRun) return ok({ ...result, password: undefined, id: undefined })
+  if (write.kind !== 'update' && (await isGone(kube, declaration, order.deadline))) {
+    const message = `${declaration.kind} "${declaration.name}" was deleted during this request, and the new Secret goes with it: try again`
+    return fail({ reason: 'credential_changed', name, message, fields: [] })
   }
-  const shown = order.operation === 'Mint' && !order.dryRun
-  return ok({ username, password: shown ? password : undefined, issuedAt, warnings, secret: written.value })
+  emit(issuedEvent(order.operation, account.regarding ?? declaration, { username, by: order.by }))
+  if (isKnown(holder)) emit(leftoverEvent(declaration, secretName))
+  return ok({
+    ...result,
+    password: order.operation === 'Mint' ? password : undefined,
+    id: passwordId(written.value),
+  })
 }
 
 const CONFIRM_MS = 2000
@@ -122,7 +130,11 @@ async function isGone(
 }
 
 /** Checks that we may write the Secret, and that the caller's preconditions hold. */
-function checkHolder(holder: Holder, credential: string, { preconditions }: Order): Result<undefined> {
+function checkHolder(
+  holder: Holder,
+  credential: string,
+  { operation, preconditions }: Order,
+): Result<undefined> {
   if (holder.is === 'absent') return checkPreconditions(undefined, credential, preconditions)
   const { secret } = holder
   const { name, deletionTimestamp } = secret.metadata
@@ -135,7 +147,8 @@ function checkHolder(holder: Holder, credential: string, { preconditions }: Orde
       advice: holder.advice,
     })
   }
-  if (deletionTimestamp !== undefined) {
+  // A finalizer can keep a Secret, and so its password, for any length of time.
+  if (deletionTimestamp !== undefined && !(operation === 'Revoke' && holder.is === 'ours')) {
     return fail({ reason: 'secret_terminating', name: credential, secret: name })
   }
   if (holder.is === 'ours' && secret.immutable === true) {
@@ -160,10 +173,10 @@ function checkPreconditions(
 }
 
 /** A leftover's history belongs to another account, so it is dropped. */
-function recordOf(order: Order, holder: Holder, at: string): AccountRecord {
+function recordOf(order: Order, holder: Holder, at: string, wrote: Written): AccountRecord {
   const { operation, by, impersonator } = order
   const history = holder.is === 'ours' ? holder.record.history : []
-  const entry = { operation, at, by, ...(impersonator === undefined ? {} : { impersonator }) }
+  const entry = { operation, at, by, ...(impersonator === undefined ? {} : { impersonator }), wrote }
   return { origin: operation === 'Mint' ? 'Minted' : 'Revoked', history: addEntry(history, entry) }
 }
 

@@ -5,6 +5,8 @@ import type { ObjectMeta, OwnerReference, Secret } from '../k8s/objects.ts'
 export const RELEASE_UID = 'credentials.cozystack.io/release-uid'
 /** Set on Secrets that declare themselves and on those of templates, never on those of a definition. */
 export const FORMAT = 'credentials.cozystack.io/format'
+export const USERNAME = 'credentials.cozystack.io/username'
+export const HTPASSWD_KEY = 'credentials.cozystack.io/htpasswd-key'
 
 const isOfKind = (group: string, kind: string) => (owner: unknown) =>
   own(owner, 'kind') === kind && textAt(owner, 'apiVersion')?.split('/')[0] === group

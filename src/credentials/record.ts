@@ -1,5 +1,8 @@
-import { isObject, type Json, parseJson, textAt } from '../core/json.ts'
+import { isObject, type Json, own, parseJson, textAt } from '../core/json.ts'
 import { cutBytes } from '../core/text.ts'
+import type { NamedFormat } from '../formats/format.ts'
+import { formats } from '../formats/index.ts'
+import { isDataKey, type Place, valueId } from './places.ts'
 
 /** Who can know the live password. A later version may write other origins and operations: they are shown and kept. */
 export type Origin = 'NotIssued' | 'Migrated' | 'Minted' | 'Revoked' | (string & {})
@@ -11,7 +14,29 @@ export interface HistoryEntry {
   readonly at: string
   readonly by: string
   readonly impersonator?: string
+  /** Missing for a migrated password, in a template's record, and in entries of version 0.1.0. */
+  readonly wrote?: Written
 }
+
+/** What an operation stored, so that a revoke can find it and a change from outside shows. */
+export interface Written extends Place {
+  readonly id: string
+  /** A built-in format, or `Webhook`. */
+  readonly format: string
+}
+
+/** Only for the value of a generated password. */
+export const describeWrite = (
+  { key, username, isHtpasswd }: Place,
+  format: NamedFormat,
+  stored: string,
+): Written => ({
+  id: valueId(stored),
+  format: formats.get(format.name) === format ? format.name : 'Webhook',
+  key,
+  username,
+  ...(isHtpasswd && { isHtpasswd }),
+})
 
 /** Origin and history of an account's password, kept in the annotations of its Secret. History is newest first. */
 export interface AccountRecord {
@@ -21,8 +46,8 @@ export interface AccountRecord {
 
 type Annotations = Readonly<Record<string, string>>
 
-const ORIGIN = 'credentials.cozystack.io/origin'
-const HISTORY = 'credentials.cozystack.io/history'
+export const ORIGIN = 'credentials.cozystack.io/origin'
+export const HISTORY = 'credentials.cozystack.io/history'
 
 const MAX_UNKNOWN_BYTES = 1024
 const MAX_ENTRIES = 10
@@ -45,9 +70,6 @@ export function addEntry(history: readonly HistoryEntry[], entry: HistoryEntry):
   return [trim(entry), ...history].slice(0, MAX_ENTRIES)
 }
 
-/** Whether somebody may hold the password that works now. For an unknown origin, assume so. */
-export const mayBeKnown = (origin: Origin): boolean => origin !== 'NotIssued' && origin !== 'Revoked'
-
 /** Origins and operations appear in tables and messages, so they must be short and printable. */
 const isTerm = (value: string | undefined): value is string => /^[ -~]{1,64}$/.test(value ?? '')
 
@@ -69,11 +91,19 @@ function readEntry(value: unknown): HistoryEntry | undefined {
   if (!isTerm(operation) || at === undefined || !TIMESTAMP.test(at) || by === undefined) return undefined
   const impersonator = textAt(value, 'impersonator')
   const known = trim({ operation, at, by, ...(impersonator === undefined ? {} : { impersonator }) })
-  return { ...known, ...unknownFields(value) }
+  const { wrote, ...later } = furtherFields(value)
+  return { ...known, ...(isWritten(wrote) && { wrote }), ...later }
 }
 
-/** Fields from a later version, unless they are large enough to crowd out other annotations. */
-function unknownFields({ operation: _operation, at: _at, by: _by, impersonator: _as, ...rest }: Json): Json {
+const isWritten = (value: unknown): value is Written =>
+  /^[0-9a-f]{16}$/.test(textAt(value, 'id') ?? '') &&
+  isTerm(textAt(value, 'format')) &&
+  isDataKey(textAt(value, 'key') ?? '') &&
+  textAt(value, 'username') !== undefined &&
+  (own(value, 'isHtpasswd') ?? true) === true
+
+/** Includes fields from a later version, unless they are large enough to crowd out other annotations. */
+function furtherFields({ operation: _operation, at: _at, by: _by, impersonator: _as, ...rest }: Json): Json {
   try {
     const text = JSON.stringify(rest)
     return cutBytes(text, MAX_UNKNOWN_BYTES) === text ? rest : {}
@@ -84,9 +114,10 @@ function unknownFields({ operation: _operation, at: _at, by: _by, impersonator: 
 }
 
 /** Copies field by field, so that nothing else can slip into an annotation. */
-const trim = ({ operation, at, by, impersonator }: HistoryEntry): HistoryEntry => ({
+const trim = ({ operation, at, by, impersonator, wrote }: HistoryEntry): HistoryEntry => ({
   operation,
   at,
   by: cutBytes(by, MAX_BY_BYTES),
   ...(impersonator === undefined ? {} : { impersonator: cutBytes(impersonator, MAX_BY_BYTES) }),
+  ...(wrote && { wrote }),
 })

@@ -1,13 +1,12 @@
 import { textAt } from '../core/json.ts'
-import { decodeData } from '../core/text.ts'
 import type { Applied } from '../engines/applied.ts'
 import type { Stored } from '../engines/engine.ts'
-import { formats } from '../formats/index.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { ACCOUNT_LABEL, hasAccountLabel, usernameIn } from './account-secret.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
-import { readDeclaration, recordIn } from './declared-by-secret.ts'
+import { obstacleIn, readDeclaration } from './declared-by-secret.ts'
 import { accountNameOf, credentialNamedBy, credentialOfSecret } from './naming.ts'
+import { declaredPlace, examine, guessFormat, lastWrite } from './origin.ts'
 import { declarerOf } from './ownership.ts'
 import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from './record.ts'
 
@@ -27,8 +26,14 @@ export interface CredentialView {
     readonly user: string
   }
   readonly status: {
-    readonly password: { readonly origin: Origin; readonly at?: string; readonly by?: string }
-    readonly history: readonly HistoryEntry[]
+    readonly password: {
+      readonly origin: Origin
+      readonly id?: string
+      readonly at?: string
+      readonly by?: string
+      readonly message?: string
+    }
+    readonly history: readonly Omit<HistoryEntry, 'wrote'>[]
     readonly conditions?: readonly Applied[]
   }
 }
@@ -39,92 +44,102 @@ export interface Credential {
   readonly stored: Stored
 }
 
-const HASHES = [...formats.values()].filter(({ storesPlaintext }) => !storesPlaintext)
-
+/** Undefined if this is not an account Secret. Only the Secret is read, so a broken definition hides nothing. */
 export function credentialIn(secret: StoredSecret): Credential | undefined {
-  const view = viewOf(secret)
-  if (view === undefined) return undefined
-  const { namespace = '', name: secretName, resourceVersion, annotations = {} } = secret.metadata
-  const declared = declarerOf(secret) === 'secret' ? readDeclaration(secret) : undefined
-  const value = decodeData(textAt(secret.data, declared?.ok ? declared.value.key : 'password')) ?? ''
-  // A watch keeps this in memory. What operators report in annotations is short.
-  const short = Object.fromEntries(Object.entries(annotations).filter(([, text]) => text.length <= 64))
+  const {
+    namespace = '',
+    name: secretName,
+    uid,
+    resourceVersion,
+    creationTimestamp,
+    annotations = {},
+  } = secret.metadata
+  const name = credentialNamedBy(secretName)
+  const record = readRecord(annotations)
+  const account = hasAccountLabel(secret) ? identify(secret, record) : undefined
+  if (name === undefined || account === undefined) return undefined
+
+  const { user, application: app, problem, isSelfDeclared = false } = account
+  const { origin, id, isIntact, value, message: finding } = examine(secret, record)
+  const message = [problem, finding].filter(Boolean).join('; ')
+  const history = record?.history.map(({ wrote: _, ...entry }) => entry) ?? []
+  const newest = isIntact ? history[0] : undefined
+  const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
   // A password that somebody chose may look like a hash. A generated one never does.
-  const hashedAs =
-    view.status.password.origin === 'Migrated'
-      ? undefined
-      : HASHES.find(({ canonical }) => canonical.test(value))?.name
-  const at = view.status.password.at ?? ''
+  const format = origin === 'Migrated' ? undefined : guessFormat(value)
+  const view = {
+    metadata: { name, namespace, uid, resourceVersion, creationTimestamp, labels },
+    spec: { ...(app && { application: { apiGroup: app.group, kind: app.kind, name: app.name } }), user },
+    status: {
+      password: {
+        origin,
+        ...(id && { id }),
+        ...(newest && { at: newest.at, by: newest.by }),
+        ...(message && { message }),
+      },
+      history,
+    },
+  }
   const stored = {
     namespace,
     secretName,
     resourceVersion,
-    username: view.spec.user,
+    username: user,
+    key: declaredPlace(secret).key,
     value,
-    hashedAs,
-    at,
-    annotations: short,
-    key: declared?.ok ? declared.value.key : 'password',
-    isSelfDeclared: declared !== undefined,
-    isRevoked: view.status.password.origin === 'Revoked',
+    hashedAs: format?.storesPlaintext ? undefined : format?.name,
+    at: newest?.at ?? '',
+    // A watch keeps this in memory. What operators report in annotations is short.
+    annotations: Object.fromEntries(Object.entries(annotations).filter(([, text]) => text.length <= 64)),
+    isSelfDeclared,
+    isRevoked: origin === 'Revoked',
   }
   return { view, stored }
 }
 
-export const withApplied = ({
-  view,
-  applied,
-}: Credential & { readonly applied: Applied }): CredentialView => ({
-  ...view,
-  status: { ...view.status, conditions: [applied] },
-})
+export function withApplied({ view, applied }: Credential & { readonly applied: Applied }): CredentialView {
+  // The record knows better than an operator why there is no value.
+  const message = (applied.reason === 'NoPassword' && view.status.password.message) || applied.message
+  return { ...view, status: { ...view.status, conditions: [{ ...applied, message }] } }
+}
 
 /** The only labels that a Credential shows and that a selector may name. */
 export const SHOWN_LABELS: readonly string[] = [GROUP_LABEL, KIND_LABEL, NAME_LABEL]
 
-/** The selector for Secrets that may be account Secrets; `viewOf` decides. */
+/** The selector for Secrets that may be account Secrets; `credentialIn` decides. */
 export const ACCOUNT_SELECTOR = `${ACCOUNT_LABEL}=true`
 
-/** Undefined if this is not an account Secret. Only the Secret is read, so a broken definition hides nothing. */
-export function viewOf(secret: StoredSecret): CredentialView | undefined {
-  const { namespace = '', uid, resourceVersion, creationTimestamp } = secret.metadata
-  const name = credentialNamedBy(secret.metadata.name)
-  const account = hasAccountLabel(secret) ? accountIn(secret) : undefined
-  if (name === undefined || account === undefined) return undefined
+interface Identity {
+  readonly user: string
+  readonly application?: Application | undefined
+  readonly isSelfDeclared?: boolean
+  /** Why a mint would be refused. */
+  readonly problem?: string | undefined
+}
 
-  const { user, application: app, record } = account
-  // If somebody else has replaced or removed the value, the history is about an earlier one.
-  const isReplaced = !app && record.origin !== readRecord(secret.metadata.annotations)?.origin
-  const newest = isReplaced ? undefined : record.history[0]
-  const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
+/** A Secret with a record stays listed when its declaration breaks, because its password may still work. */
+function identifySelfDeclared(secret: StoredSecret, record: AccountRecord | undefined): Identity | undefined {
+  const declared = readDeclaration(secret)
+  if (!declared.ok && !record) return undefined
+  const obstacle = declared.ok && obstacleIn(secret, declared.value)
+  const why = declared.ok ? obstacle && `${obstacle.why}: ${obstacle.advice}` : declared.failure.join('; ')
   return {
-    metadata: { name, namespace, uid, resourceVersion, creationTimestamp, labels },
-    spec: { ...(app && { application: { apiGroup: app.group, kind: app.kind, name: app.name } }), user },
-    status: {
-      password: { origin: record.origin, ...(newest && { at: newest.at, by: newest.by }) },
-      history: record.history,
-    },
+    user: (declared.ok ? declared.value : lastWrite(secret, record))?.username ?? '',
+    isSelfDeclared: true,
+    problem: why ? `the Secret's declaration is invalid: ${why}` : undefined,
   }
 }
 
-function accountIn(
-  secret: StoredSecret,
-): { user: string; record: AccountRecord; application?: Application | undefined } | undefined {
-  const declarer = declarerOf(secret)
-  if (declarer === 'secret') {
-    const declared = readDeclaration(secret)
-    return declared.ok
-      ? { user: declared.value.username, record: recordIn(secret, declared.value) }
-      : undefined
-  }
-  const record = readRecord(secret.metadata.annotations)
+function identify(secret: StoredSecret, record: AccountRecord | undefined): Identity | undefined {
+  const application = applicationIn(secret.metadata)
+  const declarer = declarerOf(secret) ?? (application ? 'definition' : 'secret')
+  if (declarer === 'secret') return identifySelfDeclared(secret, record)
   const user = usernameIn(secret)
   if (record === undefined || user === undefined) return undefined
-  const application = applicationIn(secret.metadata)
   const name = credentialOfSecret(secret.metadata.name)
   const fitsItsName =
     application && accountNameOf(user) === name?.account && name.release.endsWith(application.name)
-  return declarer === 'template' || fitsItsName ? { user, record, application } : undefined
+  return declarer === 'template' || fitsItsName ? { user, application } : undefined
 }
 
 function applicationIn(metadata: StoredSecret['metadata']): Application | undefined {

@@ -38,5 +38,8 @@ export const statusBody = ({ message, reason, details, code }: StatusAnswer) => 
 export const crashResponse = (): Response => statusResponse(internal('internal error'))
 
 /** RFC 7234, section 5.5, as Kubernetes uses it (KEP-1693): printable ASCII, quoted. */
-export const warningHeader = (warning: string): string =>
+const warningHeader = (warning: string): string =>
   `299 - "${warning.replace(/[^\x20-\x7e]/g, '?').replace(/["\\]/g, '\\$&')}"`
+
+export const warningHeaders = (warnings: readonly string[]): Readonly<Record<string, string>> =>
+  warnings.length === 0 ? {} : { Warning: warnings.map(warningHeader).join(', ') }

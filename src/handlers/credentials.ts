@@ -6,7 +6,7 @@ import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { declarerOf } from '../credentials/ownership.ts'
 import { ACCOUNT_SELECTOR, type CredentialView, credentialIn, withApplied } from '../credentials/view.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
-import { json, refuse } from './answer.ts'
+import { json, refuse, warningHeaders } from './answer.ts'
 import { type Env, queryOf } from './context.ts'
 import { authorize } from './identity.ts'
 import { parseListQuery } from './list-query.ts'
@@ -14,7 +14,7 @@ import { negotiate } from './media-type.ts'
 import { levelOf } from './middleware.ts'
 import { malformed, parseNamespace, parseTarget } from './params.ts'
 import { API_VERSION, type Services } from './services.ts'
-import { INCLUDE_OBJECT, TABLE_TYPE, tableOf } from './table.ts'
+import { INCLUDE_OBJECT, TABLE_TYPE, tableOf, tableWarnings } from './table.ts'
 import { createWatcher } from './watch.ts'
 
 /** `GET …/credentials/{name}`. Reads no definition, so a broken one hides nothing. */
@@ -43,7 +43,7 @@ export const get =
       })
     }
     c.set('kind', view.spec.application?.kind)
-    return json(format.value.one(view))
+    return json(format.value.one(view), 200, format.value.headers([view]))
   }
 
 /** `GET …/credentials`, in one namespace or in all, with or without `?watch`. */
@@ -78,7 +78,8 @@ export function list(services: Services): Handler<Env> {
     const page = await services.kube.listSecrets(namespace, { ...selectors, signal: c.get('signal') })
     if (!page.ok) return refuse(c, page.failure)
     const metadata = { resourceVersion: page.value.resourceVersion, continue: page.value.continue }
-    return json(format.value.list(await viewsOf(services, page.value.items), metadata))
+    const views = await viewsOf(services, page.value.items)
+    return json(format.value.list(views, metadata), 200, format.value.headers(views))
   }
 }
 
@@ -103,7 +104,8 @@ function chooseFormat({ group, deps }: Services, c: Context<Env>) {
     isTable
       ? list([view], { resourceVersion: view.metadata.resourceVersion })
       : { apiVersion, kind: 'Credential', ...view }
-  return ok({ isTable, one, list })
+  const headers = (views: readonly CredentialView[]) => warningHeaders(isTable ? tableWarnings(views) : [])
+  return ok({ isTable, one, list, headers })
 }
 
 /** Reads are logged only when they fail. */

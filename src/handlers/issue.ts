@@ -8,7 +8,7 @@ import { credentialIn } from '../credentials/view.ts'
 import { waitUntilApplied } from '../credentials/wait.ts'
 import type { Applied } from '../engines/applied.ts'
 import type { Stored } from '../engines/engine.ts'
-import { json, refuse, warningHeader } from './answer.ts'
+import { json, refuse, warningHeaders } from './answer.ts'
 import { readBody } from './body.ts'
 import { afterResponse, type Env, queryOf } from './context.ts'
 import { type CredentialRequest, parseCredentialRequest } from './credential-request.ts'
@@ -34,7 +34,7 @@ const issueHandler =
     const issued = await attempt(services, c, operation, target.value)
     if (!issued.ok) return refuse(c, issued.failure)
 
-    const { username, password, issuedAt, applied } = issued.value
+    const { username, password, id, issuedAt, applied } = issued.value
     const isApplied = applied?.status === 'True'
     const warnings = [
       ...issued.value.warnings,
@@ -44,9 +44,15 @@ const issueHandler =
       apiVersion: `${services.group}/${API_VERSION}`,
       kind: 'CredentialRequest',
       metadata: { name: target.value.name, namespace: target.value.namespace },
-      status: { username, password, issuedAt, ...(applied && { applied: isApplied, conditions: [applied] }) },
+      status: {
+        username,
+        password,
+        issuedAt,
+        id,
+        ...(applied && { applied: isApplied, conditions: [applied] }),
+      },
     }
-    return json(body, 201, warnings.length === 0 ? {} : { Warning: warnings.map(warningHeader).join(', ') })
+    return json(body, 201, warningHeaders(warnings))
   }
 
 async function attempt(

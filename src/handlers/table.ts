@@ -1,3 +1,4 @@
+import { cutBytes } from '../core/text.ts'
 import type { CredentialView } from '../credentials/view.ts'
 
 export const TABLE_TYPE = 'application/json;as=Table;v=v1;g=meta.k8s.io'
@@ -34,6 +35,17 @@ export function tableOf(views: readonly CredentialView[], metadata: object, opti
     columnDefinitions: COLUMNS,
     rows: views.map((view) => ({ cells: cellsOf(view, options.now), ...objectOf(view, options) })),
   }
+}
+
+const MAX_WARNINGS = 5
+
+/** The messages of Credentials are too long for a column. kubectl prints warnings above the table. */
+export function tableWarnings(views: readonly CredentialView[]): readonly string[] {
+  const all = views.flatMap(({ metadata: { namespace, name }, status: { password } }) =>
+    password.message ? cutBytes(`${namespace}/${name}: ${password.message}`, 1024) : [],
+  )
+  const more = all.length - MAX_WARNINGS
+  return more > 0 ? [...all.slice(0, MAX_WARNINGS), `and ${more} more: see status.password.message`] : all
 }
 
 function cellsOf({ metadata, spec, status }: CredentialView, now: number): readonly string[] {

@@ -28,7 +28,7 @@ export async function waitUntilApplied(
   for (let pause = FIRST_PAUSE_MS; !signal.aborted; pause = Math.min(pause * 1.3, LONGEST_PAUSE_MS)) {
     const read = await client.get(metadata, { signal })
     if (read.ok) {
-      const outcome = outcomeOf(read.value, before, status.issuedAt)
+      const outcome = outcomeOf(read.value, before, status)
       if (typeof outcome !== 'string') return outcome
       why = outcome
     } else if (read.failure.kind === 'status' && [401, 403, 404].includes(read.failure.code))
@@ -39,15 +39,20 @@ export async function waitUntilApplied(
 }
 
 /** How the wait ends, or why it goes on. */
-function outcomeOf(now: Credential, before: Credential | undefined, issuedAt: string): Waited | string {
+function outcomeOf(
+  now: Credential,
+  before: Credential | undefined,
+  { id, issuedAt }: Issued['status'],
+): Waited | string {
   const { password, conditions } = now.status
-  // Times are to the second, so count the writes of that second to tell this one from another.
+  // An older server gives no id. Its times are to the second, so count the writes of that second.
   const writesIn = (credential?: Credential) =>
     credential?.status.history.filter(({ at, operation }) => at === issuedAt && operation !== 'Create')
       .length ?? 0
-  if (password.at !== issuedAt)
+  const hasIds = id !== undefined && password.id !== undefined
+  if (password.at !== issuedAt || (hasIds && password.id !== id))
     return { code: EXIT.notApplied, but: `${password.by ?? 'somebody'} has replaced it since` }
-  if (writesIn(now) > writesIn(before) + 1)
+  if (!hasIds && writesIn(now) > writesIn(before) + 1)
     return { code: EXIT.notApplied, but: 'another call in the same second may have replaced it' }
   const applied = conditions?.find(({ type }) => type === 'Applied')
   if (applied === undefined) return cannotTell('the server is older than this plug-in')

@@ -3,7 +3,7 @@ import { ok, type Result } from '../core/result.ts'
 import { adoptableSecret, hasOurType } from '../credentials/account-secret.ts'
 import { credentialOfSecret } from '../credentials/naming.ts'
 import { declarerOf } from '../credentials/ownership.ts'
-import { ACCOUNT_SELECTOR, viewOf } from '../credentials/view.ts'
+import { ACCOUNT_SELECTOR, credentialIn } from '../credentials/view.ts'
 import type { Kube, ListOptions, WriteOptions } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
@@ -51,7 +51,9 @@ export async function adopt(
 
 /** Ignores the release's UID, so that leftovers of a restore are included. */
 const isOurs = (secret: StoredSecret): boolean =>
-  hasOurType(secret) && (declarerOf(secret) ?? 'definition') === 'definition' && viewOf(secret) !== undefined
+  hasOurType(secret) &&
+  (declarerOf(secret) ?? 'definition') === 'definition' &&
+  credentialIn(secret)?.view.spec.application !== undefined
 
 const releaseOf = ({ metadata }: StoredSecret): string => credentialOfSecret(metadata.name)?.release ?? ''
 

@@ -13,7 +13,7 @@ import {
 } from '../credentials/account-secret.ts'
 import { type CredentialName, credentialNameOf } from '../credentials/naming.ts'
 import { generatePassword } from '../credentials/password.ts'
-import { addEntry, type HistoryEntry } from '../credentials/record.ts'
+import { addEntry, describeWrite, type HistoryEntry, type Written } from '../credentials/record.ts'
 import type { NamedAccount } from '../credentials/release-accounts.ts'
 import type { CredentialRules } from '../definitions/rules.ts'
 import { deriveStored } from '../formats/derive.ts'
@@ -115,7 +115,12 @@ async function write(
       const { account, holder } = step
       const stored = await seedValue(rules, account.username, deps)
       if (!stored.ok) return stored
-      const record = seedRecord(holder.record.history, deps.now(), options)
+      const record = seedRecord(
+        holder.record.history,
+        describeSeed(served, account, stored.value),
+        deps.now(),
+        options,
+      )
       const refilled = changedSecret(accountSecretOf(served, account), holder.secret, stored.value, record)
       return kube.updateSecret(refilled, options)
     }
@@ -152,9 +157,17 @@ export async function seedValue(
   return deriveStored(format, { username, password: generatePassword(deps) }, deps, { valuesPath })
 }
 
-function seedRecord(history: readonly HistoryEntry[], now: number, { by, impersonator }: AuthoredOptions) {
+const describeSeed = ({ rules }: Served, { username }: NamedAccount, stored: string): Written =>
+  describeWrite({ key: 'password', username }, rules.format, stored)
+
+function seedRecord(
+  history: readonly HistoryEntry[],
+  wrote: Written,
+  now: number,
+  { by, impersonator }: AuthoredOptions,
+) {
   const author = impersonator === undefined ? { by } : { by, impersonator }
-  const entry: HistoryEntry = { operation: 'Create', at: toTimestamp(now), ...author }
+  const entry: HistoryEntry = { operation: 'Create', at: toTimestamp(now), ...author, wrote }
   return { origin: 'NotIssued', history: addEntry(history, entry) } as const
 }
 
@@ -168,7 +181,7 @@ export async function seed(
   const stored = await seedValue(served.rules, account.username, deps)
   if (!stored.ok) return stored
   const build = isStored ? newSecret : newSeed
-  const record = seedRecord([], deps.now(), options)
+  const record = seedRecord([], describeSeed(served, account, stored.value), deps.now(), options)
   return kube.createSecret(build(accountSecretOf(served, account), stored.value, record), options)
 }
 

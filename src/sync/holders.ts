@@ -12,6 +12,7 @@ import {
   usernameIn,
 } from '../credentials/account-secret.ts'
 import { KIND_LABEL, NAME_LABEL } from '../credentials/application.ts'
+import { mayBeKnown } from '../credentials/origin.ts'
 import type { NamedAccount } from '../credentials/release-accounts.ts'
 import { ACCOUNT_SELECTOR } from '../credentials/view.ts'
 import type { CallOptions, Kube, ListOptions } from '../k8s/kube.ts'
@@ -91,6 +92,7 @@ export const isAbandonedSeed = (
   usernameIn(secret) === username &&
   textAt(secret.metadata, 'labels', KIND_LABEL) === application.kind &&
   record.origin === 'NotIssued' &&
+  !mayBeKnown(secret) &&
   record.history.length > 0 &&
   record.history.every(({ operation }) => operation === 'Create') &&
   rules.format.canonical.test(storedValueIn(secret) ?? '')

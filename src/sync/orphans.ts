@@ -3,7 +3,7 @@ import { parseTimestamp } from '../core/text.ts'
 import { holderOf, isAdoptable, releaseUidIn, usernameIn } from '../credentials/account-secret.ts'
 import { KIND_LABEL } from '../credentials/application.ts'
 import { credentialOfSecret } from '../credentials/naming.ts'
-import { mayBeKnown, readRecord } from '../credentials/record.ts'
+import { mayBeKnown } from '../credentials/origin.ts'
 import type { CallOptions } from '../k8s/kube.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { deleteIfUnchanged, isRace } from './carry-out.ts'
@@ -68,7 +68,7 @@ export async function sweepOrphan(
   { secret, release: name }: ListedSecret,
   options: CallOptions,
 ): Promise<'orphansDeleted' | 'warnings' | 'failures' | undefined> {
-  const { namespace = '', name: secretName, annotations } = secret.metadata
+  const { namespace = '', name: secretName } = secret.metadata
   const failed = (reason: string) => {
     deps.log('warn', 'sweep_failed', { namespace, secret: secretName, failure: reason })
     return 'failures' as const
@@ -76,8 +76,7 @@ export async function sweepOrphan(
   const release = await kube.getHelmRelease(namespace, name, options)
   if (!release.ok) return failed(release.failure.reason)
   if (release.value !== undefined && release.value.metadata.uid === releaseUidIn(secret)) return undefined
-  const record = readRecord(annotations)
-  if (record === undefined || mayBeKnown(record.origin)) {
+  if (mayBeKnown(secret)) {
     emit(orphanEvent(secret))
     return 'warnings'
   }

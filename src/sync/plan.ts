@@ -3,7 +3,8 @@ import { textAt } from '../core/json.ts'
 import { parseTimestamp } from '../core/text.ts'
 import { type Holder, holderOf, storedValueIn } from '../credentials/account-secret.ts'
 import type { CredentialName } from '../credentials/naming.ts'
-import { mayBeKnown, readRecord } from '../credentials/record.ts'
+import { mayBeKnown } from '../credentials/origin.ts'
+import { readRecord } from '../credentials/record.ts'
 import { type NamedAccount, nameAccounts } from '../credentials/release-accounts.ts'
 import { entriesOf } from '../credentials/release-problems.ts'
 import type { Declarations } from '../definitions/resolve.ts'
@@ -95,7 +96,7 @@ function stepsFor(account: NamedAccount, input: PlanInput): readonly Step[] {
       if (isTerminating(holder.secret)) return [warn({ is: 'leftover', account })]
       // Keep the seed of another create with this name: the chart may already have rendered its value.
       if (isAbandonedSeed(holder, account, input)) return [{ do: 'adopt', account, holder }]
-      if (mayBeKnown(holder.record.origin) || wasDeployed(release)) return [warn({ is: 'leftover', account })]
+      if (mayBeKnown(holder.secret) || wasDeployed(release)) return [warn({ is: 'leftover', account })]
       return [{ do: 'replace', account, holder }]
     case 'ours':
       return stepsForOurs(account, holder, input)

@@ -163,6 +163,20 @@ describe('an Opaque Secret with the account label', () => {
     expect(await asFunction('DELETE', path)).toMatchObject({ status: 422 })
   })
 
+  test('without the label, may only go from Minted to Revoked', async () => {
+    const name = 'withdrawn.account'
+    const withOrigin = (origin: string, labels?: object) => ({
+      ...secret(name, 'Opaque'),
+      metadata: { name, labels, annotations: { 'credentials.cozystack.io/origin': origin } },
+    })
+    const put = async (body: object) => (await asFunction('PUT', `${SECRETS}/${name}`, body)).status
+    await asAdmin('POST', SECRETS, withOrigin('Minted'))
+    expect(await put(withOrigin('Minted'))).toBe(422)
+    expect(await put(withOrigin('Revoked', { 'credentials.cozystack.io/account': 'true' }))).toBe(422)
+    expect(await put(withOrigin('Revoked'))).toBe(200)
+    expect(await put(withOrigin('Minted'))).toBe(422)
+  })
+
   test.each([
     ['the function adds the label itself', 'unlabelled.account', 'false', 'Opaque'],
     ['the name has no suffix', 'labelled', 'true', 'Opaque'],

@@ -10,6 +10,7 @@ import { hints } from './suite/hints.ts'
 import { holders } from './suite/holders.ts'
 import { impersonation } from './suite/impersonation.ts'
 import { mint } from './suite/mint.ts'
+import { outsideEdits } from './suite/outside-edits.ts'
 import { preconditions } from './suite/preconditions.ts'
 import { read } from './suite/read.ts'
 import { requests } from './suite/requests.ts'
@@ -55,6 +56,7 @@ function objects(context: Contract): void {
   preconditions(context)
   holders(context)
   selfDeclared(context)
+  outsideEdits(context)
   templates(context)
   applied(context)
   surroundings(context)

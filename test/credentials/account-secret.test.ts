@@ -12,7 +12,7 @@ import {
   releaseUidIn,
   undeclaredSecret,
 } from '../../src/credentials/account-secret.ts'
-import { viewOf } from '../../src/credentials/view.ts'
+import { credentialIn } from '../../src/credentials/view.ts'
 import type { OwnerReference, StoredSecret } from '../../src/k8s/objects.ts'
 import {
   accountAnnotations,
@@ -120,7 +120,7 @@ test('a stored value is compared byte for byte', () => {
 })
 
 test('ACC-12: a Credential shows the exact username in its Secret', () => {
-  expect(viewOf(accountSecret({ data: { username: btoa('WEB') } }))?.spec.user).toBe('WEB')
+  expect(credentialIn(accountSecret({ data: { username: btoa('WEB') } }))?.view.spec.user).toBe('WEB')
 })
 
 const labelsWithout = (label: string) =>
@@ -137,5 +137,5 @@ test.each([
   { data: { username: btoa('\xff') } },
   ...Object.keys(applicationLabels).map((label) => ({ metadata: { labels: labelsWithout(label) } })),
 ])('a Secret with %j is not shown as a Credential', (change) => {
-  expect(viewOf(accountSecret(change))).toBeUndefined()
+  expect(credentialIn(accountSecret(change))).toBeUndefined()
 })

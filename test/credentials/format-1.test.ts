@@ -73,7 +73,17 @@ test('each credential is listed and shown as it was', { timeout: 60_000 }, async
   }
   for (const [name, { spec, status }] of Object.entries<Anything>(fixture('events-and-answers').answers)) {
     const { body } = await callOver(place, 'GET', `credentials/${name}`, STORED)
-    expect([body.spec, body.status]).toEqual([spec, { ...status, conditions: expect.any(Array) }])
+    expect([body.spec, body.status]).toEqual([
+      spec,
+      {
+        ...status,
+        password: {
+          ...status.password,
+          ...(status.password.origin !== 'Migrated' && { id: expect.any(String) }),
+        },
+        conditions: expect.any(Array),
+      },
+    ])
   }
 })
 

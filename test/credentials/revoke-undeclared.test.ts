@@ -2,7 +2,15 @@ import { beforeEach, expect, test } from 'vitest'
 import { validate } from '../../src/sync/admission/validate.ts'
 import { updateOf } from '../helpers/admission.ts'
 import { callOver } from '../helpers/app-over.ts'
-import { aboutToDelete, RELEASE, type SyncPlace, syncPlace, users } from '../helpers/sync-place.ts'
+import {
+  aboutToDelete,
+  DEFINITION,
+  RELEASE,
+  RELEASES,
+  type SyncPlace,
+  syncPlace,
+  users,
+} from '../helpers/sync-place.ts'
 
 let place: SyncPlace
 beforeEach(async () => {
@@ -39,6 +47,35 @@ test.each([
   const before = await place.put(account, change)
   expect((await post(`${account}/revoke`)).status).toBe(404)
   expect(await place.secret(account)).toEqual(before)
+})
+
+test.each<[string, () => Promise<unknown>]>([
+  ['its definition is deleted', () => place.admin.remove(DEFINITION)],
+  [
+    'its definition is invalid',
+    () =>
+      place.admin.change(DEFINITION, ({ spec }) =>
+        Object.assign(spec.credentials, { format: { name: 'typo' } }),
+      ),
+  ],
+  ['its release has lost its labels', () => place.changeRelease(({ metadata }) => delete metadata.labels)],
+  ['its release is being deleted', () => place.admin.remove(`${RELEASES}/${RELEASE}`)],
+])('an account can be revoked when %s, whichever version minted it', async (_, change) => {
+  await place.orders(users('web', 'older'), { metadata: { finalizers: ['example.org/hold'] } })
+  await post('web/mint')
+  await place.put('older')
+  await change()
+  for (const name of ['web', 'older']) {
+    const before = await place.secret(name)
+    expect((await post(`${name}/mint`)).status).toBeGreaterThan(400)
+    expect(await post(`${name}/revoke`)).toMatchObject({
+      status: 201,
+      warning: expect.stringContaining('scram-sha-256'),
+    })
+    const { data, metadata } = await place.secret(name)
+    expect(data.password).not.toBe(before.data.password)
+    expect(metadata.ownerReferences).toEqual(before.metadata.ownerReferences)
+  }
 })
 
 test('a revoke neither delays a deletion nor causes one', async () => {

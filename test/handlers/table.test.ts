@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { viewOf } from '../../src/credentials/view.ts'
+import { credentialIn } from '../../src/credentials/view.ts'
 import { humanDuration, tableOf } from '../../src/handlers/table.ts'
 import { accountSecret, NOW } from '../helpers/orders.ts'
 
@@ -33,6 +33,6 @@ test.each([
   ['', '<unknown>'],
   ['yesterday', '<unknown>'],
 ])('a creation at %s is %s old', (createdAt, age) => {
-  const view = viewOf(accountSecret({ metadata: { creationTimestamp: createdAt } }))
+  const view = credentialIn(accountSecret({ metadata: { creationTimestamp: createdAt } }))?.view
   expect(tableOf(view ? [view] : [], {}, options)).toHaveProperty('rows.0.cells.4', age)
 })

@@ -66,7 +66,7 @@ describe('the status', () => {
   })
   const managedBy = (managedFields: unknown, condition: object = READY) => {
     const { metadata, ...stored } = projection({ observedGeneration: 3, conditions: [condition] })
-    return { ...stored, metadata: { ...metadata, managedFields } }
+    return { ...stored, metadata: { ...metadata, managedFields: managedFields as [] } }
   }
 
   test('updates our own message, and keeps its time', () => {

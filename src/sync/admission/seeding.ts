@@ -9,7 +9,7 @@ import {
   releaseUidIn,
   usernameIn,
 } from '../../credentials/account-secret.ts'
-import { mayBeKnown } from '../../credentials/record.ts'
+import { mayBeKnown } from '../../credentials/origin.ts'
 import { type NamedAccount, nameAccounts } from '../../credentials/release-accounts.ts'
 import { resolveDeclared } from '../../definitions/resolve.ts'
 import type { CallOptions } from '../../k8s/kube.ts'
@@ -59,13 +59,13 @@ export function decide(holder: Holder, account: NamedAccount, seeding: Seeding):
   return { do: 'take', secret: isStored ? adopted() : reassignedSeed(secret, release.metadata.uid) }
 }
 
-function whyLeftover({ secret, record }: Extract<Holder, { is: 'leftover' }>, username: string): string {
+function whyLeftover({ secret }: Extract<Holder, { is: 'leftover' }>, username: string): string {
   const other = usernameIn(secret)
   if (other !== undefined && other !== username) {
     return `it belongs to user ${JSON.stringify(other)}: delete it when that user is gone, or rename one of them`
   }
   const what = 'it belongs to an earlier application of this name'
-  if (mayBeKnown(record.origin)) {
+  if (mayBeKnown(secret)) {
     return `${what}, and somebody may know its password: delete it, or transfer it with \`mintonce adopt\`, then try again`
   }
   if (hasOwner(secret)) return `${what}: wait until it has been collected, or delete it, then try again`

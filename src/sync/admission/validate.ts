@@ -1,7 +1,7 @@
 import { applicationOf, isSuspended } from '../../credentials/application.ts'
 import { placementProblems } from '../../credentials/delivery.ts'
 import { credentialNameOf } from '../../credentials/naming.ts'
-import { mayBeKnown } from '../../credentials/record.ts'
+import { mayBeKnown } from '../../credentials/origin.ts'
 import { type NamedAccount, nameAccounts } from '../../credentials/release-accounts.ts'
 import { describeCause, type Problem, problemsOf, ratchet } from '../../credentials/release-problems.ts'
 import { type Declarations, resolveDeclared } from '../../definitions/resolve.ts'
@@ -151,7 +151,7 @@ async function removalWarnings(
   // The old object may be forged, so the number of reads needs a bound.
   const holders = await readHolders(services, served, removed.slice(0, MAX_ACCOUNTS), options)
   return holders.flatMap(({ account, holder }) => {
-    if (holder !== undefined && (holder.is !== 'ours' || !mayBeKnown(holder.record.origin))) return []
+    if (holder !== undefined && (holder.is !== 'ours' || !mayBeKnown(holder.secret))) return []
     return `the password of a removed user may still work: run "kubectl revoke ${credentialNameOf(account.name)}"; if the engine no longer manages the user, add it back, revoke, then remove it`
   })
 }

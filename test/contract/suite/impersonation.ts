@@ -142,7 +142,9 @@ export function impersonation({ backend, tenant }: Contract): void {
 
       const entry = { operation: 'Mint', at: minted.body.status.issuedAt, by: jane, impersonator: boss }
       const { metadata } = await acme.secret(CREDENTIAL)
-      expect(JSON.parse(metadata.annotations['credentials.cozystack.io/history'])).toEqual([entry])
+      expect(JSON.parse(metadata.annotations['credentials.cozystack.io/history'])).toEqual([
+        { ...entry, wrote: expect.any(Object) },
+      ])
       const { body } = await acme.get(CREDENTIAL)
       expect(body.status.password).toMatchObject({ origin: 'Minted', by: jane })
       expect(body.status.history).toEqual([entry])

@@ -39,6 +39,7 @@ export function mint({ tenant }: Contract): void {
           metadata: { name: credential, namespace: acme.namespace },
           status: {
             username: user,
+            id: expect.stringMatching(/^[0-9a-f]{16}$/),
             password: expect.stringMatching(PASSWORD),
             issuedAt: expect.stringMatching(TIMESTAMP),
           },
@@ -73,7 +74,12 @@ export function mint({ tenant }: Contract): void {
         'credentials.cozystack.io/declared-by': expect.stringMatching(/^[0-9a-f]{16}$/),
       })
       expect(JSON.parse(history)).toEqual([
-        { operation: 'Mint', at: body.status.issuedAt, by: adminOfTenant(acme) },
+        {
+          operation: 'Mint',
+          at: body.status.issuedAt,
+          by: adminOfTenant(acme),
+          wrote: { id: body.status.id, format: 'scram-sha-256', key: 'password', username: 'web' },
+        },
       ])
       // SEC-05: this reference needs no permission on the owner's finalizers.
       expect(secret.metadata.ownerReferences).toEqual([
@@ -276,7 +282,11 @@ export function mint({ tenant }: Contract): void {
       const answer = await acme.revoke('mariadb-shop.app')
       expect(answer.status).toBe(201)
       expect(answer.headers.get('cache-control')).toMatch(/\bno-store$/)
-      expect(answer.body.status).toEqual({ username: 'app', issuedAt: expect.stringMatching(TIMESTAMP) })
+      expect(answer.body.status).toEqual({
+        username: 'app',
+        id: expect.any(String),
+        issuedAt: expect.stringMatching(TIMESTAMP),
+      })
       const secret = await acme.secret('mariadb-shop.app')
       expect(decode(secret.data.password)).toMatch(/^\*[0-9A-F]{40}$/)
       expect(accepts(decode(secret.data.password), minted.body.status.password)).toBe(false)

@@ -46,7 +46,12 @@ export function read({ tenant }: Contract): void {
           user: 'web',
         },
         status: {
-          password: { origin: 'Minted', at: expect.any(String), by: adminOfTenant(acme) },
+          password: {
+            origin: 'Minted',
+            id: expect.any(String),
+            at: expect.any(String),
+            by: adminOfTenant(acme),
+          },
           history: [{ operation: 'Mint', at: expect.any(String), by: adminOfTenant(acme) }],
           conditions: [
             { type: 'Applied', status: 'Unknown', reason: 'NotReported', message: expect.any(String) },

@@ -4,16 +4,16 @@ import { type Anything, decode } from '../kube.ts'
 import { adminOfTenant, type Tenant } from '../tenant.ts'
 import { accepts } from '../verify.ts'
 
-const KEY = 'credentials.cozystack.io/'
-const CNPG = { [`${KEY}account`]: 'true', 'cnpg.io/reload': 'true' }
-const HTPASSWD = {
+export const KEY = 'credentials.cozystack.io/'
+export const CNPG = { [`${KEY}account`]: 'true', 'cnpg.io/reload': 'true' }
+export const HTPASSWD = {
   type: 'Opaque',
   stringData: {},
   says: { format: 'apr1', username: 'web', 'htpasswd-key': 'users' },
 }
 
 /** `says`: our annotations, without their prefix. */
-function declare({ admin, namespace }: Tenant, name: string, more: Anything = {}) {
+export function declare({ admin, namespace }: Tenant, name: string, more: Anything = {}) {
   const {
     says = { format: 'scram-sha-256' },
     labels = { [`${KEY}account`]: 'true' },
@@ -94,7 +94,10 @@ export function selfDeclared({ tenant }: Contract): void {
       await acme.admin.change(acme.secretPath('web'), ({ data }) =>
         Object.assign(data, { password: btoa('old') }),
       )
-      expect((await acme.get('web')).body.status.password).toEqual({ origin: 'Migrated' })
+      expect((await acme.get('web')).body.status.password).toEqual({
+        origin: 'Migrated',
+        message: expect.stringContaining('replaced from outside'),
+      })
       await acme.admin.change(acme.secretPath('web'), ({ data }) => delete data.password)
       expect(await origin()).toBe('NotIssued')
     })
@@ -110,7 +113,10 @@ export function selfDeclared({ tenant }: Contract): void {
         )
         const { body, headers } = await acme.mint('site')
         const { data } = await acme.secret('site')
-        expect([Object.keys(data), headers.get('warning')]).toEqual([['users'], null])
+        expect([Object.keys(data), headers.get('warning')]).toEqual([
+          ['users'],
+          expect.stringContaining('also ends the password in the line of user'),
+        ])
         expect(accepts(/^new:(\$.+)\n$/.exec(decode(data.users))?.[1] ?? '', body.status.password)).toBe(true)
       },
     )
@@ -126,6 +132,10 @@ export function selfDeclared({ tenant }: Contract): void {
             'kubectl.kubernetes.io/last-applied-configuration': '{"stringData":{"password":""}}',
           },
         },
+      ],
+      [
+        'the next kubectl apply erases',
+        { annotations: { 'kubectl.kubernetes.io/last-applied-configuration': '{"data":null}' } },
       ],
     ])('is minted with a warning: %s', async (warning, more) => {
       const acme = await tenant()
@@ -146,7 +156,6 @@ export function selfDeclared({ tenant }: Contract): void {
       [404, 'one of the formats bcrypt', { ...HTPASSWD, says: { ...HTPASSWD.says, format: 'plaintext' } }],
       [404, 'must not contain ":"', { ...HTPASSWD, says: { ...HTPASSWD.says, username: 'root:x' } }],
       [404, 'must name a key', { ...HTPASSWD, says: { ...HTPASSWD.says, 'htpasswd-key': 'a/b' } }],
-      [409, 'lists other users', { ...HTPASSWD, stringData: { users: 'web:x\r\nbob:y\r\n' } }],
       [409, 'use the format scram-sha-256', { labels: CNPG, says: { format: 'bcrypt' } }],
       [409, 'immutable', { immutable: true }],
     ])('is refused with %i: %s', async (code, words, more) => {

@@ -32,7 +32,7 @@ export function templates({ tenant, backend }: Contract): void {
       expect(accepts(decode(secret.data.password), body.status.password)).toBe(true)
       expect(contentOf(secret)).toEqual(secretOf(template, secret.data.password, historyIn(secret)))
       expect((await acme.list()).body.items).toMatchObject([
-        { spec: { user: 'web' }, status: { password: { origin: 'Minted' } } },
+        { spec: { user: 'web' }, status: { password: { origin: 'Minted', id: body.status.id } } },
       ])
       await expect
         .poll(acme.events, { timeout: 20_000 })
@@ -98,6 +98,20 @@ export function templates({ tenant, backend }: Contract): void {
         message: expect.stringContaining(field),
       })
       expect(await acme.secret(WEB)).toBeUndefined()
+    })
+
+    test("gets a new id with each write, the platform's too, and can be revoked when it has become invalid", async () => {
+      const acme = await tenant()
+      const template = await render(acme)
+      const ids = [(await acme.mint(WEB)).body.status.id, (await acme.mint(WEB)).body.status.id]
+      const { password } = await platformWrites(backend().admin, acme, WEB, 'Mint')
+      ids.push((await acme.get(WEB)).body.status.password.id)
+      await acme.admin.change(`${templatesOf(acme)}/${WEB}`, ({ spec }) => delete spec.format)
+      ids.push((await acme.revoke(WEB)).body.status.id)
+      expect(new Set(ids.filter(Boolean)).size).toBe(4)
+      const secret = await acme.secret(WEB)
+      expect(accepts(decode(secret.data.password), password)).toBe(false)
+      expect(contentOf(secret)).toEqual(secretOf(template, secret.data.password, historyIn(secret)))
     })
 
     test("coexists with the platform's controller through 200 mints, revokes and changes", async () => {

@@ -1,0 +1,57 @@
+/** A new value ends the old password only if it lands where the old one was, for the same user and in the same format. */
+import type { Deps } from '../core/deps.ts'
+import { formats } from '../formats/index.ts'
+import type { Secret } from '../k8s/objects.ts'
+import type { Account } from './account.ts'
+import { describePlace, describeRename, examine, lastWrite, type Stray, strayValues } from './origin.ts'
+import { generatePassword } from './password.ts'
+import { fileEntries, isSamePlace, replaceLines } from './places.ts'
+
+/** Each new value can cost a bcrypt. Further copies are removed instead. */
+const MAX_REPLACED = 4
+
+/**
+ * Ends the account's earlier values elsewhere in the Secret that is about to be written, and warns of what may still
+ * log in. A mint leaves a copy that somebody made: some engines accept two passwords during a rotation.
+ */
+export async function endOldValues(
+  next: Secret,
+  account: Account,
+  operation: 'Mint' | 'Revoke',
+  deps: Pick<Deps, 'randomBytes'>,
+): Promise<{ readonly secret: Secret; readonly warnings: readonly string[] }> {
+  const { holder, key, username, format, isHtpasswd } = account
+  if (holder.is !== 'ours') return { secret: next, warnings: [] }
+  const before = holder.secret
+  const last = lastWrite(before)
+  const strays = strayValues(next, account, holder.record, last).filter(
+    (stray) => isSamePlace(stray, stray.wrote) || (operation === 'Revoke' && stray.wasMinted),
+  )
+
+  // A line can go. A whole key must get a new value, because a database keeps its password when the key disappears.
+  const replace = async (stray: Stray) => {
+    const oldFormat = stray.isHtpasswd || stray.key === key ? undefined : formats.get(stray.wrote.format)
+    return { ...stray, next: await oldFormat?.derive({ username, password: generatePassword(deps) }, deps) }
+  }
+  const replaced = await Promise.all(strays.slice(0, MAX_REPLACED).map(replace))
+  const data = replaceLines(next.data, [...strays, ...replaced])
+
+  const ended = strays.find(({ wasMinted }) => wasMinted)
+  const hasOthers =
+    isHtpasswd &&
+    fileEntries(data, key).some((entry) => entry.username !== username && !entry.username.startsWith('#'))
+  const warnings = [
+    ended && `this also ends the password in ${describePlace(ended)}`,
+    last && describeRename(last, account),
+    last &&
+      formats.has(last.format) &&
+      formats.has(format.name) &&
+      last.format !== format.name &&
+      `the format has changed from ${last.format} to ${format.name}: check that the old password is refused`,
+    holder.record.history.length > 0 &&
+      !examine(before).isIntact &&
+      'the last value was changed from outside mintonce: find what else writes the Secret, or it may undo this too',
+    operation === 'Revoke' && hasOthers && `the key ${key} also lists other users, who can still log in`,
+  ].filter((warning) => typeof warning === 'string')
+  return { secret: { ...next, data }, warnings }
+}

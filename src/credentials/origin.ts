@@ -1,0 +1,171 @@
+/** Compares what a Secret holds with what its record says was written. Other tools and people write Secrets too. */
+import { textAt } from '../core/json.ts'
+import { decodeData } from '../core/text.ts'
+import type { Format } from '../formats/format.ts'
+import { formats } from '../formats/index.ts'
+import type { Secret } from '../k8s/objects.ts'
+import { outsideWriter } from './other-writers.ts'
+import { declarerOf, HTPASSWD_KEY, USERNAME } from './ownership.ts'
+import { looksGenerated } from './password.ts'
+import { allValues, isSamePlace, type Place, shortDigest, type Value, valueId, valuesAt } from './places.ts'
+import { type AccountRecord, type Origin, readRecord, type Written } from './record.ts'
+
+interface Findings {
+  /** Who can know a password that the Secret accepts now. */
+  readonly origin: Origin
+  /** Whether the Secret still holds the value of the newest history entry, and no other for this account. */
+  readonly isIntact: boolean
+  /** Identifies the password. Only for one that was generated, and is intact and in its declared place. */
+  readonly id?: string | undefined
+  /** What happened outside mintonce, and what to do about it. */
+  readonly message?: string | undefined
+  /** The value in the declared place. Empty if there is none. */
+  readonly value: string
+}
+
+/** Where the declaration puts the value, even if the rest of it is invalid. */
+export function declaredPlace(secret: Secret): Place {
+  const { annotations } = (declarerOf(secret) ?? 'secret') === 'secret' ? secret.metadata : {}
+  const file = textAt(annotations, HTPASSWD_KEY)
+  const username = decodeData(textAt(secret.data, 'username')) ?? textAt(annotations, USERNAME) ?? ''
+  return { key: file ?? 'password', username, isHtpasswd: file !== undefined }
+}
+
+const REMEDY = 'find what else writes the Secret, then mint or revoke again'
+
+export function examine(secret: Secret, record = readRecord(secret.metadata.annotations)): Findings {
+  const place = declaredPlace(secret)
+  const declared = valuesAt(secret.data, place)
+  const value = declared[0]?.text ?? ''
+  const changed = (origin: Origin, message?: string) => ({ origin, isIntact: false, value, message })
+  const [newest] = record?.history ?? []
+  const last = lastWrite(secret, record)
+  const held = declared.length > 0 || !last ? declared : valuesAt(secret.data, last)
+  const stray = strayValues(secret, place, record, last).find(({ wasMinted }) => wasMinted)
+  const aboutStray = stray && `${describePlace(stray)} holds a minted password: revoke to end it`
+
+  if (held.length === 0)
+    return stray ? changed('Migrated', aboutStray) : changed(...explainMissing(secret, place, record))
+  if (!record) return changed('Migrated')
+  if (wasReplaced(secret, held, record, last))
+    return changed('Migrated', `the stored value was replaced from outside mintonce: ${REMEDY}`)
+
+  const origin = newest?.wrote && newest.operation === 'Mint' ? 'Minted' : record.origin
+  if (stray && origin !== 'Minted') return changed('Migrated', aboutStray)
+  const hasId = newest && declared.length > 0 && origin !== 'Migrated'
+  const id = hasId ? passwordId(secret, record) : undefined
+  return { origin, isIntact: true, value, id, message: (last && describeMove(last, place)) ?? aboutStray }
+}
+
+/** Unless the record says what was written, a value under another name may be this account's. */
+function explainMissing(
+  secret: Secret,
+  place: Place,
+  record: AccountRecord | undefined,
+): [Origin, string | undefined] {
+  if (!record?.history[0]?.wrote && allValues(secret.data).some(mayBeOurs))
+    return [
+      'Migrated',
+      `${describePlace(place)} is missing, and no record says who has the Secret's other passwords`,
+    ]
+  return ['NotIssued', record && `the stored value was removed from outside mintonce: ${REMEDY}`]
+}
+
+/** Whether somebody may hold a password that the Secret accepts. For an unknown origin, assume so. */
+export const mayBeKnown = (secret: Secret): boolean =>
+  [readRecord(secret.metadata.annotations), examine(secret)].some(
+    (each) => each?.origin !== 'NotIssued' && each?.origin !== 'Revoked',
+  )
+
+/**
+ * A template's record and those of version 0.1.0 do not say what was written, so their value may be a chosen one.
+ * Their id comes from the history, which changes with each write.
+ */
+export const passwordId = ({ metadata }: Secret, record = readRecord(metadata.annotations)): string =>
+  record?.history[0]?.wrote?.id ??
+  shortDigest('history', JSON.stringify([metadata.name, record?.history], ['operation', 'at', 'by']))
+
+function wasReplaced(
+  secret: Secret,
+  held: readonly Value[],
+  record: AccountRecord,
+  last: Written | undefined,
+): boolean {
+  if (last && held.some(({ text }) => valueId(text) !== last.id)) return true
+  if (record.history[0]?.wrote) return false
+  // Only a definition can have a format that is not built in, or a migrated value with a record.
+  return (!last && declarerOf(secret) === 'secret') || held.some(({ key }) => outsideWriter(secret, key))
+}
+
+/** The built-in format that could have generated this value. */
+export const guessFormat = (text: string): Format | undefined =>
+  [...formats.values()].find(({ storesPlaintext, canonical }) =>
+    storesPlaintext ? looksGenerated(text) : canonical.test(text),
+  )
+
+const mayBeOurs = ({ key, text, isHtpasswd }: Value): boolean =>
+  (isHtpasswd || key === 'password') && guessFormat(text) !== undefined
+
+/** What the newest history entry wrote. If it does not say, this is inferred, and its id must not be shown. */
+export function lastWrite(
+  secret: Secret,
+  record = readRecord(secret.metadata.annotations),
+): Written | undefined {
+  if (!record || record.history[0]?.wrote) return record?.history[0]?.wrote
+  const place = declaredPlace(secret)
+  const found = valuesAt(secret.data, place)[0] ?? soleValue(secret)
+  const format = found && guessFormat(found.text)
+  if (!found || !format) return undefined
+  const { key, isHtpasswd, text, username } = found
+  return { id: valueId(text), format: format.name, key, username: username || place.username, isHtpasswd }
+}
+
+/** Version 0.1.0 wrote files of one line. If nobody has edited such a file, its line is the account's, under any name. */
+function soleValue(secret: Secret): Value | undefined {
+  const [only, second] = allValues(secret.data).filter(mayBeOurs)
+  return only && !second && !outsideWriter(secret, only.key) ? only : undefined
+}
+
+export interface Stray extends Value {
+  readonly wrote: Written
+  /** Somebody was given its password. */
+  readonly wasMinted: boolean
+}
+
+/** The values that mintonce wrote and that are not in `place`, because the declaration changed or somebody copied them. */
+export function strayValues(
+  secret: Secret,
+  place: Place,
+  record: AccountRecord | undefined,
+  last: Written | undefined,
+): readonly Stray[] {
+  const writes = new Map(
+    record?.history.flatMap((entry, index) => {
+      const wrote = index === 0 ? last : entry.wrote
+      return wrote ? [[wrote.id, { wrote, wasMinted: entry.operation === 'Mint' }] as const] : []
+    }),
+  )
+  return allValues(secret.data).flatMap((value) => {
+    const write = !isSamePlace(value, place) && writes.get(valueId(value.text))
+    return write ? { ...value, ...write } : []
+  })
+}
+
+/** Names only a user that the declaration or the record names: viewers may not read the Secret's data. */
+export function describePlace(place: Place & { readonly wrote?: Written }): string {
+  const { key, username, isHtpasswd, wrote = place } = place
+  if (!isHtpasswd) return `the key ${key}`
+  return `${username === wrote.username ? `the line of user ${JSON.stringify(username)}` : 'a line'} in the key ${key}`
+}
+
+function describeMove(last: Written, place: Place): string | undefined {
+  if (!isSamePlace(last, place))
+    return `the password was written to ${describePlace(last)}, not to ${describePlace(place)}: mint again`
+  return describeRename(last, place)
+}
+
+/** A database keeps a user that no Secret names any more. */
+export const describeRename = (last: Written, { username }: Place): string | undefined =>
+  last.isHtpasswd || last.username === username
+    ? undefined
+    : `the last password was set for user ${JSON.stringify(last.username)}, who may still log in with it: drop that user in the engine, or change the username back and revoke`
