@@ -8,6 +8,7 @@ import type { Config } from './config/config.ts'
 import type { Deps } from './core/deps.ts'
 import type { Get } from './core/get.ts'
 import { ok } from './core/result.ts'
+import { createWait } from './credentials/wait.ts'
 import { createDefinitionLookup } from './definitions/lookup.ts'
 import { createWebhooks, type WebhookFetch } from './definitions/webhook-client.ts'
 import { createEngines } from './engines/applied.ts'
@@ -28,6 +29,8 @@ export interface Runtime {
   /** Calls the webhooks that definitions name. Undefined if the runtime cannot verify their certificates. */
   readonly webhookFetch?: WebhookFetch
   readonly instance: string
+  /** False if a connection ends with the request that opened it. Waits then poll. */
+  readonly canShareWatches?: boolean
   /** Authenticators specific to this runtime. They run first. */
   readonly authenticators?: readonly Authenticator[]
   /** Why the runtime is not ready, or undefined if it is. */
@@ -43,6 +46,7 @@ type Settings = Pick<
   | 'deadlineMs'
   | 'kubeTimeoutMs'
   | 'definitionsMaxAgeMs'
+  | 'maxWaits'
   | 'graceMs'
   | 'eventSenders'
   | 'fluxKeys'
@@ -59,6 +63,7 @@ export function createServices(
     getFor,
     webhookFetch,
     instance,
+    canShareWatches = true,
     authenticators = [],
     waitsFor = () => undefined,
   }: Runtime,
@@ -67,6 +72,7 @@ export function createServices(
   const { audiences, issuers, clockToleranceSeconds } = settings
   const timeoutMs = settings.kubeTimeoutMs
   const kube = createKube({ send, timeoutMs, reportingInstance: instance, now, metrics, log })
+  const engines = createEngines({ kube, now, metrics, timeoutMs, canShareWatches })
   return {
     group: settings.group,
     deadlineMs: settings.deadlineMs,
@@ -74,7 +80,8 @@ export function createServices(
     version: VERSION,
     deps,
     kube,
-    engines: createEngines({ kube, now, metrics, timeoutMs }),
+    engines,
+    wait: createWait({ kube, engines, now, maxWaits: settings.maxWaits, canShareWatches }),
     definitions: createDefinitionLookup({
       kube,
       now,

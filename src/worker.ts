@@ -85,6 +85,7 @@ async function build(env: WorkerEnv): Promise<Built> {
     kube: sendOver(kubeOf(env)),
     getFor: publicGet,
     instance: 'worker',
+    canShareWatches: false,
   })
   return { app: createApp(services), services }
 }

@@ -21,6 +21,8 @@ export interface Config {
   readonly kubeTimeoutMs: number
   readonly definitionsMaxAgeMs: number
   readonly drainMs: number
+  /** How many mints and revokes may wait for their engine at once. */
+  readonly maxWaits: number
   /** How long to wait before deleting the Secret of an undeclared account, or a seed without a release. */
   readonly graceMs: number
   readonly logLevel: LogLevel
@@ -67,6 +69,8 @@ export async function readConfig(variables: Env, host: Host = {}): Promise<Confi
     kubeTimeoutMs: read.whole('MINTONCE_KUBE_TIMEOUT_SECONDS', 5, 1, 30) * 1000,
     definitionsMaxAgeMs: read.whole('MINTONCE_DEFINITIONS_MAX_AGE_SECONDS', 30, 0, 30) * 1000,
     drainMs: read.whole('MINTONCE_DRAIN_SECONDS', 3, 0, 60) * 1000,
+    // Knative sets K_SERVICE, and sends a pod only 50 requests at once. Waits must leave room for revokes there too.
+    maxWaits: read.whole('MINTONCE_MAX_WAITS', env.K_SERVICE ? 25 : 100, 1, 150),
     graceMs: read.whole('MINTONCE_GRACE_SECONDS', 600, 1, 86_400) * 1000,
     logLevel: read.oneOf('MINTONCE_LOG_LEVEL', 'info', LOG_LEVELS),
     kubeUrl: read.matching(

@@ -66,3 +66,17 @@ export const sleep = (milliseconds: number): Promise<void> =>
 
 /** Resolves in the next turn of the event loop, after pending requests and responses have been sent. */
 export const nextTurn = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 0))
+
+/** A sleep that others can cut short. A ring between two sleeps ends the next one at once. */
+export function createAlarm() {
+  let rung = Promise.withResolvers<void>()
+  return {
+    ring: () => rung.resolve(),
+    async sleep(milliseconds: number): Promise<void> {
+      const timer = setTimeout(rung.resolve, milliseconds)
+      await rung.promise
+      clearTimeout(timer)
+      rung = Promise.withResolvers()
+    },
+  }
+}

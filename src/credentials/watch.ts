@@ -1,12 +1,13 @@
 /**
  * A watch of Credentials is a watch of their Secrets, translated. The condition Applied changes without the Secret, so it is
- * polled, and sent under the Secret's unchanged resourceVersion.
+ * followed separately, and sent under the Secret's unchanged resourceVersion.
  */
 import type { Failure } from '../core/failure.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { parseTimestamp } from '../core/text.ts'
+import { createAlarm } from '../core/time-limit.ts'
 import type { Applied, Engines } from '../engines/applied.ts'
-import type { Kube, ListOptions, SecretEvent } from '../k8s/kube.ts'
+import type { Kube, ListOptions, WatchEvent } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import type { ObjectMeta, StoredSecret } from '../k8s/objects.ts'
 import { type Credential, type CredentialView, credentialIn, withApplied } from './view.ts'
@@ -27,7 +28,7 @@ interface WatchOptions {
   readonly isQuiet: boolean
   /** Without bookmarks, a repeated event moves the caller's position back, so repeat fewer. */
   readonly allowsBookmarks: boolean
-  /** Accounts for the memory that this watch holds. False when all watches together hold too much. */
+  /** Accounts for the memory that this watch holds. False when the caller's watches hold too much. */
   readonly reserve: (bytes: number) => boolean
   readonly signal: AbortSignal
 }
@@ -40,10 +41,14 @@ interface Services {
 /** `applied` is what the caller was told. It is missing while the Secret's own event is still to come. */
 type Known = Credential & { readonly bytes: number; readonly applied?: Applied }
 
+type SecretEvent = WatchEvent<StoredSecret>
+
 const TICK_MS = 1000
 /** Settled credentials are checked too, now and then: a Cluster can start to read a Secret at any time. */
 const TICKS_FOR_ALL = 15
 const SHARED_MS = 500
+/** The longer nothing happens, the older the reads that will do. This matters where mintonce may not watch an operator. */
+const OLDER_EACH_TICK_MS = 250
 const RECENT_MS = 10_000
 
 /** The events end when `signal` fires, when the API server ends its watch, or after an ERROR. */
@@ -67,13 +72,17 @@ export async function watchCredentials(
   const changes = await kube.watchSecrets(namespace, { ...selection, resourceVersion: seen })
   if (!changes.ok) return changes
 
+  const inbox = createInbox<SecretEvent>(signal)
+  engines.follow(namespace, inbox.announceNews, signal)
+
   /** Sends the credentials whose condition is news, then puts the caller's position back where it was. */
   async function* recheck(
     credentials: readonly Known[],
     type: 'ADDED' | 'MODIFIED',
     isNews: (now: Required<Known>) => boolean,
+    maxAgeMs = SHARED_MS,
   ): AsyncGenerator<CredentialEvent> {
-    const checked = await engines.check(credentials, SHARED_MS)
+    const checked = await engines.check(credentials, maxAgeMs)
     const news = checked.filter(isNews)
     for (const each of checked) known.told(each)
     for (const each of news) yield { type, view: withApplied(each) }
@@ -87,11 +96,20 @@ export async function watchCredentials(
     return !isQuiet || kube.serverNow() - (parseTimestamp(stored.at) ?? 0) < RECENT_MS
   }
 
+  let [ticks, changedAtTick] = [0, 0]
+  function lookAgain(isTick: boolean): AsyncGenerator<CredentialEvent> {
+    const isAll = isTick && ++ticks % TICKS_FOR_ALL === 0
+    const due = known.all().filter(({ applied }) => applied && (isAll || isUnsettled(applied)))
+    const olderMs = isAll ? 0 : (ticks - changedAtTick) * OLDER_EACH_TICK_MS
+    return recheck(due, 'MODIFIED', known.differs, SHARED_MS + olderMs)
+  }
+
   async function translate(change: SecretEvent): Promise<CredentialEvent | undefined> {
     if (change.type === 'ERROR') return change
     const { metadata } = change.object
     seen = metadata.resourceVersion
     if (change.type === 'BOOKMARK') return { type: 'BOOKMARK', resourceVersion: seen }
+    changedAtTick = ticks
     const [before, current] = [known.get(metadata), sharedCredentialIn(change.object)]
     const isReplayed = BigInt(seen) <= BigInt(listedAt)
     known.set(metadata, change.type === 'DELETED' ? undefined : current)
@@ -114,14 +132,9 @@ export async function watchCredentials(
     yield* sendsInitialEvents
       ? recheck(known.all(), 'ADDED', () => true)
       : recheck(known.all().filter(isCurrent), 'MODIFIED', mayBeMissed)
-    for await (const next of withTicks(secrets, signal)) {
-      if (typeof next === 'number') {
-        const due = known
-          .all()
-          .filter(({ applied }) => applied && (next % TICKS_FOR_ALL === 0 || isUnsettled(applied)))
-        yield* recheck(due, 'MODIFIED', known.differs)
-      }
-      const event = typeof next === 'number' ? undefined : await translate(next)
+    for await (const next of inbox.merge(secrets)) {
+      if (typeof next === 'string') yield* lookAgain(next === 'tick')
+      const event = typeof next === 'string' ? undefined : await translate(next)
       if (event) yield event
       if (event?.type === 'ERROR') return
       if (known.isFull()) return yield { type: 'ERROR', failure: FULL }
@@ -164,35 +177,34 @@ function createKnown(reserve: WatchOptions['reserve']) {
   }
 }
 
-/** The items, with a counting tick every second. `Promise.race` would leak one reaction per tick while no item comes. */
-async function* withTicks<T>(items: AsyncIterator<T>, signal: AbortSignal): AsyncGenerator<T | number> {
-  const ready: (IteratorResult<T> | 'tick')[] = []
-  let wake: (() => void) | undefined
-  const push = (item: (typeof ready)[number]) => {
-    ready.push(item)
-    wake?.()
+/** Merges items with a tick every second and with news. `Promise.race` would leak one reaction per tick while no item comes. */
+function createInbox<T>(signal: AbortSignal) {
+  const ready = new Set<IteratorResult<T> | 'tick' | 'news'>()
+  const alarm = createAlarm()
+  const push = (item: IteratorResult<T> | 'tick' | 'news') => {
+    ready.add(item)
+    alarm.ring()
   }
-  let timer = setTimeout(push, TICK_MS, 'tick')
-  let ticks = 0
-  void items.next().then(push)
-  try {
-    while (!signal.aborted) {
-      const next = ready.shift()
-      if (next === undefined) {
-        await new Promise<void>((resolve) => {
-          wake = resolve
-        })
-      } else if (next === 'tick') {
-        yield ++ticks
-        timer = setTimeout(push, TICK_MS, 'tick')
-      } else {
-        if (next.done) return
-        yield next.value
-        void items.next().then(push)
+  async function* merge(items: AsyncIterator<T>): AsyncGenerator<T | 'tick' | 'news'> {
+    const timer = setInterval(push, TICK_MS, 'tick')
+    void items.next().then(push)
+    try {
+      while (!signal.aborted) {
+        await alarm.sleep(TICK_MS)
+        for (const next of ready) {
+          ready.delete(next)
+          if (typeof next === 'string') yield next
+          else if (next.done) return
+          else {
+            yield next.value
+            void items.next().then(push)
+          }
+        }
       }
+    } finally {
+      clearInterval(timer)
+      void items.return?.()
     }
-  } finally {
-    clearTimeout(timer)
-    void items.return?.()
   }
+  return { merge, announceNews: () => push('news') }
 }

@@ -51,6 +51,8 @@ interface Variables {
   failure?: Failure
   /** What a handler adds to the request's log line. */
   logFields?: Readonly<Record<string, unknown>>
+  /** Writes the request's log line ahead of the response. Set by `logged`. */
+  logNow: (code: number) => void
 }
 
 /** Parsed by the URL standard's rules. `c.req.query()` is more lenient, and a misread `dryRun` would be a real mint. */

@@ -4,10 +4,8 @@ import { timeLimit } from '../core/time-limit.ts'
 import type { Target } from '../credentials/account.ts'
 import { readAccount } from '../credentials/find-account.ts'
 import { type Issued, issue, type Order } from '../credentials/issue.ts'
-import { credentialIn } from '../credentials/view.ts'
-import { waitUntilApplied } from '../credentials/wait.ts'
 import type { Applied } from '../engines/applied.ts'
-import type { Stored } from '../engines/engine.ts'
+import type { StoredSecret } from '../k8s/objects.ts'
 import { json, refuse, warningHeaders } from './answer.ts'
 import { readBody } from './body.ts'
 import { afterResponse, type Env, queryOf } from './context.ts'
@@ -16,7 +14,7 @@ import { authorize, authorOf } from './identity.ts'
 import { deadline } from './middleware.ts'
 import { parseTarget } from './params.ts'
 import { API_VERSION, type Services } from './services.ts'
-import { deferredEmitter } from './sync-services.ts'
+import { deferredEmitter, immediateEmitter } from './sync-services.ts'
 
 type Operation = Order['operation']
 
@@ -92,7 +90,8 @@ async function attempt(
     signal,
     deadline: c.get('writeDeadline'),
   }
-  const emit = deferredEmitter(services, afterResponse(c))
+  // The process may be killed during a wait, so the Event and the log line must not wait too.
+  const emit = (waitMs ? immediateEmitter : deferredEmitter)(services, afterResponse(c))
   const issued = await issue({ kube: services.kube, deps: services.deps, emit }, target, account.value, order)
   if (!issued.ok) return issued
   const result = { ...issued.value, warnings: [...warnings, ...issued.value.warnings] }
@@ -100,15 +99,16 @@ async function attempt(
   const { secret, issuedAt } = result
   services.engines.written({ namespace: target.namespace, secretName: secret.metadata.name, at: issuedAt })
   if (!waitMs) return ok(result)
-  const written = credentialIn(secret)?.stored
-  return ok({ ...result, applied: written && (await wait(services, c, written, startedAt + waitMs)) })
+  c.get('logNow')(201)
+  return ok({ ...result, applied: await wait(services, c, secret, startedAt + waitMs) })
 }
 
 /** A process that is stopping answers at once, so that the password does not go down with it. */
-function wait(services: Services, c: Context<Env>, written: Stored, until: number): Promise<Applied> {
+function wait(services: Services, c: Context<Env>, written: StoredSecret, until: number): Promise<Applied> {
   const { signal, release } = timeLimit(Math.max(0, until - services.deps.now()), c.env.stopping)
   c.req.raw.signal.addEventListener('abort', release)
-  return waitUntilApplied(services, written, signal).finally(release)
+  if (c.req.raw.signal.aborted) release()
+  return services.wait(written, { user: c.get('caller').username, until, signal }).finally(release)
 }
 
 async function readRequest(c: Context<Env>, target: Target): Promise<Result<CredentialRequest>> {

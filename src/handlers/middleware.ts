@@ -114,14 +114,20 @@ export const logged =
   ): MiddlewareHandler<Env> =>
   async (c, next) => {
     const startedAt = now()
+    let isLogged = false
+    const logNow = (code: number) => {
+      isLogged = true
+      log(levelOf(c, code), event, {
+        ...fieldsOf(c),
+        ...c.get('logFields'),
+        code,
+        failure: c.get('failure'),
+        durationMs: Math.round(now() - startedAt),
+      })
+    }
+    c.set('logNow', logNow)
     await next()
-    log(levelOf(c), event, {
-      ...fieldsOf(c),
-      ...c.get('logFields'),
-      code: c.res.status,
-      failure: c.get('failure'),
-      durationMs: Math.round(now() - startedAt),
-    })
+    if (!isLogged) logNow(c.res.status)
   }
 
 /** Logs who did what to which object. The route's parameter names become field names. */
@@ -138,5 +144,5 @@ export const audited = (services: Shared, event: 'credential' | 'sync') =>
   })
 
 /** A caller who hangs up is not a server error. */
-export const levelOf = (c: Context<Env>): LogLevel =>
-  c.res.status < 500 || c.get('failure')?.reason === 'caller_gone' ? 'info' : 'error'
+export const levelOf = (c: Context<Env>, code = c.res.status): LogLevel =>
+  code < 500 || c.get('failure')?.reason === 'caller_gone' ? 'info' : 'error'

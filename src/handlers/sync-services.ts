@@ -27,8 +27,8 @@ export const deferredEmitter =
     later(() => send(services, event, at))
   }
 
-/** Sends Events as they occur, so that a long sweep does not send them all at its end. */
-const immediateEmitter =
+/** Sends Events as they occur, for work that lasts long and may be killed. */
+export const immediateEmitter =
   (services: Parts, later: Later) =>
   (event: KubeEvent): void => {
     const sent = send(services, event, services.deps.now())

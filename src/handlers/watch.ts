@@ -1,4 +1,5 @@
 import type { Context } from 'hono'
+import { createSeats } from '../core/seats.ts'
 import { utf8 } from '../core/text.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import type { CredentialView } from '../credentials/view.ts'
@@ -10,8 +11,7 @@ import { API_VERSION, type Services } from './services.ts'
 import { toStatus } from './status.ts'
 
 /** For all watches of one process. This leaves connections and memory for mints. */
-const MAX_WATCHES = 200
-const MAX_BYTES = 16 * 2 ** 20
+const LIMITS = { count: 250, bytes: 20 * 2 ** 20 }
 /** Rights are checked only at the start, so a watch must end some time. Clients then start another. */
 const MAX_SECONDS = 1800
 
@@ -25,26 +25,19 @@ interface WatchRequest extends WatchQuery {
 /** Streams the events of `GET …/credentials?watch`, one line each. The caller is already authorised. */
 export function createWatcher(services: Services) {
   const { now } = services.deps
-  const open = new Set<{ bytes: number; readonly endsAt: number }>()
-  const bytesInUse = () => [...open].reduce((sum, { bytes }) => sum + bytes, 0)
+  const seats = createSeats(LIMITS, now)
 
   return async (c: Context<Env>, request: WatchRequest): Promise<Response> => {
-    // A worker can be stopped in the middle of a request, without a chance to clean up.
-    for (const each of open) if (each.endsAt < now()) open.delete(each)
-    if (open.size >= MAX_WATCHES) return refuse(c, { reason: 'overloaded' })
     const { timeoutSeconds, allowsBookmarks, isTable } = request
     const lifetimeMs = Math.min(timeoutSeconds || MAX_SECONDS, MAX_SECONDS) * 1000
+    const seat = seats.take(c.get('caller').username, now() + lifetimeMs)
+    if (!seat) return refuse(c, { reason: 'overloaded' })
+    const { reserve, leave } = seat
     const { signal, release } = timeLimit(lifetimeMs, c.env.stopping)
-    const share = { bytes: 0, endsAt: now() + lifetimeMs }
     const end = () => {
-      open.delete(share)
+      leave()
       release()
     }
-    const reserve = (bytes: number) => {
-      share.bytes += bytes
-      return bytes <= 0 || bytesInUse() <= MAX_BYTES
-    }
-    open.add(share)
     for (const each of [signal, c.req.raw.signal]) each.addEventListener('abort', end)
     if (c.req.raw.signal.aborted) end()
 

@@ -17,7 +17,7 @@ import type {
 import { CONFIG_MAP, RELEASE, resource, withSpec } from './resource.ts'
 import { createReviews } from './reviews.ts'
 import type { Send } from './send.ts'
-import { watchSecrets } from './watch.ts'
+import { watch } from './watch.ts'
 
 const SECRET = { apiVersion: 'v1', kind: 'Secret' }
 const NAMESPACE = { apiVersion: 'v1', kind: 'Namespace' }
@@ -44,7 +44,8 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     if (answer.status < 300) date = answer.header('date')
     return answer
   }
-  const call = measured(createCaller(dated, timeoutMs, deps.log), deps)
+  const callOver = (over: Send) => measured(createCaller(over, timeoutMs, deps.log), deps)
+  const call = callOver(dated)
   const ifServed = skippingMissingKinds(call, deps.now)
   // The items of a list carry neither kind nor apiVersion.
   const secrets = resource(
@@ -60,7 +61,15 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     ...createReviews(call, deps.log),
     getSecret: secrets.get,
     listSecrets: secrets.list,
-    watchSecrets: (namespace, options) => watchSecrets(send, timeoutMs, namespace, options),
+    watchSecrets: (namespace, options) =>
+      watch(send, callOver, { path: secrets.path(namespace), what: 'watch Secrets' }, options),
+    watchEngineObjects: (kind, namespace, options) =>
+      watch(
+        send,
+        callOver,
+        { path: resource(call, kind).path(namespace), what: `watch ${kind.kind}s` },
+        options,
+      ),
     createSecret: (secret, options) => secrets.create(secret, options, [secret]),
     updateSecret: (secret, options) =>
       secrets.update(secret, options, [secret, options?.replaces ?? []].flat()),
@@ -104,11 +113,12 @@ const MISSING_KIND_MS = 30_000
 function skippingMissingKinds(call: KubeCaller, now: Deps['now']): KubeCaller {
   const missed = new Map<string, { readonly at: number; readonly answer: KubeResult<Json> }>()
   return async (each) => {
-    const last = missed.get(each.what)
+    // Two operators can have a kind of the same name, so the key starts with /apis/GROUP/VERSION.
+    const key = `${each.path.split('/', 4).join('/')} ${each.what}`
+    const last = missed.get(key)
     if (last && Math.abs(now() - last.at) < MISSING_KIND_MS) return last.answer
     const answer = await call(each)
-    if (!answer.ok && answer.failure.reason === 'kube_not_served')
-      missed.set(each.what, { at: now(), answer })
+    if (!answer.ok && answer.failure.reason === 'kube_not_served') missed.set(key, { at: now(), answer })
     return answer
   }
 }

@@ -44,8 +44,8 @@ export interface WatchOptions extends Pick<ListOptions, 'labelSelector' | 'field
 }
 
 /** The object of a bookmark has only a resourceVersion. */
-export type SecretEvent =
-  | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'; readonly object: StoredSecret }
+export type WatchEvent<T> =
+  | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'; readonly object: T }
   | { readonly type: 'ERROR'; readonly failure: KubeFailure }
 
 /** A custom resource of an engine's operator. */
@@ -103,7 +103,12 @@ export interface Kube {
   readonly watchSecrets: (
     namespace: string | undefined,
     options: WatchOptions,
-  ) => Promise<Result<AsyncIterator<SecretEvent>>>
+  ) => Promise<Result<AsyncGenerator<WatchEvent<StoredSecret>>>>
+  readonly watchEngineObjects: (
+    kind: EngineKind,
+    namespace: string | undefined,
+    options: WatchOptions,
+  ) => Promise<Result<AsyncGenerator<WatchEvent<Json>>>>
   readonly listEngineObjects: (
     kind: EngineKind,
     namespace: string | undefined,

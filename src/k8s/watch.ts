@@ -1,21 +1,19 @@
 import { at, own, parseJson, textAt } from '../core/json.ts'
-import { ok } from '../core/result.ts'
+import { ok, type Result } from '../core/result.ts'
 import { utf8 } from '../core/text.ts'
-import { createCaller, type KubeResult, unexpectedResponse } from './call.ts'
-import type { SecretEvent, WatchOptions } from './kube.ts'
-import { pathOf, scopeOf } from './names.ts'
+import { type Call, type KubeCaller, type KubeResult, unexpectedResponse } from './call.ts'
+import type { WatchEvent, WatchOptions } from './kube.ts'
 import type { KubeAnswer, Send } from './send.ts'
 
-const what = 'watch Secrets'
 const MAX_LINE = 4 * 1024 * 1024
 
-/** `timeoutMs` limits the wait for the response's head. The caller must fire `signal` in the end, whatever the result. */
-export async function watchSecrets(
+/** The time limit of `callOver` covers the wait for the response's head. The caller must fire `signal` in the end, whatever the result. */
+export async function watch<T>(
   send: Send,
-  timeoutMs: number,
-  namespace: string | undefined,
+  callOver: (send: Send) => KubeCaller,
+  { path, what }: Pick<Call, 'path' | 'what'>,
   { signal, ...selection }: WatchOptions,
-): Promise<KubeResult<AsyncIterator<SecretEvent>>> {
+): Promise<KubeResult<AsyncGenerator<WatchEvent<T>>>> {
   let chunks: KubeAnswer['chunks']
   // An ordinary call reads a refusal. For a stream it sees an empty object.
   const open: Send = async (request) => {
@@ -23,22 +21,29 @@ export async function watchSecrets(
     chunks = answer.chunks
     return chunks ? { ...answer, bytes: utf8('{}') } : answer
   }
-  const path = pathOf('api', 'v1', ...scopeOf(namespace), 'secrets')
   const query = { ...selection, watch: 'true', allowWatchBookmarks: 'true' }
-  const opened = await createCaller(open, timeoutMs)({ method: 'GET', path, query, what, signal })
-  return opened.ok ? ok(eventsIn(chunks)) : opened
+  const opened = await callOver(open)({ method: 'GET', path, query, what, signal })
+  return opened.ok ? ok(eventsIn(chunks, what) as AsyncGenerator<WatchEvent<T>>) : opened
+}
+
+/** For a caller that polls when a watch is refused or ends, and so needs neither bookmarks nor errors. */
+export async function* changes<T>(events: Result<AsyncIterable<WatchEvent<T>>>) {
+  for await (const event of events.ok ? events.value : []) {
+    if (event.type === 'ERROR') return
+    if (event.type !== 'BOOKMARK') yield { object: event.object, isDeleted: event.type === 'DELETED' }
+  }
 }
 
 /** A broken connection just ends the events: every client resumes from the last version that it saw. */
-async function* eventsIn(chunks: KubeAnswer['chunks']): AsyncGenerator<SecretEvent> {
+async function* eventsIn(chunks: KubeAnswer['chunks'], what: string): AsyncGenerator<WatchEvent<unknown>> {
   const decoder = new TextDecoder()
   let rest = ''
   try {
     for await (const chunk of chunks ?? []) {
       const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n')
       rest = lines.pop() ?? ''
-      for (const line of lines) yield sharedEventOf(line)
-      if (rest.length > MAX_LINE) return yield eventOf(undefined)
+      for (const line of lines) yield sharedEventOf(line, what)
+      if (rest.length > MAX_LINE) return yield eventOf(undefined, what)
     }
   } catch {
     return
@@ -49,21 +54,21 @@ async function* eventsIn(chunks: KubeAnswer['chunks']): AsyncGenerator<SecretEve
 }
 
 /** Every watch of a namespace receives the same lines. Parsing each once saves most of their memory. */
-const recent = new Map<string, SecretEvent>()
+const recent = new Map<string, WatchEvent<unknown>>()
 const MAX_RECENT = 32
 const MAX_SHARED_LINE = 16 * 1024
 
-function sharedEventOf(line: string): SecretEvent {
-  const event = recent.get(line) ?? eventOf(parseJson(line))
+function sharedEventOf(line: string, what: string): WatchEvent<unknown> {
+  const event = recent.get(line) ?? eventOf(parseJson(line), what)
   if (recent.size > MAX_RECENT) recent.clear()
   if (line.length <= MAX_SHARED_LINE) recent.set(line, event)
   return event
 }
 
-function eventOf(event: unknown): SecretEvent {
+function eventOf(event: unknown, what: string): WatchEvent<unknown> {
   const isChange = ['ADDED', 'MODIFIED', 'DELETED', 'BOOKMARK'].includes(`${own(event, 'type')}`)
   if (isChange && /^\d+$/.test(textAt(event, 'object', 'metadata', 'resourceVersion') ?? ''))
-    return event as SecretEvent
+    return event as WatchEvent<unknown>
   const code = Number(at(event, 'object', 'code') ?? 200)
   return {
     type: 'ERROR',

@@ -12,13 +12,16 @@ export interface Limits {
 
 export const MAIN_LIMITS: Limits = { connections: 512, requests: 256, bytes: 16 * 2 ** 20 }
 /** A TLS connection takes more memory, and the admission port usually runs in the same process. */
-export const TLS_LIMITS: Limits = { connections: 256, requests: 200, bytes: 8 * 2 ** 20 }
+export const TLS_LIMITS: Limits = { connections: 512, requests: 200, bytes: 8 * 2 ** 20 }
 
 /** An ordinary request fits in this, so it still works when large ones have used up the shared bytes. */
 const OWN_BYTES = 16 * 1024
 /** The memory that a header name or value takes in addition to its text. */
 const STRING_BYTES = 100
 const PROBE = /^\/(livez|healthz|readyz)(\?|$)/
+/** A revoke is urgent, and failed discovery disturbs every client of the cluster. Both get room beyond the limit. */
+const URGENT = /^\/(apis(\/[^/?]+){0,2}|openapi\/[^?]*|[^?]*\/credentials\/[^/?]+\/revoke)(\?|$)/
+const URGENT_REQUESTS = 32
 
 interface Share {
   readonly reserve: Reserve
@@ -43,7 +46,8 @@ export function createBudget(limits: Limits): (incoming: IncomingMessage) => Sha
       return true
     }
     const headBytes = rawHeaders.reduce((sum, text) => sum + text.length + STRING_BYTES, url.length)
-    if (count > free.requests || !reserve(headBytes)) return REFUSED
+    const room = free.requests + (URGENT.test(url) ? URGENT_REQUESTS : 0)
+    if (count > Math.max(room, 0) || !reserve(headBytes)) return REFUSED
     free.requests -= count
     const release = () => {
       free.requests += count
@@ -64,37 +68,88 @@ export const MANY_HEADERS: HeaderLimits = { bytes: 128 * 1024, lines: 4000 }
 const FEW_HEADERS: HeaderLimits = { bytes: 16 * 1024, lines: 100 }
 const CROWD = 128
 
+/** A connection that has been silent for less than this is probably about to send a request. */
+const GRACE_MS = 2000
+/** A connection in the queue is not read, and so takes almost no memory. */
+const MAX_QUEUED = 2048
+
 export interface Connections {
-  /** Connections without a request in progress, by peer, oldest first. */
-  readonly quiet: Map<string, Socket>
+  /** Tells whether a connection has a request in progress. */
+  readonly setBusy: (socket: Socket, isBusy: boolean) => void
+  /** Whether connections are queueing, so that others should close after their response. */
+  readonly isCrowded: () => boolean
+  /** Closes those without a request. `closeIdleConnections` skips connections that have never sent one. */
+  readonly closeQuiet: () => void
   readonly headerLimitsOf: (socket: Socket) => HeaderLimits
 }
 
-/** Above `most` connections, each new one replaces the oldest quiet one, so that idle connections cannot lock out a probe. */
+/**
+ * Serves at most `most` connections, and queues the rest. While any queue, silent ones are closed after a grace period.
+ * The newest is served first, so that a crowd of idle connections cannot lock out a probe.
+ */
 export function limitConnections(server: Server, most: number): Connections {
-  const quiet = new Map<string, Socket>()
+  /** By peer, oldest first. */
+  const quiet = new Map<string, { readonly socket: Socket; readonly since: number }>()
+  const queue: Socket[] = []
   const limits = new WeakMap<Socket, HeaderLimits>()
+  // Node's own listener starts to read, and for HTTPS the handshake.
+  const listeners = server.listeners('connection')
+  const pauseNew = (pauseOnConnect: boolean) => Object.assign(server, { pauseOnConnect })
   let open = 0
-  server.on('connection', (socket: Socket) => {
+  let timer: NodeJS.Timeout | undefined
+
+  function setBusy(socket: Socket, isBusy: boolean): void {
+    if (isBusy) quiet.delete(peerOf(socket))
+    else if (!socket.destroyed) quiet.set(peerOf(socket), { socket, since: performance.now() })
+  }
+  function admit(): void {
+    const socket = open < most ? queue.pop() : undefined
+    if (socket === undefined) return
     const peer = peerOf(socket)
     open += 1
     socket.once('close', () => {
       open -= 1
       quiet.delete(peer)
+      admit()
     })
-    quiet.set(peer, socket)
-    if (open > most) closeFirst(quiet)
+    setBusy(socket, false)
+    limitHeaders(socket)
+    // Otherwise the TLS socket on top of this one would start paused too.
+    pauseNew(false)
+    for (const listener of listeners) listener.call(server, socket)
+    pauseNew(true)
+    socket.resume()
+  }
+  function makeRoom(): void {
+    for (const { socket, since } of [...quiet.values()].slice(0, queue.length))
+      if (performance.now() - since > GRACE_MS) socket.destroy()
+    timer = queue.length > 0 ? setTimeout(makeRoom, 100) : undefined
+  }
+  pauseNew(true)
+  server.removeAllListeners('connection').on('connection', (socket: Socket) => {
+    if (queue.push(socket) > MAX_QUEUED) queue.shift()?.destroy()
+    admit()
+    if (queue.length > 0 && timer === undefined) makeRoom()
   })
+
   const limitHeaders = (socket: Socket) => {
     const isKnown = 'authorized' in socket && socket.authorized === true
     const allowed = isKnown || open <= CROWD ? MANY_HEADERS : FEW_HEADERS
     limits.set(socket, allowed)
-    // Node reads both right after this listener. Some versions silently drop lines above the count, so allow one
+    // Node reads both right after this call. Some versions silently drop lines above the count, so allow one
     // more, which lets `refusalOf` see that there were too many.
     Object.assign(server, { maxHeaderSize: allowed.bytes, maxHeadersCount: allowed.lines + 1 })
   }
-  server.prependListener('connection', limitHeaders).prependListener('secureConnection', limitHeaders)
-  return { quiet, headerLimitsOf: (socket) => limits.get(socket) ?? MANY_HEADERS }
+  server.prependListener('secureConnection', limitHeaders)
+  return {
+    setBusy,
+    isCrowded: () => queue.length > 0,
+    closeQuiet() {
+      for (const socket of queue.splice(0)) socket.destroy()
+      for (const { socket } of quiet.values()) socket.destroy()
+    },
+    headerLimitsOf: (socket) => limits.get(socket) ?? MANY_HEADERS,
+  }
 }
 
 /**
@@ -106,12 +161,5 @@ export function cutOff(socket: Socket & { parser?: { onIncoming: () => number } 
   socket.destroy()
 }
 
-function closeFirst(quiet: Map<string, Socket>): void {
-  for (const [peer, socket] of quiet) {
-    quiet.delete(peer)
-    return void socket.destroy()
-  }
-}
-
 /** Identifies a connection: a TCP socket and the TLS socket on top of it have the same peer. */
-export const peerOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`
+const peerOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`

@@ -17,7 +17,6 @@ import {
   type Limits,
   limitConnections,
   MAIN_LIMITS,
-  peerOf,
   TLS_LIMITS,
 } from './limits.ts'
 import { malformed, refusalOf, refuseBytes } from './refusals.ts'
@@ -80,14 +79,15 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   const unanswered = new Set<ServerResponse>()
   const later = createLater(unanswered)
   const server = tls === undefined ? createServer(SETTINGS) : tls.createServer(SETTINGS)
-  const { quiet, headerLimitsOf } = limitConnections(server, limits.connections)
+  const { setBusy, isCrowded, closeQuiet, headerLimitsOf } = limitConnections(server, limits.connections)
   const stopping = new AbortController()
   setMaxListeners(0, stopping.signal)
   const listener = createListener({ ...options, stopping: stopping.signal }, limits, headerLimitsOf, later)
   const pipelined = new WeakMap<Socket, number>()
   const handle = (incoming: IncomingMessage, outgoing: ServerResponse) => {
     const { socket } = incoming
-    quiet.delete(peerOf(socket))
+    setBusy(socket, true)
+    if (isCrowded()) outgoing.setHeader('Connection', 'close')
     const waiting = (pipelined.get(socket) ?? 0) + 1
     // Unread responses stay in memory, so a busy port allows no pipelining.
     const allowed = unanswered.size < limits.requests ? MAX_PIPELINED : 1
@@ -98,7 +98,7 @@ export async function serve(options: ServeOptions): Promise<Serving> {
       unanswered.delete(outgoing)
       const left = (pipelined.get(socket) ?? 1) - 1
       pipelined.set(socket, left)
-      if (left === 0 && !socket.destroyed) quiet.set(peerOf(socket), socket)
+      setBusy(socket, left > 0)
     })
     listener(incoming, outgoing).catch(() => outgoing.destroy())
   }
@@ -127,7 +127,7 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   return {
     address,
     port,
-    stop: () => stop({ server, unanswered, quiet, stopping, pending: later.pending }, options),
+    stop: () => stop({ server, unanswered, closeQuiet, stopping, pending: later.pending }, options),
   }
 }
 
@@ -231,13 +231,12 @@ interface Running {
   readonly server: Server
   readonly stopping: AbortController
   readonly unanswered: ReadonlySet<ServerResponse>
-  /** `closeIdleConnections` skips connections that have never sent a request. */
-  readonly quiet: Connections['quiet']
+  readonly closeQuiet: () => void
   readonly pending: ReadonlySet<Promise<unknown>>
 }
 
 async function stop(
-  { server, unanswered, quiet, stopping, pending }: Running,
+  { server, unanswered, closeQuiet, stopping, pending }: Running,
   { drainMs, log }: ServeOptions,
 ): Promise<void> {
   log('info', 'draining', { drainMs })
@@ -258,7 +257,7 @@ async function stop(
   // A connection that is still uploading becomes idle later.
   for (const outgoing of unanswered) outgoing.once('close', () => server.closeIdleConnections())
   await Promise.race([closed, sleep(UNUSED_MS, undefined, { ref: false })])
-  for (const socket of quiet.values()) socket.destroy()
+  closeQuiet()
   await closed
   await Promise.allSettled(pending)
 }

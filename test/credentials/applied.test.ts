@@ -52,6 +52,7 @@ function enginesWith(objects: Anything) {
     timeoutMs: 60_000,
     metrics: { ...noMetrics, applied: (...sample) => seen.measured.push(sample) },
     kube: {
+      ...scriptedKube({}).kube,
       getConfigMap: async () => ok(undefined),
       async listEngineObjects({ kind }) {
         seen.lists += 1

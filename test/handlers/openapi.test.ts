@@ -132,6 +132,13 @@ const page = { items: [secret], resourceVersion: '12', continue: 'next' }
 
 const EXCHANGES: readonly [string, string, RequestInit, Partial<Kube>, number][] = [
   ['a get', ONE, byJane(), { getSecret: async () => ok(secret) }, 200],
+  [
+    'a removed value',
+    ONE,
+    byJane(),
+    { getSecret: async () => ok({ ...secret, data: { username: btoa('web') } }) },
+    200,
+  ],
   ['a mint', MINT, body(FULL), {}, 201],
   ['a mint without a body', MINT, POST, {}, 201],
   ['a mint that waits', MINT, body({ spec: { waitSeconds: 1 } }), {}, 201],

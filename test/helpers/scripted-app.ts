@@ -8,6 +8,7 @@ import type { Deps } from '../../src/core/deps.ts'
 import { noMetrics, type RequestLabels } from '../../src/core/deps.ts'
 import { textAt } from '../../src/core/json.ts'
 import { ok } from '../../src/core/result.ts'
+import { createWait } from '../../src/credentials/wait.ts'
 import type { Definitions } from '../../src/definitions/lookup.ts'
 import type { CredentialRules } from '../../src/definitions/rules.ts'
 import { createEngines } from '../../src/engines/applied.ts'
@@ -90,6 +91,7 @@ export function scriptedApp(
     secretsOf: () => undefined,
   }
   const log: Deps['log'] = (level, event, fields) => logged.push({ level, event, fields })
+  const engines = createEngines({ kube, now: () => 0, metrics: noMetrics, timeoutMs: 5000 })
   const app = createApp({
     group: GROUP,
     deadlineMs,
@@ -102,7 +104,8 @@ export function scriptedApp(
       metrics: { ...noMetrics, request: (labels) => counted.push(labels) },
     },
     kube,
-    engines: createEngines({ kube, now: () => 0, metrics: noMetrics, timeoutMs: 5000 }),
+    engines,
+    wait: createWait({ kube, engines, now, maxWaits: 100, canShareWatches: false }),
     definitions: {
       load: async () => ok(definitions),
       read: async () => ok(definitions),

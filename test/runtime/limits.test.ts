@@ -42,6 +42,24 @@ test('a request counts until its work ends, even if the caller hangs up', async 
   expect(await ask(post('/'))).toBe(200)
 })
 
+test('revokes and discovery have room when other requests have none', async () => {
+  const { ask } = await start({ requests: 0 })
+  const credential = '/apis/g/v1/namespaces/a/credentials/web'
+  for (const path of [`${credential}/revoke?timeout=5s`, '/apis', '/apis/g/v1', '/openapi/v3'])
+    expect(await ask(post(path)), path).toBe(200)
+  for (const path of [`${credential}/mint?/credentials/x/revoke`, credential, '/apis/g/v1/credentials'])
+    expect(await ask(post(path)), path).toBe(429)
+})
+
+test('connections above the limit wait for their turn', async () => {
+  const { port, held, letGo } = await start({ connections: 5 })
+  const callers = startStorm({ port, connections: 50, bytes: post('/held') })
+  onTestFinished(callers.end)
+  await held
+  letGo()
+  await expect.poll(callers.codes, SOON).toEqual({ 200: 50 })
+})
+
 test('work after the response counts too', async () => {
   const { ask, letGo } = await start({ requests: 1 })
   expect(await ask(post('/later'))).toBe(200)

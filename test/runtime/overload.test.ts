@@ -105,14 +105,25 @@ describe.runIf(process.platform === 'linux')('the server stays within its memory
     await expectHealthy()
   })
 
-  test('2,000 mints at once: 429 above the limit, and probes pass', async () => {
-    const { proxy, storm, ask, expectHealthy } = await start()
-    const letGo = proxy.hold(isLogin)
-    const mints = storm(2000, MINT)
-    await expect.poll(() => mints.codes()[429], SOON).toBeGreaterThan(0)
-    await expect.poll(() => ask(head('GET /readyz')), SOON).toBe(200)
-    letGo()
-    await mints.done()
+  test.each([{ isTls: false }, { isTls: true }])(
+    '2,000 mints at once: 429 above the limit, and probes pass: %j',
+    async (port) => {
+      const { proxy, storm, ask, expectHealthy } = await start(port)
+      const letGo = proxy.hold(isLogin)
+      const mints = storm(2000, MINT)
+      await expect.poll(() => mints.codes()[429], SOON).toBeGreaterThan(0)
+      await expect.poll(() => ask(head('GET /readyz')), SOON).toBe(200)
+      letGo()
+      await mints.done()
+      await expectHealthy()
+    },
+  )
+
+  test('300 dry runs at once over HTTPS all get an answer', async () => {
+    const { storm, expectHealthy } = await start({ isTls: true })
+    const { codes, done } = storm(300, MINT.replace('/mint', '/mint?dryRun=All'))
+    await done()
+    expect(Object.values(codes()).reduce((sum, count) => sum + count)).toBe(300)
     await expectHealthy()
   })
 

@@ -42,19 +42,21 @@ test('a version that is too old ends the watch with 410', async () => {
   })
 })
 
-test('beyond 200 watches the answer is 429, mints go on, and a watcher who leaves makes room', async () => {
+test('beyond 200 watches one user gets 429, other users and mints go on, and a watcher who leaves makes room', async () => {
   const acme = await tenant()
   const open: Response[] = []
   while (open.length < 201) open.push(await watch(acme))
   expect(open.map(({ status }) => status)).toEqual([...Array(200).fill(200), 429])
   expect((await acme.mint(ETL)).status).toBe(201)
+  open.push(await fetch(urlOf(acme), as(acme.tokens.admin)))
+  expect(open.at(-1)?.status).toBe(200)
   await Promise.all(open.map(({ body }) => body?.cancel()))
   await expect
     .poll(async () => (await watch(acme, '&timeoutSeconds=5')).status, { timeout: 30_000 })
     .toBe(200)
 })
 
-test('SIGTERM ends watches cleanly, and a waiting mint still shows its password', async () => {
+test('a waiting mint is logged at its write; SIGTERM makes it show its password, and ends watches cleanly', async () => {
   const acme = await tenant()
   const socket = new WebSocket(urlOf(acme), as(acme.tokens.viewer))
   await once(socket, 'open')
@@ -63,8 +65,16 @@ test('SIGTERM ends watches cleanly, and a waiting mint still shows its password'
     once(socket, 'close'),
     acme.mint(ETL, { body: { spec: { waitSeconds: 30 } } }),
   ])
-  await acme.written()
+  // A kill could come at any time, so the evidence must be there during the wait.
+  const lines = () =>
+    entry
+      .output()
+      .split('\n')
+      .filter((line) => line.includes(acme.namespace))
+  await expect.poll(lines).toEqual([expect.stringMatching(/"Mint".*"code":201/)])
+  await expect.poll(acme.events).toMatchObject([{ reason: 'CredentialIssued' }])
   await entry.stop()
   const [, [code], { body }] = await ends
   expect([code, body.status]).toMatchObject([1000, { applied: false, password: expect.any(String) }])
+  expect(lines()).toHaveLength(1)
 })

@@ -60,7 +60,11 @@ describe.each(['a create', 'an update'])('%s that adds accounts', (operation) =>
     expect(await admit(review)).toEqual(ALLOWED)
     const { uid } = review.object?.metadata ?? {}
     const secrets = await cluster.secrets()
-    const annotations = marks({ history: JSON.stringify([{ operation: 'Create', at: NOW, by: review.by }]) })
+    const annotations = marks({
+      history: expect.stringContaining(
+        `[{"operation":"Create","at":"${NOW}","by":"${review.by}","wrote":{"id"`,
+      ),
+    })
     expect(secrets).toMatchObject([
       { data: abandoned.data, metadata: { uid: abandoned.metadata.uid } },
       { data: { username: encode('web') }, metadata: { annotations, labels: { 'cnpg.io/reload': 'true' } } },

@@ -1,0 +1,146 @@
+/**
+ * Lets any number of waits and watches cost the API server as much as one. They share recent reads of the operators'
+ * objects. While somebody follows a namespace, a watch keeps its lists current; without that right, they expire.
+ */
+import { createShare } from '../core/concurrency.ts'
+import type { Deps } from '../core/deps.ts'
+import { type Json, textAt } from '../core/json.ts'
+import { fail, ok, type Result } from '../core/result.ts'
+import { timeLimit } from '../core/time-limit.ts'
+import type { EngineKind, Kube, ListOptions } from '../k8s/kube.ts'
+import { listAll } from '../k8s/list-all.ts'
+import { changes } from '../k8s/watch.ts'
+
+/** A namespace, or undefined for all. */
+type Scope = string | undefined
+/** The objects of one kind, by namespace. */
+type Listed = Map<Scope, readonly Json[]>
+
+export interface ReadOptions extends Pick<Deps, 'now'> {
+  readonly kube: Pick<Kube, 'listEngineObjects' | 'watchEngineObjects' | 'getConfigMap'>
+  readonly timeoutMs: number
+  /** False in a worker, where a connection ends with the request that opened it. */
+  readonly canShareWatches?: boolean
+}
+
+interface Entry<T> {
+  usedAt: number
+  readAt: number
+  result?: Result<T>
+  /** A watch keeps the result current. */
+  isLive?: boolean
+  readonly share: ReturnType<typeof createShare<Result<T>>>
+}
+
+/** How long a read is kept when nobody uses it. Watches look at everything more often than this. */
+const IDLE_MS = 20_000
+/** A kind that has no objects here, or that we may not read, seldom has news. */
+const QUIET_MS = 1000
+/** A new list and watch follow after this time, whether the last watch was refused, has ended or has silently died. */
+const WATCH_MS = 30_000
+/** Each is a connection. */
+const MAX_WATCHES = 64
+
+export function createSharedReads({ kube, now, timeoutMs, canShareWatches }: ReadOptions) {
+  const lists = new Map<string, Entry<Listed>>()
+  const configMaps = new Map<string, Entry<Json | undefined>>()
+  const followers = new Set<{ readonly scope: Scope; readonly onChange: () => void }>()
+  const watches = new Map<Entry<Listed>, { readonly scope: Scope; readonly release: () => void }>()
+  const following = (scope: Scope) => [...followers].filter((each) => (each.scope ?? scope) === scope)
+
+  function use<T>(entries: Map<string, Entry<T>>, key: string): Entry<T> {
+    if (!entries.has(key)) dropIdle(entries, now() - IDLE_MS)
+    const entry = entries.get(key) ?? { usedAt: 0, readAt: 0, share: createShare({ now, timeoutMs }) }
+    entry.usedAt = now()
+    entries.set(key, entry)
+    return entry
+  }
+
+  async function recent<T>(
+    entry: Entry<T>,
+    maxAgeMs: number,
+    read: () => Promise<Result<T>>,
+  ): Promise<Result<T>> {
+    if (entry.result && (entry.isLive || Math.abs(now() - entry.readAt) < maxAgeMs)) return entry.result
+    entry.result = (await entry.share(read)) ?? fail({ reason: 'kube_timeout', call: 'list' })
+    entry.readAt = now()
+    return entry.result
+  }
+
+  /** With an entry, a watch goes on from the list if that is possible and useful. */
+  async function list(kind: EngineKind, scope: Scope, entry?: Entry<Listed>): Promise<Result<Listed>> {
+    let version = ''
+    const readPage = async (options: ListOptions) => {
+      const page = await kube.listEngineObjects(kind, scope, options)
+      if (page.ok) version = page.value.resourceVersion
+      return page
+    }
+    const all = await listAll(readPage, {}, trim)
+    if (!all.ok) return all
+    const listed: Listed = Map.groupBy(all.value, (object) => textAt(object, 'metadata', 'namespace'))
+    const isWanted = listed.size > 0 && following(scope).length > 0 && watches.size < MAX_WATCHES
+    if (entry && isWanted && !watches.has(entry)) void keepCurrent(entry, listed, kind, scope, version)
+    return ok(listed)
+  }
+
+  async function keepCurrent(
+    entry: Entry<Listed>,
+    listed: Listed,
+    kind: EngineKind,
+    scope: Scope,
+    resourceVersion: string,
+  ) {
+    const { signal, release } = timeLimit(WATCH_MS)
+    // Live from the start, so that no second list replaces this one while the watch opens.
+    entry.isLive = true
+    watches.set(entry, { scope, release })
+    signal.addEventListener('abort', () => {
+      Object.assign(entry, { isLive: false, result: undefined })
+      watches.delete(entry)
+    })
+    const events = await kube.watchEngineObjects(kind, scope, { resourceVersion, signal })
+    for await (const { object, isDeleted } of changes(events)) {
+      const [namespace, name] = ['namespace', 'name'].map((field) => textAt(object, 'metadata', field))
+      const objects = listed.get(namespace) ?? []
+      const index = objects.findIndex((each) => textAt(each, 'metadata', 'name') === name)
+      const current = isDeleted ? [] : [trim(object)]
+      listed.set(namespace, index < 0 ? [...objects, ...current] : objects.toSpliced(index, 1, ...current))
+      for (const { onChange } of following(namespace)) onChange()
+    }
+    if (!signal.aborted) entry.isLive = false
+  }
+
+  // With a `maxAgeMs` of 0, a read is the caller's alone.
+  return {
+    list(kind: EngineKind, scope: Scope, maxAgeMs: number): Promise<Result<Listed>> {
+      if (maxAgeMs === 0) return list(kind, scope)
+      const entry = use(lists, `${scope ?? ''}/${kind.apiVersion}/${kind.plural}`)
+      const { result } = entry
+      const isQuiet = result?.ok ? result.value.size === 0 : result?.failure.reason === 'kube_forbidden'
+      return recent(entry, Math.max(maxAgeMs, isQuiet ? QUIET_MS : 0), () => list(kind, scope, entry))
+    },
+    configMap(namespace: string, name: string, maxAgeMs: number): Promise<Result<Json | undefined>> {
+      const read = () => kube.getConfigMap(namespace, name)
+      return maxAgeMs === 0 ? read() : recent(use(configMaps, `${namespace}/${name}`), maxAgeMs, read)
+    },
+    follow(scope: Scope, onChange: () => void, signal: AbortSignal): void {
+      if (!canShareWatches || signal.aborted) return
+      const follower = { scope, onChange }
+      followers.add(follower)
+      signal.addEventListener('abort', () => {
+        followers.delete(follower)
+        for (const watch of watches.values()) if (following(watch.scope).length === 0) watch.release()
+      })
+    },
+  }
+}
+
+/** The managed fields are often the larger half of an object. */
+const trim = (object: Json): Json => ({
+  ...object,
+  metadata: { ...(object.metadata as Json), managedFields: undefined },
+})
+
+export function dropIdle(entries: Map<string, { readonly usedAt: number }>, usedBefore: number): void {
+  for (const [key, { usedAt }] of entries) if (usedAt < usedBefore) entries.delete(key)
+}
