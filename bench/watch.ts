@@ -1,53 +1,31 @@
 /** `npm run bench:watch [-- SECONDS]`: 200 watchers and 10 mints a second, through kube-apiserver to one pod on the test node. */
 import { readFile } from 'node:fs/promises'
-import type { IncomingMessage } from 'node:http'
-import { Agent, type RequestOptions, request } from 'node:https'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { KubeConfig } from '@kubernetes/client-node'
 import { succeed } from '../test/control-plane/command.ts'
-import { apply, get, kubectl, retry } from '../test/pods/cluster.ts'
+import { get } from '../test/pods/cluster.ts'
+import { CREDENTIALS, startOnePod } from './one-pod.ts'
 
 const WATCHERS = 200
 const ACCOUNTS = 20
-const CREDENTIALS = '/apis/credentials.cozystack.io/v1alpha1/namespaces/default/credentials'
 const seconds = process.argv[2] === '--quick' ? 2 : Number(process.argv[2] ?? 600)
 
-const [secret = ''] = (await readFile('examples/any-cluster/postgres.yaml', 'utf8')).split('---')
-await apply((await kubectl('kustomize deploy/standalone')).replace('replicas: 2', 'replicas: 1'))
-await apply(
-  Array.from({ length: ACCOUNTS }, (_, index) => secret.replace('orders.web', `u${index}`)).join('---\n'),
-)
-const { metadata } = JSON.parse(await retry(() => kubectl(`get --raw ${CREDENTIALS}`)))
+const { send, resourceVersion } = await startOnePod(ACCOUNTS)
 const pid = Number(await succeed('pgrep', ['--full', '--oldest', 'dist/node.js']))
 const mebibytes = async (field: string) =>
   Math.round(
     Number(new RegExp(`${field}:\\s+(\\d+)`).exec(await readFile(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024,
   )
 
-const config = new KubeConfig()
-const tls: RequestOptions = {}
-config.loadFromDefault()
-await config.applyToHTTPSOptions(tls)
-const agent = new Agent({ keepAlive: true })
-const send = (method: string, path: string) =>
-  new Promise<IncomingMessage>((resolve) => {
-    request(
-      `${config.getCurrentCluster()?.server}${CREDENTIALS}${path}`,
-      { ...tls, agent, method },
-      resolve,
-    ).end()
-  })
-
 const watchers = Array.from({ length: WATCHERS }, () => ({
-  version: Number(metadata.resourceVersion),
+  version: Number(resourceVersion),
   changes: 0,
 }))
 const total = { mints: 0, resumed: 0, leaks: 0 }
 
 /** The API server ends a watch that falls behind. Like any client, this one then resumes. */
 async function watch(watcher: (typeof watchers)[number]): Promise<void> {
-  createInterface({ input: await send('GET', `?watch=1&resourceVersion=${watcher.version}`) })
+  createInterface({ input: await send('GET', `${CREDENTIALS}?watch=1&resourceVersion=${watcher.version}`) })
     .on('line', (line) => {
       const version = Number(/"resourceVersion":"(\d+)"/.exec(line)?.[1])
       if (version > watcher.version) Object.assign(watcher, { version, changes: watcher.changes + 1 })
@@ -66,7 +44,7 @@ const minting: Promise<unknown>[] = []
 for (let index = 1; index <= seconds * 10; index += 1) {
   await sleep(Math.max(0, startedAt + index * 100 - performance.now()))
   minting.push(
-    send('POST', `/u${index % ACCOUNTS}/mint`).then(
+    send('POST', `${CREDENTIALS}/u${index % ACCOUNTS}/mint`).then(
       (answer) => answer.resume().statusCode === 201 && total.mints++,
     ),
   )

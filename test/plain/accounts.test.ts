@@ -13,6 +13,7 @@ import {
   inTemporaryFolder,
 } from '../pods/platform.ts'
 import { applied } from './applied.ts'
+import { revokes } from './revokes.ts'
 
 const EXAMPLES = 'examples/any-cluster'
 const TRAEFIK_KINDS =
@@ -31,9 +32,9 @@ const psql = (password: string) =>
     '-Atc',
     'select user',
   ).catch(String)
-const curl = (password: string, address: string) =>
+const curl = (password: string, address: string, user = 'admin') =>
   kubectl(
-    `exec wiki -- curl -s -o /dev/null -w %{http_code} -H Host:localhost -u admin:${password} http://${address}/`,
+    `exec wiki -- curl -s -o /dev/null -w %{http_code} -H Host:localhost -u ${user}:${password} http://${address}/`,
   )
 const addressOf = async (pods: string, port: number) => `${(await get(pods)).items[0].status.podIP}:${port}`
 
@@ -114,6 +115,19 @@ test('kubectl apply, server-side apply and helm upgrade keep the passwords; a re
     expect(await logins()).toEqual([expect.stringContaining('authentication failed'), '401']),
   )
 })
+
+describe('a revoke holds', () =>
+  revokes({
+    clone: () => readme.folder,
+    async logsIn(credential, password, user) {
+      const answer =
+        credential === 'orders.web'
+          ? await psql(password)
+          : await curl(password, await addressOf('-n traefik pods', 8000), user)
+      expect(answer).toMatch(/^(web\n|200|401)$|authentication failed/)
+      return answer === 'web\n' || answer === '200'
+    },
+  }))
 
 test("Kubernetes' role admin may mint; edit may write Secrets, but not mint", async () => {
   for (const role of ['view', 'edit', 'admin'])
