@@ -1,5 +1,12 @@
 import { isUntrusted } from '../core/error-code.ts'
-import type { ClientFailure, Outcome, Refusal, Retry, Silence } from './failure.ts'
+import {
+  type ClientFailure,
+  NOTHING_STORED,
+  type Outcome,
+  type Refusal,
+  type Retry,
+  type Silence,
+} from './failure.ts'
 
 /** `read` stands for every call that is safe to repeat. */
 export type Verb = 'mint' | 'revoke' | 'read'
@@ -28,15 +35,25 @@ export function mayBeStored(failure: ClientFailure): boolean {
     // The response came from a proxy, or was truncated.
     return failure.undelivered !== true
   }
-  return code !== 503 && !saysUnchanged(failure)
+  if (failure.failureCode === undefined) return !saysUnchanged(failure)
+  return !NOTHING_STORED.some((each) => each === failure.failureCode)
 }
 
 /**
- * Recognises the messages with which mintonce says that nothing was stored. Any other 5xx is ambiguous: for example,
- * kube-apiserver sends its own 504 while mintonce is still working.
+ * For a Status without a failure code: recognises the messages with which older servers say that nothing was stored. Any
+ * other 5xx is ambiguous: for example, kube-apiserver sends its own 504 while mintonce is still working.
  */
-const saysUnchanged = ({ message }: Refusal): boolean =>
-  BEFORE_THE_WRITE.test(message) || NOT_WRITTEN.test(message)
+function saysUnchanged({ code, message }: Refusal): boolean {
+  if (message.startsWith('error trying to reach service')) return UNDELIVERED.test(message)
+  return code === 503 || BEFORE_THE_WRITE.test(message) || NOT_WRITTEN.test(message)
+}
+
+/**
+ * The aggregation layer's messages for a backend that is missing, unreachable or untrusted. After other errors, such as
+ * "EOF", the request may have arrived (k8s.io/kube-aggregator/pkg/apiserver/handler_proxy.go).
+ */
+export const UNDELIVERED =
+  /^(service unavailable|error trying to reach service: (dial .*|tls: failed to verify certificate: .*))\s*$/
 
 const BEFORE_THE_WRITE =
   /^(the Kubernetes API |resource quota |namespace |the object is immutable|ApplicationDefinition "|several ApplicationDefinitions )/

@@ -1,8 +1,8 @@
 import type { Fetch } from '../core/deps.ts'
 import { isBearerToken } from '../core/headers.ts'
-import { isObject, own, parseJson, textAt } from '../core/json.ts'
-import { isRedirect, outcomeOf, type Verb } from './advice.ts'
-import type { Answer, ClientFailure, Silence } from './failure.ts'
+import { at, filledAt, isObject, own, parseJson, textAt } from '../core/json.ts'
+import { isRedirect, outcomeOf, UNDELIVERED, type Verb } from './advice.ts'
+import type { Answer, ClientFailure, FailureCode, Silence } from './failure.ts'
 import { silenceOf, unsent } from './silence.ts'
 
 export interface Call {
@@ -75,7 +75,9 @@ function failureOf(code: number, body: unknown, text: string): ClientFailure {
   const message = textAt(body, 'message')
   const isRefusal = code >= 400 && own(body, 'kind') === 'Status' && own(body, 'code') === code
   if (isRefusal && reason !== undefined && message !== undefined) {
-    return { kind: 'status', code, reason, message }
+    const [cause] = [at(body, 'details', 'causes')].flat()
+    const failureCode = filledAt(cause, 'reason') as FailureCode | undefined
+    return { kind: 'status', code, reason, message, ...(failureCode && { failureCode }) }
   }
   const foreign = { kind: 'foreign', code } as const
   if (code === 503 && UNDELIVERED.test(text)) {
@@ -86,13 +88,6 @@ function failureOf(code: number, body: unknown, text: string): ClientFailure {
     : `the answer (code ${code}) is not a mintonce response`
   return { ...foreign, reason: 'NotUnderstood', message: what }
 }
-
-/**
- * The aggregation layer's messages for a backend that is missing, unreachable or untrusted. After other errors, such as
- * "EOF", the request may have arrived (k8s.io/kube-aggregator/pkg/apiserver/handler_proxy.go).
- */
-const UNDELIVERED =
-  /^(service unavailable|error trying to reach service: (dial .*|tls: failed to verify certificate: .*))\s*$/
 
 /** Extracts the texts from `299 - "…"` (RFC 7234, section 5.5). Repeated headers arrive joined by commas. */
 const warningsOf = (headers: Headers): readonly string[] =>

@@ -9,6 +9,7 @@ export type {
   Answer,
   ClientFailure,
   Failure,
+  FailureCode,
   ForeignAnswer,
   Outcome,
   Refusal,

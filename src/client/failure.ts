@@ -19,6 +19,69 @@ export interface Outcome {
   readonly retry: Retry
 }
 
+/** After a failure with one of these codes, a mint or revoke has stored nothing. */
+export const NOTHING_STORED = [
+  'AccountsCollide',
+  'AnchorRefused',
+  'BadRequest',
+  'BodyTooLarge',
+  'CallerGone',
+  'CredentialChanged',
+  'CredentialNotFound',
+  'DefinitionWrong',
+  'DefinitionsAmbiguous',
+  'FieldValueDuplicate',
+  'FieldValueInvalid',
+  'FieldValueRequired',
+  'FieldValueTooLong',
+  'FieldValueTooMany',
+  'FieldValueTypeInvalid',
+  'Forbidden',
+  'ImpersonationUnknown',
+  'IssuerUnavailable',
+  'KubeAbsent',
+  'KubeConflict',
+  'KubeError',
+  'KubeExists',
+  'KubeExpired',
+  'KubeForbidden',
+  'KubeImmutable',
+  'KubeInvalid',
+  'KubeNamespaceTerminating',
+  'KubeNotServed',
+  'KubeOverloaded',
+  'KubeQuotaExceeded',
+  'KubeTimeout',
+  'KubeUnauthenticated',
+  'KubeUnreachable',
+  'MediaTypeUnsupported',
+  'MethodNotAllowed',
+  'NotAcceptable',
+  'Overloaded',
+  'ProjectionNotFound',
+  'ReleaseNotFound',
+  'ReleaseTerminating',
+  'RequestMalformed',
+  'RouteUnknown',
+  'SecretForeign',
+  'SecretImmutable',
+  'SecretTerminating',
+  'ServiceUnavailable',
+  'SyncRefused',
+  'Unauthenticated',
+  'ValueNotCanonical',
+  'ValueWouldBeAltered',
+  'WebhookFailed',
+  'WriteRefused',
+] as const
+
+/** The stable name of a failure, as listed in docs/errors.md. A newer server may send others. */
+export type FailureCode =
+  | (typeof NOTHING_STORED)[number]
+  | 'InternalError'
+  | 'OutcomeUnknown'
+  | 'ValueAltered'
+
 /** The server refused with a `metav1.Status`. */
 export interface Refusal {
   readonly kind: 'status'
@@ -26,6 +89,15 @@ export interface Refusal {
   readonly code: number
   /** `Conflict`, `Forbidden`, `NotFound`, … as in `k8s.io/apimachinery/pkg/apis/meta/v1`. */
   readonly reason: string
+  /**
+   * Decide by this code, not by the message. Absent if kube-apiserver or an older mintonce sent the Status.
+   *
+   * @example
+   * ```ts
+   * if (failure.kind === 'status' && failure.failureCode === 'SecretTerminating') tryLater()
+   * ```
+   */
+  readonly failureCode?: FailureCode
   /** Says what to do. Never holds a password. */
   readonly message: string
 }

@@ -37,5 +37,10 @@ export function wasNeverSent(error: unknown): boolean {
   if (!(error instanceof Error)) return false
   const code = codeOf(error)
   if ('neverSent' in error && error.neverSent === true) return true
-  return code !== undefined && (NEVER_SENT.has(code) || isUntrusted(code))
+  return code !== undefined && (NEVER_SENT.has(code) || isUntrusted(code)) && !wasConnected(error)
 }
+
+/** A host can also become unreachable while a connection is in use. */
+const wasConnected = (error: unknown): boolean =>
+  error instanceof Error &&
+  (['read', 'write'].includes(Reflect.get(error, 'syscall')) || wasConnected(error.cause))

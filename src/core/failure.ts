@@ -54,7 +54,10 @@ export type KubeFailure =
     }
   | { readonly reason: 'kube_timeout'; readonly call: string }
 
-/** Every expected way a request can fail. The compiler requires a row for each in `handlers/status.ts`. */
+/**
+ * Every expected way a request can fail. The compiler requires a row for each in `handlers/status.ts`. Never rename a
+ * reason: in CamelCase, it is the public failure code.
+ */
 export type Failure =
   | KubeFailure
   // What was sent.

@@ -22,15 +22,18 @@ export function refuse(c: Context<Env>, failure: Failure): Response {
 export const statusResponse = (status: StatusAnswer): Response =>
   json(statusBody(status), status.code, status.headers)
 
-/** `metav1.Status`. */
-export const statusBody = ({ message, reason, details, code }: StatusAnswer) => ({
+/**
+ * `metav1.Status`. The failure code is the reason of its first cause, because client-go drops headers and unknown fields.
+ * Causes about fields already have a code, and get no further cause: callers and kubectl show each one as a problem.
+ */
+export const statusBody = ({ message, reason, failureCode = reason, details, code }: StatusAnswer) => ({
   kind: 'Status',
   apiVersion: 'v1',
   metadata: {},
   status: 'Failure',
   message,
   reason,
-  details,
+  details: { causes: [{ reason: failureCode, message }], ...details },
   code,
 })
 

@@ -4,6 +4,8 @@ import type { Access, Cause, Failure, KubeFailure } from '../core/failure.ts'
 export interface StatusAnswer {
   readonly code: number
   readonly reason: string
+  /** The stable code for programs. Defaults to `reason`. */
+  readonly failureCode?: string
   readonly message: string
   readonly details?: Details
   readonly headers?: Readonly<Record<string, string>>
@@ -22,10 +24,18 @@ type Row<R extends Failure['reason']> = (
   group: string,
 ) => StatusAnswer
 
-export const toStatus = (failure: Failure, group: string): StatusAnswer =>
-  (ERRORS[failure.reason] as Row<Failure['reason']>)(failure, group)
+export const toStatus = (failure: Failure, group: string): StatusAnswer => ({
+  ...(ERRORS[failure.reason] as Row<Failure['reason']>)(failure, group),
+  failureCode: failureCode(failure),
+})
 
-/** The code and message of every failure. To change an error, change its row. */
+/** A code alone must tell whether anything was stored, so the dry run of `value_altered` has its own. */
+const failureCode = (failure: Failure): string =>
+  failure.reason === 'value_altered' && failure.dryRun
+    ? 'ValueWouldBeAltered'
+    : failure.reason.replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase())
+
+/** The HTTP status and message of every failure. Older clients match the words of a 500 or 504: see `client/advice.ts`. */
 const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   // The request.
   request_malformed: ({ message }) => badRequest(message),

@@ -127,7 +127,9 @@ function hintFor(failure: ClientFailure, { verb, name, namespace, group }: Attem
     // A Go server answers plain HTTP on a TLS port with 400.
     return failure.code === 400 ? 'Check that the server in the kubeconfig starts with https://.' : undefined
   }
-  // Matches every impersonation verb of KEP-5284.
+  if (failure.failureCode === 'RouteUnknown')
+    return `The server does not serve ${group}: name its API group with --group.`
+  // These are kube-apiserver's words, which come without a code. They match every impersonation verb of KEP-5284.
   if (failure.code === 403 && failure.message.includes(' cannot impersonate')) {
     return 'RBAC has to let you impersonate them: the verb "impersonate" on users, and on any groups, uids and extras that you name.'
   }

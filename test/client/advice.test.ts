@@ -1,11 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { mayBeStored, outcomeOf } from '../../src/client/advice.ts'
+import { outcomeOf } from '../../src/client/advice.ts'
 import { createClient } from '../../src/client/client.ts'
-import type { ClientFailure } from '../../src/client/failure.ts'
-import type { Failure, KubeFailure } from '../../src/core/failure.ts'
-import { crashResponse } from '../../src/handlers/answer.ts'
-import { toStatus } from '../../src/handlers/status.ts'
-import { GROUP, kubeTable, NAME, table } from '../handlers/status-rows.ts'
 
 const ADDRESS = { namespace: 'tenant-acme', name: 'postgres-orders.web' }
 const NEVER = { outcome: 'unchanged', retry: { advice: 'never' } }
@@ -32,6 +27,9 @@ describe('a mint that failed', () => {
     // k8s.io/apimachinery/pkg/api/errors: `NewInternalError`.
     ['a bug', refusal(500, 'Internal error occurred: x'), again('mint')],
     ['an error without a known word', refusal(500), again('mint')],
+    ['a code from a newer server', { ...refusal(503), failureCode: 'New' as never }, again('mint')],
+    ['a proxy that lost the response', refusal(503, 'error trying to reach service: EOF'), again('mint')],
+    ['a proxy that did not connect', refusal(503, 'error trying to reach service: dial tcp'), later(5)],
     ['a Status of a proxy', refusal(502), again('mint')],
     ['a Status with 200', refusal(200), again('mint')],
     ['a page of a proxy', foreign(502), again('mint')],
@@ -45,35 +43,6 @@ describe('a mint that failed', () => {
     ['a port that may not be called', unsent('BAD_PORT'), NEVER],
   ])('%s', (_what, failure, outcome) => {
     expect(outcomeOf(failure, { verb: 'mint' })).toStrictEqual(outcome)
-  })
-})
-
-describe('the client knows whether each failure of the server stored anything', () => {
-  const statusOf = (failure: Failure): ClientFailure => ({ kind: 'status', ...toStatus(failure, GROUP) })
-  const refused = (cause: KubeFailure, leftoverDeleted: boolean): Failure => ({
-    reason: 'write_refused',
-    name: NAME,
-    cause,
-    leftoverDeleted,
-  })
-  const causes = Object.values(kubeTable).map(({ failure }) => failure)
-  const failures: readonly Failure[] = [
-    ...causes,
-    ...causes.flatMap((cause) => [refused(cause, false), refused(cause, true)]),
-    ...Object.values(table).map(({ failure }) => failure),
-  ]
-
-  test.each(failures.map((failure) => [JSON.stringify(failure), failure] as const))(
-    '%s',
-    (_what, failure) => {
-      const changed = failure.reason === 'value_altered' && !failure.dryRun
-      expect(mayBeStored(statusOf(failure))).toBe(changed || failure.reason === 'outcome_unknown')
-    },
-  )
-
-  test('a crash', async () => {
-    const { code, reason, message } = JSON.parse(await crashResponse().text())
-    expect(mayBeStored({ kind: 'status', code, reason, message })).toBe(true)
   })
 })
 

@@ -45,3 +45,12 @@ test('any error can be marked as never sent', () => {
   expect(wasNeverSent(markNeverSent('thrown value'))).toBe(true)
   expect(wasNeverSent({ neverSent: true })).toBe(false)
 })
+
+test.each([
+  ['connect', true],
+  ['read', false],
+  ['write', false],
+])('an unreachable host during %s: never sent %s', (syscall, neverSent) => {
+  const cause = Object.assign(coded('EHOSTUNREACH'), { syscall })
+  expect(wasNeverSent(new TypeError('fetch failed', { cause }))).toBe(neverSent)
+})

@@ -64,6 +64,7 @@ test('a 403 about the core group names it without a group', () => {
   expect(toStatus({ reason: 'forbidden', user: 'bob', access: users }, GROUP)).toEqual({
     code: 403,
     reason: 'Forbidden',
+    failureCode: 'Forbidden',
     message:
       'users "jane" is forbidden: User "bob" cannot impersonate resource "users" in API group "" at the cluster scope',
     details: { name: 'jane', kind: 'users' },

@@ -212,7 +212,12 @@ export function mint({ tenant }: Contract): void {
       expect(release.body).toMatchObject({
         kind: 'Status',
         reason: 'NotFound',
-        details: { name: 'postgres-nothing.web', group: GROUP, kind: 'credentials' },
+        details: {
+          name: 'postgres-nothing.web',
+          group: GROUP,
+          kind: 'credentials',
+          causes: [{ reason: 'CredentialNotFound', message: expect.any(String) }],
+        },
       })
       expect(release.body.message).toContain('there is no HelmRelease "postgres-nothing"')
       // ACC-04: the account might be declared in valuesFrom, so the message names it.

@@ -181,7 +181,12 @@ export function sync(context: Contract): void {
       for (const name of ['mariadb-nothing', 'data', 'mariadb-system']) {
         const { status, body } = await acme.sync(name)
         expect([status, body.reason]).toEqual([404, 'NotFound'])
-        expect(body.details).toEqual({ name, group: GROUP, kind: 'helmreleases' })
+        expect(body.details).toEqual({
+          name,
+          group: GROUP,
+          kind: 'helmreleases',
+          causes: [{ reason: 'ReleaseNotFound', message: body.message }],
+        })
       }
     })
 

@@ -154,6 +154,7 @@ export function trustAnchors(context: Contract): void {
       expect([status, body.reason]).toEqual([404, 'NotFound'])
       // The kind's own group, not that of the call.
       expect(body.details).toEqual({
+        causes: [{ reason: 'ProjectionNotFound', message: body.message }],
         name: 'nothing',
         group: 'internal.cozystack.io',
         kind: 'tenantprojections',
