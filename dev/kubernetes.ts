@@ -1,8 +1,8 @@
+import { openCluster } from '../src/cli/cluster.ts'
 import { openExample } from '../src/cli/example.ts'
 import { createDeps } from '../src/cli/run-app.ts'
 import type { Config } from '../src/config/config.ts'
 import type { Fetch } from '../src/core/deps.ts'
-import { openKubeconfig } from '../src/k8s/node-kubeconfig.ts'
 import { orBadGateway } from './kube-binding.ts'
 import type { Options } from './options.ts'
 
@@ -24,7 +24,7 @@ export async function openKubernetes(
     const { kube } = await openExample({ deps: createDeps(config), rolesFolder: ROLES, audiences })
     return { fetch: kube, cluster: undefined }
   }
-  const cluster = await openKubeconfig(options.cluster)
+  const cluster = await openCluster(options.cluster)
   return { fetch: orBadGateway(cluster.fetch, complain), cluster }
 }
 

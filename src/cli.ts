@@ -2,7 +2,7 @@
 import './node/require-version.ts'
 import { runAdopt } from './cli/adopt.ts'
 import type { ClusterOptions } from './cli/cluster.ts'
-import { reach, servicesFor } from './cli/cluster.ts'
+import { openCluster, reach, servicesFor } from './cli/cluster.ts'
 import { type AdoptCommand, type Command, parseCommandLine } from './cli/command-line.ts'
 import { runDefinitionCheck } from './cli/definition-check.ts'
 import { runDemo } from './cli/demo.ts'
@@ -17,7 +17,6 @@ import { type Config, readConfig, readWebhookHosts } from './config/config.ts'
 import { createReader } from './config/reader.ts'
 import { readText } from './k8s/node-files.ts'
 import { createHttpsClient } from './k8s/node-https.ts'
-import { openKubeconfig } from './k8s/node-kubeconfig.ts'
 import { parseSettings } from './k8s/node-yaml.ts'
 import { sendOver } from './k8s/send.ts'
 import { VERSION } from './version.ts'
@@ -116,7 +115,7 @@ async function adoptOrSeed({
   ...command
 }: AdoptCommand & { is: 'adopt' | 'seed' }): Promise<boolean> {
   const config = await readSettings()
-  const access = await openKubeconfig(cluster)
+  const access = await openCluster(cluster)
   const namespace = allNamespaces ? undefined : (command.namespace ?? access.namespace)
   const services = servicesFor(config, access.send)
   const options = { ...command, namespace, print, complain }
@@ -134,7 +133,7 @@ async function checkDefinitions(command: Pick<DefinitionCommand, 'files' | 'rele
 async function dev(options: ClusterOptions | undefined): Promise<undefined> {
   const config = await readSettings()
   const deps = createDeps(config)
-  const cluster = options === undefined ? undefined : await openKubeconfig(options)
+  const cluster = options === undefined ? undefined : await openCluster(options)
   const kube =
     cluster?.send ??
     sendOver((await openExample({ deps, rolesFolder: ROLES, audiences: config.audiences })).kube)

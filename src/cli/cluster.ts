@@ -27,9 +27,13 @@ export const servicesFor = (config: Config, kube: Send): Services =>
     instance: hostname(),
   })
 
+/** Opens a kubeconfig, and prints why a login fails: a failed call carries only an error code. */
+export const openCluster = (cluster: ClusterOptions) =>
+  openKubeconfig({ ...cluster, onLoginFailure: (message) => process.stderr.write(`mintonce: ${message}\n`) })
+
 /** Connects with a kubeconfig, or else with the pod's ServiceAccount. */
 export async function reach(config: Config, cluster: ClusterOptions | undefined): Promise<Send> {
-  if (cluster !== undefined) return (await openKubeconfig(cluster)).send
+  if (cluster !== undefined) return (await openCluster(cluster)).send
   const { kubeUrl: url, kubeCaFile: caFile, kubeTokenFile: tokenFile } = config
   return inClusterSend({ url, caFile, tokenFile, now: () => Date.now() })
 }
@@ -38,7 +42,7 @@ type Settings = Pick<Config, 'kubeUrl' | 'kubeCaFile' | 'kubeTokenFile'>
 
 /** Like `reach`, but for WebSockets. Credentials are read for each connection. */
 export async function reachForExec(config: Settings, cluster: ClusterOptions | undefined): Promise<ExecWay> {
-  if (cluster !== undefined) return openKubeconfig(cluster)
+  if (cluster !== undefined) return openCluster(cluster)
   const { kubeUrl: server, kubeCaFile, kubeTokenFile } = config
   return {
     server,

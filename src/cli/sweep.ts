@@ -64,6 +64,7 @@ function tableOfReport({ sweep, anchors }: Swept): string {
 /** Describes a failure by its reason and the call that failed. */
 export function describeFailure(failure: Failure): string {
   const call = 'call' in failure ? ` (${failure.call})` : ''
+  if (failure.reason === 'kube_unreachable' && failure.why === 'NO_CREDENTIALS') return `not logged in${call}`
   const group = 'groupVersion' in failure ? ` (${failure.groupVersion})` : ''
   return `${failure.reason}${call}${group}`
 }

@@ -1,10 +1,14 @@
 import { existsSync } from 'node:fs'
 import type { RequestOptions } from 'node:https'
 import { basename, delimiter, dirname, join, resolve } from 'node:path'
-import type { KubeConfig, User } from '@kubernetes/client-node'
-import type { Fetch } from '../core/deps.ts'
+import type { Cluster, KubeConfig, User } from '@kubernetes/client-node'
 import { codeOf } from '../core/error-code.ts'
-import { filledAt, own } from '../core/json.ts'
+import { at, filledAt, own } from '../core/json.ts'
+import {
+  type CredentialPlugin,
+  type PluginCredential,
+  runCredentialPlugin,
+} from './node-credential-plugin.ts'
 import { decodeFile, readText } from './node-files.ts'
 import { createHttpsClient, type HeaderLists, type HttpsClient, type TlsOptions } from './node-https.ts'
 import { openAnswer } from './node-send.ts'
@@ -17,7 +21,23 @@ interface KubeconfigOptions {
   /** Default: `$KUBECONFIG`, then `~/.kube/config`, then the pod's ServiceAccount. */
   readonly path?: string | undefined
   readonly context?: string | undefined
+  /** These three override the context, as kubectl's flags do. */
+  readonly cluster?: string | undefined
+  readonly user?: string | undefined
+  readonly impersonate?: Impersonation
+  /** Whether a credential plug-in may talk to the user. */
+  readonly mayPrompt?: boolean
+  /** Receives the reason when a request cannot log in, once until the reason changes. */
+  readonly onLoginFailure?: (message: string) => void
   readonly env?: Env
+}
+
+/** As written in a kubeconfig's user. */
+interface Impersonation {
+  readonly as?: string | undefined
+  readonly 'as-uid'?: string | undefined
+  readonly 'as-groups'?: readonly string[]
+  readonly 'as-user-extra'?: Readonly<Record<string, readonly string[]>>
 }
 
 interface Credentials {
@@ -29,33 +49,39 @@ interface KubeconfigAccess {
   readonly server: string
   readonly context: string
   readonly namespace: string
-  /** For connections that bypass `fetch` and `send`, such as WebSockets. */
-  readonly credentials: () => Promise<Credentials>
-  readonly fetch: Fetch
+  readonly hasPlugin: boolean
+  /** Logs in. The signal stops a credential plug-in. */
+  readonly credentials: (signal?: AbortSignal) => Promise<Credentials>
+  /** Logs in first, unless it is given the credentials. */
+  readonly fetch: (request: Request, login?: Credentials) => Promise<Response>
   readonly send: Send
 }
 
 /**
- * Connects to the cluster of a kubeconfig. The `KubeConfig` of `@kubernetes/client-node` logs in; requests use our
+ * Connects to the cluster of a kubeconfig. The `KubeConfig` of `@kubernetes/client-node` reads it; requests use our
  * keep-alive client. If logging in fails, a request rejects with the code `NO_CREDENTIALS` and is not sent.
  */
-export async function openKubeconfig({
-  path,
-  context,
-  env = process.env,
-}: KubeconfigOptions = {}): Promise<KubeconfigAccess> {
-  const kubeconfig = await load(path, env)
-  const chosen = choose(kubeconfig, context ?? kubeconfig.currentContext)
+export async function openKubeconfig(options: KubeconfigOptions = {}): Promise<KubeconfigAccess> {
+  const kubeconfig = await load(options.path, options.env ?? process.env)
+  const chosen = choose(kubeconfig, options)
+  const logIn = createLogin(kubeconfig, options)
+  // Report a missing file now. A plug-in runs only when a request needs it.
+  if (!chosen.hasPlugin) await logIn()
   let login: Promise<Credentials> | undefined
+  let reported = ''
   // Concurrent requests share one run of a credential plug-in.
-  const credentials = () => {
-    login ??= logIn(kubeconfig).finally(() => {
-      login = undefined
-    })
+  const credentials = (signal?: AbortSignal) => {
+    login ??= logIn(signal)
+      .catch((error: Error) => {
+        if (error.message !== reported) options.onLoginFailure?.(error.message)
+        reported = error.message
+        throw error
+      })
+      .finally(() => {
+        login = undefined
+      })
     return login
   }
-  // Report a missing file now. A plug-in runs only when a request needs it.
-  if (!kubeconfig.getCurrentUser()?.exec) await credentials()
   let client: (HttpsClient & { readonly key: string }) | undefined
   const clientFor = (tls: TlsOptions): HttpsClient => {
     const key = JSON.stringify(tls)
@@ -67,8 +93,8 @@ export async function openKubeconfig({
   return {
     ...chosen,
     credentials,
-    fetch: async (request) => {
-      const { headers, tls } = await credentials()
+    fetch: async (request, given) => {
+      const { headers, tls } = given ?? (await credentials())
       return clientFor(tls).fetch(request, headers)
     },
     send: async (request) => {
@@ -108,10 +134,15 @@ async function loadFile(kubeconfig: KubeConfig, file: string): Promise<KubeConfi
     const document = parseKubeconfig(await readText(file)) ?? {}
     kubeconfig.loadFromString(JSON.stringify(document))
     kubeconfig.makePathsAbsolute(dirname(file))
-    const written = [own(document, 'users')].flat()
-    kubeconfig.users = kubeconfig.users.map((user, at) =>
-      completed(user, own(written[at], 'user'), dirname(file)),
+    const [users, clusters] = [[own(document, 'users')].flat(), [own(document, 'clusters')].flat()]
+    kubeconfig.users = kubeconfig.users.map((user, index) =>
+      completed(user, own(users[index], 'user') ?? {}, dirname(file)),
     )
+    kubeconfig.clusters = kubeconfig.clusters.map((cluster, index): FullCluster => {
+      const extensions = [at(clusters[index], 'cluster', 'extensions')].flat()
+      const forPlugin = extensions.find((each) => own(each, 'name') === 'client.authentication.k8s.io/exec')
+      return { ...cluster, pluginConfig: own(forPlugin, 'extension') }
+    })
     return kubeconfig
   } catch (error) {
     const code = codeOf(error)
@@ -119,45 +150,36 @@ async function loadFile(kubeconfig: KubeConfig, file: string): Promise<KubeConfi
   }
 }
 
-type FullUser = User & { readonly impersonation?: Readonly<Record<string, unknown>> }
+type FullCluster = Cluster & { readonly pluginConfig?: unknown }
+type FullUser = User & { readonly impersonation?: Impersonation; readonly plugin?: CredentialPlugin }
 
 /** Adds what the library drops from a user. Without it, requests would silently run as somebody else. */
-function completed(user: User, written: unknown, folder: string): FullUser {
+function completed(user: User, written: Impersonation, folder: string): FullUser {
   const tokenFile = filledAt(written, 'tokenFile')
   const isStatic = tokenFile || user.token || user.certFile || user.certData
-  const extra = Object.entries(own(written, 'as-user-extra') ?? {})
+  const command = isStatic ? undefined : filledAt(user.exec, 'command')
   return {
     ...user,
     ...(tokenFile && { token: '', authProvider: { config: { tokenFile: resolve(folder, tokenFile) } } }),
-    exec: isStatic || !user.exec?.command ? undefined : pluginOf(user.exec, folder),
-    impersonation: {
-      'impersonate-group': own(written, 'as-groups'),
-      'impersonate-uid': own(written, 'as-uid'),
-      ...Object.fromEntries(
-        extra.map(([key, values]) => [`impersonate-extra-${encodeURIComponent(key)}`, values]),
-      ),
-    },
-  }
-}
-
-function pluginOf({ command, args, env, apiVersion }: User['exec'], folder: string): object {
-  const info = { apiVersion, kind: 'ExecCredential', spec: { interactive: false } }
-  return {
-    command: basename(command) === command ? command : resolve(folder, command),
-    args,
-    env: [...(env ?? []), { name: 'KUBERNETES_EXEC_INFO', value: JSON.stringify(info) }],
+    exec: undefined,
+    ...(command && {
+      plugin: { ...user.exec, command: basename(command) === command ? command : resolve(folder, command) },
+    }),
+    impersonation: written,
   }
 }
 
 /** Reduces the kubeconfig to one context. */
-function choose(kubeconfig: KubeConfig, name: string) {
+function choose(kubeconfig: KubeConfig, options: KubeconfigOptions) {
+  const name = options.context ?? kubeconfig.currentContext
   if (!name) throw new Error('the kubeconfig has no current context: use --context NAME')
   const context = kubeconfig.getContextObject(name)
   if (context === null) throw new Error(`the kubeconfig has no context ${name}`)
-  const cluster = kubeconfig.getCluster(context.cluster)
-  if (cluster === null) throw new Error(`the kubeconfig has no cluster ${context.cluster}`)
-  const user = context.user ? kubeconfig.getUser(context.user) : { name: 'anonymous' }
-  if (user === null) throw new Error(`the kubeconfig has no user ${context.user}`)
+  const { cluster: clusterName = context.cluster, user: userName = context.user } = options
+  const cluster = kubeconfig.getCluster(clusterName)
+  if (cluster === null) throw new Error(`the kubeconfig has no cluster ${clusterName}`)
+  const user: FullUser | null = userName ? kubeconfig.getUser(userName) : { name: 'anonymous' }
+  if (user === null) throw new Error(`the kubeconfig has no user ${userName}`)
   const where = `cluster ${cluster.name} of the kubeconfig`
   if (cluster.proxyUrl)
     throw new Error(`${where} has a proxy-url, which is not supported: use "kubectl proxy"`)
@@ -168,34 +190,78 @@ function choose(kubeconfig: KubeConfig, name: string) {
   // The library accepts plain HTTP, as `kubectl proxy` serves it, only with this flag.
   const skipTLSVerify = cluster.skipTLSVerify || server.startsWith('http:')
   kubeconfig.loadFromClusterAndUser({ ...cluster, server, skipTLSVerify }, user)
-  return { server, context: name, namespace: context.namespace || 'default' }
-}
-
-async function logIn(kubeconfig: KubeConfig): Promise<Credentials> {
-  const user: FullUser | null = kubeconfig.getCurrentUser()
-  const options: RequestOptions = {}
-  await kubeconfig.applyToHTTPSOptions(options).catch((error: NodeJS.ErrnoException) => {
-    // The error's message may quote a credential.
-    const why = error.path
-      ? `cannot open ${error.path} (${error.code})`
-      : 'run "kubectl auth whoami" to see why'
-    throw Object.assign(new Error(`cannot log in as ${user?.name}: ${why}`), { code: 'NO_CREDENTIALS' })
-  })
-  const { ca, cert, key, servername, rejectUnauthorized = true } = options
-  const headers = Object.entries({ ...options.headers, ...user?.impersonation })
-    .filter(([, values]) => values)
-    .map(([name, values]) => [name.toLowerCase(), [values].flat().map(headerValue)])
   return {
-    headers: Object.fromEntries(headers),
-    tls: {
-      ca: pem(ca),
-      cert: pem(cert),
-      key: pem(key),
-      rejectUnauthorized,
-      ...(servername && { servername }),
-    },
+    server,
+    context: name,
+    namespace: context.namespace || 'default',
+    hasPlugin: user.plugin !== undefined,
   }
 }
+
+function createLogin(kubeconfig: KubeConfig, { impersonate, mayPrompt = false }: KubeconfigOptions) {
+  const user: FullUser | null = kubeconfig.getCurrentUser()
+  const refuse = (why: string): never => {
+    throw Object.assign(new Error(`cannot log in as ${user?.name}: ${why}`), { code: 'NO_CREDENTIALS' })
+  }
+  let issued: PluginCredential | undefined
+  return async (signal?: AbortSignal): Promise<Credentials> => {
+    const options: RequestOptions = {}
+    // The error's message may quote a credential.
+    await kubeconfig
+      .applyToHTTPSOptions(options)
+      .catch(({ path, code }: NodeJS.ErrnoException) =>
+        refuse(path ? `cannot open ${path} (${code})` : 'run "kubectl auth whoami" to see why'),
+      )
+    if (user?.plugin && !(issued && issued.expiresAt > Date.now())) {
+      const cluster = clusterInfo(kubeconfig.getCurrentCluster(), options)
+      issued = await runCredentialPlugin(user.plugin, { cluster, mayPrompt, signal }).catch((error: Error) =>
+        refuse(error.message),
+      )
+    }
+    const { ca, cert, key, servername, rejectUnauthorized = true } = { ...options, ...issued }
+    // The last of two equal names wins.
+    const headers = [
+      options.headers ?? {},
+      { authorization: issued?.token && `Bearer ${issued.token}` },
+      impersonationHeaders(user?.impersonation),
+      impersonationHeaders(impersonate),
+    ]
+      .flatMap((each) => Object.entries(each))
+      .map(([name, values]) => [name.toLowerCase(), [values || []].flat().map(headerValue)] as const)
+      .filter(([, values]) => values.length > 0)
+    return {
+      headers: Object.fromEntries(headers),
+      tls: {
+        ca: pem(ca),
+        cert: pem(cert),
+        key: pem(key),
+        rejectUnauthorized,
+        ...(servername && { servername }),
+      },
+    }
+  }
+}
+
+/** What `provideClusterInfo` gives a plug-in (k8s.io/client-go/pkg/apis/clientauthentication/v1, Cluster). */
+const clusterInfo = (cluster: FullCluster | null, { ca }: RequestOptions) => ({
+  server: cluster?.server,
+  'tls-server-name': cluster?.tlsServerName,
+  'insecure-skip-tls-verify': (cluster?.skipTLSVerify && cluster.server.startsWith('https:')) || undefined,
+  'certificate-authority-data': Buffer.isBuffer(ca) ? ca.toString('base64') : undefined,
+  config: cluster?.pluginConfig,
+})
+
+const impersonationHeaders = (whom: Impersonation = {}) => ({
+  'impersonate-user': whom.as,
+  'impersonate-group': whom['as-groups'],
+  'impersonate-uid': whom['as-uid'],
+  ...Object.fromEntries(
+    Object.entries(whom['as-user-extra'] ?? {}).map(([key, values]) => [
+      `impersonate-extra-${encodeURIComponent(key)}`,
+      values,
+    ]),
+  ),
+})
 
 const pem = <T>(value: T): T | string => (value instanceof Uint8Array ? decodeFile(value) : value)
 

@@ -7,6 +7,7 @@ import { startSandboxApiServer } from '../contract/backends/sandbox-api-server.t
 import { type Admin, adminOf } from '../contract/kube.ts'
 import { releaseOf } from '../contract/tenant.ts'
 import { BY, NOTHING_SWEPT, syncCluster } from '../helpers/sync-cluster.ts'
+import { kubeconfig as writeKubeconfig } from '../k8s/kubeconfig-file.ts'
 import { runCommand } from './command.ts'
 
 const TIMEOUT_MS = 30_000
@@ -57,6 +58,28 @@ describe('sweep and adopt as commands', { timeout: TIMEOUT_MS }, () => {
       '"by":"system:serviceaccount:mintonce:mintonce"',
     )
   })
+
+  test.each(['sweep', 'adopt -A --dry-run', 'convert job --platform-namespace tenant-acme --dry-run'])(
+    '%s gives a credential plug-in the cluster, and names one that fails',
+    async (command) => {
+      const script = `echo "$KUBERNETES_EXEC_INFO" | grep -qF ${env.MINTONCE_KUBE_URL} &&
+      printf '{"status": {"token": "%s"}}' $(cat ${env.MINTONCE_KUBE_TOKEN_FILE})`
+      const run = async (provideClusterInfo: boolean) => {
+        const user = { exec: { command: 'sh', args: ['-c', script], provideClusterInfo } }
+        const file = await writeKubeconfig(`${kubeconfig}.exec`, {
+          cluster: { server: env.MINTONCE_KUBE_URL },
+          user,
+        })
+        return runCommand([...command.split(' '), '--kubeconfig', file])
+      }
+      expect(await run(true)).toEqual(expect.objectContaining({ code: 0 }))
+      const { code, stderr } = await run(false)
+      expect(code).toBe(1)
+      expect(stderr).toMatch(
+        /^mintonce: cannot log in as one-user: the credential plug-in sh failed.*not logged in/s,
+      )
+    },
+  )
 
   test('adopt has a dry run, and prints a table or JSON', async () => {
     const dry = await adopt('--dry-run')

@@ -106,6 +106,43 @@ describe('an exec plug-in', () => {
     }
   })
 
+  test('gets the cluster with provideClusterInfo, and runs once while its token is valid', async () => {
+    const script = `echo "$KUBERNETES_EXEC_INFO" >> "$SEEN"; echo '${credential({ token: 't' })}'`
+    const seen = join(folder, 'seen')
+    const exec = {
+      command: 'sh',
+      args: ['-c', script],
+      env: [{ name: 'SEEN', value: seen }],
+      provideClusterInfo: true,
+    }
+    const extensions = [{ name: 'client.authentication.k8s.io/exec', extension: { audience: 'acme' } }]
+    const access = await connect({ exec }, { extensions, 'tls-server-name': 'localhost' })
+    await ask(access)
+    await ask(access)
+    expect(JSON.parse(await readFile(seen, 'utf8')).spec.cluster).toEqual({
+      server: access.url,
+      'tls-server-name': 'localhost',
+      'certificate-authority-data': btoa((await sharedCertificates()).ca),
+      config: { audience: 'acme' },
+    })
+  })
+
+  test.each([
+    [{ command: '/nowhere', installHint: 'ask IT' }, 'cannot be run (ENOENT): ask IT'],
+    [{ command: 'sh', args: ['-c', 'echo hunter2; exit 3'] }, 'failed (exit code 3)'],
+    [{ command: 'echo', args: ['hunter2'] }, 'printed no ExecCredential'],
+    [{ command: 'echo', args: [credential({ clientKeyData: 'hunter2' })] }, 'printed no ExecCredential'],
+  ])('%j is named in the error', async (exec, said) => {
+    const error = await ask(await connect({ exec })).catch(String)
+    expect(error).toContain(`the credential plug-in ${exec.command} ${said}`)
+    expect(error).not.toContain('hunter2')
+  })
+
+  test('that hangs can be stopped', async () => {
+    const { credentials } = await withPlugin('exec sleep 600')
+    await expect(credentials(AbortSignal.timeout(50))).rejects.toMatchObject({ code: 'NO_CREDENTIALS' })
+  })
+
   test('that fails stops the request, and its output is not reported', async () => {
     const { send, received } = await withPlugin('echo "refused c3RvcmVk" >&2; exit 1')
     expect(await kubeBy(send, 60_000).updateSecret(secret)).toEqual(unreachable('NO_CREDENTIALS', false))
