@@ -19,6 +19,7 @@ export async function writePlugins(out: string, homepage: string): Promise<void>
   await bundle('cli', folder, { entryPoints, legalComments: 'eof' })
   await writeFile(join(folder, 'package.json'), '{"type":"module"}\n')
   await cp(join(ROOT, 'LICENSE'), join(folder, 'LICENSE'))
+  await run(process.execPath, ['dev/release/third-party.ts', join(folder, 'third-party'), ...entryPoints])
 
   async function pack(name: string, systems: readonly string[]) {
     const file = `kubectl-plugins-${name}.tar.gz`

@@ -1,15 +1,17 @@
 /**
- * `node dev/release/third-party.ts FOLDER` copies the licence and package.json of each bundled library.
+ * `node dev/release/third-party.ts FOLDER [ENTRY...]` copies the licence and package.json of each bundled library.
  * Without these files, neither an SBOM nor a vulnerability scanner can tell what a minified bundle contains.
  */
 import { cp, readdir } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { bundle } from '../bundles.ts'
 
-const [, , folder = 'dist/third-party'] = process.argv
+const [, , folder = 'dist/third-party', ...entryPoints] = process.argv
 
 const bundles = await Promise.all(
-  (['node', 'cli'] as const).map((name) => bundle(name, folder, { write: false })),
+  entryPoints.length > 0
+    ? [bundle('cli', folder, { entryPoints, write: false })]
+    : (['node', 'cli'] as const).map((name) => bundle(name, folder, { write: false })),
 )
 const inputs = bundles.flatMap((each) => Object.keys(each.inputs))
 const libraries = new Set(

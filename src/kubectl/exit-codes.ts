@@ -1,5 +1,6 @@
 import { mayBeStored } from '../client/advice.ts'
-import type { ClientFailure } from '../client/client.ts'
+import type { ClientFailure, Silence } from '../client/client.ts'
+import { isUntrusted } from '../core/error-code.ts'
 import { visible } from '../core/text.ts'
 import type { Verb } from './flags.ts'
 
@@ -87,8 +88,15 @@ export function retryAdvice({ verb, name }: Pick<Attempt, 'verb' | 'name'>): str
 
 function exitCodeOf(failure: ClientFailure): ExitCode {
   if (mayBeStored(failure)) return EXIT.unknown
-  if (failure.kind === 'silence') return EXIT.unavailable
+  if (failure.kind === 'silence') return unsentExitCode(failure)
   return BY_STATUS[failure.code] ?? EXIT.failed
+}
+
+function unsentExitCode({ code = '' }: Silence): ExitCode {
+  if (code === 'NO_CREDENTIALS') return EXIT.forbidden
+  // The kubeconfig has an invalid token or key.
+  if (/^ERR_(INVALID|OSSL)_/.test(code)) return EXIT.usage
+  return isUntrusted(code) || /^(EPROTO$|ERR_SSL_)/.test(code) ? EXIT.failed : EXIT.unavailable
 }
 
 /** Only for responses that prove that nothing was stored. */
@@ -109,7 +117,7 @@ function messageOf(failure: ClientFailure, { group }: Attempt): string {
     case 'status':
       return `Error from server (${visible(failure.reason)}): ${visible(failure.message)}`
     case 'silence':
-      return `error: no response: ${visible(failure.message)}`
+      return `error: ${failure.neverSent ? 'nothing was sent' : 'no response'}: ${failure.code === 'ABORT_ERR' ? '--request-timeout ran out' : visible(failure.message)}`
     case 'foreign':
       if (failure.undelivered) return 'error: kube-apiserver did not reach the function; nothing was changed'
       return failure.code === 404

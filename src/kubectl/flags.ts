@@ -40,6 +40,10 @@ export const KUBECTL_FLAGS: readonly Flag[] = [
   { name: 'as-user-extra', value: 'KEY=VALUE', help: 'with --as; may be repeated; needs kubectl 1.35' },
 ]
 
+/** Reads a flag back from the `--name=value` list that is passed on to kubectl. */
+export const flagValues = (flags: readonly string[], name: string): string[] =>
+  flags.filter((flag) => flag.startsWith(`--${name}=`)).map((flag) => flag.slice(name.length + 3))
+
 const sharedFlags: readonly Flag[] = [
   {
     name: 'namespace',
@@ -65,7 +69,7 @@ const sharedFlags: readonly Flag[] = [
   {
     name: 'request-timeout',
     value: 'TIME',
-    help: 'limit for the request: 30, 30s, 1m (default 0: no limit)',
+    help: 'limit for the request, after login: 30, 30s, 1m (default 0: no limit)',
   },
   {
     name: 'group',

@@ -1,22 +1,33 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isatty } from 'node:tty'
-import type { Fetch } from '../core/deps.ts'
 import { codeOf } from '../core/error-code.ts'
 import { own, parseJson, textAt } from '../core/json.ts'
 import { readText } from '../k8s/node-files.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
-import { type Finished, responseOf, textForUser, USERNAME_PROMPT, VERBOSITY } from './response.ts'
+import { flagValues } from './flags.ts'
+import {
+  type Finished,
+  LOGGED_IN,
+  responseOf,
+  TRACE,
+  textForUser,
+  USERNAME_PROMPT,
+  VERBOSITY,
+} from './response.ts'
 
 /** A cluster, reached through kubectl: it reads the kubeconfig, logs in and sends. */
 export interface Kubectl {
   /** The namespace of the context, or of the pod. */
   readonly namespace: string
-  /** Uses only the request's path, query, body and signal. Rejects with a KubectlError. */
-  readonly fetch: Fetch
+  /**
+   * Uses only the request's path, query, body and signal. `timeoutMs` is for a request without a signal, and starts after
+   * the login. Rejects with a KubectlError or a network error.
+   */
+  readonly fetch: (request: Request, timeoutMs?: number) => Promise<Response>
 }
 
 /** The client needs a base URL. It is never contacted: kubectl chooses the server. */
@@ -25,13 +36,48 @@ export const BASE_URL = 'https://kubectl.invalid'
 /** Receives login prompts and API warnings. Without it, kubectl cannot prompt. */
 type Show = ((text: string) => void) | undefined
 
-/** Checks the kubeconfig without sending anything. `flags` are passed to every run of kubectl. */
-export async function openKubectl(flags: readonly string[], show?: Show): Promise<Kubectl> {
-  const config = await viewConfig(['--minify', ...flags])
+export const HTTP_ON_LOOPBACK = /^http:\/\/(127(\.\d+){3}|localhost|\[::1\])(:\d+)?(\/|$)/
+
+class KubectlMissing extends KubectlError {}
+
+/**
+ * Checks the kubeconfig without sending anything. `flags` are passed to every run of kubectl. Undefined if kubectl is
+ * missing, or would not send the token.
+ */
+export async function openKubectl(flags: readonly string[], show?: Show): Promise<Kubectl | undefined> {
+  let config: unknown
+  try {
+    config = await viewConfig(['--minify', ...flags])
+  } catch (error) {
+    if (error instanceof KubectlMissing) return undefined
+    throw error
+  }
+  const [cluster, user] = await Promise.all([chosen('cluster', config, flags), chosen('user', config, flags)])
+  const server = textAt(cluster, 'server') ?? ''
+  const hasPlugin = Boolean(own(user, 'exec'))
+  const hasToken = hasPlugin || own(user, 'token') || own(user, 'tokenFile')
+  // kubectl sends no token over plain HTTP, but `mintonce dev` needs one.
+  if (hasToken && HTTP_ON_LOOPBACK.test(server) && !own(cluster, 'proxy-url')) return undefined
+
   const [context] = [own(config, 'contexts')].flat()
   const namespace = config === undefined ? await podNamespace() : textAt(context, 'context', 'namespace')
-  const prefix = await missingPrefix(config, flags)
-  return { namespace: namespace || 'default', fetch: (request) => send(request, prefix, flags, show) }
+  const prefix = await missingPrefix(server, flags)
+  return {
+    namespace: namespace || 'default',
+    fetch: (request, timeoutMs) => send(request, { prefix, flags, show, hasPlugin, timeoutMs }),
+  }
+}
+
+/** The cluster or user that kubectl will use. --minify ignores --cluster and --user. */
+async function chosen(
+  kind: 'cluster' | 'user',
+  minified: unknown,
+  flags: readonly string[],
+): Promise<unknown> {
+  const name = flagValues(flags, kind).at(-1)
+  const entries = [own(name ? await viewConfig(flags) : minified, `${kind}s`)].flat()
+  const entry = entries.find((each) => !name || name === textAt(each, 'name'))
+  return own(entry, kind)
 }
 
 /** The merged kubeconfig, with credentials redacted. Undefined if it has no current context. */
@@ -58,43 +104,74 @@ async function podNamespace(): Promise<string> {
 /** Before this minor version, `--raw` drops the path of the server's URL. Behind a gateway, that path selects the cluster. */
 const KEEPS_PREFIX = 34
 
-async function missingPrefix(minified: unknown, flags: readonly string[]): Promise<string> {
-  // --minify ignores --cluster.
-  const chosen = flags.findLast((flag) => flag.startsWith('--cluster='))
-  const clusters = [own(chosen ? await viewConfig(flags) : minified, 'clusters')].flat()
-  const cluster = clusters.find((each) => !chosen || chosen === `--cluster=${textAt(each, 'name')}`)
-  const prefix = /:\/\/[^/]+(.*?)\/*$/.exec(textAt(cluster, 'cluster', 'server') ?? '')?.[1]
+async function missingPrefix(server: string, flags: readonly string[]): Promise<string> {
+  const prefix = /:\/\/[^/]+(.*?)\/*$/.exec(server)?.[1]
   if (!prefix) return ''
   const { stdout } = await runKubectl(['version', '--client', '--output=json', ...flags])
   const minor = textAt(parseJson(stdout), 'clientVersion', 'gitVersion')?.split('.')[1]
   return Number(minor) >= KEEPS_PREFIX ? '' : prefix
 }
 
-async function send(
-  request: Request,
-  prefix: string,
-  flags: readonly string[],
-  show: Show,
-): Promise<Response> {
-  const { pathname, search } = new URL(request.url)
-  const body = await request.text()
-  const file = body !== '' && isatty(0) ? fileWith(body) : '-'
-  const verb = request.method === 'GET' ? ['get'] : ['create', `--filename=${file}`]
-  const args = [...verb, `--raw=${prefix}${pathname}${search}`, VERBOSITY, ...flags]
-  // Not kubectl's --request-timeout: that makes kubectl ignore a pod's ServiceAccount.
-  const finished = await runKubectl(args, {
-    signal: request.signal,
-    show,
-    input: file === '-' ? body : undefined,
-  })
-  if (finished.code !== 0 && request.signal.aborted) {
-    throw new KubectlError(EXIT.unknown, 'error: no response within --request-timeout')
-  }
-  return responseOf(finished)
+interface SendOptions {
+  readonly prefix: string
+  readonly flags: readonly string[]
+  readonly show: Show
+  readonly hasPlugin: boolean
+  readonly timeoutMs: number | undefined
 }
 
-/** Keeps the terminal free for a credential plug-in. The body holds no secret. Falls back to standard input. */
-function fileWith(body: string): string {
+async function send(
+  request: Request,
+  { prefix, flags, show, hasPlugin, timeoutMs }: SendOptions,
+): Promise<Response> {
+  const { pathname, search } = new URL(request.url)
+  const body = offerBody(await request.text(), hasPlugin && isatty(0), timeoutMs !== undefined)
+  const verb = request.method === 'GET' ? ['get'] : ['create', `--filename=${body.filename}`]
+  const trace = hasPlugin && timeoutMs ? [TRACE] : []
+  const args = [...verb, `--raw=${prefix}${pathname}${search}`, VERBOSITY, ...trace, ...flags]
+  // Not kubectl's --request-timeout: it includes the login, and makes kubectl ignore a pod's ServiceAccount.
+  const timeout = new AbortController()
+  let timer: NodeJS.Timeout | undefined
+  const startTimer = () => {
+    if (timeoutMs) timer ??= setTimeout(() => timeout.abort(), timeoutMs).unref()
+  }
+  if (!hasPlugin) startTimer()
+  const signal = timeoutMs ? timeout.signal : request.signal
+  const finished = await runKubectl(args, { signal, show, input: body.input, onLoggedIn: startTimer })
+  clearTimeout(timer)
+  const isUnsent = body.close?.() === 'unread'
+  if (finished.code === 0 || !signal.aborted) return responseOf(finished)
+  throw isUnsent
+    ? new KubectlError(EXIT.unavailable, 'error: no connection within --request-timeout; nothing was changed')
+    : new KubectlError(EXIT.unknown, 'error: no response within --request-timeout')
+}
+
+interface Body {
+  readonly filename: string
+  readonly input?: string | number
+  readonly close?: () => 'read' | 'unread'
+}
+
+/**
+ * Decides how kubectl gets the body. A named file keeps the terminal free for a credential plug-in. An open file on
+ * standard input shares its position with us: kubectl reads it only once it is connected, so an unread file proves that
+ * the request was not sent.
+ */
+function offerBody(text: string, needsTerminal: boolean, mayTimeOut: boolean): Body {
+  const file = text !== '' && (needsTerminal || mayTimeOut) ? fileWith(text) : undefined
+  if (file === undefined) return { filename: '-', input: text }
+  if (needsTerminal) return { filename: file }
+  const input = openSync(file, 'r')
+  const close = () => {
+    const rest = readFileSync(input, 'utf8')
+    closeSync(input)
+    return rest === text ? 'unread' : 'read'
+  }
+  return { filename: '-', input, close }
+}
+
+/** The body holds no secret. Undefined if no temporary file can be written. */
+function fileWith(body: string): string | undefined {
   try {
     const folder = mkdtempSync(join(tmpdir(), 'mintonce-'))
     process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
@@ -102,7 +179,7 @@ function fileWith(body: string): string {
     writeFileSync(file, body)
     return file
   } catch {
-    return '-'
+    return undefined
   }
 }
 
@@ -112,15 +189,18 @@ const LINGER_MS = 1000
 interface RunOptions {
   readonly signal?: AbortSignal
   readonly show?: Show
-  readonly input?: string | undefined
+  /** Text or a file descriptor. */
+  readonly input?: string | number | undefined
+  readonly onLoggedIn?: () => void
 }
 
 async function runKubectl(
   args: readonly string[],
-  { signal, show, input }: RunOptions = {},
+  { signal, show, input, onLoggedIn }: RunOptions = {},
 ): Promise<Finished> {
   const isInteractive = input === undefined && show !== undefined && isatty(0)
-  const child = spawn('kubectl', args, { stdio: [isInteractive ? 'inherit' : 'pipe', 'pipe', 'pipe'] })
+  const stdin = typeof input === 'number' ? input : 'pipe'
+  const child = spawn('kubectl', args, { stdio: [isInteractive ? 'inherit' : stdin, 'pipe', 'pipe'] })
   const stop = () => void child.kill()
   let [stdout, stderr, shown] = ['', '', 0]
   child.stdin?.on('error', () => undefined).end(input)
@@ -130,6 +210,7 @@ async function runKubectl(
   })
   child.stderr?.setEncoding('utf8').on('data', (chunk: string) => {
     stderr += chunk
+    if (LOGGED_IN.test(stderr)) onLoggedIn?.()
     const text = textForUser(stderr).slice(shown)
     shown += text.length
     show?.(text)
@@ -139,7 +220,7 @@ async function runKubectl(
   signal?.addEventListener('abort', stop)
   try {
     await once(child, 'spawn').catch((error: unknown) => {
-      throw new KubectlError(
+      throw new KubectlMissing(
         EXIT.usage,
         `error: cannot run kubectl (${codeOf(error)}): it must be on the PATH`,
       )

@@ -14,7 +14,7 @@ export async function main(verb: Verb): Promise<void> {
   process.stderr.on('error', () => undefined)
   process.exitCode = await run(verb, process.argv.slice(2), {
     env: process.env,
-    open: (flags) => openKubectl(flags, (text) => process.stderr.write(text)),
+    open: (flags) => open(flags, (text) => process.stderr.write(text)),
     print,
     whyUnseen,
     isTerminal: process.stdout.isTTY === true,
@@ -26,13 +26,17 @@ export async function main(verb: Verb): Promise<void> {
 export async function mainOfCompletion(verb: Verb): Promise<void> {
   const output = await completionsOf(verb, process.argv.slice(2), {
     env: process.env,
-    open: openKubectl,
+    open,
     signal: AbortSignal.timeout(COMPLETION_TIMEOUT_MS),
   })
   await print(output).catch(() => undefined)
   // Do not wait for a hanging login or server.
   process.exit(0)
 }
+
+/** The kubeconfig reader is slow to load, so it is imported only when kubectl cannot be used. */
+const open = async (flags: readonly string[], show?: (text: string) => void) =>
+  (await openKubectl(flags, show)) ?? (await import('./direct.ts')).openDirect(flags, show !== undefined)
 
 const say = (line: string): void => {
   process.stderr.write(`${line}\n`)

@@ -15,10 +15,16 @@ export interface Finished {
  */
 export const VERBOSITY = '--v=6'
 
+/** Also logs name look-ups and connections. The log then has headers, with credentials masked, but still no bodies. */
+export const TRACE = '--vmodule=round_trippers=9'
+/** kubectl turns to the network only after its credential plug-in has finished. */
+export const LOGGED_IN = /round_trippers\.go:\d+\] "?HTTP Trace: /
+
 /** kubectl prints this to standard output, where the user cannot see it, if the kubeconfig has no credentials. */
 export const USERNAME_PROMPT = 'Please enter Username'
 
-const INFO_LINES = /I\d{4} [\d:.]+ +\d+ \S+\.go:\d+\] .*\n?/g
+/** A value with line breaks stands between `=<` and `>`, indented by tabs. */
+const INFO_LINES = /I\d{4} [\d:.]+ +\d+ \S+\.go:\d+\] (?:.*=<\n(?:\t.*\n?)*)?.*\n?/g
 /** Logged when a request ends, with or without a response. The format changed in kubectl 1.33. */
 const REQUEST_ENDED =
   /I\d{4} [\d:.]+ +\d+ round_trippers\.go:\d+\] .*\/v1alpha1\/namespaces\/\S+ (?:status=")?(\d{3})?/

@@ -70,20 +70,18 @@ async function issue(command: Issue & Attempt, kubectl: Kubectl, io: Io): Promis
   const { verb, group, namespace, name, preconditions, dryRun, timeoutMs, waitMs } = command
   // The client discards the messages of errors that it does not know, so keep kubectl's here.
   let kubectlError: KubectlError | undefined
-  const fetch = (request: Request) =>
-    kubectl.fetch(request).catch((error: unknown) => {
+  const fetchWithin = (limitMs?: number) => (request: Request) =>
+    kubectl.fetch(request, limitMs).catch((error: unknown) => {
       if (error instanceof KubectlError) kubectlError = error
       throw error
     })
-  const client = createClient({ baseUrl: BASE_URL, fetch, group })
+  const client = (limitMs?: number) => createClient({ baseUrl: BASE_URL, fetch: fetchWithin(limitMs), group })
   // An interruption can lose the password until it has been printed.
   const cancelWarning = dryRun ? undefined : io.whenInterrupted(`interrupted. ${retryAdvice(command)}`)
-  const before = waitMs
-    ? await client.get({ namespace, name }, { signal: AbortSignal.timeout(timeoutMs ?? waitMs) })
-    : undefined
+  const before = waitMs ? await client(timeoutMs ?? waitMs).get({ namespace, name }) : undefined
   kubectlError = undefined
-  const signal = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs)
-  const answer = await client[verb]({ namespace, name }, { preconditions, dryRun, signal })
+  const answer = await client(timeoutMs)[verb]({ namespace, name }, { preconditions, dryRun })
+  for (const warning of answer.warnings) io.say(`Warning: ${visible(warning)}`)
   const { code, lines } = answer.ok
     ? await printResult(command, answer.value, io)
     : outcomeOf(kubectlError ?? answer.failure, command)
@@ -91,7 +89,9 @@ async function issue(command: Issue & Attempt, kubectl: Kubectl, io: Io): Promis
   cancelWarning?.()
   if (!answer.ok || code !== EXIT.done || dryRun || !waitMs) return code
 
-  const waited = await waitUntilApplied(client, answer.value, waitMs, before?.ok ? before.value : undefined)
+  const waited = await waitUntilApplied(client(), answer.value, waitMs, before?.ok ? before.value : undefined)
+    // A crash would exit with 1, which means that nothing was changed.
+    .catch(() => ({ code: EXIT.notReported, but: "the server's response was not understood" }))
   if (waited.but) io.say(`error: the change is stored, but ${visible(waited.but)}`)
   return waited.code
 }
@@ -112,8 +112,9 @@ async function printResult(command: Issue, issued: Issued, io: Io): Promise<Outc
     return { code: EXIT.done, lines: render || dryRun || waitMs ? [] : [WHAT_NEXT[verb]] }
   } catch (error) {
     const line = `error: the request succeeded, but the output could not be written (${codeOf(error) ?? 'no reason'})`
-    return showsPassword(command)
-      ? { code: EXIT.unknown, lines: [`${line}: the password is lost. ${retryAdvice(command)}`] }
-      : { code: EXIT.failed, lines: [line] }
+    if (dryRun) return { code: EXIT.failed, lines: [line] }
+    const result =
+      verb === 'mint' ? `the password is lost. ${retryAdvice(command)}` : 'the password is revoked.'
+    return { code: EXIT.unknown, lines: [`${line}: ${result}`] }
   }
 }

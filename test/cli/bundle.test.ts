@@ -1,4 +1,5 @@
 import { spawn, spawnSync } from 'node:child_process'
+import { globSync } from 'node:fs'
 import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -92,6 +93,16 @@ describe('the bundles that ship', () => {
       for (const name of [`kubectl-${verb}`, `kubectl_complete-${verb}`]) {
         expect(await readFile(file(bin[name]), 'utf8')).toMatch(/^#!\/usr\/bin\/env node\n/)
       }
+    })
+
+    test('loads the kubeconfig reader only on demand', async () => {
+      const [main = ''] = globSync('chunks/main-*.js', { cwd: file('dist') })
+      const hasReader = async (lazy: boolean) => {
+        const names = await filesLoadedBy(file('dist'), main, lazy)
+        const sources = await Promise.all(names.map((name) => readFile(file(`dist/${name}`), 'utf8')))
+        return sources.some((source) => source.includes('KUBERNETES_EXEC_INFO'))
+      }
+      expect([await hasReader(false), await hasReader(true)]).toEqual([false, true])
     })
 
     test('says what is missing in a clone that was not built, and completes nothing', async () => {

@@ -5,10 +5,10 @@ import { connect } from 'node:net'
 import { delimiter, dirname, join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { ended, ROOT } from '../cli/command.ts'
+import { type Ended, ended, ROOT } from '../cli/command.ts'
 import { program } from '../control-plane/programs.ts'
 import { kubeconfig } from '../k8s/kubeconfig-file.ts'
-import { answerJson, createAuthority, serve, temporaryFolder } from '../k8s/loopback.ts'
+import { answerJson, createAuthority, rawServer, serve, temporaryFolder } from '../k8s/loopback.ts'
 
 // The plug-in and the real kubectl, in front of a scripted server.
 
@@ -63,10 +63,10 @@ const plugin = (command: string, ...args: readonly string[]) => ({
 })
 
 /** A credential plug-in that runs a command, and returns a new token each time. */
-function login(command = ':') {
+function login(command = ':', shell = 'sh') {
   const type = { apiVersion: 'client.authentication.k8s.io/v1', kind: 'ExecCredential' }
   const credential = JSON.stringify({ ...type, status: { token: 'token-%s' } })
-  return plugin('sh', '-c', `${command}; printf '${credential}' $$`)
+  return plugin(shell, '-c', `${command}; printf '${credential}' $$`)
 }
 
 describe('kubectl logs in', () => {
@@ -168,9 +168,21 @@ const text =
   (response) =>
     response.writeHead(code, { 'content-type': 'text/plain', 'retry-after': '0', location: '/' }).end(body)
 const status =
-  (code: number, reason: string, message: string): Answer =>
+  (code: number, reason: string, message: string, failureCode?: string): Answer =>
   (response) =>
-    answerJson(response, { apiVersion: 'v1', kind: 'Status', status: 'Failure', code, reason, message }, code)
+    answerJson(
+      response,
+      {
+        apiVersion: 'v1',
+        kind: 'Status',
+        status: 'Failure',
+        code,
+        reason,
+        message,
+        details: failureCode && { causes: [{ reason: failureCode, message }] },
+      },
+      code,
+    )
 
 test.each<[string, Answer, number, string]>([
   ['an invalid request', status(422, 'Invalid', 'uid is wrong'), 1, 'uid is wrong'],
@@ -184,6 +196,8 @@ test.each<[string, Answer, number, string]>([
   ['a redirect', text(307, ''), 1, 'redirect'],
   ['a timeout in mintonce', status(504, 'Timeout', 'nothing was written'), 7, 'nothing was written'],
   ['a timeout in kube-apiserver', status(504, 'Timeout', 'request did not complete'), 6, 'Mint again'],
+  ['the code KubeTimeout', status(504, 'Timeout', 'reworded', 'KubeTimeout'), 7, 'reworded'],
+  ['the code OutcomeUnknown', status(500, 'InternalError', 'namespace x', 'OutcomeUnknown'), 6, 'Mint again'],
   ['overload', text(429, 'Too many requests'), 7, '429'],
   ['no backend', text(503, 'service unavailable\n'), 7, 'nothing was changed'],
   ['a broken connection to the backend', text(503, 'error trying to reach service: EOF\n'), 6, 'Mint again'],
@@ -197,7 +211,128 @@ test.each<[string, Answer, number, string]>([
   expect(received).toHaveLength(1)
 })
 
-test('--request-timeout ends the wait, and the outcome is unknown', async () => {
-  const { mint } = await server(() => undefined)
-  expect(await mint({ args: ['--request-timeout=500ms'] })).toMatchObject({ code: 6, stdout: '' })
+const NO_KUBECTL = { PATH: '/nowhere' }
+
+/** Doubles --request-timeout until a run gets far enough, so that a busy machine passes too. */
+async function withEnoughTime(
+  run: (args: string[], seconds: number) => Promise<Ended>,
+  isEnough: (result: Ended) => boolean,
+) {
+  for (let seconds = 0.5; ; seconds *= 2) {
+    const result = await run([`--request-timeout=${seconds}s`], seconds)
+    if (isEnough(result) || seconds >= 16) return result
+  }
+}
+
+describe.each([
+  ['with', {}],
+  ['without', NO_KUBECTL],
+])('%s kubectl', (_, env) => {
+  describe.each([
+    ['a token', { token: 't' }],
+    ['a credential plug-in', login(':', '/bin/sh')],
+  ])('and %s, --request-timeout', (_what, user) => {
+    test('is 7 before the TLS handshake', async () => {
+      const { mint } = await server()
+      const { url, requests } = await rawServer(() => undefined)
+      const cluster = { server: url.replace('http', 'https') }
+      const result = await withEnoughTime(
+        (args) => mint({ env, user, cluster, args }),
+        () => requests().length > 0,
+      )
+      expect(result).toEqual({
+        code: 7,
+        stdout: '',
+        stderr: expect.stringMatching(/^error: .*--request-timeout.*\n$/),
+      })
+    })
+
+    test('is 6 once the request has arrived', async () => {
+      const { mint, received } = await server(() => undefined)
+      const result = await withEnoughTime(
+        (args) => mint({ env, user, args }),
+        () => received.length > 0,
+      )
+      expect(result).toMatchObject({ code: 6, stdout: '' })
+    })
+
+    test('leaves a refusal and its warning as they are', async () => {
+      const { mint, received } = await server((response) =>
+        status(
+          429,
+          'TooManyRequests',
+          'busy',
+        )(response.setHeader('Warning', '299 - "w"').setHeader('Retry-After', 0)),
+      )
+      const stderr = 'Warning: w\nError from server (TooManyRequests): busy\n'
+      expect(await mint({ env, user, args: ['--request-timeout=5m', '--uid=u'] })).toEqual({
+        code: 7,
+        stdout: '',
+        stderr,
+      })
+      expect(received.map(({ body }) => JSON.parse(body).spec.preconditions)).toEqual([{ uid: 'u' }])
+    })
+  })
+
+  test('a login may take longer than --request-timeout', async () => {
+    const { mint } = await server()
+    const result = await withEnoughTime(
+      (args, seconds) =>
+        mint({ env, args, user: login(`echo LOGIN >&2; /bin/sleep ${seconds + 0.5}`, '/bin/sh') }),
+      ({ code }) => code === 0,
+    )
+    expect(result).toEqual({ ...MINTED, stderr: 'LOGIN\n' })
+  })
+
+  test('a token goes to http:// on loopback, and flags override the impersonation of the kubeconfig', async () => {
+    const { url, received } = await serve((_request, response) => answerJson(response, ISSUED, 201))
+    const user = { token: 't', as: 'bob', 'as-uid': '7', 'as-groups': ['old'] }
+    const args = ['--user=one-user', '--as=jane', '--as-group=a', '--as-group=b']
+    expect(await (await server()).mint({ env, cluster: { server: url }, user, args })).toEqual(MINTED)
+    expect(received[0]?.headers).toMatchObject({
+      authorization: 'Bearer t',
+      'impersonate-user': 'jane',
+      'impersonate-uid': '7',
+      'impersonate-group': 'a, b',
+    })
+  })
+})
+
+describe('without kubectl', () => {
+  test.each<[string, Setup, number, string]>([
+    ['an unknown user', { args: ['--user=other'] }, 2, 'no user other'],
+    ['an unknown cluster', { args: ['--cluster=other'] }, 2, 'no cluster other'],
+    ['a missing token file', { user: { tokenFile: '/nowhere' } }, 2, '/nowhere'],
+    ['a token with a line break', { user: { token: `${PASSWORD}\nx` } }, 2, 'INVALID_CHAR'],
+    ['a token for another http:// host', { cluster: { server: 'http://kube.localhost:1' } }, 2, 'https://'],
+    ['a failed login', { user: login('exit 4', '/bin/sh') }, 3, 'plug-in /bin/sh failed'],
+    ['an untrusted server', { cluster: { 'certificate-authority': '' } }, 1, 'certificate'],
+    ['a closed port', { cluster: { server: 'https://127.0.0.1:1' } }, 7, 'ECONNREFUSED'],
+  ])('nothing is sent with %s', async (_what, setup, code, said) => {
+    const { mint, received } = await server()
+    const result = await mint({ ...setup, env: NO_KUBECTL })
+    expect(result).toEqual({ code, stdout: '', stderr: expect.stringContaining(said) })
+    expect(result.stderr).not.toContain(PASSWORD)
+    expect(received).toEqual([])
+  })
+
+  test('--as-user-extra may be repeated', async () => {
+    const { mint, received } = await server()
+    await mint({ env: NO_KUBECTL, args: ['--as=jane', '--as-user-extra=team=a', '--as-user-extra=team=b=c'] })
+    expect(received[0]?.headers['impersonate-extra-team']).toBe('a, b=c')
+  })
+
+  test.each([
+    ['DenyAll', 3],
+    ['AllowAll', 0],
+  ])('the credentialPluginPolicy %s is obeyed', async (policy, expected) => {
+    const KUBERC = join(await temporaryFolder(), 'kuberc')
+    await writeFile(KUBERC, `credentialPluginPolicy: ${policy}`)
+    const { mint } = await server()
+    const { code, stderr } = await mint({
+      user: login('echo LOGIN >&2', '/bin/sh'),
+      env: { ...NO_KUBECTL, KUBERC },
+    })
+    expect([code, stderr.includes('LOGIN')]).toEqual([expected, expected === 0])
+  })
 })

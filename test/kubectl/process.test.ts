@@ -1,10 +1,11 @@
 import { spawn } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { helpOf } from '../../src/kubectl/help.ts'
-import { ended, ROOT } from '../cli/command.ts'
+import { ended, ROOT, serveCommand } from '../cli/command.ts'
 import { bareEnv } from '../helpers/program.ts'
+import { kubeconfig } from '../k8s/kubeconfig-file.ts'
 import { temporaryFolder } from '../k8s/loopback.ts'
 
 // A shell script plays kubectl here. The real one runs in test/cluster/kubectl-{plugins,login}.test.ts.
@@ -41,13 +42,6 @@ test('the examples in the help run', async () => {
   )
   expect(code, stderr).toBe(0)
   expect(stdout).toContain("DB_PASSWORD='hunter2'")
-})
-
-test('says when kubectl is missing', async () => {
-  expect(await shell(`PATH=/nowhere ${MINT} web`)).toMatchObject({
-    code: 2,
-    stderr: 'error: cannot run kubectl (ENOENT): it must be on the PATH\n',
-  })
 })
 
 test('without a context, uses the namespace of the pod, and sends nothing outside a pod', async () => {
@@ -99,6 +93,50 @@ test.each(['>&-', '>/dev/null', '1<kubectl'])(
 
 test('leaves the terminal to kubectl for logging in, and warns about the scroll-back', async () => {
   const create = `test -t 0 && grep -q CredentialRequest "\${2#*=}" && ${ANSWER}`
-  const { stdout } = await shell('script -qec "kubectl mint web -o password" /dev/null', { create })
+  const config = `echo '{"users": [{"user": {"exec": {}}}]}'`
+  const { stdout } = await shell('script -qec "kubectl mint web -o password" /dev/null', { create, config })
   expect(stdout).toMatch(/^warning: .*scroll-back.*\r\nhunter2\r\n$/)
+})
+
+test('without kubectl, the plug-ins mint, wait, complete and revoke against `mintonce dev`', async () => {
+  const { origin, stop } = await serveCommand([])
+  onTestFinished(async () => void (await stop('SIGINT')))
+  const file = await kubeconfig(join(await temporaryFolder(), 'config'), {
+    cluster: { server: origin },
+    user: { token: 'tenant-admin' },
+  })
+  const run = (name: string, args: string) =>
+    shell(
+      `PATH=/nowhere '${process.execPath}' '${ROOT}/src/kubectl-${name}.ts' --kubeconfig ${file} -n tenant-acme --group core.cozystack.io ${args}`,
+    )
+  expect(await run('mint', 'orders.web -o password')).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^\w{32}\n$/),
+  })
+  expect((await run('complete-mint', 'ord')).stdout).toMatch(/^orders\.web\t.*Minted\n/)
+  // No operator reports on this account.
+  expect(await run('mint', 'redis-cache.default --wait')).toMatchObject({
+    code: 9,
+    stderr: expect.stringContaining('cannot tell when the engine applies it'),
+  })
+  expect(await run('revoke', 'orders.web >/dev/full')).toMatchObject({
+    code: 6,
+    stderr: expect.stringContaining('(ENOSPC): the password is revoked'),
+  })
+  expect(await run('mint', 'orders.web --group other.example')).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining('--group'),
+  })
+})
+
+test('without kubectl, a credential plug-in gets the terminal', async () => {
+  const exec = { command: '/bin/sh', args: ['-c', 'test -t 0 && echo "$KUBERNETES_EXEC_INFO" >&2'] }
+  const file = await kubeconfig(join(await temporaryFolder(), 'config'), {
+    cluster: { server: 'https://127.0.0.1:1' },
+    user: { exec },
+  })
+  const { stdout } = await shell(
+    `script -qec "PATH=/nowhere KUBERC=off ${MINT} web --kubeconfig ${file}" /dev/null`,
+  )
+  expect(stdout).toContain('"spec":{"interactive":true}')
 })

@@ -126,6 +126,14 @@ describe('exit codes', () => {
     })
   })
 
+  test('a malformed response during --wait still says that the change is stored', async () => {
+    const respond = () => Response.json({ ...ISSUED, metadata: undefined }, { status: 201 })
+    expect(await runWith(respond, { args: [NAME, '--wait'] })).toMatchObject({
+      code: 9,
+      stderr: expect.stringContaining('the change is stored'),
+    })
+  })
+
   test('a password that cannot be written is lost, and is not written elsewhere', async () => {
     const print = lost('write ENOSPC', 'ENOSPC') as () => Promise<void>
     const { code, stderr } = await runWith(answer, { args: [NAME, '-o', 'password'], print })

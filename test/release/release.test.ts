@@ -158,6 +158,10 @@ test.each(['mint', 'revoke'])('kubectl %s runs from both archives, linked as kre
     const plugin = `PATH=${store}/bin:$PATH kubectl ${name}`
     expect(await sh(`${plugin} --version`)).toContain(version)
     await expect(sh(`${plugin} --unknown`)).rejects.toThrow('ended with 2')
+    // Without kubectl, the archive's own kubeconfig reader runs.
+    const alone = `PATH=/nowhere ${process.execPath} ${store}/kubectl-${name}.js web --kubeconfig /dev/null`
+    expect(await sh(`KUBERNETES_SERVICE_HOST= ${alone} 2>&1 || true`)).toContain('no current context')
+    expect(await sh(`ls ${store}/third-party/@kubernetes/client-node`)).toContain('LICENSE')
   }
 })
 

@@ -1,0 +1,72 @@
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { filledAt } from '../core/json.ts'
+import { readText } from '../k8s/node-files.ts'
+import { openKubeconfig } from '../k8s/node-kubeconfig.ts'
+import { parseManifests } from '../k8s/node-yaml.ts'
+import { VERSION } from '../version.ts'
+import { EXIT, KubectlError } from './exit-codes.ts'
+import { flagValues } from './flags.ts'
+import { HTTP_ON_LOOPBACK, type Kubectl } from './kubectl.ts'
+
+/** Reaches the cluster without kubectl, as the `mintonce` commands do. */
+export async function openDirect(flags: readonly string[], mayPrompt: boolean): Promise<Kubectl> {
+  const last = (name: string) => flagValues(flags, name).at(-1)
+  const access = await openKubeconfig({
+    path: last('kubeconfig'),
+    context: last('context'),
+    cluster: last('cluster'),
+    user: last('user'),
+    impersonate: {
+      as: last('as'),
+      'as-uid': last('as-uid'),
+      'as-groups': flagValues(flags, 'as-group'),
+      'as-user-extra': parseExtras(flagValues(flags, 'as-user-extra')),
+    },
+    mayPrompt,
+  }).catch((error: Error) => {
+    throw new KubectlError(EXIT.usage, `error: ${error.message}`)
+  })
+  if (access.hasPlugin) await checkPluginPolicy()
+  const { server, namespace } = access
+  return {
+    namespace,
+    async fetch(request, timeoutMs) {
+      const login = await access.credentials(request.signal)
+      if (login.headers.authorization && server.startsWith('http:') && !HTTP_ON_LOOPBACK.test(server))
+        throw new KubectlError(EXIT.usage, `error: refusing to send a token to ${server}: use https://`)
+      request.headers.set('User-Agent', `kubectl-mintonce/${VERSION}`)
+      const signal = timeoutMs && AbortSignal.timeout(timeoutMs)
+      return access.fetch(signal ? new Request(request, { signal }) : request, login)
+    },
+  }
+}
+
+function parseExtras(pairs: readonly string[]): Record<string, string[]> {
+  const extras = new Map<string, string[]>()
+  for (const pair of pairs) {
+    const [, key, value = ''] = /^([^=]+)=(.*)$/s.exec(pair) ?? []
+    if (!key) throw new KubectlError(EXIT.usage, 'error: --as-user-extra must be KEY=VALUE')
+    extras.set(key, [...(extras.get(key) ?? []), value])
+  }
+  return Object.fromEntries(extras)
+}
+
+/** Only kubectl knows how to match kuberc's allowlist, so any restriction forbids every credential plug-in here. */
+async function checkPluginPolicy(): Promise<void> {
+  const { KUBERC, KUBECTL_KUBERC } = process.env
+  if (KUBERC === 'off' || KUBECTL_KUBERC === 'false') return
+  const path = KUBERC || join(homedir(), '.kube', 'kuberc')
+  const documents = await readText(path)
+    .then((text) => parseManifests(text, () => undefined))
+    .catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return []
+      throw new KubectlError(EXIT.usage, `error: kuberc ${path}: ${error.message}`)
+    })
+  if (documents.every((each) => (filledAt(each, 'credentialPluginPolicy') ?? 'AllowAll') === 'AllowAll'))
+    return
+  throw new KubectlError(
+    EXIT.forbidden,
+    `error: ${path} restricts credential plug-ins: they need kubectl on the PATH, and an https:// server`,
+  )
+}
