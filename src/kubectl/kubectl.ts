@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { isatty } from 'node:tty'
 import { codeOf } from '../core/error-code.ts'
 import { own, parseJson, textAt } from '../core/json.ts'
@@ -28,6 +29,8 @@ export interface Kubectl {
    * the login. Rejects with a KubectlError or a network error.
    */
   readonly fetch: (request: Request, timeoutMs?: number) => Promise<Response>
+  /** Passes on each line of a watch. Resolves when the watch ends or is refused. */
+  readonly watch?: (path: string, onLine: (line: string) => void, signal: AbortSignal) => Promise<unknown>
 }
 
 /** The client needs a base URL. It is never contacted: kubectl chooses the server. */
@@ -65,6 +68,8 @@ export async function openKubectl(flags: readonly string[], show?: Show): Promis
   return {
     namespace: namespace || 'default',
     fetch: (request, timeoutMs) => send(request, { prefix, flags, show, hasPlugin, timeoutMs }),
+    watch: (path, onLine, signal) =>
+      runKubectl(['get', `--raw=${prefix}${path}`, ...flags], { signal, onLine }),
   }
 }
 
@@ -191,12 +196,13 @@ interface RunOptions {
   readonly show?: Show
   /** Text or a file descriptor. */
   readonly input?: string | number | undefined
+  readonly onLine?: (line: string) => void
   readonly onLoggedIn?: () => void
 }
 
 async function runKubectl(
   args: readonly string[],
-  { signal, show, input, onLoggedIn }: RunOptions = {},
+  { signal, show, input, onLine, onLoggedIn }: RunOptions = {},
 ): Promise<Finished> {
   const isInteractive = input === undefined && show !== undefined && isatty(0)
   const stdin = typeof input === 'number' ? input : 'pipe'
@@ -208,6 +214,7 @@ async function runKubectl(
     stdout += chunk
     if (stdout.startsWith(USERNAME_PROMPT)) stop()
   })
+  if (onLine && child.stdout) createInterface(child.stdout).on('line', onLine)
   child.stderr?.setEncoding('utf8').on('data', (chunk: string) => {
     stderr += chunk
     if (LOGGED_IN.test(stderr)) onLoggedIn?.()

@@ -89,7 +89,9 @@ async function issue(command: Issue & Attempt, kubectl: Kubectl, io: Io): Promis
   cancelWarning?.()
   if (!answer.ok || code !== EXIT.done || dryRun || !waitMs) return code
 
-  const waited = await waitUntilApplied(client(), answer.value, waitMs, before?.ok ? before.value : undefined)
+  const path = `/apis/${group}/v1alpha1/namespaces/${namespace}/credentials?watch=1&fieldSelector=metadata.name=${name}`
+  const reader = { get: client().get, watch: kubectl.watch?.bind(kubectl, path) }
+  const waited = await waitUntilApplied(reader, answer.value, waitMs, before?.ok ? before.value : undefined)
     // A crash would exit with 1, which means that nothing was changed.
     .catch(() => ({ code: EXIT.notReported, but: "the server's response was not understood" }))
   if (waited.but) io.say(`error: the change is stored, but ${visible(waited.but)}`)

@@ -1,9 +1,16 @@
 import type { Client, Credential, Issued } from '../client/client.ts'
-import { sleep } from '../core/time-limit.ts'
+import { own, parseJson } from '../core/json.ts'
+import { createAlarm, timeLimit } from '../core/time-limit.ts'
 import { EXIT, type ExitCode } from './exit-codes.ts'
 
 const FIRST_PAUSE_MS = 100
 const LONGEST_PAUSE_MS = 1000
+/** Beside a watch, reads only guard against a connection that has silently died. */
+const WATCHED_PAUSE_MS = 10_000
+
+interface Reader extends Pick<Client, 'get'> {
+  readonly watch?: ((onLine: (line: string) => void, signal: AbortSignal) => Promise<unknown>) | undefined
+}
 
 interface Waited {
   readonly code: ExitCode
@@ -16,26 +23,63 @@ const cannotTell = (why: string): Waited => ({
   but: `mintonce cannot tell when the engine applies it: ${why}`,
 })
 
-/** `--wait`: reads the Credential until the engine has applied the change. The password is already printed, so nothing can be lost. */
+/**
+ * `--wait`: follows the Credential until the engine has applied the change. It polls if the user may not watch. The
+ * password is already printed, so nothing can be lost.
+ */
 export async function waitUntilApplied(
-  client: Pick<Client, 'get'>,
+  { get, watch }: Reader,
   { metadata, status }: Issued,
   waitMs: number,
   before: Credential | undefined,
 ): Promise<Waited> {
-  const signal = AbortSignal.timeout(waitMs)
-  let why = 'the credential could not be read'
-  for (let pause = FIRST_PAUSE_MS; !signal.aborted; pause = Math.min(pause * 1.3, LONGEST_PAUSE_MS)) {
-    const read = await client.get(metadata, { signal })
-    if (read.ok) {
-      const outcome = outcomeOf(read.value, before, status)
-      if (typeof outcome !== 'string') return outcome
-      why = outcome
-    } else if (read.failure.kind === 'status' && [401, 403, 404].includes(read.failure.code))
-      return cannotTell(read.failure.message)
-    await sleep(pause)
+  const { signal, release } = timeLimit(waitMs)
+  const alarm = createAlarm()
+  signal.addEventListener('abort', alarm.ring)
+  let result = notYet('the credential could not be read')
+  let isWatched = false
+  const hear = (outcome: Waited | string) => {
+    if (signal.aborted) return
+    result = typeof outcome === 'string' ? notYet(outcome) : outcome
+    if (typeof outcome !== 'string') release()
   }
-  return { code: EXIT.notApplied, but: `the engine has not applied it yet: ${why}` }
+  const poll = () => {
+    isWatched = false
+    alarm.ring()
+  }
+  // A watch may use shared, older reads, so any end but success needs a read to confirm it.
+  const onLine = (line: string) => {
+    const credential = parseEvent(line)
+    const outcome = credential && outcomeOf(credential, before, status)
+    isWatched = true
+    if (typeof outcome === 'string' || outcome?.code === EXIT.done) hear(outcome)
+    else poll()
+  }
+  watch?.(onLine, signal).then(poll, poll)
+
+  try {
+    for (let pause = FIRST_PAUSE_MS; !signal.aborted; pause = Math.min(pause * 1.3, LONGEST_PAUSE_MS)) {
+      const read = await get(metadata, { signal })
+      if (read.ok) hear(outcomeOf(read.value, before, status))
+      else if (read.failure.kind === 'status' && [401, 403, 404].includes(read.failure.code))
+        hear(cannotTell(read.failure.message))
+      await alarm.sleep(isWatched ? WATCHED_PAUSE_MS : pause)
+    }
+    return result
+  } finally {
+    release()
+  }
+}
+
+const notYet = (why: string): Waited => ({
+  code: EXIT.notApplied,
+  but: `the engine has not applied it yet: ${why}`,
+})
+
+/** Undefined for an error, a deletion and a line that broke off. */
+function parseEvent(line: string): Credential | undefined {
+  const event = parseJson(line)
+  return /^(ADDED|MODIFIED)$/.test(`${own(event, 'type')}`) ? (own(event, 'object') as Credential) : undefined
 }
 
 /** How the wait ends, or why it goes on. */

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
 import { run } from '../../src/kubectl/run.ts'
+import { waitUntilApplied } from '../../src/kubectl/wait.ts'
+import type { Anything } from '../contract/kube.ts'
 
 const apiVersion = 'credentials.cozystack.io/v1alpha1'
 const metadata = { name: 'web', namespace: 'a' }
@@ -58,4 +60,29 @@ test.each<[string, object[], number, RegExp]>([
     whenInterrupted: () => () => undefined,
   })
   expect([ended, output]).toEqual([code, expect.stringMatching(says)])
+})
+
+const withId = (id: string, status: string): Anything => ({
+  status: {
+    password: { id, at: 'now' },
+    history: [],
+    conditions: [{ type: 'Applied', status, message: 'why' }],
+  },
+})
+const event = (...shown: Parameters<typeof withId>) =>
+  JSON.stringify({ type: 'MODIFIED', object: withId(...shown) })
+
+test.each([
+  ['hears of success from a watch', [event('a', 'False'), event('a', 'True')], withId('a', 'False'), 0],
+  ['polls if the watch is refused', [], withId('a', 'True'), 0],
+  ['polls if the watch fails', ['{"type":"ERROR","object":{}}', '{"ty'], withId('a', 'True'), 0],
+  ['confirms bad news by a read', [event('a', 'Unknown')], withId('a', 'True'), 0],
+  ['tells a mint of the same second by its id', [event('b', 'True')], withId('b', 'True'), 8],
+])('a wait %s', async (_, lines, value, code) => {
+  const reader: Anything = {
+    get: async () => ({ ok: true, value }),
+    watch: async (onLine: (line: string) => void) => lines.forEach(onLine),
+  }
+  const issued: Anything = { status: { id: 'a', issuedAt: 'now' } }
+  expect(await waitUntilApplied(reader, issued, 600_000, undefined)).toMatchObject({ code })
 })
