@@ -19,6 +19,12 @@ export function accepts(stored: string, password: string): boolean {
   return stored === password
 }
 
+/** The users of an htpasswd file who can log in with this password. A bare stored value has the user `''`. */
+export const logins = (stored: string, password: string): readonly string[] =>
+  [...stored.matchAll(/^(?:([^:$\n]+):)?(.+)$/gm)]
+    .filter(([, , value = '']) => accepts(value, password))
+    .map(([, user = '']) => user)
+
 /** rabbitmq.com, "Credentials and Passwords". */
 const acceptsRabbitmq = (stored: Buffer, password: string): boolean =>
   createHash('sha256').update(stored.subarray(0, 4)).update(password).digest().equals(stored.subarray(4))

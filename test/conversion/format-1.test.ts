@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest'
 import { type Anything, decode } from '../contract/kube.ts'
-import { fixture, loaderOf } from '../helpers/format-1.ts'
+import { fixture, loaderOf } from '../helpers/fixtures.ts'
 import { Cluster, EVENTS, type InstallOptions, SHOP, TENANT } from './cluster.ts'
 import { nativeHash } from './fake-mariadb.ts'
 

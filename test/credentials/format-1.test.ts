@@ -6,7 +6,7 @@ import { releaseOf } from '../contract/tenant.ts'
 import { accepts } from '../contract/verify.ts'
 import { callOver } from '../helpers/app-over.ts'
 import { withFaults } from '../helpers/faults.ts'
-import { collectionOf, fixture, loaderOf } from '../helpers/format-1.ts'
+import { collectionOf, fixture, loaderOf } from '../helpers/fixtures.ts'
 import { BY, GRACE_MS, syncServicesOver } from '../helpers/sync-cluster.ts'
 import { type SyncPlace, syncPlace, users } from '../helpers/sync-place.ts'
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { Followed } from '../cluster/follow.ts'
 import type { Anything } from '../contract/kube.ts'
 import { accepts } from '../contract/verify.ts'
-import { fixture } from '../helpers/format-1.ts'
+import { fixture } from '../helpers/fixtures.ts'
 import { apply, CREDENTIALS, get, kubectl, mint, retry, rolledOut, secretValue, TENANT } from './cluster.ts'
 import {
   API_PODS,

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import type { Admin, Anything } from '../contract/kube.ts'
 
-/** Objects as mintonce 0.1.0 wrote them. Never regenerate these files. */
-export const fixture = (name: string): Anything =>
-  JSON.parse(readFileSync(new URL(`../fixtures/format-1/${name}.json`, import.meta.url), 'utf8'))
+/** Objects as a released version wrote them. Never regenerate these files. */
+export const fixture = (name: string, format = 1): Anything =>
+  JSON.parse(readFileSync(new URL(`../fixtures/format-${format}/${name}.json`, import.meta.url), 'utf8'))
 
 export const collectionOf = ({ apiVersion = 'v1', kind, metadata: { namespace } }: Anything): string =>
   `/${apiVersion === 'v1' ? 'api' : 'apis'}/${apiVersion}${namespace ? `/namespaces/${namespace}` : ''}/${kind.toLowerCase()}s`
