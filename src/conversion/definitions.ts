@@ -20,8 +20,8 @@ export interface ConvertedKind {
 
 /**
  * Reads the kinds to convert from definition files, because the cluster's definitions usually have no
- * credentials block yet. If one does, it must match the file. Fails with `definition_wrong` or
- * `definitions_ambiguous`.
+ * credentials block yet. If one does, it must match the file, except that either may reserve further names. Fails
+ * with `definition_wrong` or `definitions_ambiguous`.
  */
 export function kindsToConvert(
   files: readonly FileDefinition[],
@@ -85,22 +85,34 @@ function readKind(
   for (const each of served) {
     const other = blockOf(each)
     if (!other.ok) return other
-    if (!isSameJson(other.value, block.value))
+    if (!isSameJson(comparable(other.value), comparable(block.value)))
       return wrongIn(each)(ROOT, `differs from that of ${nameOf(file)}`)
   }
   const definitions = served.map(({ definition }) => definition.metadata.name)
   if (definitions.length > 1) return fail({ reason: 'definitions_ambiguous', kind, definitions })
   const rules = served[0] === undefined ? fileRules : parseRules(served[0].definition, { hosts, ask })
   if (!rules.ok) return rules
-  if (rules.value === undefined) return wrong(ROOT, 'required')
-  return ok({ kind, rules: rules.value, needsWebhook: needsWebhook(block.value) })
+  if (rules.value === undefined || fileRules.value === undefined) return wrong(ROOT, 'required')
+  // A name that only the file reserves must not be converted as a tenant's, or miss its rotation.
+  const entries = sourceEntries(block.value)
+  const reserving = fileRules.value.sources.filter((_, index) => reservesName(entries[index]))
+  const sources = [...new Set([...rules.value.sources, ...reserving])]
+  return ok({ kind, rules: { ...rules.value, sources }, needsWebhook: needsWebhook(block.value) })
 }
 
-function needsWebhook(block: Json): boolean {
-  const accounts = own(block, 'accounts')
-  const isWebhook = (value: unknown) => textAt(value, 'kind') === 'Webhook'
-  return isWebhook(own(block, 'format')) || (Array.isArray(accounts) && accounts.some(isWebhook))
-}
+const sourceEntries = ({ accounts }: Json): readonly unknown[] => (Array.isArray(accounts) ? accounts : [])
+
+const reservesName = (entry: unknown): boolean =>
+  textAt(entry, 'kind') === 'Static' && textAt(entry, 'owner') === 'platform'
+
+/** What the file and the cluster must agree on. `chartNamesSecrets` changes nothing that is stored. */
+const comparable = ({ chartNamesSecrets: _, ...block }: Json = {}): Json => ({
+  ...block,
+  accounts: sourceEntries(block).filter((entry) => !reservesName(entry)),
+})
+
+const needsWebhook = (block: Json): boolean =>
+  [own(block, 'format'), ...sourceEntries(block)].some((each) => textAt(each, 'kind') === 'Webhook')
 
 /**
  * Finds the rules of the recorded kinds, in the files or else in the cluster's definitions. A kind that

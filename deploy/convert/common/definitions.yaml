@@ -1,6 +1,6 @@
 # The kinds to convert, each with the block that its ApplicationDefinition will have once its chart has switched. If the
-# cluster's definition already has a different block, nothing is converted. Adapt this to your kinds and platform
-# accounts.
+# cluster's definition already has a different block, nothing is converted; a further reserved name is no difference.
+# Adapt this to your kinds and platform accounts.
 apiVersion: v1
 kind: ConfigMap
 metadata:
