@@ -137,6 +137,11 @@
           character is an underscore: tenants cannot set such a value.
         type: string
         pattern: ^_[A-Za-z0-9_-]*(\.[A-Za-z_][A-Za-z0-9_-]*)*$
+      chartNamesSecrets:
+        description: >-
+          The chart does not derive the names of account Secrets from Helm's release name. A HelmRelease may then set
+          releaseName, targetNamespace or kubeConfig, or have a long name.
+        type: boolean
       accounts:
         description: >-
           Where the accounts of an application come from. The accounts of all sources count; one that any source calls the

@@ -21,9 +21,11 @@ export interface Target extends ConvertedKind {
  * release is skipped, because an unseen account might belong to the platform. Accounts with bad names are
  * skipped one by one.
  */
-export async function accountsOf(
-  target: Target,
-): Promise<{ readonly accounts: readonly NamedAccount[]; readonly skips: readonly Skip[] }> {
+export async function accountsOf(target: Target): Promise<{
+  readonly accounts: readonly NamedAccount[]
+  readonly skips: readonly Skip[]
+  readonly notes?: readonly string[]
+}> {
   const { release, rules, needsWebhook } = target
   const { name } = release.metadata
   const none = (cause: CauseName, why?: string) => ({ accounts: [], skips: [skipRelease(cause, name, why)] })
@@ -35,7 +37,10 @@ export async function accountsOf(
   if (causes.length > 0) return none('ValuesUnreadable', causes.map(describeCause).join('; '))
 
   const { accounts, problems } = nameAccounts(declared, name)
-  const undelivered = deliveryProblems(rules, release, accounts)
+  const { doubts = [], undelivered = [] } = Object.groupBy(
+    deliveryProblems(rules, release, accounts),
+    ({ dependsOnChart }) => (dependsOnChart ? 'doubts' : 'undelivered'),
+  )
   // `valuesFrom` may declare accounts that we cannot see. The visible ones are still converted.
   const unread = skipRelease('ValuesUnreadable', name, `it takes values from ${valuesFrom.join(', ')}`)
   const skips = [
@@ -47,7 +52,7 @@ export async function accountsOf(
     })),
     ...reserved.map((username) => skipUser('NameReserved', username)),
   ]
-  return { accounts, skips }
+  return { accounts, skips, notes: doubts.map(({ cause }) => describeCause(cause)) }
 }
 
 function causeOf(usernames: readonly string[], { accounts }: Declarations): CauseName {

@@ -51,7 +51,7 @@ export async function convertRelease(
   services: ConvertServices,
   target: WriteTarget,
 ): Promise<Result<Conversion>> {
-  const { accounts, skips } = await accountsOf(target)
+  const { accounts, skips, notes: doubts = [] } = await accountsOf(target)
   const found: AccountState[] = []
   for (const account of accounts) {
     const holder = await readHolder(services, target, account, {})
@@ -64,7 +64,7 @@ export async function convertRelease(
   const legacy = todo.length > 0 || hasMigrated ? await readLegacySecret(services, target) : ok(undefined)
   if (!legacy.ok) return legacy
 
-  const notes = lastAppliedNotes(target, todo.length > 0 ? legacy.value : undefined)
+  const notes = [...doubts, ...lastAppliedNotes(target, todo.length > 0 ? legacy.value : undefined)]
   const conversion: Conversion = { report: { accounts: [], skips: [...skips], notes }, checked: new Map() }
   for (const each of [...skipped, ...issued]) await reportUnwritten(target, legacy.value, each, conversion)
   const written = await convertAccounts(services, target, legacy.value, todo, conversion)

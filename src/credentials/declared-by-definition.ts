@@ -39,18 +39,21 @@ export async function declaredByDefinition(
   return username === undefined ? found : ok(accountOf(served, username, secret, true))
 }
 
-/** A stored password can be revoked even if a new one would not reach the engine. */
+/** A stored password can always be revoked. It can be replaced unless the new one certainly would not work. */
 function ifDeliverable(
   { name, release, rules }: Served,
   account: Account,
   isRevoke: boolean,
 ): Result<Account> {
-  const causes = deliveryProblems(rules, release, [account]).map(({ cause }) => cause)
-  if (causes.length === 0) return ok(account)
-  if (!isRevoke || account.holder.is === 'absent') {
-    return fail({ reason: 'account_invalid', name: credentialNameOf(name), causes })
-  }
-  const warnings = causes.map((cause) => `check that the old password is refused: ${describeCause(cause)}`)
+  const problems = deliveryProblems(rules, release, [account])
+  if (problems.length === 0) return ok(account)
+  const causes = problems.map(({ cause }) => cause)
+  const mayWrite = isRevoke
+    ? account.holder.is !== 'absent'
+    : account.holder.is === 'ours' && problems.every(({ dependsOnChart }) => dependsOnChart)
+  if (!mayWrite) return fail({ reason: 'account_invalid', name: credentialNameOf(name), causes })
+  const result = isRevoke ? 'the old password is refused' : 'the new password works'
+  const warnings = causes.map((cause) => `check that ${result}: ${describeCause(cause)}`)
   return ok({ ...account, warnings: [...account.warnings, ...warnings] })
 }
 

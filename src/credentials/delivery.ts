@@ -12,6 +12,8 @@ const MAX_RELEASE_NAME = 53
 /** Helm's `lower` turns these two into ASCII letters. `accountNameOf` turns them into dashes. */
 const LOWERS_TO_ASCII = /[\u0130\u212a]/
 
+const UNLESS = "if the chart does find them, set chartNamesSecrets in the definition's spec.credentials"
+
 /**
  * Why passwords of these accounts would not reach the engine. A problem without usernames affects all of them. The
  * accounts stay declared, so they keep their Secrets and their `valuesFrom` entries.
@@ -24,16 +26,17 @@ export function deliveryProblems(
   if (accounts.length === 0) return []
   const usernames = new Set(accounts.map(({ username }) => username))
   // With `valuesPath`, Flux reads the Secret next to the HelmRelease, and the chart never needs its name.
-  const byName =
-    rules.valuesPath === undefined ? [...placementProblems(release), ...misspelled(usernames)] : []
+  const usesReleaseName = rules.valuesPath === undefined && !rules.chartNamesSecrets
+  const byName = usesReleaseName ? [...placementProblems(release), ...misspelled(usernames)] : []
+  const doubts = [...byName, ...repeated(rules, release, usernames)]
   const refused = [...usernames].flatMap((username) => {
     const problem = refusedByEngine(username, rules.format, rules.secretLabels)
     return problem ? { usernames: [username], cause: invalid('spec.values', problem) } : []
   })
-  return [...dotted(release), ...byName, ...refused, ...repeated(rules, release, usernames)]
+  return [...dotted(release), ...refused, ...doubts.map((doubt) => ({ ...doubt, dependsOnChart: true }))]
 }
 
-/** A chart looks for `<.Release.Name>.<account>.account` where it is installed. The Secret follows the HelmRelease. */
+/** Most charts look for `<.Release.Name>.<account>.account` where they are installed. The Secret follows the HelmRelease. */
 export function placementProblems({
   metadata: { name, namespace },
   spec,
@@ -44,7 +47,7 @@ export function placementProblems({
   const add = (field: string, why: string, advice: string) =>
     problems.push({
       usernames: [],
-      cause: invalid(field, `${why}, so the chart would not find its account Secrets: ${advice}`),
+      cause: invalid(field, `${why}, so the chart may not find its account Secrets: ${advice}; ${UNLESS}`),
     })
 
   if (isObject(own(spec, 'kubeConfig'))) {
@@ -79,11 +82,11 @@ const misspelled = (usernames: ReadonlySet<string>): readonly NameProblem[] =>
       usernames: [username],
       cause: invalid(
         'spec.values',
-        `the username ${JSON.stringify(username)} contains U+0130 or U+212A, so the chart would look for another Secret: use a plain I or K`,
+        `the username ${JSON.stringify(username)} contains U+0130 or U+212A, so the chart may not find its account Secrets: use a plain I or K; ${UNLESS}`,
       ),
     }))
 
-/** A chart renders one user for each list entry, and two of the same name conflict. */
+/** Most charts render one user for each list entry, and two of the same name conflict. */
 function repeated(
   { sources, schema }: CredentialRules,
   { spec }: HelmRelease,

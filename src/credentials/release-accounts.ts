@@ -24,6 +24,8 @@ export interface NameProblem {
   /** The affected usernames, sorted. */
   readonly usernames: readonly string[]
   readonly cause: Cause
+  /** Some charts cope with it. So it is only a warning once the account Secret exists, and may be in use. */
+  readonly dependsOnChart?: boolean
 }
 
 /**

@@ -43,10 +43,7 @@ export function problemsOf(
       const place = usernames.map((username) => places.get(username)).find((field) => field !== undefined)
       return { usernames, cause: asWritten(cause, place) }
     }),
-    ...deliveryProblems(rules, release, accounts).map(({ usernames, cause }) => ({
-      usernames,
-      cause: asWritten(cause),
-    })),
+    ...deliveryProblems(rules, release, accounts).map((each) => ({ ...each, cause: asWritten(each.cause) })),
   ]
 }
 

@@ -39,8 +39,15 @@ export function parseRules(
 
 function readRules(block: Json, spec: unknown, context: WebhookContext): CredentialRules {
   if (Object.hasOwn(block, 'status')) throw new FieldError(`${ROOT}.status`, 'is reserved')
-  checkFields(block, ['format', 'secretLabels', 'valuesPath', 'accounts', 'legacy'], ROOT)
+  checkFields(
+    block,
+    ['format', 'secretLabels', 'valuesPath', 'chartNamesSecrets', 'accounts', 'legacy'],
+    ROOT,
+  )
   const format = readFormat(block.format, context)
+  const chartNamesSecrets = block.chartNamesSecrets ?? false
+  if (typeof chartNamesSecrets !== 'boolean')
+    throw new FieldError(`${ROOT}.chartNamesSecrets`, 'must be true or false')
   const parsedSchema = parseJson(textAt(spec, 'application', 'openAPISchema') ?? '')
   const schema = isObject(parsedSchema) ? parsedSchema : undefined
   const rules = {
@@ -49,6 +56,7 @@ function readRules(block: Json, spec: unknown, context: WebhookContext): Credent
     format,
     secretLabels: readSecretLabels(block.secretLabels ?? {}),
     valuesPath: readValuesPath(block.valuesPath, format),
+    chartNamesSecrets,
     sources: readSources(block.accounts, context),
     legacy: readLegacy(block.legacy ?? {}),
     schema,

@@ -94,6 +94,8 @@ export interface CredentialRules {
   readonly format: NamedFormat
   readonly secretLabels: Readonly<Record<string, string>>
   readonly valuesPath: string | undefined
+  /** The chart finds its account Secrets wherever, and under whatever name, Flux installs it. */
+  readonly chartNamesSecrets?: boolean
   /** Where the old chart keeps an account's plaintext password. */
   readonly legacy: Legacy
   readonly sources: readonly BoundSource[]

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { type FileDefinition, kindsToConvert } from '../../src/conversion/definitions.ts'
+import { resolveDeclared } from '../../src/definitions/resolve.ts'
 import { FILES, merged } from './cluster.ts'
 
 const BLOCK = FILES[0]?.definition.spec.credentials as object
@@ -44,6 +45,7 @@ test.each([
     { credentials: Object.fromEntries(Object.entries(BLOCK).reverse()) },
     ['postgres'],
   ],
+  ['may set chartNamesSecrets', { credentials: { ...BLOCK, chartNamesSecrets: true } }, ['postgres']],
   ['is ignored without a block', {}, [IN_FILE]],
   ['is ignored for another kind', { application: { kind: 'Kafka' }, credentials: 'x' }, [IN_FILE]],
   ['must match the file', { credentials: {} }, { problem: `differs from that of ${IN_FILE}` }],
@@ -51,4 +53,30 @@ test.each([
 ])('a definition in the cluster %s', (_, spec, expected) => {
   const inCluster = merged(postgres({ credentials: null }), { definition: { spec } })
   expect(read([postgres()], [inCluster])).toMatchObject(expected)
+})
+
+const withStatic = (name: string, owner: string) =>
+  postgres({
+    credentials: {
+      accounts: [
+        { kind: 'ValuesMap', path: 'users' },
+        { kind: 'Static', name, owner },
+      ],
+    },
+  })
+
+test("a name is reserved if the file or the cluster says so, and Secrets get the cluster's digest", async () => {
+  const inCluster = withStatic('b', 'platform')
+  function rules(file: FileDefinition) {
+    const kinds = kindsToConvert([file], [inCluster.definition], [])
+    return (kinds.ok && kinds.value[0]?.rules) || expect.unreachable()
+  }
+  const both = rules(withStatic('a', 'platform'))
+  const release = { metadata: { name: 'db', uid: '' }, spec: { values: { users: { a: {}, b: {}, c: {} } } } }
+  expect((await resolveDeclared(both, release)).reserved).toEqual(['a', 'b'])
+  expect(both.declaredBy).toBe(rules(inCluster).declaredBy)
+})
+
+test('a further tenant account is a difference', () => {
+  expect(read([postgres()], [withStatic('a', 'tenant')])).toMatchObject({ reason: 'definition_wrong' })
 })

@@ -55,7 +55,6 @@ const CASES: [CauseName, RegExp, number, () => unknown][] = [
   ['NamesCollide', /"a-b" and "a\.b"/, 2, users({ 'a.b': {}, 'a-b': {} })],
   ['NameInvalid', /"-a"/, 2, users({ '-a': {} })],
   ['NameInvalid', /is longer than 63 bytes/, 2, users({ ['x'.repeat(64)]: {} })],
-  ['NameInvalid', /spec\.releaseName/, 2, spec({ releaseName: 'custom' })],
   ['NameReserved', /^user "app": /, 2, users({ app: {} })],
   ['NameReserved', /^user "postgres": /, 0, users({ postgres: {}, web: null, etl: null })],
   ['NameReserved', /"Postgres".*an account of the platform/, 2, users({ Postgres: {} })],
@@ -87,6 +86,15 @@ test.each(CASES)('%s reaches the result, log, record and an Event: %s', async (c
   expect(await cluster.events()).toMatchObject([
     { type: 'Warning', reason: 'ConversionSkipped', regarding, note },
   ])
+})
+
+test('a name that the engine reserves is a skip, but a doubt about the chart is only a note', async () => {
+  await cluster.install(ORDERS, { pg_web: 'hunter2' })
+  await spec({ releaseName: 'custom' })()
+  expect(await cluster.hookReport()).toMatchObject({
+    skips: [{ cause: 'NameInvalid', message: expect.stringContaining('pg_web') }],
+    notes: [expect.stringContaining('spec.releaseName')],
+  })
 })
 
 const WEBHOOK = { kind: 'Webhook', webhook: { clientConfig: { url: 'https://hashes.tools.svc/x' } } }

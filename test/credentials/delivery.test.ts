@@ -28,13 +28,34 @@ describe.each([
 ])('a release with %j', (spec, field) => {
   const namesField = expect.stringContaining(field)
 
-  test('cannot be minted for, but a stored password can be revoked', async () => {
+  test('is refused without an account Secret, and gets a warning with one', async () => {
     await place.orders(users('web'), { spec })
     for (const verb of ['mint', 'revoke']) expect(await post(`web/${verb}`)).toMatchObject(invalidAt(field))
     expect(await place.secrets()).toEqual([])
     await place.put('web')
-    expect(await post('web/mint')).toMatchObject(invalidAt(field))
-    expect(await post('web/revoke')).toMatchObject({ status: 201, warning: namesField })
+    for (const verb of ['mint', 'revoke'])
+      expect(await post(`web/${verb}`)).toMatchObject({ status: 201, warning: namesField })
+  })
+
+  test('cannot be minted for over the Secret of an earlier release, and hears of the way out', async () => {
+    await place.put('web', { owner: null })
+    await place.orders(users('web'), { spec })
+    expect(await post('web/mint')).toMatchObject({
+      status: 422,
+      body: { message: expect.stringContaining('chartNamesSecrets') },
+    })
+  })
+
+  test('can be restored after its Secrets', async () => {
+    await place.put('web', {
+      owner: null,
+      annotation: null,
+      annotations: { 'credentials.cozystack.io/adopt': 'true' },
+    })
+    const restore = (...names: string[]) =>
+      admit(createOf(newRelease('Postgres', 'orders', users(...names), spec)))
+    expect(await restore('web')).toMatchObject({ is: 'allowed', warnings: [namesField] })
+    expect(await restore('web', 'pg_web')).toMatchObject({ is: 'refused' })
   })
 
   test('cannot be introduced by a create or an update', async () => {
@@ -52,11 +73,21 @@ describe.each([
     })
   })
 
-  test('works with valuesPath', async () => {
-    await define(BY_VALUES)
+  test.each([BY_VALUES, { chartNamesSecrets: true }])('works without a warning with %j', async (block) => {
+    await define(block)
+    const other = newRelease('Postgres', 'other', users('web'), spec)
+    expect(await admit(createOf(other))).toMatchObject({ is: 'allowed', warnings: [] })
     await place.orders(users('web'), { spec })
-    expect((await post('web/mint')).status).toBe(201)
+    expect(await post('web/mint')).toMatchObject({ status: 201, warning: null })
   })
+})
+
+test('setting chartNamesSecrets rewrites no Secret', async () => {
+  await place.orders(users('web'))
+  await place.put('web')
+  await define({ chartNamesSecrets: true })
+  await place.sync()
+  expect(place.writes()).toEqual([])
 })
 
 test('releaseName and targetNamespace may repeat the defaults', async () => {
@@ -74,11 +105,13 @@ test.each([
 })
 
 test.each(['a\u212ab', 'a\u0130b'])(
-  'the username %s, which Helm lowercases differently, is refused',
+  'the username %s, which Helm lowercases differently, is refused without a Secret',
   async (name) => {
     await place.orders(users(name, 'cÄd'))
     expect(await post('a-b/mint')).toMatchObject(invalidAt('spec.values'))
     expect((await post('c-d/mint')).status).toBe(201)
+    await place.put('a-b', { username: name })
+    expect(await post('a-b/mint')).toMatchObject({ status: 201, warning: expect.stringContaining('U+0130') })
   },
 )
 
@@ -99,9 +132,10 @@ describe('a username that the engine reserves', () => {
     }
   })
 
-  test('can be revoked if it has a Secret', async () => {
+  test('can be revoked if it has a Secret, but not minted', async () => {
     await place.orders(users('public'))
     await place.put('public')
+    expect((await post('public/mint')).status).toBe(422)
     expect((await post('public/revoke')).status).toBe(201)
   })
 
@@ -115,7 +149,7 @@ describe('a username that the engine reserves', () => {
   })
 })
 
-test('a user who is listed twice is refused, but stays in valuesFrom', async () => {
+test('a user who is listed twice is refused without a Secret, but stays in valuesFrom', async () => {
   await define({ ...BY_VALUES, accounts: [{ kind: 'ValuesList', path: 'users' }] })
   const release = await place.orders({ users: ['web', 'etl', 'web'] })
   expect(await post('web/mint')).toMatchObject(invalidAt('spec.values.users[2]'))
@@ -125,6 +159,8 @@ test('a user who is listed twice is refused, but stays in valuesFrom', async () 
   expect(await mutate(place.services, shifted, {})).toMatchObject({
     patch: [{ value: [{ name: `${RELEASE}.web.account` }] }],
   })
+  await place.put('web')
+  expect(await post('web/mint')).toMatchObject({ status: 201, warning: expect.stringContaining('twice') })
 })
 
 describe('between the reads and the write of a mint', () => {

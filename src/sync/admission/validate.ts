@@ -75,13 +75,20 @@ async function admitCreate(services: AdmissionServices, review: Review, options:
     return introduced.length > 0 ? invalid(served.value, introduced) : ALLOWED
   }
   if (declared.failure !== undefined) return readFailed(declared.failure)
-  if (problems.length > 0) return invalid(served.value, problems)
+  if (problems.some(({ dependsOnChart }) => !dependsOnChart)) return invalid(served.value, problems)
   const { accounts } = nameAccounts(declared, release.metadata.name)
+  if (problems.length > 0 && !(await isRestored(services, served.value, accounts, options)))
+    return invalid(served.value, problems)
   if (accounts.length === 0) return ALLOWED
   // Mutating webhooks run before the UID is assigned, and the Secret needs it to identify its release.
   if (release.metadata.uid === '') return forbidden([WITHOUT_UID])
-  return seedAccounts(services, { ...served.value, isStored: false }, accounts, options)
+  const seeded = await seedAccounts(services, { ...served.value, isStored: false }, accounts, options)
+  return { ...seeded, warnings: [...problems.map(({ cause }) => describeCause(cause)), ...seeded.warnings] }
 }
+
+/** A release that comes back from a backup finds its account Secrets waiting. */
+const isRestored = async (...read: Parameters<typeof readHolders>): Promise<boolean> =>
+  (await readHolders(...read)).some(({ holder }) => holder?.is === 'ours')
 
 /**
  * Validates an update. Refuses only what the write introduces: invalid names, or accounts whose Secrets
