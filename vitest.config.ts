@@ -49,6 +49,7 @@ export default defineConfig({
       ),
       project('contract', ['contract/**/*'], { env: { NODE_COMPILE_CACHE } }),
       project('runtime', RUNTIME, { env: { NODE_COMPILE_CACHE } }),
+      project('compat', ['compat/*'], { globalSetup: 'test/compat/builds.ts', testTimeout: 180_000 }),
       // Two need kube-apiserver 1.36: the sandbox imitates that version, and the conversion's kubelet speaks only WebSocket.
       project('cluster', ['cluster/**/*'], { ...REAL, exclude: ['test/cluster/{convert-*,kube-api.*}'] }),
       project('newest', ['cluster/{convert-*,aggregation-layer,kube-api,kubectl-login}'], {
