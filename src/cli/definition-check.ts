@@ -14,7 +14,7 @@ import { isDnsSubdomain } from '../k8s/names.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import { definitionOf, type Found, metadataOf, type ReadOptions, readAll } from './definition-files.ts'
 import { OPERATOR_KINDS } from './operator-check.ts'
-import { checkSecret, isMeantAsAccount } from './secret-check.ts'
+import { checkSecret, checkWriter, isMeantAsAccount, writesAccountSecret } from './secret-check.ts'
 import { tableOf } from './table.ts'
 
 type Print = (text: string) => void
@@ -36,7 +36,13 @@ const NOT_ASKED = 'this check does not call webhooks'
  */
 export async function runDefinitionCheck(options: DefinitionCheckOptions): Promise<0 | 1 | 2> {
   const { files, release, hosts, print, complain } = options
-  const read = await readAll(options, files, ['ApplicationDefinition', 'Secret'], OPERATOR_KINDS)
+  const read = await readAll(
+    options,
+    files,
+    ['ApplicationDefinition', 'Secret'],
+    OPERATOR_KINDS,
+    writesAccountSecret,
+  )
   const releases = release === undefined ? [] : await readAll(options, [release], ['HelmRelease'])
   if (read === undefined || releases === undefined) return 2
   const found = read.filter(({ object }) => object.kind === 'ApplicationDefinition')
@@ -52,6 +58,7 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
     const note = (text: string) => print(`${where}: ${text}`)
     let problems: readonly string[]
     if (object.kind === 'Secret') problems = checkSecret(object, input, note)
+    else if (writesAccountSecret(object)) problems = checkWriter(object, input, note)
     else if (object.kind === 'HelmRelease') problems = await checkRelease(object, definitions, print)
     else problems = await checkDefinition(object, definitions, note)
     for (const problem of problems) complain(`${where}: ${problem}`)
@@ -63,7 +70,9 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
 /** Ordinary Secrets are checked only when there is nothing else: the answer then says what they lack. */
 function secretsToCheck(read: readonly Found[]): readonly Found[] {
   const secrets = read.filter(({ object }) => object.kind === 'Secret')
-  const accounts = secrets.filter(({ object }) => isMeantAsAccount(object))
+  const accounts = read.filter(({ object }) =>
+    object.kind === 'Secret' ? isMeantAsAccount(object) : writesAccountSecret(object),
+  )
   const hasDefinition = read.some(({ object }) => object.kind === 'ApplicationDefinition')
   return accounts.length > 0 || hasDefinition ? accounts : secrets
 }

@@ -14,15 +14,20 @@ export interface Found {
   readonly object: Json
 }
 
+export const ENCRYPTED = 'is encrypted by SOPS: pass the output of "sops --decrypt" instead'
+export const isEncrypted = (value: unknown): boolean =>
+  typeof value === 'string' && value.startsWith('ENC[AES256_GCM,')
+
 /**
  * Finds the objects of some kinds, including list items. Complains and returns undefined if a file is unreadable or has
- * none. Objects of `relatedKinds` count only if some file has one of `kinds`.
+ * none. Objects of `relatedKinds` count only if some file has one of `kinds`, or one that `standsAlone`.
  */
 export async function readAll(
   { readDocuments, complain }: ReadOptions,
   files: readonly string[],
   kinds: readonly string[],
   relatedKinds: readonly string[] = [],
+  standsAlone: (object: Json) => boolean = () => false,
 ): Promise<readonly Found[] | undefined> {
   const all: Found[] = []
   const errors = new Map<string, string>()
@@ -34,7 +39,9 @@ export async function readAll(
     }
   }
   const ofKinds = (...wanted: readonly unknown[]) => all.filter(({ object }) => wanted.includes(object.kind))
-  const found = ofKinds(...kinds).length > 0 ? ofKinds(...kinds, ...relatedKinds) : []
+  for (const { file, object } of all) if (isEncrypted(object.kind)) errors.set(file, ENCRYPTED)
+  const hasSubject = ofKinds(...kinds).length > 0 || all.some(({ object }) => standsAlone(object))
+  const found = hasSubject ? ofKinds(...kinds, ...relatedKinds) : []
   const useless = files.filter((file) => !found.some((each) => each.file === file))
   for (const file of useless) complain(`${file}: ${errors.get(file) ?? `holds no ${kinds.join(' or ')}`}`)
   return useless.length === 0 ? found : undefined

@@ -1,89 +1,102 @@
-/** Compares a self-declared Secret with the operators' objects in the same input. */
-import { at, filledAt, type Json, own, textAt } from '../core/json.ts'
-import type { Declaration } from '../credentials/declared-by-secret.ts'
+/** Compares a self-declared Secret with the objects in the same input that name it. `src/engines` has the facts. */
+import { filledAt, type Json, own, textAt } from '../core/json.ts'
 import { credentialNamedBy } from '../credentials/naming.ts'
-import { listOf } from '../engines/engine.ts'
-import type { Secret } from '../k8s/objects.ts'
+import { type Account, findMismatch, type Reference, type Remark } from '../engines/engine.ts'
+import { askForLabel, findWatcher, OPERATORS } from '../engines/index.ts'
+import { WRITER_KINDS } from '../engines/secret-writers.ts'
+import { HASH_CANNOT_LOG_IN } from '../engines/workloads.ts'
 
-export const OPERATOR_KINDS = ['Cluster', 'DatabaseRole', 'User']
+export const OPERATOR_KINDS = [...OPERATORS.flatMap(({ kinds }) => kinds), ...WRITER_KINDS]
 
-/** A field that names a Secret, and what the operator expects in that Secret. */
-interface Reference {
-  readonly field: string
-  readonly secretName: string | undefined
-  readonly username: string | undefined
-  readonly key: string | undefined
-  readonly formats: readonly string[]
-}
+type Finding = Pick<Reference, 'problem' | 'warning'>
 
-function referencesIn({ apiVersion, kind, metadata, spec }: Json): readonly Reference[] {
-  if (apiVersion === 'postgresql.cnpg.io/v1') {
-    return (kind === 'Cluster' ? listOf(at(spec, 'managed', 'roles')) : [spec])
-      .filter((role) => own(role, 'ensure') !== 'absent')
-      .map((role) => ({
-        field: 'passwordSecret',
-        secretName: textAt(role, 'passwordSecret', 'name'),
-        username: textAt(role, 'name'),
-        key: 'password',
-        formats: ['scram-sha-256', 'plaintext'],
-      }))
-  }
-  if (apiVersion !== 'k8s.mariadb.com/v1alpha1') return []
-  const fields = { passwordHashSecretKeyRef: ['mysql-native'], passwordSecretKeyRef: ['plaintext'] }
-  return Object.entries(fields).map(([field, formats]) => ({
-    field,
-    secretName: textAt(spec, field, 'name'),
-    username: filledAt(spec, 'name') ?? textAt(metadata, 'name'),
-    key: textAt(spec, field, 'key'),
-    formats,
-  }))
-}
+export const readNamespace = (object: unknown) => filledAt(object, 'metadata', 'namespace')
 
 /** An object without a namespace could be applied to any. */
-function mayShareNamespace(...objects: readonly unknown[]): boolean {
-  return new Set(objects.flatMap((object) => filledAt(object, 'metadata', 'namespace') ?? [])).size < 2
-}
+const mayBeInNamespace = (object: unknown, namespace: string | undefined): boolean =>
+  !namespace || (readNamespace(object) ?? namespace) === namespace
 
-export function operatorProblems(
-  secret: Secret,
-  declared: Declaration,
-  input: readonly Json[],
-): readonly string[] {
-  const { name } = secret.metadata
-  const secrets = input.filter(({ kind }) => kind === 'Secret')
+export const findSecret = (input: readonly Json[], name: string, namespace: string | undefined) =>
+  input.find(
+    (each) =>
+      each.kind === 'Secret' &&
+      textAt(each, 'metadata', 'name') === name &&
+      mayBeInNamespace(each, namespace),
+  )
 
-  function problemWith(object: Json, reference: Reference) {
-    const { secretName } = reference
-    if (secretName !== name && secretName !== credentialNamedBy(name)) return undefined
-    if (secretName !== name || !mayShareNamespace(object, secret)) {
-      const namesAnother = secrets.some(
-        (other) => textAt(other, 'metadata', 'name') === secretName && mayShareNamespace(object, other),
-      )
-      if (namesAnother) return undefined
-      return secretName === name
-        ? 'cannot read a Secret in another namespace'
-        : `must name "${name}", with its ending`
+export function compareWithOperators(account: Account, input: readonly Json[]) {
+  const { secret } = account
+  const references = findReferences(account, input)
+  const namesAccount = ({ name, namespace }: Reference) =>
+    name === secret.metadata.name && mayBeInNamespace(secret, namespace)
+  const servers = references.filter((reference) => namesAccount(reference) && !reference.client)
+  const isRead = servers.length > 0
+
+  function compare(reference: Reference): Finding {
+    if (!namesAccount(reference)) {
+      const problem = findMisnaming(reference, account, isRead)
+      return { problem: problem && !findSecret(input, reference.name, reference.namespace) && problem }
     }
-    return mismatch(reference, declared)
+    if (reference.client)
+      return compareClient(reference, account, isRead || findWatcher(secret) !== undefined)
+    return { problem: findMismatch(reference, account), warning: reference.warning }
   }
 
-  return input.flatMap((object) =>
-    referencesIn(object).flatMap((reference) => {
-      const problem = problemWith(object, reference)
-      const reader = `${object.kind} ${JSON.stringify(textAt(object, 'metadata', 'name') ?? '')}`
-      return problem ? `${reference.field} of ${reader} ${problem}` : []
-    }),
+  const findings = references.map((reference) => ({ where: reference.where, ...compare(reference) }))
+  return {
+    problems: distinct(findings.map(({ where, problem }) => problem && `${where} ${problem}`)),
+    warnings: distinct([
+      ...findings.map(({ where, warning }) => warning && `${where} ${warning}`),
+      ...servers.map(
+        ({ watches }) =>
+          watches && own(secret.metadata.labels, watches.label) === undefined && askForLabel(watches),
+      ),
+      ...(isRead ? [] : OPERATORS.flatMap(({ hints }) => hints?.(account) ?? [])),
+    ]),
+  }
+}
+
+const distinct = (remarks: readonly Remark[]) => [...new Set(remarks.flatMap((remark) => remark || []))]
+
+const findReferences = (account: Account, input: readonly Json[]) =>
+  OPERATORS.flatMap(({ groups, kinds, references, watches }) => {
+    const objects = input.filter(
+      (object) =>
+        kinds.some((kind) => kind === object.kind) &&
+        groups.test(textAt(object, 'apiVersion')?.split('/').at(-2) ?? ''),
+    )
+    return objects.flatMap((object) => {
+      const namespace = readNamespace(object)
+      const neighbors = () => objects.filter((other) => mayBeInNamespace(other, namespace))
+      return references(object, { account, neighbors, now: Date.now() }).map((reference) => ({
+        ...reference,
+        namespace: reference.namespace ?? namespace,
+        where: `${reference.field} of ${object.kind} ${JSON.stringify(textAt(object, 'metadata', 'name') ?? '')}`,
+        watches,
+      }))
+    })
+  })
+
+/** Whether a reference to a missing Secret was meant for the account's. A client's is meant for its login Secret. */
+function findMisnaming(reference: Reference, { secret, username }: Account, isRead: boolean): Remark {
+  const { name } = secret.metadata
+  if (reference.client || (reference.username ?? username) !== username) return undefined
+  if (reference.name === name) return 'cannot read a Secret in another namespace'
+  if (isRead && reference.username === undefined) return undefined
+  if (reference.name === credentialNamedBy(name)) return `must name "${name}", with its ending`
+  const isPrefixed = !isRead && credentialNamedBy(reference.name) && name.endsWith(reference.name)
+  return (
+    isPrefixed &&
+    mayBeInNamespace(secret, reference.namespace) &&
+    `names "${reference.name}", but the Secret is "${name}": kustomize's namePrefix does not change this field, so patch it or add a nameReference`
   )
 }
 
-function mismatch({ username = '', key, formats }: Reference, declared: Declaration): string | undefined {
-  if (username !== declared.username) {
-    return `is for the user ${JSON.stringify(username)}, but the Secret's username is ${JSON.stringify(declared.username)}`
-  }
-  if (!formats.includes(declared.format.name)) {
-    const advice =
-      formats[0] === 'plaintext' ? 'use passwordHashSecretKeyRef' : `use the format ${formats[0]}`
-    return `cannot take the format ${declared.format.name}: ${advice}`
-  }
-  return key === declared.key ? undefined : `must have the key ${declared.key}`
+function compareClient({ client, key, warning }: Reference, account: Account, hasServer: boolean): Finding {
+  if (key !== undefined && key !== account.key) return {}
+  if (account.format === 'plaintext' || (account.isHtpasswd && client === 'likely')) return { warning }
+  // A pod may be the server itself, or want only the username from a whole Secret.
+  return client === 'certain' || (hasServer && key !== undefined)
+    ? { problem: `reads the stored hash: ${HASH_CANNOT_LOG_IN}` }
+    : { warning: `gets the stored hash, which only a server can use: ${HASH_CANNOT_LOG_IN}` }
 }

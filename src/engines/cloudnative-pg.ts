@@ -1,62 +1,316 @@
-import { at, type Json, own, textAt } from '../core/json.ts'
+/** CloudNativePG 1.30, and the block `password` that is proposed for the DatabaseRole of 1.31. */
+import { type Json, own, parseJson, textsOf } from '../core/json.ts'
 import {
   applied,
+  type Context,
+  client,
   type Engine,
-  failed,
-  listOf,
+  judgeSpec,
   pending,
+  type Reference,
+  type Remark,
+  reportsFailure,
   type Stored,
-  takesHashForPassword,
+  unknown,
   type Verdict,
 } from './engine.ts'
+import { NAMED, oncePerObject, read, SECRET_KEY, type Shaped } from './shape.ts'
 
 const apiVersion = 'postgresql.cnpg.io/v1'
 const CLUSTERS = { apiVersion, kind: 'Cluster', plural: 'clusters' }
 const ROLES = { apiVersion, kind: 'DatabaseRole', plural: 'databaseroles' }
+const LABEL = 'cnpg.io/reload'
+const FORMAT = 'scram-sha-256'
+const PASSWORD = { key: 'password', takes: [FORMAT, 'plaintext'] }
 
-/** The operator records the version of the Secret that it applied last. */
+const ROLE = {
+  name: String,
+  ensure: String,
+  login: Boolean,
+  superuser: Boolean,
+  connectionLimit: Number,
+  validUntil: String,
+  disablePassword: Boolean,
+  passwordSecret: NAMED,
+  password: { mode: String, secret: String },
+}
+const BOOTSTRAP = { database: String, owner: String, secret: NAMED, import: { type: String } }
+const CLUSTER = {
+  metadata: {
+    name: String,
+    annotations: { 'cnpg.io/hibernation': String, 'cnpg.io/fencedInstances': String },
+  },
+  spec: {
+    managed: { roles: [ROLE] },
+    bootstrap: { initdb: BOOTSTRAP, recovery: BOOTSTRAP, pg_basebackup: BOOTSTRAP },
+    superuserSecret: NAMED,
+    enableSuperuserAccess: Boolean,
+    replica: { enabled: Boolean, self: String, primary: String },
+    externalClusters: [{ password: SECRET_KEY }],
+    postgresql: { pg_hba: [String], ldap: { server: String, bindSearchAuth: { bindPassword: SECRET_KEY } } },
+  },
+  status: { currentPrimary: String, managedRolesStatus: { passwordStatus: Object, cannotReconcile: Object } },
+}
+const DATABASE_ROLE = {
+  metadata: { name: String, generation: Number },
+  spec: { ...ROLE, cluster: NAMED },
+  status: { applied: Boolean, message: String, observedGeneration: Number, secretResourceVersion: String },
+}
+const POOLER = { spec: { pgbouncer: { authQuerySecret: NAMED } } }
+
+type Role = Shaped<typeof ROLE>
+type Cluster = Shaped<typeof CLUSTER>
+
+/** A field that sets the password of a role. */
+interface Source extends Reference {
+  readonly who: string
+  readonly username: string
+  readonly clusterName: string
+  readonly role?: Role
+  /** The version of the Secret that the operator applied last, and its complaint. Only roles have a report. */
+  readonly report?: { readonly version: string; readonly error: string }
+}
+
+/** A source with its Cluster, and with the other sources for the same role there. */
+interface Placed extends Source {
+  readonly cluster: Cluster
+  readonly others: readonly Source[]
+}
+
 export const cloudNativePg: Engine = {
   name: 'cloudnative-pg',
-  async judge(stored, { list }) {
-    const [clusters, roles] = await Promise.all([list(CLUSTERS), list(ROLES)])
-    const verdicts = [
-      ...clusters.flatMap((cluster) => managedRoles(cluster, stored)),
-      ...roles.filter(({ spec }) => reads(spec, stored)).map((role) => databaseRole(role, stored)),
+  groups: /^postgresql\.cnpg\.io$/,
+  kinds: ['Cluster', 'DatabaseRole', 'Pooler'],
+  watches: { operator: 'CloudNativePG', label: LABEL, format: FORMAT },
+
+  // From PostgreSQL's `RoleId` and `IsReservedName`, and CloudNativePG's `IsRoleReserved`. The last also lists `postgres`,
+  // but a Cluster can read that password through `superuserSecret`.
+  reservedBy(username, format, hasLabel) {
+    if ((hasLabel || format === FORMAT) && /^(pg_|public$|none$)/.test(username)) return 'PostgreSQL'
+    return hasLabel && /^(cnpg_|streaming_replica$)/.test(username) && 'CloudNativePG'
+  },
+
+  hints: ({ secret, format, username }) => [
+    format === FORMAT &&
+      (secret.type !== 'kubernetes.io/basic-auth' || !own(secret.data, 'username')) &&
+      'CloudNativePG expects the type kubernetes.io/basic-auth and the key username',
+    own(secret.metadata.labels, LABEL) !== undefined &&
+      ['postgres', 'app'].includes(username) &&
+      `by default, CloudNativePG manages the password of "${username}" itself: name this Secret in ${username === 'app' ? 'bootstrap.initdb.secret' : 'superuserSecret'}`,
+  ],
+
+  references(object, context) {
+    if (object.kind === 'Pooler')
+      return [
+        client('pgbouncer.authQuerySecret', {
+          ...read(POOLER, object).spec.pgbouncer.authQuerySecret,
+          key: 'password',
+        }),
+      ]
+    if (object.kind === 'DatabaseRole') return checkSource(databaseRoleSource(object), context)
+    const { externalClusters, postgresql } = readCluster(object).spec
+    return [
+      ...clusterSources(object).flatMap((source) => checkSource(source, context)),
+      ...externalClusters.map(({ password }) => client('externalClusters.password', password)),
+      client('postgresql.ldap.bindSearchAuth.bindPassword', postgresql.ldap.bindSearchAuth.bindPassword),
     ]
-    const fits = (stored.hashedAs ?? 'scram-sha-256') === 'scram-sha-256'
-    return fits
-      ? verdicts
-      : verdicts.map(() => takesHashForPassword('CloudNativePG', 'use the format scram-sha-256'))
+  },
+
+  async judge(stored, { list, now }) {
+    const [clusters, roles] = await Promise.all([list(CLUSTERS), list(ROLES)])
+    const sources = findSources(clusters, roles, ({ name }) => name === stored.secretName)
+      .map((source) => place(source, clusters, roles))
+      // If the owner is also a role with this Secret, the role's report counts for both.
+      .filter(
+        ({ report, name, others }) => report || !others.some((other) => other.report && other.name === name),
+      )
+    // A replica or a dropped role matters only if nothing else reads the Secret.
+    const active = sources.filter(({ cluster, role }) => !isReplica(cluster) && role?.ensure !== 'absent')
+    return (active.length > 0 ? active : sources).map((source) => judgeSource(source, stored, now?.() ?? 0))
   },
 }
 
-const reads = (role: unknown, { secretName }: Stored): boolean =>
-  textAt(role, 'passwordSecret', 'name') === secretName && own(role, 'ensure') !== 'absent'
+const readCluster = oncePerObject((object) => read(CLUSTER, object))
 
-function managedRoles({ metadata, spec, status }: Json, stored: Stored): readonly Verdict[] {
-  const who = `Cluster ${textAt(metadata, 'name')}`
-  const reported = own(status, 'managedRolesStatus')
-  return listOf(at(spec, 'managed', 'roles'))
-    .filter((role) => reads(role, stored))
-    .map((role) => textAt(role, 'name') ?? '')
-    .map((name) =>
-      // The version comes first, because cannotReconcile also lists failed memberships.
-      textAt(reported, 'passwordStatus', name, 'resourceVersion') === stored.resourceVersion
-        ? applied(who)
-        : notApplied(who, listOf(at(reported, 'cannotReconcile', name)).join('; ')),
-    )
+const clusterSources = oncePerObject((object): readonly Source[] => {
+  const { metadata, spec, status } = readCluster(object)
+  const { passwordStatus, cannotReconcile } = status.managedRolesStatus
+  const common = { ...PASSWORD, who: `Cluster ${metadata.name}`, clusterName: metadata.name }
+  const [method, bootstrap] = Object.entries(spec.bootstrap).find(
+    ([, { owner, database, secret }]) => owner || database || secret.name,
+  ) ?? ['initdb', spec.bootstrap.initdb]
+  const owner = bootstrap.owner || bootstrap.database || (bootstrap.import.type === 'monolith' ? '' : 'app')
+  return [
+    ...spec.managed.roles.map((role) => ({
+      ...common,
+      ...roleReference(role),
+      report: {
+        version: read({ resourceVersion: String }, own(passwordStatus, role.name)).resourceVersion,
+        error: textsOf(own(cannotReconcile, role.name)).join('; '),
+      },
+    })),
+    {
+      ...common,
+      field: `bootstrap.${method}.secret`,
+      name: bootstrap.secret.name || `${metadata.name}-app`,
+      username: owner,
+    },
+    { ...common, field: 'superuserSecret', name: spec.superuserSecret.name, username: 'postgres' },
+  ]
+})
+
+const databaseRoleSource = oncePerObject((object): Source => {
+  const { metadata, spec, status } = read(DATABASE_ROLE, object)
+  const isCurrent = status.applied && status.observedGeneration === metadata.generation
+  return {
+    ...PASSWORD,
+    ...roleReference(spec),
+    who: `DatabaseRole ${metadata.name}`,
+    clusterName: spec.cluster.name,
+    report: {
+      version: isCurrent ? status.secretResourceVersion : '',
+      error: status.applied === false ? status.message : '',
+    },
+  }
+})
+
+function roleReference(role: Role) {
+  const { name, password, passwordSecret, disablePassword } = role
+  return {
+    role,
+    field: password.secret ? 'password.secret' : 'passwordSecret',
+    name: password.secret || passwordSecret.name,
+    username: name,
+    problem:
+      (name === 'postgres' && 'cannot be for the role "postgres": use superuserSecret') ||
+      (disablePassword && 'conflicts with disablePassword: remove that field') ||
+      (password.secret && password.mode !== 'secret' && 'is read only with password.mode: secret'),
+  }
 }
 
-function databaseRole({ metadata, status }: Json, { resourceVersion }: Stored): Verdict {
-  const who = `DatabaseRole ${textAt(metadata, 'name')}`
-  if (own(status, 'applied') === false) return notApplied(who, textAt(status, 'message') ?? '')
-  return own(status, 'applied') === true && own(status, 'secretResourceVersion') === resourceVersion
-    ? applied(who)
-    : pending(who)
+const findSources = (
+  clusters: readonly Json[],
+  roles: readonly Json[],
+  matches: (source: Source) => boolean,
+) => [
+  ...clusters.flatMap((cluster) => clusterSources(cluster).filter(matches)),
+  ...roles.map(databaseRoleSource).filter(matches),
+]
+
+function place(source: Source, clusters: readonly Json[], roles: readonly Json[]): Placed {
+  const { clusterName, username } = source
+  const cluster = clusters.find((each) => readCluster(each).metadata.name === clusterName) ?? {}
+  const others = findSources(
+    [cluster],
+    roles,
+    (other) => other !== source && other.clusterName === clusterName && other.username === username,
+  )
+  // The settings of a role also hold for the owner of the same name.
+  const role = source.role ?? others.find((other) => other.role)?.role
+  return { ...source, ...(role && { role }), cluster: readCluster(cluster), others }
+}
+
+function checkSource(source: Source, { account, neighbors, now }: Context): readonly Reference[] {
+  const { field, name, username, role } = source
+  const isDropped = role?.ensure === 'absent'
+  if (name !== account.secret.metadata.name || username !== account.username) return isDropped ? [] : [source]
+  const { Cluster = [], DatabaseRole = [] } = Object.groupBy(neighbors(), ({ kind }) => String(kind))
+  const placed = place(source, Cluster, DatabaseRole)
+  const restriction = findRestriction(placed, now)
+  if (isDropped || isReplica(placed.cluster)) return [{ field, name, warning: restriction }]
+
+  const rival = placed.others.find((other) => other.name && other.name !== name)
+  const twin = role && placed.others.find((other) => other.role)
+  const problem =
+    source.problem ||
+    findMissingSwitch(placed) ||
+    (!own(account.secret.data, 'username') && 'needs the key username in the Secret')
+  const warning =
+    restriction ||
+    (twin && `is for a role that ${twin.who} declares too, and the operator applies only one of them`) ||
+    (rival &&
+      `is one of two Secrets that set this password, so "${rival.name}" can undo a mint or revoke: name the account Secret in ${rival.field} of ${rival.who} too`)
+  return [{ ...source, problem, warning }]
 }
 
 /** The Secret has a password by now, so these complaints date from before the first mint. */
-const OUTDATED = /password key doesn't exist|failed to get password secret .* not found/
+const OUTDATED = /password key doesn't exist|secret.* not found/i
 
-const notApplied = (who: string, words: string): Verdict =>
-  words === '' || OUTDATED.test(words) ? pending(who) : failed(who, words)
+function judgeSource(source: Placed, stored: Stored, now: number): Verdict {
+  const { who, field, cluster, role, report } = source
+  const home = `Cluster ${source.clusterName}`
+  if (isReplica(cluster))
+    return unknown('NotReported', `${home} is a replica: mint and revoke where its primary is`)
+  const lockout = !stored.isRevoked && (findRestriction(source, now) || findMissingSwitch(source))
+  const failure = judgeSpec(who, { ...source, problem: source.problem || lockout }, stored)
+  if (failure) return failure
+  if (role?.ensure === 'absent')
+    return unknown('NotReported', `${who} drops the role, and does not read its Secret`)
+
+  const isApplied = report?.version === stored.resourceVersion
+  const stop = findStop(cluster)
+  // The version comes before the error, which can also be about a membership.
+  if (isApplied && (!stop || stored.isRevoked)) return applied(who)
+  if (stop) return pending(home, stop)
+  if (!report) {
+    const advice =
+      field === 'superuserSecret'
+        ? ''
+        : ': to be told, also list the owner in managed.roles, with this Secret'
+    return unknown('NotReported', `${who} does not report when it has applied ${field}${advice}`)
+  }
+  return report.error === '' || OUTDATED.test(report.error)
+    ? pending(who)
+    : reportsFailure(who, report.error, stored)
+}
+
+const isReplica = ({ metadata, spec: { replica } }: Cluster): boolean =>
+  replica.enabled ?? (replica.primary !== '' && replica.primary !== (replica.self || metadata.name))
+
+function findStop({ metadata: { annotations }, status }: Cluster): Remark {
+  if (annotations['cnpg.io/hibernation'] === 'on') return 'is hibernated (annotation cnpg.io/hibernation)'
+  const fenced = textsOf(parseJson(annotations['cnpg.io/fencedInstances'] || '[]'))
+  return (
+    (fenced.includes('*') || fenced.includes(status.currentPrimary)) &&
+    'is fenced (annotation cnpg.io/fencedInstances)'
+  )
+}
+
+const LOCKED_OUT = 'is for a role that cannot log in'
+
+/** Both are off by default. */
+function findMissingSwitch({ field, role, cluster }: Placed): Remark {
+  if (field === 'superuserSecret')
+    return !cluster.spec.enableSuperuserAccess && `${LOCKED_OUT}: set enableSuperuserAccess: true`
+  return role && !role.login && `${LOCKED_OUT}: set login: true`
+}
+
+/** Somebody wrote these on purpose, so `definition check` only warns. */
+function findRestriction({ role, cluster, username }: Placed, now: number): Remark {
+  if (role?.ensure === 'absent') return `${LOCKED_OUT}: it has ensure: absent`
+  // biome-ignore lint/style/noRestrictedGlobals: parses a given time, reads no clock
+  if (role && Date.parse(role.validUntil) <= now) return `${LOCKED_OUT}: its validUntil has passed`
+  if (role?.connectionLimit === 0 && !role.superuser) return `${LOCKED_OUT}: its connectionLimit is 0`
+  const field = findPasswordBan(cluster, username)
+  return field && `${LOCKED_OUT}: postgresql.${field} rules out a login with this password`
+}
+
+/** The first matching rule decides. The client and its database are unknown, so only a rule for all of them bans. */
+function findPasswordBan({ spec: { postgresql } }: Cluster, username: string): Remark {
+  for (const rule of postgresql.pg_hba) {
+    const [type = '', database, users = '', address = '', ...rest] = rule
+      .replace(/#.*/, '')
+      .trim()
+      .replace(/,\s+/g, ',')
+      .split(/\s+/)
+    if (['', 'local'].includes(type)) continue
+    const isNamed = users.split(',').some((user) => user === 'all' || user === username)
+    // Groups, patterns, quotes and included files may stand for any user.
+    const mayMatch = isNamed || !/^[\w,.-]+$/.test(users)
+    const refuses = rest.some((word) => /^(reject|cert|ldap|radius|gss|pam|ident|oauth)$/.test(word))
+    if (mayMatch && !refuses) return undefined
+    if (isNamed && type === 'host' && database === 'all' && ['all', '0.0.0.0/0'].includes(address))
+      return 'pg_hba'
+  }
+  return postgresql.ldap.server && 'ldap'
+}

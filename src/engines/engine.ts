@@ -1,5 +1,94 @@
+/** What the file of an operator provides, and the words that all of them share. */
 import type { Json } from '../core/json.ts'
+import { encodeData } from '../core/text.ts'
 import type { EngineKind } from '../k8s/kube.ts'
+import type { Secret } from '../k8s/objects.ts'
+
+/** A sentence, or a falsy value if there is nothing to say. */
+export type Remark = string | false | undefined
+
+/** A program that reads Secrets. */
+export interface Operator {
+  /** The API groups and kinds of the objects to pass to `references`. */
+  readonly groups: RegExp
+  readonly kinds: readonly string[]
+  /** Every field of the object that can name a Secret with a password. */
+  readonly references: (object: Json, context: Context) => readonly Reference[]
+  /** The label by which it notices a change, and the only hash that it takes. */
+  readonly watches?: { readonly operator: string; readonly label: string; readonly format: string }
+  /** Who reserves this username, if the format or the label identifies the engine. */
+  readonly reservedBy?: (username: string, format: string, hasLabel: boolean) => Remark
+  /** What a mint can tell from the Secret alone. `isWatched`: it has the label of some operator. */
+  readonly warnings?: (account: Account, isWatched: boolean) => readonly Remark[]
+  /** What `definition check` adds if no operator's object in its input names the Secret. */
+  readonly hints?: (account: Account) => readonly Remark[]
+}
+
+/** An operator that reports what it has applied. */
+export interface Engine extends Operator {
+  readonly name: string
+  /** One verdict for each of its objects that reads the Secret. Never infer `applied` from a general Ready. */
+  readonly judge: (stored: Stored, objects: Objects) => Promise<readonly Verdict[]>
+}
+
+/** A self-declared Secret, and what it declares. */
+export interface Account {
+  readonly secret: Secret
+  readonly username: string
+  readonly format: string
+  readonly key: string
+  readonly isHtpasswd: boolean
+}
+
+export interface Context {
+  readonly account: Account
+  /** The operator's objects in the same namespace. */
+  readonly neighbors: () => readonly Json[]
+  readonly now: number
+}
+
+/** A field that names a Secret. Its remarks continue the sentence "<field> of <object>". */
+export interface Reference {
+  readonly field: string
+  /** The Secret's name. Empty if the field is not set. */
+  readonly name: string
+  readonly namespace?: string | undefined
+  /** Left out if the field takes the whole Secret. */
+  readonly key?: string
+  /** The user whose password it sets. */
+  readonly username?: string
+  /** The formats that a server takes here, best first. */
+  readonly takes?: readonly string[]
+  /** What to do about another format, if there is a better way than changing the format. */
+  readonly advice?: Remark
+  /** Set if the reader logs in with the value. A pod is `likely` to: it could also be the server. */
+  readonly client?: 'certain' | 'likely'
+  /** Why it certainly cannot work. */
+  readonly problem?: Remark
+  readonly warning?: Remark
+}
+
+export const client = (field: string, secret: Pick<Reference, 'name' | 'key'>): Reference => ({
+  field,
+  ...secret,
+  client: 'certain',
+})
+
+/** Why a server cannot use the account through this field. An unknown format fits. */
+export function findMismatch(
+  { username, takes, advice, key, problem }: Reference,
+  account: Pick<Account, 'username' | 'key'> & { readonly format: string | undefined },
+): Remark {
+  if (username !== undefined && username !== account.username)
+    return `is for the user ${JSON.stringify(username)}, but the Secret's username is ${JSON.stringify(account.username)}`
+  if (takes && account.format && !takes.includes(account.format)) {
+    const why = takes.includes('plaintext')
+      ? ', because it takes the stored hash for the password itself'
+      : ''
+    return `cannot take the format ${account.format}${why}: ${advice || `use the format ${takes[0]}`}`
+  }
+  return problem || (key !== undefined && key !== account.key && `must have the key ${account.key}`)
+}
 
 /** What an account Secret holds now. Never send or log this: it includes the stored value. */
 export interface Stored {
@@ -7,6 +96,8 @@ export interface Stored {
   readonly secretName: string
   readonly resourceVersion: string
   readonly username: string
+  /** The key of the value in the Secret's data. The default is `password`. */
+  readonly key?: string
   /** Empty if the Secret has no value yet. */
   readonly value: string
   /** The value's format, if it is a built-in hash. */
@@ -14,6 +105,9 @@ export interface Stored {
   /** When the value was written, RFC 3339. Empty if the record does not say. */
   readonly at: string
   readonly annotations: Readonly<Record<string, string>>
+  /** A revoke counts as applied even if the user cannot log in. */
+  readonly isRevoked?: boolean
+  readonly isSelfDeclared?: boolean
 }
 
 export interface Verdict {
@@ -28,47 +122,60 @@ export interface Verdict {
     | 'NotPermitted'
     | 'Unreadable'
   readonly message: string
+  /** The failure follows from a spec, so waiting cannot help. An operator's report may be about an earlier value. */
+  readonly isFinal?: true
 }
 
 /** Reads the Secret's namespace. A read that fails finds nothing; `applied.ts` reports the failure. */
 export interface Objects {
+  /** A changed object must be a new one: what is read from an object is cached. */
   readonly list: (kind: EngineKind) => Promise<readonly Json[]>
   readonly configMap: (name: string) => Promise<Json | undefined>
+  readonly now?: () => number
 }
 
-/** An operator that reports what it has applied. */
-export interface Engine {
-  readonly name: string
-  /** One verdict for each of its objects that reads the Secret. Never infer `applied` from a general Ready. */
-  readonly judge: (stored: Stored, objects: Objects) => Promise<readonly Verdict[]>
-}
-
-export const applied = (who: string): Verdict => ({
+export const applied = (who: string, state = 'has applied the password'): Verdict => ({
   status: 'True',
   reason: 'Applied',
-  message: `${who} has applied the password`,
+  message: `${who} ${state}`,
 })
-export const pending = (who: string): Verdict => ({
+export const pending = (who: string, state = 'has not applied the password yet'): Verdict => ({
   status: 'False',
   reason: 'Pending',
-  message: `${who} has not applied the password yet`,
-})
-export const failed = (who: string, words: string): Verdict => ({
-  status: 'False',
-  reason: 'Failed',
-  message: `${who} reports: ${words}`,
+  message: `${who} ${state}`,
 })
 export const unknown = (reason: Verdict['reason'], message: string): Verdict => ({
   status: 'Unknown',
   reason,
   message,
 })
-
-/** The operator would report success, but it has made the hash itself the password. */
-export const takesHashForPassword = (who: string, advice: string): Verdict => ({
+export const cannotWork = (message: string): Verdict => ({
   status: 'False',
   reason: 'Failed',
-  message: `${who} takes the stored hash for the password itself: ${advice}, and mint again`,
+  message,
+  isFinal: true,
 })
 
-export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
+/** Fails a stored value for the same reasons as `definition check` fails its manifest. */
+export function judgeSpec(who: string, reference: Reference, stored: Stored): Verdict | undefined {
+  const { username, key = 'password', hashedAs: format } = stored
+  const why = findMismatch(reference, { username, key, format })
+  return why ? cannotWork(`${reference.field} of ${who} ${why}`) : undefined
+}
+
+/** No minted password or hash is shorter. */
+const RANDOM_LENGTH = 32
+
+/**
+ * An operator may quote the statement that failed, with this value or an earlier one. Viewers read the result, and a gap
+ * in a word that they know would show them the value. So no fragments are hidden, unlike in `k8s/redact.ts`, and if the
+ * value could be a word, nothing is quoted.
+ */
+export function reportsFailure(who: string, words: string, { value }: Stored): Verdict {
+  const redacted = words
+    .replaceAll(value, '***')
+    .replaceAll(encodeData(value), '***')
+    .replace(/SCRAM-SHA-256\$[^\s'"]+|[A-Za-z0-9]{32,}/g, '***')
+  const said = value.length < RANDOM_LENGTH ? 'an error; see its status' : redacted
+  return { status: 'False', reason: 'Failed', message: `${who} reports: ${said}` }
+}

@@ -12,6 +12,7 @@ stringData: {username: web}
 `
 const ORDINARY = 'kind: Secret\nmetadata: {name: tls}\nstringData: {password: hunter2}\n'
 const WITH_PASSWORD = GOOD.replace('web}', 'web, password: hunter2}')
+const SOPS = '"ENC[AES256_GCM,data:d2Vi,iv:d2Vi,tag:d2Vi,type:str]"'
 const UNWATCHED = GOOD.replace(', cnpg.io/reload: "true"', '')
 
 test.each([
@@ -32,6 +33,15 @@ test.each([
   [1, /not base64: use stringData/, GOOD.replace('stringData', 'data')],
   [0, /user "web"/, GOOD.replace('stringData: {username: web', 'data: {username: d2Vi')],
   [0, /warning: by default, CloudNativePG manages/, GOOD.replace('web}', 'app}')],
+  [1, /remove the empty "data:" line/, `${GOOD}data:`],
+  [0, /ok:/, `${GOOD}data: {}`],
+  [0, /ok:/, GOOD.replace('stringData: {username: web}', 'stringData:\ndata: {username: d2Vi}')],
+  [1, /remove the key password and the "data:" line/, `${GOOD}data: {password: }`],
+  [1, /remove the key password: /, `${GOOD}data: {password: d2Vi, host: d2Vi}`],
+  [1, /it is encrypted by SOPS/, GOOD.replace('web}', `${SOPS}}`)],
+  [1, /it is encrypted by SOPS/, `${GOOD}data: {password: ${SOPS}}`],
+  [2, /0: is encrypted by SOPS/, `kind: ${SOPS}`],
+  [1, /nameSuffix/, GOOD.replace('web.account', 'web.account-prod')],
   [1, /immutable/, `${GOOD}immutable: true`],
 ])('definition check of a Secret ends with %i and says %s', async (code, says, text) => {
   const { stdout, stderr, ...result } = await check([text])
@@ -46,7 +56,7 @@ const ROLE = `apiVersion: postgresql.cnpg.io/v1
 kind: DatabaseRole
 metadata:
   name: role
-spec: {name: web, passwordSecret: {name: orders.web.account}}
+spec: {name: web, login: true, passwordSecret: {name: orders.web.account}}
 `
 const inNamespace = (name: string, text: string) =>
   text.replace('metadata:', `metadata:\n  namespace: ${name}`)

@@ -34,7 +34,7 @@ describe('the function', () => {
     ['events.k8s.io', 'events', ['create']],
     ['', 'events', []],
     ['', 'configmaps', ['get']],
-    ['postgresql.cnpg.io', 'clusters', ['list']],
+    ['postgresql.cnpg.io', 'clusters', ['list', 'watch']],
     ['', 'pods', []],
     ['', 'serviceaccounts/token', []],
     ['apps.cozystack.io', 'postgreses', []],

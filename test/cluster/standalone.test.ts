@@ -31,10 +31,10 @@ async function rights(): Promise<readonly string[]> {
 }
 
 const COMMON = [
-  'clusters.postgresql.cnpg.io [list]',
+  'clusters.postgresql.cnpg.io [list watch]',
   'configmaps [get]',
-  'databaseroles.postgresql.cnpg.io [list]',
-  'users.k8s.mariadb.com [list]',
+  'databaseroles.postgresql.cnpg.io [list watch]',
+  'users.k8s.mariadb.com [list watch]',
   'applicationdefinitions.cozystack.io [list]',
   'credentialtemplates.cozystack.io [get list]',
   'events.events.k8s.io [create]',

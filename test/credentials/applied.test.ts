@@ -20,28 +20,17 @@ const STORED = {
   annotations: {},
 }
 const metadata = { name: 'db', namespace: 'a' }
-const ROLE = { name: 'web', passwordSecret: { name: STORED.secretName } }
+const ROLE = { name: 'web', login: true, passwordSecret: { name: STORED.secretName } }
 
-const cluster = (resourceVersion: string, problem?: string, role: object = {}) => ({
+const cluster = (resourceVersion: string) => ({
   Cluster: {
-    spec: { managed: { roles: [{ ...ROLE, ...role }] } },
+    spec: { managed: { roles: [ROLE] } },
     status: {
       managedRolesStatus: {
         passwordStatus: { web: { resourceVersion } },
-        cannotReconcile: problem && { web: [problem] },
       },
     },
   },
-})
-const role = (status: object) => ({ DatabaseRole: { spec: ROLE, status } })
-const user = (status: string, lastTransitionTime: string) => ({
-  User: {
-    spec: { passwordHashSecretKeyRef: ROLE.passwordSecret },
-    status: { conditions: [{ type: 'Ready', status, lastTransitionTime, message: 'no' }] },
-  },
-})
-const percona = (value: string) => ({
-  stored: { annotations: { 'percona.com/db-web-hash': hash('sha256', value) } },
 })
 
 /** By kind: the one object, or the reason why the list fails. */
@@ -70,41 +59,13 @@ function enginesWith(objects: Anything) {
 
 test.each([
   ['True Applied', cluster('7')],
-  ['True Applied', cluster('7', 'a membership failed')],
   ['False Pending', cluster('6')],
-  ['False Pending', cluster('', "password key doesn't exist inside the secret")],
-  ['False Failed', cluster('6', 'no')],
-  ['Unknown NotReported', cluster('7', '', { ensure: 'absent' })],
-  ['Unknown NotReported', cluster('7', '', { passwordSecret: { name: 'other' } })],
-  ['Unknown NotReported', { Cluster: { spec: { managed: { roles: [null, 1] } } } }],
-  ['True Applied', role({ applied: true, secretResourceVersion: '7' })],
-  ['False Pending', role({ applied: true, secretResourceVersion: '6' })],
-  ['False Failed', role({ applied: false, secretResourceVersion: '7', message: 'no' })],
-  ['False Pending', { ...cluster('7'), ...role({}) }],
-  ['Unknown NotReported', user('True', '2026-01-03T00:00:00Z')],
-  ['Unknown NotReported', user('False', '2026-01-01T00:00:00Z')],
-  ['False Failed', user('False', '2026-01-03T00:00:00Z')],
-  ['False Failed', { ...cluster('7'), stored: { hashedAs: 'sha256' } }],
-  [
-    'False Failed',
-    { User: { spec: { passwordSecretKeyRef: ROLE.passwordSecret } }, stored: { hashedAs: 'mysql-native' } },
-  ],
-  ['True Applied', percona(STORED.value)],
-  ['False Failed', { stored: { ...percona(STORED.value).stored, hashedAs: 'sha256' } }],
-  ['False Pending', percona('older')],
   ['Unknown NotPermitted', { Cluster: 'kube_forbidden' }],
   ['Unknown Unreadable', { ...cluster('7'), DatabaseRole: 'kube_timeout' }],
   ['Unknown NoPassword', { ...cluster('7'), stored: { value: '' } }],
 ])('%s: %j', async (expected, objects) => {
   const applied = await enginesWith(objects).check()
   expect(`${applied?.status} ${applied?.reason}`).toBe(expected)
-})
-
-test("stored values are redacted from an operator's message", async () => {
-  const { check } = enginesWith(
-    cluster('6', `'the+value'\n${btoa('the+value')} 'SCRAM-SHA-256$4096:a$b:c' ${'A1'.repeat(20)}`),
-  )
-  expect((await check())?.message).toBe("Cluster db reports: '***' *** '***' ***")
 })
 
 test('many namespaces cost one list for each kind, and each sees only its own objects', async () => {

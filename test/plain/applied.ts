@@ -3,12 +3,13 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { KubeConfig } from '@kubernetes/client-node'
-import { expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { command, succeed } from '../control-plane/command.ts'
 import { watchClients } from '../node/clients.ts'
-import { get, kubectl, patch, retry, rolledOut } from '../pods/cluster.ts'
+import { get, kubectl, retry, rolledOut } from '../pods/cluster.ts'
 import { open } from '../pods/install.ts'
+import { roleSettings } from './role-settings.ts'
 
 const CREDENTIALS = '/apis/credentials.cozystack.io/v1alpha1/namespaces/default/credentials'
 const SOON = { timeout: 90_000 }
@@ -77,16 +78,7 @@ export function applied(clone: () => string): void {
     expect(await logsIn(password)).toBe(true)
   })
 
-  test('when the operator refuses the role, its words reach the caller', async () => {
-    const words = 'does not match role "web"'
-    await patch('secret orders.web.account', { stringData: { username: 'other' } })
-    await retry(async () => expect((await post({ waitSeconds: 2 })).conditions[0].message).toContain(words))
-    await retry(async () =>
-      expect(await mint('--wait=2s')).toMatchObject({ code: 8, stderr: expect.stringContaining(words) }),
-    )
-    await patch('secret orders.web.account', { stringData: { username: 'web' } })
-    await isApplied()
-  })
+  describe('with each setting of a role', () => roleSettings(clone))
 
   test('kubectl --watch, k9s and a WebSocket follow a mint', async () => {
     const { k9s } = await watchClients()

@@ -9,10 +9,10 @@ metadata:
 rules:
   - apiGroups: [postgresql.cnpg.io]
     resources: [clusters, databaseroles]
-    verbs: [list]
+    verbs: [list, watch]
   - apiGroups: [k8s.mariadb.com]
     resources: [users]
-    verbs: [list]
+    verbs: [list, watch]
   # ClickHouse's chi-storage-<name>. RBAC cannot match a prefix.
   - apiGroups: [""]
     resources: [configmaps]

@@ -1,0 +1,52 @@
+/** Traefik 3. It reports nothing. */
+import { own } from '../core/json.ts'
+import type { Account, Operator, Reference } from './engine.ts'
+import { read } from './shape.ts'
+
+const BASIC_AUTH = 'kubernetes.io/basic-auth'
+const MIDDLEWARE = { basicAuth: { secret: String }, digestAuth: { secret: String } }
+const USE_HTPASSWD = 'use the type Opaque and the annotation credentials.cozystack.io/htpasswd-key'
+
+const HASH_WOULD_LOG_IN = `Traefik takes the password in a ${BASIC_AUTH} Secret for plaintext, so the stored hash itself would log in`
+
+export const traefik: Operator = {
+  groups: /^traefik\.(io|containo\.us)$/,
+  kinds: ['Middleware'],
+
+  warnings: (account, isWatched) => [
+    account.secret.type === BASIC_AUTH &&
+      ['bcrypt', 'apr1', 'sha512-crypt'].includes(account.format) &&
+      !isWatched &&
+      `${HASH_WOULD_LOG_IN}: for a web server, ${USE_HTPASSWD}`,
+    account.isHtpasswd &&
+      hasOtherKeys(account) &&
+      `the Secret has keys other than ${account.key}, and Traefik accepts exactly one`,
+  ],
+
+  references({ spec }, { account }) {
+    const { basicAuth, digestAuth } = read(MIDDLEWARE, spec)
+    return [
+      { field: 'basicAuth.secret', name: basicAuth.secret, ...basicAuthNeeds(account) },
+      { field: 'digestAuth.secret', name: digestAuth.secret, takes: [], advice: 'use basicAuth' },
+    ]
+  },
+}
+
+/** The Secret's type decides how Traefik reads it. */
+function basicAuthNeeds(account: Account): Pick<Reference, 'takes' | 'advice' | 'problem'> {
+  const { secret, isHtpasswd, key } = account
+  if (secret.type === BASIC_AUTH)
+    return {
+      takes: ['plaintext'],
+      advice: USE_HTPASSWD,
+      problem: !own(secret.data, 'username') && 'needs the key username in the Secret',
+    }
+  if (!isHtpasswd) return { problem: `needs an htpasswd file: ${USE_HTPASSWD}` }
+  return {
+    takes: ['bcrypt', 'apr1'],
+    problem: hasOtherKeys(account) && `accepts exactly one key: remove the keys other than ${key}`,
+  }
+}
+
+const hasOtherKeys = ({ secret, key }: Account): boolean =>
+  Object.keys(secret.data ?? {}).some((each) => each !== key)

@@ -1,0 +1,80 @@
+/** Pods, and the objects that make them. Most are clients, which need the password itself. */
+import type { Operator, Reference } from './engine.ts'
+import { NAMED, read, SECRET_KEY, type Shaped } from './shape.ts'
+
+export const HASH_CANNOT_LOG_IN =
+  'a hash cannot log in, so a client needs a separate login Secret: see "The Job that mints once" in docs/calling.md'
+
+const ITEMS = [{ key: String }]
+const CONTAINER = {
+  env: [{ name: String, valueFrom: { secretKeyRef: SECRET_KEY } }],
+  envFrom: [{ secretRef: NAMED }],
+  volumeMounts: [{ name: String, subPath: String, subPathExpr: String }],
+}
+const POD = {
+  containers: [CONTAINER],
+  initContainers: [CONTAINER],
+  volumes: [
+    {
+      name: String,
+      secret: { secretName: String, items: ITEMS },
+      projected: { sources: [{ secret: { name: String, items: ITEMS } }] },
+    },
+  ],
+}
+const TEMPLATE = { template: { spec: POD } }
+const SPEC = { ...POD, ...TEMPLATE, jobTemplate: { spec: TEMPLATE } }
+
+export const workloads: Operator = {
+  groups: /^(|apps|batch|serving\.knative\.dev|argoproj\.io)$/,
+  kinds: [
+    'Pod',
+    'Deployment',
+    'StatefulSet',
+    'DaemonSet',
+    'ReplicaSet',
+    'ReplicationController',
+    'Job',
+    'CronJob',
+    'Service',
+    'Rollout',
+  ],
+
+  references(object) {
+    const spec = read(SPEC, object.spec)
+    return (
+      [spec, spec.template.spec, spec.jobTemplate.spec.template.spec]
+        .flatMap(podReferences)
+        // A variable or volume with such a name expects no password.
+        .filter(({ field }) => !/(?<![a-z])(hash|hashed|verifier)(?![a-z])/i.test(field))
+        .map((reference) => ({ ...reference, client: 'likely' }))
+    )
+  },
+}
+
+function podReferences(pod: Shaped<typeof POD>): readonly Reference[] {
+  const containers = [...pod.initContainers, ...pod.containers]
+  const variables = containers.flatMap(({ env, envFrom }) => [
+    ...env.map(({ name, valueFrom }) => ({ field: `env ${name}`, ...valueFrom.secretKeyRef })),
+    ...envFrom.map(({ secretRef }) => ({ field: 'envFrom', ...secretRef })),
+  ])
+  const mounts = containers.flatMap(({ volumeMounts }) => volumeMounts)
+  const files = pod.volumes.flatMap(({ name: volume, secret, projected }) => {
+    const warning =
+      mounts.some(({ name, subPath, subPathExpr }) => name === volume && (subPath || subPathExpr)) &&
+      'is mounted with subPath, so a running pod never sees a mint or revoke: mount the whole volume'
+    const sources = [
+      { ...secret, name: secret.secretName },
+      ...projected.sources.map((source) => source.secret),
+    ]
+    return sources.flatMap(({ name, items }) =>
+      (items.length > 0 ? items : [{}]).map((item) => ({
+        field: `volume ${volume}`,
+        name,
+        warning,
+        ...item,
+      })),
+    )
+  })
+  return [...variables, ...files]
+}
