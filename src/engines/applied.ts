@@ -63,12 +63,11 @@ export function createEngines(options: ReadOptions & Pick<Deps, 'metrics'>): Eng
       const reads = new Map<string, Promise<Result<unknown>>>()
       const objects = (namespace: string) => {
         const scope = isWide ? undefined : namespace
-        const failures: (Failure & { kind?: EngineKind })[] = []
-        async function once<T>(key: string, read: () => Promise<Result<T>>, kind?: EngineKind) {
+        const failures: Failure[] = []
+        async function once<T>(key: string, read: () => Promise<Result<T>>) {
           if (!reads.has(key)) reads.set(key, read())
           const result = await (reads.get(key) as Promise<Result<T>>)
-          if (!result.ok && result.failure.reason !== 'kube_not_served')
-            failures.push({ ...result.failure, kind } as (typeof failures)[number])
+          if (!result.ok && result.failure.reason !== 'kube_not_served') failures.push(result.failure)
           return result.ok ? result.value : undefined
         }
         return {
@@ -76,7 +75,7 @@ export function createEngines(options: ReadOptions & Pick<Deps, 'metrics'>): Eng
           now,
           async list(kind: EngineKind) {
             const key = `${scope ?? ''}/${kind.apiVersion}/${kind.plural}`
-            return (await once(key, () => shared.list(kind, scope, maxAgeMs), kind))?.get(namespace) ?? []
+            return (await once(key, () => shared.list(kind, scope, maxAgeMs)))?.get(namespace) ?? []
           },
           configMap: async (name: string) =>
             isDnsSubdomain(name)
@@ -92,13 +91,13 @@ export function createEngines(options: ReadOptions & Pick<Deps, 'metrics'>): Eng
           status,
           reason,
           message,
-          ...rest
+          isFinal = false,
         } = await judge(stored, objects(stored.namespace))
         measure(stored, engine, status)
         checked[index] = {
           ...account,
           applied: { type: 'Applied', status, reason, message },
-          isFinal: 'isFinal' in rest,
+          isFinal,
         }
       })
       return checked

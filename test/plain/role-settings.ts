@@ -22,6 +22,7 @@ const LOCKED_OUT = [
   ['unset', { login: undefined }, 'set login: true', 'not permitted to log in'],
   ['nologin', { login: false }, 'set login: true', 'not permitted to log in'],
   ['expired', PAST, 'validUntil', 'authentication failed'],
+  ['zero', { connectionLimit: 0 }, 'connectionLimit is 0', 'too many connections'],
   ['rejected', {}, 'postgresql.pg_hba', 'pg_hba.conf rejects'],
   ['dr-unset', { login: undefined }, 'set login: true', 'not permitted to log in'],
   ['dr-expired', PAST, 'validUntil', 'authentication failed'],
@@ -31,12 +32,7 @@ const NOT_CREATED = [
   ['renamed', { name: 'other' }, 'is for the user "other"'],
   ['member', { inRoles: ['missing'] }, 'role "missing" does not exist'],
 ] as const
-const ROWS = [
-  ...Object.entries(GOOD),
-  ...LOCKED_OUT,
-  ...NOT_CREATED,
-  ['zero', { connectionLimit: 0 }] as const,
-]
+const ROWS = [...Object.entries(GOOD), ...LOCKED_OUT, ...NOT_CREATED]
 
 const role = (name: string, settings: object = {}) => ({
   name,
@@ -135,8 +131,7 @@ export function roleSettings(clone: () => string): void {
     await answers(await endsWith(8, user, words), 'authentication failed')
   })
 
-  test("connectionLimit: 0 keeps a role out, unless the operator's webhook drops it", async () => {
-    await succeeds('zero')
+  test('a setting that is added later counts too', async () => {
     await patch('databaserole dr-limit', { spec: { connectionLimit: 0 } })
     await answers(await endsWith(8, 'dr-limit', 'connectionLimit is 0'), 'too many connections')
   })
