@@ -171,7 +171,8 @@ describe.each(RELEASES.filter((release) => release !== '0fe9416'))('the release 
       expectNothingLost(release, async (version) => {
         const names = async (flags: string) =>
           new Set((await helm(version, flags)).map(({ kind, metadata }) => `${kind}:${metadata.name}`))
-        return [...(await names('')).difference(await names(`--set ${value}=false`))]
+        const left = await names(`--set ${value}=false`)
+        return [...(await names(''))].filter((name) => !left.has(name))
       }),
   )
 
