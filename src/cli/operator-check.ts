@@ -35,7 +35,16 @@ export function compareWithOperators(account: Account, input: readonly Json[]) {
   function compare(reference: Reference): Finding {
     if (!namesAccount(reference)) {
       const problem = findMisnaming(reference, account, isRead)
-      return { problem: problem && !findSecret(input, reference.name, reference.namespace) && problem }
+      const isForUser =
+        reference.username === account.username && mayBeInNamespace(secret, reference.namespace)
+      return {
+        problem: problem && !findSecret(input, reference.name, reference.namespace) && problem,
+        warning:
+          !isRead &&
+          isForUser &&
+          reference.takes?.[0] === account.format &&
+          'is for this user, but does not name this Secret',
+      }
     }
     if (reference.client)
       return compareClient(reference, account, isRead || findWatcher(secret) !== undefined)
@@ -93,7 +102,14 @@ function findMisnaming(reference: Reference, { secret, username }: Account, isRe
 }
 
 function compareClient({ client, key, warning }: Reference, account: Account, hasServer: boolean): Finding {
-  if (key !== undefined && key !== account.key) return {}
+  if (key !== undefined && key !== account.key) {
+    const isMissing = own(account.secret.data, key) === undefined
+    return {
+      warning:
+        isMissing &&
+        `reads the key ${JSON.stringify(key)}, which the Secret lacks: a mint writes ${account.key}`,
+    }
+  }
   if (account.format === 'plaintext' || (account.isHtpasswd && client === 'likely')) return { warning }
   // A pod may be the server itself, or want only the username from a whole Secret.
   return client === 'certain' || (hasServer && key !== undefined)

@@ -73,6 +73,8 @@ const FINE = [
   ['a pod that expects a hash', PG, deployment(ENV.replace('PASSWORD', 'PASSWORD_HASH'))],
 ]
 const WARNINGS = [
+  ['does not name this Secret', PG, cluster(roles().replace('passwordSecret', 'passwordSecretRef'))],
+  ['which the Secret lacks: a mint writes auth', htpasswd(), deployment(ENV)],
   [
     'two Secrets that set this password, so "db-app"',
     PG,
