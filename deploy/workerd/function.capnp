@@ -22,6 +22,7 @@ const function :Workerd.Worker = (
     (name = "MINTONCE_DEADLINE_SECONDS", fromEnvironment = "MINTONCE_DEADLINE_SECONDS"),
     (name = "MINTONCE_KUBE_TIMEOUT_SECONDS", fromEnvironment = "MINTONCE_KUBE_TIMEOUT_SECONDS"),
     (name = "MINTONCE_DEFINITIONS_MAX_AGE_SECONDS", fromEnvironment = "MINTONCE_DEFINITIONS_MAX_AGE_SECONDS"),
+    (name = "MINTONCE_MAX_WAITS", fromEnvironment = "MINTONCE_MAX_WAITS"),
     (name = "MINTONCE_GRACE_SECONDS", fromEnvironment = "MINTONCE_GRACE_SECONDS"),
     (name = "MINTONCE_EVENTS_KEYS", fromEnvironment = "MINTONCE_EVENTS_KEYS"),
     (name = "MINTONCE_EVENTS_AUDIENCE", fromEnvironment = "MINTONCE_EVENTS_AUDIENCE"),

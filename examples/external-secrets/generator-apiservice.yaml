@@ -16,7 +16,7 @@ spec:
     Authorization: Bearer {{ .minter.token }}
     Content-Type: application/json
   body: '{"kind": "CredentialRequest"}'
-  # username, password and issuedAt.
+  # username, password, issuedAt and id.
   result:
     jsonPath: $.status
   # Longer than a mint may take: whoever gives up early mints once more.

@@ -12,9 +12,10 @@ const managers = ({ metadata }: Secret, ...path: readonly string[]): readonly Ma
 
 /** The manager that has changed a key without writing the record. Undefined also if the API server does not say. */
 export function outsideWriter(secret: Secret, key: string): string | undefined {
+  const record = own(secret.metadata.annotations, HISTORY) === undefined ? ORIGIN : HISTORY
   const recorders = [
     'mintonce',
-    ...managers(secret, 'metadata', 'annotations', HISTORY).map(({ manager }) => manager),
+    ...managers(secret, 'metadata', 'annotations', record).map(({ manager }) => manager),
   ]
   const writers = managers(secret, 'data', key).map(({ manager }) => manager)
   return writers.some((writer) => recorders.includes(writer)) ? undefined : writers[0]

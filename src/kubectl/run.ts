@@ -101,8 +101,8 @@ async function issue(command: Issue & Attempt, kubectl: Kubectl, io: Io): Promis
 const SCROLL_BACK =
   'warning: the password stays in the scroll-back of your terminal: clear it, or pipe with -o password'
 const WHAT_NEXT = {
-  mint: 'Shown this once. It works once the database operator has applied the change; until then the old one does.',
-  revoke: 'Logins stop once the database operator has applied the change; open sessions stay open.',
+  mint: 'Shown this once. It works once the engine has applied the change; until then the old one does.',
+  revoke: 'Logins stop once the engine has applied the change; open sessions stay open.',
 }
 
 /** The change is stored by now, so a password that cannot be printed is lost. */
