@@ -53,12 +53,15 @@ export async function readAccount(
   }
 }
 
-/** Prefers the declaration, unless it is refused or points to a new key, which no engine reads yet. */
+/** Prefers the declaration, unless it is refused, names a new key that no engine reads yet, or would flatten a file. */
 function revocable(found: Result<Account>, secret: StoredSecret, isDisputed: boolean): Result<Account> {
-  const declared = found.ok && found.value.holder.is !== 'foreign' ? found.value : undefined
-  if (declared && own(secret.data, declared.key) !== undefined) return found
   const recorded = declaredByRecord(secret, isDisputed)
-  return recorded && recorded.key !== declared?.key ? ok(recorded) : found
+  if (!recorded) return found
+  if (!found.ok || found.value.holder.is === 'foreign') return ok(recorded)
+  const { key, isHtpasswd } = found.value
+  const isAstray =
+    key === recorded.key ? recorded.isHtpasswd && !isHtpasswd : own(secret.data, key) === undefined
+  return isAstray ? ok(recorded) : found
 }
 
 /** A cluster without definitions gives the function no right to read HelmReleases, so it does not keep asking. */

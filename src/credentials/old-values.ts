@@ -5,7 +5,8 @@ import type { Secret } from '../k8s/objects.ts'
 import type { Account } from './account.ts'
 import { describePlace, describeRename, examine, lastWrite, type Stray, strayValues } from './origin.ts'
 import { generatePassword } from './password.ts'
-import { fileEntries, isSamePlace, replaceLines } from './places.ts'
+import { allValues, hasOtherUsers, isSamePlace, replaceLines, valuesAt } from './places.ts'
+import type { Written } from './record.ts'
 
 /** Each new value can cost a bcrypt. Further copies are removed instead. */
 const MAX_REPLACED = 4
@@ -24,9 +25,10 @@ export async function endOldValues(
   if (holder.is !== 'ours') return { secret: next, warnings: [] }
   const before = holder.secret
   const last = lastWrite(before)
-  const strays = strayValues(next, account, holder.record, last).filter(
+  const recognized = strayValues(allValues(next.data), account, holder.record, last).filter(
     (stray) => isSamePlace(stray, stray.wrote) || (operation === 'Revoke' && stray.wasMinted),
   )
+  const strays = [...recognized, ...(last ? leftBehind(before, next, account, last) : [])]
 
   // A line can go. A whole key must get a new value, because a database keeps its password when the key disappears.
   const replace = async (stray: Stray) => {
@@ -37,9 +39,7 @@ export async function endOldValues(
   const data = replaceLines(next.data, [...strays, ...replaced])
 
   const ended = strays.find(({ wasMinted }) => wasMinted)
-  const hasOthers =
-    isHtpasswd &&
-    fileEntries(data, key).some((entry) => entry.username !== username && !entry.username.startsWith('#'))
+  const hasOthers = isHtpasswd && hasOtherUsers(data, account)
   const warnings = [
     ended && `this also ends the password in ${describePlace(ended)}`,
     last && describeRename(last, account),
@@ -54,4 +54,13 @@ export async function endOldValues(
     operation === 'Revoke' && hasOthers && `the key ${key} also lists other users, who can still log in`,
   ].filter((warning) => typeof warning === 'string')
   return { secret: { ...next, data }, warnings }
+}
+
+/** After a rename to a new user, the old line is still the account's, even if somebody has replaced its hash. */
+function leftBehind(before: Secret, next: Secret, account: Account, last: Written): readonly Stray[] {
+  const hasMoved =
+    last.isHtpasswd && !isSamePlace(last, account) && valuesAt(before.data, account).length === 0
+  return hasMoved
+    ? valuesAt(next.data, last).map((value) => ({ ...value, wrote: last, wasMinted: true }))
+    : []
 }

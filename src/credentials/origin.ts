@@ -1,13 +1,20 @@
 /** Compares what a Secret holds with what its record says was written. Other tools and people write Secrets too. */
 import { textAt } from '../core/json.ts'
 import { decodeData } from '../core/text.ts'
-import type { Format } from '../formats/format.ts'
-import { formats } from '../formats/index.ts'
 import type { Secret } from '../k8s/objects.ts'
-import { outsideWriter } from './other-writers.ts'
+import { mayBeOurWrite, outsideWriter } from './other-writers.ts'
 import { declarerOf, HTPASSWD_KEY, USERNAME } from './ownership.ts'
-import { looksGenerated } from './password.ts'
-import { allValues, isSamePlace, type Place, shortDigest, type Value, valueId, valuesAt } from './places.ts'
+import {
+  allValues,
+  guessFormat,
+  isSamePlace,
+  MAX_VALUES,
+  type Place,
+  shortDigest,
+  type Value,
+  valueId,
+  valuesAt,
+} from './places.ts'
 import { type AccountRecord, type Origin, readRecord, type Written } from './record.ts'
 
 interface Findings {
@@ -41,20 +48,34 @@ export function examine(secret: Secret, record = readRecord(secret.metadata.anno
   const [newest] = record?.history ?? []
   const last = lastWrite(secret, record)
   const held = declared.length > 0 || !last ? declared : valuesAt(secret.data, last)
-  const stray = strayValues(secret, place, record, last).find(({ wasMinted }) => wasMinted)
-  const aboutStray = stray && `${describePlace(stray)} holds a minted password: revoke to end it`
+  const aboutStray = describeStrays(secret, place, record, last)
 
   if (held.length === 0)
-    return stray ? changed('Migrated', aboutStray) : changed(...explainMissing(secret, place, record))
+    return aboutStray ? changed('Migrated', aboutStray) : changed(...explainMissing(secret, place, record))
   if (!record) return changed('Migrated')
   if (wasReplaced(secret, held, record, last))
     return changed('Migrated', `the stored value was replaced from outside mintonce: ${REMEDY}`)
 
   const origin = newest?.wrote && newest.operation === 'Mint' ? 'Minted' : record.origin
-  if (stray && origin !== 'Minted') return changed('Migrated', aboutStray)
+  if (aboutStray && origin !== 'Minted') return changed('Migrated', aboutStray)
   const hasId = newest && declared.length > 0 && origin !== 'Migrated'
   const id = hasId ? passwordId(secret, record) : undefined
   return { origin, isIntact: true, value, id, message: (last && describeMove(last, place)) ?? aboutStray }
+}
+
+/** Says why a minted password may be elsewhere in the Secret. */
+function describeStrays(
+  secret: Secret,
+  place: Place,
+  record: AccountRecord | undefined,
+  last: Written | undefined,
+): string | undefined {
+  if (!record?.history.some(({ operation }) => operation === 'Mint')) return undefined
+  const values = allValues(secret.data)
+  if (values.length > MAX_VALUES)
+    return `the Secret has over ${MAX_VALUES} hashes, too many to search for old passwords: split it`
+  const stray = strayValues(values, place, record, last).find(({ wasMinted }) => wasMinted)
+  return stray && `${describePlace(stray)} holds a minted password: revoke to end it`
 }
 
 /** Unless the record says what was written, a value under another name may be this account's. */
@@ -94,17 +115,10 @@ function wasReplaced(
   if (last && held.some(({ text }) => valueId(text) !== last.id)) return true
   if (record.history[0]?.wrote) return false
   // Only a definition can have a format that is not built in, or a migrated value with a record.
-  return (!last && declarerOf(secret) === 'secret') || held.some(({ key }) => outsideWriter(secret, key))
+  return (!last && declarerOf(secret) === 'secret') || outsideWriter(secret, held[0]?.key ?? '') !== undefined
 }
 
-/** The built-in format that could have generated this value. */
-export const guessFormat = (text: string): Format | undefined =>
-  [...formats.values()].find(({ storesPlaintext, canonical }) =>
-    storesPlaintext ? looksGenerated(text) : canonical.test(text),
-  )
-
-const mayBeOurs = ({ key, text, isHtpasswd }: Value): boolean =>
-  (isHtpasswd || key === 'password') && guessFormat(text) !== undefined
+const mayBeOurs = ({ key, isHtpasswd }: Value): boolean => isHtpasswd || key === 'password'
 
 /** What the newest history entry wrote. If it does not say, this is inferred, and its id must not be shown. */
 export function lastWrite(
@@ -123,7 +137,7 @@ export function lastWrite(
 /** Version 0.1.0 wrote files of one line. If nobody has edited such a file, its line is the account's, under any name. */
 function soleValue(secret: Secret): Value | undefined {
   const [only, second] = allValues(secret.data).filter(mayBeOurs)
-  return only && !second && !outsideWriter(secret, only.key) ? only : undefined
+  return only && !second && mayBeOurWrite(secret, only.key) ? only : undefined
 }
 
 export interface Stray extends Value {
@@ -134,7 +148,7 @@ export interface Stray extends Value {
 
 /** The values that mintonce wrote and that are not in `place`, because the declaration changed or somebody copied them. */
 export function strayValues(
-  secret: Secret,
+  values: readonly Value[],
   place: Place,
   record: AccountRecord | undefined,
   last: Written | undefined,
@@ -145,7 +159,7 @@ export function strayValues(
       return wrote ? [[wrote.id, { wrote, wasMinted: entry.operation === 'Mint' }] as const] : []
     }),
   )
-  return allValues(secret.data).flatMap((value) => {
+  return values.flatMap((value) => {
     const write = !isSamePlace(value, place) && writes.get(valueId(value.text))
     return write ? { ...value, ...write } : []
   })

@@ -1,5 +1,6 @@
 /** Tools that manage a Secret can undo a mint or revoke. They leave traces in its metadata. */
 import { at, own, parseJson, textAt } from '../core/json.ts'
+import { cutBytes } from '../core/text.ts'
 import type { ManagedFields, Secret } from '../k8s/objects.ts'
 import { ownersOf } from './ownership.ts'
 import { HISTORY, ORIGIN } from './record.ts'
@@ -20,6 +21,10 @@ export function outsideWriter(secret: Secret, key: string): string | undefined {
   const writers = managers(secret, 'data', key).map(({ manager }) => manager)
   return writers.some((writer) => recorders.includes(writer)) ? undefined : writers[0]
 }
+
+/** False if another manager wrote the key last, as after a restore. */
+export const mayBeOurWrite = (secret: Secret, key: string): boolean =>
+  managers(secret, 'data', key).every(({ manager }) => manager === 'mintonce')
 
 /** Says which tools will erase or replace the value in `key`, and what to do about each. */
 export function overwriteWarnings(secret: Secret, key: string): readonly string[] {
@@ -65,5 +70,5 @@ function controllerWarning({ metadata }: Secret): string | undefined {
   const owner = ownersOf(metadata).find((each) => own(each, 'controller') === true)
   const isMerged = textAt(metadata.annotations, 'sealedsecrets.bitnami.com/patch') === 'true'
   if (!owner || (owner.kind === 'SealedSecret' && isMerged)) return undefined
-  return `${owner.kind} ${JSON.stringify(owner.name)} owns this Secret, and its controller may undo this at its next run: declare the account in a plain Secret, whose manifest holds no password`
+  return `${cutBytes(`${owner.kind} ${JSON.stringify(owner.name)}`, 320)} owns this Secret, and its controller may undo this at its next run: declare the account in a plain Secret, whose manifest holds no password`
 }

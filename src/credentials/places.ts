@@ -5,7 +5,10 @@
 import { sha256 } from '#digests'
 import { textAt } from '../core/json.ts'
 import { decodeData, encodeData, toHex, utf8 } from '../core/text.ts'
+import type { Format } from '../formats/format.ts'
+import { formats } from '../formats/index.ts'
 import type { Secret } from '../k8s/objects.ts'
+import { looksGenerated } from './password.ts'
 
 export interface Place {
   readonly key: string
@@ -30,36 +33,74 @@ export const valueId = (stored: string): string => shortDigest('stored value', s
 export const shortDigest = (domain: string, text: string): string =>
   toHex(sha256(utf8(`mintonce ${domain}\0${text}`)).subarray(0, 8))
 
+const FORMATS = [...formats.values()]
+
+/** The built-in format that could have generated this value. */
+export const guessFormat = (text: string): Format | undefined =>
+  FORMATS.find(({ storesPlaintext, canonical }) =>
+    storesPlaintext ? looksGenerated(text) : canonical.test(text),
+  )
+
 /** `user:hash`, and perhaps `:comment`. Traefik ignores white space around a line. */
 const ENTRY = /^[ \t]*(?![ \t])([^:]*):([^:\s]*)/
 /** No built-in format stores a shorter value. */
 const MIN_LENGTH = 32
+/** Every read of a Credential looks at its values, and a Secret has room for 30,000. */
+export const MAX_VALUES = 1000
 
-const lines = (data: Secret['data'], key: string): string[] => atob(textAt(data, key) ?? '').split('\n')
+const toBytes = (text: string): string => atob(encodeData(text))
 
-/** The entries of an htpasswd file, including those that are commented out. */
-export const fileEntries = (data: Secret['data'], key: string): readonly Value[] =>
-  lines(data, key).flatMap((each, line) => {
-    const [, name, text = ''] = ENTRY.exec(each) ?? []
-    if (name === undefined) return []
-    return { key, line, text, username: decodeData(btoa(name)) ?? name, isHtpasswd: true }
-  })
-
-/** A file can list a user twice, and servers disagree on which line counts. */
-export function valuesAt(data: Secret['data'], { key, username, isHtpasswd }: Place): readonly Value[] {
-  if (isHtpasswd) return fileEntries(data, key).filter((entry) => entry.username === username)
-  const encoded = textAt(data, key)
-  return encoded ? [{ key, line: 0, username: '', text: decodeData(encoded) ?? atob(encoded) }] : []
+/** The lines of a key that have at least this length. Lazy, because there can be a million. */
+function* lines(data: Secret['data'], key: string, minLength: number) {
+  const file = `${atob(textAt(data, key) ?? '')}\n`
+  for (let line = 0, start = 0; start < file.length; line += 1) {
+    const end = file.indexOf('\n', start)
+    if (end - start >= minLength) yield { line, content: file.slice(start, end) }
+    start = end + 1
+  }
 }
 
-/** Everything in the Secret that could be a stored value. */
-export const allValues = (data: Secret['data']): readonly Value[] =>
-  Object.keys(data ?? {})
-    .flatMap((key) => [
-      ...lines(data, key).map((text, line) => ({ key, line, username: '', text: text.trim() })),
-      ...fileEntries(data, key),
-    ])
-    .filter(({ text }) => text.length >= MIN_LENGTH)
+/** A file can list a user twice, and servers disagree on which line counts. Stops above the limit. */
+export function valuesAt(
+  data: Secret['data'],
+  { key, username, isHtpasswd }: Place,
+  limit = MAX_VALUES,
+): readonly Value[] {
+  const encoded = textAt(data, key)
+  if (!encoded) return []
+  if (!isHtpasswd) return [{ key, line: 0, username: '', text: decodeData(encoded) ?? atob(encoded) }]
+  const wanted = toBytes(username)
+  const found: Value[] = []
+  for (const { line, content } of lines(data, key, wanted.length + 1)) {
+    const [, name, text = ''] = (content.includes(wanted) && ENTRY.exec(content)) || []
+    if (name === wanted && found.push({ key, line, username, text, isHtpasswd }) > limit) break
+  }
+  return found
+}
+
+export function hasOtherUsers(data: Secret['data'], { key, username }: Place): boolean {
+  const wanted = toBytes(username)
+  for (const { content } of lines(data, key, 2)) {
+    const [, name] = ENTRY.exec(content) ?? []
+    if (name && name !== wanted && !name.startsWith('#')) return true
+  }
+  return false
+}
+
+/** The keys, lines and htpasswd entries that look generated, even if commented out. Stops above `MAX_VALUES`. */
+export function allValues(data: Secret['data']): readonly Value[] {
+  const found: Value[] = []
+  for (const key of Object.keys(data ?? {})) {
+    for (const { line, content } of lines(data, key, MIN_LENGTH)) {
+      const [, name = '', text = ''] = ENTRY.exec(content) ?? []
+      if (guessFormat(content.trim())) found.push({ key, line, username: '', text: content.trim() })
+      else if (guessFormat(text))
+        found.push({ key, line, text, username: decodeData(btoa(name)) ?? name, isHtpasswd: true })
+      if (found.length > MAX_VALUES) return found
+    }
+  }
+  return found
+}
 
 export const isSamePlace = (a: Place, b: Place): boolean =>
   a.key === b.key && !a.isHtpasswd === !b.isHtpasswd && (!a.isHtpasswd || a.username === b.username)
@@ -71,8 +112,8 @@ type Replacement = Value & { readonly next?: string | undefined }
 export function withValue(data: Secret['data'], place: Place, stored: string): Data {
   const { key, username, isHtpasswd } = place
   if (!isHtpasswd) return { ...data, [key]: encodeData(stored) }
-  const entry = atob(encodeData(`${username}:${stored}`))
-  const [first, ...repeated] = valuesAt(data, place)
+  const entry = toBytes(`${username}:${stored}`)
+  const [first, ...repeated] = valuesAt(data, place, Number.POSITIVE_INFINITY)
   const changed = replaceLines(data, first ? [{ ...first, next: entry }, ...repeated] : [])
   const file = atob(textAt(changed, key) ?? '').replace(/[^\n]$/, '$&\n')
   return { ...changed, [key]: btoa(first ? file : `${file}${entry}\n`) }
@@ -80,7 +121,7 @@ export function withValue(data: Secret['data'], place: Place, stored: string): D
 
 export function replaceLines(data: Secret['data'], replacements: readonly Replacement[]): Data {
   const files = [...Map.groupBy(replacements, ({ key }) => key)].map(([key, inFile]) => {
-    const file: (string | undefined)[] = lines(data, key)
+    const file: (string | undefined)[] = atob(textAt(data, key) ?? '').split('\n')
     for (const { line, next } of inFile) file[line] = next
     return [key, btoa(file.filter((line) => line !== undefined).join('\n'))]
   })

@@ -6,8 +6,9 @@ import { ACCOUNT_LABEL, hasAccountLabel, usernameIn } from './account-secret.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
 import { obstacleIn, readDeclaration } from './declared-by-secret.ts'
 import { accountNameOf, credentialNamedBy, credentialOfSecret } from './naming.ts'
-import { declaredPlace, examine, guessFormat, lastWrite } from './origin.ts'
+import { declaredPlace, examine, lastWrite } from './origin.ts'
 import { declarerOf } from './ownership.ts'
+import { guessFormat } from './places.ts'
 import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from './record.ts'
 
 /** What the API shows of an account Secret. It has neither the data nor the operators' labels. */

@@ -62,9 +62,10 @@ export function createSharedReads({ kube, now, timeoutMs, canShareWatches }: Rea
     read: () => Promise<Result<T>>,
   ): Promise<Result<T>> {
     if (entry.result && (entry.isLive || Math.abs(now() - entry.readAt) < maxAgeMs)) return entry.result
-    entry.result = (await entry.share(read)) ?? fail({ reason: 'kube_timeout', call: 'list' })
+    const result = (await entry.share(read)) ?? fail({ reason: 'kube_timeout', call: 'list' })
+    if (!entry.isLive) entry.result = result
     entry.readAt = now()
-    return entry.result
+    return result
   }
 
   /** With an entry, a watch goes on from the list if that is possible and useful. */
@@ -93,6 +94,7 @@ export function createSharedReads({ kube, now, timeoutMs, canShareWatches }: Rea
     const { signal, release } = timeLimit(WATCH_MS)
     // Live from the start, so that no second list replaces this one while the watch opens.
     entry.isLive = true
+    entry.result = ok(listed)
     watches.set(entry, { scope, release })
     signal.addEventListener('abort', () => {
       Object.assign(entry, { isLive: false, result: undefined })

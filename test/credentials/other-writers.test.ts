@@ -50,6 +50,7 @@ test.each([
   ['Revoked', 'web', [by('velero', { ...VALUE, ...RECORD })]],
   ['Revoked', 'renamed', [by('mintonce', { ...VALUE, ...RECORD })]],
   ['Migrated', 'web', [by('mintonce', RECORD), by('helm', VALUE)]],
+  ['Migrated', 'guest', [by('velero', { ...VALUE, ...RECORD })]],
   ['Migrated', 'guest', [by('mintonce', RECORD), by('kubectl-edit', VALUE)]],
 ])('without a digest in the record, the managed fields decide: %s for %s, %j', (origin, user, fields) => {
   expect(examine(revoked(`${user}:${HASH}\n`, fields)).origin).toBe(origin)

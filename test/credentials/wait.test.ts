@@ -1,7 +1,7 @@
 /** What waits and watches cost, and when they hear. Time is simulated, so the figures are exact. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { noMetrics } from '../../src/core/deps.ts'
-import { timeLimit } from '../../src/core/time-limit.ts'
+import { sleep, timeLimit } from '../../src/core/time-limit.ts'
 import { createWait } from '../../src/credentials/wait.ts'
 import { watchCredentials } from '../../src/credentials/watch.ts'
 import { createEngines } from '../../src/engines/applied.ts'
@@ -149,6 +149,19 @@ test('a wait goes on by polling when its watches fail', async () => {
   change('secrets', secretAt('8'))
   change('clusters', clusterWith('8'))
   await pass(500)
+  expect(heard).toEqual(['Applied'])
+})
+
+test('a list that outlasts its time limit does not leave a failure behind', async () => {
+  const { kube, wait, heard, change } = start(ALL)
+  const { listEngineObjects } = kube
+  vi.spyOn(kube, 'listEngineObjects').mockImplementationOnce((...args) =>
+    sleep(5010).then(() => listEngineObjects(...args)),
+  )
+  void wait()
+  await pass(6000)
+  change('clusters', clusterWith('7'))
+  await pass(0)
   expect(heard).toEqual(['Applied'])
 })
 

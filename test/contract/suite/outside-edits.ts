@@ -128,6 +128,34 @@ export function outsideEdits({ tenant }: Contract): void {
       },
     )
 
+    test('a revoke ends the old line of a renamed user, even if its hash was replaced', async () => {
+      const { acme, edit, read } = await minted(HTPASSWD)
+      await edit(rewrite(() => `web:chosen\n${GUEST}`))
+      await edit(annotate('username', 'root'))
+      await acme.revoke('web')
+      expect((await read('users')).match(/^\w+/gm)).toEqual(['guest', 'root'])
+    })
+
+    test('a revoke keeps a file in the key password when htpasswd-key is gone', async () => {
+      const says = { ...HTPASSWD.says, 'htpasswd-key': 'password' }
+      const { acme, edit, read } = await minted({ ...HTPASSWD, says, stringData: { password: GUEST } })
+      await edit(annotate('htpasswd-key'))
+      await acme.revoke('web')
+      expect(await read('password')).toContain(`${GUEST}web:`)
+    })
+
+    test('a file that is too large to search is revoked, but not called Revoked', async () => {
+      const { acme, first, read, status } = await minted({
+        ...HTPASSWD,
+        stringData: { users: GUEST.repeat(1001) },
+      })
+      await acme.revoke('web')
+      expect(accepts((await read('users')).trim().split('web:')[1] ?? first.password, first.password)).toBe(
+        false,
+      )
+      expect((await status()).password).toEqual({ origin: 'Migrated', message: saying('too many to search') })
+    })
+
     test('a revoke warns that a database keeps a renamed user', async () => {
       const { acme, edit } = await minted(POSTGRES)
       await edit(({ data }) => Object.assign(data, { username: btoa('other') }))
