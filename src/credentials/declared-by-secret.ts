@@ -4,6 +4,7 @@ import { fail, ok, type Result } from '../core/result.ts'
 import { cutBytes } from '../core/text.ts'
 import { usernameProblem } from '../definitions/rules.ts'
 import { engineWarnings, formatObstacle, refusedByEngine } from '../engines/index.ts'
+import { HASH_WOULD_LOG_IN } from '../engines/traefik.ts'
 import type { Format } from '../formats/format.ts'
 import { formats } from '../formats/index.ts'
 import type { Secret, StoredSecret } from '../k8s/objects.ts'
@@ -116,7 +117,7 @@ function problemWithUsername(
 }
 
 const htpasswdProblems = ({ type }: Secret, key: string, format: Format | undefined, username = '') => [
-  type === BASIC_AUTH && `an htpasswd file needs the type Opaque: ${TRAEFIK}`,
+  type === BASIC_AUTH && `an htpasswd file needs the type Opaque: ${HASH_WOULD_LOG_IN}`,
   !isDataKey(key) && `the annotation ${HTPASSWD_KEY} must name a key for the file, such as users or auth`,
   format &&
     !CRYPT_FORMATS.includes(format.name) &&
@@ -124,8 +125,6 @@ const htpasswdProblems = ({ type }: Secret, key: string, format: Format | undefi
   /:|^[#\s]/.test(username) &&
     'a username in an htpasswd file must not contain ":", or start with "#" or a space',
 ]
-
-const TRAEFIK = `Traefik takes the password in a ${BASIC_AUTH} Secret for plaintext, so the stored hash itself would log in`
 
 /** Why a valid declaration still cannot be written. */
 export const obstacleIn = (secret: Secret, { format }: Declaration) => formatObstacle(secret, format)

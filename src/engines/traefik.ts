@@ -7,7 +7,7 @@ const BASIC_AUTH = 'kubernetes.io/basic-auth'
 const MIDDLEWARE = { basicAuth: { secret: String }, digestAuth: { secret: String } }
 const USE_HTPASSWD = 'use the type Opaque and the annotation credentials.cozystack.io/htpasswd-key'
 
-const HASH_WOULD_LOG_IN = `Traefik takes the password in a ${BASIC_AUTH} Secret for plaintext, so the stored hash itself would log in`
+export const HASH_WOULD_LOG_IN = `Traefik takes the password in a ${BASIC_AUTH} Secret for plaintext, so the stored hash itself would log in`
 
 export const traefik: Operator = {
   groups: /^traefik\.(io|containo\.us)$/,
