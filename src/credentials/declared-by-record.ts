@@ -20,7 +20,7 @@ export function declaredByRecord(secret: StoredSecret, isDisputed: boolean): Acc
   const last = lastWrite(secret)
   const format = last && formats.get(last.format)
   if (!last || !format || usernameProblem(last.username)) return undefined
-  if ((isDisputed || !hasAccountLabel(secret)) && !holdsMintedValue(secret)) return undefined
+  if ((isDisputed || !hasAccountLabel(secret)) && !hasMintedPassword(secret)) return undefined
 
   // CloudNativePG ignores a Secret without its role's name.
   const lacksUsername = !last.isHtpasswd && usernameProblem(declaredPlace(secret).username)
@@ -34,9 +34,10 @@ export function declaredByRecord(secret: StoredSecret, isDisputed: boolean): Acc
   return { ...account, warnings: [warning, ...account.warnings] }
 }
 
-function holdsMintedValue({ metadata, data }: StoredSecret): boolean {
+/** True also if the value was removed: a database then keeps it. */
+function hasMintedPassword({ metadata, data }: StoredSecret): boolean {
   const { operation, wrote } = readRecord(metadata.annotations)?.history[0] ?? {}
   return (
-    operation === 'Mint' && !!wrote && valuesAt(data, wrote).some(({ text }) => valueId(text) === wrote.id)
+    operation === 'Mint' && !!wrote && valuesAt(data, wrote).every(({ text }) => valueId(text) === wrote.id)
   )
 }

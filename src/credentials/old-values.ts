@@ -42,7 +42,7 @@ export async function endOldValues(
   const hasOthers = isHtpasswd && hasOtherUsers(data, account)
   const warnings = [
     ended && `this also ends the password in ${describePlace(ended)}`,
-    last && describeRename(last, account),
+    describeRename(holder.record, username),
     last &&
       formats.has(last.format) &&
       formats.has(format.name) &&

@@ -172,14 +172,19 @@ export function describePlace(place: Place & { readonly wrote?: Written }): stri
   return `${username === wrote.username ? `the line of user ${JSON.stringify(username)}` : 'a line'} in the key ${key}`
 }
 
-function describeMove(last: Written, place: Place): string | undefined {
-  if (!isSamePlace(last, place))
-    return `the password was written to ${describePlace(last)}, not to ${describePlace(place)}: mint again`
-  return describeRename(last, place)
-}
-
-/** A database keeps a user that no Secret names any more. */
-export const describeRename = (last: Written, { username }: Place): string | undefined =>
-  last.isHtpasswd || last.username === username
+const describeMove = (last: Written, place: Place): string | undefined =>
+  isSamePlace(last, place)
     ? undefined
-    : `the last password was set for user ${JSON.stringify(last.username)}, who may still log in with it: drop that user in the engine, or change the username back and revoke`
+    : `the password was written to ${describePlace(last)}, not to ${describePlace(place)}: mint again, or undo the change of the declaration`
+
+/** A database keeps a user that no Secret names any more. This holds until a write under that name revokes the password. */
+export function describeRename(record: AccountRecord | undefined, username: string): string | undefined {
+  const seen = new Set([username])
+  for (const { operation, wrote } of record?.history ?? []) {
+    if (!wrote || wrote.isHtpasswd || seen.has(wrote.username)) continue
+    if (operation === 'Mint')
+      return `a password was minted for user ${JSON.stringify(wrote.username)}, who may still log in with it: drop that user in the engine, or change the username back and revoke`
+    seen.add(wrote.username)
+  }
+  return undefined
+}

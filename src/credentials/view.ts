@@ -6,7 +6,7 @@ import { ACCOUNT_LABEL, hasAccountLabel, usernameIn } from './account-secret.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
 import { obstacleIn, readDeclaration } from './declared-by-secret.ts'
 import { accountNameOf, credentialNamedBy, credentialOfSecret } from './naming.ts'
-import { declaredPlace, examine, lastWrite } from './origin.ts'
+import { declaredPlace, describeRename, examine, lastWrite } from './origin.ts'
 import { declarerOf } from './ownership.ts'
 import { guessFormat } from './places.ts'
 import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from './record.ts'
@@ -62,7 +62,8 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
 
   const { user, application: app, problem, isSelfDeclared = false } = account
   const { origin, id, isIntact, value, message: finding } = examine(secret, record)
-  const message = [problem, finding].filter(Boolean).join('; ')
+  const rename = describeRename(record, user)
+  const message = [problem, finding, rename].filter(Boolean).join('; ')
   const history = record?.history.map(({ wrote: _, ...entry }) => entry) ?? []
   const newest = isIntact ? history[0] : undefined
   const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
@@ -93,6 +94,7 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
     // A watch keeps this in memory. What operators report in annotations is short.
     annotations: Object.fromEntries(Object.entries(annotations).filter(([, text]) => text.length <= 64)),
     isSelfDeclared,
+    doubt: origin === 'Revoked' ? rename : undefined,
     isRevoked: origin === 'Revoked',
   }
   return { view, stored }

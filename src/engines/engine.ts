@@ -107,6 +107,8 @@ export interface Stored {
   readonly annotations: Readonly<Record<string, string>>
   /** A revoke counts as applied even if the user cannot log in. */
   readonly isRevoked?: boolean
+  /** Why an old password may still work even when this value is applied. */
+  readonly doubt?: string | undefined
   readonly isSelfDeclared?: boolean
 }
 

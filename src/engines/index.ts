@@ -47,6 +47,7 @@ export async function judge(
   const [worst] = [...verdicts.flat(), ...objects.failures.map(unreadable)].sort((a, b) => rank(a) - rank(b))
   if (worst === undefined)
     return unknown('NotReported', 'no operator that reports passwords reads this Secret')
+  if (worst.status === 'True' && stored.doubt) return unknown('NotReported', stored.doubt)
   return { ...worst, message: cutBytes(visible(worst.message), 1024) }
 }
 

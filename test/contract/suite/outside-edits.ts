@@ -1,3 +1,4 @@
+import { hash as digest } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import type { Contract } from '../contract.ts'
 import type { Anything } from '../kube.ts'
@@ -156,10 +157,31 @@ export function outsideEdits({ tenant }: Contract): void {
       expect((await status()).password).toEqual({ origin: 'Migrated', message: saying('too many to search') })
     })
 
-    test('a revoke warns that a database keeps a renamed user', async () => {
+    test('a renamed database user is named until a revoke reaches it', async () => {
+      const { acme, edit, status } = await minted({ says: { format: 'plaintext' } })
+      /** Percona's operator reports on the Secret itself. */
+      async function revokeAs(username: string) {
+        await edit(({ data }) => Object.assign(data, { username: btoa(username) }))
+        const warning = (await acme.revoke('web')).headers.get('warning')
+        await edit(({ data, metadata }) => {
+          metadata.annotations[`percona.com/db-${username}-hash`] = digest('sha256', atob(data.password))
+        })
+        const { password, conditions } = await status()
+        return [warning, password.message, conditions[0].status]
+      }
+      const doubt = saying('may still log in')
+      expect(await revokeAs('other')).toEqual([doubt, doubt, 'Unknown'])
+      expect(await revokeAs('other')).toEqual([doubt, doubt, 'Unknown'])
+      expect(await revokeAs('web')).toEqual([null, undefined, 'True'])
+    })
+
+    test.each([
+      ['removed', undefined, 201],
+      ['replaced', btoa('chosen'), 404],
+    ])('without the label, a revoke of a %s value (%s) gets %i', async (_, password, code) => {
       const { acme, edit } = await minted(POSTGRES)
-      await edit(({ data }) => Object.assign(data, { username: btoa('other') }))
-      expect((await acme.revoke('web')).headers.get('warning')).toContain('may still log in')
+      await edit(({ data, metadata }) => [delete metadata.labels, Object.assign(data, { password })])
+      expect((await acme.revoke('web')).status).toBe(code)
     })
 
     test('a copy in another key survives a mint, and gets a new verifier from a revoke', async () => {
