@@ -40,7 +40,7 @@ test.each<[string, RegExp, Fault]>([
   const faulty = (fetch: Fetch) => async (request: Request) => {
     const response = await fetch(request)
     const body = await response.text()
-    seen.push(...(body.match(/(?<="password": ?")[^"]+/) ?? []))
+    seen.push(...(body.match(/(?<="password":")[^"]+/) ?? []))
     const changed = url.test(request.url) ? fault(body, seen) : body
     return new Response(changed, { status: changed ? response.status : 500 })
   }
@@ -58,7 +58,7 @@ describe('mintonce demo', () => {
   })
 
   test('shows each password once', () => {
-    const passwords = run.stdout.match(/(?<="password":")\w{32}/g) ?? []
+    const passwords = run.stdout.match(/(?<="password": ?")\w{32}/g) ?? []
     expect(passwords.map((password) => run.stdout.split(password).length - 1)).toEqual([1, 1])
   })
 

@@ -14,7 +14,7 @@ export function note(credential: string, { status, text }: { status: number; tex
     shown.answers.push(text)
     return
   }
-  const isPlaintext = credential.startsWith('redis-')
+  const isPlaintext = /^(redis|mongodb)-/.test(credential)
   ;(isPlaintext ? shown.plaintext : shown.verified).add(password)
 }
 

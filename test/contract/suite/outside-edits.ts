@@ -20,14 +20,14 @@ const rewrite =
     Object.assign(data, { users: btoa(change(atob(data.users))) })
 
 export function outsideEdits({ tenant }: Contract): void {
-  async function minted(manifest: object) {
+  async function minted(manifest: object, name = 'web') {
     const acme = await tenant()
-    await declare(acme, 'web', manifest)
+    await declare(acme, name, manifest)
     return {
       acme,
-      first: (await acme.mint('web')).body.status,
-      edit: (change: Edit) => acme.admin.change(acme.secretPath('web'), change),
-      read: async (key: string) => atob((await acme.secret('web')).data[key]),
+      first: (await acme.mint(name)).body.status,
+      edit: (change: Edit) => acme.admin.change(acme.secretPath(name), change),
+      read: async (key: string) => atob((await acme.secret(name)).data[key]),
       status: async () => (await acme.list()).body.items[0].status,
     }
   }
@@ -158,11 +158,11 @@ export function outsideEdits({ tenant }: Contract): void {
     })
 
     test('a renamed database user is named until a revoke reaches it', async () => {
-      const { acme, edit, status } = await minted({ says: { format: 'plaintext' } })
+      const { acme, edit, status } = await minted({ says: { format: 'plaintext' } }, 'mongodb-web')
       /** Percona's operator reports on the Secret itself. */
       async function revokeAs(username: string) {
         await edit(({ data }) => Object.assign(data, { username: btoa(username) }))
-        const warning = (await acme.revoke('web')).headers.get('warning')
+        const warning = (await acme.revoke('mongodb-web')).headers.get('warning')
         await edit(({ data, metadata }) => {
           metadata.annotations[`percona.com/db-${username}-hash`] = digest('sha256', atob(data.password))
         })
