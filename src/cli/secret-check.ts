@@ -1,9 +1,9 @@
 /** The part of `definition check` for Secrets that declare themselves. */
 import { at, isObject, type Json, own, textAt } from '../core/json.ts'
 import { encodeData, fromBase64 } from '../core/text.ts'
-import { obstacleIn, readDeclaration, warningsAbout } from '../credentials/declared-by-secret.ts'
+import { readDeclaration, warningsAbout } from '../credentials/declared-by-secret.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../credentials/naming.ts'
-import { refusedByEngine } from '../engines/index.ts'
+import { formatObstacle, refusedByEngine } from '../engines/index.ts'
 import { findTargets } from '../engines/secret-writers.ts'
 import { read } from '../engines/shape.ts'
 import type { Secret } from '../k8s/objects.ts'
@@ -65,7 +65,7 @@ export function checkSecret(object: Json, input: readonly Json[], print: (text: 
   const refused = refusedByEngine(username, format, secret.metadata.labels)
   if (refused) return [refused]
   if (secret.immutable === true) return ['it is immutable: remove "immutable", so that a mint can write it']
-  const obstacle = obstacleIn(secret, declared.value)
+  const obstacle = formatObstacle(secret, format)
   if (obstacle) return [`${obstacle.why}: ${obstacle.advice}`]
   const undoing = findUndoing(object, secret, key)
   if (undoing) return [`${undoing}: applying the manifest again would undo every mint`]

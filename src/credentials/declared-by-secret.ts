@@ -43,7 +43,7 @@ export function declaredBySecret(
   if (message && !isRevoke) {
     return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueInvalid', message }] })
   }
-  const obstacle = obstacleIn(secret, declared.value)
+  const obstacle = formatObstacle(secret, format)
   const account = accountInPlace(secret, declared.value)
   return ok(obstacle ? { ...account, holder: { is: 'foreign', secret, ...obstacle } } : account)
 }
@@ -125,9 +125,6 @@ const htpasswdProblems = ({ type }: Secret, key: string, format: Format | undefi
   /:|^[#\s]/.test(username) &&
     'a username in an htpasswd file must not contain ":", or start with "#" or a space',
 ]
-
-/** Why a valid declaration still cannot be written. */
-export const obstacleIn = (secret: Secret, { format }: Declaration) => formatObstacle(secret, format)
 
 export const warningsAbout = (secret: Secret, declared: Declaration): readonly string[] => [
   ...engineWarnings(secret, declared),

@@ -3,7 +3,7 @@ import type { Deps } from '../core/deps.ts'
 import { formats } from '../formats/index.ts'
 import type { Secret } from '../k8s/objects.ts'
 import type { Account } from './account.ts'
-import { describePlace, describeRename, examine, lastWrite, type Stray, strayValues } from './origin.ts'
+import { describePlace, describeRename, examine, type Stray, strayValues } from './origin.ts'
 import { generatePassword } from './password.ts'
 import { allValues, hasOtherUsers, isSamePlace, replaceLines, valuesAt } from './places.ts'
 import type { Written } from './record.ts'
@@ -24,7 +24,7 @@ export async function endOldValues(
   const { holder, key, username, format, isHtpasswd } = account
   if (holder.is !== 'ours') return { secret: next, warnings: [] }
   const before = holder.secret
-  const last = lastWrite(before)
+  const { last, isIntact } = examine(before)
   const recognized = strayValues(allValues(next.data), account, holder.record, last).filter(
     (stray) => isSamePlace(stray, stray.wrote) || (operation === 'Revoke' && stray.wasMinted),
   )
@@ -39,7 +39,7 @@ export async function endOldValues(
   const data = replaceLines(next.data, [...strays, ...replaced])
 
   const ended = strays.find(({ wasMinted }) => wasMinted)
-  const hasOthers = isHtpasswd && hasOtherUsers(data, account)
+  const hasOthers = operation === 'Revoke' && isHtpasswd && hasOtherUsers(data, account)
   const warnings = [
     ended && `this also ends the password in ${describePlace(ended)}`,
     describeRename(holder.record, username),
@@ -49,9 +49,9 @@ export async function endOldValues(
       last.format !== format.name &&
       `the format has changed from ${last.format} to ${format.name}: check that the old password is refused`,
     holder.record.history.length > 0 &&
-      !examine(before).isIntact &&
+      !isIntact &&
       'the last value was changed from outside mintonce: find what else writes the Secret, or it may undo this too',
-    operation === 'Revoke' && hasOthers && `the key ${key} also lists other users, who can still log in`,
+    hasOthers && `the key ${key} also lists other users, who can still log in`,
   ].filter((warning) => typeof warning === 'string')
   return { secret: { ...next, data }, warnings }
 }

@@ -28,6 +28,8 @@ interface Findings {
   readonly message?: string | undefined
   /** The value in the declared place. Empty if there is none. */
   readonly value: string
+  /** See `lastWrite`. */
+  readonly last: Written | undefined
 }
 
 /** Where the declaration puts the value, even if the rest of it is invalid. */
@@ -44,9 +46,9 @@ export function examine(secret: Secret, record = readRecord(secret.metadata.anno
   const place = declaredPlace(secret)
   const declared = valuesAt(secret.data, place)
   const value = declared[0]?.text ?? ''
-  const changed = (origin: Origin, message?: string) => ({ origin, isIntact: false, value, message })
-  const [newest] = record?.history ?? []
   const last = lastWrite(secret, record)
+  const changed = (origin: Origin, message?: string) => ({ origin, isIntact: false, value, last, message })
+  const [newest] = record?.history ?? []
   const held = declared.length > 0 || !last ? declared : valuesAt(secret.data, last)
   const aboutStray = describeStrays(secret, place, record, last)
 
@@ -60,7 +62,14 @@ export function examine(secret: Secret, record = readRecord(secret.metadata.anno
   if (aboutStray && origin !== 'Minted') return changed('Migrated', aboutStray)
   const hasId = newest && declared.length > 0 && origin !== 'Migrated'
   const id = hasId ? passwordId(secret, record) : undefined
-  return { origin, isIntact: true, value, id, message: (last && describeMove(last, place)) ?? aboutStray }
+  return {
+    origin,
+    isIntact: true,
+    value,
+    last,
+    id,
+    message: (last && describeMove(last, place)) ?? aboutStray,
+  }
 }
 
 /** Says why a minted password may be elsewhere in the Secret. */
@@ -183,7 +192,7 @@ export function describeRename(record: AccountRecord | undefined, username: stri
   for (const { operation, wrote } of record?.history ?? []) {
     if (!wrote || wrote.isHtpasswd || seen.has(wrote.username)) continue
     if (operation === 'Mint')
-      return `a password was minted for user ${JSON.stringify(wrote.username)}, who may still log in with it: drop that user in the engine, or change the username back and revoke`
+      return `user ${JSON.stringify(wrote.username)} may still log in with a minted password: drop that user in the engine, or change the username back and revoke`
     seen.add(wrote.username)
   }
   return undefined

@@ -1,6 +1,7 @@
 /** Tools that manage a Secret can undo a mint or revoke. They leave traces in its metadata. */
 import { at, own, parseJson, textAt } from '../core/json.ts'
 import { cutBytes } from '../core/text.ts'
+import { isPatchable } from '../engines/secret-writers.ts'
 import type { ManagedFields, Secret } from '../k8s/objects.ts'
 import { ownersOf } from './ownership.ts'
 import { HISTORY, ORIGIN } from './record.ts'
@@ -68,7 +69,6 @@ function terraformWarning(secret: Secret, key: string): string | undefined {
 
 function controllerWarning({ metadata }: Secret): string | undefined {
   const owner = ownersOf(metadata).find((each) => own(each, 'controller') === true)
-  const isMerged = textAt(metadata.annotations, 'sealedsecrets.bitnami.com/patch') === 'true'
-  if (!owner || (owner.kind === 'SealedSecret' && isMerged)) return undefined
+  if (!owner || (owner.kind === 'SealedSecret' && isPatchable({ metadata }))) return undefined
   return `${cutBytes(`${owner.kind} ${JSON.stringify(owner.name)}`, 320)} owns this Secret, and its controller may undo this at its next run: declare the account in a plain Secret, whose manifest holds no password`
 }

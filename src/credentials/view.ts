@@ -1,10 +1,11 @@
 import { textAt } from '../core/json.ts'
 import type { Applied } from '../engines/applied.ts'
 import type { Stored } from '../engines/engine.ts'
+import { formatObstacle } from '../engines/index.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { ACCOUNT_LABEL, hasAccountLabel, usernameIn } from './account-secret.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
-import { obstacleIn, readDeclaration } from './declared-by-secret.ts'
+import { readDeclaration } from './declared-by-secret.ts'
 import { accountNameOf, credentialNamedBy, credentialOfSecret } from './naming.ts'
 import { declaredPlace, describeRename, examine, lastWrite } from './origin.ts'
 import { declarerOf } from './ownership.ts'
@@ -124,7 +125,7 @@ interface Identity {
 function identifySelfDeclared(secret: StoredSecret, record: AccountRecord | undefined): Identity | undefined {
   const declared = readDeclaration(secret)
   if (!declared.ok && !record) return undefined
-  const obstacle = declared.ok && obstacleIn(secret, declared.value)
+  const obstacle = declared.ok && formatObstacle(secret, declared.value.format)
   const why = declared.ok ? obstacle && `${obstacle.why}: ${obstacle.advice}` : declared.failure.join('; ')
   return {
     user: (declared.ok ? declared.value : lastWrite(secret, record))?.username ?? '',

@@ -40,7 +40,7 @@ export function findTargets({ kind, metadata, spec }: Json): readonly Target[] {
   }
 }
 
-const isPatchable = (secret: unknown): boolean =>
+export const isPatchable = (secret: unknown): boolean =>
   read(PATCHABLE, secret).metadata.annotations['sealedsecrets.bitnami.com/patch'] === 'true'
 
 function externalTargets(defaultName: string, spec: unknown): readonly Target[] {
