@@ -66,6 +66,8 @@ const MAX_SECONDS = 300
 function retryOf(failure: ClientFailure, retryAfter: string): Retry {
   if (failure.kind === 'silence' ? !isPermanent(failure) : isTemporary(failure))
     return { advice: 'after', seconds: secondsOf(retryAfter) }
+  // Unlike other conflicts, this one remains until somebody changes the request or the Secret.
+  if (failure.kind === 'status' && failure.failureCode === 'DeliveryMismatch') return { advice: 'never' }
   return { advice: failure.code === 409 || failure.code === 410 ? 'read-again' : 'never' }
 }
 

@@ -12,6 +12,8 @@ export interface Credential {
     /** Absent if the account belongs to no application, as when a Secret declares it. */
     readonly application?: { readonly apiGroup: string; readonly kind: string; readonly name: string }
     readonly user: string
+    /** `NAMESPACE/NAME` of the Login that gets the password, if the account's Secret names one. */
+    readonly deliverTo?: string
   }
   readonly status: {
     readonly password: {

@@ -70,6 +70,13 @@ export interface IssueOptions extends CallOptions {
   readonly dryRun?: boolean | undefined
   /** 1 to 30: respond when the engine has applied the change, or after this time. See `status.applied`. */
   readonly waitSeconds?: number | undefined
+  /**
+   * `NAMESPACE/NAME` of the Login that gets the password, or `""` for none. The call fails with `DeliveryMismatch` if the
+   * Credential's `spec.deliverTo` does not agree. A server that is too old to compare them refuses the call.
+   */
+  readonly deliverTo?: string | undefined
+  /** Mints even if a Login gets the account's password. It cannot be combined with a non-empty `deliverTo`. */
+  readonly force?: boolean | undefined
 }
 
 /** Never retries, because each mint replaces the password. Rejects with a TypeError for an invalid name or precondition. */
@@ -114,17 +121,20 @@ export function createClient(options: ClientOptions = {}): Client {
     (verb: 'mint' | 'revoke') =>
     async <T extends Issued>(
       { namespace, name }: Address,
-      { preconditions, dryRun = false, waitSeconds, signal }: IssueOptions = {},
+      { preconditions, dryRun = false, waitSeconds, deliverTo, force, signal }: IssueOptions = {},
     ): Promise<Answer<T>> => {
-      for (const [field, value] of Object.entries(preconditions ?? {})) {
-        if (typeof value !== 'string')
-          throw new TypeError(`preconditions.${field} must be a string: it would guard nothing`)
-      }
+      checkPreconditions(preconditions)
       const required = ['username', 'issuedAt', ...(verb === 'mint' && !dryRun ? ['password'] : [])]
+      // An older server would refuse `force: false` as an unknown field.
+      const spec = { preconditions, waitSeconds, deliverTo, force: force || undefined }
       return call<T>([namespace, 'credentials', name, verb], 'CredentialRequest', {
         verb: dryRun ? 'read' : verb,
-        query: { dryRun: dryRun ? 'All' : undefined },
-        body: { apiVersion, kind: 'CredentialRequest', spec: { preconditions, waitSeconds } },
+        query: {
+          dryRun: dryRun ? 'All' : undefined,
+          // An older server must refuse the field, not ignore it and write without consent.
+          fieldValidation: deliverTo === undefined ? undefined : 'Strict',
+        },
+        body: { apiVersion, kind: 'CredentialRequest', spec },
         signal,
         isComplete: (body) => required.every((field) => filledAt(body, 'status', field)),
       })
@@ -139,5 +149,12 @@ export function createClient(options: ClientOptions = {}): Client {
     revoke: issue('revoke'),
     sync: ({ namespace, release }, { signal } = {}) =>
       call([namespace, 'helmreleases', release, 'sync'], 'Status', { apiVersion: 'v1', body: {}, signal }),
+  }
+}
+
+function checkPreconditions(preconditions: Preconditions | undefined): void {
+  for (const [field, value] of Object.entries(preconditions ?? {})) {
+    if (typeof value !== 'string')
+      throw new TypeError(`preconditions.${field} must be a string: it would guard nothing`)
   }
 }

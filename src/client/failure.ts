@@ -30,6 +30,7 @@ export const NOTHING_STORED = [
   'CredentialNotFound',
   'DefinitionWrong',
   'DefinitionsAmbiguous',
+  'DeliveryMismatch',
   'FieldValueDuplicate',
   'FieldValueInvalid',
   'FieldValueRequired',

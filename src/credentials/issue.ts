@@ -7,6 +7,7 @@ import type { Kube } from '../k8s/kube.ts'
 import type { KubeEvent, Secret, StoredSecret } from '../k8s/objects.ts'
 import type { Account, Target } from './account.ts'
 import { type Holder, isKnown } from './account-secret.ts'
+import { type Consent, checkConsent } from './consent.ts'
 import { foreignEvent, issuedEvent, leftoverEvent } from './events.ts'
 import { fitRecord } from './fit-record.ts'
 import { SECRET_SUFFIX } from './naming.ts'
@@ -22,7 +23,7 @@ export interface CallerPreconditions {
   readonly resourceVersion?: string
 }
 
-export interface Order {
+export interface Order extends Consent {
   /** A revoke stores the value of a password that is never shown. */
   readonly operation: 'Mint' | 'Revoke'
   readonly preconditions: CallerPreconditions
@@ -69,6 +70,8 @@ export async function issue(
     if (holder.is === 'foreign' && !order.dryRun) emit(foreignEvent(declaration, secretName, holder.why))
     return free
   }
+  const consent = checkConsent(holder, name, order)
+  if (!consent.ok) return consent
 
   const password = generatePassword(deps)
   const stored = await deriveStored(
@@ -86,7 +89,7 @@ export async function issue(
   const cleaned = await endOldValues(fitted.value.secret, account, order.operation, deps)
   if (order.signal.aborted) return fail({ reason: 'caller_gone' })
 
-  const warnings = [...account.warnings, ...cleaned.warnings, ...fitted.value.warnings]
+  const warnings = [...consent.value, ...account.warnings, ...cleaned.warnings, ...fitted.value.warnings]
   const write = writeOf(holder, cleaned.secret)
   const before = holder.is === 'absent' ? undefined : holder.secret
   const intent = { credential: name, namespace, secretName, key, write, before }

@@ -5,6 +5,7 @@ import { formatObstacle } from '../engines/index.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { ACCOUNT_LABEL, hasAccountLabel, usernameIn } from './account-secret.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
+import { deliverToIn } from './consent.ts'
 import { readDeclaration } from './declared-by-secret.ts'
 import { accountNameOf, credentialNamedBy, credentialOfSecret } from './naming.ts'
 import { declaredPlace, describeRename, examine, lastWrite } from './origin.ts'
@@ -26,6 +27,7 @@ export interface CredentialView {
     /** Only on a platform. */
     readonly application?: { readonly apiGroup: string; readonly kind: string; readonly name: string }
     readonly user: string
+    readonly deliverTo?: string
   }
   readonly status: {
     readonly password: {
@@ -70,9 +72,14 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
   const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
   // A password that somebody chose may look like a hash. A generated one never does.
   const format = origin === 'Migrated' ? undefined : guessFormat(value)
+  const deliverTo = deliverToIn(secret)
   const view = {
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp, labels },
-    spec: { ...(app && { application: { apiGroup: app.group, kind: app.kind, name: app.name } }), user },
+    spec: {
+      ...(app && { application: { apiGroup: app.group, kind: app.kind, name: app.name } }),
+      user,
+      ...(deliverTo && { deliverTo }),
+    },
     status: {
       password: {
         origin,

@@ -3,12 +3,14 @@ import { isObject, own, parseJson } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { duplicateFields } from '../core/strict-json.ts'
 import { cutBytes, fromUtf8, parseDuration } from '../core/text.ts'
+import { type Consent, isLoginName } from '../credentials/consent.ts'
 import type { CallerPreconditions } from '../credentials/issue.ts'
 import { malformed, parseQuery, type Query } from './params.ts'
 
 /** The options of a mint or revoke. */
 export interface CredentialRequest {
   readonly preconditions: CallerPreconditions
+  readonly consent?: Consent
   readonly dryRun: boolean
   /** How long to hold the response until the engine has applied the password. */
   readonly waitMs?: number | undefined
@@ -37,7 +39,12 @@ const SHAPE: Shape = {
   apiVersion: 'any',
   kind: 'any',
   metadata: { name: 'any', namespace: 'any', creationTimestamp: 'any' },
-  spec: { preconditions: { resourceVersion: 'any', uid: 'any' }, waitSeconds: 'any' },
+  spec: {
+    preconditions: { resourceVersion: 'any', uid: 'any' },
+    waitSeconds: 'any',
+    deliverTo: 'any',
+    force: 'any',
+  },
   // Typed clients send an empty one; nothing in it is read.
   status: 'any',
 }
@@ -68,7 +75,28 @@ export function parseCredentialRequest(
   if (!preconditions.ok) return preconditions
   const wait = readWait(parsed, parameters, object.name)
   if (!wait.ok) return wait
-  return ok({ preconditions: preconditions.value, dryRun, warnings: strict.value, waitMs: wait.value })
+  const consent = readConsent(own(parsed, 'spec'), object.name)
+  if (!consent.ok) return consent
+  return ok({
+    preconditions: preconditions.value,
+    consent: consent.value,
+    dryRun,
+    warnings: strict.value,
+    waitMs: wait.value,
+  })
+}
+
+const invalid = (name: string, field: string, message: string): Result<never> =>
+  fail({ reason: 'request_invalid', name, causes: [{ reason: 'FieldValueInvalid', field, message }] })
+
+function readConsent(spec: unknown, name: string): Result<Consent> {
+  const deliverTo = own(spec, 'deliverTo') ?? ''
+  const force = own(spec, 'force') ?? false
+  if (typeof deliverTo !== 'string' || (deliverTo && !isLoginName(deliverTo)))
+    return invalid(name, 'spec.deliverTo', 'must be the NAMESPACE/NAME of a Login')
+  if (typeof force !== 'boolean') return invalid(name, 'spec.force', 'must be true or false')
+  if (force && deliverTo) return invalid(name, 'spec.force', 'cannot be combined with spec.deliverTo')
+  return ok({ deliverTo: deliverTo || undefined, force })
 }
 
 const MAX_WAIT_SECONDS = 30
@@ -82,9 +110,7 @@ function readWait(body: unknown, parameters: URLSearchParams, name: string): Res
     seconds < 1 ||
     seconds > MAX_WAIT_SECONDS
   ) {
-    const message = `must be a whole number from 1 to ${MAX_WAIT_SECONDS}`
-    const causes = [{ reason: 'FieldValueInvalid', field: 'spec.waitSeconds', message }]
-    return fail({ reason: 'request_invalid', name, causes })
+    return invalid(name, 'spec.waitSeconds', `must be a whole number from 1 to ${MAX_WAIT_SECONDS}`)
   }
   // kube-apiserver cuts the call at ?timeout=, and the password would be lost.
   const timeoutMs = parseDuration(parameters.get('timeout') ?? '') || Number.POSITIVE_INFINITY

@@ -76,7 +76,7 @@ async function attempt(
   // Nothing that was read may be used or revealed until the review has allowed the request.
   if (!allowed.ok) return allowed
   if (!request.ok) return request
-  const { dryRun, preconditions, warnings, waitMs } = request.value
+  const { dryRun, preconditions, consent, warnings, waitMs } = request.value
   if (dryRun) c.set('logFields', { dryRun })
   const account = await resolve()
   if (!account.ok) return account
@@ -85,6 +85,7 @@ async function attempt(
   const order = {
     operation,
     preconditions,
+    ...consent,
     dryRun,
     ...authorOf(c.get('caller')),
     signal,

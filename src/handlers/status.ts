@@ -104,6 +104,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
     }))
     return conflict(message, { ...about(name, group), ...(causes.length > 0 && { causes }) })
   },
+  delivery_mismatch: ({ name, message }, group) => conflict(message, about(name, group)),
   secret_foreign: ({ name, secret, why, advice = 'delete it to mint' }, group) =>
     conflict(
       `Secret "${secret}" is not an account Secret of this credential and is left alone: ${why}; ${advice}`,

@@ -20,6 +20,7 @@ export interface Issue {
   readonly render: ((issued: Issued) => string) | undefined
   readonly preconditions: Preconditions
   readonly dryRun: boolean
+  readonly force: boolean
   /** Undefined means no timeout. */
   readonly timeoutMs: number | undefined
   /** Undefined means not to wait for the engine. */
@@ -60,6 +61,7 @@ export function parseCommandLine(verb: Verb, args: readonly string[]): Command {
     render: format && ((issued) => format.render(issued, format.flag && last(values, format.flag.name))),
     preconditions: { ...(resourceVersion && { resourceVersion }), ...(uid && { uid }) },
     dryRun: isDryRun(values),
+    force: values.has('force'),
     timeoutMs: durationIn(values, 'request-timeout'),
     waitMs: durationIn(values, 'wait'),
   }

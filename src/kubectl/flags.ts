@@ -80,5 +80,11 @@ const sharedFlags: readonly Flag[] = [
   { name: 'version', help: 'show the version' },
 ]
 
+const FORCE: Flag = { name: 'force', help: "mint even if a Login gets this account's password" }
+
 /** In the order of the help. */
-export const flagsOf = (verb: Verb): readonly Flag[] => [...outputFlags(verb), ...sharedFlags]
+export const flagsOf = (verb: Verb): readonly Flag[] => [
+  ...outputFlags(verb),
+  ...(verb === 'mint' ? [FORCE] : []),
+  ...sharedFlags,
+]

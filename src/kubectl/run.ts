@@ -67,7 +67,7 @@ export async function run(verb: Verb, args: readonly string[], io: Io): Promise<
 const showsPassword = ({ verb, dryRun }: Issue): boolean => verb === 'mint' && !dryRun
 
 async function issue(command: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<ExitCode> {
-  const { verb, group, namespace, name, preconditions, dryRun, timeoutMs, waitMs } = command
+  const { verb, group, namespace, name, preconditions, dryRun, force, timeoutMs, waitMs } = command
   // The client discards the messages of errors that it does not know, so keep kubectl's here.
   let kubectlError: KubectlError | undefined
   const fetchWithin = (limitMs?: number) => (request: Request) =>
@@ -80,7 +80,7 @@ async function issue(command: Issue & Attempt, kubectl: Kubectl, io: Io): Promis
   const cancelWarning = dryRun ? undefined : io.whenInterrupted(`interrupted. ${retryAdvice(command)}`)
   const before = waitMs ? await client(timeoutMs ?? waitMs).get({ namespace, name }) : undefined
   kubectlError = undefined
-  const answer = await client(timeoutMs)[verb]({ namespace, name }, { preconditions, dryRun })
+  const answer = await client(timeoutMs)[verb]({ namespace, name }, { preconditions, dryRun, force })
   for (const warning of answer.warnings) io.say(`Warning: ${visible(warning)}`)
   const { code, lines } = answer.ok
     ? await printResult(command, answer.value, io)

@@ -17,6 +17,7 @@ describe('a mint that failed', () => {
   test.each([
     ['RBAC', refusal(403), NEVER],
     ['somebody was faster', refusal(409), READ_AGAIN],
+    ['no consent', { ...refusal(409), failureCode: 'DeliveryMismatch' as const }, NEVER],
     ['out of time before the write', refusal(408), later(5)],
     ['overloaded', refusal(429), later(5)],
     ['the Kubernetes API is away', refusal(503), later(5)],

@@ -3,6 +3,7 @@ import type { Backend } from './backend.ts'
 import { access } from './suite/access.ts'
 import { applied, watches } from './suite/applied.ts'
 import { concurrency } from './suite/concurrency.ts'
+import { consent } from './suite/consent.ts'
 import { definitions } from './suite/definitions.ts'
 import { discovery } from './suite/discovery.ts'
 import { forged } from './suite/forged.ts'
@@ -54,6 +55,7 @@ export function contractBehindProxy(name: string, start: () => Promise<Backend>)
 function objects(context: Contract): void {
   mint(context)
   preconditions(context)
+  consent(context)
   holders(context)
   selfDeclared(context)
   outsideEdits(context)

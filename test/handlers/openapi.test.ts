@@ -119,6 +119,8 @@ const secret = accountSecret({
     annotations: accountAnnotations({ 'credentials.cozystack.io/history': JSON.stringify(HISTORY) }),
   },
 })
+const annotations = { ...secret.metadata.annotations, 'credentials.cozystack.io/deliver-to': 'shop/orders' }
+const delivered = { ...secret, metadata: { ...secret.metadata, annotations } }
 const FULL: Anything = {
   apiVersion: `${GROUP}/v1alpha1`,
   kind: 'CredentialRequest',
@@ -139,9 +141,12 @@ const EXCHANGES: readonly [string, string, RequestInit, Partial<Kube>, number][]
     { getSecret: async () => ok({ ...secret, data: { username: btoa('web') } }) },
     200,
   ],
+  ['a delivered account', ONE, byJane(), { getSecret: async () => ok(delivered) }, 200],
   ['a mint', MINT, body(FULL), {}, 201],
   ['a mint without a body', MINT, POST, {}, 201],
   ['a mint that waits', MINT, body({ spec: { waitSeconds: 1 } }), {}, 201],
+  ['a forced mint', MINT, body({ spec: { deliverTo: '', force: true } }), {}, 201],
+  ['a mint for another Login', MINT, body({ spec: { deliverTo: 'shop/orders' } }), {}, 409],
   ['a dry run', `${MINT}?dryRun=All`, POST, {}, 201],
   ['a revoke', REVOKE, body(FULL), {}, 201],
   ['a sync', SYNC, POST, {}, 200],

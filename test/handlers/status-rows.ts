@@ -54,6 +54,7 @@ export const table = [
   row('accounts_collide', 409, '"we b" and "we_b"', { name, usernames: ['we b', 'we_b'] }),
   row('release_terminating', 409, 'being deleted', { name, release }),
   row('credential_changed', 409, /^gone$/, { name, message: 'gone', fields: ['uid'] }),
+  row('delivery_mismatch', 409, /^add it$/, { name, message: 'add it' }),
   row('secret_foreign', 409, 'left alone: wrong type; delete it', { name, secret, why: 'wrong type' }),
   row('secret_terminating', 409, 'being deleted: try again', { name, secret }),
   row('secret_immutable', 409, 'immutable: delete it', { name, secret }),

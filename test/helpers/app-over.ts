@@ -12,6 +12,7 @@ export async function callOver(
   method: string,
   path: string,
   namespace = TENANT,
+  spec?: object,
 ): Promise<{ status: number; body: Anything; warning: string | null }> {
   sandbox.addToken('root', { username: 'root', groups: ['system:masters'], audiences: ['mintonce'] })
   const app = createApp(
@@ -23,6 +24,10 @@ export async function callOver(
     }),
   )
   const url = `http://mintonce.test/apis/core.cozystack.io/v1alpha1/namespaces/${namespace}/${path}`
-  const answer = await app.request(url, { method, headers: { Authorization: 'Bearer root' } })
+  const answer = await app.request(url, {
+    method,
+    headers: { Authorization: 'Bearer root', ...(spec && { 'Content-Type': 'application/json' }) },
+    ...(spec && { body: JSON.stringify({ spec }) }),
+  })
   return { status: answer.status, body: await answer.json(), warning: answer.headers.get('warning') }
 }

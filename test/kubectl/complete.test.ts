@@ -111,6 +111,7 @@ describe('names', () => {
 describe('flags', () => {
   test.each([
     [['--name'], /^--namespace\t.*\n:4\n$/],
+    [['--fo'], /^--force\t.*\n:4\n$/],
     [['-o', ''], /^json\nenv\npassword\nuri\n:4\n$/],
     [['--output', 'p'], /^password\n:4\n$/],
     // The scripts of cobra put the flag back before the value.

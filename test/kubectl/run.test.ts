@@ -144,6 +144,13 @@ describe('exit codes', () => {
 })
 
 describe('what is sent', () => {
+  test('--force is sent by a mint, and unknown to a revoke', async () => {
+    const args = [NAME, '--force']
+    const { requests } = await runWith(answer, { args })
+    expect(await requests[0]?.json()).toHaveProperty('spec.force', true)
+    expect(await runWith(answer, { args, verb: 'revoke' })).toMatchObject({ code: 2, requests: [] })
+  })
+
   test('one call to the subresource, with a body', async () => {
     const args = [NAME, '-n', 'tenant-b', '--resource-version', '7', '--uid', 'u']
     const { requests } = await runWith(answer, { args })

@@ -8,7 +8,7 @@ import { accepts } from '../verify.ts'
 
 const WEB = 'postgres-orders.web'
 
-const render = (acme: Tenant, spec: object = {}, name = WEB) =>
+export const render = (acme: Tenant, spec: object = {}, name = WEB) =>
   acme.admin.create(templatesOf(acme), {
     apiVersion: 'cozystack.io/v1alpha1',
     kind: 'CredentialTemplate',

@@ -1,0 +1,116 @@
+import { describe, expect, test } from 'vitest'
+import type { Contract } from '../contract.ts'
+import { createSyncing, SHOP } from '../syncing.ts'
+import type { Tenant } from '../tenant.ts'
+import { CNPG, declare, KEY } from './self-declared.ts'
+import { render } from './templates.ts'
+
+const WEB = 'postgres-orders.web'
+const DELIVER_TO = `${KEY}deliver-to`
+const LOGIN = 'shop/orders'
+
+const sending = (spec: object) => ({ body: { spec } })
+const annotate = (acme: Tenant, value: string, more = {}, name = WEB) =>
+  acme.admin.change(acme.secretPath(name), ({ metadata }) => {
+    Object.assign(metadata.annotations, { [DELIVER_TO]: value, ...more })
+  })
+
+/** Also checks the dry run, and that nothing is stored. */
+async function expectMismatch(acme: Tenant, verb: 'mint' | 'revoke', spec: object, advice: string | RegExp) {
+  const before = await acme.secret(WEB)
+  for (const more of [{}, { query: 'dryRun=All' }]) {
+    const { status, body } = await acme[verb](WEB, { ...sending(spec), ...more })
+    expect([status, body.details?.causes[0].reason]).toEqual([409, 'DeliveryMismatch'])
+    expect(body.message).toMatch(advice)
+  }
+  expect(await acme.secret(WEB)).toEqual(before)
+}
+
+export function consent(context: Contract): void {
+  const { tenant } = context
+  const release = (acme: Tenant) => acme.release('Postgres', 'orders', { users: { web: {} } })
+  async function declared(value: string) {
+    const acme = await tenant()
+    await declare(acme, WEB, { labels: CNPG, annotations: { [DELIVER_TO]: value } })
+    return acme
+  }
+
+  describe('consent', () => {
+    test.each([
+      ['a Secret', (acme: Tenant) => declare(acme, WEB)],
+      ['a template', (acme: Tenant) => render(acme)],
+      ['a definition', release],
+    ])('an account of %s is minted only for the Login that it names', async (_, create) => {
+      const acme = await tenant()
+      await create(acme)
+      await acme.mint(WEB)
+      await expectMismatch(acme, 'mint', { deliverTo: LOGIN }, `add the annotation ${DELIVER_TO}=${LOGIN}`)
+      await annotate(acme, LOGIN)
+      await expectMismatch(acme, 'mint', {}, /"shop\/orders".*lock.*spec\.rotation\.request.*--force/)
+      expect((await acme.mint(WEB, sending({ deliverTo: LOGIN }))).status).toBe(201)
+      expect((await acme.get(WEB)).body.spec.deliverTo).toBe(LOGIN)
+      expect((await acme.list()).body.items).toMatchObject([{ spec: { deliverTo: LOGIN } }])
+    })
+
+    test('another Login is refused; a person may revoke, or force a mint', async () => {
+      const acme = await declared(LOGIN)
+      for (const verb of ['mint', 'revoke'] as const)
+        await expectMismatch(acme, verb, { deliverTo: 'a/b' }, `names Login "${LOGIN}", not "a/b"`)
+      await expectMismatch(acme, 'mint', { deliverTo: '', force: false }, '--force')
+      const forced = await acme.mint(WEB, sending({ deliverTo: '', force: true }))
+      expect(forced.status).toBe(201)
+      expect(forced.headers.get('warning')).toMatch(/shop\/orders.*will replace this password/)
+      for (const spec of [{}, { deliverTo: '' }, { force: true }, { deliverTo: LOGIN }]) {
+        const { status, headers } = await acme.revoke(WEB, sending(spec))
+        expect([status, headers.get('warning')]).toEqual([201, null])
+      }
+      expect((await acme.get(WEB)).body.spec.deliverTo).toBe(LOGIN)
+    })
+
+    test('an empty annotation counts as none', async () => {
+      const acme = await declared('')
+      expect((await acme.get(WEB)).body.spec).toEqual({ user: 'web' })
+      await expectMismatch(acme, 'revoke', { deliverTo: LOGIN }, 'add the annotation')
+      for (const spec of [{ deliverTo: '' }, { deliverTo: null, force: null }, { force: true }]) {
+        const { status, headers } = await acme.mint(WEB, sending(spec))
+        expect([status, headers.get('warning')]).toEqual([201, null])
+      }
+    })
+
+    test('a malformed annotation never matches, and is quoted and cut', async () => {
+      const acme = await declared(`${LOGIN}\n${'x'.repeat(5000)}`)
+      expect((await acme.get(WEB)).body.spec.deliverTo).toHaveLength(512)
+      for (const spec of [{}, { deliverTo: LOGIN }])
+        await expectMismatch(acme, 'mint', spec, /NAMESPACE\/NAME.*"shop\/orders\\nx{500}"/)
+    })
+
+    test('a missing or leftover Secret names no Login', async () => {
+      const acme = await tenant()
+      await release(acme)
+      await expectMismatch(acme, 'mint', { deliverTo: LOGIN }, 'does not exist yet')
+      expect((await acme.revoke(WEB)).status).toBe(201)
+      await annotate(acme, LOGIN, { [`${KEY}release-uid`]: 'another' })
+      await expectMismatch(acme, 'mint', { deliverTo: LOGIN }, 'is left over')
+      expect((await acme.mint(WEB)).status).toBe(201)
+      expect((await acme.get(WEB)).body.spec.deliverTo).toBeUndefined()
+    })
+
+    test('a sync keeps the annotation', async () => {
+      const [acme, name] = [await createSyncing(context), `${SHOP}.app`]
+      await acme.shop({ app: {} })
+      await acme.sync(SHOP)
+      await annotate(acme, LOGIN, { [`${KEY}adopt`]: 'true' }, name)
+      expect(await acme.counts()).toEqual({ Adopted: 1 })
+      expect((await acme.get(name)).body.spec.deliverTo).toBe(LOGIN)
+    })
+
+    test('an invalid field is 422', async () => {
+      const acme = await declared(LOGIN)
+      const invalid = ['orders', 'a/b/c', 'a.b/c', 'a/', 'A/b', 7].map((deliverTo) => ({ deliverTo }))
+      for (const spec of [...invalid, { force: 'true' }, { force: true, deliverTo: LOGIN }]) {
+        const { status, body } = await acme.mint(WEB, sending(spec))
+        expect([status, body.details.causes[0].field]).toEqual([422, `spec.${Object.keys(spec)[0]}`])
+      }
+    })
+  })
+}
