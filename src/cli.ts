@@ -62,6 +62,11 @@ async function main(args: readonly string[]): Promise<number | undefined> {
       const { runConvert } = await import('./cli/convert.ts')
       return runConvert(await readSettings(), command)
     }
+    case 'deliver': {
+      const { runDeliver } = await import('./cli/deliver.ts')
+      // Do not wait for calls that hang.
+      return process.exit(await runDeliver(await readSettings(), command, print))
+    }
   }
 }
 

@@ -2,6 +2,7 @@ import { parseArgs } from 'node:util'
 import { isDnsLabel } from '../k8s/names.ts'
 import type { ClusterOptions } from './cluster.ts'
 import { type ConvertCommand, parseConvert } from './convert-command-line.ts'
+import { type DeliverCommand, parseDeliver } from './deliver-command-line.ts'
 
 export type Command =
   | { readonly is: 'help' | 'version' | 'demo' }
@@ -9,6 +10,7 @@ export type Command =
   | { readonly is: 'dev' | 'sweep'; readonly cluster: ClusterOptions | undefined }
   | ({ readonly is: 'adopt' | 'seed' } & AdoptCommand)
   | ({ readonly is: 'convert' } & ConvertCommand)
+  | ({ readonly is: 'deliver' } & DeliverCommand)
   | {
       readonly is: 'definition-check'
       readonly files: readonly string[]
@@ -52,6 +54,7 @@ type Given = ReturnType<typeof parseArgs<{ options: typeof OPTIONS; allowPositio
 /** Parses the arguments after the program's name. Usage errors are returned, not thrown. */
 export function parseCommandLine(args: readonly string[]): Command {
   if (args[0] === 'convert') return parseConvert(splitKubeconfig(args.slice(1)))
+  if (args[0] === 'deliver') return parseDeliver(splitKubeconfig(args.slice(1)))
   let given: Given
   try {
     given = parseArgs({ args: splitKubeconfig(args), options: OPTIONS, allowPositionals: true, strict: true })

@@ -22,14 +22,23 @@ Usage:
                  [--definitions FILE...]   for kinds whose definition has no block in the cluster
                  [--deadline SECONDS]      for each release
                  [-n NAMESPACE] [--concurrency N] [--dry-run] [-o table|json]
-  mintonce definition check FILE...        check ApplicationDefinitions and account Secrets (- reads standard input),
-                 [--release FILE]          without a cluster; and show which accounts the HelmReleases in FILE have
+  mintonce definition check FILE...        check ApplicationDefinitions, account Secrets and Logins without a cluster
+                 [--release FILE]          (- reads standard input), and show which accounts the HelmReleases in FILE have
+  mintonce deliver [-n NAMESPACE]...       deliver and rotate the passwords of Logins (docs/logins.md), by default in all
+                                           namespaces of the cluster that kubectl would take
+                 [--once [--timeout 10m]]  exit when each Login is ready or needs help
+                 [--server URL --token-file PATH [--ca-file PATH]]
+                                           call mintonce at this address, not through the APIService
+                 [--group NAME]            default: credentials.cozystack.io, or core.cozystack.io with --server
+                 [--consent rbac]          for one namespace: accounts need no annotation deliver-to
+                 [--resync 10m]            how often to check every Login
+                 [--port PORT]             serve /livez, /readyz and /metrics
   mintonce --version
 
 Options:
   --kubeconfig [PATH]    the cluster; without PATH the file that kubectl would take
   --context NAME         a context of that file other than the current one
-  -n, --namespace NAME   default: the context's namespace
+  -n, --namespace NAME   for adopt and seed, default: the context's namespace
   -A, --all-namespaces
   --release NAME         only the Secrets of this HelmRelease; for definition check a file
   --dry-run              check everything, store nothing

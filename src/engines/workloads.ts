@@ -3,7 +3,7 @@ import type { Operator, Reference } from './engine.ts'
 import { NAMED, read, SECRET_KEY, type Shaped } from './shape.ts'
 
 export const HASH_CANNOT_LOG_IN =
-  'a hash cannot log in, so a client needs a separate login Secret: see "The Job that mints once" in docs/calling.md'
+  'a hash cannot log in, so a client needs a Login, which puts the password into another Secret: see docs/logins.md'
 
 const ITEMS = [{ key: String }]
 const CONTAINER = {
@@ -14,6 +14,7 @@ const CONTAINER = {
 const POD = {
   containers: [CONTAINER],
   initContainers: [CONTAINER],
+  ephemeralContainers: [CONTAINER],
   volumes: [
     {
       name: String,
@@ -52,8 +53,12 @@ export const workloads: Operator = {
   },
 }
 
+/** Whether a pod's spec reads the Secret, through a variable or a volume. */
+export const readsSecret = (spec: unknown, secretName: string): boolean =>
+  podReferences(read(POD, spec)).some(({ name }) => name === secretName)
+
 function podReferences(pod: Shaped<typeof POD>): readonly Reference[] {
-  const containers = [...pod.initContainers, ...pod.containers]
+  const containers = [...pod.initContainers, ...pod.containers, ...pod.ephemeralContainers]
   const variables = containers.flatMap(({ env, envFrom }) => [
     ...env.map(({ name, valueFrom }) => ({ field: `env ${name}`, ...valueFrom.secretKeyRef })),
     ...envFrom.map(({ secretRef }) => ({ field: 'envFrom', ...secretRef })),

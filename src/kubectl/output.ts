@@ -1,5 +1,6 @@
 /** What the plug-ins print. A new output format is one entry in FORMATS: flags, help and completion follow. */
 import type { Issued } from '../client/client.ts'
+import { fillTemplate, PLACEHOLDER } from '../core/template.ts'
 import { visible } from '../core/text.ts'
 
 interface Format {
@@ -37,8 +38,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
       help: 'text with {username} and {password}, each percent-encoded',
     },
     check: checkTemplate,
-    render: ({ status }, template = '') =>
-      template.replace(PLACEHOLDER, (_, name: 'username' | 'password') => percentEncode(status[name] ?? '')),
+    render: ({ status }, template = '') => fillTemplate(template, status),
   },
 }
 
@@ -52,8 +52,6 @@ export function renderText({ status }: Issued, verb: string, name: string, dryRu
 
 const shellQuote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
-const PLACEHOLDER = /\{(username|password)\}/g
-
 function checkTemplate(template: string | undefined): string | undefined {
   if (!template) return "-o uri needs --template 'postgresql://{username}:{password}@host:5432/db'"
   const known = '{username} and {password}'
@@ -66,10 +64,3 @@ function checkTemplate(template: string | undefined): string | undefined {
     ? undefined
     : '--template: it has no {password}, so the password would be lost'
 }
-
-/** Encodes all but the unreserved characters (RFC 3986, section 2.3), which is safe in every part of a URI. */
-const percentEncode = (text: string): string =>
-  encodeURIComponent(text.toWellFormed()).replace(
-    /[!'()*]/g,
-    (mark) => `%${mark.charCodeAt(0).toString(16).toUpperCase()}`,
-  )

@@ -1,0 +1,111 @@
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: mintonce-logins
+  namespace: mintonce
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: logins
+---
+# What the helper needs in each namespace that has Logins. admission-policy.yaml limits its writes.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mintonce:logins:applications
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: logins
+rules:
+  - apiGroups: [delivery.credentials.cozystack.io]
+    resources: [logins]
+    verbs: [get, list, watch]
+  - apiGroups: [delivery.credentials.cozystack.io]
+    resources: [logins/status]
+    verbs: [update]
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [get, list, watch, create, update]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
+  - apiGroups: [apps]
+    resources: [deployments, statefulsets, daemonsets]
+    verbs: [list, patch]
+  - apiGroups: [events.k8s.io]
+    resources: [events]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: mintonce:logins:applications
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: logins
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: mintonce:logins:applications
+subjects:
+  - kind: ServiceAccount
+    name: mintonce-logins
+    namespace: mintonce
+---
+# What it needs in each namespace that has their accounts.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mintonce:logins:accounts
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: logins
+rules:
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
+    resources: [credentials]
+    verbs: [get, list, watch]
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
+    resources: [credentials/mint, credentials/revoke]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: mintonce:logins:accounts
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: logins
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: mintonce:logins:accounts
+subjects:
+  - kind: ServiceAccount
+    name: mintonce-logins
+    namespace: mintonce
+---
+# A Login creates a Secret and restarts its readers. Kubernetes' role edit may do both already.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mintonce:logins:edit
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: logins
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+rules:
+  - apiGroups: [delivery.credentials.cozystack.io]
+    resources: [logins]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mintonce:logins:view
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: logins
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+rules:
+  - apiGroups: [delivery.credentials.cozystack.io]
+    resources: [logins]
+    verbs: [get, list, watch]

@@ -1,0 +1,42 @@
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: shop
+---
+apiVersion: delivery.credentials.cozystack.io/v1alpha1
+kind: Login
+metadata: { name: orders, namespace: shop }
+spec:
+  credentials: { namespace: db, names: [orders.web-a, orders.web-b] } # they take turns
+  secret:
+    name: orders-login
+    data: # role=app: both accounts act as the owner of the tables
+      DATABASE_URL: postgresql://{username}:{password}@orders-rw.db/app?options=-c%20role%3Dapp
+  rotation: { schedule: "0 3 1 * *", request: 1 }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: orders
+  namespace: shop
+spec:
+  replicas: 2
+  selector:
+    matchLabels: { app: orders }
+  template:
+    metadata:
+      labels: { app: orders }
+    spec:
+      terminationGracePeriodSeconds: 5
+      containers:
+        # Stands for your application: it logs in every second, and also while its pod is stopping.
+        - name: orders
+          image: ghcr.io/cloudnative-pg/postgresql:15
+          command: [sh, -c, 'while :; do psql "$DATABASE_URL" -Atc "select session_user" && touch /tmp/ready; sleep 1; done']
+          env:
+            - name: DATABASE_URL
+              valueFrom:
+                secretKeyRef: { name: orders-login, key: DATABASE_URL }
+          readinessProbe:
+            exec: { command: [test, -e, /tmp/ready] }
+            periodSeconds: 1

@@ -1,0 +1,7 @@
+# The helper that delivers passwords to applications, for mintonce on Knative: kubectl apply -k knative/logins
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../../deploy/logins
+patches:
+  - path: deployment.patch.yaml

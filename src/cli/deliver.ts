@@ -1,0 +1,106 @@
+/** `mintonce deliver`: connects the helper of `src/logins` to a cluster, to mintonce and to this process. */
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import type { AddressInfo } from 'node:net'
+import { hostname } from 'node:os'
+import { serve } from '@hono/node-server'
+import { createClient } from '../client/client.ts'
+import type { Config } from '../config/config.ts'
+import type { Fetch } from '../core/deps.ts'
+import { codeOf } from '../core/error-code.ts'
+import { createLog } from '../core/log.ts'
+import { sleep, timeLimit } from '../core/time-limit.ts'
+import { readText } from '../k8s/node-files.ts'
+import { createHttpsClient } from '../k8s/node-https.ts'
+import { tokenIn } from '../k8s/node-in-cluster.ts'
+import { createCluster, describeError, ORIGIN } from '../logins/cluster.ts'
+import { type HelperOptions, runOnce, startHelper } from '../logins/helper.ts'
+import { createMonitor } from '../logins/monitor.ts'
+import { VERSION } from '../version.ts'
+import { openCluster } from './cluster.ts'
+import type { DeliverCommand } from './deliver-command-line.ts'
+import { tableOf } from './table.ts'
+
+/** Less than a pod's default grace period. */
+const STOP_MS = 20_000
+
+/** Returns the exit code. */
+export async function runDeliver(
+  { logLevel, listenAddress }: Config,
+  command: DeliverCommand,
+  print: (text: string) => void,
+): Promise<number> {
+  const { namespaces, server, group, consent, timeoutMs, resyncMs, port } = command
+  const now = () => Date.now()
+  // With --once, standard output is for the result.
+  const output = timeoutMs === undefined ? process.stdout : process.stderr
+  const log = createLog(logLevel, now, (line) => output.write(`${line}\n`))
+  // Node would print the error, and the library's errors quote responses.
+  process.on('uncaughtException', (error) => {
+    log('error', 'crashed', { error: describeError(error) })
+    process.exit(1)
+  })
+  const stop = new AbortController()
+  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => stop.abort())
+
+  const access = await openCluster(command.cluster)
+  const fetch: Fetch = (request) => access.fetch(request)
+  const monitor = createMonitor(now)
+  const options: HelperOptions = {
+    now,
+    log,
+    fetch,
+    cluster: createCluster(fetch),
+    mintonce: createClient({ group, ...(server ? await reachServer(server) : { baseUrl: ORIGIN, fetch }) }),
+    consent,
+    helper: `${hostname()}-${randomUUID().slice(0, 8)}`,
+    onDelivery: monitor.onDelivery,
+    namespaces,
+    watchedGroup: server ? undefined : group,
+    resyncMs,
+    signal: stop.signal,
+  }
+  if (timeoutMs !== undefined) return deliverOnce(options, timeoutMs, print)
+
+  const helper = startHelper(options)
+  const listening =
+    port === undefined ? undefined : await listen(monitor.createApp(helper).fetch, port, listenAddress)
+  log('info', 'started', { version: VERSION, namespaces, port: listening })
+  if (!stop.signal.aborted) await once(stop.signal, 'abort')
+  await Promise.race([helper.finishRunning(), sleep(STOP_MS)])
+  log('info', 'stopped', {})
+  return 0
+}
+
+async function deliverOnce(options: HelperOptions, timeoutMs: number, print: (text: string) => void) {
+  const { signal, release } = timeLimit(timeoutMs, options.signal)
+  const states = [...(await runOnce({ ...options, signal }).finally(release))]
+  const rows = states.map(([login, state]) => [login, state?.reason ?? 'NotStarted', state?.message ?? ''])
+  print(rows.length > 0 ? tableOf([['LOGIN', 'REASON', 'MESSAGE'], ...rows]) : 'no Logins found')
+  return states.every(([, state]) => state?.reason === 'Delivered') ? 0 : 1
+}
+
+/** The token is read for each call, because the kubelet renews it. */
+async function reachServer({ url, tokenFile, caFile }: NonNullable<DeliverCommand['server']>) {
+  const readFile = (flag: string, path: string) =>
+    readText(path).catch((error) => {
+      throw new Error(`--${flag} ${path}: cannot be read (${codeOf(error)})`)
+    })
+  const token = async () => tokenIn(await readFile('token-file', tokenFile))
+  await token()
+  const tls = caFile === undefined ? {} : { ca: await readFile('ca-file', caFile) }
+  const client = createHttpsClient(undefined, tls)
+  return { baseUrl: url, token, fetch: (request: Request) => client.fetch(request) }
+}
+
+async function listen(
+  fetch: Parameters<typeof serve>[0]['fetch'],
+  port: number,
+  address: string | undefined,
+) {
+  const server = serve({ fetch, port, overrideGlobalObjects: false, ...(address && { hostname: address }) })
+  await once(server, 'listening').catch((error) => {
+    throw new Error(`cannot listen on --port ${port} (${codeOf(error)})`)
+  })
+  return (server.address() as AddressInfo).port
+}

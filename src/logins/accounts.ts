@@ -1,0 +1,95 @@
+/** What the helper knows about a Login's Credentials, and which of them to mint next. */
+import type { Condition, Credential, Preconditions } from '../client/client.ts'
+import { accountNames, fullName, type Login, type Name } from './login.ts'
+import type { Delivery, PasswordRef } from './secret.ts'
+import { type State, state } from './status.ts'
+
+export interface Account extends PasswordRef {
+  readonly username: string
+  readonly origin: string
+  readonly history: Credential['status']['history']
+  readonly applied: Omit<Condition, 'type'>
+  /** Every mint and revoke sends these, so it fails if the account has changed since the plan. */
+  readonly preconditions: Preconditions
+  /** The Login that its Secret names. Empty if there is none. */
+  readonly deliverTo: string
+  readonly consents: boolean
+  /** False for an account that only the record names. */
+  readonly isListed: boolean
+}
+
+/** By full name. An account that does not exist is left out. */
+export type Accounts = ReadonlyMap<string, Account>
+
+/** What shows that an account may be delivered: its annotation, or else the helper's own rights. */
+export type Consent = 'annotation' | 'rbac'
+
+const NOT_REPORTED = {
+  status: 'Unknown',
+  reason: 'NotReported',
+  message: 'mintonce does not report it',
+} as const
+
+export function toAccount({ metadata, spec, status }: Credential, login: Login, consent: Consent): Account {
+  const { namespace, name, uid, resourceVersion } = metadata
+  const { deliverTo = '', user: username } = spec
+  return {
+    namespace,
+    name,
+    id: status.password.id ?? '',
+    username,
+    origin: status.password.origin,
+    history: status.history,
+    applied: status.conditions?.find(({ type }) => type === 'Applied') ?? NOT_REPORTED,
+    preconditions: { uid, resourceVersion },
+    deliverTo,
+    consents: deliverTo === fullName(login.metadata) || (deliverTo === '' && consent === 'rbac'),
+    isListed: accountNames(login).some((listed) => fullName(listed) === fullName(metadata)),
+  }
+}
+
+/** Whether somebody may know its password. */
+export const isLive = ({ origin }: Account): boolean => origin !== 'NotIssued' && origin !== 'Revoked'
+
+/** Whether the account still accepts this password. */
+export const holds = (account: Account | undefined, password: PasswordRef): account is Account =>
+  account !== undefined &&
+  isLive(account) &&
+  fullName(account) === fullName(password) &&
+  account.id === password.id
+
+/** A missing account and one without consent get the same words: the Login's author may have no right to know more. */
+export function findAccountProblem(login: Login, accounts: Accounts): State | undefined {
+  const wrong = accountNames(login).find((name) => !accounts.get(fullName(name))?.consents)
+  if (!wrong) return undefined
+  const annotation = `credentials.cozystack.io/deliver-to: ${fullName(login.metadata)}`
+  const message = `Credential ${fullName(wrong)} does not exist, or does not name this Login: its Secret ${wrong.name}.account must declare an account, and have the annotation "${annotation}"`
+  return state('WaitingForAccount', message, { waitingFor: `credential/${wrong.name}` })
+}
+
+/** The account whose mint does the least harm. `begun` is the one that a delivery in progress has chosen. */
+export function chooseIdle(
+  login: Login,
+  accounts: Accounts,
+  last: Delivery | undefined,
+  begun: Name | undefined,
+) {
+  const isNamed = (account: Account, name: Name | undefined) => name && fullName(account) === fullName(name)
+  // Each line outweighs those below it.
+  const harms = (account: Account) => [
+    last && holds(account, last),
+    last?.retiring.some((old) => holds(account, old)),
+    !isNamed(account, begun),
+    isLive(account),
+    isNamed(account, last),
+  ]
+  const weigh = (account: Account) => harms(account).reduce((sum, harm) => sum * 2 + (harm ? 1 : 0), 0)
+  // Without a record, the newer of two passwords is the more likely to be undelivered.
+  const writtenAt = (account: Account) => (isLive(account) ? (account.history[0]?.at ?? '') : '')
+  return accountNames(login)
+    .flatMap((name) => accounts.get(fullName(name)) ?? [])
+    .reduce((best, other) => {
+      const difference = weigh(other) - weigh(best)
+      return difference < 0 || (difference === 0 && writtenAt(other) > writtenAt(best)) ? other : best
+    })
+}

@@ -1,0 +1,227 @@
+/** The helper's calls to the Kubernetes API. Every failure becomes a `CallError`, whose message is safe to show. */
+import {
+  ApiException,
+  CoreV1Api,
+  CustomObjectsApi,
+  createConfiguration,
+  PatchStrategy,
+  ResponseContext,
+  ServerConfiguration,
+  setHeaderOptions,
+  type V1Deployment,
+  type V1ListMeta,
+  type V1Secret,
+  wrapHttpLibrary,
+} from '@kubernetes/client-node'
+import type { Fetch } from '../core/deps.ts'
+import { codeOf } from '../core/error-code.ts'
+import { parseJson, textAt } from '../core/json.ts'
+import { timeLimit } from '../core/time-limit.ts'
+import { readsSecret } from '../engines/workloads.ts'
+import { eventOf } from '../k8s/event.ts'
+import type { KubeEvent } from '../k8s/objects.ts'
+import { redactedReason } from '../k8s/redact.ts'
+import { VERSION } from '../version.ts'
+import { GROUP, LOGINS, type Login, type LoginStatus, type Name } from './login.ts'
+import { hasStarted, PASSWORD_MANAGER, type Reader, WORKLOADS } from './readers.ts'
+
+/** The connection ignores the origin of a request. */
+export const ORIGIN = 'https://kubernetes.default.svc'
+export const USER_AGENT = `mintonce-logins/${VERSION}`
+const TIMEOUT_MS = 30_000
+const PAGE_SIZE = 250
+const MANAGER = 'mintonce-logins'
+
+export class CallError extends Error {
+  /** The HTTP status, if there was a response. */
+  readonly status: number | undefined
+
+  constructor(message: string, status?: number) {
+    super(message)
+    this.status = status
+  }
+}
+
+/** The library's exceptions quote the response, and a parser's may too. Of any other error, only the name is shown. */
+export const describeError = (error: unknown): string =>
+  error instanceof CallError
+    ? error.message
+    : (codeOf(error) ?? (error instanceof Error ? error.name : 'Error'))
+
+/** `secrets` are the objects that a refusal could quote. */
+async function call<T>(what: string, work: Promise<T>, secrets?: readonly V1Secret[]): Promise<T> {
+  try {
+    return await work
+  } catch (error) {
+    if (!(error instanceof ApiException)) throw new CallError(`could not ${what}: ${describeError(error)}`)
+    const status = typeof error.body === 'string' ? parseJson(error.body) : error.body
+    const why = secrets ? redactedReason(status, secrets) : textAt(status, 'message')
+    throw new CallError(`could not ${what} (${error.code})${why ? `: ${why}` : ''}`, error.code)
+  }
+}
+
+function unlessMissing(error: unknown): undefined {
+  if (error instanceof CallError && error.status === 404) return undefined
+  throw error
+}
+
+/** By itself, the library opens a TLS connection for each call. `fetch` keeps them open. */
+const configure = (fetch: Fetch) =>
+  createConfiguration({
+    baseServer: new ServerConfiguration(ORIGIN, {}),
+    httpApi: wrapHttpLibrary({
+      async send(request) {
+        const { signal, release } = timeLimit(TIMEOUT_MS)
+        const headers = { ...request.getHeaders(), 'User-Agent': USER_AGENT }
+        const body = (request.getBody() as string | undefined) ?? null
+        try {
+          const response = await fetch(
+            new Request(request.getUrl(), { method: request.getHttpMethod(), headers, body, signal }),
+          )
+          const text = await response.text()
+          const content = {
+            text: async () => text,
+            binary: async () => Buffer.from(text),
+            stream: () => null,
+          }
+          return new ResponseContext(response.status, Object.fromEntries(response.headers), content)
+        } finally {
+          release()
+        }
+      },
+    }),
+  })
+
+interface Page<T> {
+  readonly items: readonly T[]
+  readonly metadata?: V1ListMeta
+}
+
+/** Keeps only what `pick` returns, so that a large namespace needs little memory. */
+async function collect<T, Kept>(
+  what: string,
+  list: (page: { limit: number; _continue?: string }) => Promise<Page<T>>,
+  pick: (item: T) => Kept | false,
+): Promise<Kept[]> {
+  const kept: Kept[] = []
+  let _continue: string | undefined
+  do {
+    const page = await call(`list ${what}`, list({ limit: PAGE_SIZE, ...(_continue && { _continue }) }))
+    kept.push(...page.items.flatMap((item) => pick(item) || []))
+    // The typed API renames this field, and the untyped one does not.
+    _continue = page.metadata?._continue ?? textAt(page.metadata, 'continue')
+  } while (_continue)
+  return kept
+}
+
+const apps = (kind: Reader['kind']) => ({ group: 'apps', version: 'v1', plural: `${kind}s` })
+
+export type Cluster = ReturnType<typeof createCluster>
+
+export function createCluster(fetch: Fetch) {
+  const configuration = configure(fetch)
+  const core = new CoreV1Api(configuration)
+  const objects = new CustomObjectsApi(configuration)
+
+  const findPods = ({ namespace, name }: Name) =>
+    collect(
+      'pods',
+      (page) =>
+        core.listNamespacedPod({
+          ...page,
+          namespace,
+          fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed',
+        }),
+      (pod): Reader | false =>
+        readsSecret(pod.spec, name) && {
+          ...identify('pod', pod),
+          annotations: pod.metadata?.annotations,
+          hasStarted: hasStarted(pod),
+        },
+    )
+
+  const findWorkloads = (kind: Reader['kind'], { namespace, name }: Name) =>
+    collect<V1Deployment, Reader>(
+      `${kind}s`,
+      (page) => objects.listNamespacedCustomObject({ ...page, ...apps(kind), namespace }),
+      (workload) =>
+        readsSecret(workload.spec?.template.spec, name) && {
+          ...identify(kind, workload),
+          annotations: workload.spec?.template.metadata?.annotations,
+        },
+    )
+
+  return {
+    listLogins: (namespace: string | undefined) =>
+      collect<Login, Login>(
+        'Logins',
+        (page) =>
+          namespace === undefined
+            ? objects.listCustomObjectForAllNamespaces({ ...page, ...LOGINS, resourcePlural: LOGINS.plural })
+            : objects.listNamespacedCustomObject({ ...page, ...LOGINS, namespace }),
+        (login) => login,
+      ),
+
+    getLogin: ({ namespace, name }: Name) =>
+      call<Login>('read the Login', objects.getNamespacedCustomObject({ ...LOGINS, namespace, name })).catch(
+        unlessMissing,
+      ),
+
+    async setStatus(login: Login, status: LoginStatus): Promise<void> {
+      const { namespace, name } = login.metadata
+      const request = { ...LOGINS, namespace, name, body: { ...login, status } }
+      await call('write the status', objects.replaceNamespacedCustomObjectStatus(request))
+    },
+
+    getSecret: (name: Name) =>
+      call(`read Secret ${name.name}`, core.readNamespacedSecret(name)).catch(unlessMissing),
+
+    /** Creates the Secret, or replaces exactly the version `before`. */
+    async writeSecret(
+      secret: V1Secret,
+      before: V1Secret | undefined,
+      { isDryRun = false, hasNewPassword = false } = {},
+    ): Promise<void> {
+      const { managedFields: _managedFields, ...metadata } = secret.metadata ?? {}
+      const { namespace = '', name = '' } = metadata
+      const request = {
+        namespace,
+        body: { ...secret, metadata },
+        fieldManager: hasNewPassword ? PASSWORD_MANAGER : MANAGER,
+        ...(isDryRun && { dryRun: 'All' }),
+      }
+      const write = before
+        ? core.replaceNamespacedSecret({ ...request, name })
+        : core.createNamespacedSecret(request)
+      await call(`write Secret ${name}`, write, [secret, before ?? {}])
+    },
+
+    /** The unfinished pods, and the workloads, that name the Secret. */
+    findReaders: async (secret: Name): Promise<readonly Reader[]> =>
+      (await Promise.all([findPods(secret), ...WORKLOADS.map((kind) => findWorkloads(kind, secret))])).flat(),
+
+    async annotatePods(namespace: string, { kind, name }: Reader, annotations: Record<string, string>) {
+      const body = { spec: { template: { metadata: { annotations } } } }
+      const patch = objects.patchNamespacedCustomObject(
+        { ...apps(kind), namespace, name, body, fieldManager: MANAGER },
+        setHeaderOptions('Content-Type', PatchStrategy.MergePatch),
+      )
+      await call(`restart ${kind}/${name}`, patch).catch(unlessMissing)
+    },
+
+    async createEvent(event: KubeEvent, now: number, instance: string): Promise<void> {
+      const body = { ...eventOf(event, now, instance), reportingController: `${GROUP}/mintonce` }
+      const events = { group: 'events.k8s.io', version: 'v1', plural: 'events' }
+      await call(
+        'create an Event',
+        objects.createNamespacedCustomObject({ ...events, namespace: event.regarding.namespace, body }),
+      )
+    },
+  }
+}
+
+const identify = (kind: Reader['kind'], { metadata }: Pick<V1Deployment, 'metadata'>) => ({
+  kind,
+  name: metadata?.name ?? '',
+  createdAt: new Date(metadata?.creationTimestamp ?? 0).getTime(),
+})

@@ -1,0 +1,89 @@
+/** The resource Login, as `deploy/logins/crd.yaml` defines it. */
+import { Cron } from 'croner'
+
+export const GROUP = 'delivery.credentials.cozystack.io'
+export const LOGINS = { group: GROUP, version: 'v1alpha1', plural: 'logins' } as const
+export const API_VERSION = `${GROUP}/${LOGINS.version}`
+
+/** Names a Login, a Credential or a Secret. */
+export interface Name {
+  readonly namespace: string
+  readonly name: string
+}
+
+type Texts = Readonly<Record<string, string>>
+
+export interface Login {
+  readonly metadata: Name & {
+    readonly uid: string
+    readonly generation: number
+    readonly resourceVersion: string
+  }
+  readonly spec: LoginSpec
+  readonly status?: LoginStatus
+}
+
+export interface LoginSpec {
+  readonly credentials: { readonly namespace?: string; readonly names: readonly string[] }
+  readonly secret?: {
+    readonly name?: string
+    readonly type?: string
+    readonly labels?: Texts
+    readonly annotations?: Texts
+    readonly data?: Texts
+  }
+  readonly rotation?: {
+    readonly schedule?: string
+    readonly timeZone?: string
+    readonly suspend?: boolean
+    readonly request?: string | number
+  }
+  readonly restart?: boolean
+  readonly overlapSeconds?: number
+  readonly settleSeconds?: number
+}
+
+export interface LoginStatus {
+  readonly observedGeneration: number
+  readonly active?: (Name & { readonly id: string; readonly revision: number }) | undefined
+  readonly observedRequest?: string | undefined
+  readonly lastRotationTime?: string | undefined
+  readonly nextRotationTime?: string | undefined
+  readonly waitingFor?: string | undefined
+  readonly conditions?: readonly LoginCondition[]
+}
+
+interface LoginCondition {
+  readonly type: 'Ready' | 'Stalled'
+  readonly status: 'True' | 'False'
+  readonly reason: string
+  readonly message: string
+  readonly observedGeneration: number
+  readonly lastTransitionTime: string
+}
+
+/** What a manifest has, too. */
+type Declared = Pick<Login, 'spec'> & { readonly metadata: Name }
+
+export const fullName = ({ namespace, name }: Name): string => `${namespace}/${name}`
+
+export const secretName = ({ metadata, spec }: Declared): string => spec.secret?.name ?? metadata.name
+
+export const accountNames = ({ metadata, spec: { credentials } }: Declared): readonly Name[] =>
+  credentials.names.map((name) => ({ namespace: credentials.namespace ?? metadata.namespace, name }))
+
+export const rotationRequest = ({ spec }: Declared): string => String(spec.rotation?.request ?? '')
+
+export const readyCondition = ({ status }: Login) => status?.conditions?.find(({ type }) => type === 'Ready')
+
+/** The first scheduled time after `since`. Undefined if there is none. Throws for an invalid schedule or time zone. */
+export function nextScheduled(
+  { schedule, timeZone, suspend }: LoginSpec['rotation'] = {},
+  since: number,
+): number | undefined {
+  if (!schedule || suspend) return undefined
+  // As in a CronJob, "?" means "*", and "5/10" is a step from 5. The library's time zones are slower than an offset.
+  const zone = timeZone ? { timezone: timeZone } : { utcOffset: 0 }
+  const cron = new Cron(schedule.trim().replaceAll('?', '*'), { mode: '5-part', sloppyRanges: true, ...zone })
+  return cron.nextRun(new Date(since))?.getTime()
+}

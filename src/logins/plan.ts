@@ -1,0 +1,298 @@
+/** Decides the next step for one Login. It is pure: `pass.ts` reads the cluster and carries the step out. */
+import { isDeepStrictEqual } from 'node:util'
+import type { V1Secret } from '@kubernetes/client-node'
+import { toTimestamp } from '../core/text.ts'
+import { type Account, type Accounts, chooseIdle, findAccountProblem, holds, isLive } from './accounts.ts'
+import { accountNames, fullName, type Login, nextScheduled, rotationRequest, secretName } from './login.ts'
+import { findScheduleProblem } from './problems.ts'
+import { findOldReaders, type Reader } from './readers.ts'
+import {
+  type Delivery,
+  isValidName,
+  LOGIN_LABEL,
+  type Pair,
+  type PasswordRef,
+  readClaim,
+  readDelivery,
+  readPair,
+  render,
+  withClaim,
+} from './secret.ts'
+import { type State, state } from './status.ts'
+
+export interface Seen {
+  readonly login: Login
+  readonly secret: V1Secret | undefined
+  readonly accounts: Accounts
+  /** Read only when a step asks for them. */
+  readonly readers?: readonly Reader[]
+  /** A password that this helper has minted and not delivered yet. Its account still has it. */
+  readonly held: (PasswordRef & Pair) | undefined
+  /** Identifies this process. */
+  readonly helper: string
+  readonly now: number
+  /** For how long the claim, the accounts' passwords and their condition Applied have stayed the same. */
+  readonly quietMs: number
+  /** Later than now after several mints in a row. */
+  readonly mayMintAt: number
+}
+
+export type Cause = 'first' | 'request' | 'schedule' | 'accounts' | 'repair'
+
+export type Step =
+  | { readonly do: 'rest'; readonly state: State }
+  | { readonly do: 'find-readers' }
+  | { readonly do: 'claim' | 'render'; readonly secret: V1Secret }
+  /** `trial` is for a dry run: it has a dummy password. */
+  | { readonly do: 'mint'; readonly account: Account; readonly trial: V1Secret }
+  | { readonly do: 'deliver'; readonly account: Account; readonly secret: V1Secret; readonly cause: Cause }
+  | { readonly do: 'restart'; readonly workloads: readonly Reader[]; readonly id: string }
+  | { readonly do: 'revoke'; readonly account: Account }
+  /** `spared`: old accounts that keep their password, because they no longer name the Login. */
+  | { readonly do: 'finish'; readonly secret: V1Secret; readonly spared: readonly Account[] }
+
+const SETTLE_SECONDS = 10
+const OVERLAP_SECONDS = 300
+/** Another helper gets this long for its next step, before this one takes over. */
+const GRACE_MS = 3000
+
+const rest = (...args: Parameters<typeof state>): Step => ({ do: 'rest', state: state(...args) })
+
+export function plan(seen: Seen): Step {
+  const { login, secret, accounts } = seen
+  const obstacle = findObstacle(login, secret)
+  if (obstacle) return obstacle
+  const last = lastDelivery(login, secret)
+  if (!last) return deliver(seen, 'first', undefined)
+  if (staysRevoked(seen, last)) return rest('Revoked', describeRevoked(seen, last))
+
+  const active = accounts.get(fullName(last))
+  const pair = readDelivery(secret)?.id === last.id ? readPair(secret) : undefined
+  if (!secret || !pair || !holds(active, last)) return deliver(seen, 'repair', last)
+
+  const rendered = render(login, secret, pair, last)
+  if (!isSame(rendered, secret)) return { do: 'render', secret: rendered }
+  const finished = render(login, secret, pair, { ...last, isRolling: false, retiring: [] })
+  if (last.isRolling || last.retiring.length > 0)
+    return awaitReaders(seen, secret, last) ?? retire(seen, last, active, finished)
+
+  const next = nextScheduled(login.spec.rotation, Date.parse(last.at))
+  const cause = findCause(seen, last, next)
+  if (cause) return deliver(seen, cause, last)
+  const problem = findAccountProblem(login, accounts)
+  if (problem) return { do: 'rest', state: problem }
+  const message = `Secret ${secretName(login)} holds the password of ${fullName(last)}`
+  return findRefusal(active) ?? rest('Delivered', message, { until: next })
+}
+
+/** The Login's status repeats the record, in case the Secret is deleted or restored from a backup. */
+export function lastDelivery(
+  { metadata, status }: Login,
+  secret: V1Secret | undefined,
+): Delivery | undefined {
+  const recorded =
+    secret?.metadata?.labels?.[LOGIN_LABEL] === metadata.name ? readDelivery(secret) : undefined
+  const { active, lastRotationTime: at, observedRequest: request = '' } = status ?? {}
+  if (!active || !at || !isValidName(active) || active.revision <= (recorded?.revision ?? 0)) return recorded
+  return { ...active, at, request, isRolling: false, retiring: [] }
+}
+
+/** The request that was in force while the active password still worked. Only a later change ends a revoke. */
+export function requestBeforeRevoke({ status }: Login, last: Delivery): string {
+  return status?.active?.id === last.id ? (status.observedRequest ?? '') : last.request
+}
+
+function findObstacle(login: Login, secret: V1Secret | undefined): Step | undefined {
+  const invalid = findScheduleProblem(login.spec.rotation)
+  if (invalid) return rest('Invalid', invalid)
+  if (!secret) return undefined
+  const [name, { type = secret.type } = {}] = [secretName(login), login.spec.secret]
+  const refuse = (why: string) =>
+    rest('SecretUnusable', `Secret ${name} ${why}`, { waitingFor: `secret/${name}` })
+  const owner = secret.metadata?.labels?.[LOGIN_LABEL]
+  const handOver = `kubectl -n ${login.metadata.namespace} label --overwrite secret ${name} ${LOGIN_LABEL}=${login.metadata.name}`
+  if (owner !== login.metadata.name) {
+    const whose = owner ? `belongs to the Login ${owner}` : 'exists, and does not belong to this Login'
+    return refuse(`${whose}. To let this Login overwrite it: ${handOver}`)
+  }
+  if (secret.metadata?.deletionTimestamp) return refuse('is being deleted: remove its finalizers')
+  if (secret.immutable) return refuse('is immutable: delete it, and a new password is delivered')
+  if (secret.type === type) return undefined
+  return refuse(
+    `has the type ${secret.type}, and a type cannot change: delete it, and a new password is delivered`,
+  )
+}
+
+function staysRevoked({ login, secret, accounts }: Seen, last: Delivery): boolean {
+  const active = accounts.get(fullName(last))
+  if (active?.origin !== 'Revoked' || !active.consents) return false
+  if (rotationRequest(login) !== requestBeforeRevoke(login, last)) return false
+  // The Secret and the status can both come from a backup. Then the revoke was the helper's own, after a later delivery.
+  const [revoke, mint] = active.history
+  const hasSuccessor = [...accounts.values()].some(
+    (other) =>
+      other.origin === 'Minted' &&
+      other.history[0]?.by === revoke?.by &&
+      !last.retiring.some((old) => holds(other, old)),
+  )
+  return !(hasSuccessor && revoke?.by === mint?.by && !readClaim(secret))
+}
+
+function describeRevoked({ accounts }: Seen, last: Delivery): string {
+  const [{ by = 'somebody', at = '' } = {}] = accounts.get(fullName(last))?.history ?? []
+  const other = [...accounts.values()].find((account) => account.consents && isLive(account))
+  const more = other ? `. ${fullName(other)} still has a password` : ''
+  return `${by} revoked ${fullName(last)} at ${at}: change spec.rotation.request to deliver a new password${more}`
+}
+
+function findCause(
+  { login, secret, now }: Seen,
+  last: Delivery,
+  next: number | undefined,
+): Cause | undefined {
+  if (!accountNames(login).some((name) => fullName(name) === fullName(last))) return 'accounts'
+  if (rotationRequest(login) !== last.request) return 'request'
+  if (next !== undefined && next <= now) return 'schedule'
+  // A rotation that has begun may have minted already, so it is finished even if its cause is gone.
+  return readClaim(secret) && 'request'
+}
+
+/** Claims the Secret, mints the idle account, waits for the engine and writes the password. */
+function deliver(seen: Seen, cause: Cause, last: Delivery | undefined): Step {
+  const { login, secret, accounts, held, helper, now, quietMs, mayMintAt } = seen
+  const problem = findAccountProblem(login, accounts)
+  if (problem) return { do: 'rest', state: problem }
+  const claim = readClaim(secret)
+  const account = chooseIdle(login, accounts, last, held ?? claim)
+  const { namespace, name } = account
+  const secretWith = (pair: Pair & { readonly id: string }) =>
+    withClaim(
+      render(login, secret, pair, nextDelivery(seen, { namespace, name, id: pair.id }, last)),
+      undefined,
+    )
+
+  if (held && holds(account, held)) {
+    const waiting = awaitEngine(seen, account, last, 0)
+    if (waiting) return waiting
+    if (!secret && !last && !seen.readers) return { do: 'find-readers' }
+    return { do: 'deliver', account, secret: secretWith(held), cause }
+  }
+
+  // Another helper may hold this password, or be about to mint one. Waiting also keeps restarts from minting in a loop.
+  const isUndelivered =
+    account.origin === 'Minted' &&
+    ![last ?? [], last?.retiring ?? []].flat().some((old) => holds(account, old))
+  const waiting = isUndelivered && awaitEngine(seen, account, last, GRACE_MS)
+  if (waiting) return waiting
+  if (claim && claim.helper !== helper && quietMs < GRACE_MS)
+    return rest('WaitingForHelper', 'another helper has begun a delivery', {
+      until: now + GRACE_MS - quietMs,
+    })
+  if (now < mayMintAt) {
+    const message = `passwords keep getting lost or replaced: find what else writes ${fullName(account)} or the Secret`
+    return rest('BackingOff', message, { until: mayMintAt })
+  }
+  const mine = { namespace, name, helper }
+  if (secret && !isDeepStrictEqual(claim, mine)) return { do: 'claim', secret: withClaim(secret, mine) }
+  const trial = secretWith({ username: account.username, password: '0'.repeat(32), id: '0'.repeat(16) })
+  return { do: 'mint', account, trial }
+}
+
+function nextDelivery(seen: Seen, password: PasswordRef, last: Delivery | undefined): Delivery {
+  const { login, secret, accounts, readers, now } = seen
+  const earlier = [last ?? [], last?.retiring ?? []].flat()
+  const retiring = [...accounts.values()]
+    .filter((account) => isLive(account) && fullName(account) !== fullName(password))
+    // An account that has left the spec may have another user by now.
+    .filter((account) => account.isListed || earlier.some((old) => holds(account, old)))
+    .map(({ namespace, name, id }) => ({ namespace, name, id }))
+  return {
+    ...password,
+    revision: (last?.revision ?? 0) + 1,
+    at: toTimestamp(now),
+    request: rotationRequest(login),
+    // Pods that are waiting for their first Secret need no restart.
+    isRolling: Boolean(secret || last || readers?.some(({ hasStarted }) => hasStarted)),
+    retiring,
+  }
+}
+
+/** Undefined once the account's password has been working for `extraMs`. */
+function awaitEngine(seen: Seen, account: Account, last: Delivery | undefined, extraMs: number) {
+  const { login, accounts, now, quietMs } = seen
+  const { status, reason, message } = account.applied
+  const waitingFor = `credential/${account.name}`
+  if (status === 'False' || reason === 'Unreadable') return findRefusal(account) ?? pending(account)
+
+  const active = last && accounts.get(fullName(last))
+  if (status === 'Unknown' && active?.isListed && active.applied.status === 'True') {
+    const advice = `the engine reports the password of ${active.name}, so check that it has the user ${account.username} too`
+    return rest('EngineRefuses', `${fullName(account)}: ${message}: ${advice}`, { waitingFor })
+  }
+  const settleMs = status === 'True' ? 0 : (login.spec.settleSeconds ?? SETTLE_SECONDS) * 1000
+  if (quietMs >= settleMs + extraMs) return undefined
+  const until = now + settleMs + extraMs - quietMs
+  if (quietMs >= settleMs)
+    return rest('WaitingForHelper', `another helper may deliver the password of ${fullName(account)}`, {
+      until,
+    })
+  return rest('WaitingForEngine', `${fullName(account)}: ${message}, so spec.settleSeconds applies`, {
+    waitingFor,
+    until,
+  })
+}
+
+const pending = (account: Account): Step =>
+  rest('WaitingForEngine', `${fullName(account)}: ${account.applied.message}`, {
+    waitingFor: `credential/${account.name}`,
+  })
+
+const findRefusal = ({ applied, ...account }: Account): Step | undefined =>
+  applied.reason === 'Failed'
+    ? rest('EngineRefuses', `${fullName(account)}: ${applied.message}`, {
+        waitingFor: `credential/${account.name}`,
+      })
+    : undefined
+
+/** Restarts the workloads. Undefined once no pod can hold an earlier password. */
+function awaitReaders({ login, readers, now }: Seen, secret: V1Secret, last: Delivery): Step | undefined {
+  const { restart = true, overlapSeconds = OVERLAP_SECONDS } = login.spec
+  if (!last.isRolling) return undefined
+  if (!restart) {
+    // The record's time is rounded down.
+    const until = Date.parse(last.at) + (overlapSeconds + 1) * 1000
+    if (now >= until || last.retiring.length === 0) return undefined
+    return rest('Overlapping', `the old password keeps working until ${toTimestamp(until)}`, { until })
+  }
+  if (!readers) return { do: 'find-readers' }
+  const { pods = [], workloads } = Object.groupBy(findOldReaders(readers, login, secret, last), ({ kind }) =>
+    kind === 'pod' ? 'pods' : 'workloads',
+  )
+  if (workloads) return { do: 'restart', workloads, id: last.id }
+  const [first] = pods
+  if (!first) return undefined
+  const names = pods.slice(0, 3).map(({ name }) => name)
+  const more = pods.length > names.length ? ` and ${pods.length - names.length} more` : ''
+  const message = `these pods may hold the old password: ${names.join(', ')}${more}. If no rollout replaces them, delete them`
+  return rest('WaitingForPods', message, { waitingFor: `pod/${first.name}` })
+}
+
+/** Revokes exactly the passwords that the delivery has replaced. A newer one may be in use. */
+function retire({ login, accounts }: Seen, last: Delivery, active: Account, secret: V1Secret): Step {
+  const old = last.retiring.flatMap((password) => {
+    const account = accounts.get(fullName(password))
+    return account ? { account, isDue: holds(account, password) } : []
+  })
+  const due = old.filter(({ isDue }) => isDue).map(({ account }) => account)
+  const account = due.find(({ consents }) => consents)
+  if (account) return findRefusal(active) ?? { do: 'revoke', account }
+  const problem = due.some(({ isListed }) => isListed) && findAccountProblem(login, accounts)
+  if (problem) return { do: 'rest', state: problem }
+  const revoked = old.find(
+    ({ account }) => account.origin === 'Revoked' && account.applied.reason === 'Pending',
+  )
+  return revoked ? pending(revoked.account) : { do: 'finish', secret, spared: due }
+}
+
+const contents = ({ data, metadata }: V1Secret) => [data, metadata?.labels, metadata?.annotations]
+const isSame = (a: V1Secret, b: V1Secret): boolean => isDeepStrictEqual(contents(a), contents(b))

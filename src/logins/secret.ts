@@ -1,0 +1,170 @@
+/** The login Secret: what the application reads, and the record from which the next pass continues. */
+import { hash } from 'node:crypto'
+import type { V1Secret } from '@kubernetes/client-node'
+import { parseJson } from '../core/json.ts'
+import { fillTemplate } from '../core/template.ts'
+import { decodeData, encodeData, parseTimestamp } from '../core/text.ts'
+import { read } from '../engines/shape.ts'
+import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
+import { GROUP, type Login, type Name, secretName } from './login.ts'
+
+/** Names the Login that may write the Secret. */
+export const LOGIN_LABEL = `${GROUP}/login`
+const RECORD = `${GROUP}/record`
+const CLAIM = `${GROUP}/claim`
+
+export interface Pair {
+  readonly username: string
+  readonly password: string
+}
+
+/** A Credential, and the `status.password.id` of one of its passwords. A password set by hand has an empty id. */
+export interface PasswordRef extends Name {
+  readonly id: string
+}
+
+/** Written together with the password. */
+export interface Delivery extends PasswordRef {
+  /** Counts the deliveries, so that a Secret from a backup shows. */
+  readonly revision: number
+  readonly at: string
+  /** The `rotation.request` that this delivery has served. */
+  readonly request: string
+  /** Pods may still hold an earlier password. */
+  readonly isRolling: boolean
+  /** The passwords to revoke when those pods are gone. */
+  readonly retiring: readonly PasswordRef[]
+}
+
+/**
+ * A helper writes this before it mints, and delivers only while no other helper has replaced it. So a helper that has
+ * fallen behind can neither replace a delivered password nor deliver a replaced one.
+ */
+export interface Claim extends Name {
+  readonly helper: string
+}
+
+const NAME = { namespace: String, name: String }
+const REF = { ...NAME, id: String }
+const STORED = {
+  ...REF,
+  revision: Number,
+  at: String,
+  request: String,
+  isRolling: Boolean,
+  retiring: [REF],
+  digest: String,
+  /** The keys that came from the Login, so that they can leave with it. Other keys are kept. */
+  keys: { data: [String], labels: [String], annotations: [String] },
+}
+const MAX_RETIRING = 4
+
+const annotation = (secret: V1Secret | undefined, key: string) =>
+  parseJson(secret?.metadata?.annotations?.[key] ?? '')
+
+export const isValidName = ({ namespace, name }: Name): boolean =>
+  isDnsLabel(namespace) && isDnsSubdomain(name)
+
+/** Undefined if the record is missing or damaged. */
+export function readDelivery(secret: V1Secret | undefined): Delivery | undefined {
+  const { digest: _digest, keys: _keys, ...record } = read(STORED, annotation(secret, RECORD))
+  const { revision = Number.NaN, isRolling = false, retiring } = record
+  if (!isValidName(record) || !Number.isSafeInteger(revision) || !parseTimestamp(record.at)) return undefined
+  return { ...record, revision, isRolling, retiring: retiring.filter(isValidName).slice(0, MAX_RETIRING) }
+}
+
+/** The username and password. Undefined unless they are the ones that were delivered. */
+export function readPair(secret: V1Secret | undefined): Pair | undefined {
+  const { id, digest } = read(STORED, annotation(secret, RECORD))
+  const [username = '', password = ''] = ['username', 'password'].map((key) =>
+    decodeData(secret?.data?.[key]),
+  )
+  return digestOf(id, { username, password }) === digest ? { username, password } : undefined
+}
+
+/** Shows an edit of the password. Its 190 random bits cannot be found from this. */
+const digestOf = (id: string, { username, password }: Pair): string =>
+  hash('sha256', JSON.stringify([id, username, password])).slice(0, 16)
+
+export function readClaim(secret: V1Secret | undefined): Claim | undefined {
+  const claim = read({ ...NAME, helper: String }, annotation(secret, CLAIM))
+  return claim.helper ? claim : undefined
+}
+
+export function withClaim(secret: V1Secret, claim: Claim | undefined): V1Secret {
+  const annotations = replace(
+    secret.metadata?.annotations,
+    [CLAIM],
+    claim && { [CLAIM]: JSON.stringify(claim) },
+  )
+  return { ...secret, metadata: { ...secret.metadata, annotations } }
+}
+
+/** The Secret as it should be. It keeps the version of `current`, so the write fails if anything has changed since. */
+export function render(
+  login: Login,
+  current: V1Secret | undefined,
+  pair: Pair,
+  delivery: Delivery,
+): V1Secret {
+  const {
+    type = current?.type ?? 'Opaque',
+    labels = {},
+    annotations = {},
+    data = {},
+  } = login.spec.secret ?? {}
+  const [, binding] = /^servicebinding\.io\/(.+)/.exec(type) ?? []
+  // The Service Binding specification requires this key.
+  const templates = {
+    ...(binding && { type: binding }),
+    ...data,
+    username: '{username}',
+    password: '{password}',
+  }
+  const values = Object.entries(templates).map(([key, text]) => [key, encodeData(fill(text, pair))])
+
+  const before = read(STORED, annotation(current, RECORD)).keys
+  const keys = {
+    data: sortedKeys(templates),
+    labels: sortedKeys(labels),
+    annotations: sortedKeys(annotations),
+  }
+  const { namespace, name, id, revision, at, request, isRolling, retiring } = delivery
+  const digest = digestOf(id, pair)
+  const record = { namespace, name, id, revision, at, request, isRolling, retiring, digest, keys }
+  return {
+    ...current,
+    type,
+    metadata: {
+      ...current?.metadata,
+      namespace: login.metadata.namespace,
+      name: secretName(login),
+      labels: replace(current?.metadata?.labels, before.labels, {
+        ...labels,
+        [LOGIN_LABEL]: login.metadata.name,
+      }),
+      annotations: replace(current?.metadata?.annotations, before.annotations, {
+        ...annotations,
+        [RECORD]: JSON.stringify(record),
+      }),
+    },
+    data: replace(current?.data, before.data, Object.fromEntries(values)),
+  }
+}
+
+/** A whole value has no structure to protect, and `PGUSER` must not be percent-encoded. */
+function fill(template: string, pair: Pair): string {
+  if (template === '{username}') return pair.username
+  return template === '{password}' ? pair.password : fillTemplate(template, pair)
+}
+
+const sortedKeys = (map: object): string[] => Object.keys(map).sort()
+
+const replace = (
+  map: Record<string, string> = {},
+  removed: readonly string[],
+  added: Record<string, string> = {},
+): Record<string, string> => ({
+  ...Object.fromEntries(Object.entries(map).filter(([key]) => !removed.includes(key))),
+  ...added,
+})
