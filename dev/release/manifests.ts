@@ -16,6 +16,9 @@ export const VARIANTS = {
   'platform-knative': ['knative'],
 }
 
+/** The helper alone. It is installed beside one of the variants. */
+const HELPERS = { logins: 'deploy/logins', 'logins-knative': 'knative/logins' }
+
 /** Writes the install files and the Helm chart into `out`, an absolute path. */
 export async function writeManifests(out: string, image: string): Promise<void> {
   await using scratch = await scratchFolder()
@@ -41,6 +44,12 @@ export async function writeManifests(out: string, image: string): Promise<void> 
     const hasWebhooks = /^webhooks:/m.test(manifests)
     await writeFile(`${file}.yaml`, hasWebhooks ? await render([...parts, 'deploy/fail-open']) : manifests)
     if (hasWebhooks) await writeFile(`${file}-fail-closed.yaml`, manifests)
+  }
+
+  for (const [name, folder] of Object.entries(HELPERS)) {
+    const manifests = await render([folder])
+    await writeFile(join(chart, `manifests/${name}.yaml`), manifests)
+    await writeFile(join(out, `install-${name}.yaml`), manifests)
   }
 
   await run('helm', ['package', chart, '--version', VERSION, '--app-version', VERSION], scratch.path)

@@ -7,6 +7,7 @@ import { type ControlPlane, startControlPlane } from '../control-plane/start.ts'
 import { build, buildOverlay, forgottenFiles, objectsIn, shippedFiles, shippedFolders } from './shipped.ts'
 
 const DRY_RUN = ['apply', '--server-side', '--dry-run=server', '--validate=strict', '-f', '-']
+const HELPERS = ['deploy/logins', 'knative/logins']
 
 const folders = await shippedFolders()
 
@@ -54,19 +55,34 @@ test.each([
   expect(stderr).toMatch(/unknown field|field not declared in schema/)
 })
 
-test.each(['knative', 'deploy/apiserver'])('%s: one line of an overlay names the image', async (folder) => {
-  // Of every container: the function itself, and its sweep where there is one.
-  const imagesIn = (text: string) => [
-    ...new Set([...text.matchAll(/ image: (.*)/g)].map(([, image]) => image)),
-  ]
-  const { version } = JSON.parse(await readFile(join(import.meta.dirname, '../../package.json'), 'utf8'))
-  expect(imagesIn(await build(folder, plane))).toEqual([`ghcr.io/mintonce/mintonce:${version}`])
-  const images = [
-    { name: 'ghcr.io/mintonce/mintonce', newName: 'registry.example.org/mintonce', newTag: 'tried' },
-  ]
-  const overlaid = await buildOverlay({ resources: [folder], images }, plane)
-  expect(imagesIn(overlaid)).toEqual(['registry.example.org/mintonce:tried'])
-})
+test.each(['knative', 'deploy/apiserver', ...HELPERS])(
+  '%s: one line of an overlay names the image',
+  async (folder) => {
+    // Of every container: the function itself, and its sweep where there is one.
+    const imagesIn = (text: string) => [
+      ...new Set([...text.matchAll(/ image: (.*)/g)].map(([, image]) => image)),
+    ]
+    const { version } = JSON.parse(await readFile(join(import.meta.dirname, '../../package.json'), 'utf8'))
+    expect(imagesIn(await build(folder, plane))).toEqual([`ghcr.io/mintonce/mintonce:${version}`])
+    const images = [
+      { name: 'ghcr.io/mintonce/mintonce', newName: 'registry.example.org/mintonce', newTag: 'tried' },
+    ]
+    const overlaid = await buildOverlay({ resources: [folder], images }, plane)
+    expect(imagesIn(overlaid)).toEqual(['registry.example.org/mintonce:tried'])
+  },
+)
+
+test.each(HELPERS)(
+  '%s: a component leaves out the rights in all namespaces, and nothing else',
+  async (folder) => {
+    const text = await buildOverlay(
+      { resources: [folder], components: ['deploy/logins/chosen-namespaces'] },
+      plane,
+    )
+    const all = objectsIn(await build(folder, plane))
+    expect(objectsIn(text)).toEqual(all.filter(({ kind }) => kind !== 'ClusterRoleBinding'))
+  },
+)
 
 describe('publishing CAs', () => {
   const EVENTING = ['knative/eventing', 'deploy/trust-anchor', 'knative/eventing/trust-anchor']

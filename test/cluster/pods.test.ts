@@ -22,7 +22,11 @@ beforeAll(async () => {
     podSpecsIn(spec).map((pod) => ({ owner: `${kind} ${name}`, namespace, spec: pod })),
   )
   expect(templates.map(({ owner }) => owner)).toEqual(
-    expect.arrayContaining(['Deployment mintonce-apiserver', 'Service mintonce']),
+    expect.arrayContaining([
+      'Deployment mintonce-apiserver',
+      'Service mintonce',
+      'Deployment mintonce-logins',
+    ]),
   )
 })
 afterAll(() => plane?.stop())
@@ -54,8 +58,9 @@ test('RUN-05: every server has probes, and on Knative they do not depend on the 
       const isTls = env.some(({ name }: Anything) => name === 'MINTONCE_TLS_CERT_FILE')
       const asks = (path: string) => ({ httpGet: { path, ...(isTls && { scheme: 'HTTPS' }) } })
       expect(livenessProbe, owner).toMatchObject(asks('/livez'))
+      const isHelper = owner === 'Deployment mintonce-logins'
       // Knative's probe has no period, and too little time to ask the Kubernetes API.
-      expect(readinessProbe, owner).toMatchObject(asks(isTls ? '/readyz' : '/livez'))
+      expect(readinessProbe, owner).toMatchObject(asks(isTls || isHelper ? '/readyz' : '/livez'))
       if (startupProbe) expect(startupProbe, owner).toMatchObject(asks('/livez'))
       // One slow answer must not end a process in which passwords are on their way.
       expect(livenessProbe?.failureThreshold, owner).toBeGreaterThan(1)

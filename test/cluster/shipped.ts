@@ -66,12 +66,14 @@ export async function forgottenFiles(): Promise<readonly string[]> {
 
 /**
  * What a folder is built to. A component is built in an overlay, as its users do it, with the function on Knative and
- * the platform's definition of ApplicationDefinitions. Throws what kubectl complains about, warnings included.
+ * the platform's definition of ApplicationDefinitions. A component of the helper gets the helper too.
+ * Throws what kubectl complains about, warnings included.
  */
 export async function build(folder: string, plane: Pick<ControlPlane, 'kubectl'>): Promise<string> {
   const { kind } = await readKustomization(folder)
   if (kind === 'Kustomization') return kustomize(join(ROOT, folder), plane)
-  return buildOverlay({ resources: ['crd.yaml', 'knative'], components: [folder] }, plane)
+  const helper = folder.startsWith('deploy/logins/') ? ['knative/logins'] : []
+  return buildOverlay({ resources: ['crd.yaml', 'knative', ...helper], components: [folder] }, plane)
 }
 
 /** The same of an overlay: paths go from the root of the repository, and `crd.yaml` is the platform's definition. */

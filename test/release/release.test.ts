@@ -60,7 +60,9 @@ test('npm version commits and tags the new version, and the changelog gives the 
   expect(await sh(`git grep -lE '(mintonce[:-]|newTag: )${VERSION}' -- . ':!test/fixtures' || true`)).toBe('')
   expect(await read('release/NOTES.md')).toBe('### Added\n\n- New.\n')
   expect(await read('release/install.yaml')).toContain(`image: ghcr.io/mintonce/mintonce:${version}\n`)
-  expect(await sh('cd release && sha256sum --check SHA256SUMS')).toContain('install.yaml: OK')
+  const checked = await sh('cd release && sha256sum --check SHA256SUMS')
+  for (const name of ['install', 'install-logins', 'install-logins-knative'])
+    expect(checked).toContain(`${name}.yaml: OK`)
 })
 
 test('an empty changelog or a wrong tag is refused, and changes nothing', async () => {

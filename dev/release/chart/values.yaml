@@ -5,13 +5,13 @@ variant: standalone
 image: ""
 imagePullSecrets: []
 
-# Settings for the function and the sweep, such as MINTONCE_LOG_LEVEL: debug.
+# Settings for the function and the sweep, such as MINTONCE_LOG_LEVEL: debug. The helper gets only the log level.
 env: {}
 
 # Merged into the requests and limits of the function.
 resources: {}
 
-# Knative scales by itself, and ignores this.
+# Of the function. Knative scales by itself, and ignores this.
 replicas: 2
 
 # On Knative, these need its feature flags.
@@ -36,3 +36,15 @@ webhooks:
   timeoutSeconds: 10
   # The kinds of application to cover. Empty means Postgres, MariaDB, ClickHouse and Redis.
   kinds: []
+
+# The helper that delivers passwords to applications. See docs/logins.md.
+# image, imagePullSecrets, nodeSelector, tolerations, priorityClassName and networkPolicy apply to it too.
+logins:
+  # Turning this off, or uninstalling, keeps the CustomResourceDefinition and every Login.
+  enabled: false
+  # The namespaces of the applications. They must exist. Empty means all.
+  namespaces: []
+  # The namespaces of their accounts. They must exist. Empty means the same as `namespaces`.
+  accountNamespaces: []
+  # Merged into the requests and limits of the helper.
+  resources: {}

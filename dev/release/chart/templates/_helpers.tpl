@@ -16,7 +16,7 @@
   {{- range $name, $value := $values.env }}
     {{- $env = append $env (dict "name" $name "value" $value) }}
   {{- end }}
-  {{- $_ := set $container "env" $env }}
+  {{- with $env }}{{ $_ := set $container "env" . }}{{ end }}
 {{- end }}
 
 {{- define "mintonce.webhook" }}
