@@ -1,0 +1,202 @@
+# src/logins/problems.ts repeats these rules for `mintonce definition check`, because the image does not have this file.
+# When you change a rule, add a row to test/cli/login-cases.ts: the API server and the check must judge it alike.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: logins.delivery.credentials.cozystack.io
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: logins
+spec:
+  group: delivery.credentials.cozystack.io
+  scope: Namespaced
+  names:
+    kind: Login
+    plural: logins
+    singular: login
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
+        - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+        - {name: Credential, type: string, jsonPath: .status.active.name}
+        - {name: Last rotation, type: date, jsonPath: .status.lastRotationTime}
+        # kubectl cannot show a date in the future.
+        - {name: Next rotation, type: string, jsonPath: .status.nextRotationTime}
+        - {name: Waiting for, type: string, jsonPath: .status.waitingFor}
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: Message, type: string, priority: 1, jsonPath: '.status.conditions[?(@.type=="Ready")].message'}
+      schema:
+        openAPIV3Schema:
+          description: A Login puts a working password into a Secret for an application, and rotates it.
+          type: object
+          required: [spec]
+          x-kubernetes-validations:
+            - rule: self.metadata.name.size() <= 63
+              message: the name of a Login must have at most 63 characters, because it becomes a label
+            - rule: "!self.spec.?secret.?name.orValue(self.metadata.name).endsWith('.account')"
+              message: the name of the Secret (spec.secret.name, or else the Login's) must not end with .account
+            # With "==", the API server cannot estimate the cost, and refuses the rule.
+            - rule: >-
+                self.spec.?secret.?name.orValue(self.metadata.name)
+                in [oldSelf.spec.?secret.?name.orValue(self.metadata.name)]
+              message: spec.secret.name cannot change, because pods may still read that Secret. Create another Login
+          properties:
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
+            spec:
+              type: object
+              required: [credentials]
+              x-kubernetes-validations:
+                - rule: "!has(self.overlapSeconds) || !self.?restart.orValue(true)"
+                  message: "overlapSeconds needs restart: false. Otherwise the old password ends with its last pod"
+              properties:
+                credentials:
+                  description: >-
+                    The accounts. The Secret of each must name this Login in the annotation
+                    credentials.cozystack.io/deliver-to.
+                  type: object
+                  required: [names]
+                  properties:
+                    namespace:
+                      description: Defaults to the Login's namespace.
+                      type: string
+                      maxLength: 63
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    names:
+                      description: One Credential, or two that take turns. Only two can rotate without a refused login.
+                      type: array
+                      minItems: 1
+                      maxItems: 2
+                      x-kubernetes-validations:
+                        - rule: self.size() < 2 || self[0] != self[1]
+                          message: must be two different Credentials
+                      items:
+                        type: string
+                        maxLength: 245
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        x-kubernetes-validations:
+                          - rule: "!self.endsWith('.account')"
+                            message: must name a Credential, not its Secret. Leave out .account
+                secret:
+                  description: The Secret that the application reads. It always has the keys username and password.
+                  type: object
+                  properties:
+                    name:
+                      description: Defaults to the Login's name. It cannot change.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type:
+                      description: Opaque (the default), kubernetes.io/basic-auth or servicebinding.io/TYPE.
+                      type: string
+                      maxLength: 253
+                      pattern: ^(Opaque|kubernetes\.io/basic-auth|servicebinding\.io/[-\w.]+)$
+                    labels: &metadata
+                      type: object
+                      maxProperties: 32
+                      additionalProperties: {type: string, maxLength: 4096}
+                      x-kubernetes-validations:
+                        - rule: self.all(key, !key.matches('^(\\w+\\.)?credentials\\.cozystack\\.io/'))
+                          message: keys under credentials.cozystack.io belong to mintonce
+                    annotations: *metadata
+                    data:
+                      description: >-
+                        More keys. {username} and {password} are replaced. They are percent-encoded, unless the
+                        placeholder is the whole value.
+                      type: object
+                      maxProperties: 32
+                      x-kubernetes-validations:
+                        - rule: "!('username' in self) && !('password' in self)"
+                          message: the keys username and password are always written. Leave them out
+                        - rule: self.all(key, key.matches('^[-._a-zA-Z0-9]{1,253}$') && key != '.' && !key.startsWith('..'))
+                          message: a key may contain only letters, digits, "-", "_" and "."
+                      additionalProperties:
+                        type: string
+                        maxLength: 8192
+                        x-kubernetes-validations:
+                          - rule: "!self.replace('{username}', 'x').replace('{password}', 'x').matches('[{] *[-.\\\\w]+ *[}]')"
+                            message: "{username} and {password} are the only placeholders"
+                rotation:
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: "!has(self.timeZone) || has(self.schedule)"
+                      message: timeZone needs a schedule
+                  properties:
+                    schedule:
+                      description: When to rotate, as in a CronJob. Missed times cause one rotation.
+                      type: string
+                      maxLength: 256
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.trim().matches('^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[-0-9*?,/]+( +[-0-9*?,/]+){2}( +[-0-9A-Za-z*?,/]+){2})$')
+                          message: must have five fields, such as "0 3 1 * *", or be a macro such as @monthly
+                    timeZone:
+                      description: The time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
+                      type: string
+                      maxLength: 64
+                    suspend:
+                      description: Pauses the schedule. A request still rotates.
+                      type: boolean
+                    request:
+                      description: Any change asks for one rotation.
+                      x-kubernetes-int-or-string: true
+                      x-kubernetes-validations:
+                        - rule: type(self) == int || self.size() <= 128
+                          message: must have at most 128 characters
+                restart:
+                  description: >-
+                    Whether to roll the Deployments, StatefulSets and DaemonSets that name the Secret. Defaults to true.
+                  type: boolean
+                overlapSeconds:
+                  description: "With restart: false, how long the old password keeps working. Defaults to 300."
+                  type: integer
+                  minimum: 0
+                  maximum: 2592000
+                settleSeconds:
+                  description: How long a new password needs to work, if the engine does not report it. Defaults to 10.
+                  type: integer
+                  minimum: 0
+                  maximum: 3600
+            status:
+              type: object
+              # GitOps tools would take a Login without a status for ready.
+              default: {observedGeneration: -1}
+              properties:
+                observedGeneration: {type: integer, format: int64}
+                active:
+                  description: The Credential whose password was delivered last.
+                  type: object
+                  required: [namespace, name, id, revision]
+                  properties:
+                    namespace: {type: string}
+                    name: {type: string}
+                    id: {type: string, description: The Credential's status.password.id at that time.}
+                    revision: {type: integer, description: Counts the deliveries.}
+                observedRequest:
+                  description: The last rotation.request seen while the active password was not revoked.
+                  type: string
+                lastRotationTime: {type: string, format: date-time}
+                nextRotationTime: {type: string, format: date-time}
+                waitingFor:
+                  description: The object that the helper is waiting for, such as pod/orders-1.
+                  type: string
+                conditions:
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    required: [type, status, reason, message, lastTransitionTime]
+                    properties:
+                      type: {type: string}
+                      status: {type: string, enum: ["True", "False", Unknown]}
+                      reason: {type: string}
+                      message: {type: string}
+                      observedGeneration: {type: integer, format: int64}
+                      lastTransitionTime: {type: string, format: date-time}
