@@ -13,6 +13,7 @@ import { toStatus } from '../handlers/status.ts'
 import { isDnsSubdomain } from '../k8s/names.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import { definitionOf, type Found, metadataOf, type ReadOptions, readAll } from './definition-files.ts'
+import { checkLogin, isLogin } from './login-check.ts'
 import { OPERATOR_KINDS } from './operator-check.ts'
 import { checkSecret, checkWriter, isMeantAsAccount, writesAccountSecret } from './secret-check.ts'
 import { tableOf } from './table.ts'
@@ -41,11 +42,12 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
     files,
     ['ApplicationDefinition', 'Secret'],
     OPERATOR_KINDS,
-    writesAccountSecret,
+    (object) => writesAccountSecret(object) || isLogin(object),
   )
   const releases = release === undefined ? [] : await readAll(options, [release], ['HelmRelease'])
   if (read === undefined || releases === undefined) return 2
   const found = read.filter(({ object }) => object.kind === 'ApplicationDefinition')
+  const logins = read.filter(({ object }) => isLogin(object))
   const input = read.map(({ object }) => object)
   const webhooks: Webhooks = { hosts, ask: async () => ({ ok: false, why: NOT_ASKED }) }
   const definitions = indexDefinitions(
@@ -53,11 +55,12 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
     webhooks,
   )
   let code: 0 | 1 = 0
-  for (const { file, object } of [...found, ...secretsToCheck(read), ...releases]) {
+  for (const { file, object } of [...found, ...secretsToCheck(read), ...logins, ...releases]) {
     const where = `${file}: ${object.kind} ${JSON.stringify(textAt(object, 'metadata', 'name') ?? '')}`
     const note = (text: string) => print(`${where}: ${text}`)
     let problems: readonly string[]
     if (object.kind === 'Secret') problems = checkSecret(object, input, note)
+    else if (isLogin(object)) problems = checkLogin(object, input, note)
     else if (writesAccountSecret(object)) problems = checkWriter(object, input, note)
     else if (object.kind === 'HelmRelease') problems = await checkRelease(object, definitions, print)
     else problems = await checkDefinition(object, definitions, note)
@@ -73,8 +76,8 @@ function secretsToCheck(read: readonly Found[]): readonly Found[] {
   const accounts = read.filter(({ object }) =>
     object.kind === 'Secret' ? isMeantAsAccount(object) : writesAccountSecret(object),
   )
-  const hasDefinition = read.some(({ object }) => object.kind === 'ApplicationDefinition')
-  return accounts.length > 0 || hasDefinition ? accounts : secrets
+  const hasOther = read.some(({ object }) => object.kind === 'ApplicationDefinition' || isLogin(object))
+  return accounts.length > 0 || hasOther ? accounts : secrets
 }
 
 /** Returns the first problem of a definition, or else prints a summary. */

@@ -20,7 +20,7 @@ export const isEncrypted = (value: unknown): boolean =>
 
 /**
  * Finds the objects of some kinds, including list items. Complains and returns undefined if a file is unreadable or has
- * none. Objects of `relatedKinds` count only if some file has one of `kinds`, or one that `standsAlone`.
+ * none. An object that `standsAlone` counts like one of `kinds`. Objects of `relatedKinds` count only beside those.
  */
 export async function readAll(
   { readDocuments, complain }: ReadOptions,
@@ -38,10 +38,10 @@ export async function readAll(
       errors.set(file, error instanceof Error ? error.message : 'cannot be read')
     }
   }
-  const ofKinds = (...wanted: readonly unknown[]) => all.filter(({ object }) => wanted.includes(object.kind))
+  const isSubject = ({ object }: Found) => kinds.some((kind) => kind === object.kind) || standsAlone(object)
+  const isRelated = ({ object }: Found) => relatedKinds.some((kind) => kind === object.kind)
   for (const { file, object } of all) if (isEncrypted(object.kind)) errors.set(file, ENCRYPTED)
-  const hasSubject = ofKinds(...kinds).length > 0 || all.some(({ object }) => standsAlone(object))
-  const found = hasSubject ? ofKinds(...kinds, ...relatedKinds) : []
+  const found = all.some(isSubject) ? all.filter((each) => isSubject(each) || isRelated(each)) : []
   const useless = files.filter((file) => !found.some((each) => each.file === file))
   for (const file of useless) complain(`${file}: ${errors.get(file) ?? `holds no ${kinds.join(' or ')}`}`)
   return useless.length === 0 ? found : undefined

@@ -13,11 +13,14 @@ type Finding = Pick<Reference, 'problem' | 'warning'>
 export const readNamespace = (object: unknown) => filledAt(object, 'metadata', 'namespace')
 
 /** An object without a namespace could be applied to any. */
-const mayBeInNamespace = (object: unknown, namespace: string | undefined): boolean =>
+export const mayBeInNamespace = (object: unknown, namespace: string | undefined): boolean =>
   !namespace || (readNamespace(object) ?? namespace) === namespace
 
 export const findSecret = (input: readonly Json[], name: string, namespace: string | undefined) =>
-  input.find(
+  findSecrets(input, name, namespace).at(0)
+
+export const findSecrets = (input: readonly Json[], name: string, namespace: string | undefined) =>
+  input.filter(
     (each) =>
       each.kind === 'Secret' &&
       textAt(each, 'metadata', 'name') === name &&
@@ -65,9 +68,11 @@ export function compareWithOperators(account: Account, input: readonly Json[]) {
   }
 }
 
-const distinct = (remarks: readonly Remark[]) => [...new Set(remarks.flatMap((remark) => remark || []))]
+export const distinct = (remarks: readonly Remark[]) => [
+  ...new Set(remarks.flatMap((remark) => remark || [])),
+]
 
-const findReferences = (account: Account, input: readonly Json[]) =>
+export const findReferences = (account: Account, input: readonly Json[]) =>
   OPERATORS.flatMap(({ groups, kinds, references, watches }) => {
     const objects = input.filter(
       (object) =>
@@ -82,6 +87,7 @@ const findReferences = (account: Account, input: readonly Json[]) =>
         namespace: reference.namespace ?? namespace,
         where: `${reference.field} of ${object.kind} ${JSON.stringify(textAt(object, 'metadata', 'name') ?? '')}`,
         watches,
+        object,
       }))
     })
   })

@@ -8,6 +8,7 @@ import { findTargets } from '../engines/secret-writers.ts'
 import { read } from '../engines/shape.ts'
 import type { Secret } from '../k8s/objects.ts'
 import { ENCRYPTED, isEncrypted, metadataOf } from './definition-files.ts'
+import { findDeliverToProblem } from './login-check.ts'
 import { compareWithOperators, findSecret, readNamespace } from './operator-check.ts'
 
 const SUFFIXED =
@@ -69,6 +70,8 @@ export function checkSecret(object: Json, input: readonly Json[], print: (text: 
   if (obstacle) return [`${obstacle.why}: ${obstacle.advice}`]
   const undoing = findUndoing(object, secret, key)
   if (undoing) return [`${undoing}: applying the manifest again would undo every mint`]
+  const undeliverable = findDeliverToProblem(secret, input)
+  if (undeliverable) return [undeliverable]
   const { problems, warnings } = compareWithOperators(
     { ...declared.value, secret, format: format.name },
     input,

@@ -113,7 +113,7 @@ const ERRORS = [
   ['enableSuperuserAccess', postgres('postgres'), cluster(`superuserSecret: ${REF}`)],
   ['password.secret of', PG, cnpg('DatabaseRole', `name: api, password: {mode: secret, secret: ${NAME}}`)],
   ['namePrefix', PG.replace(NAME, `dev-${NAME}`), cluster(roles())],
-  ['a hash cannot log in, so a client needs a separate login Secret', PG, deployment(ENV)],
+  ['a hash cannot log in, so a client needs a Login', PG, deployment(ENV)],
   [
     'env PASSWORD of CronJob',
     PG,
