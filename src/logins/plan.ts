@@ -129,13 +129,13 @@ function staysRevoked({ login, secret, accounts }: Seen, last: Delivery): boolea
   if (rotationRequest(login) !== requestBeforeRevoke(login, last)) return false
   // The Secret and the status can both come from a backup. Then the revoke was the helper's own, after a later delivery.
   const [revoke, mint] = active.history
-  const hasSuccessor = [...accounts.values()].some(
-    (other) =>
-      other.origin === 'Minted' &&
-      other.history[0]?.by === revoke?.by &&
-      !last.retiring.some((old) => holds(other, old)),
-  )
-  return !(hasSuccessor && revoke?.by === mint?.by && !readClaim(secret))
+  const claim = readClaim(secret)
+  const isSuccessor = (other: Account) =>
+    other.origin === 'Minted' &&
+    other.history[0]?.by === revoke?.by &&
+    other.name !== claim?.name &&
+    !last.retiring.some((old) => holds(other, old))
+  return revoke?.by !== mint?.by || ![...accounts.values()].some(isSuccessor)
 }
 
 function describeRevoked({ accounts }: Seen, last: Delivery): string {

@@ -16,7 +16,7 @@ import { answering, NO_ANSWERS, pausedBefore } from './kubectl-between.ts'
 import { seedOrders } from './seed.ts'
 import { edit, succeed } from './stand-ins.ts'
 
-/** What `docs/calling.md#gitops` puts into Git: what kube-apiserver says of it, and what its Job does. */
+/** What `examples/gitops/README.md` puts into Git: what kube-apiserver says of it, and what its Job does. */
 
 const WEB = 'postgres-orders.web'
 const SECRETS = '/api/v1/namespaces/tenant-acme/secrets'
@@ -37,7 +37,7 @@ beforeAll(async () => {
   await applySecretsOperatorCrds(plane)
   await plane.apply([{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'argocd' } }])
   tenant = await createAggregatedTenant(aggregated, 'tenant-acme')
-  page = await follow('docs/calling.md#gitops', plane)
+  page = await follow('examples/gitops/README.md', plane)
   await succeed(plane, ['apply', '-k', join(page.folder, LOGIN)])
   kubeconfig = join(page.folder, 'job.kubeconfig')
   await writeKubeconfig()

@@ -2,6 +2,7 @@ import { access, readdir, readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { REASONS } from '../../src/logins/status.ts'
 import { ROOT } from '../cli/command.ts'
 import { exampleDefinitions } from '../contract/backends/manifests.ts'
 import {
@@ -9,6 +10,7 @@ import {
   fencesIn,
   includesCommand,
   isForShell,
+  keysOf,
   markedForCi,
   readPage,
   runByCi,
@@ -21,7 +23,13 @@ const text = (path: string): Promise<string> => readFile(join(ROOT, path), 'utf8
 const pages = (await readdir(join(ROOT, 'docs'), { recursive: true }))
   .filter((name) => name.endsWith('.md'))
   .map((name) => join('docs', name))
-  .concat('README.md', 'CONTRIBUTING.md', 'SECURITY.md')
+  .concat(
+    'README.md',
+    'CONTRIBUTING.md',
+    'SECURITY.md',
+    'examples/gitops/README.md',
+    'examples/rotation/README.md',
+  )
 
 /** Each section of this page has its own test. */
 const CALLING = 'docs/calling.md'
@@ -74,6 +82,16 @@ test.each([
   expect(await text(page)).toContain((await text(`examples/any-cluster/${example}.yaml`)).split('---')[0])
 })
 
+test('the README shows the Login of its example', async () => {
+  expect(await text('README.md')).toContain((await text('examples/logins/shop.yaml')).split('---\n')[1])
+})
+
+test('docs/logins.md explains every reason of a Login', async () => {
+  expect(keysOf(await readPage('docs/logins.md'), 'reason', 'what to do').toSorted()).toEqual(
+    Object.keys(REASONS).sort(),
+  )
+})
+
 test('an overlay that a page shows names the version that there is', async () => {
   const { version } = JSON.parse(await text('package.json'))
   for (const page of ['docs/install-apiservice.md', 'docs/install-knative.md']) {
@@ -98,6 +116,7 @@ describe('commands are run, or the page says why they are not', () => {
     'docs/api.md': { sandbox: 'test/docs/reference.test.ts', cluster: 'test/pods/knative.test.ts' },
     'docs/calling.md#kubectl': { served: 'test/pods/install.test.ts' },
     'docs/applied.md': { pods: 'test/plain/applied.ts' },
+    'docs/logins.md': { pods: 'test/plain/logins.ts' },
     'docs/accounts.md': { pods: 'test/plain/accounts.test.ts' },
     'docs/worker.md': {
       ci: 'test/docs/pages.test.ts',
@@ -128,10 +147,10 @@ describe('commands are run, or the page says why they are not', () => {
       cluster: 'test/engines/external-secrets.test.ts',
       served: 'test/engines/external-secrets.test.ts',
     },
-    'docs/calling.md#rotation': { served: 'test/engines/rotation.test.ts' },
+    'examples/rotation/README.md': { served: 'test/engines/rotation.test.ts' },
     'docs/calling.md#go': { served: 'test/cluster/callers-programs.test.ts' },
     'docs/calling.md#python': { served: 'test/cluster/callers-programs.test.ts' },
-    'docs/calling.md#gitops': { served: 'test/cluster/callers-gitops.test.ts' },
+    'examples/gitops/README.md': { served: 'test/cluster/callers-gitops.test.ts' },
     'docs/calling.md#terraform': { served: 'test/cluster/callers-terraform.test.ts' },
     'docs/calling.md#curl': {
       sandbox: 'test/docs/curl.test.ts',

@@ -6,7 +6,7 @@ import { mint, revoke, versionOf } from '../../examples/rotation/call.ts'
 import { type Given, type Login, type Outcome, rotate, type Steps } from '../../examples/rotation/rotate.ts'
 import { checkGiven, readSettings } from '../../examples/rotation/settings.ts'
 
-/** What `examples/rotation` does when something goes wrong: `docs/calling.md#rotation` says that no client is refused. */
+/** What `examples/rotation` does when something goes wrong: `examples/rotation/README.md` says that no client is refused. */
 
 const A: Login = { credential: 'postgres-orders.web-a', username: 'web-a', password: 'first' }
 const B: Login = { credential: 'postgres-orders.web-b', username: 'web-b', password: 'second' }

@@ -12,7 +12,7 @@ import { NAMESPACE, operatorOf, type Served, startServed } from './served.ts'
 
 /** Runs `examples/rotation` as documented, while a Deployment's pods log in continuously. */
 
-const PAGE = 'docs/calling.md#rotation'
+const PAGE = 'examples/rotation/README.md'
 const PODS = 4
 const USERS = ['web-a', 'web-b', 'alone'] as const
 const FIRST = 'node examples/rotation/main.ts --first\n'

@@ -89,7 +89,7 @@ describe('a scrape of the server', async () => {
   })
 
   test('has exactly the metrics and labels of docs/metrics.md', async () => {
-    const page = await readText('docs/metrics.md')
+    const [page = ''] = (await readText('docs/metrics.md')).split('## The helper')
     for (const [verb] of text.matchAll(/(?<=verb=")\w+/g))
       expect(codesIn(page.match(/^\| `verb` .*/m)?.[0])).toContain(verb)
     const rows = [...page.matchAll(/^\| `(mintonce_\w+)` \| (\w+) \| (.+?) \|/gm)]
