@@ -43,7 +43,7 @@ export default defineConfig({
       project(
         'unit',
         [
-          '{core,k8s,auth,credentials,sync,definitions,formats,handlers,sandbox,client,docs,cli,dev,kubectl,trust-anchor,conversion}/**/*',
+          '{core,k8s,auth,credentials,sync,definitions,formats,handlers,sandbox,client,docs,cli,dev,kubectl,logins,trust-anchor,conversion}/**/*',
         ],
         { ...SHARED, exclude: files(RUNTIME) },
       ),

@@ -4,7 +4,7 @@ import type { Credential } from '../client/client.ts'
 import type { Fetch } from '../core/deps.ts'
 import { whenAborted } from '../core/time-limit.ts'
 import { startInformer } from './informer.ts'
-import { API_VERSION, accountNames, fullName, type Login } from './login.ts'
+import { API_VERSION, fullName, type Login, type Name } from './login.ts'
 import { type Memory, runPass, type Services } from './pass.ts'
 import { createQueue } from './queue.ts'
 import { LOGIN_LABEL } from './secret.ts'
@@ -63,11 +63,12 @@ export function startHelper(options: HelperOptions) {
     if (entry.retryAt && now() < entry.retryAt) return entry.retryAt - now()
     const { generation } = entry.login.metadata
     const state = await runPass(options, entry.login, entry)
+    watchAccounts(entry.held)
     const delay = state && nextDelay(entry, state, now(), watchedGroup ? POLL_MS.longest : resyncMs)
     const isBackingOff = state?.reason === 'CallFailed' && generation === entry.login.metadata.generation
     entry.retryAt = isBackingOff ? now() + (delay ?? 0) : 0
     // A resync comes first, and Node's timers overflow after 24 days.
-    return delay !== undefined && delay <= resyncMs ? delay : undefined
+    return delay !== undefined && delay < resyncMs ? delay : undefined
   }, signal)
   const wake = (key: string | undefined) => {
     const entry = entries.get(key ?? '')
@@ -75,9 +76,10 @@ export function startHelper(options: HelperOptions) {
   }
 
   const watchedAccounts = new Set<string | undefined>()
-  function watchAccounts(login: Login): void {
-    const namespace = namespaces.length > 0 ? accountNames(login)[0]?.namespace : undefined
-    if (!watchedGroup || watchedAccounts.has(namespace)) return
+  /** For chosen namespaces, only a minted account starts a watch: a wrong Login could name any namespace. */
+  function watchAccounts(minted: Name | undefined): void {
+    const namespace = namespaces.length > 0 ? minted?.namespace : undefined
+    if (!watchedGroup || watchedAccounts.has(namespace) || (namespaces.length > 0 && !minted)) return
     watchedAccounts.add(namespace)
     startInformer<KubernetesObject & Pick<Credential, 'spec'>>(options, {
       path: pathOf(`/apis/${watchedGroup}/v1alpha1`, namespace, 'credentials'),
@@ -89,13 +91,13 @@ export function startHelper(options: HelperOptions) {
   function onLogin(login: Login, isDeleted: boolean): void {
     const key = fullName(login.metadata)
     if (isDeleted) return void entries.delete(key)
+    watchAccounts(login.status?.active)
     const entry = entries.get(key)
     const isSame = entry?.login.metadata.uid === login.metadata.uid
     // The helper's own status writes are no news.
     if (isSame && entry.login.metadata.generation === login.metadata.generation)
       return void Object.assign(entry, { login })
     entries.set(key, isSame ? Object.assign(entry, { login, retryAt: 0 }) : { login })
-    watchAccounts(login)
     wake(key)
   }
 

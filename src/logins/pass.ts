@@ -17,7 +17,7 @@ import {
   secretName,
 } from './login.ts'
 import { type Cause, lastDelivery, plan, requestBeforeRevoke, type Seen, type Step } from './plan.ts'
-import { restartAnnotation } from './readers.ts'
+import { kubectlName, restartAnnotation } from './readers.ts'
 import { readClaim, readDelivery } from './secret.ts'
 import { nextStatus, REASONS, type State, state } from './status.ts'
 
@@ -37,6 +37,8 @@ export interface Memory {
   quiet?: { readonly fingerprint: string; readonly since: number }
   /** Mints since the last rotation that was asked for. */
   mints?: { readonly count: number; readonly at: number } | undefined
+  /** The workloads restarted for the current password. An operator that undoes the restart must not start a fight. */
+  restarted?: { readonly id: string; readonly names: Set<string> }
   /** Passes in a row that have failed. */
   failures?: number
 }
@@ -55,7 +57,7 @@ export async function runPass(services: Services, cached: Login, memory: Memory)
     for (let steps = 0; steps < MAX_STEPS; steps += 1) {
       const seen = await observe(services, known, memory)
       if (!seen) return undefined
-      const step = await decide(services, seen)
+      const step = await decide(services, seen, memory)
       if (step.do !== 'rest') {
         await carryOut(services, seen, step, memory)
         continue
@@ -135,12 +137,13 @@ async function readAccounts({ mintonce, consent }: Services, login: Login, recor
   return new Map(found.flat())
 }
 
-async function decide({ cluster }: Services, seen: Seen): Promise<Step> {
+async function decide({ cluster }: Services, seen: Seen, { restarted }: Memory): Promise<Step> {
   const step = plan(seen)
   if (step.do !== 'find-readers') return step
   const { login } = seen
   const readers = await cluster.findReaders({ namespace: login.metadata.namespace, name: secretName(login) })
-  return plan({ ...seen, readers })
+  const done = restarted && restarted.id === readDelivery(seen.secret)?.id ? restarted.names : undefined
+  return plan({ ...seen, readers: readers.filter((reader) => !done?.has(kubectlName(reader))) })
 }
 
 const CAUSES: Readonly<Record<Cause, string>> = {
@@ -185,13 +188,16 @@ async function carryOut(services: Services, seen: Seen, step: Step, memory: Memo
       await cluster.writeSecret(step.secret, before)
       return say('Rendered', `updated Secret ${secretName(login)}, and kept its password`)
     case 'restart': {
+      if (memory.restarted?.id !== step.id) memory.restarted = { id: step.id, names: new Set() }
+      const { names } = memory.restarted
       // One workload that refuses must not keep the others on the old password.
       const results = await Promise.allSettled(
         step.workloads.map(async (workload) => {
           await cluster.annotatePods(login.metadata.namespace, workload, {
             [restartAnnotation(login)]: step.id,
           })
-          await say('Restarted', `restarted ${workload.kind}/${workload.name}`)
+          names.add(kubectlName(workload))
+          await say('Restarted', `restarted ${kubectlName(workload)}`)
         }),
       )
       for (const result of results) if (result.status === 'rejected') throw result.reason

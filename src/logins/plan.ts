@@ -5,7 +5,7 @@ import { toTimestamp } from '../core/text.ts'
 import { type Account, type Accounts, chooseIdle, findAccountProblem, holds, isLive } from './accounts.ts'
 import { accountNames, fullName, type Login, nextScheduled, rotationRequest, secretName } from './login.ts'
 import { findScheduleProblem } from './problems.ts'
-import { findOldReaders, type Reader } from './readers.ts'
+import { findOldReaders, kubectlName, type Reader } from './readers.ts'
 import {
   type Delivery,
   isValidName,
@@ -274,7 +274,7 @@ function awaitReaders({ login, readers, now }: Seen, secret: V1Secret, last: Del
   const names = pods.slice(0, 3).map(({ name }) => name)
   const more = pods.length > names.length ? ` and ${pods.length - names.length} more` : ''
   const message = `these pods may hold the old password: ${names.join(', ')}${more}. If no rollout replaces them, delete them`
-  return rest('WaitingForPods', message, { waitingFor: `pod/${first.name}` })
+  return rest('WaitingForPods', message, { waitingFor: kubectlName(first) })
 }
 
 /** Revokes exactly the passwords that the delivery has replaced. A newer one may be in use. */

@@ -16,6 +16,8 @@ export interface Reader {
   readonly hasStarted?: boolean
 }
 
+export const kubectlName = ({ kind, name }: Reader): string => `${kind}/${name}`
+
 /** The annotation that holds the password's id. Each Login has its own, because a workload may use several. */
 export const restartAnnotation = ({ metadata }: Login): string =>
   `login.credentials.cozystack.io/${metadata.name}`
