@@ -1,4 +1,4 @@
-# src/logins/problems.ts repeats these rules for `mintonce definition check`, because the image does not have this file.
+# src/logins/schema.ts repeats these rules for `mintonce definition check`, because the image does not have this file.
 # When you change a rule, add a row to test/cli/login-cases.ts: the API server and the check must judge it alike.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -122,6 +122,8 @@ spec:
                         x-kubernetes-validations:
                           - rule: "!self.replace('{username}', 'x').replace('{password}', 'x').matches('[{] *[-.\\\\w]+ *[}]')"
                             message: "{username} and {password} are the only placeholders"
+                          - rule: "!self.contains('${username}') && !self.contains('${password}')"
+                            message: write {username} and {password} without "$"
                 rotation:
                   type: object
                   x-kubernetes-validations:

@@ -7,7 +7,8 @@ import type { Remark } from '../engines/engine.ts'
 import { findTargets } from '../engines/secret-writers.ts'
 import { oncePerObject, read } from '../engines/shape.ts'
 import type { Secret } from '../k8s/objects.ts'
-import { findScheduleProblem, findSchemaProblems } from '../logins/problems.ts'
+import { findScheduleProblem } from '../logins/login.ts'
+import { findSchemaProblems } from '../logins/schema.ts'
 import { isLabelKey, isLabelValue } from '../sandbox/validation.ts'
 import { distinct, findReferences, findSecrets, mayBeInNamespace, readNamespace } from './operator-check.ts'
 
@@ -91,8 +92,9 @@ export function checkLogin(object: Json, input: readonly Json[], print: (text: s
     ...findValidLogins(input).flatMap((other) => findConflicts(login, other)),
     ...input.map((other) => findOtherSource(login, other)),
     ...readers.map(
-      ({ where, key }) =>
+      ({ where, key, optional }) =>
         key &&
+        !optional &&
         !keys.includes(key) &&
         `${where} reads the key ${quote(key)}, which this Login does not write: add it to spec.secret.data, or use one of ${keys.join(', ')}`,
     ),

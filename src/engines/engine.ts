@@ -55,6 +55,8 @@ export interface Reference {
   readonly namespace?: string | undefined
   /** Left out if the field takes the whole Secret. */
   readonly key?: string
+  /** A pod starts without the Secret or the key. */
+  readonly optional?: boolean | undefined
   /** The user whose password it sets. */
   readonly username?: string
   /** The formats that a server takes here, best first. */

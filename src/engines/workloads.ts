@@ -7,7 +7,7 @@ export const HASH_CANNOT_LOG_IN =
 
 const ITEMS = [{ key: String }]
 const CONTAINER = {
-  env: [{ name: String, valueFrom: { secretKeyRef: SECRET_KEY } }],
+  env: [{ name: String, valueFrom: { secretKeyRef: { ...SECRET_KEY, optional: Boolean } } }],
   envFrom: [{ secretRef: NAMED }],
   volumeMounts: [{ name: String, subPath: String, subPathExpr: String }],
 }
@@ -18,8 +18,8 @@ const POD = {
   volumes: [
     {
       name: String,
-      secret: { secretName: String, items: ITEMS },
-      projected: { sources: [{ secret: { name: String, items: ITEMS } }] },
+      secret: { secretName: String, items: ITEMS, optional: Boolean },
+      projected: { sources: [{ secret: { name: String, items: ITEMS, optional: Boolean } }] },
     },
   ],
 }
@@ -72,10 +72,11 @@ function podReferences(pod: Shaped<typeof POD>): readonly Reference[] {
       { ...secret, name: secret.secretName },
       ...projected.sources.map((source) => source.secret),
     ]
-    return sources.flatMap(({ name, items }) =>
+    return sources.flatMap(({ name, items, optional }) =>
       (items.length > 0 ? items : [{}]).map((item) => ({
         field: `volume ${volume}`,
         name,
+        optional,
         warning,
         ...item,
       })),

@@ -3,8 +3,15 @@ import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
 import { toTimestamp } from '../core/text.ts'
 import { type Account, type Accounts, chooseIdle, findAccountProblem, holds, isLive } from './accounts.ts'
-import { accountNames, fullName, type Login, nextScheduled, rotationRequest, secretName } from './login.ts'
-import { findScheduleProblem } from './problems.ts'
+import {
+  accountNames,
+  findScheduleProblem,
+  fullName,
+  type Login,
+  nextScheduled,
+  rotationRequest,
+  secretName,
+} from './login.ts'
 import { findOldReaders, kubectlName, type Reader } from './readers.ts'
 import {
   type Delivery,

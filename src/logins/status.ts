@@ -1,7 +1,6 @@
 /** Where a Login stands when the helper has nothing to do for now, and how its status says so. */
 import { cutBytes, toTimestamp, visible } from '../core/text.ts'
-import { type Login, type LoginStatus, nextScheduled, readyCondition } from './login.ts'
-import { findScheduleProblem } from './problems.ts'
+import { findScheduleProblem, type Login, type LoginStatus, nextScheduled, readyCondition } from './login.ts'
 import type { Delivery } from './secret.ts'
 
 /**

@@ -106,6 +106,7 @@ export const WRONG: readonly (readonly [what: string, login: object, server: str
   ['33 keys', secret({ data: keys(33) }), 'must have at most 32'],
   ['a Go template', data('{{ .password }}'), PLACEHOLDERS],
   ['double braces', data('{{password}}'), PLACEHOLDERS],
+  ["a shell's variable", data(`$${'{password}'}`), 'without "$"'],
   ['a misspelled placeholder', data('{username}:{pasword}'), PLACEHOLDERS],
   ['an unquoted placeholder', data({ password: null }), 'unknown field', 'must be a string: quote it'],
   ['an unquoted port', data(5432), 'of type string', 'data["URL"]: must be a string: quote it'],

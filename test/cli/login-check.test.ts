@@ -43,8 +43,8 @@ const workload = (pod: object, metadata: object = {}, kind = 'Deployment') => ({
   metadata: { name: 'web', ...metadata },
   spec: { template: { spec: pod } },
 })
-const env = (key: string) => ({
-  containers: [{ env: [{ name: 'DB', valueFrom: { secretKeyRef: { name: 'orders', key } } }] }],
+const env = (key: string, optional?: boolean) => ({
+  containers: [{ env: [{ name: 'DB', valueFrom: { secretKeyRef: { name: 'orders', key, optional } } }] }],
 })
 const volume = (key: string, subPath?: string) => ({
   containers: [{ volumeMounts: [{ name: 'db', subPath }] }],
@@ -117,6 +117,10 @@ test.each<Row>([
   ['volume db of Deployment "web" reads the key "type"', login(), workload(volume('type'))],
 ])('the objects disagree: %s', async (message, ...objects) => {
   expect(await checkAll(...objects)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) })
+})
+
+test('an optional key may be missing', async () => {
+  expect(await checkAll(login(), workload(env('URL', true)))).toMatchObject({ code: 0 })
 })
 
 test.each<Row>([

@@ -1,9 +1,9 @@
-/** What can be wrong with a Login. */
+/** The rules of `deploy/logins/crd.yaml`, for `mintonce definition check`. A test compares the two. */
 import { at, filledAt, isObject, type Json, own, textAt } from '../core/json.ts'
 import { PLACEHOLDER } from '../core/template.ts'
 import type { Remark } from '../engines/engine.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
-import { API_VERSION, type LoginSpec, nextScheduled } from './login.ts'
+import { API_VERSION } from './login.ts'
 
 type Check = (value: unknown, path: string) => readonly string[]
 type Rule<T> = (value: T) => Remark
@@ -104,6 +104,8 @@ const SECRET = fields({
       (template) =>
         /\{ *[-.\w]+ *\}/.test(template.replace(PLACEHOLDER, 'x')) &&
         '{username} and {password} are the only placeholders',
+      (template) =>
+        /\$\{(username|password)\}/.test(template) && 'write {username} and {password} without "$"',
     ),
     [
       (key) => ['username', 'password'].includes(key) && 'this key is always written: leave it out',
@@ -167,7 +169,7 @@ const LOGIN = fields(
   'spec',
 )
 
-/** What the API server would refuse in a new Login. These are the rules of `deploy/logins/crd.yaml`. */
+/** What the API server would refuse in a new Login. */
 export function findSchemaProblems(login: Json): readonly string[] {
   if (login.apiVersion !== API_VERSION) return [`apiVersion: must be ${API_VERSION}`]
   const secret = filledAt(login, 'spec', 'secret', 'name') ?? textAt(login, 'metadata', 'name')
@@ -178,22 +180,4 @@ export function findSchemaProblems(login: Json): readonly string[] {
       ? ['spec.secret.name: choose a name that does not end with .account, which marks an account Secret']
       : []),
   ]
-}
-
-/** The schema checks only the form of a schedule, so the helper asks this too. */
-export function findScheduleProblem(rotation: LoginSpec['rotation']): string | undefined {
-  const { schedule, timeZone } = rotation ?? {}
-  if (!schedule) return undefined
-  if (timeZone && !fires({ schedule: '@daily', timeZone }))
-    return `spec.rotation.timeZone: ${JSON.stringify(timeZone)} is not a time zone, such as Europe/Berlin`
-  if (fires({ schedule })) return undefined
-  return `spec.rotation.schedule: ${JSON.stringify(schedule)} never fires: its fields are minute, hour, day, month and weekday`
-}
-
-function fires(rotation: LoginSpec['rotation']): boolean {
-  try {
-    return nextScheduled(rotation, 0) !== undefined
-  } catch {
-    return false
-  }
 }
