@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { appendFile, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createExec } from '../../src/k8s/node-exec.ts'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
@@ -14,6 +15,7 @@ import {
   kubectl,
   logsIn,
   mint,
+  patch,
   psql,
   retry,
   revoke,
@@ -21,6 +23,7 @@ import {
   TENANT,
 } from './cluster.ts'
 import { installApiService, prepareApiService, sweep, uninstall } from './install.ts'
+import { delivered, installHelper, uninstallHelper } from './logins.ts'
 import { deployed, installMariadbOperator, order } from './platform.ts'
 
 const REFUSED = 'password authentication failed'
@@ -184,6 +187,139 @@ test('mariadb-operator applies a mint, a second one and a revoke', async () => {
   expect(await logIn(first)).toContain('Access denied')
   await revoke('mariadb-shop.web')
   await retry(async () => expect(await logIn(second)).toContain('Access denied'))
+})
+
+describe('examples/logins in one HelmRelease, with drift correction', () => {
+  const RELEASE = `-n ${TENANT} helmrelease logins`
+  const HISTORY = `-n ${TENANT} secrets -l owner=helm,name=logins`
+  let first: Awaited<ReturnType<typeof delivered>>
+  let second: typeof first
+
+  const logIn = ({ url }: typeof first) =>
+    inToolbox('psql', 'psql', url, '-qAtc', 'select session_user, current_user').catch(String)
+
+  /** Waits until both pods of the application have logged in as `user`. */
+  const runsAs = (user: string) =>
+    retry(async () => expect(await kubectl('-n shop logs -l app=orders --tail=1')).toBe(`${user}\n${user}\n`))
+
+  async function reconcile(): Promise<void> {
+    const now = new Date().toISOString()
+    await kubectl(`annotate --overwrite ${RELEASE} reconcile.fluxcd.io/requestedAt=${now}`)
+    await kubectl(`wait ${RELEASE} --timeout=3m --for=jsonpath={.status.lastHandledReconcileAt}=${now}`)
+    await kubectl(`wait ${RELEASE} --timeout=3m --for=condition=Ready`)
+  }
+
+  async function eventsFor(reason: string): Promise<readonly Anything[]> {
+    const { uid } = (await get(RELEASE)).metadata
+    return (await get(`-n ${TENANT} events --field-selector=involvedObject.uid=${uid},reason=${reason}`))
+      .items
+  }
+
+  async function snapshot() {
+    const lists = [
+      '-n db secrets -l credentials.cozystack.io/account',
+      '-n shop secret orders-login',
+      '-n shop deployment orders',
+      '-n shop pods',
+      HISTORY,
+    ]
+    const [accounts, secret, deployment, pods, history] = await Promise.all(lists.map(get))
+    const each = ({ items }: Anything, field: string) =>
+      items.map(({ metadata }: Anything) => metadata[field])
+    return {
+      accountVersions: each(accounts, 'resourceVersion'),
+      verifiers: accounts.items.map(({ data }: Anything) => data.password),
+      secretVersion: secret.metadata.resourceVersion,
+      generation: deployment.metadata.generation,
+      spec: deployment.spec,
+      pods: each(pods, 'uid'),
+      revisions: each(history, 'name'),
+    }
+  }
+
+  beforeAll(async () => {
+    await installHelper('deploy/logins')
+    const spec = {
+      // Only the tests cause a reconciliation.
+      interval: '1h',
+      chartRef: { kind: 'OCIRepository', name: 'logins', namespace: 'toolbox' },
+      driftDetection: { mode: 'enabled' },
+      uninstall: { disableWait: true },
+      values: { rotation: { request: 1 } },
+    }
+    const metadata = { name: 'logins', namespace: TENANT }
+    await apply([{ apiVersion: 'helm.toolkit.fluxcd.io/v2', kind: 'HelmRelease', metadata, spec }])
+  })
+  afterAll(async () => {
+    await kubectl(`delete ${RELEASE} --ignore-not-found --timeout=6m`)
+    await kubectl('delete namespace db shop --ignore-not-found --timeout=5m')
+    await uninstallHelper('deploy/logins')
+  })
+
+  test('the application comes up and logs in', async () => {
+    await deployed('logins')
+    first = await delivered('shop', 'orders', 1)
+    shown.push(first.password)
+    await runsAs('web-a')
+    expect(await logIn(first)).toBe('web-a|app\n')
+  })
+
+  test('a new value rotates to the other account, and PostgreSQL refuses no login meanwhile', async () => {
+    await patch(RELEASE, { spec: { values: { rotation: { request: 2 } } } })
+    second = await delivered('shop', 'orders', 2)
+    shown.push(second.password)
+    await Promise.all([deployed('logins'), runsAs('web-b')])
+    const databaseLog = () => kubectl('-n db logs orders-1 -c postgres')
+    expect(await databaseLog()).not.toContain(REFUSED)
+    expect(await logIn(second)).toBe('web-b|app\n')
+    expect(await logIn(first)).toContain(REFUSED)
+    // The log does show refusals.
+    await retry(async () => expect(await databaseLog()).toContain(REFUSED))
+  })
+
+  test('reconciliations find no drift, and change nothing', async () => {
+    const before = await snapshot()
+    expect(before.revisions).toHaveLength(2)
+    await reconcile()
+    await reconcile()
+    expect(await snapshot()).toEqual(before)
+    expect(await eventsFor('DriftDetected')).toEqual([])
+  })
+
+  test("a real drift is corrected without a mint, and the helper's annotation stays", async () => {
+    const { verifiers, secretVersion, spec, revisions } = await snapshot()
+    expect(spec.template.metadata.annotations).toHaveProperty(['login.credentials.cozystack.io/orders'])
+    await kubectl('-n shop scale deployment orders --replicas=1')
+    await kubectl('-n db annotate secret orders.web-b.account credentials.cozystack.io/deliver-to-')
+    await kubectl('-n shop wait login/orders --timeout=3m --for=condition=Ready=False')
+    await reconcile()
+    expect(await delivered('shop', 'orders', 2)).toEqual(second)
+    await runsAs('web-b')
+    const after = await snapshot()
+    expect(after).toEqual({ ...after, verifiers, secretVersion, spec, revisions })
+
+    // Events arrive in order, so a late one from an earlier reconciliation would show here.
+    await retry(async () => expect(await eventsFor('DriftCorrected')).toHaveLength(1))
+    const detected = await eventsFor('DriftDetected')
+    expect(detected).toMatchObject([{ count: 1 }])
+    expect(detected[0].message.match(/^\w+\/\S+/gm).toSorted()).toEqual([
+      'Deployment/shop/orders',
+      'Secret/db/orders.web-b.account',
+    ])
+  })
+
+  test("no password is in Helm's history, the Login, its Events or the helper's log", async () => {
+    // Helm encodes the gzipped release in base64, and the Secret encodes it again.
+    const releases = (await get(HISTORY)).items.map(({ data }: Anything) =>
+      gunzipSync(Buffer.from(atob(data.release), 'base64')).toString(),
+    )
+    expect(releases).toEqual(Array(2).fill(expect.stringContaining('postgresql://{username}:{password}@')))
+    const log = await kubectl('-n mintonce logs deployment/mintonce-logins')
+    expect(log.match(/"reason":"Minted"/g)).toHaveLength(2)
+    const everything = [...releases, log, await kubectl('-n shop get logins,events -o json')].join()
+    for (const { password } of [first, second]) expect(everything).not.toContain(password)
+    expect(everything).not.toContain('SCRAM-SHA-256$')
+  })
 })
 
 test("the conversion's exec client reaches a real kubelet", async () => {

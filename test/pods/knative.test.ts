@@ -1,9 +1,12 @@
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Followed } from '../cluster/follow.ts'
 import { letSync } from '../cluster/seed.ts'
+import type { Anything } from '../contract/kube.ts'
 import { readPage } from '../docs/blocks.ts'
-import { apply, get, inToolbox, kubectl, logsIn, passwordsIn, patch, retry, TENANT } from './cluster.ts'
+import { apply, get, inToolbox, kubectl, logsIn, passwordsIn, patch, psql, retry, TENANT } from './cluster.ts'
 import { installOnKnative, open, uninstall } from './install.ts'
+import { delivered, HELPER_PODS, installHelper, uninstallHelper } from './logins.ts'
 import { deployed, installKnativeServing, order } from './platform.ts'
 import { failuresDuring } from './stream.ts'
 
@@ -74,4 +77,70 @@ test('a new revision under load loses no answer', async () => {
   expect((await get('-n mintonce ksvc mintonce')).status.traffic).toMatchObject([
     { revisionName: 'mintonce-00002' },
   ])
+})
+
+describe('knative/logins', () => {
+  const ACCOUNT = `-n ${TENANT} secret postgres-orders.web.account`
+  const DELIVER_TO = 'credentials.cozystack.io/deliver-to'
+  const FUNCTION = '-l serving.knative.dev/service=mintonce'
+  let password: string
+
+  /** The Deployment of each revision. Scaling one changes its generation, so even a short start shows. */
+  const scales = async (): Promise<readonly { generation: number; replicas: number }[]> =>
+    (await get(`-n mintonce deployments ${FUNCTION}`)).items.map(({ metadata, spec }: Anything) => ({
+      generation: metadata.generation,
+      replicas: spec.replicas,
+    }))
+
+  beforeAll(async () => {
+    await installHelper('knative/logins')
+    await kubectl(`annotate --overwrite ${ACCOUNT} ${DELIVER_TO}=${TENANT}/web`)
+    await apply([
+      {
+        apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
+        kind: 'Login',
+        metadata: { name: 'web', namespace: TENANT },
+        spec: {
+          credentials: { names: ['postgres-orders.web'] },
+          secret: { name: 'web-login' },
+          rotation: { request: 1 },
+        },
+      },
+    ])
+  })
+  afterAll(async () => {
+    // Other files mint this account.
+    await kubectl(`annotate ${ACCOUNT} ${DELIVER_TO}-`)
+    await uninstallHelper('knative/logins')
+    await kubectl(`-n ${TENANT} delete secret web-login --ignore-not-found`)
+  })
+
+  test('a Login gets a password that logs in', async () => {
+    password = (await delivered(TENANT, 'web', 1)).password
+    expect(await psql('web', password)).toBe('web')
+  })
+
+  test('the function scales to zero while the helper runs, and stays there', async () => {
+    const atZero = await retry(async () => {
+      const now = await scales()
+      expect(Math.max(...now.map(({ replicas }) => replicas))).toBe(0)
+      return now
+    })
+    await Promise.all([
+      retry(async () => expect(await kubectl(`-n mintonce get pods -o name ${FUNCTION}`)).toBe('')),
+      // The last pod drains for about this long. The helper may wake the function again at its resync, after ten minutes.
+      sleep(35_000),
+    ])
+    expect(await scales()).toEqual(atZero)
+    expect((await get(HELPER_PODS)).items).toMatchObject([
+      { status: { containerStatuses: [{ ready: true, restartCount: 0 }] } },
+    ])
+  })
+
+  test('a new rotation.request wakes the function, and replaces the password', async () => {
+    await patch(`-n ${TENANT} login web`, { spec: { rotation: { request: 2 } } })
+    const next = await delivered(TENANT, 'web', 2)
+    expect(await psql('web', next.password)).toBe('web')
+    expect(await psql('web', password)).toContain('password authentication failed')
+  })
 })

@@ -1,6 +1,6 @@
 /** What a platform has before mintonce comes: operators, charts, definitions and a tenant. */
 import { hash } from 'node:crypto'
-import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { exampleDefinitions } from '../contract/backends/manifests.ts'
@@ -100,8 +100,22 @@ export function crdWithoutSchema(apiVersion: string, kind: string) {
   }
 }
 
+/** Makes the chart "logins" from examples/logins. Its only value is `rotation.request`. */
+const packageLogins = (destination: string) =>
+  inTemporaryFolder(async (chart) => {
+    const manifests = await readManifests(here('../../examples/logins'))
+    await mkdir(join(chart, 'templates'))
+    await writeFile(join(chart, 'Chart.yaml'), '{apiVersion: v2, name: logins, version: 0.1.0}')
+    await writeFile(
+      join(chart, 'templates/all.yaml'),
+      manifests.replace(/\brequest: \d+/, 'request: {{ .Values.rotation.request }}'),
+    )
+    await helm('package', '--destination', destination, chart)
+  })
+
 async function serveCharts(folder: string): Promise<void> {
   await helm('package', '--destination', folder, ...Object.values(CHARTS).map(here))
+  await packageLogins(folder)
   await apply(
     await kubectl(
       '-n toolbox create configmap toolbox --dry-run=client -o yaml',
@@ -110,7 +124,7 @@ async function serveCharts(folder: string): Promise<void> {
     ),
   )
   await retry(async () => apply(await readManifests(here('toolbox.yaml'))))
-  for (const name of Object.keys(CHARTS)) {
+  for (const name of [...Object.keys(CHARTS), 'logins']) {
     const file = `${name}-0.1.0.tgz`
     const digest = `sha256:${hash('sha256', await readFile(join(folder, file)))}`
     const artifact = { url: `http://toolbox.toolbox.svc:81/${file}`, digest, revision: `0.1.0@${digest}` }
