@@ -108,11 +108,13 @@ test.each<[string, number, Scenario]>([
     { trigger: rotate, counts: beforeDelivery, takeover: (second) => second.until('WaitingForPods') },
   ],
   [
-    'frozen after each call from then on, while a second helper finishes and delivers the next rotation',
-    25,
+    'frozen with an old Secret or an old plan, while a second helper finishes and delivers the next rotation',
+    10,
     {
       trigger: rotate,
-      counts: (_request, hasDelivered) => hasDelivered,
+      // The first and the last read of each step.
+      counts: ({ method, url }, hasDelivered) =>
+        hasDelivered && method === 'GET' && /\/(secrets|pods)\b/.test(url),
       rotations: 2,
       async takeover(second, shop) {
         await second.until()

@@ -162,7 +162,10 @@ test('a rotation that is 90 days away costs no call now, and fires on time', asy
   const helper = startHelper({ ...services, ...options, fetch })
   onTestFinished(() => stop.abort())
   await expect.poll(helper.isReady, SOON).toBe(true)
-  const callsInASecond = async (before = calls) => sleep(1000).then(() => calls - before)
+  const callsInASecond = async () => {
+    calls = 0
+    return sleep(1000).then(() => calls)
+  }
   await expect.poll(callsInASecond, SOON).toBe(0)
 
   // A resync would give the Login this last pass before its time.

@@ -13,6 +13,7 @@ import {
   inTemporaryFolder,
 } from '../pods/platform.ts'
 import { applied } from './applied.ts'
+import { logins } from './logins.ts'
 import { revokes } from './revokes.ts'
 
 const EXAMPLES = 'examples/any-cluster'
@@ -80,8 +81,8 @@ test('a login to nginx', async () => {
 test('kubectl apply, server-side apply and helm upgrade keep the passwords; a revoke ends them', async () => {
   const traefik = await addressOf('-n traefik pods', 8000)
   const [database, web] = [await mint('orders.web'), await mint('wiki.admin')]
-  const logins = async () => [await psql(database), await curl(web, traefik)]
-  await retry(async () => expect(await logins()).toEqual(['web\n', '200']))
+  const answers = async () => [await psql(database), await curl(web, traefik)]
+  await retry(async () => expect(await answers()).toEqual(['web\n', '200']))
   const stored = () =>
     kubectl(
       'get secret orders.web.account wiki.admin.account site.admin.account -o jsonpath={..data}{..credentials\\.cozystack\\.io/history}',
@@ -102,7 +103,7 @@ test('kubectl apply, server-side apply and helm upgrade keep the passwords; a re
       `${helm} --server-side=false`,
     ]) {
       await succeed('sh', ['-c', line])
-      expect([await stored(), await logins()], line).toEqual([before, ['web\n', '200']])
+      expect([await stored(), await answers()], line).toEqual([before, ['web\n', '200']])
     }
   })
 
@@ -112,7 +113,7 @@ test('kubectl apply, server-side apply and helm upgrade keep the passwords; a re
   expect(await curl(hash, traefik)).toBe('401')
   for (const name of ['orders.web', 'wiki.admin']) await plugin('revoke', name)
   await retry(async () =>
-    expect(await logins()).toEqual([expect.stringContaining('authentication failed'), '401']),
+    expect(await answers()).toEqual([expect.stringContaining('authentication failed'), '401']),
   )
 })
 
@@ -151,3 +152,5 @@ test('a login to MariaDB', async () => {
   expect(await accounts.run('MariaDB')).toContain('web@%')
   expect(accounts.left()).toEqual([])
 })
+
+describe('Logins', () => logins(() => readme))
