@@ -32,7 +32,9 @@ spec:
         # Stands for your application: it logs in every second, and also while its pod is stopping.
         - name: orders
           image: ghcr.io/cloudnative-pg/postgresql:15
-          command: [sh, -c, 'while :; do psql "$DATABASE_URL" -Atc "select session_user" && touch /tmp/ready; sleep 1; done']
+          command: [sh, -c]
+          args:
+            - while :; do psql "$DATABASE_URL" -Atc "select session_user" && touch /tmp/ready; sleep 1; done
           env:
             - name: DATABASE_URL
               valueFrom:
