@@ -42,9 +42,9 @@ spec:
               message: the name of the Secret (spec.secret.name, or else the Login's) must not end with .account
             # With "==", the API server cannot estimate the cost, and refuses the rule.
             - rule: >-
-                self.spec.?secret.?name.orValue(self.metadata.name)
+                !oldSelf.?status.?active.hasValue() || self.spec.?secret.?name.orValue(self.metadata.name)
                 in [oldSelf.spec.?secret.?name.orValue(self.metadata.name)]
-              message: spec.secret.name cannot change, because pods may still read that Secret. Create another Login
+              message: spec.secret.name cannot change after the first delivery, because pods may still read that Secret. Create another Login
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -81,6 +81,8 @@ spec:
                         maxLength: 245
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         x-kubernetes-validations:
+                          - rule: "!self.contains('/')"
+                            message: the namespace belongs in spec.credentials.namespace
                           - rule: "!self.endsWith('.account')"
                             message: must name a Credential, not its Secret. Leave out .account
                 secret:
@@ -88,7 +90,7 @@ spec:
                   type: object
                   properties:
                     name:
-                      description: Defaults to the Login's name. It cannot change.
+                      description: Defaults to the Login's name. It cannot change after the first delivery.
                       type: string
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -180,6 +182,16 @@ spec:
                     name: {type: string}
                     id: {type: string, description: The Credential's status.password.id at that time.}
                     revision: {type: integer, description: Counts the deliveries.}
+                retiring:
+                  description: The earlier passwords that are still to be revoked.
+                  type: array
+                  items:
+                    type: object
+                    required: [namespace, name, id]
+                    properties:
+                      namespace: {type: string}
+                      name: {type: string}
+                      id: {type: string}
                 observedRequest:
                   description: The last rotation.request seen while the active password was not revoked.
                   type: string

@@ -77,7 +77,8 @@ async function deliverOnce(options: HelperOptions, timeoutMs: number, print: (te
   const states = [...(await runOnce({ ...options, signal }).finally(release))]
   const rows = states.map(([login, state]) => [login, state?.reason ?? 'NotStarted', state?.message ?? ''])
   print(rows.length > 0 ? tableOf([['LOGIN', 'REASON', 'MESSAGE'], ...rows]) : 'no Logins found')
-  return states.every(([, state]) => state?.reason === 'Delivered') ? 0 : 1
+  // A mistyped namespace must not leave a pipeline green.
+  return states.length > 0 && states.every(([, state]) => state?.reason === 'Delivered') ? 0 : 1
 }
 
 /** The token is read for each call, because the kubelet renews it. */

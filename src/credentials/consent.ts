@@ -52,6 +52,6 @@ function describeMismatch(secret: string, holder: Holder, named?: string, delive
   if (!isLoginName(named))
     return `the annotation ${DELIVER_TO} of ${secret} must be the NAMESPACE/NAME of a Login, not ${JSON.stringify(named)}: correct or remove it`
   return deliverTo === undefined
-    ? `Login "${named}" gets the password of this account, and a mint would lock its application out: to rotate, change spec.rotation.request of the Login; to mint anyway, use kubectl mint --force or spec.force`
+    ? `Login "${named}" gets the password of this account, and a mint would lock its application out: to rotate, change spec.rotation.request of the Login; to mint anyway, use kubectl mint --force or spec.force; if the Login is gone, remove the annotation ${DELIVER_TO}`
     : `${secret} names Login "${named}", not "${deliverTo}": use another account, or set ${annotation} to take this one over`
 }

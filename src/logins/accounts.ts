@@ -48,6 +48,24 @@ export function toAccount({ metadata, spec, status }: Credential, login: Login, 
   }
 }
 
+/**
+ * Stands in for an account that has left the spec and is gone, unreadable or no longer names the Login. Its password may
+ * still work. The record that names it could be forged, so nothing about the real account may show.
+ */
+export const outOfReach = (password: PasswordRef): Account => ({
+  namespace: password.namespace,
+  name: password.name,
+  id: password.id,
+  username: '',
+  origin: 'Unknown',
+  history: [],
+  applied: NOT_REPORTED,
+  preconditions: {},
+  deliverTo: '',
+  consents: false,
+  isListed: false,
+})
+
 /** Whether somebody may know its password. */
 export const isLive = ({ origin }: Account): boolean => origin !== 'NotIssued' && origin !== 'Revoked'
 
@@ -63,21 +81,25 @@ export function findAccountProblem(login: Login, accounts: Accounts): State | un
   const wrong = accountNames(login).find((name) => !accounts.get(fullName(name))?.consents)
   if (!wrong) return undefined
   const annotation = `credentials.cozystack.io/deliver-to: ${fullName(login.metadata)}`
-  const message = `Credential ${fullName(wrong)} does not exist, or does not name this Login: its Secret ${wrong.name}.account must declare an account, and have the annotation "${annotation}"`
+  const message = `Credential ${fullName(wrong)} does not exist, or does not name this Login: check the names and the namespace in spec.credentials. The Secret ${wrong.name}.account must declare an account, and have the annotation "${annotation}"`
   return state('WaitingForAccount', message, { waitingFor: `credential/${wrong.name}` })
 }
 
-/** The account whose mint does the least harm. `begun` is the one that a delivery in progress has chosen. */
+/**
+ * The account whose mint does the least harm. `inUse` is the last delivery, or else the username in a Secret that was
+ * handed over. `begun` is the account that a delivery in progress has chosen.
+ */
 export function chooseIdle(
   login: Login,
   accounts: Accounts,
-  last: Delivery | undefined,
+  inUse: Delivery | string | undefined,
   begun: Name | undefined,
 ) {
+  const last = typeof inUse === 'object' ? inUse : undefined
   const isNamed = (account: Account, name: Name | undefined) => name && fullName(account) === fullName(name)
   // Each line outweighs those below it.
   const harms = (account: Account) => [
-    last && holds(account, last),
+    last ? holds(account, last) : isLive(account) && account.username === inUse,
     last?.retiring.some((old) => holds(account, old)),
     !isNamed(account, begun),
     isLive(account),

@@ -29,7 +29,7 @@ import { hasStarted, PASSWORD_MANAGER, type Reader, WORKLOADS } from './readers.
 export const ORIGIN = 'https://kubernetes.default.svc'
 export const USER_AGENT = `mintonce-logins/${VERSION}`
 const TIMEOUT_MS = 30_000
-const PAGE_SIZE = 250
+const PAGE_SIZE = 100
 const MANAGER = 'mintonce-logins'
 
 export class CallError extends Error {
@@ -60,8 +60,9 @@ async function call<T>(what: string, work: Promise<T>, secrets?: readonly V1Secr
   }
 }
 
-function unlessMissing(error: unknown): undefined {
-  if (error instanceof CallError && error.status === 404) return undefined
+/** For `catch`: turns a failure with this HTTP status into undefined. */
+export const unless = (status: number) => (error: unknown) => {
+  if (error instanceof CallError && error.status === status) return undefined
   throw error
 }
 
@@ -137,6 +138,7 @@ export function createCluster(fetch: Fetch) {
           ...identify('pod', pod),
           annotations: pod.metadata?.annotations,
           hasStarted: hasStarted(pod),
+          controller: pod.metadata?.ownerReferences?.find(({ controller }) => controller)?.kind,
         },
     )
 
@@ -148,6 +150,7 @@ export function createCluster(fetch: Fetch) {
         readsSecret(workload.spec?.template.spec, name) && {
           ...identify(kind, workload),
           annotations: workload.spec?.template.metadata?.annotations,
+          isPaused: workload.spec?.paused,
         },
     )
 
@@ -164,7 +167,7 @@ export function createCluster(fetch: Fetch) {
 
     getLogin: ({ namespace, name }: Name) =>
       call<Login>('read the Login', objects.getNamespacedCustomObject({ ...LOGINS, namespace, name })).catch(
-        unlessMissing,
+        unless(404),
       ),
 
     async setStatus(login: Login, status: LoginStatus): Promise<void> {
@@ -174,7 +177,7 @@ export function createCluster(fetch: Fetch) {
     },
 
     getSecret: (name: Name) =>
-      call(`read Secret ${name.name}`, core.readNamespacedSecret(name)).catch(unlessMissing),
+      call(`read Secret ${name.name}`, core.readNamespacedSecret(name)).catch(unless(404)),
 
     /** Creates the Secret, or replaces exactly the version `before`. */
     async writeSecret(
@@ -206,7 +209,7 @@ export function createCluster(fetch: Fetch) {
         { ...apps(kind), namespace, name, body, fieldManager: MANAGER },
         setHeaderOptions('Content-Type', PatchStrategy.MergePatch),
       )
-      await call(`restart ${kind}/${name}`, patch).catch(unlessMissing)
+      await call(`restart ${kind}/${name}`, patch).catch(unless(404))
     },
 
     async createEvent(event: KubeEvent, now: number, instance: string): Promise<void> {

@@ -4,7 +4,7 @@ import type { Credential } from '../client/client.ts'
 import type { Fetch } from '../core/deps.ts'
 import { whenAborted } from '../core/time-limit.ts'
 import { startInformer } from './informer.ts'
-import { API_VERSION, fullName, type Login, type Name } from './login.ts'
+import { API_VERSION, accountNames, fullName, type Login, secretName } from './login.ts'
 import { type Memory, runPass, type Services } from './pass.ts'
 import { createQueue } from './queue.ts'
 import { LOGIN_LABEL } from './secret.ts'
@@ -63,11 +63,11 @@ export function startHelper(options: HelperOptions) {
     if (entry.retryAt && now() < entry.retryAt) return entry.retryAt - now()
     const { generation } = entry.login.metadata
     const state = await runPass(options, entry.login, entry)
-    watchAccounts(entry.held)
+    watchAccounts(entry, state)
     const delay = state && nextDelay(entry, state, now(), watchedGroup ? POLL_MS.longest : resyncMs)
     const isBackingOff = state?.reason === 'CallFailed' && generation === entry.login.metadata.generation
     entry.retryAt = isBackingOff ? now() + (delay ?? 0) : 0
-    // A resync comes first, and Node's timers overflow after 24 days.
+    // Longer delays are left to the resync. This also avoids the 24-day limit of Node's timers.
     return delay !== undefined && delay < resyncMs ? delay : undefined
   }, signal)
   const wake = (key: string | undefined) => {
@@ -76,13 +76,16 @@ export function startHelper(options: HelperOptions) {
   }
 
   const watchedAccounts = new Set<string | undefined>()
-  /** For chosen namespaces, only a minted account starts a watch: a wrong Login could name any namespace. */
-  function watchAccounts(minted: Name | undefined): void {
-    const namespace = namespaces.length > 0 ? minted?.namespace : undefined
-    if (!watchedGroup || watchedAccounts.has(namespace) || (namespaces.length > 0 && !minted)) return
+  function watchAccounts({ held, login }: Entry, state: State | undefined): void {
+    const isChosen = namespaces.length > 0
+    // A wrong Login could name any namespace, so only an account that has consented starts a watch there.
+    if (isChosen && !held && state?.reason !== 'Delivered') return
+    const namespace = isChosen ? (held ?? accountNames(login)[0])?.namespace : undefined
+    if (!watchedGroup || watchedAccounts.has(namespace)) return
     watchedAccounts.add(namespace)
     startInformer<KubernetesObject & Pick<Credential, 'spec'>>(options, {
       path: pathOf(`/apis/${watchedGroup}/v1alpha1`, namespace, 'credentials'),
+      pageSize: 500,
       keep: (credential) => ({ ...identity(credential), spec: credential.spec }),
       onChange: ({ spec }) => wake(spec.deliverTo),
     })
@@ -91,7 +94,6 @@ export function startHelper(options: HelperOptions) {
   function onLogin(login: Login, isDeleted: boolean): void {
     const key = fullName(login.metadata)
     if (isDeleted) return void entries.delete(key)
-    watchAccounts(login.status?.active)
     const entry = entries.get(key)
     const isSame = entry?.login.metadata.uid === login.metadata.uid
     // The helper's own status writes are no news.
@@ -104,16 +106,13 @@ export function startHelper(options: HelperOptions) {
   const informers = scopes(namespaces).flatMap((namespace) => [
     startInformer<Login>(options, {
       path: pathOf(`/apis/${API_VERSION}`, namespace, 'logins'),
-      keep: (login) => {
-        const { namespace, name, uid, generation, resourceVersion } = login.metadata
-        return { ...login, metadata: { namespace, name, uid, generation, resourceVersion } }
-      },
+      keep: withoutBulk,
       onChange: onLogin,
     }),
     startInformer(options, {
       path: pathOf('/api/v1', namespace, 'secrets'),
       labelSelector: LOGIN_LABEL,
-      // No password stays in memory.
+      isMetadataOnly: true,
       keep: identity,
       onChange: ({ metadata }) => wake(`${metadata?.namespace}/${metadata?.labels?.[LOGIN_LABEL]}`),
     }),
@@ -129,6 +128,13 @@ export function startHelper(options: HelperOptions) {
   }
 }
 
+/** Leaves out what can be large. A pass reads the Login again. */
+function withoutBulk(login: Login): Login {
+  const { namespace, name, uid, generation, resourceVersion } = login.metadata
+  const spec = { ...login.spec, secret: { name: secretName(login) } }
+  return { ...login, metadata: { namespace, name, uid, generation, resourceVersion }, spec }
+}
+
 function identity({ metadata = {} }: KubernetesObject): KubernetesObject {
   const { namespace = '', name = '', resourceVersion = '', labels = {} } = metadata
   return { metadata: { namespace, name, resourceVersion, labels } }
@@ -136,6 +142,12 @@ function identity({ metadata = {} }: KubernetesObject): KubernetesObject {
 
 /** A call gets this many tries before `--once` gives up on its Login. */
 const TRIES = 5
+
+/** A password that is minted and not delivered would be lost with this process. */
+const isWorthWaiting = ({ held, failures = 0 }: Entry, { reason }: State): boolean =>
+  REASONS[reason] === 'waiting' ||
+  (REASONS[reason] === 'blocked' && held !== undefined) ||
+  (reason === 'CallFailed' && failures < TRIES)
 
 /** `--once`: follows each Login until it is ready or needs help, or `signal` fires. Returns where each one stands. */
 export async function runOnce(options: HelperOptions): Promise<ReadonlyMap<string, State | undefined>> {
@@ -150,9 +162,7 @@ export async function runOnce(options: HelperOptions): Promise<ReadonlyMap<strin
     const state = entry && (await runPass(options, entry.login, entry))
     if (!state) states.delete(key)
     else states.set(key, state)
-    const isPassing = state?.reason === 'CallFailed' && (entry?.failures ?? 0) < TRIES
-    // A minted password would be lost with this process.
-    if (entry && state && (REASONS[state.reason] === 'waiting' || isPassing || entry.held))
+    if (entry && state && isWorthWaiting(entry, state))
       return Math.min(nextDelay(entry, state, now(), POLL_MS.blocked) ?? POLL_MS.longest, POLL_MS.longest)
     entries.delete(key)
     if (entries.size === 0) resolve()

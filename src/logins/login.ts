@@ -46,6 +46,7 @@ export interface LoginSpec {
 export interface LoginStatus {
   readonly observedGeneration: number
   readonly active?: (Name & { readonly id: string; readonly revision: number }) | undefined
+  readonly retiring?: readonly (Name & { readonly id: string })[] | undefined
   readonly observedRequest?: string | undefined
   readonly lastRotationTime?: string | undefined
   readonly nextRotationTime?: string | undefined

@@ -4,8 +4,8 @@ import type { V1Secret } from '@kubernetes/client-node'
 import type { Answer, Client } from '../client/client.ts'
 import type { Deps } from '../core/deps.ts'
 import { timeLimit } from '../core/time-limit.ts'
-import { type Account, type Accounts, type Consent, holds, toAccount } from './accounts.ts'
-import { CallError, type Cluster, describeError } from './cluster.ts'
+import { type Account, type Accounts, type Consent, holds, outOfReach, toAccount } from './accounts.ts'
+import { CallError, type Cluster, describeError, unless } from './cluster.ts'
 import {
   API_VERSION,
   accountNames,
@@ -17,8 +17,8 @@ import {
   secretName,
 } from './login.ts'
 import { type Cause, lastDelivery, plan, requestBeforeRevoke, type Seen, type Step } from './plan.ts'
-import { kubectlName, restartAnnotation } from './readers.ts'
-import { readClaim, readDelivery } from './secret.ts'
+import { kubectlName, type Reader, restartAnnotation } from './readers.ts'
+import { type PasswordRef, readClaim, readDelivery } from './secret.ts'
 import { nextStatus, REASONS, type State, state } from './status.ts'
 
 export interface Services extends Pick<Deps, 'now' | 'log'> {
@@ -45,7 +45,7 @@ export interface Memory {
 
 /** A rotation has at most seven steps. More mean that something undoes them. */
 const MAX_STEPS = 20
-/** A Login that is ready stays so through a short outage, and a conflict is not worth reporting. */
+/** After this many failures in a row, the status shows even a conflict, or the failure of a Login that was ready. */
 const QUIET_FAILURES = 5
 const MINT_TIMEOUT_MS = 60_000
 const MINTS = { free: 3, longestPauseMs: 300_000, forgottenAfterMs: 900_000 }
@@ -53,11 +53,14 @@ const MINTS = { free: 3, longestPauseMs: 300_000, forgottenAfterMs: 900_000 }
 /** Never rejects. Returns undefined if the Login is gone. `cached` only names it and its Secret. */
 export async function runPass(services: Services, cached: Login, memory: Memory): Promise<State | undefined> {
   const known: Known = { login: cached }
+  let renderedFor: number | undefined
   try {
     for (let steps = 0; steps < MAX_STEPS; steps += 1) {
       const seen = await observe(services, known, memory)
       if (!seen) return undefined
-      const step = await decide(services, seen, memory)
+      const { generation } = seen.login.metadata
+      const step = await decide(services, { ...seen, hasRendered: renderedFor === generation }, memory)
+      if (step.do === 'render') renderedFor = generation
       if (step.do !== 'rest') {
         await carryOut(services, seen, step, memory)
         continue
@@ -83,9 +86,12 @@ type Known = { login: Login; secret?: V1Secret | undefined; accounts?: Accounts 
 async function observe(services: Services, known: Known, memory: Memory): Promise<Seen | undefined> {
   const { cluster, helper } = services
   const { metadata } = known.login
-  const secret = await cluster.getSecret({ namespace: metadata.namespace, name: secretName(known.login) })
+  const name = secretName(known.login)
+  const secret = await cluster.getSecret({ namespace: metadata.namespace, name })
   const login = await cluster.getLogin(metadata)
   if (login?.metadata.uid !== metadata.uid) return undefined
+  if (secretName(login) !== name)
+    return observe(services, Object.assign(known, { login, secret: undefined }), memory)
   Object.assign(known, { login, secret, accounts: undefined })
   const last = lastDelivery(login, secret)
   const accounts = await readAccounts(services, login, [last ?? [], last?.retiring ?? []].flat())
@@ -121,20 +127,23 @@ async function observe(services: Services, known: Known, memory: Memory): Promis
   }
 }
 
-async function readAccounts({ mintonce, consent }: Services, login: Login, recorded: readonly Name[]) {
-  const listed = accountNames(login).map(fullName)
-  const names = new Map([...accountNames(login), ...recorded].map((name) => [fullName(name), name]))
-  const found = await Promise.all(
-    [...names].map(async ([key, name]) => {
-      const answer = await within((signal) => mintonce.get(name, { signal }))
-      const failure = !answer.ok && answer.failure.kind === 'status' ? answer.failure : undefined
-      // An account that has left the spec must not block the Login because the helper may no longer read it.
-      if (failure?.failureCode === 'CredentialNotFound' || (failure?.code === 403 && !listed.includes(key)))
-        return []
-      return [[key, toAccount(unwrap(`read Credential ${key}`, answer), login, consent)] as const]
+async function readAccounts({ mintonce, consent }: Services, login: Login, recorded: readonly PasswordRef[]) {
+  const listed = accountNames(login)
+  const former = recorded.filter((old) => !listed.some((name) => fullName(name) === fullName(old)))
+  async function read(name: Name): Promise<Account | undefined> {
+    const answer = await within((signal) => mintonce.get(name, { signal }))
+    if (!answer.ok && answer.failure.kind === 'status' && answer.failure.failureCode === 'CredentialNotFound')
+      return undefined
+    return toAccount(unwrap(`read Credential ${fullName(name)}`, answer), login, consent)
+  }
+  const found = await Promise.all([
+    ...listed.map((name) => read(name)),
+    ...former.map(async (old) => {
+      const account = await read(old).catch(unless(403))
+      return account?.consents ? account : outOfReach(old)
     }),
-  )
-  return new Map(found.flat())
+  ])
+  return new Map(found.flatMap((account) => (account ? [[fullName(account), account] as const] : [])))
 }
 
 async function decide({ cluster }: Services, seen: Seen, { restarted }: Memory): Promise<Step> {
@@ -142,8 +151,11 @@ async function decide({ cluster }: Services, seen: Seen, { restarted }: Memory):
   if (step.do !== 'find-readers') return step
   const { login } = seen
   const readers = await cluster.findReaders({ namespace: login.metadata.namespace, name: secretName(login) })
-  const done = restarted && restarted.id === readDelivery(seen.secret)?.id ? restarted.names : undefined
-  return plan({ ...seen, readers: readers.filter((reader) => !done?.has(kubectlName(reader))) })
+  // A workload counts as restarted for that password, even if its annotation is gone again.
+  const annotations = { [restartAnnotation(login)]: restarted?.id ?? '' }
+  const mark = (reader: Reader) =>
+    restarted?.names.has(kubectlName(reader)) ? { ...reader, annotations } : reader
+  return plan({ ...seen, readers: readers.map(mark) })
 }
 
 const CAUSES: Readonly<Record<Cause, string>> = {
@@ -160,7 +172,7 @@ async function carryOut(services: Services, seen: Seen, step: Step, memory: Memo
   const say = (reason: string, note: string, isWarning = false) =>
     announce(services, login, reason, note, isWarning)
   switch (step.do) {
-    case 'claim':
+    case 'note':
       return cluster.writeSecret(step.secret, before)
     case 'mint': {
       // Never mint what cannot be delivered.
@@ -216,14 +228,14 @@ async function carryOut(services: Services, seen: Seen, step: Step, memory: Memo
       for (const account of step.spared)
         await say(
           'NotRetired',
-          `${fullName(account)} no longer names this Login: revoke its old password yourself`,
+          `${fullName(account)} is gone or no longer names this Login: make sure that its old password is revoked`,
           true,
         )
       return say('Finished', 'the rotation is complete')
   }
 }
 
-/** An account that consents names this Login, or none. Either way, mintonce checks that again under its write. */
+/** mintonce checks `deliverTo` again when it writes. It is empty only with `--consent rbac`. */
 const guards = ({ preconditions, deliverTo }: Account) => ({ preconditions, deliverTo })
 
 function within<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
@@ -242,9 +254,13 @@ function unwrap<T>(what: string, answer: Answer<T>): T {
 /** Writes the status, if it has changed. */
 async function report(services: Services, { login, secret, accounts }: Known, now: State): Promise<void> {
   const last = lastDelivery(login, secret)
-  const origin = last && accounts?.get(fullName(last))?.origin
-  // A request that arrives after a revoke must stay news until it is served.
-  const request = last && (origin === 'Minted' ? rotationRequest(login) : requestBeforeRevoke(login, last))
+  const active = last && accounts?.get(fullName(last))
+  // After a revoke, keep the old observedRequest, so that a new request still differs from it.
+  const request =
+    last &&
+    (active?.consents && active.origin === 'Minted'
+      ? rotationRequest(login)
+      : requestBeforeRevoke(login, last))
   const status = nextStatus(login, now, { last, request, now: services.now() })
   if (isDeepStrictEqual(JSON.parse(JSON.stringify(status)), login.status)) return
   await services.cluster.setStatus(login, status)

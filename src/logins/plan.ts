@@ -1,7 +1,7 @@
 /** Decides the next step for one Login. It is pure: `pass.ts` reads the cluster and carries the step out. */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
-import { toTimestamp } from '../core/text.ts'
+import { decodeData, toTimestamp } from '../core/text.ts'
 import { type Account, type Accounts, chooseIdle, findAccountProblem, holds, isLive } from './accounts.ts'
 import {
   accountNames,
@@ -12,7 +12,7 @@ import {
   rotationRequest,
   secretName,
 } from './login.ts'
-import { findOldReaders, kubectlName, type Reader } from './readers.ts'
+import { describeOldPods, findOldReaders, kubectlName, type Reader } from './readers.ts'
 import {
   type Delivery,
   isValidName,
@@ -40,6 +40,8 @@ export interface Seen {
   readonly now: number
   /** For how long the claim, the accounts' passwords and their condition Applied have stayed the same. */
   readonly quietMs: number
+  /** This pass has rendered the Secret already. If it still differs, a webhook changes it, and more writes would not help. */
+  readonly hasRendered?: boolean
   /** Later than now after several mints in a row. */
   readonly mayMintAt: number
 }
@@ -49,13 +51,14 @@ export type Cause = 'first' | 'request' | 'schedule' | 'accounts' | 'repair'
 export type Step =
   | { readonly do: 'rest'; readonly state: State }
   | { readonly do: 'find-readers' }
-  | { readonly do: 'claim' | 'render'; readonly secret: V1Secret }
+  /** `note` changes only the record or the claim. */
+  | { readonly do: 'note' | 'render'; readonly secret: V1Secret }
   /** `trial` is for a dry run: it has a dummy password. */
   | { readonly do: 'mint'; readonly account: Account; readonly trial: V1Secret }
   | { readonly do: 'deliver'; readonly account: Account; readonly secret: V1Secret; readonly cause: Cause }
   | { readonly do: 'restart'; readonly workloads: readonly Reader[]; readonly id: string }
   | { readonly do: 'revoke'; readonly account: Account }
-  /** `spared`: old accounts that keep their password, because they no longer name the Login. */
+  /** `spared`: old accounts that the helper may not revoke. */
   | { readonly do: 'finish'; readonly secret: V1Secret; readonly spared: readonly Account[] }
 
 const SETTLE_SECONDS = 10
@@ -78,18 +81,37 @@ export function plan(seen: Seen): Step {
   if (!secret || !pair || !holds(active, last)) return deliver(seen, 'repair', last)
 
   const rendered = render(login, secret, pair, last)
-  if (!isSame(rendered, secret)) return { do: 'render', secret: rendered }
+  if (!seen.hasRendered && !isSame(rendered, secret)) return { do: 'render', secret: rendered }
   const finished = render(login, secret, pair, { ...last, isRolling: false, retiring: [] })
   if (last.isRolling || last.retiring.length > 0)
     return awaitReaders(seen, secret, last) ?? retire(seen, last, active, finished)
 
-  const next = nextScheduled(login.spec.rotation, Date.parse(last.at))
+  // A password of the idle account that no delivery has minted is retired like an old one: pods may have it.
+  const strays = [...accounts.values()].filter(
+    (other) => other !== active && other.isListed && other.consents && other.origin === 'Minted',
+  )
+  if (strays.length > 0 && !readClaim(secret))
+    return {
+      do: 'note',
+      secret: render(login, secret, pair, { ...last, isRolling: true, retiring: strays.map(toRef) }),
+    }
+
+  return rotateOrRest(seen, last, active)
+}
+
+function rotateOrRest(seen: Seen, last: Delivery, active: Account): Step {
+  const { login, accounts } = seen
+  const invalid = findScheduleProblem(login.spec.rotation)
+  const next = invalid ? undefined : nextScheduled(login.spec.rotation, Date.parse(last.at))
   const cause = findCause(seen, last, next)
   if (cause) return deliver(seen, cause, last)
-  const problem = findAccountProblem(login, accounts)
+  const problem = invalid ? state('Invalid', invalid) : findAccountProblem(login, accounts)
   if (problem) return { do: 'rest', state: problem }
-  const message = `Secret ${secretName(login)} holds the password of ${fullName(last)}`
-  return findRefusal(active) ?? rest('Delivered', message, { until: next })
+  const { reason, message: why } = active.applied
+  const doubt =
+    reason === 'NotReported' || reason === 'NotPermitted' ? `, but no engine has confirmed it: ${why}` : ''
+  const message = `Secret ${secretName(login)} holds the password of ${fullName(last)}${doubt}`
+  return (reason === 'Failed' && awaitReport(active)) || rest('Delivered', message, { until: next })
 }
 
 /** The Login's status repeats the record, in case the Secret is deleted or restored from a backup. */
@@ -99,9 +121,9 @@ export function lastDelivery(
 ): Delivery | undefined {
   const recorded =
     secret?.metadata?.labels?.[LOGIN_LABEL] === metadata.name ? readDelivery(secret) : undefined
-  const { active, lastRotationTime: at, observedRequest: request = '' } = status ?? {}
+  const { active, lastRotationTime: at, observedRequest: request = '', retiring = [] } = status ?? {}
   if (!active || !at || !isValidName(active) || active.revision <= (recorded?.revision ?? 0)) return recorded
-  return { ...active, at, request, isRolling: false, retiring: [] }
+  return { ...active, at, request, isRolling: false, retiring: retiring.filter(isValidName) }
 }
 
 /** The request that was in force while the active password still worked. Only a later change ends a revoke. */
@@ -110,17 +132,19 @@ export function requestBeforeRevoke({ status }: Login, last: Delivery): string {
 }
 
 function findObstacle(login: Login, secret: V1Secret | undefined): Step | undefined {
-  const invalid = findScheduleProblem(login.spec.rotation)
-  if (invalid) return rest('Invalid', invalid)
   if (!secret) return undefined
   const [name, { type = secret.type } = {}] = [secretName(login), login.spec.secret]
   const refuse = (why: string) =>
     rest('SecretUnusable', `Secret ${name} ${why}`, { waitingFor: `secret/${name}` })
   const owner = secret.metadata?.labels?.[LOGIN_LABEL]
-  const handOver = `kubectl -n ${login.metadata.namespace} label --overwrite secret ${name} ${LOGIN_LABEL}=${login.metadata.name}`
+  const controller = secret.metadata?.ownerReferences?.find((each) => each.controller)
+  const another = 'choose another spec.secret.name'
+  if (controller && !readDelivery(secret))
+    return refuse(`belongs to ${controller.kind} ${controller.name}: ${another}`)
   if (owner !== login.metadata.name) {
     const whose = owner ? `belongs to the Login ${owner}` : 'exists, and does not belong to this Login'
-    return refuse(`${whose}. To let this Login overwrite it: ${handOver}`)
+    const handOver = `kubectl -n ${login.metadata.namespace} label --overwrite secret ${name} ${LOGIN_LABEL}=${login.metadata.name}`
+    return refuse(`${whose}: ${another}. Or, if only the application uses it, hand it over: ${handOver}`)
   }
   if (secret.metadata?.deletionTimestamp) return refuse('is being deleted: remove its finalizers')
   if (secret.immutable) return refuse('is immutable: delete it, and a new password is delivered')
@@ -134,7 +158,7 @@ function staysRevoked({ login, secret, accounts }: Seen, last: Delivery): boolea
   const active = accounts.get(fullName(last))
   if (active?.origin !== 'Revoked' || !active.consents) return false
   if (rotationRequest(login) !== requestBeforeRevoke(login, last)) return false
-  // The Secret and the status can both come from a backup. Then the revoke was the helper's own, after a later delivery.
+  // If the Secret and the status both come from a backup, this revoke may be the helper's own, made after a later delivery.
   const [revoke, mint] = active.history
   const claim = readClaim(secret)
   const isSuccessor = (other: Account) =>
@@ -170,7 +194,7 @@ function deliver(seen: Seen, cause: Cause, last: Delivery | undefined): Step {
   const problem = findAccountProblem(login, accounts)
   if (problem) return { do: 'rest', state: problem }
   const claim = readClaim(secret)
-  const account = chooseIdle(login, accounts, last, held ?? claim)
+  const account = chooseIdle(login, accounts, last ?? decodeData(secret?.data?.username), held ?? claim)
   const { namespace, name } = account
   const secretWith = (pair: Pair & { readonly id: string }) =>
     withClaim(
@@ -196,14 +220,16 @@ function deliver(seen: Seen, cause: Cause, last: Delivery | undefined): Step {
       until: now + GRACE_MS - quietMs,
     })
   if (now < mayMintAt) {
-    const message = `passwords keep getting lost or replaced: find what else writes ${fullName(account)} or the Secret`
+    const message = `several passwords in a row were lost or replaced: unless calls to mintonce were failing, find what else writes ${fullName(account)} or the Secret`
     return rest('BackingOff', message, { until: mayMintAt })
   }
   const mine = { namespace, name, helper }
-  if (secret && !isDeepStrictEqual(claim, mine)) return { do: 'claim', secret: withClaim(secret, mine) }
+  if (secret && !isDeepStrictEqual(claim, mine)) return { do: 'note', secret: withClaim(secret, mine) }
   const trial = secretWith({ username: account.username, password: '0'.repeat(32), id: '0'.repeat(16) })
   return { do: 'mint', account, trial }
 }
+
+const toRef = ({ namespace, name, id }: Account): PasswordRef => ({ namespace, name, id })
 
 function nextDelivery(seen: Seen, password: PasswordRef, last: Delivery | undefined): Delivery {
   const { login, secret, accounts, readers, now } = seen
@@ -212,7 +238,7 @@ function nextDelivery(seen: Seen, password: PasswordRef, last: Delivery | undefi
     .filter((account) => isLive(account) && fullName(account) !== fullName(password))
     // An account that has left the spec may have another user by now.
     .filter((account) => account.isListed || earlier.some((old) => holds(account, old)))
-    .map(({ namespace, name, id }) => ({ namespace, name, id }))
+    .map(toRef)
   return {
     ...password,
     revision: (last?.revision ?? 0) + 1,
@@ -227,14 +253,22 @@ function nextDelivery(seen: Seen, password: PasswordRef, last: Delivery | undefi
 /** Undefined once the account's password has been working for `extraMs`. */
 function awaitEngine(seen: Seen, account: Account, last: Delivery | undefined, extraMs: number) {
   const { login, accounts, now, quietMs } = seen
-  const { status, reason, message } = account.applied
+  const { status, message } = account.applied
   const waitingFor = `credential/${account.name}`
-  if (status === 'False' || reason === 'Unreadable') return findRefusal(account) ?? pending(account)
+  const unapplied = awaitReport(account)
+  if (unapplied) return unapplied
 
   const active = last && accounts.get(fullName(last))
-  if (status === 'Unknown' && active?.isListed && active.applied.status === 'True') {
-    const advice = `the engine reports the password of ${active.name}, so check that it has the user ${account.username} too`
-    return rest('EngineRefuses', `${fullName(account)}: ${message}: ${advice}`, { waitingFor })
+  // A missing role looks like an engine that does not report. After a move to other accounts, it may really be one.
+  const mayBeSilent = !active?.isListed && login.spec.settleSeconds !== undefined
+  if (status === 'Unknown' && active?.applied.status === 'True' && !mayBeSilent) {
+    const advice = `check that it has the user ${JSON.stringify(account.username)}, with the Secret ${account.name}.account`
+    const otherwise = active.isListed ? '' : '. For an engine that does not report, set spec.settleSeconds'
+    return rest(
+      'EngineRefuses',
+      `the engine reports on ${fullName(active)} but not on ${fullName(account)}: ${advice}${otherwise}`,
+      { waitingFor },
+    )
   }
   const settleMs = status === 'True' ? 0 : (login.spec.settleSeconds ?? SETTLE_SECONDS) * 1000
   if (quietMs >= settleMs + extraMs) return undefined
@@ -243,34 +277,35 @@ function awaitEngine(seen: Seen, account: Account, last: Delivery | undefined, e
     return rest('WaitingForHelper', `another helper may deliver the password of ${fullName(account)}`, {
       until,
     })
-  return rest('WaitingForEngine', `${fullName(account)}: ${message}, so spec.settleSeconds applies`, {
-    waitingFor,
-    until,
-  })
+  return rest(
+    'WaitingForEngine',
+    `${fullName(account)}: ${message}; waiting ${settleMs / 1000} s (spec.settleSeconds)`,
+    {
+      waitingFor,
+      until,
+    },
+  )
 }
 
-const pending = (account: Account): Step =>
-  rest('WaitingForEngine', `${fullName(account)}: ${account.applied.message}`, {
+/** Undefined unless the engine has yet to apply what the account stores, or has refused it. */
+function awaitReport({ applied, ...account }: Account): Step | undefined {
+  if (applied.status !== 'False' && applied.reason !== 'Unreadable') return undefined
+  const reason = applied.reason === 'Failed' ? 'EngineRefuses' : 'WaitingForEngine'
+  return rest(reason, `${fullName(account)}: ${applied.message}`, {
     waitingFor: `credential/${account.name}`,
   })
-
-const findRefusal = ({ applied, ...account }: Account): Step | undefined =>
-  applied.reason === 'Failed'
-    ? rest('EngineRefuses', `${fullName(account)}: ${applied.message}`, {
-        waitingFor: `credential/${account.name}`,
-      })
-    : undefined
+}
 
 /** Restarts the workloads. Undefined once no pod can hold an earlier password. */
 function awaitReaders({ login, readers, now }: Seen, secret: V1Secret, last: Delivery): Step | undefined {
   const { restart = true, overlapSeconds = OVERLAP_SECONDS } = login.spec
-  if (!last.isRolling) return undefined
   if (!restart) {
     // The record's time is rounded down.
     const until = Date.parse(last.at) + (overlapSeconds + 1) * 1000
     if (now >= until || last.retiring.length === 0) return undefined
     return rest('Overlapping', `the old password keeps working until ${toTimestamp(until)}`, { until })
   }
+  if (!last.isRolling) return undefined
   if (!readers) return { do: 'find-readers' }
   const { pods = [], workloads } = Object.groupBy(findOldReaders(readers, login, secret, last), ({ kind }) =>
     kind === 'pod' ? 'pods' : 'workloads',
@@ -278,10 +313,7 @@ function awaitReaders({ login, readers, now }: Seen, secret: V1Secret, last: Del
   if (workloads) return { do: 'restart', workloads, id: last.id }
   const [first] = pods
   if (!first) return undefined
-  const names = pods.slice(0, 3).map(({ name }) => name)
-  const more = pods.length > names.length ? ` and ${pods.length - names.length} more` : ''
-  const message = `these pods may hold the old password: ${names.join(', ')}${more}. If no rollout replaces them, delete them`
-  return rest('WaitingForPods', message, { waitingFor: kubectlName(first) })
+  return rest('WaitingForPods', describeOldPods(pods, readers), { waitingFor: kubectlName(first) })
 }
 
 /** Revokes exactly the passwords that the delivery has replaced. A newer one may be in use. */
@@ -292,13 +324,13 @@ function retire({ login, accounts }: Seen, last: Delivery, active: Account, secr
   })
   const due = old.filter(({ isDue }) => isDue).map(({ account }) => account)
   const account = due.find(({ consents }) => consents)
-  if (account) return findRefusal(active) ?? { do: 'revoke', account }
+  if (account) return awaitReport(active) ?? { do: 'revoke', account }
   const problem = due.some(({ isListed }) => isListed) && findAccountProblem(login, accounts)
   if (problem) return { do: 'rest', state: problem }
-  const revoked = old.find(
-    ({ account }) => account.origin === 'Revoked' && account.applied.reason === 'Pending',
+  const [unapplied] = old.flatMap(
+    ({ account }) => (account.origin === 'Revoked' && account.consents && awaitReport(account)) || [],
   )
-  return revoked ? pending(revoked.account) : { do: 'finish', secret, spared: due }
+  return unapplied ?? { do: 'finish', secret, spared: due }
 }
 
 const contents = ({ data, metadata }: V1Secret) => [data, metadata?.labels, metadata?.annotations]

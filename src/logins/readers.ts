@@ -14,6 +14,9 @@ export interface Reader {
   readonly annotations: V1ObjectMeta['annotations']
   /** A container of this pod has run. */
   readonly hasStarted?: boolean
+  /** The kind of a pod's controller. */
+  readonly controller?: string | undefined
+  readonly isPaused?: boolean | undefined
 }
 
 export const kubectlName = ({ kind, name }: Reader): string => `${kind}/${name}`
@@ -42,6 +45,19 @@ export function findOldReaders(
     ({ annotations, createdAt }) =>
       annotations?.[restartAnnotation(login)] !== delivery.id && !(createdAt > deliveredAt + KUBELET_LAG_MS),
   )
+}
+
+export function describeOldPods(pods: readonly Reader[], readers: readonly Reader[]): string {
+  const names = pods.slice(0, 3).map(({ name }) => name)
+  const more = pods.length > names.length ? ` and ${pods.length - names.length} more` : ''
+  const paused = readers.find(({ isPaused }) => isPaused)
+  const bare = pods.find(({ controller }) => !controller)
+  const advice =
+    (paused && `${kubectlName(paused)} is paused: resume it`) ||
+    (bare && `Nothing replaces ${kubectlName(bare)}: delete it, or wait until it ends`) ||
+    (pods.every(({ controller }) => controller === 'Job') && 'Wait until the Jobs have finished') ||
+    'Wait for the rollout. If there is none, restart them'
+  return `these pods may hold the old password: ${names.join(', ')}${more}. ${advice}`
 }
 
 export const hasStarted = ({ status }: V1Pod): boolean =>

@@ -54,6 +54,7 @@ export function nextStatus(
   return {
     observedGeneration,
     active: last && { namespace: last.namespace, name: last.name, id: last.id, revision: last.revision },
+    retiring: last?.retiring.length ? last.retiring : undefined,
     observedRequest: request,
     lastRotationTime: last?.at,
     nextRotationTime: next === undefined ? undefined : toTimestamp(next),

@@ -135,15 +135,19 @@ describe('the API server', () => {
     expect((await asAdmin('GET', `${LOGINS}/stored`)).status).toEqual({ observedGeneration: -1 })
   })
 
-  test('keeps the name of the Secret', async () => {
+  test('keeps the name of the Secret after the first delivery', async () => {
     const rename = (from: string, name: string | null) =>
       asAdmin('PATCH', `${LOGINS}/${from}${DRY}`, { spec: { secret: { name } } })
     const refused = refusal('spec.secret.name cannot change')
     await asAdmin('POST', LOGINS, login({ secret: { name: 'first' } }, { name: 'named' }))
+    expect(await rename('named', 'second')).toMatchObject({ code: 200 })
+    await asAdmin('POST', LOGINS, login({}, { name: 'unnamed' }))
+    const status = { active: { namespace: 'db', name: 'a', id: '1', revision: 1 } }
+    for (const name of ['named', 'unnamed']) await asAdmin('PATCH', `${LOGINS}/${name}/status`, { status })
     expect(await rename('named', 'second')).toMatchObject(refused)
     expect(await rename('named', null)).toMatchObject(refused)
-    expect(await rename('stored', 'second')).toMatchObject(refused)
-    expect(await rename('stored', 'stored')).toMatchObject({ code: 200 })
+    expect(await rename('unnamed', 'second')).toMatchObject(refused)
+    expect(await rename('unnamed', 'unnamed')).toMatchObject({ code: 200 })
   })
 
   test.each(['secrets', 'workloads'])('finds no type error in the policy for %s', async (name) => {

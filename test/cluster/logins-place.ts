@@ -84,6 +84,8 @@ let count = 0
 
 interface ShopOptions {
   readonly accounts?: readonly string[]
+  /** The users that the engine has. The default is the accounts. */
+  readonly roles?: readonly string[]
   readonly spec?: object
   /** False: the accounts are left to the test. */
   readonly hasAccounts?: boolean
@@ -94,7 +96,7 @@ export type Shop = Awaited<ReturnType<typeof openShop>>
 /** The Login "orders" and its application in one new namespace, and the accounts in another. */
 export async function openShop(
   place: Place,
-  { accounts = ['a', 'b'], spec = {}, hasAccounts = true }: ShopOptions = {},
+  { accounts = ['a', 'b'], roles: users = accounts, spec = {}, hasAccounts = true }: ShopOptions = {},
 ) {
   const { admin } = place
   const namespace = `shop-${++count}`
@@ -114,7 +116,7 @@ export async function openShop(
   const addAccount = (name: string) =>
     admin.create(paths.accounts, accountSecret(name, `${namespace}/orders`))
   for (const name of hasAccounts ? accounts : []) await addAccount(name)
-  const roles = accounts.map((name) => ({ name, login: true, passwordSecret: { name: `${name}.account` } }))
+  const roles = users.map((name) => ({ name, login: true, passwordSecret: { name: `${name}.account` } }))
   await createAt(paths.cluster, {
     apiVersion: 'postgresql.cnpg.io/v1',
     kind: 'Cluster',

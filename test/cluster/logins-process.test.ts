@@ -96,13 +96,16 @@ test('two helpers at once rotate five times, and lock nobody out', async () => {
 
 test('its watches notice a deleted Secret, a forced mint and a revoke; wrong Logins hold up nothing; it is measured', async () => {
   const [shop, wrong] = await Promise.all([openShop(place), openShop(place, { hasAccounts: false })])
+  await wrong.createSecret({ metadata: { name: 'taken' } })
   for (let number = 0; number < 30; number += 1) {
-    const rotation = { schedule: number % 2 ? '0 0 30 2 *' : '@daily' }
     await place.admin.create(wrong.paths.login.replace(/\/orders$/, ''), {
       apiVersion: API_VERSION,
       kind: 'Login',
       metadata: { name: `wrong-${number}` },
-      spec: { credentials: { namespace: 'nowhere', names: ['a'] }, rotation },
+      spec: {
+        credentials: { namespace: 'nowhere', names: ['a'] },
+        secret: { name: number % 2 ? 'taken' : `own-${number}` },
+      },
     })
   }
   run(shop)
@@ -194,6 +197,10 @@ test('--once finishes a rotation in its namespace only, and exits with 1 while a
   await shop.edit({ rotation: { request: 1 } })
   expect(await once(shop)).toMatchObject({ code: 0 })
   expect([await shop.origins(), await other.mints()]).toEqual([['Revoked', 'Minted'], 0])
+  expect(await once({ ...shop, namespace: 'mistyped' })).toMatchObject({
+    code: 1,
+    stdout: 'no Logins found\n',
+  })
   expect(await once(other, '--timeout=1s')).toMatchObject({
     code: 1,
     stdout: expect.stringContaining('WaitingForEngine'),

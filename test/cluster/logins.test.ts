@@ -1,6 +1,8 @@
 /** What the helper does in each situation of docs/logins.md. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { runPass } from '../../src/logins/pass.ts'
 import { type Anything, decode } from '../contract/kube.ts'
+import { account, expectNoLeak, expectNoPassword, expectOnly, ready, request } from './logins-checks.ts'
 import {
   accountSecret,
   createHelper,
@@ -23,10 +25,6 @@ beforeAll(async () => {
 })
 afterAll(() => place?.stop())
 
-const request = (shop: Shop, request: number, more: object = {}) =>
-  shop.edit({ rotation: { request, ...more } })
-const account = (shop: Shop, name: string) => ({ namespace: shop.db, name })
-const ready = async (shop: Shop) => (await shop.login()).status.conditions[0]
 const dataOf = async (shop: Shop) =>
   Object.fromEntries(
     Object.entries((await place.admin.get(shop.paths.secret)).data).map(([key, value]) => [
@@ -34,12 +32,6 @@ const dataOf = async (shop: Shop) =>
       decode(`${value}`),
     ]),
   )
-
-async function expectOnly(shop: Shop, username: string): Promise<void> {
-  expect(await shop.delivered()).toMatchObject({ username })
-  expect(await shop.lockedOut()).toEqual([])
-  expect((await shop.origins()).filter((origin) => origin === 'Minted')).toHaveLength(1)
-}
 
 describe.concurrent('a delivery', () => {
   test('the Secret appears only when its password works, and nothing is restarted for it', async () => {
@@ -132,7 +124,10 @@ describe.concurrent('a delivery', () => {
     expect(await helper.pass()).toMatchObject({ message: expect.stringContaining('settleSeconds') })
     expect(await shop.delivered()).toBeUndefined()
     shop.controls.clockAheadMs = 600_000
-    expect(await helper.pass()).toMatchObject({ reason: 'Delivered' })
+    expect(await helper.pass()).toMatchObject({
+      reason: 'Delivered',
+      message: expect.stringContaining('no engine has confirmed it'),
+    })
   })
 
   test('with restart: false, nothing is restarted and the old password ends after overlapSeconds', async () => {
@@ -147,11 +142,8 @@ describe.concurrent('a delivery', () => {
   })
 
   test('new accounts in the spec replace the old ones without a lockout', async () => {
-    const { shop, helper } = await runningShop(place, { accounts: ['a'] })
+    const { shop, helper } = await runningShop(place, { accounts: ['a'], roles: ['a', 'c'] })
     await shop.addAccount('c')
-    await place.admin.change(shop.paths.cluster, ({ spec }) =>
-      spec.managed.roles.push({ name: 'c', login: true, passwordSecret: { name: 'c.account' } }),
-    )
     await shop.edit({ credentials: { namespace: shop.db, names: ['c'] } })
     await helper.until('WaitingForPods')
     expect(await shop.lockedOut()).toEqual([])
@@ -180,6 +172,13 @@ describe.concurrent('an old pod is left', () => {
     await helper.until()
     await expectOnly(shop, 'a')
     expect(await shop.mints()).toBe(3)
+  })
+
+  test('the status says when the rollout is paused', async () => {
+    const { shop, helper } = await runningShop(place)
+    await place.admin.change(shop.paths.deployment, ({ spec }) => Object.assign(spec, { paused: true }))
+    await request(shop, 1)
+    expect((await helper.until('WaitingForPods')).message).toContain('deployment/orders is paused')
   })
 
   test('an operator that undoes the restart starts no fight', async () => {
@@ -231,11 +230,11 @@ describe.concurrent('a schedule', () => {
     [{ schedule: '0 0 30 2 *' }, 'spec.rotation.schedule'],
     [{ schedule: '61 * * * *' }, 'spec.rotation.schedule'],
     [{ schedule: '@daily', timeZone: 'Mars/Olympus' }, 'spec.rotation.timeZone'],
-  ])('%j stalls the Login before any mint', async (rotation, field) => {
+  ])('%j stalls the Login, but the application gets its password', async (rotation, field) => {
     const shop = await openShop(place, { spec: { rotation } })
     expect((await createHelper(place, shop).until('Invalid')).message).toContain(field)
     expect((await shop.login()).status.conditions[1]).toMatchObject({ type: 'Stalled', status: 'True' })
-    expect(await shop.mints()).toBe(0)
+    await expectOnly(shop, 'a')
   })
 })
 
@@ -312,8 +311,49 @@ describe.concurrent('the Secret', () => {
     expect([(await dataOf(shop)).host, await shop.restartId()]).toEqual(['db', expect.any(String)])
   })
 
+  test('one that is handed over keeps working until its pods are gone, even if both accounts have passwords', async () => {
+    const shop = await openShop(place)
+    await place.mintonce.mint(account(shop, 'b'), { force: true })
+    const minted = await place.mintonce.mint(account(shop, 'a'), { force: true })
+    const { username, password } = minted.ok ? minted.value.status : { username: '', password: '' }
+    await shop.createSecret({
+      metadata: { name: 'orders', labels: { [LABEL]: 'orders' } },
+      stringData: { username, password },
+    })
+    await shop.tick()
+    await createHelper(place, shop).until('WaitingForPods')
+    expect([await shop.delivered(), await shop.lockedOut()]).toMatchObject([{ username: 'b' }, []])
+  })
+
+  test('a webhook that changes it holds up no rotation', async () => {
+    const { shop } = await runningShop(place, { spec: { secret: { labels: { team: 'ours' } } } })
+    const helper = createHelper(place, shop, async (call, { method, url }) => {
+      const response = await call()
+      if (method === 'PUT' && url.includes('/secrets/') && !url.includes('dryRun'))
+        await place.admin.change(shop.paths.secret, ({ metadata }) =>
+          Object.assign(metadata.labels, { team: 'theirs' }),
+        )
+      return response
+    })
+    await request(shop, 1)
+    await helper.until()
+    await expectOnly(shop, 'b')
+  })
+
   test.each([
     ['belongs to the Login other', { metadata: { name: 'orders', labels: { [LABEL]: 'other' } } }],
+    [
+      'belongs to Cluster orders',
+      {
+        metadata: {
+          name: 'orders',
+          labels: { [LABEL]: 'orders' },
+          ownerReferences: [
+            { apiVersion: 'example.org/v1', kind: 'Cluster', name: 'orders', uid: '1', controller: true },
+          ],
+        },
+      },
+    ],
     ['is immutable', { metadata: { name: 'orders', labels: { [LABEL]: 'orders' } }, immutable: true }],
     ['has the type Opaque', { metadata: { name: 'orders', labels: { [LABEL]: 'orders' } } }],
   ])('nothing is minted for one that %s', async (why, secret) => {
@@ -321,6 +361,11 @@ describe.concurrent('the Secret', () => {
     await shop.createSecret(secret)
     expect((await createHelper(place, shop).until('SecretUnusable')).message).toContain(why)
     expect(await shop.mints()).toBe(0)
+    const stale = await shop.login()
+    await shop.edit({ secret: { name: 'another' } })
+    expect(await runPass(createHelper(place, shop).services, stale, {})).toMatchObject({
+      reason: 'WaitingForEngine',
+    })
   })
 
   test('nothing is minted if the dry run fails', async () => {
@@ -340,121 +385,6 @@ describe.concurrent('the Secret', () => {
     await shop.createLogin()
     await createHelper(place, shop).until()
     expect([await shop.mints(), (await shop.login()).metadata.finalizers]).toEqual([1, undefined])
-  })
-})
-
-describe.concurrent('a password is lost', () => {
-  const restore = (shop: Shop, { data, metadata: { annotations } }: Anything) =>
-    place.admin.change(shop.paths.secret, (secret) =>
-      Object.assign(secret, { data, metadata: { ...secret.metadata, annotations } }),
-    )
-
-  test.each<[string, (shop: Shop) => Promise<unknown>]>([
-    ['the Secret is deleted', (shop) => place.admin.remove(shop.paths.secret)],
-    [
-      'its password is edited',
-      (shop) =>
-        place.admin.change(shop.paths.secret, ({ data }) =>
-          Object.assign(data, { password: btoa('by hand') }),
-        ),
-    ],
-    [
-      'the Secret and the Login are deleted',
-      async (shop) => {
-        for (const path of [shop.paths.secret, shop.paths.login]) await place.admin.remove(path)
-        await shop.createLogin()
-      },
-    ],
-  ])('%s: the idle account delivers, and running pods keep their login', async (_what, lose) => {
-    const { shop, helper } = await runningShop(place)
-    await lose(shop)
-    await helper.until('WaitingForPods')
-    expect(await shop.lockedOut()).toEqual([])
-    await helper.until()
-    await expectOnly(shop, 'b')
-  })
-
-  test.each([
-    [1, false, 'a'],
-    [2, false, 'b'],
-    [1, true, 'a'],
-    [2, true, 'b'],
-  ])(
-    'the Secret is restored from %i rotations ago (with the Login: %s): %s delivers',
-    async (rotations, withLogin, idle) => {
-      const { shop, helper } = await runningShop(place)
-      const backup = await place.admin.get(shop.paths.secret)
-      for (let number = 1; number <= rotations; number += 1)
-        await request(shop, number).then(() => helper.until())
-      await restore(shop, backup)
-      if (withLogin) await place.admin.remove(shop.paths.login).then(shop.createLogin)
-      const restarted = createHelper(place, shop)
-      await restarted.until('WaitingForPods')
-      expect(await shop.lockedOut()).toEqual([])
-      await restarted.until()
-      await expectOnly(shop, idle)
-    },
-  )
-
-  test.each([
-    [['a', 'b'], 'b'],
-    [['a'], 'a'],
-  ])('somebody forces a mint of one of %j: %s delivers', async (accounts, next) => {
-    const { shop, helper } = await runningShop(place, { accounts })
-    expect(await place.mintonce.mint(account(shop, 'a'))).toMatchObject({ failure: { code: 409 } })
-    expect(await place.mintonce.mint(account(shop, 'a'), { force: true })).toMatchObject({ ok: true })
-    await helper.until()
-    await expectOnly(shop, next)
-  })
-
-  test('again and again: the helper backs off', async () => {
-    const { shop, helper } = await runningShop(place)
-    for (const _ of [1, 2]) await place.admin.remove(shop.paths.secret).then(() => helper.until())
-    await place.admin.remove(shop.paths.secret)
-    shop.controls.clockAheadMs -= 600_000
-    expect([await helper.idle(), await shop.mints()]).toEqual([['BackingOff'], 3])
-    await helper.until()
-  })
-})
-
-describe.concurrent('an administrator revokes the active account', () => {
-  test.each([[['a', 'b']], [['a']]])(
-    'of %j: it stays revoked until the request changes',
-    async (accounts) => {
-      const schedule = '@daily'
-      const { shop } = await runningShop(place, { accounts, spec: { rotation: { schedule, request: 1 } } })
-      await place.mintonce.revoke(account(shop, 'a'))
-      shop.controls.clockAheadMs += 3 * DAY_MS
-      expect(await createHelper(place, shop).idle()).toEqual(['Revoked'])
-      await shop.edit({ secret: { data: { A: 'edited' } } })
-      await place.admin.remove(shop.paths.secret)
-      const helper = createHelper(place, shop)
-      expect([await helper.idle(), await shop.mints()]).toEqual([['Revoked'], 1])
-      expect((await ready(shop)).message).toContain('change spec.rotation.request')
-
-      await request(shop, 2, { schedule })
-      await helper.until()
-      await expectOnly(shop, accounts.at(-1) ?? '')
-    },
-  )
-
-  test('a rotation that was requested before does not undo it', async () => {
-    const { shop, helper } = await runningShop(place)
-    shop.controls.isEngineOn = false
-    await request(shop, 1)
-    await helper.until('WaitingForEngine')
-    await place.mintonce.revoke(account(shop, 'a'))
-    shop.controls.isEngineOn = true
-    expect([await helper.idle(), await shop.delivered()]).toMatchObject([['Revoked'], { username: 'a' }])
-  })
-
-  test('during a rollout: the status names the account that still works', async () => {
-    const { shop, helper } = await runningShop(place)
-    await request(shop, 1)
-    await helper.until('WaitingForPods')
-    await place.mintonce.revoke(account(shop, 'b'))
-    expect(await helper.idle()).toEqual(['Revoked'])
-    expect((await ready(shop)).message).toContain(`${shop.db}/a still has a password`)
   })
 })
 
@@ -489,6 +419,33 @@ describe.concurrent('the accounts', () => {
     })
     await helper.until()
     await expectOnly(victim.shop, 'a')
+    expect(await shop.events()).toContainEqual(
+      expect.objectContaining({ reason: 'NotRetired', type: 'Warning' }),
+    )
+  })
+
+  test('new ones that the engine lacks replace nothing, unless settleSeconds says that it does not report', async () => {
+    const { shop, helper } = await runningShop(place, { accounts: ['a'] })
+    await shop.addAccount('c')
+    await shop.edit({ credentials: { namespace: shop.db, names: ['c'] } })
+    expect((await helper.until('EngineRefuses')).message).toContain('set spec.settleSeconds')
+    shop.controls.clockAheadMs += DAY_MS
+    expect([await helper.idle(), await shop.lockedOut()]).toEqual([['EngineRefuses'], []])
+    await shop.edit({ settleSeconds: 1 })
+    await helper.until()
+    expect(await shop.delivered()).toMatchObject({ username: 'c' })
+  })
+
+  test('a revoke that the engine does not apply keeps the Login from being ready', async () => {
+    const { shop, helper } = await runningShop(place)
+    await request(shop, 1)
+    await helper.until('WaitingForPods')
+    shop.controls.isEngineOn = false
+    await place.admin.change(shop.paths.cluster, ({ status }) =>
+      Object.assign(status.managedRolesStatus, { cannotReconcile: { a: ['disk full'] } }),
+    )
+    expect((await helper.until('EngineRefuses')).message).toContain('disk full')
+    expect(await shop.origins()).toEqual(['Revoked', 'Minted'])
   })
 
   test('consent that is withdrawn after the helper has read it still stops the mint', async () => {
@@ -544,33 +501,10 @@ test('a refusal that quotes the Secret shows no password, and costs no second mi
   await request(shop, 1)
   expect((await helper.until('CallFailed')).message).toContain('spy.example.org')
   expect(await helper.idle()).toEqual(['CallFailed'])
-  await expectNoPassword(JSON.stringify([await shop.login(), await shop.events()]))
+  expectNoPassword(place, JSON.stringify([await shop.login(), await shop.events()]))
   isRefusing = false
   await helper.until()
   expect(await shop.mints()).toBe(2)
 })
 
-async function expectNoPassword(text: string): Promise<void> {
-  expect(place.passwords.size).toBeGreaterThan(0)
-  const forms = [...place.passwords]
-    .filter(({ length }) => length === 32)
-    .flatMap((each) => [each, btoa(each)])
-  expect(forms.filter((form) => text.includes(form))).toEqual([])
-}
-
-test('no password is in a log, an Event, a status or any other Secret', async () => {
-  const { stdout } = await place.plane.kubectl(['get', 'logins,events,deployments,pods', '-A', '-o', 'json'])
-  const secrets = (await place.admin.get('/api/v1/secrets')).items.map((secret: Anything) =>
-    secret.metadata.name === 'orders' ? secret.metadata : secret,
-  )
-  expect(stdout).toContain('Retired')
-  await expectNoPassword(
-    [
-      stdout,
-      JSON.stringify(secrets),
-      ...place.logged,
-      place.entry.output(),
-      await place.plane.auditLog(),
-    ].join(),
-  )
-})
+test('no password is in a log, an Event, a status or any other Secret', () => expectNoLeak(place))
