@@ -107,7 +107,8 @@ describe.each(CALLERS)('$page', ({ page: path, program, folder, unknown, refused
     return mint(standIn)
   }
 
-  test('the commands of the page mint and revoke', async () => {
+  // On a new machine, Go first compiles client-go.
+  test('the commands of the page mint and revoke', { timeout: 900_000 }, async () => {
     const before = stored()
     await page.run('Build it')
     const [minted = '', ...more] = (await page.run('Run it')).trim().split('\n')
