@@ -7,7 +7,7 @@ import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { bundle } from '../dev/bundles.ts'
 import { openKubeconfig } from '../src/k8s/node-kubeconfig.ts'
-import { ORIGIN } from '../src/logins/cluster.ts'
+import { KUBE_ORIGIN } from '../src/k8s/send.ts'
 import { fullName, readyCondition } from '../src/logins/login.ts'
 import { API_VERSION, accountSecret, openShop, startPlace } from '../test/cluster/logins-place.ts'
 import { type Anything, decode } from '../test/contract/kube.ts'
@@ -47,7 +47,7 @@ async function until(what: string, ask: () => unknown): Promise<void> {
 /** The API server answers 429 until its cache of a new kind is filled. */
 const watch = (path: string, onObject: (object: Anything) => void) =>
   until(`a watch of ${path}`, async () => {
-    const { ok, body } = await direct.fetch(new Request(`${ORIGIN}${path}?watch=1&timeoutSeconds=7200`))
+    const { ok, body } = await direct.fetch(new Request(`${KUBE_ORIGIN}${path}?watch=1&timeoutSeconds=7200`))
     const lines = createInterface({ input: Readable.from(body ?? []) })
     return ok && lines.on('line', (line) => onObject(JSON.parse(line).object))
   })

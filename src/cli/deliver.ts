@@ -13,7 +13,8 @@ import { sleep, timeLimit } from '../core/time-limit.ts'
 import { readText } from '../k8s/node-files.ts'
 import { createHttpsClient } from '../k8s/node-https.ts'
 import { tokenIn } from '../k8s/node-in-cluster.ts'
-import { createCluster, describeError, ORIGIN } from '../logins/cluster.ts'
+import { KUBE_ORIGIN } from '../k8s/send.ts'
+import { createCluster, describeError } from '../logins/cluster.ts'
 import { type HelperOptions, runOnce, startHelper } from '../logins/helper.ts'
 import { createMonitor } from '../logins/monitor.ts'
 import { VERSION } from '../version.ts'
@@ -51,7 +52,10 @@ export async function runDeliver(
     log,
     fetch,
     cluster: createCluster(fetch),
-    mintonce: createClient({ group, ...(server ? await reachServer(server) : { baseUrl: ORIGIN, fetch }) }),
+    mintonce: createClient({
+      group,
+      ...(server ? await reachServer(server) : { baseUrl: KUBE_ORIGIN, fetch }),
+    }),
     consent,
     helper: `${hostname()}-${randomUUID().slice(0, 8)}`,
     onDelivery: monitor.onDelivery,

@@ -33,7 +33,7 @@ export interface KubeAnswer {
 export type Send = (request: KubeRequest) => Promise<KubeAnswer>
 
 /** Outside a cluster, the sender maps this name to an address. */
-const KUBE_ORIGIN = 'https://kubernetes.default.svc'
+export const KUBE_ORIGIN = 'https://kubernetes.default.svc'
 
 /** Sends over the Fetch API, for a worker's binding or the sandbox. */
 export const sendOver =

@@ -21,12 +21,11 @@ import { readsSecret } from '../engines/workloads.ts'
 import { eventOf } from '../k8s/event.ts'
 import type { KubeEvent } from '../k8s/objects.ts'
 import { redactedReason } from '../k8s/redact.ts'
+import { KUBE_ORIGIN } from '../k8s/send.ts'
 import { VERSION } from '../version.ts'
 import { GROUP, LOGINS, type Login, type LoginStatus, type Name } from './login.ts'
 import { hasStarted, PASSWORD_MANAGER, type Reader, WORKLOADS } from './readers.ts'
 
-/** The connection ignores the origin of a request. */
-export const ORIGIN = 'https://kubernetes.default.svc'
 export const USER_AGENT = `mintonce-logins/${VERSION}`
 const TIMEOUT_MS = 30_000
 const PAGE_SIZE = 100
@@ -69,7 +68,7 @@ export const unless = (status: number) => (error: unknown) => {
 /** By itself, the library opens a TLS connection for each call. `fetch` keeps them open. */
 const configure = (fetch: Fetch) =>
   createConfiguration({
-    baseServer: new ServerConfiguration(ORIGIN, {}),
+    baseServer: new ServerConfiguration(KUBE_ORIGIN, {}),
     httpApi: wrapHttpLibrary({
       async send(request) {
         const { signal, release } = timeLimit(TIMEOUT_MS)

@@ -3,8 +3,9 @@ import type { KubernetesObject } from '@kubernetes/client-node'
 import type { Credential } from '../client/client.ts'
 import type { Fetch } from '../core/deps.ts'
 import { whenAborted } from '../core/time-limit.ts'
+import { pathOf, scopeOf } from '../k8s/names.ts'
 import { startInformer } from './informer.ts'
-import { API_VERSION, accountNames, fullName, type Login, secretName } from './login.ts'
+import { accountNames, fullName, LOGINS, type Login, secretName } from './login.ts'
 import { type Memory, runPass, type Services } from './pass.ts'
 import { createQueue } from './queue.ts'
 import { LOGIN_LABEL } from './secret.ts'
@@ -34,8 +35,6 @@ const POLL_MS = { shortest: 100, blocked: 1000, longest: 30_000 }
 const RETRY_MS = { first: 200, longest: 60_000 }
 
 const scopes = (namespaces: readonly string[]) => (namespaces.length > 0 ? namespaces : [undefined])
-const pathOf = (api: string, namespace: string | undefined, plural: string) =>
-  `${api}${namespace === undefined ? '' : `/namespaces/${namespace}`}/${plural}`
 
 /** How long until the next pass. The longer a wait has lasted, the less often it is checked. */
 function nextDelay(
@@ -84,7 +83,7 @@ export function startHelper(options: HelperOptions) {
     if (!watchedGroup || watchedAccounts.has(namespace)) return
     watchedAccounts.add(namespace)
     startInformer<KubernetesObject & Pick<Credential, 'spec'>>(options, {
-      path: pathOf(`/apis/${watchedGroup}/v1alpha1`, namespace, 'credentials'),
+      path: pathOf('apis', watchedGroup, 'v1alpha1', ...scopeOf(namespace), 'credentials'),
       pageSize: 500,
       keep: (credential) => ({ ...identity(credential), spec: credential.spec }),
       onChange: ({ spec }) => wake(spec.deliverTo),
@@ -105,12 +104,12 @@ export function startHelper(options: HelperOptions) {
 
   const informers = scopes(namespaces).flatMap((namespace) => [
     startInformer<Login>(options, {
-      path: pathOf(`/apis/${API_VERSION}`, namespace, 'logins'),
+      path: pathOf('apis', LOGINS.group, LOGINS.version, ...scopeOf(namespace), LOGINS.plural),
       keep: withoutBulk,
       onChange: onLogin,
     }),
     startInformer(options, {
-      path: pathOf('/api/v1', namespace, 'secrets'),
+      path: pathOf('api', 'v1', ...scopeOf(namespace), 'secrets'),
       labelSelector: LOGIN_LABEL,
       isMetadataOnly: true,
       keep: identity,

@@ -10,7 +10,8 @@ import {
 import type { Fetch, Log } from '../core/deps.ts'
 import { textAt } from '../core/json.ts'
 import { sleep, timeLimit } from '../core/time-limit.ts'
-import { CallError, describeError, ORIGIN, USER_AGENT } from './cluster.ts'
+import { KUBE_ORIGIN } from '../k8s/send.ts'
+import { CallError, describeError, USER_AGENT } from './cluster.ts'
 
 interface Options<T> {
   readonly path: string
@@ -46,7 +47,7 @@ export function startInformer<T extends KubernetesObject>(
     Object.assign(new CallError(`could not watch ${path} (${code})${HINTS[code] ?? ''}`), { code })
 
   async function get(query: object, kind: string, limit: AbortSignal): Promise<Response> {
-    const url = `${ORIGIN}${path}?${new URLSearchParams({ ...query, ...(labelSelector && { labelSelector }) })}`
+    const url = `${KUBE_ORIGIN}${path}?${new URLSearchParams({ ...query, ...(labelSelector && { labelSelector }) })}`
     const Accept = `application/json${isMetadataOnly ? `;as=${kind};g=meta.k8s.io;v=v1` : ''}`
     const response = await fetch(
       new Request(url, { headers: { Accept, 'User-Agent': USER_AGENT }, signal: limit }),

@@ -63,17 +63,14 @@ interface LoginCondition {
   readonly lastTransitionTime: string
 }
 
-/** What a manifest has, too. */
-type Declared = Pick<Login, 'spec'> & { readonly metadata: Name }
-
 export const fullName = ({ namespace, name }: Name): string => `${namespace}/${name}`
 
-export const secretName = ({ metadata, spec }: Declared): string => spec.secret?.name ?? metadata.name
+export const secretName = ({ metadata, spec }: Login): string => spec.secret?.name ?? metadata.name
 
-export const accountNames = ({ metadata, spec: { credentials } }: Declared): readonly Name[] =>
+export const accountNames = ({ metadata, spec: { credentials } }: Login): readonly Name[] =>
   credentials.names.map((name) => ({ namespace: credentials.namespace ?? metadata.namespace, name }))
 
-export const rotationRequest = ({ spec }: Declared): string => String(spec.rotation?.request ?? '')
+export const rotationRequest = ({ spec }: Login): string => String(spec.rotation?.request ?? '')
 
 export const readyCondition = ({ status }: Login) => status?.conditions?.find(({ type }) => type === 'Ready')
 

@@ -18,7 +18,7 @@ import {
 } from './login.ts'
 import { type Cause, lastDelivery, plan, requestBeforeRevoke, type Seen, type Step } from './plan.ts'
 import { kubectlName, type Reader, restartAnnotation } from './readers.ts'
-import { type PasswordRef, readClaim, readDelivery } from './secret.ts'
+import { type PasswordRef, readClaim, readDelivery, recordedPasswords } from './secret.ts'
 import { nextStatus, REASONS, type State, state } from './status.ts'
 
 export interface Services extends Pick<Deps, 'now' | 'log'> {
@@ -94,7 +94,7 @@ async function observe(services: Services, known: Known, memory: Memory): Promis
     return observe(services, Object.assign(known, { login, secret: undefined }), memory)
   Object.assign(known, { login, secret, accounts: undefined })
   const last = lastDelivery(login, secret)
-  const accounts = await readAccounts(services, login, [last ?? [], last?.retiring ?? []].flat())
+  const accounts = await readAccounts(services, login, recordedPasswords(last))
   known.accounts = accounts
 
   const claim = readClaim(secret)

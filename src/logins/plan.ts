@@ -4,7 +4,6 @@ import type { V1Secret } from '@kubernetes/client-node'
 import { decodeData, toTimestamp } from '../core/text.ts'
 import { type Account, type Accounts, chooseIdle, findAccountProblem, holds, isLive } from './accounts.ts'
 import {
-  accountNames,
   findScheduleProblem,
   fullName,
   type Login,
@@ -22,6 +21,7 @@ import {
   readClaim,
   readDelivery,
   readPair,
+  recordedPasswords,
   render,
   withClaim,
 } from './secret.ts'
@@ -82,9 +82,10 @@ export function plan(seen: Seen): Step {
 
   const rendered = render(login, secret, pair, last)
   if (!seen.hasRendered && !isSame(rendered, secret)) return { do: 'render', secret: rendered }
-  const finished = render(login, secret, pair, { ...last, isRolling: false, retiring: [] })
-  if (last.isRolling || last.retiring.length > 0)
+  if (last.isRolling || last.retiring.length > 0) {
+    const finished = render(login, secret, pair, { ...last, isRolling: false, retiring: [] })
     return awaitReaders(seen, secret, last) ?? retire(seen, last, active, finished)
+  }
 
   // A password of the idle account that no delivery has minted is retired like an old one: pods may have it.
   const strays = [...accounts.values()].filter(
@@ -103,7 +104,7 @@ function rotateOrRest(seen: Seen, last: Delivery, active: Account): Step {
   const { login, accounts } = seen
   const invalid = findScheduleProblem(login.spec.rotation)
   const next = invalid ? undefined : nextScheduled(login.spec.rotation, Date.parse(last.at))
-  const cause = findCause(seen, last, next)
+  const cause = active.isListed ? findCause(seen, last, next) : 'accounts'
   if (cause) return deliver(seen, cause, last)
   const problem = invalid ? state('Invalid', invalid) : findAccountProblem(login, accounts)
   if (problem) return { do: 'rest', state: problem }
@@ -181,7 +182,6 @@ function findCause(
   last: Delivery,
   next: number | undefined,
 ): Cause | undefined {
-  if (!accountNames(login).some((name) => fullName(name) === fullName(last))) return 'accounts'
   if (rotationRequest(login) !== last.request) return 'request'
   if (next !== undefined && next <= now) return 'schedule'
   // A rotation that has begun may have minted already, so it is finished even if its cause is gone.
@@ -211,8 +211,7 @@ function deliver(seen: Seen, cause: Cause, last: Delivery | undefined): Step {
 
   // Another helper may hold this password, or be about to mint one. Waiting also keeps restarts from minting in a loop.
   const isUndelivered =
-    account.origin === 'Minted' &&
-    ![last ?? [], last?.retiring ?? []].flat().some((old) => holds(account, old))
+    account.origin === 'Minted' && !recordedPasswords(last).some((old) => holds(account, old))
   const waiting = isUndelivered && awaitEngine(seen, account, last, GRACE_MS)
   if (waiting) return waiting
   if (claim && claim.helper !== helper && quietMs < GRACE_MS)
@@ -233,7 +232,7 @@ const toRef = ({ namespace, name, id }: Account): PasswordRef => ({ namespace, n
 
 function nextDelivery(seen: Seen, password: PasswordRef, last: Delivery | undefined): Delivery {
   const { login, secret, accounts, readers, now } = seen
-  const earlier = [last ?? [], last?.retiring ?? []].flat()
+  const earlier = recordedPasswords(last)
   const retiring = [...accounts.values()]
     .filter((account) => isLive(account) && fullName(account) !== fullName(password))
     // An account that has left the spec may have another user by now.

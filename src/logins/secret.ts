@@ -36,6 +36,10 @@ export interface Delivery extends PasswordRef {
   readonly retiring: readonly PasswordRef[]
 }
 
+/** The password of a delivery, and the earlier ones that it has yet to revoke. */
+export const recordedPasswords = (delivery: Delivery | undefined): readonly PasswordRef[] =>
+  delivery ? [delivery, ...delivery.retiring] : []
+
 /**
  * A helper writes this before it mints, and delivers only while no other helper has replaced it. So a helper that has
  * fallen behind can neither replace a delivered password nor deliver a replaced one.

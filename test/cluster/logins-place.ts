@@ -8,7 +8,8 @@ import { createClient } from '../../src/client/client.ts'
 import type { Fetch } from '../../src/core/deps.ts'
 import { createLog } from '../../src/core/log.ts'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
-import { createCluster, ORIGIN } from '../../src/logins/cluster.ts'
+import { KUBE_ORIGIN } from '../../src/k8s/send.ts'
+import { createCluster } from '../../src/logins/cluster.ts'
 import { type Memory, runPass } from '../../src/logins/pass.ts'
 import type { State } from '../../src/logins/status.ts'
 import { type Anything, adminOf, decode } from '../contract/kube.ts'
@@ -55,7 +56,7 @@ export async function startPlace(settings: Readonly<Record<string, string>> = {}
     kubeconfigOf,
     admin: adminOf(plane.adminFetch),
     /** mintonce, as an administrator calls it. */
-    mintonce: createClient({ baseUrl: ORIGIN, fetch: plane.adminFetch, group: GROUP }),
+    mintonce: createClient({ baseUrl: KUBE_ORIGIN, fetch: plane.adminFetch, group: GROUP }),
     asHelper: (request: Request) => access.fetch(request),
     /** Every password that an application was given, and everything that in-process helpers have logged. */
     passwords: new Set<string>(),
@@ -282,7 +283,7 @@ export function createHelper(
     now,
     log: createLog('debug', now, (line) => place.logged.push(line)),
     cluster: createCluster(fetch),
-    mintonce: createClient({ baseUrl: ORIGIN, fetch, group: GROUP }),
+    mintonce: createClient({ baseUrl: KUBE_ORIGIN, fetch, group: GROUP }),
     consent: 'annotation',
     helper: `helper-${++count}`,
     onDelivery: () => undefined,
