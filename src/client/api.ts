@@ -23,6 +23,10 @@ export interface Credential {
       readonly id?: string
       readonly at?: string
       readonly by?: string
+      /** When mintonce revokes the password. Absent if it has no deadline. */
+      readonly expiresAt?: string
+      /** `expiresAt` has passed, and the password is not revoked yet. */
+      readonly overdue?: true
       /** Set if the Secret or its declaration was changed in a way that needs attention. */
       readonly message?: string
     }
@@ -53,6 +57,8 @@ export interface Issued {
     readonly username: string
     readonly password?: string
     readonly issuedAt: string
+    /** When mintonce revokes the password. Only with `expirationSeconds`, or if the account has a `max-ttl`. */
+    readonly expiresAt?: string
     /** Identifies this password, and is not secret. Absent in a dry run. */
     readonly id?: string
     /** Only with `waitSeconds`: whether the engine has confirmed the change. If not, `conditions` says why. */

@@ -77,6 +77,11 @@ export interface IssueOptions extends CallOptions {
   readonly deliverTo?: string | undefined
   /** Mints even if a Login gets the account's password. It cannot be combined with a non-empty `deliverTo`. */
   readonly force?: boolean | undefined
+  /**
+   * For a mint, 10 or more: mintonce revokes the password after this time. See `status.expiresAt`. A server that would not
+   * end the password refuses the call.
+   */
+  readonly expirationSeconds?: number | undefined
 }
 
 /** Never retries, because each mint replaces the password. Rejects with a TypeError for an invalid name or precondition. */
@@ -121,18 +126,26 @@ export function createClient(options: ClientOptions = {}): Client {
     (verb: 'mint' | 'revoke') =>
     async <T extends Issued>(
       { namespace, name }: Address,
-      { preconditions, dryRun = false, waitSeconds, deliverTo, force, signal }: IssueOptions = {},
+      {
+        preconditions,
+        dryRun = false,
+        waitSeconds,
+        deliverTo,
+        force,
+        expirationSeconds,
+        signal,
+      }: IssueOptions = {},
     ): Promise<Answer<T>> => {
       checkPreconditions(preconditions)
       const required = ['username', 'issuedAt', ...(verb === 'mint' && !dryRun ? ['password'] : [])]
       // An older server would refuse `force: false` as an unknown field.
-      const spec = { preconditions, waitSeconds, deliverTo, force: force || undefined }
+      const spec = { preconditions, waitSeconds, deliverTo, force: force || undefined, expirationSeconds }
       return call<T>([namespace, 'credentials', name, verb], 'CredentialRequest', {
         verb: dryRun ? 'read' : verb,
         query: {
           dryRun: dryRun ? 'All' : undefined,
-          // An older server must refuse the field, not ignore it and write without consent.
-          fieldValidation: deliverTo === undefined ? undefined : 'Strict',
+          // An older server must refuse these fields, not ignore them and write without consent or a deadline.
+          fieldValidation: (deliverTo ?? expirationSeconds) === undefined ? undefined : 'Strict',
         },
         body: { apiVersion, kind: 'CredentialRequest', spec },
         signal,
