@@ -7,7 +7,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { command, succeed } from '../control-plane/command.ts'
 import { watchClients } from '../node/clients.ts'
-import { get, kubectl, retry, rolledOut } from '../pods/cluster.ts'
+import { apply, get, kubectl, retry, rolledOut } from '../pods/cluster.ts'
 import { open } from '../pods/install.ts'
 import { roleSettings } from './role-settings.ts'
 
@@ -131,7 +131,14 @@ export function applied(clone: () => string): void {
   })
 
   test('without the role mintonce:engines, the condition is Unknown', async () => {
+    const binding = await get('clusterrolebinding mintonce:engines')
     await kubectl('delete clusterrolebinding mintonce:engines')
+    // The Logins that follow need the operator's reports.
+    onTestFinished(async () => {
+      const { name, labels } = binding.metadata
+      await apply([{ ...binding, metadata: { name, labels } }])
+      await retry(async () => expect(await mint('--wait')).toMatchObject({ code: 0 }))
+    })
     await retry(async () =>
       expect(await mint('--wait')).toMatchObject({
         code: 9,

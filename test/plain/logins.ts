@@ -71,6 +71,9 @@ export function logins(readme: () => Followed): void {
     expect((await readme().run('For an application')).match(/^web-.$/gm)).toEqual(['web-a', 'web-b'])
     expect(await refusals('db')).toEqual([])
     await delivered('-n shop secret orders-login')
+    expect(await kubectl('-n shop get login orders -o wide')).toMatch(
+      /holds the password of db\/orders.web-b\s/,
+    )
     expect(await page.run('The fields')).toMatch(/^(.*: ok: .*\n){3}$/)
   })
 
@@ -106,7 +109,9 @@ export function logins(readme: () => Followed): void {
       uris.push(uri)
     }
     expect(await refusals('tenant-db')).toEqual([])
-    expect(await kubectl('-n tenant-shop logs deployment/orders')).toMatch(/^(web-b\n){5,}$/)
+    await retry(async () =>
+      expect(await kubectl('-n tenant-shop logs deployment/orders')).toMatch(/^(web-b\n){5,}$/),
+    )
 
     for (const old of uris.slice(0, -1))
       expect(await psql('tenant-db', old)).toContain('authentication failed')
