@@ -1,17 +1,30 @@
 import type { Reporter, SerializedError, TestModule } from 'vitest/node'
 
-/** Ends a run with the one line that CI reads. A function: vitest calls its default export with `new`. */
+function inShort(name: string, error: SerializedError | undefined): readonly string[] {
+  const places = error?.stacks?.slice(0, 3).map(({ file, line }) => `${file}:${line}`) ?? []
+  const lines = `${error?.message}\n${error?.diff ?? ''}`.split('\n').filter(Boolean)
+  const kept = lines.length > 12 ? [...lines.slice(0, 4), '…', ...lines.slice(-8)] : lines
+  return [name, ...[places.join(' '), ...kept].map((line) => `  ${line.slice(0, 300)}`)]
+}
+
+/** Ends a run with the lines that CI reads: each failure in short, and the count. A function: vitest calls its default export with `new`. */
 export default function tally(): Reporter {
   return {
     onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly SerializedError[]) {
-      const states = modules.flatMap((module) =>
-        [...module.children.allTests()].map((test) => test.result().state),
-      )
-      const count = (state: string) => states.filter((each) => each === state).length
+      const tests = modules.flatMap((module) => [...module.children.allTests()])
+      const withState = (state: string) => tests.filter((test) => test.result().state === state)
       // What breaks outside of a test, a `beforeAll` for example, is a failure too: its tests are skipped.
-      const parts = modules.flatMap((module) => [module, ...module.children.allSuites()])
-      const broken = parts.flatMap((part) => part.errors()).length + unhandledErrors.length
-      console.log(`${count('passed')} passed, ${count('failed') + broken} failed`)
+      const failures = [
+        ...withState('failed').map((test) => inShort(test.fullName, test.result().errors?.[0])),
+        ...modules.flatMap((module) =>
+          [module, ...module.children.allSuites()].flatMap((part) =>
+            part.errors().map((error) => inShort(module.moduleId, error)),
+          ),
+        ),
+        ...unhandledErrors.map((error) => inShort('outside of any test', error)),
+      ]
+      for (const line of failures.flat()) console.log(`failure: ${line}`)
+      console.log(`${withState('passed').length} passed, ${failures.length} failed`)
     },
   }
 }
