@@ -22,7 +22,7 @@ const RUNTIME = [
   'conversion/job-loaded',
   'dev/image',
   'docs/{adding-an-engine,ci-oidc,curl,keeping-in-step,reference,worker}',
-  'kubectl/process',
+  'kubectl/{process,session}',
   // Thousands of requests: too slow for `npm test`.
   'handlers/admission-fuzz',
 ]

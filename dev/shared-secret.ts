@@ -12,9 +12,13 @@ export async function sharedSecret(
   const path = join(folder, FILE)
   const text = await readFile(path, 'utf8').catch(() => '')
   const known = /^KUBE_TOKEN=["']?([^\s"']+)["']?\s*$/m.exec(text)?.[1]
-  if (known !== undefined) return { secret: known, file: FILE }
-  const secret = randomBytes(32).toString('base64url')
-  const line = `${text === '' || text.endsWith('\n') ? '' : '\n'}KUBE_TOKEN=${secret}\n`
-  await appendFile(path, line, { mode: 0o600 })
+  const secret = known ?? randomBytes(32).toString('base64url')
+  const lines = [
+    known === undefined ? `KUBE_TOKEN=${secret}\n` : '',
+    // `wrangler dev` fires no cron triggers, so no password would end.
+    /^MINTONCE_EXPIRY=/m.test(text) ? '' : 'MINTONCE_EXPIRY=off\n',
+  ].join('')
+  if (lines)
+    await appendFile(path, `${text === '' || text.endsWith('\n') ? '' : '\n'}${lines}`, { mode: 0o600 })
   return { secret, file: FILE }
 }

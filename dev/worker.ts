@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import type { Readable } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Miniflare } from 'miniflare'
 import { invitationOf, warnUnlessReady } from '../src/cli/dev.ts'
 import { originOf, whyNotListening } from '../src/cli/run-app.ts'
@@ -38,7 +39,7 @@ run(async (started) => {
     scriptPath: BUNDLE,
     compatibilityDate: RUNTIME.compatibilityDate,
     compatibilityFlags: [...RUNTIME.compatibilityFlags],
-    bindings: { ...settings(), KUBE_TOKEN: secret },
+    bindings: { MINTONCE_EXPIRY: 'tick', ...settings(), KUBE_TOKEN: secret },
     serviceBindings: { KUBE: bindingTo(guardedBy(secret, fetch)) },
     cf: false,
     host,
@@ -47,12 +48,27 @@ run(async (started) => {
   })
   started(miniflare)
   const { hostname, port } = await miniflare.ready
+  if ((process.env.MINTONCE_EXPIRY || 'tick') === 'tick') void tickEveryFewSeconds(miniflare)
   const origin = originOf({ address: hostname.replace(/^\[|\]$/g, ''), port: Number(port) })
   const { group, audiences } = config
   process.stdout.write('src/worker.ts, bundled, in workerd.\n')
   process.stdout.write(`${invitationOf({ origin, group, audiences, cluster })}\n`)
   await warnUnlessReady(origin)
 })
+
+/** Declared here to avoid a dependency on `@cloudflare/workers-types`. */
+interface Scheduled {
+  readonly scheduled: (event: { readonly cron: string }) => Promise<unknown>
+}
+
+/** Miniflare fires no cron triggers by itself. The worker logs its own failures. */
+async function tickEveryFewSeconds(miniflare: Miniflare): Promise<never> {
+  const worker = (await miniflare.getWorker()) as unknown as Scheduled
+  for (;;) {
+    await worker.scheduled({ cron: '* * * * *' }).catch(() => undefined)
+    await sleep(3000, undefined, { ref: false })
+  }
+}
 
 const print = (text: string): void => {
   process.stdout.write(text)

@@ -12,7 +12,7 @@ import { openExample } from './cli/example.ts'
 import { HELP, HINT } from './cli/help.ts'
 import { createDeps } from './cli/run-app.ts'
 import { runSeed } from './cli/seed.ts'
-import { runSweep } from './cli/sweep.ts'
+import { runExpire, runSweep } from './cli/sweep.ts'
 import { type Config, readConfig, readWebhookHosts } from './config/config.ts'
 import { createReader } from './config/reader.ts'
 import { readText } from './k8s/node-files.ts'
@@ -53,6 +53,8 @@ async function main(args: readonly string[]): Promise<number | undefined> {
       return dev(command.cluster)
     case 'sweep':
       return (await sweep(command.cluster)) ? 0 : 1
+    case 'expire':
+      return (await expire(command.cluster)) ? 0 : 1
     case 'adopt':
     case 'seed':
       return (await adoptOrSeed(command)) ? 0 : 1
@@ -110,6 +112,12 @@ async function sweep(cluster: ClusterOptions | undefined): Promise<boolean> {
     isPod: cluster === undefined,
     signal: ending.signal,
   })
+}
+
+async function expire(cluster: ClusterOptions | undefined): Promise<boolean> {
+  const config = await readSettings()
+  const { expiry } = servicesFor(config, await reach(config, cluster))
+  return runExpire(expiry, { print, complain, isPod: cluster === undefined })
 }
 
 /** Runs as the user in the kubeconfig. */

@@ -13,6 +13,7 @@ import { readText } from './k8s/node-files.ts'
 import { inClusterSend } from './k8s/node-in-cluster.ts'
 import { createIssuerGet } from './k8s/node-issuer.ts'
 import { createWebhookClient } from './k8s/node-webhook.ts'
+import { startExpiryTimer } from './node/expiry-timer.ts'
 import { openFront } from './node/front-proxy.ts'
 import { openLogOutput } from './node/log.ts'
 import type { MetricsServing } from './node/metrics.ts'
@@ -55,7 +56,9 @@ async function main(): Promise<void> {
   const { group, port, listenAddress: address, drainMs } = config
   const admission = await openAdmission(config, services)
   const serving = serve({ app, group, port, address, drainMs, log, tls })
+  const stopExpiry = startExpiryTimer(services.expiry, log)
   const stop = async () => {
+    stopExpiry()
     await Promise.all([serving.then((main) => main.stop()), admission?.stop()])
     // Metrics stay available until the last request has ended.
     await measuring?.stop()

@@ -8,6 +8,7 @@ import type { Config } from './config/config.ts'
 import type { Deps } from './core/deps.ts'
 import type { Get } from './core/get.ts'
 import { ok } from './core/result.ts'
+import { createExpiry } from './credentials/expiry.ts'
 import { createWait } from './credentials/wait.ts'
 import { createDefinitionLookup } from './definitions/lookup.ts'
 import { createWebhooks, type WebhookFetch } from './definitions/webhook-client.ts'
@@ -48,6 +49,7 @@ type Settings = Pick<
   | 'definitionsMaxAgeMs'
   | 'maxWaits'
   | 'graceMs'
+  | 'expiry'
   | 'eventSenders'
   | 'fluxKeys'
   | 'webhookHosts'
@@ -73,6 +75,17 @@ export function createServices(
   const timeoutMs = settings.kubeTimeoutMs
   const kube = createKube({ send, timeoutMs, reportingInstance: instance, now, metrics, log })
   const engines = createEngines({ kube, now, metrics, timeoutMs, canShareWatches })
+  const definitions = createDefinitionLookup({
+    kube,
+    now,
+    maxAgeMs: settings.definitionsMaxAgeMs,
+    timeoutMs: settings.kubeTimeoutMs,
+    webhooks: createWebhooks({
+      hosts: settings.webhookHosts,
+      connect: webhookFetch,
+      randomBytes: deps.randomBytes,
+    }),
+  })
   return {
     group: settings.group,
     deadlineMs: settings.deadlineMs,
@@ -82,17 +95,8 @@ export function createServices(
     kube,
     engines,
     wait: createWait({ kube, engines, now, maxWaits: settings.maxWaits, canShareWatches }),
-    definitions: createDefinitionLookup({
-      kube,
-      now,
-      maxAgeMs: settings.definitionsMaxAgeMs,
-      timeoutMs: settings.kubeTimeoutMs,
-      webhooks: createWebhooks({
-        hosts: settings.webhookHosts,
-        connect: webhookFetch,
-        randomBytes: deps.randomBytes,
-      }),
-    }),
+    definitions,
+    expiry: createExpiry({ kube, definitions, deps, mode: settings.expiry, deadlineMs: settings.deadlineMs }),
     // Tried in this order.
     authenticate: createAuthenticate([
       ...authenticators,

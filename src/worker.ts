@@ -36,6 +36,9 @@ interface Built {
   readonly services: Services | undefined
 }
 
+/** The trigger of wrangler.toml that only ends overdue passwords. */
+const EXPIRY_CRON = '* * * * *'
+
 let built: Promise<Built> | undefined
 
 export default {
@@ -47,11 +50,20 @@ export default {
     return app.fetch(request, { afterResponse })
   },
 
-  /** Runs one sweep for a cron trigger. Rejects on failure, so that the runtime records it. */
-  async scheduled(_event: unknown, env: WorkerEnv, context: WorkerContext): Promise<void> {
+  /** Ends overdue passwords, or sweeps, for a cron trigger. Rejects on failure, so that the runtime records it. */
+  async scheduled(
+    { cron }: { readonly cron: string },
+    env: WorkerEnv,
+    context: WorkerContext,
+  ): Promise<void> {
     built ??= build(env).catch(misconfigured)
     const { services } = await built
     if (services === undefined) throw new Error('bad configuration')
+    if (services.expiry.mode === 'tick') {
+      const { failures } = await services.expiry.look()
+      if (cron === EXPIRY_CRON && failures[0]) throw new Error(`expiry failed: ${failures[0].reason}`)
+      if (cron === EXPIRY_CRON) return
+    }
     const swept = await sweepOnce(services, { later: (work) => context.waitUntil(work()) })
     if (swept.ok) return
     services.deps.log('error', 'sweep_failed', { failure: swept.failure.reason })
@@ -68,7 +80,12 @@ function misconfigured(error: unknown): Built {
 
 async function build(env: WorkerEnv): Promise<Built> {
   const texts = Object.entries(env).filter((entry): entry is [string, string] => typeof entry[1] === 'string')
-  const config = await readConfig(Object.fromEntries(texts))
+  const config = await readConfig({
+    MINTONCE_EXPIRY: 'off',
+    ...Object.fromEntries(texts.filter(([, text]) => text)),
+  })
+  if (config.expiry === 'timer')
+    throw new Error('bad configuration:\n  MINTONCE_EXPIRY: a worker cannot keep a timer: use tick or off')
   // Ignoring the setting would suggest that the front proxy is trusted.
   if (config.frontProxy)
     throw new Error('bad configuration:\n  MINTONCE_FRONT_PROXY: a worker sees no client certificate')

@@ -24,6 +24,7 @@ const function :Workerd.Worker = (
     (name = "MINTONCE_DEFINITIONS_MAX_AGE_SECONDS", fromEnvironment = "MINTONCE_DEFINITIONS_MAX_AGE_SECONDS"),
     (name = "MINTONCE_MAX_WAITS", fromEnvironment = "MINTONCE_MAX_WAITS"),
     (name = "MINTONCE_GRACE_SECONDS", fromEnvironment = "MINTONCE_GRACE_SECONDS"),
+    (name = "MINTONCE_EXPIRY", fromEnvironment = "MINTONCE_EXPIRY"),
     (name = "MINTONCE_EVENTS_KEYS", fromEnvironment = "MINTONCE_EVENTS_KEYS"),
     (name = "MINTONCE_EVENTS_AUDIENCE", fromEnvironment = "MINTONCE_EVENTS_AUDIENCE"),
     (name = "MINTONCE_EVENTS_SENDERS", fromEnvironment = "MINTONCE_EVENTS_SENDERS"),

@@ -6,8 +6,8 @@ import { type DeliverCommand, parseDeliver } from './deliver-command-line.ts'
 
 export type Command =
   | { readonly is: 'help' | 'version' | 'demo' }
-  /** Without a cluster, `dev` uses the sandbox and `sweep` uses the pod's ServiceAccount. */
-  | { readonly is: 'dev' | 'sweep'; readonly cluster: ClusterOptions | undefined }
+  /** Without a cluster, `dev` uses the sandbox and the others use the pod's ServiceAccount. */
+  | { readonly is: 'dev' | 'sweep' | 'expire'; readonly cluster: ClusterOptions | undefined }
   | ({ readonly is: 'adopt' | 'seed' } & AdoptCommand)
   | ({ readonly is: 'convert' } & ConvertCommand)
   | ({ readonly is: 'deliver' } & DeliverCommand)
@@ -29,7 +29,7 @@ export interface AdoptCommand {
   readonly output: 'table' | 'json'
 }
 
-const COMMANDS = ['demo', 'dev', 'sweep', 'adopt', 'seed', 'definition'] as const
+const COMMANDS = ['demo', 'dev', 'sweep', 'expire', 'adopt', 'seed', 'definition'] as const
 type Name = (typeof COMMANDS)[number]
 
 const ONLY_ADOPT = {

@@ -2,6 +2,7 @@ import { createApp } from '../app.ts'
 import type { Config } from '../config/config.ts'
 import { createHttpsClient } from '../k8s/node-https.ts'
 import type { Send } from '../k8s/send.ts'
+import { startExpiryTimer } from '../node/expiry-timer.ts'
 import { serve } from '../node/server.ts'
 import { openTls } from '../node/tls.ts'
 import { servicesFor } from './cluster.ts'
@@ -12,11 +13,17 @@ export async function listen(config: Config, kube: Send) {
   const { group, port, listenAddress: address = '127.0.0.1' } = config
   const { now, log } = createDeps(config)
   const tls = config.tls && (await openTls({ ...config.tls, clientAuthority: () => undefined, now, log }))
-  const app = createApp(servicesFor(config, kube))
+  const services = servicesFor(config, kube)
+  const app = createApp(services)
   const serving = await serve({ app, group, port, address, drainMs: 0, log, tls }).catch((cause: unknown) => {
     throw new Error(whyNotListening(cause, `${address}:${port}`), { cause })
   })
-  return { origin: originOf(serving).replace('http:', tls ? 'https:' : 'http:'), stop: serving.stop }
+  const stopExpiry = startExpiryTimer(services.expiry, log)
+  const stop = () => {
+    stopExpiry()
+    return serving.stop()
+  }
+  return { origin: originOf(serving).replace('http:', tls ? 'https:' : 'http:'), stop }
 }
 
 /** Only a warning: an unreachable cluster may come back. */

@@ -6,6 +6,8 @@ Usage:
   mintonce dev --kubeconfig [PATH]         serve in front of a cluster, with your own rights in it
   mintonce sweep                           bring the account Secrets of all releases in step, once: as a CronJob does, in
                                            its own cluster, or with --kubeconfig
+  mintonce expire                          revoke every overdue password, once (docs/expiry.md): as a CronJob does, in
+                                           its own cluster, or with --kubeconfig
   mintonce adopt [-n NAMESPACE | -A]       before a backup: mark account Secrets for the next releases of their names
                  [--release NAME]          (docs/restore.md), in the cluster that kubectl would take
                  [--dry-run] [-o table|json]
@@ -46,7 +48,7 @@ Options:
   -h, --help
   --version
 
-dev, sweep and convert read the same environment variables as the function that is deployed (PORT, MINTONCE_API_GROUP, ...: see docs/settings.md).
+dev, sweep, expire and convert read the same environment variables as the function that is deployed (PORT, MINTONCE_API_GROUP, ...: see docs/settings.md).
 PORT=0 takes any port that is free.
 
 In a clone of the project, "npm run dev --" stands for "mintonce dev":

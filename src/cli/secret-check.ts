@@ -1,6 +1,7 @@
 /** The part of `definition check` for Secrets that declare themselves. */
 import { at, isObject, type Json, own, textAt } from '../core/json.ts'
 import { encodeData, fromBase64 } from '../core/text.ts'
+import { readMaxTtl } from '../credentials/deadline.ts'
 import { readDeclaration, warningsAbout } from '../credentials/declared-by-secret.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../credentials/naming.ts'
 import { formatObstacle, refusedByEngine } from '../engines/index.ts'
@@ -70,8 +71,8 @@ export function checkSecret(object: Json, input: readonly Json[], print: (text: 
   if (obstacle) return [`${obstacle.why}: ${obstacle.advice}`]
   const undoing = findUndoing(object, secret, key)
   if (undoing) return [`${undoing}: applying the manifest again would undo every mint`]
-  const undeliverable = findDeliverToProblem(secret, input)
-  if (undeliverable) return [undeliverable]
+  const unusable = readMaxTtl(secret).problem ?? findDeliverToProblem(secret, input)
+  if (unusable) return [unusable]
   const { problems, warnings } = compareWithOperators(
     { ...declared.value, secret, format: format.name },
     input,

@@ -1,4 +1,5 @@
 import type { Failure } from '../core/failure.ts'
+import type { Expiry } from '../credentials/expiry.ts'
 import { type Swept, sweepOnce } from '../handlers/sweep-once.ts'
 import type { SweepReport } from '../sync/sweep.ts'
 import type { AnchorSweepReport } from '../trust-anchor/sweep.ts'
@@ -24,7 +25,7 @@ export async function runSweep(
   await Promise.all(later)
   if (!swept.ok) {
     complain(`the sweep failed: ${describeFailure(swept.failure)}`)
-    if (isPod && swept.failure.reason === 'kube_unreachable') complain(OUTSIDE)
+    if (isPod && swept.failure.reason === 'kube_unreachable') complain(outsidePod('sweep'))
     return false
   }
   print(isTerminal ? tableOfReport(swept.value) : JSON.stringify(swept.value))
@@ -33,8 +34,21 @@ export async function runSweep(
   return failures === 0
 }
 
-const OUTSIDE =
-  'outside a pod of the cluster, name the cluster with --kubeconfig: mintonce sweep --kubeconfig'
+/** Revokes every overdue password. Returns whether nothing failed. */
+export async function runExpire(
+  { look }: Expiry,
+  { print, complain, isPod }: Omit<SweepCommandOptions, 'isTerminal'>,
+): Promise<boolean> {
+  const { expired, failures } = await look()
+  print(JSON.stringify({ expired, failures: failures.length }))
+  const [first] = failures
+  if (first) complain(`expiry failed: ${describeFailure(first)}: see the log lines above`)
+  if (isPod && first?.reason === 'kube_unreachable') complain(outsidePod('expire'))
+  return !first
+}
+
+const outsidePod = (command: string): string =>
+  `outside a pod of the cluster, name the cluster with --kubeconfig: mintonce ${command} --kubeconfig`
 
 const ROWS: readonly (readonly [keyof SweepReport, string])[] = [
   ['releases', 'releases of kinds with minted credentials'],

@@ -31,6 +31,7 @@ export const NOTHING_STORED = [
   'DefinitionWrong',
   'DefinitionsAmbiguous',
   'DeliveryMismatch',
+  'ExpiryUnavailable',
   'FieldValueDuplicate',
   'FieldValueInvalid',
   'FieldValueRequired',

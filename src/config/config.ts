@@ -1,6 +1,7 @@
 import type { IssuerConfig } from '../auth/authentication-config.ts'
 import type { EventSenders } from '../auth/event-sender.ts'
 import type { LogLevel } from '../core/deps.ts'
+import type { ExpiryMode } from '../credentials/expiry.ts'
 import { CLUSTER_SERVICES, type WebhookHosts } from '../definitions/webhook-hosts.ts'
 import { readAnchors } from './anchors.ts'
 import { type Host, readEventSenders, readIssuers, readKeys } from './callers.ts'
@@ -25,6 +26,7 @@ export interface Config {
   readonly maxWaits: number
   /** How long to wait before deleting the Secret of an undeclared account, or a seed without a release. */
   readonly graceMs: number
+  readonly expiry: ExpiryMode
   readonly logLevel: LogLevel
   readonly kubeUrl: string
   readonly kubeCaFile: string
@@ -72,6 +74,8 @@ export async function readConfig(variables: Env, host: Host = {}): Promise<Confi
     // Knative sets K_SERVICE, and sends a pod only 50 requests at once. Waits must leave room for revokes there too.
     maxWaits: read.whole('MINTONCE_MAX_WAITS', env.K_SERVICE ? 25 : 100, 1, 150),
     graceMs: read.whole('MINTONCE_GRACE_SECONDS', 600, 1, 86_400) * 1000,
+    // A process that scales to zero cannot keep a timer.
+    expiry: read.oneOf('MINTONCE_EXPIRY', env.K_SERVICE ? 'off' : 'timer', ['timer', 'tick', 'off']),
     logLevel: read.oneOf('MINTONCE_LOG_LEVEL', 'info', LOG_LEVELS),
     kubeUrl: read.matching(
       'MINTONCE_KUBE_URL',

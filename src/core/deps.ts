@@ -31,6 +31,8 @@ export interface Metrics {
   readonly kubeCall: (labels: KubeCallLabels, seconds: number) => void
   /** An engine has applied a password that somebody was waiting for. */
   readonly applied: (labels: { readonly engine: string }, seconds: number) => void
+  /** A look for overdue passwords has ended. It could not revoke `overdue` of them. */
+  readonly looked: (result: { readonly overdue: number; readonly isComplete: boolean }) => void
 }
 
 /** What a route does. Everything without a route, an unknown method too, is `other`. */
@@ -67,6 +69,7 @@ export const noMetrics: Metrics = {
   request: () => undefined,
   kubeCall: () => undefined,
   applied: () => undefined,
+  looked: () => undefined,
 }
 
 /** Never negative, even if the clock was set back. */

@@ -97,6 +97,7 @@ export type Failure =
       readonly advice?: string | undefined
     }
   | { readonly reason: 'delivery_mismatch'; readonly name: string; readonly message: string }
+  | { readonly reason: 'expiry_unavailable'; readonly name: string; readonly why: string }
   | { readonly reason: 'secret_terminating'; readonly name: string; readonly secret: string }
   | { readonly reason: 'secret_immutable'; readonly name: string; readonly secret: string }
   /** `why` is set if the HelmRelease exists but has no credentials to sync. */

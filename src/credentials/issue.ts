@@ -8,13 +8,14 @@ import type { KubeEvent, Secret, StoredSecret } from '../k8s/objects.ts'
 import type { Account, Target } from './account.ts'
 import { type Holder, isKnown } from './account-secret.ts'
 import { type Consent, checkConsent } from './consent.ts'
+import { withDeadlineLabel } from './deadline.ts'
 import { foreignEvent, issuedEvent, leftoverEvent } from './events.ts'
 import { fitRecord } from './fit-record.ts'
 import { SECRET_SUFFIX } from './naming.ts'
 import { endOldValues } from './old-values.ts'
 import { passwordId } from './origin.ts'
 import { generatePassword } from './password.ts'
-import { type AccountRecord, addEntry, describeWrite, type Written } from './record.ts'
+import { type AccountRecord, addEntry, describeWrite, type HistoryEntry, type Written } from './record.ts'
 import { describeChange, type Intent, store } from './store.ts'
 
 /** The caller's conditions on the current Secret. */
@@ -28,6 +29,8 @@ export interface Order extends Consent {
   readonly operation: 'Mint' | 'Revoke'
   readonly preconditions: CallerPreconditions
   readonly dryRun: boolean
+  /** How long a minted password lives. */
+  readonly lifetimeSeconds?: number | undefined
   /** The caller's name, for the record. */
   readonly by: string
   readonly impersonator?: string
@@ -44,6 +47,7 @@ export interface Issued {
   /** Undefined for a dry run. */
   readonly id: string | undefined
   readonly issuedAt: string
+  readonly expiresAt: string | undefined
   readonly warnings: readonly string[]
   /** The Secret as it was written. */
   readonly secret: StoredSecret
@@ -82,9 +86,11 @@ export async function issue(
   )
   if (!stored.ok) return order.signal.aborted ? fail({ reason: 'caller_gone' }) : stored
 
-  const issuedAt = toTimestamp(deps.now())
-  const record = recordOf(order, holder, issuedAt, describeWrite(account, format, stored.value))
-  const fitted = fitRecord(name, record, (fitting) => account.secretWith(stored.value, fitting))
+  const entry = newEntry(order, deps.now(), describeWrite(account, format, stored.value))
+  const { at: issuedAt, expiresAt } = entry
+  const fitted = fitRecord(name, recordOf(holder, entry), (record) =>
+    withDeadlineLabel(account.secretWith(stored.value, record), expiresAt),
+  )
   if (!fitted.ok) return fitted
   const cleaned = await endOldValues(fitted.value.secret, account, order.operation, deps)
   if (order.signal.aborted) return fail({ reason: 'caller_gone' })
@@ -100,7 +106,7 @@ export async function issue(
   })
   if (!written.ok) return written
 
-  const result = { username, issuedAt, warnings, secret: written.value }
+  const result = { username, issuedAt, expiresAt, warnings, secret: written.value }
   if (order.dryRun) return ok({ ...result, password: undefined, id: undefined })
   if (write.kind !== 'update' && (await isGone(kube, declaration, order.deadline))) {
     const message = `${declaration.kind} "${declaration.name}" was deleted during this request, and the new Secret goes with it: try again`
@@ -175,13 +181,24 @@ function checkPreconditions(
   return fail({ reason: 'credential_changed', name, message: describeChange(name, secret), fields })
 }
 
+const newEntry = (
+  { operation, by, impersonator, lifetimeSeconds }: Order,
+  now: number,
+  wrote: Written,
+): HistoryEntry => ({
+  operation,
+  at: toTimestamp(now),
+  by,
+  ...(impersonator === undefined ? {} : { impersonator }),
+  ...(lifetimeSeconds && { expiresAt: toTimestamp(now + lifetimeSeconds * 1000) }),
+  wrote,
+})
+
 /** A leftover's history belongs to another account, so it is dropped. */
-function recordOf(order: Order, holder: Holder, at: string, wrote: Written): AccountRecord {
-  const { operation, by, impersonator } = order
-  const history = holder.is === 'ours' ? holder.record.history : []
-  const entry = { operation, at, by, ...(impersonator === undefined ? {} : { impersonator }), wrote }
-  return { origin: operation === 'Mint' ? 'Minted' : 'Revoked', history: addEntry(history, entry) }
-}
+const recordOf = (holder: Holder, entry: HistoryEntry): AccountRecord => ({
+  origin: entry.operation === 'Mint' ? 'Minted' : 'Revoked',
+  history: addEntry(holder.is === 'ours' ? holder.record.history : [], entry),
+})
 
 function writeOf(holder: Holder, secret: Secret): Intent['write'] {
   if (holder.is === 'leftover') return { kind: 'replace', leftover: holder.secret, secret }

@@ -14,6 +14,8 @@ export interface HistoryEntry {
   readonly at: string
   readonly by: string
   readonly impersonator?: string
+  /** When a minted password must be revoked. */
+  readonly expiresAt?: string
   /** Missing for a migrated password, in a template's record, and in entries of version 0.1.0. */
   readonly wrote?: Written
 }
@@ -90,8 +92,15 @@ function readEntry(value: unknown): HistoryEntry | undefined {
   const by = textAt(value, 'by')
   if (!isTerm(operation) || at === undefined || !TIMESTAMP.test(at) || by === undefined) return undefined
   const impersonator = textAt(value, 'impersonator')
-  const known = trim({ operation, at, by, ...(impersonator === undefined ? {} : { impersonator }) })
-  const { wrote, ...later } = furtherFields(value)
+  const expiresAt = TIMESTAMP.exec(textAt(value, 'expiresAt') ?? '')?.[0]
+  const known = trim({
+    operation,
+    at,
+    by,
+    ...(impersonator === undefined ? {} : { impersonator }),
+    ...(expiresAt && { expiresAt }),
+  })
+  const { wrote, expiresAt: _read, ...later } = furtherFields(value)
   return { ...known, ...(isWritten(wrote) && { wrote }), ...later }
 }
 
@@ -114,10 +123,11 @@ function furtherFields({ operation: _operation, at: _at, by: _by, impersonator: 
 }
 
 /** Copies field by field, so that nothing else can slip into an annotation. */
-const trim = ({ operation, at, by, impersonator, wrote }: HistoryEntry): HistoryEntry => ({
+const trim = ({ operation, at, by, impersonator, expiresAt, wrote }: HistoryEntry): HistoryEntry => ({
   operation,
   at,
   by: cutBytes(by, MAX_BY_BYTES),
   ...(impersonator === undefined ? {} : { impersonator: cutBytes(impersonator, MAX_BY_BYTES) }),
+  ...(expiresAt && { expiresAt }),
   ...(wrote && { wrote }),
 })

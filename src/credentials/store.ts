@@ -3,6 +3,7 @@ import { textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import type { Kube, WriteOptions } from '../k8s/kube.ts'
 import type { Secret, StoredSecret } from '../k8s/objects.ts'
+import { EXPIRES_LABEL, readDeadline } from './deadline.ts'
 import { readRecord } from './record.ts'
 
 /** One conditional write, with what is needed to determine its outcome. */
@@ -43,9 +44,11 @@ export async function store(
       ? await kube.updateSecret(write.secret, options)
       : await kube.createSecret(write.secret, options)
 
-  // An admission plug-in that changes the value would leave the caller with a password that opens nothing.
-  if (written.ok) return holdsOurValue(intent, written.value) ? written : altered(intent, options)
-  return settle(kube, intent, written.failure, options)
+  const stored = written.ok ? written : await settle(kube, intent, written.failure, options)
+  if (!stored.ok) return stored
+  // An admission plug-in could leave the caller with a password that opens nothing, or that never ends.
+  const isIntact = holdsOurValue(intent, stored.value) && holdsOurDeadline(write.secret, stored.value)
+  return isIntact ? stored : altered(intent, options)
 }
 
 /** Deletes exactly the object that was read. */
@@ -105,6 +108,12 @@ function changed(
 
 const holdsOurValue = ({ key, write }: Intent, { data }: Secret): boolean =>
   textAt(data, key) === textAt(write.secret.data, key)
+
+function holdsOurDeadline(sent: Secret, stored: Secret): boolean {
+  const label = ({ metadata }: Secret) => textAt(metadata.labels, EXPIRES_LABEL)
+  const deadline = label(sent) && readDeadline(sent)
+  return !deadline || (label(stored) === label(sent) && readDeadline(stored) === deadline)
+}
 
 const isWhatWeWrote = (intent: Intent, now: StoredSecret): boolean =>
   holdsOurValue(intent, now) &&

@@ -6,6 +6,7 @@ import type { StoredSecret } from '../k8s/objects.ts'
 import { ACCOUNT_LABEL, hasAccountLabel, usernameIn } from './account-secret.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
 import { deliverToIn } from './consent.ts'
+import { describeLimit, hasPassed, readDeadline } from './deadline.ts'
 import { readDeclaration } from './declared-by-secret.ts'
 import { accountNameOf, credentialNamedBy, credentialOfSecret } from './naming.ts'
 import { declaredPlace, describeRename, examine, lastWrite } from './origin.ts'
@@ -35,6 +36,8 @@ export interface CredentialView {
       readonly id?: string
       readonly at?: string
       readonly by?: string
+      readonly expiresAt?: string
+      readonly overdue?: true
       readonly message?: string
     }
     readonly history: readonly Omit<HistoryEntry, 'wrote'>[]
@@ -66,9 +69,11 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
   const { user, application: app, problem, isSelfDeclared = false } = account
   const { origin, id, isIntact, value, message: finding } = examine(secret, record)
   const rename = describeRename(record, user)
-  const message = [problem, finding, rename].filter(Boolean).join('; ')
   const history = record?.history.map(({ wrote: _, ...entry }) => entry) ?? []
   const newest = isIntact ? history[0] : undefined
+  const expiresAt = readDeadline(secret, record)
+  const limit = describeLimit(secret, origin, record?.history[0]?.at, expiresAt)
+  const message = [problem, finding, rename, limit].filter(Boolean).join('; ')
   const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
   // A password that somebody chose may look like a hash. A generated one never does.
   const format = origin === 'Migrated' ? undefined : guessFormat(value)
@@ -85,6 +90,7 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
         origin,
         ...(id && { id }),
         ...(newest && { at: newest.at, by: newest.by }),
+        ...(expiresAt && { expiresAt }),
         ...(message && { message }),
       },
       history,
@@ -108,10 +114,21 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
   return { view, stored }
 }
 
-export function withApplied({ view, applied }: Credential & { readonly applied: Applied }): CredentialView {
+const OVERDUE =
+  'the password is overdue: if this lasts, revoke it, and look for expiry_failed in the log of mintonce'
+
+/** Adds what the Secret alone cannot tell: the engine's condition, and whether the deadline has passed. */
+export function completeView(
+  { view, applied }: Credential & { readonly applied: Applied },
+  now: number,
+): CredentialView {
+  const { password } = view.status
   // The record knows better than an operator why there is no value.
-  const message = (applied.reason === 'NoPassword' && view.status.password.message) || applied.message
-  return { ...view, status: { ...view.status, conditions: [{ ...applied, message }] } }
+  const message = (applied.reason === 'NoPassword' && password.message) || applied.message
+  const status = { ...view.status, conditions: [{ ...applied, message }] }
+  if (!hasPassed(password.expiresAt, now)) return { ...view, status }
+  const overdue = { overdue: true, message: [OVERDUE, password.message ?? []].flat().join('; ') } as const
+  return { ...view, status: { ...status, password: { ...password, ...overdue } } }
 }
 
 /** The only labels that a Credential shows and that a selector may name. */

@@ -10,7 +10,7 @@ import type { Applied, Engines } from '../engines/applied.ts'
 import type { Kube, ListOptions, WatchEvent } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import type { ObjectMeta, StoredSecret } from '../k8s/objects.ts'
-import { type Credential, type CredentialView, credentialIn, withApplied } from './view.ts'
+import { type Credential, type CredentialView, completeView, credentialIn } from './view.ts'
 import { isUnsettled } from './wait.ts'
 
 export type CredentialEvent =
@@ -85,7 +85,7 @@ export async function watchCredentials(
     const checked = await engines.check(credentials, maxAgeMs)
     const news = checked.filter(isNews)
     for (const each of checked) known.told(each)
-    for (const each of news) yield { type, view: withApplied(each) }
+    for (const each of news) yield { type, view: completeView(each, kube.serverNow()) }
     if (type === 'ADDED') yield { type: 'BOOKMARK', resourceVersion: seen, endsInitialEvents: true }
     else if (news.length > 0) yield { type: 'BOOKMARK', resourceVersion: seen }
   }
@@ -116,7 +116,10 @@ export async function watchCredentials(
     const [checked] = await engines.check([known.get(metadata) ?? []].flat(), SHARED_MS)
     if (checked) {
       known.told(checked)
-      return { type: before || isReplayed ? change.type : 'ADDED', view: withApplied(checked) }
+      return {
+        type: before || isReplayed ? change.type : 'ADDED',
+        view: completeView(checked, kube.serverNow()),
+      }
     }
     const { view } = current ?? before ?? {}
     if (view)

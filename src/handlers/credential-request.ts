@@ -4,6 +4,7 @@ import { fail, ok, type Result } from '../core/result.ts'
 import { duplicateFields } from '../core/strict-json.ts'
 import { cutBytes, fromUtf8, parseDuration } from '../core/text.ts'
 import { type Consent, isLoginName } from '../credentials/consent.ts'
+import { MAX_SECONDS, MIN_SECONDS } from '../credentials/deadline.ts'
 import type { CallerPreconditions } from '../credentials/issue.ts'
 import { malformed, parseQuery, type Query } from './params.ts'
 
@@ -12,6 +13,7 @@ export interface CredentialRequest {
   readonly preconditions: CallerPreconditions
   readonly consent?: Consent
   readonly dryRun: boolean
+  readonly expirationSeconds?: number | undefined
   /** How long to hold the response until the engine has applied the password. */
   readonly waitMs?: number | undefined
   /** Fields that `fieldValidation=Warn` lets pass. */
@@ -23,6 +25,7 @@ interface PathObject {
   readonly apiVersion: string
   readonly name: string
   readonly namespace: string
+  readonly isRevoke?: boolean
 }
 
 const KIND = 'CredentialRequest'
@@ -44,6 +47,7 @@ const SHAPE: Shape = {
     waitSeconds: 'any',
     deliverTo: 'any',
     force: 'any',
+    expirationSeconds: 'any',
   },
   // Typed clients send an empty one; nothing in it is read.
   status: 'any',
@@ -77,8 +81,11 @@ export function parseCredentialRequest(
   if (!wait.ok) return wait
   const consent = readConsent(own(parsed, 'spec'), object.name)
   if (!consent.ok) return consent
+  const expiration = readExpiration(own(parsed, 'spec'), object)
+  if (!expiration.ok) return expiration
   return ok({
     preconditions: preconditions.value,
+    expirationSeconds: expiration.value,
     consent: consent.value,
     dryRun,
     warnings: strict.value,
@@ -99,22 +106,36 @@ function readConsent(spec: unknown, name: string): Result<Consent> {
   return ok({ deliverTo: deliverTo || undefined, force })
 }
 
+function readSeconds(
+  spec: unknown,
+  field: string,
+  name: string,
+  min: number,
+  max: number,
+): Result<number | undefined> {
+  const seconds = own(spec, field) ?? undefined
+  if (seconds === undefined) return ok(undefined)
+  return typeof seconds === 'number' && Number.isInteger(seconds) && seconds >= min && seconds <= max
+    ? ok(seconds)
+    : invalid(name, `spec.${field}`, `must be a whole number from ${min} to ${max}`)
+}
+
+function readExpiration(spec: unknown, { name, isRevoke }: PathObject): Result<number | undefined> {
+  const seconds = readSeconds(spec, 'expirationSeconds', name, MIN_SECONDS, MAX_SECONDS)
+  if (!seconds.ok || seconds.value === undefined) return seconds
+  const refuse = (message: string) => invalid(name, 'spec.expirationSeconds', message)
+  if (isRevoke) return refuse('is only for a mint: a revoke ends the password now')
+  return own(spec, 'deliverTo') ? refuse('cannot be combined with spec.deliverTo') : seconds
+}
+
 const MAX_WAIT_SECONDS = 30
 
 function readWait(body: unknown, parameters: URLSearchParams, name: string): Result<number | undefined> {
-  const seconds = own(own(body, 'spec'), 'waitSeconds') ?? undefined
-  if (seconds === undefined) return ok(undefined)
-  if (
-    typeof seconds !== 'number' ||
-    !Number.isInteger(seconds) ||
-    seconds < 1 ||
-    seconds > MAX_WAIT_SECONDS
-  ) {
-    return invalid(name, 'spec.waitSeconds', `must be a whole number from 1 to ${MAX_WAIT_SECONDS}`)
-  }
+  const seconds = readSeconds(own(body, 'spec'), 'waitSeconds', name, 1, MAX_WAIT_SECONDS)
+  if (!seconds.ok || seconds.value === undefined) return seconds
   // kube-apiserver cuts the call at ?timeout=, and the password would be lost.
   const timeoutMs = parseDuration(parameters.get('timeout') ?? '') || Number.POSITIVE_INFINITY
-  return ok(Math.min(seconds * 1000, timeoutMs * 0.8))
+  return ok(Math.min(seconds.value * 1000, timeoutMs * 0.8))
 }
 
 function checkIdentity(body: unknown, { apiVersion, name, namespace }: PathObject): Result<undefined> {

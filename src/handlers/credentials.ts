@@ -4,7 +4,7 @@ import { hasAccountLabel } from '../credentials/account-secret.ts'
 import { howToDeclare } from '../credentials/declared-by-secret.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { declarerOf } from '../credentials/ownership.ts'
-import { ACCOUNT_SELECTOR, type CredentialView, credentialIn, withApplied } from '../credentials/view.ts'
+import { ACCOUNT_SELECTOR, type CredentialView, completeView, credentialIn } from '../credentials/view.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { json, refuse, warningHeaders } from './answer.ts'
 import { type Env, queryOf } from './context.ts'
@@ -83,8 +83,10 @@ export function list(services: Services): Handler<Env> {
   }
 }
 
-const viewsOf = async ({ engines }: Services, secrets: readonly StoredSecret[]) =>
-  (await engines.check(secrets.flatMap((secret) => credentialIn(secret) ?? []))).map(withApplied)
+const viewsOf = async ({ engines, deps }: Services, secrets: readonly StoredSecret[]) =>
+  (await engines.check(secrets.flatMap((secret) => credentialIn(secret) ?? []))).map((each) =>
+    completeView(each, deps.now()),
+  )
 
 /** Chooses between plain objects and a Table. Fails with `request_malformed` or `not_acceptable`. */
 function chooseFormat({ group, deps }: Services, c: Context<Env>) {

@@ -16,7 +16,7 @@ const CONCURRENCY = 4
 const ALIVE_MS = 60_000
 
 /**
- * Acts on hints: sweeps for a tick, publishes CAs and syncs releases. A burst of hints for one release costs two
+ * Acts on hints: expires and sweeps for a tick, publishes CAs and syncs releases. A burst of hints for one release costs two
  * syncs: the running one, and one after it.
  */
 export function createFollowHints(services: Services): FollowHints {
@@ -28,7 +28,9 @@ export function createFollowHints(services: Services): FollowHints {
     const targets = new Map(
       hints.filter((hint) => hint.is === 'release').map(({ target }) => [keyOf(target), target]),
     )
-    const ticked = hints.some(({ is }) => is === 'tick') ? await tick(later) : NOTHING
+    const isTick = hints.some(({ is }) => is === 'tick')
+    if (isTick && services.expiry.mode === 'tick') await services.expiry.look()
+    const ticked = isTick ? await tick(later) : NOTHING
     const self = targets.size === 0 ? ok('') : await services.self()
     if (!self.ok) return { isStillRunning: false, failures: [self.failure] }
 

@@ -1,7 +1,8 @@
 import type { Context, Handler, MiddlewareHandler } from 'hono'
 import { fail, ok, type Result } from '../core/result.ts'
 import { timeLimit } from '../core/time-limit.ts'
-import type { Target } from '../credentials/account.ts'
+import type { Account, Target } from '../credentials/account.ts'
+import { chooseLifetime } from '../credentials/deadline.ts'
 import { readAccount } from '../credentials/find-account.ts'
 import { type Issued, issue, type Order } from '../credentials/issue.ts'
 import type { Applied } from '../engines/applied.ts'
@@ -32,7 +33,7 @@ const issueHandler =
     const issued = await attempt(services, c, operation, target.value)
     if (!issued.ok) return refuse(c, issued.failure)
 
-    const { username, password, id, issuedAt, applied } = issued.value
+    const { username, password, id, issuedAt, expiresAt, applied } = issued.value
     const isApplied = applied?.status === 'True'
     const warnings = [
       ...issued.value.warnings,
@@ -46,6 +47,7 @@ const issueHandler =
         username,
         password,
         issuedAt,
+        expiresAt,
         id,
         ...(applied && { applied: isApplied, conditions: [applied] }),
       },
@@ -61,29 +63,33 @@ async function attempt(
 ): Promise<Result<Issued & { readonly applied?: Applied | undefined }>> {
   const startedAt = services.deps.now()
   const signal = c.get('signal')
-  const request = await readRequest(c, target)
+  const isRevoke = operation === 'Revoke'
+  const request = await readRequest(c, target, isRevoke)
   // No time is left. Further calls would fail and blame the API server.
   if (!request.ok && request.failure.reason === 'caller_gone') return request
 
   const subresource = operation.toLowerCase()
   const [allowed, resolve] = await Promise.all([
     authorize(services, c, { verb: 'create', resource: 'credentials', subresource, ...target }),
-    request.ok
-      ? readAccount(services, target, { signal, isRevoke: operation === 'Revoke' })
-      : async () => request,
+    request.ok ? readAccount(services, target, { signal, isRevoke }) : async () => request,
   ])
   if (c.req.raw.signal.aborted) return fail({ reason: 'caller_gone' })
   // Nothing that was read may be used or revealed until the review has allowed the request.
   if (!allowed.ok) return allowed
   if (!request.ok) return request
-  const { dryRun, preconditions, consent, warnings, waitMs } = request.value
+  const { dryRun, preconditions, consent, expirationSeconds, warnings, waitMs } = request.value
   if (dryRun) c.set('logFields', { dryRun })
   const account = await resolve()
   if (!account.ok) return account
   c.set('kind', account.value.application?.kind)
+  const lifetime = isRevoke
+    ? ok(undefined)
+    : await grantLifetime(services, target, account.value, expirationSeconds, signal)
+  if (!lifetime.ok) return lifetime
 
   const order = {
     operation,
+    lifetimeSeconds: lifetime.value,
     preconditions,
     ...consent,
     dryRun,
@@ -97,11 +103,26 @@ async function attempt(
   if (!issued.ok) return issued
   const result = { ...issued.value, warnings: [...warnings, ...issued.value.warnings] }
   if (dryRun) return ok(result)
-  const { secret, issuedAt } = result
+  const { secret, issuedAt, expiresAt } = result
+  c.set('logFields', { expiresAt })
   services.engines.written({ namespace: target.namespace, secretName: secret.metadata.name, at: issuedAt })
   if (!waitMs) return ok(result)
   c.get('logNow')(201)
   return ok({ ...result, applied: await wait(services, c, secret, startedAt + waitMs) })
+}
+
+/** Never promises an end that would not come. */
+async function grantLifetime(
+  { expiry }: Services,
+  target: Target,
+  account: Account,
+  requested: number | undefined,
+  signal: AbortSignal,
+): Promise<Result<number | undefined>> {
+  const lifetime = chooseLifetime(target.name, account, requested)
+  if (!lifetime.ok || lifetime.value === undefined) return lifetime
+  const checked = await expiry.check(target, signal)
+  return checked.ok ? lifetime : checked
 }
 
 /** A process that is stopping answers at once, so that the password does not go down with it. */
@@ -112,11 +133,15 @@ function wait(services: Services, c: Context<Env>, written: StoredSecret, until:
   return services.wait(written, { user: c.get('caller').username, until, signal }).finally(release)
 }
 
-async function readRequest(c: Context<Env>, target: Target): Promise<Result<CredentialRequest>> {
+async function readRequest(
+  c: Context<Env>,
+  target: Target,
+  isRevoke: boolean,
+): Promise<Result<CredentialRequest>> {
   const body = await readBody(c)
   if (!body.ok) return body
   const apiVersion = `${c.get('group')}/${API_VERSION}`
-  return parseCredentialRequest(queryOf(c), body.value, { apiVersion, ...target })
+  return parseCredentialRequest(queryOf(c), body.value, { apiVersion, isRevoke, ...target })
 }
 
 /** Sets the times by which the write must start and end. A caller who hangs up prevents a write, but never interrupts one. */

@@ -4,6 +4,7 @@ import type { AuthenticateSender } from '../auth/event-sender.ts'
 import type { Deps } from '../core/deps.ts'
 import type { Access } from '../core/failure.ts'
 import type { Result } from '../core/result.ts'
+import type { Expiry } from '../credentials/expiry.ts'
 import type { Wait } from '../credentials/wait.ts'
 import type { DefinitionLookup } from '../definitions/lookup.ts'
 import type { Engines } from '../engines/applied.ts'
@@ -25,6 +26,7 @@ export interface Services {
   readonly kube: Kube
   readonly engines: Engines
   readonly wait: Wait
+  readonly expiry: Expiry
   readonly definitions: DefinitionLookup
   /** Fails with `unauthenticated` when nobody knows the caller. */
   readonly authenticate: (presented: Parameters<Authenticator['authenticate']>[0]) => Promise<Result<Caller>>

@@ -105,6 +105,12 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
     return conflict(message, { ...about(name, group), ...(causes.length > 0 && { causes }) })
   },
   delivery_mismatch: ({ name, message }, group) => conflict(message, about(name, group)),
+  expiry_unavailable: ({ name, why }, group) => ({
+    code: 422,
+    reason: 'Invalid',
+    message: `nothing was minted, because the password would not end at its deadline: ${why}`,
+    details: about(name, group),
+  }),
   secret_foreign: ({ name, secret, why, advice = 'delete it to mint' }, group) =>
     conflict(
       `Secret "${secret}" is not an account Secret of this credential and is left alone: ${why}; ${advice}`,
@@ -141,7 +147,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   },
   value_altered: ({ name, secret, dryRun }, group) =>
     internal(
-      `an admission plug-in ${dryRun ? 'would change' : 'changed'} the value of Secret "${secret}" on its way into the cluster: ${dryRun ? 'nothing was stored' : `nobody has the password of credential ${name} now`}; exempt account Secrets from that plug-in, then mint again`,
+      `an admission plug-in ${dryRun ? 'would change' : 'changed'} the value or deadline of Secret "${secret}" on its way into the cluster: ${dryRun ? 'nothing was stored' : `nobody has the password of credential ${name} now`}; exempt account Secrets from that plug-in, then mint again`,
       about(name, group),
     ),
   outcome_unknown: ({ name, leftoverDeleted }, group) =>

@@ -16,8 +16,9 @@ const COLUMNS = [
   { name: 'Kind', description: 'Kind of the application', ...WIDE },
   { name: 'Issued', description: 'When the password last changed', ...WIDE },
   { name: 'By', description: 'Who changed the password last', ...WIDE },
-  // Last, so that the other columns keep their positions for scripts.
+  // New columns go last, so that the others keep their positions for scripts.
   { name: 'Applied', description: 'Whether the engine has the password' },
+  { name: 'Expires', description: 'When the password is revoked', ...WIDE },
 ].map((column) => ({ type: 'string', format: '', priority: 0, ...column }))
 
 interface TableOptions {
@@ -49,10 +50,10 @@ export function tableWarnings(views: readonly CredentialView[]): readonly string
 }
 
 function cellsOf({ metadata, spec, status }: CredentialView, now: number): readonly string[] {
-  const { origin, at = '<none>', by = '<none>' } = status.password
+  const { origin, at = '<none>', by = '<none>', expiresAt = '<none>' } = status.password
   const age = ageOf(metadata.creationTimestamp, now)
   const { name = '<none>', kind = '<none>' } = spec.application ?? {}
-  return [metadata.name, name, spec.user, origin, age, kind, at, by, appliedIn(status)]
+  return [metadata.name, name, spec.user, origin, age, kind, at, by, appliedIn(status), expiresAt]
 }
 
 const appliedIn = ({ conditions: [applied] = [] }: CredentialView['status']): string =>

@@ -11,6 +11,7 @@ import type {
   CredentialTemplate,
   HelmRelease,
   Namespace,
+  ObjectMeta,
   StoredSecret,
   TenantProjection,
 } from './objects.ts'
@@ -21,6 +22,7 @@ import { watch } from './watch.ts'
 
 const SECRET = { apiVersion: 'v1', kind: 'Secret' }
 const NAMESPACE = { apiVersion: 'v1', kind: 'Namespace' }
+const ROLE_BINDING = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'RoleBinding' }
 const DEFINITION = { apiVersion: 'cozystack.io/v1alpha1', kind: 'ApplicationDefinition' }
 const TEMPLATE = { apiVersion: 'cozystack.io/v1alpha1', kind: 'CredentialTemplate' }
 const PROJECTION = { apiVersion: 'internal.cozystack.io/v1alpha1', kind: 'TenantProjection' }
@@ -47,12 +49,11 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
   const callOver = (over: Send) => measured(createCaller(over, timeoutMs, deps.log), deps)
   const call = callOver(dated)
   const ifServed = skippingMissingKinds(call, deps.now)
-  // The items of a list carry neither kind nor apiVersion.
-  const secrets = resource(
-    call,
-    SECRET,
-    (item) => (item.kind ? item : { ...item, ...SECRET }) as unknown as StoredSecret,
-  )
+  const secrets = resource(call, SECRET, asSecret)
+  const quietly = measured(createCaller(dated, timeoutMs), deps)
+  const cached: KubeCaller = (each) =>
+    quietly({ ...each, query: { ...each.query, limit: undefined, resourceVersion: '0' } })
+  const bindings = resource<{ metadata: ObjectMeta }>(cached, ROLE_BINDING)
   const releases = resource(call, RELEASE, withSpec<HelmRelease>)
   const projections = resource(call, PROJECTION, withSpec<TenantProjection>)
   const templates = resource<CredentialTemplate>(ifServed, TEMPLATE)
@@ -61,6 +62,11 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     ...createReviews(call, deps.log),
     getSecret: secrets.get,
     listSecrets: secrets.list,
+    listCachedSecrets: resource(cached, SECRET, asSecret).list,
+    namespacesBinding: async (name, options) => {
+      const page = await bindings.list(undefined, { ...options, fieldSelector: `metadata.name=${name}` })
+      return page.ok ? ok(page.value.items.flatMap(({ metadata }) => metadata.namespace ?? [])) : page
+    },
     watchSecrets: (namespace, options) =>
       watch(send, callOver, { path: secrets.path(namespace), what: 'watch Secrets' }, options),
     watchEngineObjects: (kind, namespace, options) =>
@@ -106,6 +112,9 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     },
   }
 }
+
+/** The items of a list carry neither kind nor apiVersion. */
+const asSecret = (item: Json) => (item.kind ? item : { ...item, ...SECRET }) as unknown as StoredSecret
 
 const MISSING_KIND_MS = 30_000
 

@@ -100,6 +100,10 @@ export interface Kube {
   readonly getCredentialTemplate: Get<CredentialTemplate>
   readonly getSecret: Get<StoredSecret>
   readonly listSecrets: List<StoredSecret>
+  /** From the API server's cache: possibly stale, and in one page. A refusal is not logged. */
+  readonly listCachedSecrets: List<StoredSecret>
+  /** The namespaces that have a RoleBinding of this name. */
+  readonly namespacesBinding: (name: string, options?: CallOptions) => Promise<Result<readonly string[]>>
   readonly watchSecrets: (
     namespace: string | undefined,
     options: WatchOptions,

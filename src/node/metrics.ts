@@ -100,6 +100,16 @@ function metricsIn(registry: Registry, version: string): Metrics {
     registers,
   })
   for (const { name } of ENGINES) applying.zero({ engine: name })
+  const overduePasswords = new Gauge({
+    name: 'mintonce_overdue_passwords',
+    help: 'Passwords past their deadline that the last look could not revoke.',
+    registers,
+  })
+  const lastLook = new Gauge({
+    name: 'mintonce_expiry_last_look_timestamp_seconds',
+    help: 'When a look for overdue passwords last covered every namespace.',
+    registers,
+  })
   new Gauge({
     name: 'mintonce_build_info',
     help: 'Always 1: the version is a label.',
@@ -115,6 +125,11 @@ function metricsIn(registry: Registry, version: string): Metrics {
       durations.observe({ verb, kind }, seconds)
     },
     applied: (labels, seconds) => applying.observe(labels, seconds),
+    looked({ overdue, isComplete }) {
+      // A look that could not list has not seen the overdue passwords end.
+      if (isComplete || overdue > 0) overduePasswords.set(overdue)
+      if (isComplete) lastLook.setToCurrentTime()
+    },
     kubeCall({ call, outcome }, seconds) {
       calls.observe({ call, outcome }, seconds)
     },

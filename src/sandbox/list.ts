@@ -16,8 +16,11 @@ function parseSelectors(query: URLSearchParams): Selector {
   return (object) => selectors.every((selects) => selects(object))
 }
 
-/** `key`, `!key`, `key=a`, `key!=a`, `key in (a,b)` or `key notin (a,b)`. */
+/** `key`, `!key`, `key=a`, `key!=a`, `key<1`, `key in (a,b)` or `key notin (a,b)`. */
 function labelSelector(term: string): Selector {
+  const [, compared, bound] = /^([\w./-]+)<(\d+)$/.exec(term) ?? []
+  if (compared)
+    return ({ metadata }) => Number(textAt(metadata.labels, compared) || Number.NaN) < Number(bound)
   const [, not, key = '', operator, value, setOperator, set] =
     /^(!)?\s*([\w./-]+)(?:\s*(==?|!=)(.*)|\s+(in|notin)\s*\((.*)\))?$/s.exec(term.trim()) ?? []
   const values = (value ?? set)?.split(',').map((each) => each.trim())

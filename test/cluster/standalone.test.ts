@@ -38,6 +38,7 @@ const COMMON = [
   'applicationdefinitions.cozystack.io [list]',
   'credentialtemplates.cozystack.io [get list]',
   'events.events.k8s.io [create]',
+  'rolebindings.rbac.authorization.k8s.io [mintonce:accounts] [list]',
   'subjectaccessreviews.authorization.k8s.io [create]',
   'tokenreviews.authentication.k8s.io [create]',
 ]

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { type Anything, decode } from '../contract/kube.ts'
+import { backdate } from '../contract/suite/expiry.ts'
 import { logins } from '../contract/verify.ts'
 import { fixture, loaderOf } from '../helpers/fixtures.ts'
 import { RELEASES } from './builds.ts'
@@ -57,3 +58,34 @@ test.each(RELEASES)(
     }
   },
 )
+
+test.each(RELEASES)('an old deadline does not end the password that %s has minted since', async (release) => {
+  const { admin, serve } = await startCluster(release)
+  const [today, released] = [await serve('today'), await serve(release)]
+  const secret = (name: string) => `/api/v1/namespaces/tenant-acme/secrets/${name}.account`
+  async function mint({ port }: typeof today, name: string, spec = {}): Promise<string> {
+    const api = `http://127.0.0.1:${port}/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme`
+    const answer = await fetch(`${api}/credentials/${name}/mint`, {
+      method: 'POST',
+      headers: { Authorization: 'Bearer root', 'Content-Type': 'application/json' },
+      body: JSON.stringify({ spec }),
+    })
+    return ((await answer.json()) as Anything).status.password
+  }
+  const [web, control] = ['postgres-orders.web', 'postgres-orders.report']
+  await mint(today, web, { expirationSeconds: 3600 })
+  const password = await mint(released, web)
+  expect((await backdate(admin, secret(web))).metadata.labels).toHaveProperty([
+    'credentials.cozystack.io/expires',
+  ])
+
+  // After a second expiry, a whole look has ended.
+  for (const count of [1, 2]) {
+    await mint(today, control, { expirationSeconds: 3600 })
+    await backdate(admin, secret(control))
+    await expect
+      .poll(() => today.output().match(/"expired".*report/g), { timeout: 60_000 })
+      .toHaveLength(count)
+  }
+  expect(logins(decode((await admin.get(secret(web))).data.password), password)).toHaveLength(1)
+})

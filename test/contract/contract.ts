@@ -6,6 +6,7 @@ import { concurrency } from './suite/concurrency.ts'
 import { consent } from './suite/consent.ts'
 import { definitions } from './suite/definitions.ts'
 import { discovery } from './suite/discovery.ts'
+import { deadlines, expiry } from './suite/expiry.ts'
 import { forged } from './suite/forged.ts'
 import { hints } from './suite/hints.ts'
 import { holders } from './suite/holders.ts'
@@ -42,6 +43,7 @@ export function contract(name: string, start: () => Promise<Backend>): void {
     requests(context)
     discovery(context)
     hints(context)
+    expiry(context)
     trustAnchors(context)
   })
 }
@@ -56,6 +58,7 @@ function objects(context: Contract): void {
   mint(context)
   preconditions(context)
   consent(context)
+  deadlines(context)
   holders(context)
   selfDeclared(context)
   outsideEdits(context)

@@ -14,7 +14,7 @@ beforeEach(async () => {
 test('is made once, in a file that only its owner may read', async () => {
   const { secret } = await sharedSecret(folder)
   expect(secret).toMatch(/^[\w-]{43}$/)
-  expect(await readFile(vars(), 'utf8')).toBe(`KUBE_TOKEN=${secret}\n`)
+  expect(await readFile(vars(), 'utf8')).toBe(`KUBE_TOKEN=${secret}\nMINTONCE_EXPIRY=off\n`)
   expect((await stat(vars())).mode & 0o077).toBe(0)
   expect((await sharedSecret(folder)).secret).toBe(secret)
 })
@@ -22,7 +22,9 @@ test('is made once, in a file that only its owner may read', async () => {
 test('leaves what else is in the file', async () => {
   await writeFile(vars(), 'MINTONCE_LOG_LEVEL=debug')
   const { secret } = await sharedSecret(folder)
-  expect(await readFile(vars(), 'utf8')).toBe(`MINTONCE_LOG_LEVEL=debug\nKUBE_TOKEN=${secret}\n`)
+  expect(await readFile(vars(), 'utf8')).toBe(
+    `MINTONCE_LOG_LEVEL=debug\nKUBE_TOKEN=${secret}\nMINTONCE_EXPIRY=off\n`,
+  )
 })
 
 test('is the one that somebody has written there', async () => {

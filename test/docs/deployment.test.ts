@@ -71,11 +71,12 @@ test("the admission policy names the function's ServiceAccount", async () => {
   ])
 })
 
-test('wrangler.toml uses the defaults', async () => {
+test('wrangler.toml uses the defaults, and has the trigger that it promises', async () => {
   const [, vars = ''] = (await readText('wrangler.toml')).split('[vars]\n')
   const env = Object.fromEntries(
     [...vars.matchAll(/^(\w+) = "(.*)"$/gm)].map(([, name, value]) => [name, value]),
   )
   expect(Object.keys(env)).toContain('MINTONCE_AUDIENCES')
-  await expect(readConfig(env)).resolves.toEqual(await readConfig({}))
+  await expect(readConfig(env)).resolves.toEqual(await readConfig({ MINTONCE_EXPIRY: 'tick' }))
+  expect(vars).toMatch(/^crons = .*"\* \* \* \* \*"/m)
 })

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { fail, ok } from '../../src/core/result.ts'
+import { valueId } from '../../src/credentials/places.ts'
 import type { Kube } from '../../src/k8s/kube.ts'
 import type { Anything } from '../contract/kube.ts'
 import { check, danglingRefs, refsIn } from '../helpers/openapi.ts'
@@ -121,6 +122,16 @@ const secret = accountSecret({
 })
 const annotations = { ...secret.metadata.annotations, 'credentials.cozystack.io/deliver-to': 'shop/orders' }
 const delivered = { ...secret, metadata: { ...secret.metadata, annotations } }
+const wrote = { id: valueId('stored'), format: 'plaintext', key: 'password', username: 'web' }
+const history = JSON.stringify([{ ...HISTORY[0], expiresAt: '2026-10-01T09:00:00Z', wrote }])
+const overdue = {
+  ...secret,
+  metadata: {
+    ...secret.metadata,
+    annotations: accountAnnotations({ 'credentials.cozystack.io/history': history }),
+  },
+  data: { ...secret.data, password: btoa('stored') },
+}
 const FULL: Anything = {
   apiVersion: `${GROUP}/v1alpha1`,
   kind: 'CredentialRequest',
@@ -142,6 +153,8 @@ const EXCHANGES: readonly [string, string, RequestInit, Partial<Kube>, number][]
     200,
   ],
   ['a delivered account', ONE, byJane(), { getSecret: async () => ok(delivered) }, 200],
+  ['an overdue password', ONE, byJane(), { getSecret: async () => ok(overdue) }, 200],
+  ['a mint with a deadline', MINT, body({ spec: { expirationSeconds: 60 } }), {}, 201],
   ['a mint', MINT, body(FULL), {}, 201],
   ['a mint without a body', MINT, POST, {}, 201],
   ['a mint that waits', MINT, body({ spec: { waitSeconds: 1 } }), {}, 201],

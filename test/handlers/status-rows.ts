@@ -55,6 +55,7 @@ export const table = [
   row('release_terminating', 409, 'being deleted', { name, release }),
   row('credential_changed', 409, /^gone$/, { name, message: 'gone', fields: ['uid'] }),
   row('delivery_mismatch', 409, /^add it$/, { name, message: 'add it' }),
+  row('expiry_unavailable', 422, /^nothing was minted.*: no tick$/, { name, why: 'no tick' }),
   row('secret_foreign', 409, 'left alone: wrong type; delete it', { name, secret, why: 'wrong type' }),
   row('secret_terminating', 409, 'being deleted: try again', { name, secret }),
   row('secret_immutable', 409, 'immutable: delete it', { name, secret }),

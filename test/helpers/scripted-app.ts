@@ -112,6 +112,11 @@ export function scriptedApp(
       wereNone: () => false,
       atHand: () => definitions,
     },
+    expiry: {
+      mode: 'off',
+      check: async () => ok(undefined),
+      look: async () => ({ expired: 0, failures: [] }),
+    },
     graceMs: 600_000,
     self: async () => ok('system:serviceaccount:mintonce:mintonce'),
     sweep,

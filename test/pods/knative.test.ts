@@ -39,6 +39,34 @@ afterAll(async () => {
   await uninstall('knative')
 })
 
+test('a password ends while the function is scaled to zero', async () => {
+  const suspend = (isSuspended: boolean) =>
+    patch('-n mintonce cronjob mintonce-expiry', { spec: { suspend: isSuspended } })
+  await suspend(true)
+  await kubectl('-n mintonce delete jobs --all --cascade=foreground')
+  const mint = [
+    '-H',
+    'Content-Type: application/json',
+    '-d',
+    '{"spec":{"expirationSeconds":10}}',
+    `${API}/credentials/postgres-orders.web/mint`,
+  ]
+  const password = await retry(async () => {
+    const answer = await curl(token, ...mint)
+    expect(answer).toContain('"expiresAt"')
+    return passwordsIn(answer)[0] ?? ''
+  })
+  await logsIn('web', password)
+  await noPodOf('mintonce-00001')
+  const scale = async () =>
+    (await get('-n mintonce deployment mintonce-00001-deployment')).metadata.generation
+  const atZero = await scale()
+
+  await suspend(false)
+  await retry(async () => expect(await psql('web', password)).toContain('password authentication failed'))
+  expect(await scale()).toBe(atZero)
+})
+
 test("it scales to zero, and the page's first call brings a pod and a password that logs in", async () => {
   await noPodOf('mintonce-00001')
   const [block = ''] = (await readPage('docs/install-knative.md')).blocks('in a pod')

@@ -38,6 +38,16 @@ describe('dev:worker, by default on the sandbox', () => {
     expect(sandbox.output()).not.toContain(answers[1].status.password)
   })
 
+  test('ends a password at its deadline', async () => {
+    const web = `${sandbox.origin}/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials/orders.web`
+    const headers = { Authorization: 'Bearer tenant-admin', 'Content-Type': 'application/json' }
+    const body = JSON.stringify({ spec: { expirationSeconds: 10 } })
+    expect((await fetch(`${web}/mint`, { method: 'POST', headers, body })).status).toBe(201)
+    await expect
+      .poll(async () => (await fetch(web, { headers })).json(), { timeout: 50_000, interval: 500 })
+      .toMatchObject({ status: { password: { origin: 'Revoked', by: 'system:mintonce:expiry' } } })
+  })
+
   test('listens on loopback only', () => {
     expect(sandbox.origin).toMatch(/^http:\/\/127\.0\.0\.1:\d+$/)
   })

@@ -10,6 +10,11 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
+  # Expiry finds the chosen namespaces by their binding.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    resourceNames: ["mintonce:accounts"]
+    verbs: [list]
   # Needed without Cozystack too: the API server checks RBAC before it says that a group does not exist.
   - apiGroups: [cozystack.io]
     resources: [applicationdefinitions]

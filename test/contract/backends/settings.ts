@@ -11,6 +11,7 @@ export const SETTINGS = {
   MINTONCE_KUBE_TIMEOUT_SECONDS: '15',
   MINTONCE_DEADLINE_SECONDS: '50',
   MINTONCE_GRACE_SECONDS: '1',
+  MINTONCE_EXPIRY: 'tick',
   MINTONCE_EVENTS_KEYS: EVENTS_KEY,
   // The function's ServiceAccount doubles as an event source.
   MINTONCE_EVENTS_AUDIENCE: 'mintonce',

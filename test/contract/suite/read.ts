@@ -159,9 +159,10 @@ export function read({ tenant }: Contract): void {
         'Issued',
         'By',
         'Applied',
+        'Expires',
       ])
       const wide = body.columnDefinitions.filter(({ priority }: Anything) => priority > 0)
-      expect(wide.map(({ name }: Anything) => name)).toEqual(['Kind', 'Issued', 'By'])
+      expect(wide.map(({ name }: Anything) => name)).toEqual(['Kind', 'Issued', 'By', 'Expires'])
       expect(headers.get('cache-control')).toMatch(/\bno-store$/)
       const row = body.rows.find(({ cells }: Anything) => cells[0] === 'postgres-orders.web')
       expect(row.cells.slice(0, 4)).toEqual(['postgres-orders.web', 'orders', 'web', 'Minted'])
@@ -176,6 +177,7 @@ export function read({ tenant }: Contract): void {
         expect.stringMatching(/Z$/),
         adminOfTenant(acme),
         'Unknown',
+        '<none>',
       ])
       const one = await acme.get('postgres-orders.web', { headers: { Accept: KUBECTL } })
       expect(one.body.rows).toHaveLength(1)

@@ -1,0 +1,21 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Log } from '../core/deps.ts'
+import type { Expiry } from '../credentials/expiry.ts'
+
+const PAUSE_MS = 3000
+
+/** Looks for overdue passwords now and then every few seconds, without keeping the process alive. Returns its stop. */
+export function startExpiryTimer({ mode, look }: Expiry, log: Log): () => void {
+  const stopping = new AbortController()
+  const { signal } = stopping
+  async function loop(): Promise<void> {
+    while (mode === 'timer' && !signal.aborted) {
+      await look(signal).catch((error: unknown) =>
+        log('error', 'expiry_failed', { error: error instanceof Error ? error.name : 'thrown value' }),
+      )
+      await sleep(PAUSE_MS, undefined, { signal, ref: false }).catch(() => undefined)
+    }
+  }
+  void loop()
+  return () => stopping.abort()
+}
