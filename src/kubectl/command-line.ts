@@ -25,6 +25,19 @@ export interface Issue {
   readonly timeoutMs: number | undefined
   /** Undefined means not to wait for the engine. */
   readonly waitMs: number | undefined
+  readonly expirationSeconds: number | undefined
+  /** At most one of these three is set. Without them, the password goes to standard output. */
+  readonly toFile: string | undefined
+  readonly toSecret: string | undefined
+  readonly run: Run | undefined
+}
+
+/** The command after `--`, and its flags. */
+export interface Run {
+  readonly argv: readonly string[]
+  readonly prefix: string
+  readonly forward: string | undefined
+  readonly keep: boolean
 }
 
 export interface Target {
@@ -40,18 +53,32 @@ type Values = ReadonlyMap<string, readonly string[]>
 interface Args {
   readonly values: Values
   readonly positionals: readonly string[]
+  /** The words after `NAME --`. */
+  readonly argv: readonly string[]
 }
+
+const COMMAND_WAIT_MS = 30_000
+const SHORTEST_TTL_SECONDS = 10
 
 /** Parses the arguments after `kubectl mint`. Usage errors are returned, not thrown. */
 export function parseCommandLine(verb: Verb, args: readonly string[]): Command {
-  const given = readArgs(flagsOf(verb), args)
+  const given = readArgs(verb, args)
   if (typeof given === 'string') return { is: 'mistake', message: given }
-  const { values, positionals } = given
+  const { values, positionals, argv } = given
   if (values.has('help')) return { is: 'help' }
   if (values.has('version')) return { is: 'version' }
   const message = usageError(verb, given)
   if (message !== undefined) return { is: 'mistake', message }
-  const format = FORMATS[last(values, 'output') ?? '']
+  const format = FORMATS[last(values, 'output') ?? (values.has('to-file') ? 'password' : '')]
+  const run =
+    argv.length === 0
+      ? undefined
+      : {
+          argv,
+          prefix: last(values, 'prefix') ?? 'DB_',
+          forward: last(values, 'forward'),
+          keep: values.has('keep'),
+        }
   const [resourceVersion, uid] = [last(values, 'resource-version'), last(values, 'uid')]
   return {
     is: 'issue',
@@ -63,17 +90,22 @@ export function parseCommandLine(verb: Verb, args: readonly string[]): Command {
     dryRun: isDryRun(values),
     force: values.has('force'),
     timeoutMs: durationIn(values, 'request-timeout'),
-    waitMs: durationIn(values, 'wait'),
+    waitMs: run && !values.has('wait') ? COMMAND_WAIT_MS : durationIn(values, 'wait'),
+    expirationSeconds: ttlSeconds(values),
+    toFile: last(values, 'to-file'),
+    toSecret: last(values, 'to-secret'),
+    run,
   }
 }
 
 /** Reads the target from an unfinished command line, for completion. Undefined if it already has a name. */
 export function targetSoFar(verb: Verb, args: readonly string[]): Target | undefined {
-  const given = readArgs(flagsOf(verb), args)
+  const given = readArgs(verb, args)
   return typeof given === 'string' || given.positionals.length > 0 ? undefined : targetIn(given.values)
 }
 
-function readArgs(flags: readonly Flag[], args: readonly string[]): Args | string {
+function readArgs(verb: Verb, args: readonly string[]): Args | string {
+  const flags = flagsOf(verb)
   const options = Object.fromEntries(
     flags.map(({ name, short, value }) => [
       name,
@@ -87,7 +119,14 @@ function readArgs(flags: readonly Flag[], args: readonly string[]): Args | strin
       allowPositionals: true,
     })
     const texts = Object.entries(values).map(([name, given]) => [name, [given].flat().map(String)] as const)
-    return { values: new Map(texts), positionals }
+    const rest = args.includes('--') ? args.slice(args.indexOf('--') + 1) : []
+    // In `kubectl mint -- NAME`, the name follows the dashes.
+    const argv = verb === 'mint' && positionals.length > rest.length ? rest : []
+    return {
+      values: new Map(texts),
+      positionals: positionals.slice(0, positionals.length - argv.length),
+      argv,
+    }
   } catch (error) {
     const message = error instanceof Error ? error.message : 'not understood'
     return missingValue(flags, message) ?? message.split(/[.\n]\s/, 1)[0] ?? ''
@@ -139,7 +178,13 @@ function durationIn(values: Values, flag: string): number | undefined {
   return milliseconds === 0 ? undefined : Math.min(Math.ceil(milliseconds), LONGEST_MS)
 }
 
-function usageError(verb: Verb, { values, positionals }: Args): string | undefined {
+function ttlSeconds(values: Values): number | undefined {
+  const ttl = last(values, 'ttl')
+  return ttl === undefined ? undefined : Math.floor(parseDuration(ttl) / 1000)
+}
+
+function usageError(verb: Verb, given: Args): string | undefined {
+  const { values, positionals } = given
   // An unset shell variable must not silently drop a namespace, a precondition or an impersonation.
   for (const [name, texts] of values) if (texts.some((text) => !text.trim())) return `--${name} is empty`
   for (const { name, values: allowed } of flagsOf(verb)) {
@@ -152,7 +197,16 @@ function usageError(verb: Verb, { values, positionals }: Args): string | undefin
   }
   const badTime = ['request-timeout', 'wait'].find((flag) => Number.isNaN(durationIn(values, flag)))
   if (badTime) return `--${badTime} must be a duration: 30, 30s, 1m30s`
-  return wrongName(positionals) ?? wrongTarget(values) ?? wrongOutput(values) ?? wrongImpersonation(values)
+  const ttl = ttlSeconds(values) ?? SHORTEST_TTL_SECONDS
+  if (!Number.isSafeInteger(ttl) || ttl < SHORTEST_TTL_SECONDS)
+    return '--ttl must be a duration of 10s or more: 90s, 15m, 24h'
+  return (
+    wrongName(positionals) ??
+    wrongTarget(values) ??
+    wrongDestination(given) ??
+    wrongOutput(given) ??
+    wrongImpersonation(values)
+  )
 }
 
 function wrongName([name, ...more]: readonly string[]): string | undefined {
@@ -170,13 +224,32 @@ function wrongTarget(values: Values): string | undefined {
   return group && !isName(group) ? `${JSON.stringify(group)} is not a valid API group` : undefined
 }
 
-function wrongOutput(values: Values): string | undefined {
-  const chosen = last(values, 'output') ?? ''
+function wrongDestination({ values, argv }: Args): string | undefined {
+  const chosen = ['to-file', 'to-secret'].filter((name) => values.has(name)).map((name) => `--${name}`)
+  if (argv.length > 0) chosen.push('a command')
+  if (chosen.length > 1) return `the password goes to one place: choose ${oneOf(chosen)}`
+  if (values.has('output') && chosen.length > 0 && !values.has('to-file'))
+    return `nothing is printed with ${chosen[0]}: leave out -o`
+  const stray = ['forward', 'keep'].find((name) => values.has(name) && argv.length === 0)
+  if (stray) return `--${stray} requires a command: kubectl mint NAME [options] -- psql`
+  const [forward, secret] = [last(values, 'forward'), last(values, 'to-secret')]
+  if (forward && !/^([a-z.]+\/)?[a-z0-9][a-z0-9.-]*:[a-z0-9][a-z0-9-]*$/.test(forward))
+    return '--forward must be TYPE/NAME:PORT, such as svc/orders-rw:5432'
+  if (secret && !isName(secret)) return `--to-secret: ${JSON.stringify(secret)} is not a valid name`
+  return secret?.endsWith('.account')
+    ? '--to-secret: an account\'s Secret must never hold a password: choose a name without ".account"'
+    : undefined
+}
+
+function wrongOutput({ values, argv }: Args): string | undefined {
+  // A command gets the variables of `-o env`.
+  const chosen = last(values, 'output') ?? (argv.length > 0 ? 'env' : '')
   for (const [name, { flag }] of Object.entries(FORMATS)) {
     if (flag && values.has(flag.name) && name !== chosen) return `--${flag.name} requires -o ${name}`
   }
   const format = FORMATS[chosen]
-  if (format && isDryRun(values) && !format.worksWithoutPassword) {
+  const isPrinted = argv.length === 0 && !values.has('to-file')
+  if (format && isPrinted && isDryRun(values) && !format.worksWithoutPassword) {
     return `a dry run shows no password: -o ${chosen} has nothing to print`
   }
   return format?.check?.(format.flag && last(values, format.flag.name))

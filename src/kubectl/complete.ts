@@ -26,6 +26,9 @@ const PAGE = 500
 export async function completionsOf(verb: Verb, args: readonly string[], io: Completing): Promise<string> {
   const before = args.slice(0, -1)
   const word = args.at(-1) ?? ''
+  // The words after "NAME --" belong to the command.
+  if (before.includes('--') && !targetSoFar(verb, before.slice(0, before.indexOf('--'))))
+    return `:${DEFAULT}\n`
   const flags = flagsOf(verb)
   // A flag's value follows a "=", or is the next word.
   const [, joined, value = word] = /^(-[a-z]|--[a-z-]+)=(.*)$/s.exec(word) ?? []

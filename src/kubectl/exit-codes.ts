@@ -1,3 +1,4 @@
+import { constants } from 'node:os'
 import { mayBeStored } from '../client/advice.ts'
 import type { ClientFailure, Silence } from '../client/client.ts'
 import { isUntrusted } from '../core/error-code.ts'
@@ -42,7 +43,12 @@ export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
   [EXIT.notReported, 'with --wait: stored and printed, but mintonce cannot tell when the engine applies it'],
 ]
 
-/** kubectl received no response. The message is ready to print. */
+export const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const
+
+/** As a shell reports a signal. */
+export const signalExitCode = (signal: NodeJS.Signals): number => 128 + constants.signals[signal]
+
+/** kubectl received no response, or a check before the mint failed. The message is ready to print. */
 export class KubectlError extends Error {
   readonly exitCode: ExitCode
 
@@ -100,7 +106,7 @@ function unsentExitCode({ code = '' }: Silence): ExitCode {
 }
 
 /** Only for responses that prove that nothing was stored. */
-const BY_STATUS: Readonly<Record<number, ExitCode>> = {
+export const BY_STATUS: Readonly<Record<number, ExitCode>> = {
   401: EXIT.forbidden,
   403: EXIT.forbidden,
   404: EXIT.notFound,

@@ -80,11 +80,31 @@ const sharedFlags: readonly Flag[] = [
   { name: 'version', help: 'show the version' },
 ]
 
-const FORCE: Flag = { name: 'force', help: "mint even if a Login gets this account's password" }
+const mintFlags: readonly Flag[] = [
+  { name: 'ttl', value: 'TIME', help: 'mintonce revokes the password after this time: 10s or more, 1h' },
+  {
+    name: 'to-file',
+    value: 'PATH',
+    isFile: true,
+    help: 'replace this private file with the output (default -o password)',
+  },
+  {
+    name: 'to-secret',
+    value: 'NAME',
+    help: 'set the keys username and password of this Secret, or create it',
+  },
+  {
+    name: 'forward',
+    value: 'TYPE/NAME:PORT',
+    help: 'with a command: connect it through a tunnel to this service or pod',
+  },
+  { name: 'keep', help: 'with a command: do not revoke afterwards' },
+  { name: 'force', help: "mint even if a Login gets this account's password" },
+]
 
 /** In the order of the help. */
 export const flagsOf = (verb: Verb): readonly Flag[] => [
   ...outputFlags(verb),
-  ...(verb === 'mint' ? [FORCE] : []),
+  ...(verb === 'mint' ? mintFlags : []),
   ...sharedFlags,
 ]

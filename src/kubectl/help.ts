@@ -24,22 +24,20 @@ the database needs to check it, and nobody can read it again.
 
 Usage:
   kubectl mint NAME [options]        flags go after "mint": kubectl takes none before a plug-in
+  kubectl mint NAME [options] -- COMMAND [ARGUMENTS]
 
 Examples:
   # User name, password and time, on the terminal
   kubectl mint postgres-orders.web -n tenant-acme
 
-  # Into a Secret of your own: kept off the command line, and only if the mint succeeded
-  password=$(kubectl mint postgres-orders.web -o password) && printf %s "$password" |
-    kubectl create secret generic orders-login --from-literal=username=web \\
-      --from-file=password=/dev/stdin
+  # Straight into psql, through a tunnel. The password ends when you leave, or after an hour
+  kubectl mint postgres-orders.web --ttl 1h --forward svc/postgres-orders-rw:5432 -- psql app
 
-  # Straight into psql
-  password=$(kubectl mint postgres-orders.web -o password) &&
-    PGPASSWORD=$password psql -h postgres-orders-rw -U web app
+  # Into a Secret of your own
+  kubectl mint postgres-orders.web --to-secret orders-login
 
   # Into a file that nobody else may read: DB_USERNAME='…' and DB_PASSWORD='…', for a shell to source
-  (umask 077 && kubectl mint postgres-orders.web -o env > orders.env)
+  kubectl mint postgres-orders.web -o env --to-file orders.env
 
   # As a URI, percent-encoded
   kubectl mint postgres-orders.web -o uri --template 'postgresql://{username}:{password}@postgres-orders-rw/app'
@@ -57,7 +55,13 @@ What it means:
   open.
   When the answer was lost (exit code 6, or an interruption), the password may have been replaced, and
   nobody has seen the new one. Mint again: the newest password is the one that counts.
-  This command never retries. A script should check the exit code first: each mint replaces the password.
+  A mint is never retried. A script should check the exit code first: each mint replaces the password.
+
+With a command:
+  The plug-in mints, waits until the password works (--wait=TIME sets the limit), runs the command, and
+  revokes the password. Once the command has started, the exit code is the command's.
+  mariadb, mysql, redis-cli and valkey-cli get the login in their own ways. psql and all other programs get
+  PGUSER, PGPASSWORD, DB_USERNAME and DB_PASSWORD; with --forward also PGHOST, PGPORT, DB_HOST and DB_PORT.
 `
 
 const REVOKE = `

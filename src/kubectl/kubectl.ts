@@ -25,7 +25,7 @@ export interface Kubectl {
   /** The namespace of the context, or of the pod. */
   readonly namespace: string
   /**
-   * Uses only the request's path, query, body and signal. `timeoutMs` is for a request without a signal, and starts after
+   * Uses only the request's method, path, query, body and signal. `timeoutMs` is for a request without a signal, and starts after
    * the login. Rejects with a KubectlError or a network error.
    */
   readonly fetch: (request: Request, timeoutMs?: number) => Promise<Response>
@@ -130,8 +130,14 @@ async function send(
   { prefix, flags, show, hasPlugin, timeoutMs }: SendOptions,
 ): Promise<Response> {
   const { pathname, search } = new URL(request.url)
-  const body = offerBody(await request.text(), hasPlugin && isatty(0), timeoutMs !== undefined)
-  const verb = request.method === 'GET' ? ['get'] : ['create', `--filename=${body.filename}`]
+  const text = await request.text()
+  // The body of a Secret holds the password. It must stay off the disk, and a webhook's warning could quote it.
+  const isSecret = text !== '' && pathname.startsWith('/api/')
+  const body: Body = isSecret
+    ? { filename: '-', input: text }
+    : offerBody(text, hasPlugin && isatty(0), timeoutMs !== undefined)
+  const write = request.method === 'PUT' ? 'replace' : 'create'
+  const verb = request.method === 'GET' ? ['get'] : [write, `--filename=${body.filename}`]
   const trace = hasPlugin && timeoutMs ? [TRACE] : []
   const args = [...verb, `--raw=${prefix}${pathname}${search}`, VERBOSITY, ...trace, ...flags]
   // Not kubectl's --request-timeout: it includes the login, and makes kubectl ignore a pod's ServiceAccount.
@@ -142,7 +148,12 @@ async function send(
   }
   if (!hasPlugin) startTimer()
   const signal = timeoutMs ? timeout.signal : request.signal
-  const finished = await runKubectl(args, { signal, show, input: body.input, onLoggedIn: startTimer })
+  const finished = await runKubectl(args, {
+    signal,
+    show: isSecret ? undefined : show,
+    input: body.input,
+    onLoggedIn: startTimer,
+  })
   clearTimeout(timer)
   const isUnsent = body.close?.() === 'unread'
   if (finished.code === 0 || !signal.aborted) return responseOf(finished)

@@ -1,7 +1,7 @@
 import { fstatSync, statSync, writeSync } from 'node:fs'
-import { constants } from 'node:os'
 import { codeOf } from '../core/error-code.ts'
 import { completionsOf } from './complete.ts'
+import { SIGNALS, signalExitCode } from './exit-codes.ts'
 import type { Verb } from './flags.ts'
 import { openKubectl } from './kubectl.ts'
 import { run } from './run.ts'
@@ -60,13 +60,10 @@ function whyUnseen(): string | undefined {
   }
 }
 
-const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const
-
 function whenInterrupted(line: string): () => void {
   const listener = (signal: NodeJS.Signals) => {
     say(line)
-    // As a shell reports a signal.
-    process.exit(128 + constants.signals[signal])
+    process.exit(signalExitCode(signal))
   }
   for (const signal of SIGNALS) process.once(signal, listener)
   return () => {

@@ -22,7 +22,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   },
   env: {
     about: 'for a shell',
-    flag: { name: 'prefix', value: 'NAME', help: 'the prefix of both variables (default DB_)' },
+    flag: { name: 'prefix', value: 'NAME', help: 'the prefix of the variables (default DB_)' },
     check: (prefix) =>
       prefix === undefined || /^[A-Za-z_]\w*$/.test(prefix)
         ? undefined
@@ -44,13 +44,14 @@ export const FORMATS: Readonly<Record<string, Format>> = {
 
 /** The output without `-o`. */
 export function renderText({ status }: Issued, verb: string, name: string, dryRun: boolean): string {
-  const { username, password = '', issuedAt } = status
+  const { username, password = '', issuedAt, expiresAt } = status
   if (dryRun) return `credential/${name} ${verb === 'mint' ? 'minted' : 'revoked'} (server dry run)`
   if (verb === 'revoke') return `credential/${name} revoked at ${visible(issuedAt)}`
-  return `username: ${visible(username)}\npassword: ${visible(password)}\nissuedAt: ${visible(issuedAt)}`
+  const deadline = expiresAt ? `\nexpiresAt: ${visible(expiresAt)}` : ''
+  return `username: ${visible(username)}\npassword: ${visible(password)}\nissuedAt: ${visible(issuedAt)}${deadline}`
 }
 
-const shellQuote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
+export const shellQuote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
 function checkTemplate(template: string | undefined): string | undefined {
   if (!template) return "-o uri needs --template 'postgresql://{username}:{password}@host:5432/db'"

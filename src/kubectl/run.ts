@@ -1,23 +1,16 @@
 import { isName } from '../client/address.ts'
-import { createClient, type Issued } from '../client/client.ts'
+import type { Issued } from '../client/client.ts'
 import { codeOf } from '../core/error-code.ts'
 import { visible } from '../core/text.ts'
 import { VERSION } from '../version.ts'
+import { createCalls } from './calls.ts'
 import { type Issue, parseCommandLine } from './command-line.ts'
-import {
-  type Attempt,
-  EXIT,
-  type ExitCode,
-  KubectlError,
-  type Outcome,
-  outcomeOf,
-  retryAdvice,
-} from './exit-codes.ts'
+import { type Attempt, EXIT, KubectlError, type Outcome, retryAdvice } from './exit-codes.ts'
 import { DEFAULT_GROUP, type Verb } from './flags.ts'
 import { helpOf } from './help.ts'
-import { BASE_URL, type Kubectl } from './kubectl.ts'
+import type { Kubectl } from './kubectl.ts'
 import { renderText } from './output.ts'
-import { waitUntilApplied } from './wait.ts'
+import type { Session } from './session.ts'
 
 /** What a command needs from its process. */
 export interface Io {
@@ -34,8 +27,8 @@ export interface Io {
   readonly whenInterrupted: (line: string) => () => void
 }
 
-/** Runs `kubectl mint` or `kubectl revoke` and returns the exit code. Never retries. */
-export async function run(verb: Verb, args: readonly string[], io: Io): Promise<ExitCode> {
+/** Runs `kubectl mint` or `kubectl revoke` and returns the exit code. Never repeats a mint. */
+export async function run(verb: Verb, args: readonly string[], io: Io): Promise<number> {
   const misused = (message: string) => {
     io.say(`error: ${visible(message)}`)
     io.say(`See 'kubectl ${verb} --help'.`)
@@ -51,51 +44,70 @@ export async function run(verb: Verb, args: readonly string[], io: Io): Promise<
   if (unseen) return misused(`${unseen}: the password would be lost. Nothing was sent`)
   const group = command.target.group ?? (io.env.MINTONCE_API_GROUP || DEFAULT_GROUP)
   if (!isName(group)) return misused(`MINTONCE_API_GROUP: ${group} is not a valid API group`)
-  let kubectl: Kubectl
   try {
-    kubectl = await io.open(command.target.flags)
+    const kubectl = await io.open(command.target.flags)
+    const namespace = command.target.namespace ?? kubectl.namespace
+    if (!isName(namespace)) return misused(`the kubeconfig: ${namespace} is not a valid namespace`)
+    return await issue({ ...command, group, namespace }, kubectl, io)
   } catch (error) {
     if (!(error instanceof KubectlError)) throw error
-    io.say(visible(error.message))
+    for (const line of error.message.split('\n')) io.say(visible(line))
     return error.exitCode
   }
-  const namespace = command.target.namespace ?? kubectl.namespace
-  if (!isName(namespace)) return misused(`the kubeconfig: ${namespace} is not a valid namespace`)
-  return issue({ ...command, group, namespace }, kubectl, io)
 }
 
-const showsPassword = ({ verb, dryRun }: Issue): boolean => verb === 'mint' && !dryRun
+const isPrinted = ({ toFile, toSecret, run }: Issue): boolean => !(toFile || toSecret || run)
+const showsPassword = (command: Issue): boolean =>
+  command.verb === 'mint' && !command.dryRun && isPrinted(command)
 
-async function issue(command: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<ExitCode> {
-  const { verb, group, namespace, name, preconditions, dryRun, force, timeoutMs, waitMs } = command
-  // The client discards the messages of errors that it does not know, so keep kubectl's here.
-  let kubectlError: KubectlError | undefined
-  const fetchWithin = (limitMs?: number) => (request: Request) =>
-    kubectl.fetch(request, limitMs).catch((error: unknown) => {
-      if (error instanceof KubectlError) kubectlError = error
-      throw error
-    })
-  const client = (limitMs?: number) => createClient({ baseUrl: BASE_URL, fetch: fetchWithin(limitMs), group })
-  // An interruption can lose the password until it has been printed.
+async function issue(command: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<number> {
+  const { verb, preconditions, dryRun, force, expirationSeconds, timeoutMs, waitMs } = command
+  const calls = createCalls(command, kubectl, io.say)
+  const store = await prepareStore(command, kubectl)
+  const session: Session | undefined =
+    command.run &&
+    (await (await import('./session.ts')).prepareSession(command.run, { command, calls, say: io.say }))
+  // An interruption can lose the password until it has been delivered.
   const cancelWarning = dryRun ? undefined : io.whenInterrupted(`interrupted. ${retryAdvice(command)}`)
-  const before = waitMs ? await client(timeoutMs ?? waitMs).get({ namespace, name }) : undefined
-  kubectlError = undefined
-  const answer = await client(timeoutMs)[verb]({ namespace, name }, { preconditions, dryRun, force })
-  for (const warning of answer.warnings) io.say(`Warning: ${visible(warning)}`)
+  const read = waitMs ? await calls.get(timeoutMs ?? waitMs) : undefined
+  const before = read?.ok ? read.value : undefined
+  const answer = await calls.issue(verb, { preconditions, dryRun, force, expirationSeconds }, timeoutMs)
+  if (answer.ok && session && !dryRun) {
+    const ended = session.run(answer.value, before)
+    // Only now: without a listener, a signal would end the process before the revoke.
+    cancelWarning?.()
+    return ended
+  }
+  session?.close()
   const { code, lines } = answer.ok
-    ? await printResult(command, answer.value, io)
-    : outcomeOf(kubectlError ?? answer.failure, command)
+    ? await deliver(command, answer.value, dryRun ? undefined : store, io)
+    : answer
   for (const line of lines) io.say(line)
   cancelWarning?.()
   if (!answer.ok || code !== EXIT.done || dryRun || !waitMs) return code
 
-  const path = `/apis/${group}/v1alpha1/namespaces/${namespace}/credentials?watch=1&fieldSelector=metadata.name=${name}`
-  const reader = { get: client().get, watch: kubectl.watch?.bind(kubectl, path) }
-  const waited = await waitUntilApplied(reader, answer.value, waitMs, before?.ok ? before.value : undefined)
-    // A crash would exit with 1, which means that nothing was changed.
-    .catch(() => ({ code: EXIT.notReported, but: "the server's response was not understood" }))
+  const waited = await calls.wait(answer.value, waitMs, before)
   if (waited.but) io.say(`error: the change is stored, but ${visible(waited.but)}`)
   return waited.code
+}
+
+/** A place for the password other than standard output. */
+interface Store {
+  readonly name: string
+  readonly write: (issued: Issued) => Promise<void> | void
+}
+
+/** Throws a KubectlError unless the place can be written. */
+async function prepareStore(command: Issue & Attempt, kubectl: Kubectl): Promise<Store | undefined> {
+  const { toFile, toSecret, namespace, render, timeoutMs } = command
+  if (toFile) {
+    const write = (await import('./to-file.ts')).prepareFile(toFile)
+    return { name: toFile, write: (issued) => write(`${render?.(issued)}\n`) }
+  }
+  if (!toSecret) return undefined
+  const { prepareSecret } = await import('./to-secret.ts')
+  const write = await prepareSecret(kubectl, { namespace, name: toSecret }, timeoutMs)
+  return { name: `secret/${toSecret}`, write: ({ status }) => write(status) }
 }
 
 const SCROLL_BACK =
@@ -105,15 +117,21 @@ const WHAT_NEXT = {
   revoke: 'Logins stop once the engine has applied the change; open sessions stay open.',
 }
 
-/** The change is stored by now, so a password that cannot be printed is lost. */
-async function printResult(command: Issue, issued: Issued, io: Io): Promise<Outcome> {
-  const { verb, name, render, dryRun, waitMs } = command
+/** The change is stored by now, so a password that cannot be written is lost. */
+async function deliver(command: Issue, issued: Issued, store: Store | undefined, io: Io): Promise<Outcome> {
+  const { verb, name, dryRun, waitMs } = command
   if (showsPassword(command) && io.isTerminal) io.say(SCROLL_BACK)
   try {
+    if (store) {
+      await store.write(issued)
+      const until = issued.status.expiresAt ? `; it expires at ${issued.status.expiresAt}` : ''
+      return { code: EXIT.done, lines: [visible(`The password of ${name} is in ${store.name}${until}.`)] }
+    }
+    const render = isPrinted(command) ? command.render : undefined
     await io.print(`${render ? render(issued) : renderText(issued, verb, name, dryRun)}\n`)
     return { code: EXIT.done, lines: render || dryRun || waitMs ? [] : [WHAT_NEXT[verb]] }
   } catch (error) {
-    const line = `error: the request succeeded, but the output could not be written (${codeOf(error) ?? 'no reason'})`
+    const line = `error: the request succeeded, but ${visible(store?.name ?? 'the output')} could not be written (${codeOf(error) ?? 'no reason'})`
     if (dryRun) return { code: EXIT.failed, lines: [line] }
     const result =
       verb === 'mint' ? `the password is lost. ${retryAdvice(command)}` : 'the password is revoked.'

@@ -24,16 +24,16 @@ const cannotTell = (why: string): Waited => ({
 })
 
 /**
- * `--wait`: follows the Credential until the engine has applied the change. It polls if the user may not watch. The
- * password is already printed, so nothing can be lost.
+ * `--wait`: follows the Credential until the engine has applied the change. It polls if the user may not watch.
  */
 export async function waitUntilApplied(
   { get, watch }: Reader,
   { metadata, status }: Issued,
   waitMs: number,
   before: Credential | undefined,
+  interruption?: AbortSignal,
 ): Promise<Waited> {
-  const { signal, release } = timeLimit(waitMs)
+  const { signal, release } = timeLimit(waitMs, interruption)
   const alarm = createAlarm()
   signal.addEventListener('abort', alarm.ring)
   let result = notYet('the credential could not be read')

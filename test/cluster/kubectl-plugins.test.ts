@@ -248,6 +248,56 @@ describe('docs/kubectl.md', () => {
   })
 })
 
+describe('--to-secret', () => {
+  const SECRETS = '/api/v1/namespaces/tenant-acme/secrets'
+  const mintTo = (name: string, who: keyof typeof kubeconfigs = 'admin') =>
+    as(who)('mint', WEB, ...IN, '--to-secret', name)
+  const create = (name: string, labels: object, more: object = {}) =>
+    aggregated.plane.adminFetch(
+      new Request(`${aggregated.plane.url}${SECRETS}`, {
+        method: 'POST',
+        headers: { 'Content-Type': 'application/json' },
+        body: JSON.stringify({
+          metadata: { name, labels },
+          stringData: { host: 'db', password: 'old' },
+          ...more,
+        }),
+      }),
+    )
+
+  test('updates a Secret, and keeps its other keys and labels', async () => {
+    await create('mine', { team: 'a' })
+    expect(await mintTo('mine')).toEqual({
+      code: 0,
+      stdout: '',
+      stderr: `The password of ${WEB} is in secret/mine.\n`,
+    })
+    const { metadata, data } = await admin.get(`${SECRETS}/mine`)
+    expect([metadata.labels, metadata.annotations, decode(data.host), decode(data.username)]).toEqual([
+      { team: 'a' },
+      undefined,
+      'db',
+      'web',
+    ])
+    expect(await isStored(decode(data.password))).toBe(true)
+  })
+
+  test('mints nothing if the Secret cannot or must not be written', async () => {
+    await create('frozen', {}, { immutable: true })
+    await create('labelled', { [`${GROUP}/account`]: 'false' })
+    await create('delivered', { [`${GROUP}/login`]: 'shop' })
+    const before = await secret()
+    for (const [ended, code, says] of [
+      [await mintTo('frozen'), 1, 'immutable'],
+      [await mintTo('labelled'), 5, "an account's Secret"],
+      [await mintTo('delivered'), 5, "a Login's Secret"],
+      [await mintTo('other', 'jane'), 3, 'User "jane" cannot get resource "secrets"'],
+    ] as const)
+      expect(ended).toMatchObject({ code, stderr: expect.stringContaining(says) })
+    expect(await secret()).toEqual(before)
+  })
+})
+
 describe('when mintonce fails', () => {
   test('the answer is lost after the password was stored: unknown (6), and a second mint counts', async () => {
     const isWrite = (call: string) => /^(POST|PUT) .*\/secrets/.test(call)

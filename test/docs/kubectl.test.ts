@@ -22,7 +22,7 @@ describe('docs/kubectl.md', () => {
 
   test('names flags that both or one of the plug-ins have, and kubectl’s own where those are used', () => {
     const ours = [...flagsOf('mint'), ...flagsOf('revoke')].map(({ name }) => `--${name}`)
-    const ofKubectl = ['--name-only', '--from-literal', '--from-file', '--raw']
+    const ofKubectl = ['--name-only', '--raw']
     const named = new Set(page.text.match(/(?<![\w-])--[a-z][a-z-]+/g))
     expect(named.size).toBeGreaterThan(10)
     for (const flag of named) expect([...ours, ...ofKubectl]).toContain(flag)

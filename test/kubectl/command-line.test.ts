@@ -30,6 +30,16 @@ test.each([
   expect(issue(...args)).toMatchObject({ name: NAME, target: { ...NOWHERE, namespace: 'acme' } })
 })
 
+test('the words after "NAME --" are a command', () => {
+  expect(issue(NAME, '--ttl=1h', '--', 'psql', '--help', '-n=1', '--', '5')).toMatchObject({
+    expirationSeconds: 3600,
+    waitMs: 30_000,
+    run: { argv: ['psql', '--help', '-n=1', '--', '5'] },
+  })
+  expect([issue('--', NAME).run, issue(NAME, '--').run]).toEqual([undefined, undefined])
+  expect(mistake('revoke', NAME, '--', 'psql')).toMatch(/one too many/)
+})
+
 test('the flags of kubectl are passed on', () => {
   const cluster = ['--context=c', '--kubeconfig=/k', '--cluster=d', '--user=u']
   const flags = [
@@ -95,6 +105,18 @@ describe('usage errors', () => {
     ['a prefix that would be a command', [NAME, '-o', 'env', '--prefix', 'X;rm '], /not a valid start/],
     ['a group without a user', [NAME, '--as-group', 'admins'], /--as-group requires --as/],
     ['a line break', [NAME, '--as', 'a\r\nX: y'], /--as has a control character/],
+    ['no lifetime', [NAME, '--ttl=0'], /--ttl must be a duration of 10s or more/],
+    ['a short lifetime', [NAME, '--ttl=9.9s'], /--ttl must be/],
+    ['a lifetime in days', [NAME, '--ttl=1d'], /--ttl must be/],
+    ['two places', [NAME, '--to-file=a', '--', 'psql'], /choose --to-file or a command/],
+    ['output with a command', [NAME, '-o', 'env', '--', 'psql'], /leave out -o/],
+    ['output with a Secret', [NAME, '-o', 'env', '--to-secret=a'], /leave out -o/],
+    ['a tunnel alone', [NAME, '--forward=svc/a:1'], /--forward requires a command/],
+    ['--keep alone', [NAME, '--keep'], /--keep requires a command/],
+    ['a local port', [NAME, '--forward=svc/a:1:2', '--', 'psql'], /must be TYPE\/NAME:PORT/],
+    ['a bad prefix for a command', [NAME, '--prefix=A=', '--', 'psql'], /not a valid start/],
+    ["an account's Secret", [NAME, '--to-secret=a.account'], /must never hold a password/],
+    ['a path for a Secret', [NAME, '--to-secret=../a'], /not a valid name/],
     ['an invalid time', [NAME, '--request-timeout', 'soon'], /--request-timeout must be a duration/],
     ['a negative time', [NAME, '--request-timeout=-1s'], /--request-timeout must be a duration/],
   ])('%s', (_what, args, message) => {

@@ -41,6 +41,7 @@ describe('names', () => {
     ['another beginning', ['x'], ':4\n'],
     ['flags before', ['-n', 'tenant-acme', '--context=acme', ''], NAMES],
     ['an end of the flags', ['--', ''], NAMES],
+    ['a command', ['postgres-orders.web', '--', 'psql', '-'], ':0\n'],
     ['no words at all', [], NAMES],
     ['a name already', ['postgres-orders.web', ''], ':4\n'],
     ['an invalid namespace', ['-n', '../x', ''], ':4\n'],
@@ -111,7 +112,7 @@ describe('names', () => {
 describe('flags', () => {
   test.each([
     [['--name'], /^--namespace\t.*\n:4\n$/],
-    [['--fo'], /^--force\t.*\n:4\n$/],
+    [['--forc'], /^--force\t.*\n:4\n$/],
     [['-o', ''], /^json\nenv\npassword\nuri\n:4\n$/],
     [['--output', 'p'], /^password\n:4\n$/],
     // The scripts of cobra put the flag back before the value.

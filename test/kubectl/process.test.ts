@@ -14,7 +14,19 @@ const MINT = `'${process.execPath}' '${join(ROOT, 'src/kubectl-mint.ts')}'`
 const ANSWER = `echo '${JSON.stringify({
   apiVersion: 'credentials.cozystack.io/v1alpha1',
   kind: 'CredentialRequest',
+  metadata: { namespace: 'default', name: 'web' },
   status: { username: 'web', password: 'hunter2', issuedAt: '2026-10-02T09:14:07Z' },
+})}'`
+
+const CREDENTIAL = `echo '${JSON.stringify({
+  apiVersion: 'credentials.cozystack.io/v1alpha1',
+  kind: 'Credential',
+  metadata: { uid: 'u', resourceVersion: '7' },
+  status: {
+    password: { at: '2026-10-02T09:14:07Z' },
+    history: [],
+    conditions: [{ type: 'Applied', status: 'True' }],
+  },
 })}'`
 
 async function shell(script: string, { create = ANSWER, config = 'echo {}', version = '' } = {}) {
@@ -24,11 +36,15 @@ async function shell(script: string, { create = ANSWER, config = 'echo {}', vers
       mint*) shift; exec ${MINT} "$@";;
       config*) ${config};;
       version*) echo '{"clientVersion": {"gitVersion": "${version}"}}';;
+      */secrets/*) echo '{"kind": "Secret", "metadata": {}}';;
+      'get --raw'*) ${CREDENTIAL};;
       get*) echo 7;;
-      'create secret') cat >/dev/null;;
+      replace*) echo "$@" >> sent; test ! -f /dev/stdin && cat;;
+      port-forward*) echo 'Forwarding from 127.0.0.1:1 -> 5432';;
       *) echo "$3" >> sent; ${create};;
     esac`
   await writeFile(join(cwd, 'kubectl'), kubectl, { mode: 0o755 })
+  await writeFile(join(cwd, 'psql'), '#!/bin/sh\ntest -n "$PGPASSWORD"', { mode: 0o755 })
   const result = await ended(
     spawn('sh', ['-ec', script], { cwd, env: bareEnv({ PATH: `${cwd}:${process.env.PATH}` }) }),
   )
@@ -37,11 +53,15 @@ async function shell(script: string, { create = ANSWER, config = 'echo {}', vers
 
 test('the examples in the help run', async () => {
   const [, examples] = /Examples:\n(.*?)\n\n\S/s.exec(helpOf('mint')) ?? []
-  const { code, stdout, stderr } = await shell(
-    `psql() { test -n "$PGPASSWORD"; }\n${examples}\ncat orders.env`,
-  )
+  const { code, stdout, stderr } = await shell(`${examples}\ncat orders.env`)
   expect(code, stderr).toBe(0)
   expect(stdout).toContain("DB_PASSWORD='hunter2'")
+})
+
+test("--to-secret keeps the password out of kubectl's arguments and of temporary files", async () => {
+  const { code, stderr, sent } = await shell('kubectl mint web --to-secret login --request-timeout=1m')
+  expect(code, stderr).toBe(0)
+  expect(sent).toMatch(/^replace --filename=- --raw=\S+\/secrets\/login --v=6$/m)
 })
 
 test('without a context, uses the namespace of the pod, and sends nothing outside a pod', async () => {
@@ -112,6 +132,12 @@ test('without kubectl, the plug-ins mint, wait, complete and revoke against `min
   expect(await run('mint', 'orders.web -o password')).toMatchObject({
     code: 0,
     stdout: expect.stringMatching(/^\w{32}\n$/),
+  })
+  expect((await run('mint', 'orders.web --ttl 1h')).stdout).toMatch(/\nexpiresAt: \S+Z\n$/)
+  expect(await run('mint', `redis-cache.default --ttl 1h -- /bin/sh -c 'echo $DB_USERNAME'`)).toMatchObject({
+    code: 0,
+    stdout: 'default\n',
+    stderr: expect.stringMatching(/expires at .*The password is revoked, but mintonce cannot tell/s),
   })
   expect((await run('complete-mint', 'ord')).stdout).toMatch(/^orders\.web\t.*Minted\n/)
   // No operator reports on this account.

@@ -1,0 +1,64 @@
+import {
+  type Answer,
+  type Client,
+  type Credential,
+  createClient,
+  type Issued,
+  type IssueOptions,
+} from '../client/client.ts'
+import { visible } from '../core/text.ts'
+import { type Attempt, EXIT, KubectlError, type Outcome, outcomeOf } from './exit-codes.ts'
+import type { Verb } from './flags.ts'
+import { BASE_URL, type Kubectl } from './kubectl.ts'
+import { waitUntilApplied } from './wait.ts'
+
+export type Called<T> = { readonly ok: true; readonly value: T } | ({ readonly ok: false } & Outcome)
+
+export type Calls = ReturnType<typeof createCalls>
+
+/** The calls for one credential. A failure comes with its exit code and message. */
+export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: string) => void) {
+  const { group, namespace, name } = attempt
+  const address = { namespace, name }
+  const warned = new Set<string>()
+
+  async function call<T>(
+    kind: Partial<Attempt>,
+    limitMs: number | undefined,
+    send: (client: Client) => Promise<Answer<T>>,
+  ): Promise<Called<T>> {
+    // The client discards the messages of errors that it does not know, so keep kubectl's here.
+    let kubectlError: KubectlError | undefined
+    const fetch = (request: Request) =>
+      kubectl.fetch(request, limitMs).catch((error: unknown) => {
+        if (error instanceof KubectlError) kubectlError = error
+        throw error
+      })
+    const answer = await send(createClient({ baseUrl: BASE_URL, fetch, group }))
+    for (const warning of answer.warnings) {
+      if (!warned.has(warning)) say(`Warning: ${visible(warning)}`)
+      warned.add(warning)
+    }
+    if (answer.ok) return answer
+    return { ok: false, ...outcomeOf(kubectlError ?? answer.failure, { ...attempt, ...kind }) }
+  }
+
+  return {
+    async get(limitMs: number | undefined): Promise<Called<Credential>> {
+      // Like a dry run, a read stores nothing.
+      const read = await call({ dryRun: true }, limitMs, (client) => client.get(address))
+      // The usual hint names the right to mint.
+      return read.ok || read.code !== EXIT.forbidden ? read : { ...read, lines: read.lines.slice(0, 1) }
+    },
+    issue: (verb: Verb, options: IssueOptions, limitMs: number | undefined): Promise<Called<Issued>> =>
+      call({ verb, dryRun: options.dryRun ?? false }, limitMs, (client) => client[verb](address, options)),
+    wait(issued: Issued, waitMs: number, before: Credential | undefined, signal?: AbortSignal) {
+      const path = `/apis/${group}/v1alpha1/namespaces/${namespace}/credentials?watch=1&fieldSelector=metadata.name=${name}`
+      const { get } = createClient({ baseUrl: BASE_URL, fetch: (request) => kubectl.fetch(request), group })
+      const reader = { get, watch: kubectl.watch?.bind(kubectl, path) }
+      // A crash would exit with 1, which means that nothing was changed.
+      const notUnderstood = { code: EXIT.notReported, but: "the server's response was not understood" }
+      return waitUntilApplied(reader, issued, waitMs, before, signal).catch(() => notUnderstood)
+    },
+  }
+}

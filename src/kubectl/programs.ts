@@ -1,0 +1,115 @@
+/** How a login reaches a program. A new program is one entry in PROGRAMS. */
+import {
+  accessSync,
+  constants,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  rmSync,
+  statSync,
+  writeSync,
+} from 'node:fs'
+import { homedir, tmpdir } from 'node:os'
+import { basename, delimiter, join } from 'node:path'
+import { codeOf } from '../core/error-code.ts'
+import { EXIT, KubectlError } from './exit-codes.ts'
+
+interface Login {
+  readonly username: string
+  readonly password: string
+  /** Only with `--forward`. */
+  readonly at: { readonly host: string; readonly port: number } | undefined
+}
+
+interface Program {
+  readonly names: RegExp
+  /** An undefined value removes an inherited variable. */
+  readonly env: (login: Login, prefix: string) => Record<string, string | undefined>
+  /** They go before the user's arguments, and must not hold the password. */
+  readonly args?: (login: Login) => readonly string[]
+  /** The content of a private file, which the program finds at `/dev/fd/3`. */
+  readonly file?: (login: Login) => string
+  /** Arguments that would hide the login from the program. */
+  readonly refuses?: RegExp
+}
+
+/** psql, libpq's other clients, and any program without an entry. */
+const ANY: Omit<Program, 'names'> = {
+  env: ({ username, password, at }, prefix) => ({
+    [`${prefix}USERNAME`]: username,
+    [`${prefix}PASSWORD`]: password,
+    PGUSER: username,
+    PGPASSWORD: password,
+    // The settings of a service override all these variables.
+    PGSERVICE: undefined,
+    ...(at && { [`${prefix}HOST`]: at.host, [`${prefix}PORT`]: `${at.port}` }),
+    ...(at && { PGHOST: at.host, PGPORT: `${at.port}`, PGHOSTADDR: undefined }),
+  }),
+}
+
+const PROGRAMS: readonly Program[] = [
+  {
+    names: /^(mariadb|mariadb-dump|mysql|mysqldump)$/,
+    // MySQL reads ~/.mylogin.cnf last, even with --defaults-file.
+    env: () => ({ MYSQL_TEST_LOGIN_FILE: '/dev/null' }),
+    // ~/.my.cnf would override a --defaults-extra-file. So this file includes the usual ones, and has the last word.
+    args: () => ['--defaults-file=/dev/fd/3'],
+    file: ({ username, password, at }) =>
+      [
+        ...['/etc/my.cnf', '/etc/mysql/my.cnf', join(homedir(), '.my.cnf')]
+          .filter(existsSync)
+          .map((file) => `!include ${file}`),
+        `[client]\nuser=${optionValue(username)}\npassword=${optionValue(password)}`,
+        at ? `host=${at.host}\nport=${at.port}\nprotocol=TCP\n` : '',
+      ].join('\n'),
+    refuses: /^--(no-defaults|defaults-(extra-)?file)/,
+  },
+  {
+    names: /^(redis|valkey)-cli$/,
+    env: ({ password }) => ({ REDISCLI_AUTH: password, VALKEYCLI_AUTH: undefined }),
+    args: ({ username, at }) => ['--user', username, ...(at ? ['-h', at.host, '-p', `${at.port}`] : [])],
+  },
+]
+
+const optionValue = (text: string): string => `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`
+
+/** Checks the command, and returns a function that adds the login to it. */
+export function prepareProgram([name = '', ...args]: readonly string[], prefix: string) {
+  if (!isExecutable(name))
+    throw misuse(`${JSON.stringify(name)} is not an executable program: check its name and the PATH`)
+  const program = PROGRAMS.find(({ names }) => names.test(basename(name))) ?? ANY
+  const refused = args.find((arg) => program.refuses?.test(arg))
+  if (refused) throw misuse(`${refused} would hide the login from ${name}: put your options in ~/.my.cnf`)
+  const files = program.file ? [namelessFile()] : []
+  return (login: Login) => {
+    for (const file of files) writeSync(file, program.file?.(login) ?? '', 0)
+    const env = { ...process.env, ...program.env(login, prefix) }
+    return { name, args: [...(program.args?.(login) ?? []), ...args], env, files }
+  }
+}
+
+const misuse = (message: string) => new KubectlError(EXIT.usage, `error: ${message}. Nothing was sent`)
+
+function isExecutable(name: string): boolean {
+  const folders = (process.env.PATH ?? '/usr/bin:/bin').split(delimiter)
+  return (name.includes('/') ? [name] : folders.map((folder) => join(folder, name))).some((path) => {
+    try {
+      accessSync(path, constants.X_OK)
+      return statSync(path).isFile()
+    } catch {
+      return false
+    }
+  })
+}
+
+/** The file is deleted while it is still empty, so not even SIGKILL leaves a password behind. */
+function namelessFile(): number {
+  try {
+    const folder = mkdtempSync(join(tmpdir(), 'mintonce-'))
+    const file = openSync(join(folder, 'login'), 'wx+', 0o600)
+    rmSync(folder, { recursive: true })
+    return file
+  } catch (error) {
+    throw misuse(`cannot create a private file in ${tmpdir()} (${codeOf(error)}): set TMPDIR`)
+  }
+}

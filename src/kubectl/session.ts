@@ -1,0 +1,173 @@
+/** `kubectl mint NAME -- COMMAND`: waits until the password works, runs the command, and revokes. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { setTimeout as pause } from 'node:timers/promises'
+import type { Credential, Issued } from '../client/client.ts'
+import { codeOf } from '../core/error-code.ts'
+import { visible } from '../core/text.ts'
+import type { Called, Calls } from './calls.ts'
+import type { Issue, Run } from './command-line.ts'
+import { type Attempt, EXIT, type ExitCode, KubectlError, SIGNALS, signalExitCode } from './exit-codes.ts'
+import { DEFAULT_GROUP } from './flags.ts'
+import { shellQuote } from './output.ts'
+import { prepareProgram } from './programs.ts'
+import type { Tunnel } from './tunnel.ts'
+
+export interface Session {
+  /** Takes over the signals at once. Returns the exit code. */
+  readonly run: (minted: Issued, before: Credential | undefined) => Promise<number>
+  readonly close: () => void
+}
+
+interface Context {
+  readonly command: Issue & Attempt
+  readonly calls: Calls
+  readonly say: (line: string) => void
+}
+
+/** For an engine that does not report when it has applied a password. */
+const BLIND_PAUSE_MS = 2000
+const CANNOT_RUN = 126
+
+/** Checks all that can fail before the mint. Throws a KubectlError. */
+export async function prepareSession(
+  { argv, prefix, forward, keep }: Run,
+  context: Context,
+): Promise<Session> {
+  const { command, calls, say } = context
+  const { waitMs, namespace, target } = command
+  const withLogin = prepareProgram(argv, prefix)
+  const revokes = !keep && (await mayRevoke(context))
+  let tunnel: Tunnel | undefined
+  if (forward) {
+    const { openTunnel } = await import('./tunnel.ts')
+    tunnel = await openTunnel(forward, [`--namespace=${namespace}`, ...target.flags], say)
+  }
+
+  let child: ChildProcess | undefined
+  let interruption = new AbortController()
+  const onSignal = (signal: NodeJS.Signals) => {
+    interruption.abort(signal)
+    // The terminal sends Ctrl-C and Ctrl-\ to the command itself.
+    if (signal === 'SIGTERM' || signal === 'SIGHUP') child?.kill(signal)
+  }
+
+  /** Returns an exit code if the command must not run. */
+  async function awaitPassword(minted: Issued, before: Credential | undefined): Promise<number | undefined> {
+    if (!waitMs) return undefined
+    const { signal } = interruption
+    const { code, but = '' } = await calls.wait(minted, waitMs, before, signal)
+    if (code === EXIT.notReported) await pause(Math.min(BLIND_PAUSE_MS, waitMs), 0, { signal }).catch(() => 0)
+    if (signal.aborted) return signalExitCode(signal.reason)
+    if (code !== EXIT.notApplied) return undefined
+    say(`error: the command was not run: the password is stored, but ${visible(but)}`)
+    return code
+  }
+
+  async function runCommand({ status: { username, password = '' } }: Issued): Promise<number> {
+    try {
+      const { name, args, env, files } = withLogin({ username, password, at: tunnel })
+      child = spawn(name, args, { env, stdio: ['inherit', 'inherit', 'inherit', ...files] })
+      const [code, signal] = await once(child, 'exit')
+      return code ?? signalExitCode(signal)
+    } catch (error) {
+      say(`error: cannot run ${visible(argv[0] ?? '')} (${codeOf(error) ?? 'no reason'})`)
+      return CANNOT_RUN
+    }
+  }
+
+  return {
+    close: () => tunnel?.close(),
+    async run(minted, before) {
+      for (const signal of SIGNALS) process.on(signal, onSignal)
+      const { expiresAt } = minted.status
+      if (expiresAt) say(`The password expires at ${visible(expiresAt)}.`)
+      const code = (await awaitPassword(minted, before)) ?? (await runCommand(minted))
+      tunnel?.close()
+      // A signal cannot stop the revoke, but a new one ends the wait that follows it.
+      interruption = new AbortController()
+      const revoked = revokes ? await revoke(minted, context) : undefined
+      if (revoked && child && waitMs) {
+        const waited = await calls.wait(revoked.issued, waitMs, revoked.before, interruption.signal)
+        if (waited.but) say(`The password is revoked, but ${visible(waited.but)}`)
+      }
+      for (const signal of SIGNALS) process.off(signal, onSignal)
+      return code
+    },
+  }
+}
+
+/** Without the rights to read and to revoke, only a password with a deadline is minted. */
+async function mayRevoke({ command, calls, say }: Context): Promise<boolean> {
+  const { timeoutMs, force, expirationSeconds } = command
+  const read = await calls.get(timeoutMs)
+  // An application's account may have no Credential before its first mint.
+  const mayRead = read.ok || read.code === EXIT.notFound
+  const trial = mayRead ? await calls.issue('revoke', { dryRun: true }, timeoutMs) : read
+  if (trial.ok) return true
+  if (trial.code !== EXIT.forbidden) throw new KubectlError(trial.code, trial.lines.join('\n'))
+  const mint = await calls.issue('mint', { dryRun: true, force, expirationSeconds }, timeoutMs)
+  if (!mint.ok) throw new KubectlError(mint.code, mint.lines.join('\n'))
+  const problem = `you may not ${mayRead ? 'revoke' : 'read'} this credential`
+  if (!mint.value.status.expiresAt) {
+    const advice = `Nothing was minted: ${problem}, so the password would outlive the command. Add --ttl or --keep.`
+    throw new KubectlError(trial.code, [...trial.lines, advice].join('\n'))
+  }
+  say(`warning: ${problem}, so the password will work until it expires`)
+  return false
+}
+
+interface Revoked {
+  readonly issued: Issued
+  readonly before: Credential
+}
+
+const ATTEMPTS = 5
+const RETRY_PAUSE_MS = 500
+const REVOKE_TIMEOUT_MS = 20_000
+/** Ctrl-C also ends a running kubectl, which counts as one of the last two. */
+const WORTH_RETRYING: readonly ExitCode[] = [EXIT.conflict, EXIT.unknown, EXIT.unavailable]
+
+/** Repeating is safe here, because each attempt reads first and revokes only the session's own password. */
+async function revoke(minted: Issued, context: Context, attempt = 1): Promise<Revoked | undefined> {
+  const result = await revokeOnce(minted, context)
+  if (result.ok) return result.value
+  if (attempt < ATTEMPTS && WORTH_RETRYING.includes(result.code)) {
+    if (result.code !== EXIT.conflict) await pause(RETRY_PAUSE_MS * attempt)
+    return revoke(minted, context, attempt + 1)
+  }
+  const { name, namespace, group, target } = context.command
+  const flags = [...target.flags, ...(group === DEFAULT_GROUP ? [] : [`--group=${group}`])]
+  const quoted = flags.map((flag) => (/^[\w=/.:@-]+$/.test(flag) ? flag : shellQuote(flag)))
+  const until = minted.status.expiresAt ? ` until ${minted.status.expiresAt}` : ''
+  for (const line of [
+    ...result.lines.slice(0, 1),
+    `error: THE REVOKE FAILED: the password of ${name} may still work${until}. Run:`,
+    `  ${['kubectl revoke', name, '-n', namespace, ...quoted].join(' ')}`,
+  ])
+    context.say(visible(line))
+  return undefined
+}
+
+async function revokeOnce(
+  minted: Issued,
+  { command, calls, say }: Context,
+): Promise<Called<Revoked | undefined>> {
+  const limitMs = command.timeoutMs ?? REVOKE_TIMEOUT_MS
+  const read = await calls.get(limitMs)
+  if (!read.ok) return read
+  const before = read.value
+  const { origin, id, at = '', by = 'somebody' } = before.status.password
+  if (origin === 'Revoked') {
+    const status = { username: minted.status.username, issuedAt: at, ...(id && { id }) }
+    return { ok: true, value: { issued: { metadata: minted.metadata, status }, before } }
+  }
+  // An older server gives no id.
+  if (minted.status.id ? id !== minted.status.id : at !== minted.status.issuedAt) {
+    say(`Nothing was revoked: ${visible(by)} has replaced the password since.`)
+    return { ok: true, value: undefined }
+  }
+  const { resourceVersion, uid } = before.metadata
+  const revoked = await calls.issue('revoke', { preconditions: { resourceVersion, uid } }, limitMs)
+  return revoked.ok ? { ok: true, value: { issued: revoked.value, before } } : revoked
+}

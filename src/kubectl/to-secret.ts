@@ -1,0 +1,81 @@
+import { randomUUID } from 'node:crypto'
+import { codeOf } from '../core/error-code.ts'
+import { parseJson, textAt } from '../core/json.ts'
+import { encodeData } from '../core/text.ts'
+import { BY_STATUS, EXIT, KubectlError } from './exit-codes.ts'
+import { BASE_URL, type Kubectl } from './kubectl.ts'
+
+interface Secret {
+  readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> }
+  readonly data?: Readonly<Record<string, string>>
+}
+
+interface Pair {
+  readonly username: string
+  readonly password?: string
+}
+
+/** The labels of Secrets that mintonce writes. */
+const RESERVED = {
+  'credentials.cozystack.io/account': "an account's Secret, which must never hold a password",
+  'credentials.cozystack.io/login': "a Login's Secret",
+}
+
+const ATTEMPTS = 5
+
+/** The server's message may quote the password, so after the mint only `code` is shown. */
+class Refused extends KubectlError {
+  readonly code: string
+
+  constructor(status: number, message: string) {
+    super(BY_STATUS[status] ?? EXIT.failed, message)
+    this.code = `HTTP_${status}`
+  }
+}
+
+/** `--to-secret`: proves by a dry run that the Secret can be written, and returns the function that writes it. */
+export async function prepareSecret(
+  kubectl: Kubectl,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+  timeoutMs: number | undefined,
+): Promise<(pair: Pair) => Promise<void>> {
+  async function send(method: string, path: string, secret?: Secret) {
+    const body = secret && { body: JSON.stringify(secret), headers: { 'Content-Type': 'application/json' } }
+    const url = `${BASE_URL}/api/v1/namespaces/${namespace}/secrets${path}`
+    const response = await kubectl.fetch(new Request(url, { method, ...body }), timeoutMs)
+    const object = parseJson(await response.text())
+    if (response.ok && textAt(object, 'kind') === 'Secret') return object as Secret
+    if (response.status === 404 && method === 'GET') return undefined
+    throw new Refused(
+      response.status,
+      textAt(object, 'message') ?? `the response (${response.status}) is not a Secret`,
+    )
+  }
+
+  async function write({ username, password = '' }: Pair, query = '', attempt = 1): Promise<void> {
+    const old = await send('GET', `/${name}`)
+    const [, owner] = Object.entries(RESERVED).find(([label]) => label in (old?.metadata.labels ?? {})) ?? []
+    if (owner) throw new KubectlError(EXIT.conflict, `this is ${owner}: choose another name`)
+    // The old resourceVersion makes the update fail if the Secret has changed since.
+    const data = { ...old?.data, username: encodeData(username), password: encodeData(password) }
+    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, ...old, data }
+    try {
+      await (old ? send('PUT', `/${name}${query}`, secret) : send('POST', query, secret))
+    } catch (error) {
+      const hasChanged = codeOf(error) === 'HTTP_409' || (old && codeOf(error) === 'HTTP_404')
+      if (!hasChanged || attempt === ATTEMPTS) throw error
+      await write({ username, password }, query, attempt + 1)
+    }
+  }
+
+  // A new value, so that an immutable Secret refuses it.
+  await write({ username: 'dry-run', password: randomUUID() }, '?dryRun=All').catch((error: Error) => {
+    const code =
+      error instanceof KubectlError && error.exitCode !== EXIT.unknown ? error.exitCode : EXIT.unavailable
+    throw new KubectlError(
+      code,
+      `error: --to-secret ${name}: ${error.message.replace(/^error: /, '')}. Nothing was minted`,
+    )
+  })
+  return (pair) => write(pair)
+}
