@@ -18,7 +18,7 @@ interface Pair {
 /** The labels of Secrets that mintonce writes. */
 const RESERVED = {
   'credentials.cozystack.io/account': "an account's Secret, which must never hold a password",
-  'credentials.cozystack.io/login': "a Login's Secret",
+  'delivery.credentials.cozystack.io/login': "a Login's Secret",
 }
 
 const ATTEMPTS = 5

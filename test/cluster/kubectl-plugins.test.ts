@@ -2,6 +2,7 @@ import { readFile, stat, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { createHttpsClient } from '../../src/k8s/node-https.ts'
+import { LOGIN_LABEL } from '../../src/logins/secret.ts'
 import { type Admin, type Anything, adminOf, decode } from '../contract/kube.ts'
 import { accepts } from '../contract/verify.ts'
 import { command, type Finished } from '../control-plane/command.ts'
@@ -285,7 +286,7 @@ describe('--to-secret', () => {
   test('mints nothing if the Secret cannot or must not be written', async () => {
     await create('frozen', {}, { immutable: true })
     await create('labelled', { [`${GROUP}/account`]: 'false' })
-    await create('delivered', { [`${GROUP}/login`]: 'shop' })
+    await create('delivered', { [LOGIN_LABEL]: 'shop' })
     const before = await secret()
     for (const [ended, code, says] of [
       [await mintTo('frozen'), 1, 'immutable'],
