@@ -63,9 +63,10 @@ interface Scheduled {
 
 /** Miniflare fires no cron triggers by itself. The worker logs its own failures. */
 async function tickEveryFewSeconds(miniflare: Miniflare): Promise<never> {
-  const worker = (await miniflare.getWorker()) as unknown as Scheduled
+  const tick = async () =>
+    ((await miniflare.getWorker()) as unknown as Scheduled).scheduled({ cron: '* * * * *' })
   for (;;) {
-    await worker.scheduled({ cron: '* * * * *' }).catch(() => undefined)
+    await tick().catch(() => undefined)
     await sleep(3000, undefined, { ref: false })
   }
 }
