@@ -94,11 +94,19 @@ export async function createContext(isQuick: boolean): Promise<Context & Ending>
 }
 
 /** The caller must stop the entry and the issuer. */
-export async function startFunction(api: RealApiServer, file: string): Promise<FunctionProcess> {
+export async function startFunction(
+  api: RealApiServer,
+  file: string,
+  settings = {},
+): Promise<FunctionProcess> {
   const issuer = await startIssuer(api.plane)
   const entry = await startAsImage(
     api,
-    { ...SETTINGS, MINTONCE_AUTHENTICATION_CONFIG: JSON.stringify(trusting(issuer.url, api.plane.ca)) },
+    {
+      ...SETTINGS,
+      ...settings,
+      MINTONCE_AUTHENTICATION_CONFIG: JSON.stringify(trusting(issuer.url, api.plane.ca)),
+    },
     file,
   )
   return { entry, issuer, backend: backendOf(api, entry) }

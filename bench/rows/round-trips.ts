@@ -33,7 +33,8 @@ export const roundTrips: Row = {
     const { tokenFile } = await api.forProcess()
     const between = await startApiProxy(createHttpsClient(api.plane.url, { ca: api.plane.ca }).fetch)
     const behind = { ...api, forProcess: async () => ({ url: between.url, tokenFile }) }
-    const of = await startFunction(behind, join(context.dist, 'node.js'))
+    // The timer's calls would count as the mint's.
+    const of = await startFunction(behind, join(context.dist, 'node.js'), { MINTONCE_EXPIRY: 'tick' })
     try {
       const caller = await createCaller(of)
       const { tenant } = caller

@@ -25,7 +25,7 @@ export interface Expiry {
   readonly look: (signal?: AbortSignal) => Promise<Looked>
 }
 
-export interface Looked {
+interface Looked {
   readonly expired: number
   /** The passwords and lists that failed. The log names them. */
   readonly failures: readonly Failure[]

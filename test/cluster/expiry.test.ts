@@ -14,6 +14,7 @@ import { build, objectsIn } from './shipped.ts'
 import { succeed } from './stand-ins.ts'
 
 const PATIENT = { MINTONCE_KUBE_TIMEOUT_SECONDS: '20', MINTONCE_DEADLINE_SECONDS: '50' }
+const AS_SHIPPED = { MINTONCE_EXPIRY: '' }
 const SOON = { timeout: 60_000 }
 
 let plane: ControlPlane
@@ -29,7 +30,10 @@ const account = (namespace: string, name: string, more?: object) =>
   declare({ admin: admin(), namespace } as Anything, name, more)
 
 async function serve(settings: Record<string, string> = {}) {
-  const entry = await startEntry({ forProcess: async () => access }, { ...PATIENT, ...settings })
+  const entry = await startEntry(
+    { forProcess: async () => access },
+    { ...PATIENT, ...AS_SHIPPED, ...settings },
+  )
   onTestFinished(entry.stop)
   async function mint(namespace: string, name: string, expirationSeconds?: number): Promise<Anything> {
     const api = `http://127.0.0.1:${entry.port}/apis/core.cozystack.io/v1alpha1/namespaces/${namespace}`

@@ -116,6 +116,7 @@ describe('commands are run, or the page says why they are not', () => {
     'docs/api.md': { sandbox: 'test/docs/reference.test.ts', cluster: 'test/pods/knative.test.ts' },
     'docs/calling.md#kubectl': { served: 'test/pods/install.test.ts' },
     'docs/applied.md': { pods: 'test/plain/applied.ts' },
+    'docs/expiry.md': { pods: 'test/plain/expiry.ts' },
     'docs/logins.md': { pods: 'test/plain/logins.ts' },
     'docs/accounts.md': { pods: 'test/plain/accounts.test.ts' },
     'docs/worker.md': {
@@ -131,6 +132,7 @@ describe('commands are run, or the page says why they are not', () => {
     'docs/kubectl.md': {
       sandbox: 'test/cluster/kubectl-plugins.test.ts',
       served: 'test/cluster/kubectl-plugins.test.ts',
+      pods: 'test/plain/connect.ts',
     },
     'docs/keeping-in-step.md': {
       cluster: 'test/cluster/keeping-in-step.test.ts',

@@ -38,6 +38,8 @@ export async function startEntry(
       PORT: '0',
       MINTONCE_LISTEN_ADDRESS: '127.0.0.1',
       MINTONCE_DRAIN_SECONDS: '0',
+      // Tests count calls, so no timer may add any. A released bundle would refuse the setting.
+      ...(file === ENTRY && { MINTONCE_EXPIRY: 'tick' }),
       MINTONCE_KUBE_URL: url,
       MINTONCE_KUBE_TOKEN_FILE: tokenFile,
       ...(caFile === undefined ? {} : { MINTONCE_KUBE_CA_FILE: caFile }),

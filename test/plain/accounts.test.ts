@@ -13,6 +13,8 @@ import {
   inTemporaryFolder,
 } from '../pods/platform.ts'
 import { applied } from './applied.ts'
+import { connect } from './connect.ts'
+import { expiry } from './expiry.ts'
 import { logins } from './logins.ts'
 import { revokes } from './revokes.ts'
 
@@ -59,6 +61,10 @@ test('from an empty cluster to a login to PostgreSQL', async () => {
   expect(printed).toMatch(/^web$/m)
   expect(await kubectl('get credentials')).toMatch(/orders\.web +<none> +web +Minted/)
 })
+
+describe('a person', () => connect(() => readme.folder))
+
+describe('expiry', () => expiry(() => readme))
 
 describe('when the password works', () => applied(() => readme.folder))
 

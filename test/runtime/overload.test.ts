@@ -46,6 +46,7 @@ async function start({ isTls = false } = {}) {
       // As in the Dockerfile.
       MALLOC_MMAP_THRESHOLD_: '131072',
       MINTONCE_METRICS_PORT: '0',
+      MINTONCE_EXPIRY: 'tick',
       MINTONCE_EVENTS_KEYS: 'a-key-for-the-events-route',
       MINTONCE_FLUX_KEYS: 'a-key-for-the-flux-hook',
       ...(isTls && {
