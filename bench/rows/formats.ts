@@ -44,6 +44,8 @@ const primitives: Readonly<Record<string, Primitive>> = {
   'mysql-native': inProcess('SHA-1 twice by `node:crypto`', () => digest('sha1', digest('sha1', password))),
   sha256: inProcess('SHA-256 by `node:crypto`', () => digest('sha256', password)),
   'rabbitmq-sha256': inProcess('SHA-256 by `node:crypto`', () => digest('sha256', password)),
+  'rabbitmq-sha512': inProcess('SHA-512 by `node:crypto`', () => digest('sha512', password)),
+  'htpasswd-sha1': inProcess('SHA-1 by `node:crypto`', () => digest('sha1', password)),
   'redis-acl': inProcess('SHA-256 by `node:crypto`', () => digest('sha256', password)),
   bcrypt: inProcess('bcryptjs, cost 10', () => bcryptjs.hashSync(password, 10)),
   // MySQL's format is SHA-256 crypt with a different salt and alphabet.

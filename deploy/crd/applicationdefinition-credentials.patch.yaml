@@ -27,8 +27,8 @@
         message: a format that stores the password itself would put it into Helm's history
         fieldPath: .valuesPath
       - rule: >-
-          !has(self.valuesPath) || self.format.name != 'redis-acl' || (has(self.format.kind) && self.format.kind == 'Webhook')
-        message: a value of redis-acl holds a character that Helm does not take as it is
+          !has(self.valuesPath) || !(self.format.name in ['redis-acl', 'htpasswd-sha1']) || (has(self.format.kind) && self.format.kind == 'Webhook')
+        message: a value of redis-acl or htpasswd-sha1 holds a character that Helm does not take as it is
         fieldPath: .valuesPath
       - rule: >-
           !has(self.valuesPath) || !has(self.format.webhook) || !has(self.format.webhook.storesPlaintext)
@@ -53,7 +53,8 @@
           name:
             description: >-
               Of a built-in format: scram-sha-256 (PostgreSQL), mysql-native (MariaDB), caching_sha2_password (MySQL), sha256
-              (ClickHouse), rabbitmq-sha256 (RabbitMQ), redis-acl (Redis, without valuesPath), bcrypt, sha512-crypt or apr1
+              (ClickHouse), rabbitmq-sha256 (RabbitMQ), rabbitmq-sha512 (its topology operator), redis-acl (Redis, without valuesPath),
+              htpasswd-sha1 (Envoy Gateway, without valuesPath), bcrypt, sha512-crypt or apr1
               (basic authentication; bcrypt for NATS as well), or plaintext, for an engine that takes nothing else and whose password the platform can then
               read. Of a webhook: what it is sent.
             type: string

@@ -15,7 +15,7 @@ export const traefik: Operator = {
 
   warnings: (account, isWatched) => [
     account.secret.type === BASIC_AUTH &&
-      ['bcrypt', 'apr1', 'sha512-crypt'].includes(account.format) &&
+      ['bcrypt', 'apr1', 'sha512-crypt', 'htpasswd-sha1'].includes(account.format) &&
       !isWatched &&
       `${HASH_WOULD_LOG_IN}: for a web server, ${USE_HTPASSWD}`,
     account.isHtpasswd &&
@@ -43,7 +43,7 @@ function basicAuthNeeds(account: Account): Pick<Reference, 'takes' | 'advice' | 
     }
   if (!isHtpasswd) return { problem: `needs an htpasswd file: ${USE_HTPASSWD}` }
   return {
-    takes: ['bcrypt', 'apr1'],
+    takes: ['bcrypt', 'apr1', 'htpasswd-sha1'],
     problem: hasOtherKeys(account) && `accepts exactly one key: remove the keys other than ${key}`,
   }
 }

@@ -15,6 +15,8 @@ const ofText = (salt: string): Uint8Array<ArrayBuffer> =>
 /** `$id$salt$digest`. */
 const ofCrypt: SaltIn = (stored) => ofText(stored.split('$')[2] ?? '')
 
+const ofRabbitmq: SaltIn = (stored) => fromBase64(stored)?.slice(0, 4)
+
 /** The salt follows `0x` and the hex of `$A$005$`. */
 const HEX_SALT = { from: 16, to: 56 } as const
 
@@ -34,11 +36,13 @@ const SALTS: Readonly<Record<string, SaltIn>> = {
   'mysql-native': noSalt,
   caching_sha2_password: ofHexLiteral,
   sha256: noSalt,
-  'rabbitmq-sha256': (stored) => fromBase64(stored)?.slice(0, 4),
+  'rabbitmq-sha256': ofRabbitmq,
+  'rabbitmq-sha512': ofRabbitmq,
   'redis-acl': noSalt,
   bcrypt: ofBcrypt,
   'sha512-crypt': ofCrypt,
   apr1: ofCrypt,
+  'htpasswd-sha1': noSalt,
   plaintext: noSalt,
 }
 

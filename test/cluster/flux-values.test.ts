@@ -62,7 +62,9 @@ describe('a minted value arrives as it is stored', () => {
   test('in every format that may reach a chart', () => {
     // Of the others one stores the password itself, and one holds a "#".
     expect(wireable.map(({ name }) => name).toSorted()).toEqual(
-      [...formats.keys()].filter((name) => name !== 'plaintext' && name !== 'redis-acl').toSorted(),
+      [...formats.keys()]
+        .filter((name) => !['plaintext', 'redis-acl', 'htpasswd-sha1'].includes(name))
+        .toSorted(),
     )
     expect(wireable.length).toBeGreaterThan(5)
   })

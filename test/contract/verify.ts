@@ -10,7 +10,12 @@ export function accepts(stored: string, password: string): boolean {
   }
   if (/^[0-9a-f]{64}$/.test(stored)) return stored === createHash('sha256').update(password).digest('hex')
   if (/^#[0-9a-f]{64}$/.test(stored)) return accepts(stored.slice(1), password)
-  if (/^[A-Za-z0-9+/]{48}$/.test(stored)) return acceptsRabbitmq(Buffer.from(stored, 'base64'), password)
+  if (/^[A-Za-z0-9+/]{48}$/.test(stored))
+    return acceptsRabbitmq('sha256', Buffer.from(stored, 'base64'), password)
+  if (/^[A-Za-z0-9+/]{91}=$/.test(stored))
+    return acceptsRabbitmq('sha512', Buffer.from(stored, 'base64'), password)
+  if (stored.startsWith('{SHA}'))
+    return stored.slice(5) === createHash('sha1').update(password).digest('base64')
   if (stored.startsWith('0x244124')) return acceptsMysql(Buffer.from(stored.slice(2), 'hex'), password)
   const [, scheme, salt = ''] = stored.split('$')
   if (scheme === 'apr1') return stored === apr1(password, salt)
@@ -26,8 +31,8 @@ export const logins = (stored: string, password: string): readonly string[] =>
     .map(([, user = '']) => user)
 
 /** rabbitmq.com, "Credentials and Passwords". */
-const acceptsRabbitmq = (stored: Buffer, password: string): boolean =>
-  createHash('sha256').update(stored.subarray(0, 4)).update(password).digest().equals(stored.subarray(4))
+const acceptsRabbitmq = (hash: string, stored: Buffer, password: string): boolean =>
+  createHash(hash).update(stored.subarray(0, 4)).update(password).digest().equals(stored.subarray(4))
 
 /** `$A$005$`, 20 bytes, 43 characters. */
 function acceptsMysql(stored: Buffer, password: string): boolean {

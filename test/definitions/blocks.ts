@@ -65,6 +65,7 @@ const mistakes: readonly Mistakes[] = [
   ...FORBIDDEN_LABELS.map((key): Mistakes => [`.secretLabels["${key}"]`, 'blind', label(key, 'true')]),
   ['.valuesPath', 'schema', ...['a', '', '_a.', '_a[0]', '_a\n', 5].map((valuesPath) => ({ valuesPath }))],
   ['.valuesPath', 'rule', { format: { name: 'redis-acl' }, valuesPath: '_accounts' }],
+  ['.valuesPath', 'rule', { format: { name: 'htpasswd-sha1' }, valuesPath: '_accounts' }],
   ['.valuesPath', 'rule', { format: { name: 'plaintext' }, valuesPath: '_accounts' }],
   ['.chartNamesSecrets', 'schema', { chartNamesSecrets: 'true' }],
   ['.accounts', 'schema', { accounts: undefined }, { accounts: [] }, { accounts: {} }],
