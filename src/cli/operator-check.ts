@@ -116,7 +116,8 @@ function compareClient({ client, key, warning }: Reference, account: Account, ha
         `reads the key ${JSON.stringify(key)}, which the Secret lacks: a mint writes ${account.key}`,
     }
   }
-  if (account.format === 'plaintext' || (account.isHtpasswd && client === 'likely')) return { warning }
+  if (account.format === 'plaintext' || ((account.isHtpasswd || account.isTemplated) && client === 'likely'))
+    return { warning }
   // A pod may be the server itself, or want only the username from a whole Secret.
   return client === 'certain' || (hasServer && key !== undefined)
     ? { problem: `reads the stored hash: ${HASH_CANNOT_LOG_IN}` }

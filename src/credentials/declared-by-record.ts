@@ -9,6 +9,7 @@ import { accountInPlace } from './declared-by-secret.ts'
 import { platformRecord } from './declared-by-template.ts'
 import { declaredPlace, hasMintedPassword, lastWrite } from './origin.ts'
 import { declarerOf } from './ownership.ts'
+import { valuesAt } from './places.ts'
 import { writeRecord } from './record.ts'
 
 /**
@@ -20,9 +21,12 @@ export function declaredByRecord(secret: StoredSecret, isDisputed: boolean): Acc
   const format = last && formats.get(last.format)
   if (!last || !format || usernameProblem(last.username)) return undefined
   if ((isDisputed || !hasAccountLabel(secret)) && !hasMintedPassword(secret)) return undefined
+  // The record lacks the template, so it can only exchange a value that is still in the text.
+  if (last.isTemplated && !valuesAt(secret.data, last)[0]?.isTemplated) return undefined
 
   // CloudNativePG ignores a Secret without its role's name.
-  const lacksUsername = !last.isHtpasswd && usernameProblem(declaredPlace(secret).username)
+  const lacksUsername =
+    !last.isHtpasswd && !last.isTemplated && usernameProblem(declaredPlace(secret).username)
   const data = { ...secret.data, ...(lacksUsername && { username: encodeData(last.username) }) }
   const account = accountInPlace(
     { ...secret, data },

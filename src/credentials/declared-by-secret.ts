@@ -12,17 +12,17 @@ import type { Account } from './account.ts'
 import { ACCOUNT_LABEL, BASIC_AUTH, hasAccountLabel, usernameIn } from './account-secret.ts'
 import { regardingSecret } from './events.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from './naming.ts'
+import { declaredPlace } from './origin.ts'
 import { overwriteWarnings } from './other-writers.ts'
-import { declarerOf, FORMAT, HTPASSWD_KEY, USERNAME } from './ownership.ts'
-import { isDataKey, withValue } from './places.ts'
+import { declarerOf, FORMAT, HTPASSWD_KEY, KEY, TEMPLATE, USERNAME } from './ownership.ts'
+import { isDataKey, type Place, withValue } from './places.ts'
 import { readRecord, writeRecord } from './record.ts'
+import { findTemplateProblem } from './template.ts'
 
-const CRYPT_FORMATS = ['bcrypt', 'apr1', 'sha512-crypt']
+const HTPASSWD_FORMATS = ['bcrypt', 'apr1', 'sha512-crypt', 'htpasswd-sha1']
 
-export interface Declaration {
-  readonly username: string
+export interface Declaration extends Place {
   readonly format: Format
-  readonly key: string
   readonly isHtpasswd: boolean
 }
 
@@ -96,13 +96,12 @@ export function readDeclaration(
     !format && `the annotation ${FORMAT} must be one of ${[...formats.keys()].join(', ')}`,
     problemWithUsername(username, textAt(annotations, USERNAME)),
     ![BASIC_AUTH, 'Opaque'].includes(secret.type ?? 'Opaque') && `its type must be ${BASIC_AUTH} or Opaque`,
-    ...(htpasswdKey === undefined ? [] : htpasswdProblems(secret, htpasswdKey, format, username)),
+    ...(htpasswdKey === undefined
+      ? keyProblems(secret, username)
+      : htpasswdProblems(secret, htpasswdKey, format, username)),
   ])
   if (!format || username === undefined || problems.length > 0) return { ok: false, failure: problems }
-  return {
-    ok: true,
-    value: { username, format, key: htpasswdKey ?? 'password', isHtpasswd: htpasswdKey !== undefined },
-  }
+  return { ok: true, value: { ...declaredPlace(secret), format, isHtpasswd: htpasswdKey !== undefined } }
 }
 
 function problemWithUsername(
@@ -116,12 +115,34 @@ function problemWithUsername(
   return problem && `the username ${JSON.stringify(cutBytes(username, 80))} ${problem}`
 }
 
-const htpasswdProblems = ({ type }: Secret, key: string, format: Format | undefined, username = '') => [
+function keyProblems(secret: Secret, username = 'user') {
+  const { key, template } = declaredPlace(secret)
+  return [
+    !isDataKey(key) &&
+      `the annotation ${KEY} must name a key other than username, with only letters, digits, "-", "_" and "."`,
+    template !== undefined && findTemplateProblem(template, username),
+    template !== undefined &&
+      secret.type === BASIC_AUTH &&
+      `a template needs the type Opaque: a reader of a ${BASIC_AUTH} Secret would take the whole text for the password`,
+  ]
+}
+
+const htpasswdProblems = (
+  { type, metadata }: Secret,
+  key: string,
+  format: Format | undefined,
+  username = '',
+) => [
+  ...[KEY, TEMPLATE].map(
+    (other) =>
+      textAt(metadata.annotations, other) !== undefined &&
+      `the annotations ${HTPASSWD_KEY} and ${other} do not combine: remove one`,
+  ),
   type === BASIC_AUTH && `an htpasswd file needs the type Opaque: ${HASH_WOULD_LOG_IN}`,
   !isDataKey(key) && `the annotation ${HTPASSWD_KEY} must name a key for the file, such as users or auth`,
   format &&
-    !CRYPT_FORMATS.includes(format.name) &&
-    `an htpasswd file needs one of the formats ${CRYPT_FORMATS.join(', ')}`,
+    !HTPASSWD_FORMATS.includes(format.name) &&
+    `an htpasswd file needs one of the formats ${HTPASSWD_FORMATS.join(', ')}`,
   /:|^[#\s]/.test(username) &&
     'a username in an htpasswd file must not contain ":", or start with "#" or a space',
 ]

@@ -58,9 +58,9 @@ function revocable(found: Result<Account>, secret: StoredSecret, isDisputed: boo
   const recorded = declaredByRecord(secret, isDisputed)
   if (!recorded) return found
   if (!found.ok || found.value.holder.is === 'foreign') return ok(recorded)
-  const { key, isHtpasswd } = found.value
-  const isAstray =
-    key === recorded.key ? recorded.isHtpasswd && !isHtpasswd : own(secret.data, key) === undefined
+  const { key, isHtpasswd, isTemplated } = found.value
+  const flattens = (recorded.isHtpasswd && !isHtpasswd) || (recorded.isTemplated && !isTemplated)
+  const isAstray = key === recorded.key ? flattens : own(secret.data, key) === undefined
   return isAstray ? ok(recorded) : found
 }
 

@@ -25,14 +25,18 @@ export async function endOldValues(
   if (holder.is !== 'ours') return { secret: next, warnings: [] }
   const before = holder.secret
   const { last, isIntact } = examine(before)
-  const recognized = strayValues(allValues(next.data), account, holder.record, last).filter(
-    (stray) => isSamePlace(stray, stray.wrote) || (operation === 'Revoke' && stray.wasMinted),
-  )
+  const recognized = strayValues(
+    allValues(next.data, holder.record.history),
+    account,
+    holder.record,
+    last,
+  ).filter((stray) => isSamePlace(stray, stray.wrote) || (operation === 'Revoke' && stray.wasMinted))
   const strays = [...recognized, ...(last ? leftBehind(before, next, account, last) : [])]
 
   // A line can go. A whole key must get a new value, because a database keeps its password when the key disappears.
   const replace = async (stray: Stray) => {
-    const oldFormat = stray.isHtpasswd || stray.key === key ? undefined : formats.get(stray.wrote.format)
+    const isLine = !stray.isTemplated && (stray.isHtpasswd || stray.key === key)
+    const oldFormat = isLine ? undefined : formats.get(stray.wrote.format)
     return { ...stray, next: await oldFormat?.derive({ username, password: generatePassword(deps) }, deps) }
   }
   const replaced = await Promise.all(strays.slice(0, MAX_REPLACED).map(replace))

@@ -3,7 +3,7 @@ import { textAt } from '../core/json.ts'
 import { decodeData } from '../core/text.ts'
 import type { Secret } from '../k8s/objects.ts'
 import { mayBeOurWrite, outsideWriter } from './other-writers.ts'
-import { declarerOf, HTPASSWD_KEY, USERNAME } from './ownership.ts'
+import { declarerOf, HTPASSWD_KEY, KEY, TEMPLATE, USERNAME } from './ownership.ts'
 import {
   allValues,
   guessFormat,
@@ -16,6 +16,7 @@ import {
   valuesAt,
 } from './places.ts'
 import { type AccountRecord, type Origin, readRecord, type Written } from './record.ts'
+import { renderTemplate } from './template.ts'
 
 interface Findings {
   /** Who can know a password that the Secret accepts now. */
@@ -37,16 +38,21 @@ export function declaredPlace(secret: Secret): Place {
   const { annotations } = (declarerOf(secret) ?? 'secret') === 'secret' ? secret.metadata : {}
   const file = textAt(annotations, HTPASSWD_KEY)
   const username = decodeData(textAt(secret.data, 'username')) ?? textAt(annotations, USERNAME) ?? ''
-  return { key: file ?? 'password', username, isHtpasswd: file !== undefined }
+  if (file !== undefined) return { key: file, username, isHtpasswd: true }
+  const place = { key: textAt(annotations, KEY) ?? 'password', username, isHtpasswd: false }
+  const template = textAt(annotations, TEMPLATE)
+  if (template === undefined) return place
+  return { ...place, template, isTemplated: true, id: readRecord(annotations)?.history[0]?.wrote?.id }
 }
 
 const REMEDY = 'find what else writes the Secret, then mint or revoke again'
 
 export function examine(secret: Secret, record = readRecord(secret.metadata.annotations)): Findings {
   const place = declaredPlace(secret)
-  const declared = valuesAt(secret.data, place)
-  const value = declared[0]?.text ?? ''
   const last = lastWrite(secret, record)
+  // After the annotation is removed, the key still holds the template's text.
+  const declared = valuesAt(secret.data, last?.isTemplated && last.key === place.key ? last : place)
+  const value = declared[0]?.text ?? ''
   const changed = (origin: Origin, message?: string) => ({ origin, isIntact: false, value, last, message })
   const [newest] = record?.history ?? []
   const held = declared.length > 0 || !last ? declared : valuesAt(secret.data, last)
@@ -68,7 +74,7 @@ export function examine(secret: Secret, record = readRecord(secret.metadata.anno
     value,
     last,
     id,
-    message: (last && describeMove(last, place)) ?? aboutStray,
+    message: (last && (describeMove(last, place) ?? describeEdit(secret, last, place, value))) ?? aboutStray,
   }
 }
 
@@ -80,7 +86,7 @@ function describeStrays(
   last: Written | undefined,
 ): string | undefined {
   if (!record?.history.some(({ operation }) => operation === 'Mint')) return undefined
-  const values = allValues(secret.data)
+  const values = allValues(secret.data, record.history)
   if (values.length > MAX_VALUES)
     return `the Secret has over ${MAX_VALUES} hashes, too many to search for old passwords: split it`
   const stray = strayValues(values, place, record, last).find(({ wasMinted }) => wasMinted)
@@ -176,7 +182,9 @@ export function strayValues(
     }),
   )
   return values.flatMap((value) => {
-    const write = !isSamePlace(value, place) && writes.get(valueId(value.text))
+    const id = valueId(value.text)
+    const isAtHome = isSamePlace(value, place) && (!value.isTemplated || id === last?.id)
+    const write = !isAtHome && writes.get(id)
     return write ? { ...value, ...write } : []
   })
 }
@@ -189,15 +197,24 @@ export function describePlace(place: Place & { readonly wrote?: Written }): stri
 }
 
 const describeMove = (last: Written, place: Place): string | undefined =>
-  isSamePlace(last, place)
+  isSamePlace({ ...last, isTemplated: place.isTemplated }, place)
     ? undefined
     : `the password was written to ${describePlace(last)}, not to ${describePlace(place)}: mint again, or undo the change of the declaration`
+
+function describeEdit({ data }: Secret, last: Written, place: Place, value: string): string | undefined {
+  const { key, username, template = '{value}' } = place
+  if (!(last.isTemplated || place.isTemplated)) return undefined
+  if (decodeData(textAt(data, key)) === renderTemplate(template, username, value)) return undefined
+  return place.isTemplated
+    ? `the key ${key} differs from its template, which takes effect with the next mint or revoke`
+    : `the key ${key} was written with a template, which is gone: the next mint writes the value alone`
+}
 
 /** A database keeps a user that no Secret names any more. This holds until a write under that name revokes the password. */
 export function describeRename(record: AccountRecord | undefined, username: string): string | undefined {
   const seen = new Set([username])
   for (const { operation, wrote } of record?.history ?? []) {
-    if (!wrote || wrote.isHtpasswd || seen.has(wrote.username)) continue
+    if (!wrote || wrote.isHtpasswd || wrote.isTemplated || seen.has(wrote.username)) continue
     if (operation === 'Mint')
       return `user ${JSON.stringify(wrote.username)} may still log in with a minted password: drop that user in the engine, or change the username back and revoke`
     seen.add(wrote.username)

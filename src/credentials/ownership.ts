@@ -6,6 +6,8 @@ export const RELEASE_UID = 'credentials.cozystack.io/release-uid'
 /** Set on Secrets that declare themselves and on those of templates, never on those of a definition. */
 export const FORMAT = 'credentials.cozystack.io/format'
 export const USERNAME = 'credentials.cozystack.io/username'
+export const KEY = 'credentials.cozystack.io/key'
+export const TEMPLATE = 'credentials.cozystack.io/template'
 export const HTPASSWD_KEY = 'credentials.cozystack.io/htpasswd-key'
 
 const isOfKind = (group: string, kind: string) => (owner: unknown) =>

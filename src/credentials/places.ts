@@ -1,6 +1,6 @@
 /**
- * Where a Secret holds an account's value: in a whole key, or in one line of an htpasswd file. Files are handled as
- * strings of bytes, so that other users' lines survive in any encoding.
+ * Where a Secret holds an account's value: in a whole key, in one line of an htpasswd file, or in the text of a template.
+ * Files are handled as strings of bytes, so that other users' lines survive in any encoding.
  */
 import { sha256 } from '#digests'
 import { textAt } from '../core/json.ts'
@@ -9,11 +9,17 @@ import type { Format } from '../formats/format.ts'
 import { formats } from '../formats/index.ts'
 import type { Secret } from '../k8s/objects.ts'
 import { looksGenerated } from './password.ts'
+import { findCandidates, renderTemplate } from './template.ts'
 
 export interface Place {
   readonly key: string
   readonly username: string
   readonly isHtpasswd?: boolean | undefined
+  /** Other text surrounds the value. That text may hold other users' hashes, so the value is found by its `id`. */
+  readonly isTemplated?: boolean | undefined
+  readonly id?: string | undefined
+  /** The text to write. The record does not keep it. */
+  readonly template?: string | undefined
 }
 
 /** `username` is empty for a value that fills its key or line. */
@@ -63,11 +69,13 @@ function* lines(data: Secret['data'], key: string, minLength: number) {
 /** A file can list a user twice, and servers disagree on which line counts. Stops above the limit. */
 export function valuesAt(
   data: Secret['data'],
-  { key, username, isHtpasswd }: Place,
+  { key, username, isHtpasswd, isTemplated, id }: Place,
   limit = MAX_VALUES,
 ): readonly Value[] {
   const encoded = textAt(data, key)
   if (!encoded) return []
+  const embedded = isTemplated ? embeddedValues(data, key, [id]) : []
+  if (embedded.length > 0) return embedded
   if (!isHtpasswd) return [{ key, line: 0, username: '', text: decodeData(encoded) ?? atob(encoded) }]
   const wanted = toBytes(username)
   const found: Value[] = []
@@ -78,6 +86,11 @@ export function valuesAt(
   return found
 }
 
+const embeddedValues = (data: Secret['data'], key: string, ids: readonly unknown[]): readonly Value[] =>
+  [...findCandidates(atob(textAt(data, key) ?? ''))]
+    .filter((text) => ids.includes(valueId(text)))
+    .map((text) => ({ key, line: 0, username: '', text, isTemplated: true }))
+
 export function hasOtherUsers(data: Secret['data'], { key, username }: Place): boolean {
   const wanted = toBytes(username)
   for (const { content } of lines(data, key, 2)) {
@@ -87,30 +100,49 @@ export function hasOtherUsers(data: Secret['data'], { key, username }: Place): b
   return false
 }
 
-/** The keys, lines and htpasswd entries that look generated, even if commented out. Stops above `MAX_VALUES`. */
-export function allValues(data: Secret['data']): readonly Value[] {
+/**
+ * The keys, lines and htpasswd entries that look generated, even if commented out. What `history` wrote with a template
+ * is also found inside other text. Stops above `MAX_VALUES`.
+ */
+export function allValues(data: Secret['data'], history: readonly { readonly wrote?: Place }[] = []) {
+  const ids = history.flatMap(({ wrote }) => (wrote?.isTemplated ? wrote.id : []))
   const found: Value[] = []
   for (const key of Object.keys(data ?? {})) {
+    const embedded = ids.length > 0 ? embeddedValues(data, key, ids) : []
+    found.push(...embedded)
     for (const { line, content } of lines(data, key, MIN_LENGTH)) {
-      const [, name = '', text = ''] = ENTRY.exec(content) ?? []
-      if (guessFormat(content.trim())) found.push({ key, line, username: '', text: content.trim() })
-      else if (guessFormat(text))
-        found.push({ key, line, text, username: decodeData(btoa(name)) ?? name, isHtpasswd: true })
+      const value = lineValue(key, line, content)
+      if (value && !embedded.some(({ text }) => text === value.text)) found.push(value)
       if (found.length > MAX_VALUES) return found
     }
   }
   return found
 }
 
-export const isSamePlace = (a: Place, b: Place): boolean =>
-  a.key === b.key && !a.isHtpasswd === !b.isHtpasswd && (!a.isHtpasswd || a.username === b.username)
+function lineValue(key: string, line: number, content: string): Value | undefined {
+  if (guessFormat(content.trim())) return { key, line, username: '', text: content.trim() }
+  const [, name = '', text = ''] = ENTRY.exec(content) ?? []
+  return guessFormat(text) && { key, line, text, username: decodeData(btoa(name)) ?? name, isHtpasswd: true }
+}
 
-/** Replaces the line of an old value, or removes it if `next` is undefined. */
+export const isSamePlace = (a: Place, b: Place): boolean =>
+  a.key === b.key &&
+  !a.isTemplated === !b.isTemplated &&
+  !a.isHtpasswd === !b.isHtpasswd &&
+  (!a.isHtpasswd || a.username === b.username)
+
+/** Replaces the line of an old value, or removes it if `next` is undefined. In a template's text, only the value changes. */
 type Replacement = Value & { readonly next?: string | undefined }
 
 /** Stores a value in its place. Every other line and key stays as it is. */
 export function withValue(data: Secret['data'], place: Place, stored: string): Data {
-  const { key, username, isHtpasswd } = place
+  const { key, username, isHtpasswd, isTemplated, template } = place
+  if (template) return { ...data, [key]: encodeData(renderTemplate(template, username, stored)) }
+  if (isTemplated)
+    return replaceLines(
+      data,
+      valuesAt(data, place).map((old) => ({ ...old, next: stored })),
+    )
   if (!isHtpasswd) return { ...data, [key]: encodeData(stored) }
   const entry = toBytes(`${username}:${stored}`)
   const [first, ...repeated] = valuesAt(data, place, Number.POSITIVE_INFINITY)
@@ -122,8 +154,11 @@ export function withValue(data: Secret['data'], place: Place, stored: string): D
 export function replaceLines(data: Secret['data'], replacements: readonly Replacement[]): Data {
   const files = [...Map.groupBy(replacements, ({ key }) => key)].map(([key, inFile]) => {
     const file: (string | undefined)[] = atob(textAt(data, key) ?? '').split('\n')
-    for (const { line, next } of inFile) file[line] = next
-    return [key, btoa(file.filter((line) => line !== undefined).join('\n'))]
+    for (const { line, next, isTemplated } of inFile) if (!isTemplated) file[line] = next
+    let changed = file.filter((line) => line !== undefined).join('\n')
+    for (const { text, next, isTemplated } of inFile)
+      if (isTemplated && next) changed = changed.replaceAll(text, () => next)
+    return [key, btoa(changed)]
   })
   return { ...data, ...Object.fromEntries(files) }
 }

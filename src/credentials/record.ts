@@ -29,7 +29,7 @@ export interface Written extends Place {
 
 /** Only for the value of a generated password. */
 export const describeWrite = (
-  { key, username, isHtpasswd }: Place,
+  { key, username, isHtpasswd, isTemplated }: Place,
   format: NamedFormat,
   stored: string,
 ): Written => ({
@@ -38,6 +38,7 @@ export const describeWrite = (
   key,
   username,
   ...(isHtpasswd && { isHtpasswd }),
+  ...(isTemplated && { isTemplated }),
 })
 
 /** Origin and history of an account's password, kept in the annotations of its Secret. History is newest first. */
@@ -109,7 +110,8 @@ const isWritten = (value: unknown): value is Written =>
   isTerm(textAt(value, 'format')) &&
   isDataKey(textAt(value, 'key') ?? '') &&
   textAt(value, 'username') !== undefined &&
-  (own(value, 'isHtpasswd') ?? true) === true
+  own(value, 'template') === undefined &&
+  ['isHtpasswd', 'isTemplated'].every((flag) => (own(value, flag) ?? true) === true)
 
 /** Includes fields from a later version, unless they are large enough to crowd out other annotations. */
 function furtherFields({ operation: _operation, at: _at, by: _by, impersonator: _as, ...rest }: Json): Json {

@@ -77,6 +77,7 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
   const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
   // A password that somebody chose may look like a hash. A generated one never does.
   const format = origin === 'Migrated' ? undefined : guessFormat(value)
+  const { key, isTemplated } = declaredPlace(secret)
   const deliverTo = deliverToIn(secret)
   const view = {
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp, labels },
@@ -101,7 +102,8 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
     secretName,
     resourceVersion,
     username: user,
-    key: declaredPlace(secret).key,
+    key,
+    isTemplated,
     value,
     hashedAs: format?.storesPlaintext ? undefined : format?.name,
     at: newest?.at ?? '',

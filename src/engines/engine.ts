@@ -38,6 +38,7 @@ export interface Account {
   readonly format: string
   readonly key: string
   readonly isHtpasswd: boolean
+  readonly isTemplated?: boolean | undefined
 }
 
 export interface Context {
@@ -79,7 +80,7 @@ export const client = (field: string, secret: Pick<Reference, 'name' | 'key'>): 
 /** Why a server cannot use the account through this field. An unknown format fits. */
 export function findMismatch(
   { username, takes, advice, key, problem }: Reference,
-  account: Pick<Account, 'username' | 'key'> & { readonly format: string | undefined },
+  account: Pick<Account, 'username' | 'key' | 'isTemplated'> & { readonly format: string | undefined },
 ): Remark {
   if (username !== undefined && username !== account.username)
     return `is for the user ${JSON.stringify(username)}, but the Secret's username is ${JSON.stringify(account.username)}`
@@ -89,6 +90,8 @@ export function findMismatch(
       : ''
     return `cannot take the format ${account.format}${why}: ${advice || `use the format ${takes[0]}`}`
   }
+  if (takes && account.isTemplated)
+    return 'takes the value alone, and would use the whole text: remove the annotation credentials.cozystack.io/template'
   return problem || (key !== undefined && key !== account.key && `must have the key ${account.key}`)
 }
 
@@ -100,6 +103,7 @@ export interface Stored {
   readonly username: string
   /** The key of the value in the Secret's data. The default is `password`. */
   readonly key?: string
+  readonly isTemplated?: boolean | undefined
   /** Empty if the Secret has no value yet. */
   readonly value: string
   /** The value's format, if it is a built-in hash. */
@@ -162,8 +166,8 @@ export const cannotWork = (message: string): Verdict => ({
 
 /** Fails a stored value for the same reasons as `definition check` fails its manifest. */
 export function judgeSpec(who: string, reference: Reference, stored: Stored): Verdict | undefined {
-  const { username, key = 'password', hashedAs: format } = stored
-  const why = findMismatch(reference, { username, key, format })
+  const { username, key = 'password', hashedAs: format, isTemplated } = stored
+  const why = findMismatch(reference, { username, key, format, isTemplated })
   return why ? cannotWork(`${reference.field} of ${who} ${why}`) : undefined
 }
 

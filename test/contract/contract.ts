@@ -11,6 +11,7 @@ import { forged } from './suite/forged.ts'
 import { hints } from './suite/hints.ts'
 import { holders } from './suite/holders.ts'
 import { impersonation } from './suite/impersonation.ts'
+import { keyAndTemplate } from './suite/key-and-template.ts'
 import { mint } from './suite/mint.ts'
 import { outsideEdits } from './suite/outside-edits.ts'
 import { preconditions } from './suite/preconditions.ts'
@@ -61,6 +62,7 @@ function objects(context: Contract): void {
   deadlines(context)
   holders(context)
   selfDeclared(context)
+  keyAndTemplate(context)
   outsideEdits(context)
   templates(context)
   applied(context)

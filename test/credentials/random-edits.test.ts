@@ -20,7 +20,7 @@ const declare = (annotations: object, stringData?: object) => (place: SyncPlace)
   })
 
 const text = ({ data = {} }: Anything): string => Object.values<string>(data).map(atob).join('\n')
-const values = (secret: Anything): string[] => text(secret).match(/\$apr1\$\S+|SCRAM\S+|\w{32,}/g) ?? []
+const values = (secret: Anything): string[] => text(secret).match(/\$apr1\$[\w./$]+|SCRAM\S+|\w{32,}/g) ?? []
 
 /** One thing that a person or a tool does to a Secret. `earlier` is one of its earlier versions. */
 function edit(random: Random, secret: Anything, earlier: Anything): void {
@@ -38,6 +38,8 @@ function edit(random: Random, secret: Anything, earlier: Anything): void {
     () => annotate('format', 'apr1', 'apr1', 'sha256', 'plaintext', 'typo'),
     () => annotate('username', 'web', 'root'),
     () => annotate('htpasswd-key', 'users', 'auth'),
+    () => annotate('key', 'password', 'auth'),
+    () => annotate('template', 'user {username} on {value} ~*', '{"hash": "{value}"}', 'broken'),
     () => Object.assign(data, { username: btoa(pick(random, ['web', 'root'])) }),
     () => Object.assign(metadata.annotations, { [`${KEY}origin`]: pick(random, ['Revoked', 'NotIssued']) }),
     () => Object.assign(secret, { data: earlier.data }),
@@ -59,6 +61,10 @@ test.each<[string, (place: SyncPlace) => Promise<unknown>]>([
     declare({ [`${KEY}format`]: 'apr1', [`${KEY}username`]: 'web', [`${KEY}htpasswd-key`]: 'users' }),
   ],
   ['a self-declared key', declare({ [`${KEY}format`]: 'sha256' }, { username: 'web' })],
+  [
+    'a template',
+    declare({ [`${KEY}format`]: 'sha256', [`${KEY}template`]: 'a {value} b' }, { username: 'web' }),
+  ],
   ["a definition's account", (place) => place.orders(users('web')).then(place.sync)],
 ])('%s is never Revoked or NotIssued while it holds a value that was handed out', async (_, create) => {
   let comebacks = 0
@@ -89,7 +95,10 @@ async function play(place: SyncPlace, seed: number): Promise<number> {
         : await call('POST', `/${step}`)
     const after = await place.secret('web')
     const about = `MINTONCE_FUZZ_SEED=${seed}, step ${versions.unshift(after) - 1}: ${step}`
-    if (step === 'revoke') expect([answer.status, isOpen(after)], about).toEqual([201, false])
+    // Without its template or its last value, a file cannot be written. The answer says what to mend.
+    const isStuck =
+      answer.status === 404 && /^\[[^}]*"isTemplated"/.test(after.metadata.annotations[`${KEY}history`])
+    if (step === 'revoke' && !isStuck) expect([answer.status, isOpen(after)], about).toEqual([201, false])
     if (answer.status === 201) {
       writes += 1
       // A definition replaces the whole Secret of another user, and its history with it.
