@@ -99,6 +99,7 @@ async function play(place: SyncPlace, seed: number): Promise<number> {
     const isStuck =
       answer.status === 404 && /^\[[^}]*"isTemplated"/.test(after.metadata.annotations[`${KEY}history`])
     if (step === 'revoke' && !isStuck) expect([answer.status, isOpen(after)], about).toEqual([201, false])
+    if (isStuck) writes += 1
     if (answer.status === 201) {
       writes += 1
       // A definition replaces the whole Secret of another user, and its history with it.
