@@ -16,15 +16,24 @@ import {
   unknown,
   type Verdict,
 } from './engine.ts'
+import { firstStart } from './first-start.ts'
 import { ingressNginx } from './ingress-nginx.ts'
 import { mariadb } from './mariadb.ts'
 import { percona } from './percona.ts'
+import { rabbitmq } from './rabbitmq.ts'
 import { traefik } from './traefik.ts'
 import { workloads } from './workloads.ts'
 
 /** A new operator is a file, an entry here and, if `judge` lists objects, a rule in deploy/base/rbac/engines.yaml. */
 export const ENGINES: readonly Engine[] = [cloudNativePg, mariadb, percona, clickhouse]
-export const OPERATORS: readonly Operator[] = [...ENGINES, traefik, ingressNginx, workloads]
+export const OPERATORS: readonly Operator[] = [
+  ...ENGINES,
+  rabbitmq,
+  traefik,
+  ingressNginx,
+  firstStart,
+  workloads,
+]
 
 const WATCHERS = OPERATORS.flatMap(({ watches }) => watches ?? [])
 /** With this label, Flux passes a change on to a chart. */

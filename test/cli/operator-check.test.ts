@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { runDefinitionCheck } from '../../src/cli/definition-check.ts'
@@ -49,6 +50,12 @@ const deployment = (pod: string) => inGroup('apps/v1')('Deployment', `template: 
 const external = (spec: string, name = NAME) =>
   inGroup('external-secrets.io/v1')('ExternalSecret', spec, name)
 const sealed = (spec: string) => inGroup('bitnami.com/v1alpha1')('SealedSecret', spec, NAME)
+const withKey = (format: string, key: string, label?: string) =>
+  secret(`${format}, credentials.cozystack.io/key: ${key}`, label)
+const TOPOLOGY = 'rabbitmq.com/topology-operator'
+const RABBIT = withKey('rabbitmq-sha512', 'passwordHash', TOPOLOGY)
+const RABBIT_PLAIN = secret('plaintext', TOPOLOGY)
+const RABBIT_USER = inGroup('rabbitmq.com/v1beta1')('User', `importCredentialsSecret: {name: ${NAME}}`)
 const FROM = `valueFrom: {secretKeyRef: ${REF}}`
 const ENV = `containers: [{env: [{name: PASSWORD, ${FROM}}]}]`
 const VOLUME = `volumes: [{name: v, secret: {secretName: ${NAME}}}]`
@@ -65,6 +72,12 @@ const FINE = [
   ["another project's Cluster", PG, inGroup('cluster.x-k8s.io/v1')('Cluster', roles(''))],
   ["a MariaDB's first user", MARIA, maria('MariaDB', `username: web, passwordHashSecretKeyRef: ${REF}`)],
   ['Percona', PLAIN, mongo('roles: [{name: read}]')],
+  ...['rabbitmq', 'mongodb', 'kafka', 'qdrant', 'outline', 'envoy-gateway'].map((name) => [
+    `the example ${name}`,
+    readFileSync(`examples/any-cluster/${name}.yaml`, 'utf8'),
+  ]),
+  ['RabbitMQ with plaintext', RABBIT_PLAIN, RABBIT_USER],
+  ['Traefik with {SHA}', htpasswd('htpasswd-sha1'), middleware(), ingress()],
   ['Traefik with plaintext', PLAIN, middleware()],
   ['an htpasswd file', htpasswd(), middleware(), ingress(), deployment(VOLUME)],
   ['a client of plaintext', PLAIN, deployment(ENV)],
@@ -73,6 +86,14 @@ const FINE = [
   ['a pod that expects a hash', PG, deployment(ENV.replace('PASSWORD', 'PASSWORD_HASH'))],
 ]
 const WARNINGS = [
+  [`only with the label ${TOPOLOGY}`, withKey('rabbitmq-sha512', 'passwordHash')],
+  ['takes a hash under the key password for the password itself', secret('rabbitmq-sha512', TOPOLOGY)],
+  [
+    "Harbor's administrator, it is read at the first start only",
+    withKey('plaintext', 'HARBOR_ADMIN_PASSWORD'),
+  ],
+  ['a later mint or revoke does nothing', withKey('plaintext', 'GF_SECURITY_ADMIN_PASSWORD')],
+  ['change it in Grafana', withKey('plaintext', 'admin-password')],
   ['does not name this Secret', PG, cluster(roles().replace('passwordSecret', 'passwordSecretRef'))],
   ['which the Secret lacks: a mint writes auth', htpasswd(), deployment(ENV)],
   [
@@ -107,6 +128,18 @@ const WARNINGS = [
   ],
 ]
 const ERRORS = [
+  ['credentials.cozystack.io/key: passwordHash', secret('rabbitmq-sha512', TOPOLOGY), RABBIT_USER],
+  ['use the format rabbitmq-sha512', withKey('rabbitmq-sha256', 'passwordHash', TOPOLOGY)],
+  ['plaintext only from the key password', withKey('plaintext', 'passwordHash', TOPOLOGY), RABBIT_USER],
+  ['ignores every mint', RABBIT_PLAIN.replace('{username', '{passwordHash: "", username'), RABBIT_USER],
+  [
+    'needs the key username',
+    RABBIT.replace(/^(type|stringData).*/gm, '').replace(
+      'passwordHash',
+      '$&, credentials.cozystack.io/username: web',
+    ),
+    RABBIT_USER,
+  ],
   ['set login: true', PG, cluster(roles(''))],
   ['disablePassword', PG, cluster(roles('login: true, disablePassword: true'))],
   ['is for the user "app"', PG, cluster(`bootstrap: {initdb: {secret: ${REF}}}`)],

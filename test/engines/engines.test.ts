@@ -12,6 +12,7 @@ import { startRedis, startRedisAcl } from './redis.ts'
 import {
   apr1,
   bcrypt,
+  htpasswdSha1,
   mysqlNative,
   rabbitmqSha256,
   redisAcl,
@@ -115,6 +116,14 @@ const CASES: readonly Case[] = [
       stored:
         '$6$saltstring$svn8UoSVapNtMuq1ukKS4tPQd8iKwSMHWjl/O817G3uBnIFNjnQJuesI68u4OTLiBFdcbYEdFCoEOfaS35inz1',
     },
+  },
+  {
+    name: 'nginx with htpasswd-sha1',
+    start: startNginx,
+    username: 'web',
+    verifierOf: htpasswdSha1,
+    // httpd.apache.org, "Password Formats".
+    published: { password: 'myPassword', stored: '{SHA}VBPuJHI7uixaa6LQGWx4s+5GKNE=' },
   },
   { name: 'nginx with bcrypt', start: startNginx, username: 'web', verifierOf: bcrypt, published: BCRYPT },
   { name: 'NATS', start: startNats, username: 'web', verifierOf: bcrypt, published: BCRYPT },

@@ -5,6 +5,7 @@ import { nodeProcess } from '../contract/backends/node-process.ts'
 import { startRealApiServer } from '../contract/backends/real-api-server.ts'
 import { adminOf, decode } from '../contract/kube.ts'
 import { createTenant, type Tenant } from '../contract/tenant.ts'
+import { readObjects } from '../docs/blocks.ts'
 import { type Running, startProgram } from '../helpers/program.ts'
 import { localConfig, withFormatWebhook } from '../helpers/webhook-blocks.ts'
 import { type TestAuthority, testAuthority } from '../helpers/webhook-server.ts'
@@ -16,10 +17,18 @@ import { installMysql, startMysql } from './mysql.ts'
 import { startNats } from './nats.ts'
 import { startNginx } from './nginx.ts'
 import { startPostgres } from './postgres.ts'
-import { startRabbitmq } from './rabbitmq.ts'
+import { type Rabbitmq, startRabbitmq } from './rabbitmq.ts'
 import { startRedis, startRedisAcl } from './redis.ts'
 
 const WEBHOOK = join(import.meta.dirname, '../../examples/mongodb-format-webhook/server.ts')
+
+/** RabbitMQ starts slowly, so its two tests share one server. */
+let rabbitmq: Promise<Rabbitmq> | undefined
+async function sharedRabbitmq(): Promise<Rabbitmq> {
+  rabbitmq ??= startRabbitmq()
+  return { ...(await rabbitmq), stop: async () => {} }
+}
+afterAll(async () => (await rabbitmq)?.stop())
 
 /** Application, values, Credential, user, and the real engine of that kind. */
 const CASES = [
@@ -29,7 +38,7 @@ const CASES = [
   ['MongoDB', 'catalog', { users: { web: {} } }, 'catalog.web', 'web', startMongodb],
   ['ClickHouse', 'events', { users: { etl: {} } }, 'clickhouse-events.etl', 'etl', startClickhouse],
   ['Redis', 'cache', { authEnabled: true }, 'redis-cache.default', 'default', startRedis],
-  ['RabbitMQ', 'queue', { users: { web: {} } }, 'queue.web', 'web', startRabbitmq],
+  ['RabbitMQ', 'broker', { users: { web: {} } }, 'broker.web', 'web', sharedRabbitmq],
   ['RedisAcl', 'store', { users: { web: {} } }, 'store.web', 'web', startRedisAcl],
   ['WebApr1', 'site', { users: { web: {} } }, 'site.web', 'web', startNginx],
   ['WebBcrypt', 'blog', { users: { web: {} } }, 'blog.web', 'web', startNginx],
@@ -92,6 +101,40 @@ describe('a password minted with a real kube-apiserver', () => {
       }
     },
   )
+
+  test("logs in to RabbitMQ with the example's Secret, sent as the topology operator sends it", async () => {
+    const [secret, , { spec: permission }] = await readObjects('examples/any-cluster/rabbitmq.yaml')
+    await tenant.admin.create(`/api/v1/namespaces/${tenant.namespace}/secrets`, secret)
+    const [credential, username] = ['queue.orders', 'orders']
+    const server = await sharedRabbitmq()
+    const readData = async () => (await tenant.secret(credential)).data
+    const storedValue = async () => decode((await readData()).passwordHash)
+
+    // With neither password nor passwordHash, the operator reports an error and sends nothing.
+    expect(Object.keys(await readData())).toEqual(['username'])
+    expect(await server.login(username, '')).toBe(false)
+
+    // internal/user.go of the operator 1.20.1, and UserSettings of its client, rabbit-hole 3.5.0.
+    async function apply(_: string, stored: string) {
+      const name = decode((await readData()).username)
+      const user = {
+        name,
+        tags: '',
+        password_hash: stored,
+        hashing_algorithm: 'rabbit_password_hashing_sha512',
+      }
+      await server.send('PUT', `users/${name}`, user)
+      await server.send(
+        'PUT',
+        `permissions/${encodeURIComponent(permission.vhost)}/${name}`,
+        permission.permissions,
+      )
+      expect([await server.login(name, ''), await server.login(name, stored)]).toEqual([false, false])
+    }
+    const minting = { ...mintingOf(tenant, credential, username), storedValue }
+    expect(await chain({ ...server, apply }, minting)).toEqual(EXPECTED_LOGINS)
+    expect(Object.keys(await readData()).toSorted()).toEqual(['passwordHash', 'username'])
+  })
 })
 
 function mintingOf(tenant: Tenant, credential: string, username: string): Minting {

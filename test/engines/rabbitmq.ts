@@ -11,8 +11,13 @@ import { rabbitmqSha256 } from './verifiers.ts'
 
 const ADMIN = 'admin'
 
+export interface Rabbitmq extends Engine {
+  /** Sends a JSON body to the management API. Throws unless the status is 2xx. */
+  readonly send: (method: string, path: string, body: object) => Promise<void>
+}
+
 /** RabbitMQ. Users are imported as definitions: the administrator at start-up, the others over HTTP. */
-export async function startRabbitmq(): Promise<Engine> {
+export async function startRabbitmq(): Promise<Rabbitmq> {
   const { epmd } = await installEngines()
   const [epmdPort = 0] = await freePorts(1)
   return inPlace('rabbitmq', async (place) => {
@@ -33,7 +38,7 @@ export async function startRabbitmq(): Promise<Engine> {
   })
 }
 
-async function startServer(place: Place, epmdPort: number): Promise<Engine> {
+async function startServer(place: Place, epmdPort: number): Promise<Rabbitmq> {
   const { rabbitmqServer, amqpDeclareQueue } = await installEngines()
   const [port = 0, httpPort = 0, nodePort = 0] = await freePorts(3)
   const adminPassword = randomBytes(16).toString('hex')
@@ -49,6 +54,9 @@ async function startServer(place: Place, epmdPort: number): Promise<Engine> {
     if (!response.ok) throw new Error(`RabbitMQ answered ${response.status}: ${await response.text()}`)
     return response
   }
+  const send: Rabbitmq['send'] = async (method, path, body) => {
+    await (await api(path, { method, body: JSON.stringify(body) })).body?.cancel()
+  }
   const environment = environmentOf(place.folder, nodePort, epmdPort)
   await place.serve('env', [...environment, rabbitmqServer], {
     answers: () => api(`health/checks/port-listener/${port}`),
@@ -57,10 +65,8 @@ async function startServer(place: Place, epmdPort: number): Promise<Engine> {
   return {
     name: 'RabbitMQ',
     version: await versionOf(await api('overview')),
-    async apply(username, stored) {
-      const body = JSON.stringify(definitions(username, stored, []))
-      await (await api('definitions', { method: 'POST', body })).body?.cancel()
-    },
+    send,
+    apply: (username, stored) => send('POST', 'definitions', definitions(username, stored, [])),
     async login(username, password) {
       const address = ['--server', '127.0.0.1', '--port', String(port)]
       const user = ['--username', username, '--password', password]

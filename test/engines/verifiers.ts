@@ -28,6 +28,10 @@ export function rabbitmqSha256(password: string, salt: Uint8Array = randomBytes(
   return Buffer.concat([salt, digest]).toString('base64')
 }
 
+/** The result of `htpasswd -s`. */
+export const htpasswdSha1 = (password: string): string =>
+  `{SHA}${createHash('sha1').update(password).digest('base64')}`
+
 /** A rule of Redis' ACL. */
 export const redisAcl = (password: string): string => `#${sha256(password)}`
 

@@ -1,0 +1,33 @@
+# Not run: written from the source of Percona's operator for MongoDB 1.22.0. It takes no hash.
+# The operator looks at the Secret every 5 seconds, and creates the user only after the first mint.
+# From then on it reports what it has applied. A Login's default settleSeconds is enough once the cluster is ready.
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/basic-auth
+metadata:
+  name: catalog.web.account
+  labels:
+    credentials.cozystack.io/account: "true"
+  annotations:
+    credentials.cozystack.io/format: plaintext
+stringData:
+  username: web
+---
+apiVersion: psmdb.percona.com/v1
+kind: PerconaServerMongoDB
+metadata:
+  name: catalog
+spec:
+  crVersion: 1.22.0
+  image: percona/percona-server-mongodb:8.0.19-7
+  replsets:
+    - name: rs0
+      size: 3
+      volumeSpec:
+        persistentVolumeClaim:
+          resources: { requests: { storage: 1Gi } }
+  users:
+    - name: web
+      db: catalog
+      roles: [{ name: readWrite, db: catalog }]
+      passwordSecretRef: { name: catalog.web.account, key: password }

@@ -1,0 +1,19 @@
+/** Applications that copy their administrator's password into a database once. Only the key identifies them. */
+import type { Operator } from './engine.ts'
+
+const READERS = new Map([
+  ['HARBOR_ADMIN_PASSWORD', 'Harbor'],
+  ['GF_SECURITY_ADMIN_PASSWORD', 'Grafana'],
+  // The default of Grafana's chart. Other charts use this key too, so the warning says "if".
+  ['admin-password', 'Grafana'],
+])
+
+export const firstStart: Operator = {
+  groups: /^$/,
+  kinds: [],
+  references: () => [],
+  warnings: ({ key }) => [
+    READERS.has(key) &&
+      `if this is the password of ${READERS.get(key)}'s administrator, it is read at the first start only, and a later mint or revoke does nothing: change it in ${READERS.get(key)}`,
+  ],
+}

@@ -1,0 +1,46 @@
+/** RabbitMQ's Messaging Topology Operator 1.20. It does not report which password it applied. */
+import { own } from '../core/json.ts'
+import type { Account, Operator, Remark } from './engine.ts'
+import { NAMED, read } from './shape.ts'
+
+const OPERATOR = "RabbitMQ's topology operator"
+const LABEL = 'rabbitmq.com/topology-operator'
+const FORMAT = 'rabbitmq-sha512'
+const HASH_KEY = 'passwordHash'
+const ANNOTATION = 'the annotation credentials.cozystack.io/key'
+
+export const rabbitmq: Operator = {
+  groups: /^rabbitmq\.com$/,
+  kinds: ['User'],
+  watches: { operator: OPERATOR, label: LABEL, format: FORMAT },
+
+  warnings(account) {
+    const problem = own(account.secret.metadata.labels, LABEL) !== undefined && findKeyProblem(account)
+    return [problem && `a User of ${OPERATOR} ${problem}`]
+  },
+
+  references: ({ spec }, { account }) => [
+    {
+      field: 'importCredentialsSecret',
+      ...read({ importCredentialsSecret: NAMED }, spec).importCredentialsSecret,
+      takes: [FORMAT, 'plaintext'],
+      problem:
+        findKeyProblem(account) ||
+        (!own(account.secret.data, 'username') && 'needs the key username in the Secret'),
+    },
+  ],
+}
+
+/** The operator reads `passwordHash` if that key exists, even if it is empty. Otherwise it reads `password`. */
+function findKeyProblem({ secret, format, key }: Account): Remark {
+  if (format === FORMAT)
+    return (
+      key !== HASH_KEY &&
+      `${key === 'password' ? 'takes a hash under the key password for the password itself' : `ignores the key ${key}`}: set ${ANNOTATION}: ${HASH_KEY}`
+    )
+  if (key !== 'password') return `reads plaintext only from the key password: remove ${ANNOTATION}`
+  return (
+    own(secret.data, HASH_KEY) !== undefined &&
+    `ignores every mint and revoke while the Secret has the key ${HASH_KEY}: remove that key`
+  )
+}
