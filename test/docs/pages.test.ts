@@ -116,6 +116,7 @@ describe('commands are run, or the page says why they are not', () => {
     'docs/api.md': { sandbox: 'test/docs/reference.test.ts', cluster: 'test/pods/knative.test.ts' },
     'docs/calling.md#kubectl': { served: 'test/pods/install.test.ts' },
     'docs/applied.md': { pods: 'test/plain/applied.ts' },
+    'docs/engines.md': { pods: 'test/plain/engines.ts' },
     'docs/expiry.md': { pods: 'test/plain/expiry.ts' },
     'docs/logins.md': { pods: 'test/plain/logins.ts' },
     'docs/accounts.md': { pods: 'test/plain/accounts.test.ts' },

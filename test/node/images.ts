@@ -1,4 +1,5 @@
-import { cp, glob, mkdtemp, readdir, realpath, rm, stat, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { chmod, cp, glob, mkdir, mkdtemp, readdir, realpath, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { getCACertificates } from 'node:tls'
 import { VERSION } from '../../src/version.ts'
@@ -7,6 +8,7 @@ import { succeed } from '../control-plane/command.ts'
 import { fromCondaForge } from '../control-plane/conda.ts'
 import { goTools } from '../control-plane/go.ts'
 import { installed } from '../control-plane/programs.ts'
+import { fromDebian } from '../engines/install.ts'
 import { BUILD_FILES } from '../helpers/build-files.ts'
 
 /** The test node builds these images itself. They carry their public names, so that any other cluster can pull them instead. */
@@ -16,6 +18,9 @@ export const IMAGES = {
   mariadb: 'docker.io/library/mariadb:10.11',
   nginx: 'docker.io/library/nginx:stable',
   traefik: 'docker.io/library/traefik:v3.7.1',
+  /** Holds Debian's 18.16. */
+  clickhouse: 'docker.io/clickhouse/clickhouse-server:25.8',
+  valkey: 'docker.io/valkey/valkey:9.1',
   cloudNativePg: 'ghcr.io/cloudnative-pg/cloudnative-pg:1.30.0',
   helmController: 'ghcr.io/fluxcd/helm-controller:v1.4.0',
   mariadbOperator: 'ghcr.io/mariadb-operator/mariadb-operator:0.38.1',
@@ -38,7 +43,7 @@ const SCRATCH = ['/dev/shm', 'mintonce-image.'] as const
 /** Builds every image that is not in the cache yet. */
 export async function buildImages(): Promise<readonly Archive[]> {
   const base = await debian()
-  const archives = [base, await mintonce(base), await traefik()]
+  const archives = [base, await mintonce(base), await traefik(), await clickhouse(), await valkey()]
   const knative = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
   const programs: readonly (readonly [image: string, module: string, tool: string, ...paths: string[]])[] = [
     [IMAGES.pause, 'small', 'pause'],
@@ -113,6 +118,56 @@ async function traefik(): Promise<Archive> {
     return [context]
   })
 }
+
+async function clickhouse(): Promise<Archive> {
+  const server = '/usr/sbin/clickhouse-server'
+  if (!existsSync(server)) await fromDebian(['clickhouse-server'])
+  const files = {
+    '/etc/clickhouse-server/config.xml': join(import.meta.dirname, 'clickhouse/config.xml'),
+    '/etc/clickhouse-server/users.xml': join(import.meta.dirname, 'clickhouse/users.xml'),
+    '/usr/share/zoneinfo/UTC': '/usr/share/zoneinfo/UTC',
+  }
+  return withLibraries(IMAGES.clickhouse, [server], files, [
+    'ENV TZ=UTC',
+    'ENTRYPOINT ["clickhouse-server", "--config-file=/etc/clickhouse-server/config.xml"]',
+  ])
+}
+
+/** With the tools that the example's script uses. */
+async function valkey(): Promise<Archive> {
+  const folder = await fromCondaForge('valkey-server=9.1.0')
+  const programs = [
+    ...['valkey-server', 'valkey-cli'].map((name) => join(folder, name)),
+    ...['sh', 'base64', 'cat', 'head', 'sha256sum', 'sleep'].map((name) => join('/bin', name)),
+  ]
+  return withLibraries(IMAGES.valkey, programs, {}, ['WORKDIR /data'])
+}
+
+/** An image of this machine's programs and their libraries. It builds and loads much faster than one on Debian. */
+const withLibraries = (
+  image: string,
+  programs: readonly string[],
+  files: Readonly<Record<string, string>>,
+  instructions: readonly string[],
+): Promise<Archive> =>
+  build([image], [...programs, ...Object.values(files)], async (scratch) => {
+    const root = join(scratch, 'context/root')
+    const copy = (from: string, to: string) => cp(from, join(root, to), { dereference: true })
+    for (const program of programs) {
+      await copy(program, `bin/${basename(program)}`)
+      // Only the dynamic loader is listed without an arrow, and it must keep its path.
+      for (const [, arrow, path = ''] of (await succeed('ldd', [program])).matchAll(/(=> )?(\/\S+) \(/g))
+        await copy(path, arrow ? `lib/${basename(path)}` : path)
+    }
+    for (const [to, from] of Object.entries(files)) await copy(from, to)
+    for (const writable of ['tmp', 'data']) {
+      await mkdir(join(root, writable))
+      await chmod(join(root, writable), 0o1777)
+    }
+    const recipe = ['FROM scratch', 'COPY root /', 'ENV PATH=/bin', ...instructions]
+    await writeFile(join(dirname(root), 'Containerfile'), recipe.join('\n'))
+    return [dirname(root)]
+  })
 
 /** An image of one static program, which is also copied to `paths`. */
 const ofProgram = (image: string, program: string, paths: readonly string[]): Promise<Archive> =>

@@ -14,6 +14,7 @@ import {
 } from '../pods/platform.ts'
 import { applied } from './applied.ts'
 import { connect } from './connect.ts'
+import { engines } from './engines.ts'
 import { expiry } from './expiry.ts'
 import { logins } from './logins.ts'
 import { revokes } from './revokes.ts'
@@ -69,7 +70,7 @@ describe('expiry', () => expiry(() => readme))
 describe('when the password works', () => applied(() => readme.folder))
 
 test('the check accepts every example, without a warning', async () => {
-  expect(await accounts.run('A Secret that declares itself')).toMatch(/^(.*: ok: .*\n){4}$/)
+  expect(await accounts.run('A Secret that declares itself')).toMatch(/^(.*: ok: .*\n){4,}$/)
 })
 
 test('a login through Traefik', async () => {
@@ -98,7 +99,10 @@ test('kubectl apply, server-side apply and helm upgrade keep the passwords; a re
 
   await inTemporaryFolder(async (chart) => {
     const templates = join(chart, 'templates')
-    await cp(EXAMPLES, templates, { recursive: true, filter: (file) => !file.includes('mariadb') })
+    await cp(EXAMPLES, templates, {
+      recursive: true,
+      filter: (file) => /(any-cluster|(postgres|traefik|nginx)\.yaml)$/.test(file),
+    })
     await writeFile(join(chart, 'Chart.yaml'), '{apiVersion: v2, name: examples, version: 1.0.0}')
     const helm = `helm upgrade --install --take-ownership examples ${chart}`
     for (const line of [
@@ -158,5 +162,7 @@ test('a login to MariaDB', async () => {
   expect(await accounts.run('MariaDB')).toContain('web@%')
   expect(accounts.left()).toEqual([])
 })
+
+describe('engines that read a mounted file', () => engines(() => readme.folder))
 
 describe('Logins', () => logins(() => readme))
