@@ -30,7 +30,7 @@ spec:
     spec:
       containers:
         - name: outline
-          image: registry.example/outline/shadowbox:stable # use the image of Cozystack's vpn chart
+          image: quay.io/outline/shadowbox:stable
           # Only the Shadowsocks server: the image's management API could show and add keys.
           command:
             - sh

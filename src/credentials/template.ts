@@ -6,6 +6,7 @@ import { TEMPLATE } from './ownership.ts'
 const MAX_BYTES = 16 * 1024
 /** These characters end no word, string or element in YAML, JSON, XML or an ACL file. */
 const SAFE_USERNAME = /^\w[\w.@-]*$/
+const XML_NAME = /^[A-Za-z_][\w.-]*$/
 
 /** Other braces are text, so that JSON works. */
 export const renderTemplate = (template: string, username: string, value: string): string =>
@@ -19,6 +20,8 @@ export function findTemplateProblem(template: string, username: string): string 
     return `${subject} must contain {value} exactly once, where the hash or password belongs`
   if (/([A-Za-z0-9]|\{username\})\{value\}|\{value\}([A-Za-z0-9]|\{username\})/.test(template))
     return `in ${subject}, {value} must not touch a letter, a digit or {username}: put a space or quotes around it`
+  if (template.includes('<{username}') && !XML_NAME.test(username))
+    return 'the username is the name of an XML element in the template, so it must start with a letter or "_", and have only letters, digits and "_.-"'
   return template.includes('{username}') && !SAFE_USERNAME.test(username)
     ? `the username could change the structure of the template's text: use only letters, digits and "_", and after the first character also ".", "@" and "-"`
     : undefined

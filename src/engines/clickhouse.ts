@@ -15,8 +15,9 @@ export const clickhouse: Engine = {
   groups: /^clickhouse\.altinity\.com$/,
   kinds: ['ClickHouseInstallation', 'ClickHouseInstallationTemplate'],
 
-  warnings: ({ format }, isWatched) => [
+  warnings: ({ format, isTemplated }, isWatched) => [
     format === sha256.name &&
+      !isTemplated &&
       !isWatched &&
       "if Altinity's operator reads this Secret, the old password works until you restart ClickHouse's pods or, with k8s_secret_password_sha256_hex, change spec.taskID",
   ],

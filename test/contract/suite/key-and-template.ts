@@ -143,6 +143,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
       ['other than username', { key: 'username' }],
       ['other than username', { key: '../a' }],
       ['do not combine', { 'htpasswd-key': 'users', format: 'apr1' }],
+      ['XML element', { template: '<{username}>{value}</{username}>' }, { stringData: { username: 'a@b' } }],
       ['needs the type Opaque', {}, { type: 'kubernetes.io/basic-auth' }],
       ...['a on nopass', 'a"', 'a:b', '<a', '#a', '-a', '{value}', '$a', 'a\\'].map(
         (username): [string, object, object] => [
