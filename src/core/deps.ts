@@ -31,7 +31,7 @@ export interface Metrics {
   readonly kubeCall: (labels: KubeCallLabels, seconds: number) => void
   /** An engine has applied a password that somebody was waiting for. */
   readonly applied: (labels: { readonly engine: string }, seconds: number) => void
-  /** A look for overdue passwords has ended. It could not revoke `overdue` of them. */
+  /** A look has found `overdue` passwords, or has ended and left that many. */
   readonly looked: (result: { readonly overdue: number; readonly isComplete: boolean }) => void
 }
 

@@ -6,7 +6,8 @@ import type { Secret } from '../k8s/objects.ts'
 import type { Account } from './account.ts'
 import { hasAccountLabel } from './account-secret.ts'
 import { DELIVER_TO, deliverToIn } from './consent.ts'
-import { hasMintedPassword } from './origin.ts'
+import { declaredPlace } from './origin.ts'
+import { valueId, valuesAt } from './places.ts'
 import { readRecord } from './record.ts'
 
 /** In seconds since the epoch, which a label selector can compare. */
@@ -19,8 +20,12 @@ export const MAX_SECONDS = 2 ** 32
 
 /** The deadline of the password that the Secret accepts. A later write, by any version or from outside, cancels it. */
 export function readDeadline(secret: Secret, record = readRecord(secret.metadata.annotations)) {
-  const expiresAt = record?.history[0]?.expiresAt
-  return expiresAt && hasMintedPassword(secret, record) ? expiresAt : undefined
+  const { operation, wrote, expiresAt } = record?.history[0] ?? {}
+  if (operation !== 'Mint' || !wrote || !expiresAt) return undefined
+  const held = valuesAt(secret.data, wrote)
+  if (held.some(({ text }) => valueId(text) === wrote.id)) return expiresAt
+  // If the value was only removed, a database still has it.
+  return held.length + valuesAt(secret.data, declaredPlace(secret)).length === 0 ? expiresAt : undefined
 }
 
 export const hasPassed = (deadline: string | undefined, now: number): boolean =>

@@ -67,7 +67,9 @@ export function createExpiry(services: Services): Expiry {
     if (!chosen.ok) return new Map([['', chosen]])
     const found = new Map<string, Result<readonly Target[]>>()
     await inTurns(chosen.value, CONCURRENCY, async (namespace) => {
-      found.set(namespace, await listOverdue(kube, namespace, now()))
+      const listed = await listOverdue(kube, namespace, now())
+      // Any tenant can give a binding this name.
+      if (!isForbidden(listed)) found.set(namespace, listed)
     })
     return found
   }
@@ -107,7 +109,10 @@ export function createExpiry(services: Services): Expiry {
       if (!ended.ok) failed.push({ ...target, failure: ended.failure })
       else if (ended.value) expired += 1
     }
-    await inTurns(overdue, CONCURRENCY, end, signal)
+    metrics.looked({ overdue: overdue.length, isComplete })
+    // A hosted worker has calls for only a few, so those that always fail must not always come first.
+    const first = new DataView(deps.randomBytes(4).buffer).getUint32(0) % (overdue.length || 1)
+    await inTurns([...overdue.slice(first), ...overdue.slice(0, first)], CONCURRENCY, end, signal)
     metrics.looked({ overdue: failed.filter(({ name }) => name).length, isComplete })
     if (failed.length > 0 && !isRecent(warnedAt)) {
       warnedAt = now()

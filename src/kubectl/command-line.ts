@@ -67,6 +67,9 @@ export function parseCommandLine(verb: Verb, args: readonly string[]): Command {
   const { values, positionals, argv } = given
   if (values.has('help')) return { is: 'help' }
   if (values.has('version')) return { is: 'version' }
+  // An empty shell variable must not turn a command into a printed password. Without --ttl, this form is released.
+  if (values.has('ttl') && args.at(-1) === '--' && argv.length === 0)
+    return { is: 'mistake', message: 'no command follows "--"' }
   const message = usageError(verb, given)
   if (message !== undefined) return { is: 'mistake', message }
   const format = FORMATS[last(values, 'output') ?? (values.has('to-file') ? 'password' : '')]

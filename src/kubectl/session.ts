@@ -163,7 +163,10 @@ async function revokeOnce(
     return { ok: true, value: { issued: { metadata: minted.metadata, status }, before } }
   }
   // An older server gives no id.
-  if (minted.status.id ? id !== minted.status.id : at !== minted.status.issuedAt) {
+  const isOurs = minted.status.id ? id === minted.status.id : at === minted.status.issuedAt
+  // If somebody has only removed the value from the Secret, a database still has it.
+  const isRemoved = origin === 'NotIssued' && before.status.history[0]?.at === minted.status.issuedAt
+  if (!isOurs && !isRemoved) {
     say(`Nothing was revoked: ${visible(by)} has replaced the password since.`)
     return { ok: true, value: undefined }
   }

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { setTimeout as pause } from 'node:timers/promises'
 import { codeOf } from '../core/error-code.ts'
 import { parseJson, textAt } from '../core/json.ts'
 import { encodeData } from '../core/text.ts'
@@ -22,6 +23,7 @@ const RESERVED = {
 }
 
 const ATTEMPTS = 5
+const PAUSE_MS = 200
 
 /** The server's message may quote the password, so after the mint only `code` is shown. */
 class Refused extends KubectlError {
@@ -31,6 +33,13 @@ class Refused extends KubectlError {
     super(BY_STATUS[status] ?? EXIT.failed, message)
     this.code = `HTTP_${status}`
   }
+}
+
+function mayPass(error: unknown): boolean {
+  if (error instanceof Refused) return /^HTTP_(404|408|409|429|5..)$/.test(error.code)
+  return (
+    !(error instanceof KubectlError) || error.exitCode === EXIT.unknown || error.exitCode === EXIT.unavailable
+  )
 }
 
 /** `--to-secret`: proves by a dry run that the Secret can be written, and returns the function that writes it. */
@@ -52,24 +61,30 @@ export async function prepareSecret(
     )
   }
 
-  async function write({ username, password = '' }: Pair, query = '', attempt = 1): Promise<void> {
+  async function write({ username, password = '' }: Pair, query = ''): Promise<void> {
     const old = await send('GET', `/${name}`)
     const [, owner] = Object.entries(RESERVED).find(([label]) => label in (old?.metadata.labels ?? {})) ?? []
     if (owner) throw new KubectlError(EXIT.conflict, `this is ${owner}: choose another name`)
     // The old resourceVersion makes the update fail if the Secret has changed since.
     const data = { ...old?.data, username: encodeData(username), password: encodeData(password) }
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, ...old, data }
+    await (old ? send('PUT', `/${name}${query}`, secret) : send('POST', query, secret))
+  }
+
+  /** The write can be repeated safely, and giving up would lose the password. */
+  async function insist(pair: Pair, query?: string, attempt = 1): Promise<void> {
     try {
-      await (old ? send('PUT', `/${name}${query}`, secret) : send('POST', query, secret))
+      await write(pair, query)
     } catch (error) {
-      const hasChanged = codeOf(error) === 'HTTP_409' || (old && codeOf(error) === 'HTTP_404')
-      if (!hasChanged || attempt === ATTEMPTS) throw error
-      await write({ username, password }, query, attempt + 1)
+      // Before the mint nothing is at stake, so only a conflict is worth waiting for.
+      if (!mayPass(error) || attempt === ATTEMPTS || (query && codeOf(error) !== 'HTTP_409')) throw error
+      await pause(PAUSE_MS * 2 ** attempt)
+      await insist(pair, query, attempt + 1)
     }
   }
 
   // A new value, so that an immutable Secret refuses it.
-  await write({ username: 'dry-run', password: randomUUID() }, '?dryRun=All').catch((error: Error) => {
+  await insist({ username: 'dry-run', password: randomUUID() }, '?dryRun=All').catch((error: Error) => {
     const code =
       error instanceof KubectlError && error.exitCode !== EXIT.unknown ? error.exitCode : EXIT.unavailable
     throw new KubectlError(
@@ -77,5 +92,5 @@ export async function prepareSecret(
       `error: --to-secret ${name}: ${error.message.replace(/^error: /, '')}. Nothing was minted`,
     )
   })
-  return (pair) => write(pair)
+  return (pair) => insist(pair)
 }

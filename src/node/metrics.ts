@@ -102,7 +102,7 @@ function metricsIn(registry: Registry, version: string): Metrics {
   for (const { name } of ENGINES) applying.zero({ engine: name })
   const overduePasswords = new Gauge({
     name: 'mintonce_overdue_passwords',
-    help: 'Passwords past their deadline that the last look could not revoke.',
+    help: 'Passwords past their deadline that a look has found and not revoked yet.',
     registers,
   })
   const lastLook = new Gauge({

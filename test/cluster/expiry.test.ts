@@ -137,6 +137,7 @@ test('with chosen namespaces, it needs the binding of the manual, and no restart
     kubectl(
       `-n ${namespace} create rolebinding ${name} --clusterrole=mintonce:accounts --serviceaccount=mintonce:mintonce`,
     )
+  await kubectl('create rolebinding mintonce:accounts --clusterrole=view --user=somebody')
   for (const namespace of ['one', 'two']) {
     await kubectl(`create namespace ${namespace}`)
     await account(namespace, 'web')

@@ -97,6 +97,23 @@ test.each<[string, (secret: Anything) => unknown]>([
   expect([await look(), await works(), await look()]).toEqual([ONE, false, NOTHING])
 })
 
+test('a second line for the user does not save the password', async () => {
+  const { look, pass, edit } = await start(HTPASSWD)
+  await edit(({ data }) => Object.assign(data, { users: btoa(`${atob(data.users)}web:another\n`) }))
+  pass(60_000)
+  expect(await look()).toEqual(ONE)
+})
+
+test('a file that was rewritten by hand for another user is left alone', async () => {
+  const { look, pass, edit } = await start(HTPASSWD)
+  await edit(({ data, metadata }) => {
+    metadata.annotations[`${KEY}username`] = 'admin'
+    data.users = btoa('admin:chosen\n')
+  })
+  pass(60_000)
+  expect(await look()).toEqual(NOTHING)
+})
+
 test('without the account label, the labels stay as the admission policy demands', async () => {
   const { look, pass, edit, admin } = await start(HTPASSWD)
   const { metadata } = await edit((secret) => delete secret.metadata.labels[`${KEY}account`])

@@ -93,8 +93,8 @@ describe('--to-secret', () => {
     return { respond, written }
   }
 
-  test('reads again after a conflict, and does not mint again', async () => {
-    const { respond, written } = cluster(409, 409)
+  test('reads again after a conflict or an outage, and does not mint again', async () => {
+    const { respond, written } = cluster(409, 503)
     expect(await mint(['--to-secret=login'], respond)).toMatchObject({ code: 0, mints: 1 })
     expect(written.at(-1)).toMatchObject({
       metadata: { resourceVersion: '4' },

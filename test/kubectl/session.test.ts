@@ -36,7 +36,7 @@ function account(refuse: (call: string) => number | undefined = () => undefined)
     if (call === 'get') {
       const { origin, id, applied, version } = state
       const conditions = [{ type: 'Applied', status: applied, message: 'pending' }]
-      const status = { password: { origin, id, at: 'now' }, history: [], conditions }
+      const status = { password: { origin, id, at: 'now' }, history: [{ at: 'now' }], conditions }
       return [
         200,
         { apiVersion, kind: 'Credential', metadata: { ...metadata, resourceVersion: `${version}` }, status },
@@ -130,10 +130,20 @@ describe('the login', () => {
   })
 })
 
+test('a password is revoked even if its value was removed from the Secret', async () => {
+  const api = account()
+  const { child, running, result } = await start(sh(UNTIL_INPUT), api)
+  await running()
+  Object.assign(api, { origin: 'NotIssued', id: undefined })
+  child.stdin.end('\n')
+  expect((await result).writes).toEqual(BOTH)
+})
+
 const forbids = (what: string) => account((call) => (call.startsWith(what) ? 403 : undefined))
 
 test.each([
   ['a missing program', ['--', 'nothing'], '-', 2, 'not an executable program'],
+  ['an empty command', ['--ttl=1h', '--'], '-', 2, 'no command follows'],
   ['a file that is not executable', ['--', './config'], '-', 2, 'not an executable program'],
   ['another option file', ['--', 'mariadb', '--no-defaults'], '-', 2, 'would hide the login'],
   ['a refused tunnel', ['--forward=svc/closed:1', '--', 'true'], '-', 3, 'is forbidden'],

@@ -45,14 +45,19 @@ export function expiry(readme: () => Followed): void {
         plugin.stdin.end()
         // On a busy machine, the password can end before the first login.
         expect(String(printed)).toMatch(/^\w{32}\n$/)
+        if (restarts) {
+          await kubectl(`delete --grace-period=1 --wait=false ${API_PODS}`)
+          const { annotations } = (await get('secret orders.web.account')).metadata
+          expect(annotations['credentials.cozystack.io/origin']).toBe('Minted')
+        }
         return String(printed).trim()
       })
 
       let servedSince = 0
       if (restarts) {
-        await kubectl(`delete --grace-period=1 ${API_PODS}`)
-        await retry(() => kubectl(`wait --for=condition=Ready ${API_PODS}`))
+        await retry(() => kubectl(`wait --for=condition=Ready --timeout=5s ${API_PODS}`))
         await rolledOut('mintonce')
+        await retry(() => get('credential orders.web'))
         servedSince = Date.now()
       }
       const login = [`host=${host} user=web dbname=app password=${password}`, '-c', 'select']

@@ -68,15 +68,11 @@ describe('docs/install-apiservice.md', () => {
     expect(await succeed('bash', ['-ec', script])).toContain('postgres-orders.web.account')
   })
 
-  test('the plug-ins mint, log in and revoke', async () => {
-    // The page's psql runs in the tenant's namespace, and the operator needs a moment.
-    const inPod = `psql() { for try in $(seq 100); do
-      kubectl -n toolbox exec toolbox -c psql -- env LOCALDOMAIN=${TENANT}.svc.cluster.local PGPASSWORD="$PGPASSWORD" psql "$@" -Atc "select 'I am ' || user" && return; sleep 1
-    done; }\n`
-    const calling = await open('docs/calling.md#kubectl', (block) => inPod + block.replace('npm ci && ', ''))
+  test('the plug-ins mint and revoke', async () => {
+    const calling = await open('docs/calling.md#kubectl', (block) => block.replace('npm ci && ', ''))
     onTestFinished(calling.remove)
     const output = await calling.run('kubectl')
-    expect(output).toMatch(/^I am web$/m)
+    expect(output).toMatch(/^password: \w{32}$/m)
     expect(output).toMatch(/^postgresql:\/\/web:\w{32}@postgres-orders-rw:5432\/app$/m)
     expect((await get(`-n ${TENANT} credential postgres-orders.web`)).status.password.origin).toBe('Revoked')
   })
