@@ -115,7 +115,7 @@ export function credentialIn(secret: StoredSecret): Credential | undefined {
 }
 
 const OVERDUE =
-  'the password is overdue: if this lasts, revoke it, and look for expiry_failed in the log of mintonce'
+  'the password is overdue: if this lasts, revoke it, and see "Overdue passwords" in docs/expiry.md'
 
 /** Adds what the Secret alone cannot tell: the engine's condition, and whether the deadline has passed. */
 export function completeView(

@@ -202,7 +202,7 @@ function usageError(verb: Verb, given: Args): string | undefined {
   if (badTime) return `--${badTime} must be a duration: 30, 30s, 1m30s`
   const ttl = ttlSeconds(values) ?? SHORTEST_TTL_SECONDS
   if (!Number.isSafeInteger(ttl) || ttl < SHORTEST_TTL_SECONDS)
-    return '--ttl must be a duration of 10s or more: 90s, 15m, 24h'
+    return '--ttl must be a duration of 10s or more, in s, m or h: 90s, 15m, 24h'
   return (
     wrongName(positionals) ??
     wrongTarget(values) ??
@@ -235,6 +235,7 @@ function wrongDestination({ values, argv }: Args): string | undefined {
     return `nothing is printed with ${chosen[0]}: leave out -o`
   const stray = ['forward', 'keep'].find((name) => values.has(name) && argv.length === 0)
   if (stray) return `--${stray} requires a command: kubectl mint NAME [options] -- psql`
+  if (last(values, 'to-file') === '-') return '--to-file needs a file: for standard output, use only -o'
   const [forward, secret] = [last(values, 'forward'), last(values, 'to-secret')]
   if (forward && !/^([a-z.]+\/)?[a-z0-9][a-z0-9.-]*:[a-z0-9][a-z0-9-]*$/.test(forward))
     return '--forward must be TYPE/NAME:PORT, such as svc/orders-rw:5432'

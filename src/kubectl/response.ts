@@ -62,8 +62,13 @@ export function responseOf({ code, stdout, stderr }: Finished): Response {
 }
 
 function refusalOf(status: number, logged: unknown, message: string): Response {
-  // kubectl logs no Status for the reason Invalid.
-  const object = logged ?? (status === 422 ? { code: status, reason: 'Invalid', message } : {})
+  // kubectl logs no Status for the reason Invalid, and prints a colon even after a cause without a field.
+  const invalid = {
+    code: status,
+    reason: 'Invalid',
+    message: message.replace('is invalid: : ', 'is invalid: '),
+  }
+  const object = logged ?? (status === 422 ? invalid : {})
   const [cause] = [own(own(object, 'details'), 'causes')].flat()
   // client-go makes up a Status for a body that is not one, and keeps the body as the cause.
   return textAt(cause, 'reason') === 'UnexpectedServerResponse'

@@ -129,6 +129,8 @@ async function deliver(command: Issue, issued: Issued, store: Store | undefined,
     }
     const render = isPrinted(command) ? command.render : undefined
     await io.print(`${render ? render(issued) : renderText(issued, verb, name, dryRun)}\n`)
+    const { expiresAt } = issued.status
+    if (render && expiresAt && !dryRun) io.say(`The password expires at ${visible(expiresAt)}.`)
     return { code: EXIT.done, lines: render || dryRun || waitMs ? [] : [WHAT_NEXT[verb]] }
   } catch (error) {
     const line = `error: the request succeeded, but ${visible(store?.name ?? 'the output')} could not be written (${codeOf(error) ?? 'no reason'})`

@@ -108,7 +108,9 @@ async function mayRevoke({ command, calls, say }: Context): Promise<boolean> {
   if (trial.code !== EXIT.forbidden) throw new KubectlError(trial.code, trial.lines.join('\n'))
   const mint = await calls.issue('mint', { dryRun: true, force, expirationSeconds }, timeoutMs)
   if (!mint.ok) throw new KubectlError(mint.code, mint.lines.join('\n'))
-  const problem = `you may not ${mayRead ? 'revoke' : 'read'} this credential`
+  const problem = mayRead
+    ? 'you may not revoke this credential'
+    : 'you may not read this credential (role mintonce:view)'
   if (!mint.value.status.expiresAt) {
     const advice = `Nothing was minted: ${problem}, so the password would outlive the command. Add --ttl or --keep.`
     throw new KubectlError(trial.code, [...trial.lines, advice].join('\n'))

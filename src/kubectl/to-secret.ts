@@ -3,11 +3,12 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { codeOf } from '../core/error-code.ts'
 import { parseJson, textAt } from '../core/json.ts'
 import { encodeData } from '../core/text.ts'
+import type { ObjectMeta } from '../k8s/objects.ts'
 import { BY_STATUS, EXIT, KubectlError } from './exit-codes.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
 
 interface Secret {
-  readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> }
+  readonly metadata: ObjectMeta
   readonly data?: Readonly<Record<string, string>>
 }
 
@@ -20,6 +21,12 @@ interface Pair {
 const RESERVED = {
   'credentials.cozystack.io/account': "an account's Secret, which must never hold a password",
   'delivery.credentials.cozystack.io/login': "a Login's Secret",
+}
+
+function describeOwner({ labels = {}, ownerReferences = [] }: ObjectMeta): string | undefined {
+  const [, reserved] = Object.entries(RESERVED).find(([label]) => label in labels) ?? []
+  const owner = ownerReferences.find(({ controller }) => controller)
+  return reserved ?? (owner && `the Secret of ${owner.kind} ${owner.name}`)
 }
 
 const ATTEMPTS = 5
@@ -63,7 +70,7 @@ export async function prepareSecret(
 
   async function write({ username, password = '' }: Pair, query = ''): Promise<void> {
     const old = await send('GET', `/${name}`)
-    const [, owner] = Object.entries(RESERVED).find(([label]) => label in (old?.metadata.labels ?? {})) ?? []
+    const owner = old && describeOwner(old.metadata)
     if (owner) throw new KubectlError(EXIT.conflict, `this is ${owner}: choose another name`)
     // The old resourceVersion makes the update fail if the Secret has changed since.
     const data = { ...old?.data, username: encodeData(username), password: encodeData(password) }

@@ -102,6 +102,16 @@ describe('--to-secret', () => {
     })
   })
 
+  test("leaves an operator's Secret alone", async () => {
+    const ownerReferences = [{ kind: 'Cluster', name: 'orders', controller: true }]
+    const respond = async () => Response.json({ kind: 'Secret', metadata: { ownerReferences } })
+    expect(await mint(['--to-secret=orders-app'], respond)).toMatchObject({
+      code: 5,
+      mints: 0,
+      output: expect.stringContaining('the Secret of Cluster orders'),
+    })
+  })
+
   test('does not quote a refusal that comes after the mint', async () => {
     expect(await mint(['--to-secret=login'], cluster(400).respond)).toMatchObject({
       code: 6,
