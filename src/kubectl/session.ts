@@ -108,7 +108,9 @@ async function mayRevoke({ command, calls, say }: Context): Promise<boolean> {
   if (trial.code !== EXIT.forbidden) throw new KubectlError(trial.code, trial.lines.join('\n'))
   const mint = await calls.issue('mint', { dryRun: true, force, expirationSeconds }, timeoutMs)
   if (!mint.ok) throw new KubectlError(mint.code, mint.lines.join('\n'))
-  const problem = `you may not ${mayRead ? 'revoke' : 'read'} this credential`
+  const problem = mayRead
+    ? 'you may not revoke this credential'
+    : 'you may not read this credential (role mintonce:view)'
   if (!mint.value.status.expiresAt) {
     const advice = `Nothing was minted: ${problem}, so the password would outlive the command. Add --ttl or --keep.`
     throw new KubectlError(trial.code, [...trial.lines, advice].join('\n'))
@@ -163,7 +165,10 @@ async function revokeOnce(
     return { ok: true, value: { issued: { metadata: minted.metadata, status }, before } }
   }
   // An older server gives no id.
-  if (minted.status.id ? id !== minted.status.id : at !== minted.status.issuedAt) {
+  const isOurs = minted.status.id ? id === minted.status.id : at === minted.status.issuedAt
+  // If somebody has only removed the value from the Secret, a database still has it.
+  const isRemoved = origin === 'NotIssued' && before.status.history[0]?.at === minted.status.issuedAt
+  if (!isOurs && !isRemoved) {
     say(`Nothing was revoked: ${visible(by)} has replaced the password since.`)
     return { ok: true, value: undefined }
   }

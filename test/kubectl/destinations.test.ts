@@ -93,12 +93,22 @@ describe('--to-secret', () => {
     return { respond, written }
   }
 
-  test('reads again after a conflict, and does not mint again', async () => {
-    const { respond, written } = cluster(409, 409)
+  test('reads again after a conflict or an outage, and does not mint again', async () => {
+    const { respond, written } = cluster(409, 503)
     expect(await mint(['--to-secret=login'], respond)).toMatchObject({ code: 0, mints: 1 })
     expect(written.at(-1)).toMatchObject({
       metadata: { resourceVersion: '4' },
       data: { password: btoa('hunter2') },
+    })
+  })
+
+  test("leaves an operator's Secret alone", async () => {
+    const ownerReferences = [{ kind: 'Cluster', name: 'orders', controller: true }]
+    const respond = async () => Response.json({ kind: 'Secret', metadata: { ownerReferences } })
+    expect(await mint(['--to-secret=orders-app'], respond)).toMatchObject({
+      code: 5,
+      mints: 0,
+      output: expect.stringContaining('the Secret of Cluster orders'),
     })
   })
 
