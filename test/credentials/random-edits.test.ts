@@ -76,6 +76,10 @@ test.each<[string, (place: SyncPlace) => Promise<unknown>]>([
   expect(comebacks).toBeGreaterThan(10)
 })
 
+/** Without its template and its last value, a file cannot be written. The answer says what to mend. */
+const needsMending = ({ status }: Anything, { metadata }: Anything): boolean =>
+  status === 404 && /^\[[^}]*"isTemplated"/.test(metadata.annotations[`${KEY}history`])
+
 /** Returns how often the record said Revoked while an edit had brought a minted value back. */
 async function play(place: SyncPlace, seed: number): Promise<number> {
   const random = seeded(seed)
@@ -95,11 +99,9 @@ async function play(place: SyncPlace, seed: number): Promise<number> {
         : await call('POST', `/${step}`)
     const after = await place.secret('web')
     const about = `MINTONCE_FUZZ_SEED=${seed}, step ${versions.unshift(after) - 1}: ${step}`
-    // Without its template or its last value, a file cannot be written. The answer says what to mend.
-    const isStuck =
-      answer.status === 404 && /^\[[^}]*"isTemplated"/.test(after.metadata.annotations[`${KEY}history`])
+    const isStuck = needsMending(answer, after)
     if (step === 'revoke' && !isStuck) expect([answer.status, isOpen(after)], about).toEqual([201, false])
-    if (isStuck) writes += 1
+    writes += Number(isStuck)
     if (answer.status === 201) {
       writes += 1
       // A definition replaces the whole Secret of another user, and its history with it.
