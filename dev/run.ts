@@ -7,8 +7,10 @@ import type { Miniflare } from 'miniflare'
 export function run(main: (started: (miniflare: Miniflare) => void) => Promise<void>): void {
   const running: Miniflare[] = []
   const end = async (code: number) => {
+    // The first reason counts: a signal also makes calls in progress fail.
+    process.exitCode ??= code
     await Promise.allSettled(running.map((miniflare) => miniflare.dispose()))
-    process.exit(code)
+    process.exit()
   }
   for (const [signal, code] of [
     ['SIGINT', 130],

@@ -48,12 +48,12 @@ run(async (started) => {
   })
   started(miniflare)
   const { hostname, port } = await miniflare.ready
-  if ((process.env.MINTONCE_EXPIRY || 'tick') === 'tick') void tickEveryFewSeconds(miniflare)
   const origin = originOf({ address: hostname.replace(/^\[|\]$/g, ''), port: Number(port) })
   const { group, audiences } = config
   process.stdout.write('src/worker.ts, bundled, in workerd.\n')
   process.stdout.write(`${invitationOf({ origin, group, audiences, cluster })}\n`)
   await warnUnlessReady(origin)
+  if ((process.env.MINTONCE_EXPIRY || 'tick') === 'tick') void tickEveryFewSeconds(miniflare)
 })
 
 /** Declared here to avoid a dependency on `@cloudflare/workers-types`. */
@@ -66,8 +66,8 @@ async function tickEveryFewSeconds(miniflare: Miniflare): Promise<never> {
   const tick = async () =>
     ((await miniflare.getWorker()) as unknown as Scheduled).scheduled({ cron: '* * * * *' })
   for (;;) {
-    await tick().catch(() => undefined)
     await sleep(3000, undefined, { ref: false })
+    await tick().catch(() => undefined)
   }
 }
 
