@@ -107,7 +107,14 @@ function findMisnaming(reference: Reference, { secret, username }: Account, isRe
   )
 }
 
-function compareClient({ client, key, warning }: Reference, account: Account, hasServer: boolean): Finding {
+const STARTS_EARLY =
+  'lets the pod start before the first mint, and a server without its file may let everybody in: name the key'
+
+function compareClient(
+  { client, key, optional, warning }: Reference,
+  account: Account,
+  hasServer: boolean,
+): Finding {
   if (key !== undefined && key !== account.key) {
     const isMissing = own(account.secret.data, key) === undefined
     return {
@@ -116,6 +123,8 @@ function compareClient({ client, key, warning }: Reference, account: Account, ha
         `reads the key ${JSON.stringify(key)}, which the Secret lacks: a mint writes ${account.key}`,
     }
   }
+  if (account.isTemplated && (key === undefined || optional))
+    return { warning: warning || `${STARTS_EARLY} ${account.key} in items, without "optional"` }
   if (account.format === 'plaintext' || ((account.isHtpasswd || account.isTemplated) && client === 'likely'))
     return { warning }
   // A pod may be the server itself, or want only the username from a whole Secret.

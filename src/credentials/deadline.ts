@@ -22,10 +22,9 @@ export const MAX_SECONDS = 2 ** 32
 export function readDeadline(secret: Secret, record = readRecord(secret.metadata.annotations)) {
   const { operation, wrote, expiresAt } = record?.history[0] ?? {}
   if (operation !== 'Mint' || !wrote || !expiresAt) return undefined
-  const held = valuesAt(secret.data, wrote)
-  if (held.some(({ text }) => valueId(text) === wrote.id)) return expiresAt
+  const held = [wrote, declaredPlace(secret)].flatMap((place) => valuesAt(secret.data, place))
   // If the value was only removed, a database still has it.
-  return held.length + valuesAt(secret.data, declaredPlace(secret)).length === 0 ? expiresAt : undefined
+  return held.length === 0 || held.some(({ text }) => valueId(text) === wrote.id) ? expiresAt : undefined
 }
 
 export const hasPassed = (deadline: string | undefined, now: number): boolean =>

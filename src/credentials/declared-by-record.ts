@@ -21,7 +21,7 @@ export function declaredByRecord(secret: StoredSecret, isDisputed: boolean): Acc
   const format = last && formats.get(last.format)
   if (!last || !format || usernameProblem(last.username)) return undefined
   if ((isDisputed || !hasAccountLabel(secret)) && !hasMintedPassword(secret)) return undefined
-  // The record lacks the template, so it can only exchange a value that is still in the text.
+  // The record lacks the template, so it can only replace a value that is still in the text.
   if (last.isTemplated && !valuesAt(secret.data, last)[0]?.isTemplated) return undefined
 
   // CloudNativePG ignores a Secret without its role's name.

@@ -9,7 +9,9 @@ import { declaredByDefinition, type Served } from './declared-by-definition.ts'
 import { declaredByRecord } from './declared-by-record.ts'
 import { declaredBySecret } from './declared-by-secret.ts'
 import { declaredByTemplate } from './declared-by-template.ts'
-import { parseCredentialName, SECRET_SUFFIX } from './naming.ts'
+import { credentialNamedBy, parseCredentialName, SECRET_SUFFIX } from './naming.ts'
+import { lastWrite } from './origin.ts'
+import { TEMPLATE } from './ownership.ts'
 
 interface Readers {
   readonly kube: Pick<Kube, 'getCredentialTemplate' | 'getHelmRelease' | 'getSecret'>
@@ -56,12 +58,24 @@ export async function readAccount(
 /** Prefers the declaration, unless it is refused, names a new key that no engine reads yet, or would flatten a file. */
 function revocable(found: Result<Account>, secret: StoredSecret, isDisputed: boolean): Result<Account> {
   const recorded = declaredByRecord(secret, isDisputed)
-  if (!recorded) return found
+  if (!recorded) return found.ok && hasLostTemplate(found.value, secret) ? refuseBareValue(secret) : found
   if (!found.ok || found.value.holder.is === 'foreign') return ok(recorded)
   const { key, isHtpasswd, isTemplated } = found.value
   const flattens = (recorded.isHtpasswd && !isHtpasswd) || (recorded.isTemplated && !isTemplated)
   const isAstray = key === recorded.key ? flattens : own(secret.data, key) === undefined
   return isAstray ? ok(recorded) : found
+}
+
+function hasLostTemplate({ key, isTemplated, isHtpasswd }: Account, secret: StoredSecret): boolean {
+  const last = lastWrite(secret)
+  return last?.isTemplated === true && last.key === key && !isTemplated && !isHtpasswd
+}
+
+/** A server would reject a file with only the value, and keep its old password. */
+function refuseBareValue({ metadata }: StoredSecret): Result<never> {
+  const message = `the key was last written with the annotation ${TEMPLATE}: add it again, or mint to write the value alone`
+  const name = credentialNamedBy(metadata.name) ?? metadata.name
+  return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueRequired', message }] })
 }
 
 /** A cluster without definitions gives the function no right to read HelmReleases, so it does not keep asking. */

@@ -8,7 +8,7 @@ import { generatePassword } from './password.ts'
 import { allValues, hasOtherUsers, isSamePlace, replaceLines, valuesAt } from './places.ts'
 import type { Written } from './record.ts'
 
-/** Each new value can cost a bcrypt. Further copies are removed instead. */
+/** Each new value can cost a bcrypt. Further copies are removed instead, unless they are inside a template's text. */
 const MAX_REPLACED = 4
 
 /**
@@ -25,21 +25,26 @@ export async function endOldValues(
   if (holder.is !== 'ours') return { secret: next, warnings: [] }
   const before = holder.secret
   const { last, isIntact } = examine(before)
-  const recognized = strayValues(
-    allValues(next.data, holder.record.history),
-    account,
-    holder.record,
-    last,
-  ).filter((stray) => isSamePlace(stray, stray.wrote) || (operation === 'Revoke' && stray.wasMinted))
+  const values = allValues(next.data, holder.record.history)
+  // An old value can come back with the template, if somebody has pasted it there.
+  const recognized = strayValues(values, account, holder.record, last, '').filter(
+    (stray) => isSamePlace(stray, stray.wrote) || (operation === 'Revoke' && stray.wasMinted),
+  )
   const strays = [...recognized, ...(last ? leftBehind(before, next, account, last) : [])]
 
-  // A line can go. A whole key must get a new value, because a database keeps its password when the key disappears.
+  // A line can go. Anything else must get a new value: a database keeps its password when the key disappears.
+  const replacements = new Map<string, Promise<string> | undefined>()
   const replace = async (stray: Stray) => {
-    const isLine = !stray.isTemplated && (stray.isHtpasswd || stray.key === key)
-    const oldFormat = isLine ? undefined : formats.get(stray.wrote.format)
-    return { ...stray, next: await oldFormat?.derive({ username, password: generatePassword(deps) }, deps) }
+    if (!stray.isTemplated && (stray.isHtpasswd || stray.key === key)) return stray
+    if (!replacements.has(stray.text)) {
+      const oldFormat = formats.get(stray.wrote.format)
+      replacements.set(stray.text, oldFormat?.derive({ username, password: generatePassword(deps) }, deps))
+    }
+    return { ...stray, next: await replacements.get(stray.text) }
   }
-  const replaced = await Promise.all(strays.slice(0, MAX_REPLACED).map(replace))
+  const replaced = await Promise.all(
+    strays.filter((each, index) => each.isTemplated || index < MAX_REPLACED).map(replace),
+  )
   const data = replaceLines(next.data, [...strays, ...replaced])
 
   const ended = strays.find(({ wasMinted }) => wasMinted)

@@ -174,6 +174,8 @@ export function strayValues(
   place: Place,
   record: AccountRecord | undefined,
   last: Written | undefined,
+  /** The one value that belongs in a template's text. */
+  currentId = last?.id,
 ): readonly Stray[] {
   const writes = new Map(
     record?.history.flatMap((entry, index) => {
@@ -183,7 +185,7 @@ export function strayValues(
   )
   return values.flatMap((value) => {
     const id = valueId(value.text)
-    const isAtHome = isSamePlace(value, place) && (!value.isTemplated || id === last?.id)
+    const isAtHome = isSamePlace(value, place) && (!value.isTemplated || id === currentId)
     const write = !isAtHome && writes.get(id)
     return write ? { ...value, ...write } : []
   })

@@ -74,7 +74,7 @@ export function valuesAt(
 ): readonly Value[] {
   const encoded = textAt(data, key)
   if (!encoded) return []
-  const embedded = isTemplated ? embeddedValues(data, key, [id]) : []
+  const embedded = isTemplated ? embeddedValues(data, [key], [id]) : []
   if (embedded.length > 0) return embedded
   if (!isHtpasswd) return [{ key, line: 0, username: '', text: decodeData(encoded) ?? atob(encoded) }]
   const wanted = toBytes(username)
@@ -86,10 +86,22 @@ export function valuesAt(
   return found
 }
 
-const embeddedValues = (data: Secret['data'], key: string, ids: readonly unknown[]): readonly Value[] =>
-  [...findCandidates(atob(textAt(data, key) ?? ''))]
-    .filter((text) => ids.includes(valueId(text)))
-    .map((text) => ({ key, line: 0, username: '', text, isTemplated: true }))
+/** Every read of a Credential searches this much of its Secret. A template with 1,600 long usernames stays below it. */
+const SEARCHED_BYTES = 128 * 1024
+
+/** The values with these ids inside the text of the keys, which are searched in order. */
+function embeddedValues(data: Secret['data'], keys: Iterable<string>, ids: readonly unknown[]) {
+  const found: Value[] = []
+  let left = SEARCHED_BYTES
+  for (const key of keys) {
+    if (left <= 0) break
+    const file = atob(textAt(data, key) ?? '').slice(0, left)
+    left -= Math.max(file.length, MIN_LENGTH)
+    for (const text of findCandidates(file))
+      if (ids.includes(valueId(text))) found.push({ key, line: 0, username: '', text, isTemplated: true })
+  }
+  return found
+}
 
 export function hasOtherUsers(data: Secret['data'], { key, username }: Place): boolean {
   const wanted = toBytes(username)
@@ -105,14 +117,19 @@ export function hasOtherUsers(data: Secret['data'], { key, username }: Place): b
  * is also found inside other text. Stops above `MAX_VALUES`.
  */
 export function allValues(data: Secret['data'], history: readonly { readonly wrote?: Place }[] = []) {
-  const ids = history.flatMap(({ wrote }) => (wrote?.isTemplated ? wrote.id : []))
-  const found: Value[] = []
-  for (const key of Object.keys(data ?? {})) {
-    const embedded = ids.length > 0 ? embeddedValues(data, key, ids) : []
-    found.push(...embedded)
+  const templated = history.flatMap(({ wrote }) => (wrote?.isTemplated ? wrote : []))
+  const keys = Object.keys(data ?? {})
+  const recordedFirst = new Set(templated.length > 0 ? [...templated.map(({ key }) => key), ...keys] : [])
+  const found = embeddedValues(
+    data,
+    recordedFirst,
+    templated.map(({ id }) => id),
+  )
+  const embedded = new Set(found.map(({ key, text }) => `${key} ${text}`))
+  for (const key of keys) {
     for (const { line, content } of lines(data, key, MIN_LENGTH)) {
       const value = lineValue(key, line, content)
-      if (value && !embedded.some(({ text }) => text === value.text)) found.push(value)
+      if (value && !embedded.has(`${key} ${value.text}`)) found.push(value)
       if (found.length > MAX_VALUES) return found
     }
   }

@@ -121,6 +121,11 @@ const WARNINGS = [
   ['only a server can use', secret('redis-acl'), deployment(ENV)],
   ['envFrom of Deployment', PG, deployment(`initContainers: [{envFrom: [{secretRef: ${REF}}]}]`)],
   ['subPath', htpasswd(), deployment(`${VOLUME}, containers: [{volumeMounts: [{name: v, subPath: auth}]}]`)],
+  [
+    'start before the first mint',
+    htpasswd().replace('htpasswd-key', 'template: "user {value}", credentials.cozystack.io/key'),
+    deployment(VOLUME),
+  ],
   ['never sets the key auth', htpasswd(), external('target: {creationPolicy: Merge}')],
   [
     'never sets the key password',

@@ -78,7 +78,7 @@ test.each<[string, (place: SyncPlace) => Promise<unknown>]>([
 
 /** Without its template and its last value, a file cannot be written. The answer says what to mend. */
 const needsMending = ({ status }: Anything, { metadata }: Anything): boolean =>
-  status === 404 && /^\[[^}]*"isTemplated"/.test(metadata.annotations[`${KEY}history`])
+  [404, 422].includes(status) && /^\[[^}]*"isTemplated"/.test(metadata.annotations[`${KEY}history`])
 
 /** Returns how often the record said Revoked while an edit had brought a minted value back. */
 async function play(place: SyncPlace, seed: number): Promise<number> {

@@ -103,6 +103,45 @@ export function keyAndTemplate({ tenant }: Contract): void {
       expect([next, accepts(next, password)]).toEqual([expect.stringMatching(/^#[0-9a-f]{64}$/), false])
     })
 
+    test('a revoke ends a minted hash that was pasted into the template, or copied with its file', async () => {
+      const acme = await declared()
+      await acme.mint('web')
+      const value = await valueIn(acme)
+      await acme.admin.change(acme.secretPath('web'), ({ data, metadata }) => {
+        metadata.annotations[`${KEY}template`] = `${ACL}user old on ${value}\n`
+        for (const copy of 'abcdef') data[copy] = data['users.acl']
+      })
+      await acme.revoke('web')
+      const files = Object.values<string>((await acme.secret('web')).data).map(decode)
+      expect(files.filter((text) => text.includes(value))).toEqual([])
+      expect(files.filter((text) => text.startsWith('user default off'))).toHaveLength(7)
+    })
+
+    test('without the template and the value, a revoke does not flatten the file', async () => {
+      const acme = await declared()
+      await acme.mint('web')
+      const before = await acme.admin.change(acme.secretPath('web'), ({ data, metadata }) => {
+        metadata.annotations[`${KEY}template`] = undefined
+        data['users.acl'] = btoa('user web on >chosen')
+      })
+      expect((await acme.revoke('web')).body).toMatchObject({
+        code: 422,
+        message: expect.stringContaining('add it again'),
+      })
+      expect(await acme.secret('web')).toEqual(before)
+    })
+
+    test('a deadline follows its value into another key and a template', async () => {
+      const acme = await declared({ key: undefined, template: undefined })
+      const { expiresAt } = (await acme.mint('web', { body: { spec: { expirationSeconds: 3600 } } })).body
+        .status
+      await acme.admin.change(acme.secretPath('web'), ({ data, metadata }) => {
+        Object.assign(metadata.annotations, { [`${KEY}key`]: 'file', [`${KEY}template`]: 'on {value}' })
+        Object.assign(data, { file: btoa(`on ${atob(data.password)}`), password: undefined })
+      })
+      expect(await shown(acme)).toMatchObject({ expiresAt })
+    })
+
     test('a mint into another key locks the old file', async () => {
       const acme = await declared()
       const { password } = (await acme.mint('web')).body.status
@@ -128,7 +167,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
     })
 
     test('a template of 16 KiB is written', async () => {
-      const template = '{value} '.padEnd(16_384, `${GUEST} `)
+      const template = ' {value}'.padStart(16_384, `${GUEST} ${'+/a'.repeat(400)} `)
       const acme = await declared({ template })
       const { id } = (await acme.mint('web')).body.status
       expect([await valueIn(acme, template), (await shown(acme)).id]).toEqual([expect.any(String), id])
@@ -140,6 +179,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
       ['exactly once', { template: '{value} {value}' }],
       ['exactly once', { template: '' }],
       ['must not touch', { template: '0x{value}' }],
+      ['must not touch', { template: '{value}{username}' }],
       ['other than username', { key: 'username' }],
       ['other than username', { key: '../a' }],
       ['do not combine', { 'htpasswd-key': 'users', format: 'apr1' }],
