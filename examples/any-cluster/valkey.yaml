@@ -34,7 +34,7 @@ spec:
           users() {
             echo "user default off" # without this line, anyone can log in
             echo "user reload on #$hash +acl|load"
-            cat /etc/accounts/*.acl
+            for file in /etc/accounts/*.acl; do cat "$file"; echo; done
           }
           users > /tmp/users.acl
           loaded=$(cat /tmp/users.acl)

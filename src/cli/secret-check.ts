@@ -80,10 +80,29 @@ export function checkSecret(object: Json, input: readonly Json[], print: (text: 
   if (problems.length > 0) return problems
   const summary = `ok: credential ${credentialNamedBy(secret.metadata.name)}, user ${JSON.stringify(username)}, format ${format.name}, key ${key}`
   print(summary)
-  for (const warning of new Set([...warningsAbout(secret, declared.value), ...warnings]))
+  for (const warning of new Set([
+    ...findUnknown(secret),
+    ...warningsAbout(secret, declared.value),
+    ...warnings,
+  ]))
     print(`warning: ${warning}`)
   return []
 }
+
+const PREFIX = 'credentials.cozystack.io/'
+const DECLARING = ['format', 'username', 'key', 'template', 'htpasswd-key', 'max-ttl', 'deliver-to']
+const RECORDING = ['origin', 'history', 'at', 'by']
+
+/** A misspelt `template` would write the bare value, and a misspelt `max-ttl` would limit nothing. */
+const findUnknown = ({ metadata }: Secret): readonly string[] =>
+  Object.keys(metadata.annotations ?? {})
+    .filter(
+      (key) => key.startsWith(PREFIX) && ![...DECLARING, ...RECORDING].includes(key.slice(PREFIX.length)),
+    )
+    .map(
+      (key) =>
+        `the annotation ${JSON.stringify(key)} is ignored: the known ones end in ${DECLARING.join(', ')}`,
+    )
 
 /** kubectl apply takes a bare `data:` as "delete every key". `data: {}` and a bare `stringData:` do no harm. */
 function findUndoing(object: Json, { data, metadata }: Secret, key: string): string | undefined {

@@ -126,6 +126,7 @@ const WARNINGS = [
     htpasswd().replace('htpasswd-key', 'template: "user {value}", credentials.cozystack.io/key'),
     deployment(VOLUME),
   ],
+  ['templte" is ignored', secret('plaintext, credentials.cozystack.io/templte: a')],
   ['never sets the key auth', htpasswd(), external('target: {creationPolicy: Merge}')],
   [
     'never sets the key password',

@@ -54,6 +54,8 @@ test.each([
     .replace('exec valkey-server', `exec ${programs}-server --bind 127.0.0.1 --port ${port}`)
   // In a pod, the loop ends with the container.
   const whileServerRuns = 'sleep() { command sleep 0.2; kill -0 $$; }'
+  // Another account, whose template lacks a final newline.
+  await writeFile(join(folder, 'other.acl'), 'user other off')
   await mount('first')
   await place.serve('sh', ['-c', `${whileServerRuns}\n${script}`], { answers: () => ask('PING') })
 
