@@ -90,13 +90,14 @@ describe('publishing CAs', () => {
   const isOn = /- name: MINTONCE_TRUST_ANCHORS\n +value: "on"\n/g
 
   test.each([
-    ['knative', 1],
+    // The CronJob for expiry publishes nothing.
+    ['knative', 2, 1],
     // The function, and the CronJob that walks all declarations.
-    ['deploy/apiserver', 2],
-  ])('is switched on by a component on %s, and off without it', async (folder, containers) => {
+    ['deploy/apiserver', 2, 2],
+  ])('is switched on by a component on %s, and off without it', async (folder, containers, switched) => {
     const text = await buildOverlay({ resources: [folder], components: ['deploy/trust-anchor'] }, plane)
     expect(text.match(/ image: /g)).toHaveLength(containers)
-    expect(text.match(isOn)).toHaveLength(containers)
+    expect(text.match(isOn)).toHaveLength(switched)
     const { code, stderr } = await plane.kubectl(DRY_RUN, text)
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
     expect(await build(folder, plane)).not.toMatch(/TRUST_ANCHOR|tenantprojections/)

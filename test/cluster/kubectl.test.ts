@@ -48,8 +48,14 @@ describe('kubectl get', () => {
     const [header, row] = lines(
       await tenant.jane(['get', 'credential', 'postgres-orders.web', '-o', 'wide', ...IN]),
     )
-    expect(header?.slice(5)).toEqual(['KIND', 'ISSUED', 'BY', 'APPLIED'])
-    expect(row?.slice(5)).toEqual(['Postgres', expect.stringMatching(/^\d{4}-.*Z$/), 'jane', 'Unknown'])
+    expect(header?.slice(5)).toEqual(['KIND', 'ISSUED', 'BY', 'APPLIED', 'EXPIRES'])
+    expect(row?.slice(5)).toEqual([
+      'Postgres',
+      expect.stringMatching(/^\d{4}-.*Z$/),
+      'jane',
+      'Unknown',
+      '<none>',
+    ])
   })
 
   test.each([

@@ -3,14 +3,15 @@ import { join } from 'node:path'
 
 interface RangeAnswer {
   readonly kvs?: readonly { readonly key: string; readonly value?: string }[]
+  readonly more?: boolean
 }
 
 interface Answered {
   readonly header: { readonly revision: string }
 }
 
-/** From the first key to the last: a zero byte stands for either end. */
-const EVERYTHING = JSON.stringify({ key: 'AA==', range_end: 'AA==' })
+/** A zero byte stands for the first key, and for the last. */
+const ZERO = '\0'
 
 /** Calls etcd's HTTP gateway. */
 async function ask<T>(url: string, call: string, body: string): Promise<T> {
@@ -19,9 +20,16 @@ async function ask<T>(url: string, call: string, body: string): Promise<T> {
   return (await response.json()) as T
 }
 
+/** In pages, because the gateway answers with at most 4 MiB. */
+async function readFrom(url: string, key: string): Promise<NonNullable<RangeAnswer['kvs']>> {
+  const range = JSON.stringify({ key: btoa(key), range_end: btoa(ZERO), limit: 100 })
+  const { kvs = [], more } = await ask<RangeAnswer>(url, 'range', range)
+  return more ? [...kvs, ...(await readFrom(url, atob(kvs.at(-1)?.key ?? '') + ZERO))] : kvs
+}
+
 /** Every current key and value, one per line. */
 export async function dumpEtcd(url: string): Promise<Buffer> {
-  const { kvs = [] } = await ask<RangeAnswer>(url, 'range', EVERYTHING)
+  const kvs = await readFrom(url, ZERO)
   const line = Buffer.from('\n')
   return Buffer.concat(
     kvs.flatMap(({ key, value = '' }) => [
