@@ -52,7 +52,8 @@ run(async (started) => {
   const { group, audiences } = config
   process.stdout.write('src/worker.ts, bundled, in workerd.\n')
   process.stdout.write(`${invitationOf({ origin, group, audiences, cluster })}\n`)
-  await warnUnlessReady(origin)
+  // Ctrl-C also reaches workerd, and can end it during this probe.
+  await warnUnlessReady(origin).catch(() => undefined)
   if ((process.env.MINTONCE_EXPIRY || 'tick') === 'tick') void tickEveryFewSeconds(miniflare)
 })
 
