@@ -8,6 +8,7 @@ import { invitationOf, warnUnlessReady } from '../src/cli/dev.ts'
 import { originOf, whyNotListening } from '../src/cli/run-app.ts'
 import { readConfig } from '../src/config/config.ts'
 import { BUNDLE, bundleWorker, RUNTIME } from './bundle-worker.ts'
+import { fireCron } from './cron.ts'
 import { bindingTo, guardedBy } from './kube-binding.ts'
 import { openKubernetes } from './kubernetes.ts'
 import { parseOptions } from './options.ts'
@@ -57,18 +58,11 @@ run(async (started) => {
   if ((process.env.MINTONCE_EXPIRY || 'tick') === 'tick') void tickEveryFewSeconds(miniflare)
 })
 
-/** Declared here to avoid a dependency on `@cloudflare/workers-types`. */
-interface Scheduled {
-  readonly scheduled: (event: { readonly cron: string }) => Promise<unknown>
-}
-
-/** Miniflare fires no cron triggers by itself. The worker logs its own failures. */
+/** The worker logs its own failures. */
 async function tickEveryFewSeconds(miniflare: Miniflare): Promise<never> {
-  const tick = async () =>
-    ((await miniflare.getWorker()) as unknown as Scheduled).scheduled({ cron: '* * * * *' })
   for (;;) {
     await sleep(3000, undefined, { ref: false })
-    await tick().catch(() => undefined)
+    await fireCron(miniflare, '* * * * *').catch(() => undefined)
   }
 }
 

@@ -7,10 +7,10 @@ import type { Account } from './account.ts'
 import { hasAccountLabel } from './account-secret.ts'
 import { accountInPlace } from './declared-by-secret.ts'
 import { platformRecord } from './declared-by-template.ts'
-import { declaredPlace, hasMintedPassword, lastWrite } from './origin.ts'
+import { declaredPlace, lastWrite } from './origin.ts'
 import { declarerOf } from './ownership.ts'
-import { valuesAt } from './places.ts'
-import { writeRecord } from './record.ts'
+import { valueId, valuesAt } from './places.ts'
+import { readRecord, writeRecord } from './record.ts'
 
 /**
  * Undefined if the record does not say what to replace. `isDisputed`: a platform says that the Secret is not this
@@ -35,4 +35,12 @@ export function declaredByRecord(secret: StoredSecret, isDisputed: boolean): Acc
   )
   const warning = `the account's declaration is invalid or has changed, so this replaces what was last written, a ${format.name} value in the key ${last.key}: check that the old password is refused`
   return { ...account, warnings: [warning, ...account.warnings] }
+}
+
+/** True also if the value was removed: a database then keeps it. */
+function hasMintedPassword({ metadata, data }: StoredSecret): boolean {
+  const { operation, wrote } = readRecord(metadata.annotations)?.history[0] ?? {}
+  return (
+    operation === 'Mint' && !!wrote && valuesAt(data, wrote).every(({ text }) => valueId(text) === wrote.id)
+  )
 }

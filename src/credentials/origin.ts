@@ -107,13 +107,6 @@ function explainMissing(
   return ['NotIssued', record && `the stored value was removed from outside mintonce: ${REMEDY}`]
 }
 
-/** Whether the newest write is a mint whose value nobody has replaced. If the value was removed, a database keeps it. */
-export function hasMintedPassword(secret: Secret, record = readRecord(secret.metadata.annotations)): boolean {
-  const { operation, wrote } = record?.history[0] ?? {}
-  if (operation !== 'Mint' || !wrote) return false
-  return valuesAt(secret.data, wrote).every(({ text }) => valueId(text) === wrote.id)
-}
-
 /** Whether somebody may hold a password that the Secret accepts. For an unknown origin, assume so. */
 export const mayBeKnown = (secret: Secret): boolean =>
   [readRecord(secret.metadata.annotations), examine(secret)].some(

@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream'
 import { Miniflare } from 'miniflare'
 import { BUNDLE, bundleWorker, RUNTIME } from '../../../dev/bundle-worker.ts'
+import { fireCron } from '../../../dev/cron.ts'
 import { bindingTo } from '../../../dev/kube-binding.ts'
 import type { Backend } from '../backend.ts'
 import type { ApiServer } from './api-server.ts'
@@ -10,11 +11,6 @@ import { SETTINGS } from './settings.ts'
 export interface Workerd extends Backend {
   /** Fires the cron trigger and returns its outcome: `ok` or `exception`. */
   readonly cron: () => Promise<string>
-}
-
-/** Declared here to avoid a dependency on `@cloudflare/workers-types`. */
-interface Scheduled {
-  readonly scheduled: (event: { readonly cron: string }) => Promise<{ readonly outcome: string }>
 }
 
 /** Runs the bundled worker in workerd, with `KUBE` bound to a function in this process. */
@@ -47,10 +43,7 @@ export async function workerd(api: ApiServer): Promise<Workerd> {
     tokenOf: api.tokenOf,
     logged: () => output,
     stored: api.stored,
-    cron: async () => {
-      const handlers = (await worker.getWorker()) as unknown as Scheduled
-      return (await handlers.scheduled({ cron: '*/5 * * * *' })).outcome
-    },
+    cron: () => fireCron(worker, '*/5 * * * *'),
     stop: async () => {
       await worker.dispose()
       await api.stop()
