@@ -1,4 +1,4 @@
-# The Go modules in test/control-plane pin the versions that the tests run against, and are updated by hand.
+# The Go modules in test/support/tools/go pin the versions that the tests run against, and are updated by hand.
 version: 2
 updates:
   - package-ecosystem: npm

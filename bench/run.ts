@@ -7,9 +7,9 @@ import { once } from 'node:events'
 import { availableParallelism, cpus, loadavg } from 'node:os'
 import { createInterface } from 'node:readline'
 import { parseArgs } from 'node:util'
-import { command } from '../test/control-plane/command.ts'
-import { program } from '../test/control-plane/programs.ts'
-import { installEngines } from '../test/real-engines/install.ts'
+import { command } from '../test/support/processes/command.ts'
+import { installEngines } from '../test/support/tools/debian.ts'
+import { program } from '../test/support/tools/programs.ts'
 import { type Figure, table } from './figures.ts'
 import { type Report, runRows } from './measure.ts'
 import { IN_PODS, IN_PROCESSES } from './rows/index.ts'
@@ -61,7 +61,7 @@ async function runInPods(): Promise<void> {
     // The node cannot download anything.
     await Promise.all([program('vault'), installEngines()])
     const inside = [process.execPath, 'bench/on-node.ts', String(isQuick), ...names]
-    const child = spawn(process.execPath, ['test/real-node/run.ts', ...inside], {
+    const child = spawn(process.execPath, ['test/support/node/run.ts', ...inside], {
       env: { ...process.env, TEST_IMAGE: '' },
       stdio: ['ignore', 'pipe', 'inherit'],
     })

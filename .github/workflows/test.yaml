@@ -22,7 +22,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [test, "test:runtime", "test:compat", "test:cluster", "test:newest"]
+        suite: [test, "test:processes", "test:released-builds", "test:control-plane", "test:newest-control-plane"]
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:

@@ -7,14 +7,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { KubeConfig } from '@kubernetes/client-node'
-import type { Anything } from '../../test/contract/kube.ts'
-import { succeed } from '../../test/control-plane/command.ts'
-import { startDaemon } from '../../test/control-plane/daemon.ts'
-import { program } from '../../test/control-plane/programs.ts'
-import { get, kubectl, logsIn, patch, retry, rolledOut, TENANT } from '../../test/pods/cluster.ts'
-import { installOnKnative } from '../../test/pods/install.ts'
-import { installCloudNativePg, installKnativeServing, setup } from '../../test/pods/platform.ts'
-import { installEngines } from '../../test/real-engines/install.ts'
+import type { Anything } from '../../test/support/kube.ts'
+import { get, kubectl, logsIn, patch, retry, rolledOut, TENANT } from '../../test/support/node/cluster.ts'
+import { installOnKnative } from '../../test/support/node/install.ts'
+import { installCloudNativePg, installKnativeServing, setup } from '../../test/support/node/platform.ts'
+import { succeed } from '../../test/support/processes/command.ts'
+import { startDaemon } from '../../test/support/processes/daemon.ts'
+import { installEngines } from '../../test/support/tools/debian.ts'
+import { program } from '../../test/support/tools/programs.ts'
 import { createBareClient } from '../bare-client.ts'
 import { mintBare } from '../bare-mint.ts'
 import type { Figure, Pairs } from '../figures.ts'
@@ -158,7 +158,7 @@ export const pods: Row = async (bench) => {
   await installOnKnative()
   // A Job that starts every minute would disturb some samples.
   await patch('-n mintonce cronjob mintonce-expiry', { spec: { suspend: true } })
-  await kubectl('apply -f test/pods/smallest.yaml')
+  await kubectl('apply -f test/support/node/smallest.yaml')
   await kubectl('wait --for=condition=Ready --timeout=3m ksvc/smallest')
 
   const token = (await kubectl(`-n ${TENANT} create token pipeline --audience mintonce`)).trim()

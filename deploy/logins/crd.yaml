@@ -1,5 +1,5 @@
 # src/logins/schema.ts repeats these rules for `mintonce definition check`, because the image does not have this file.
-# When you change a rule, add a row to test/unit/cli/login-cases.ts: the API server and the check must judge it alike.
+# When you change a rule, add a row to test/support/samples/login-cases.ts: the API server and the check must judge it alike.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -11,7 +11,7 @@ import {
   PLATFORM,
   SHOP,
   TENANT,
-} from '../platform/conversion/cluster.ts'
+} from '../../support/in-memory/conversion-cluster.ts'
 
 let cluster: Cluster
 beforeEach(() => {

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { reachForExec } from '../../../src/cli/cluster.ts'
 import { createExec } from '../../../src/k8s/node-exec.ts'
-import { startExecEndpoint } from '../../helpers/exec-endpoint.ts'
-import { kubeconfig } from '../k8s/kubeconfig-file.ts'
-import { createAuthority, temporaryFolder } from '../k8s/loopback.ts'
+import { startExecEndpoint } from '../../support/network/exec-endpoint.ts'
+import { kubeconfig } from '../../support/network/kubeconfig-file.ts'
+import { createAuthority, temporaryFolder } from '../../support/network/loopback.ts'
 
 const TARGET = { namespace: 'tenant-acme', pod: 'db-0', container: 'mariadb', command: ['true'] }
 const DONE = { ok: true, value: { stdout: '', stderr: '', exitCode: 0 } }

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { expect, test } from 'vitest'
-import { malformed } from '../../helpers/malformed.ts'
-import { check } from './check.ts'
-import { login, RIGHT, UNWORKABLE, WRONG } from './login-cases.ts'
+import { check } from '../../support/processes/check.ts'
+import { login, RIGHT, UNWORKABLE, WRONG } from '../../support/samples/login-cases.ts'
+import { malformed } from '../malformed.ts'
 
 type Row = [text: string, ...objects: object[]]
 

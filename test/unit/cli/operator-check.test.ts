@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { runDefinitionCheck } from '../../../src/cli/definition-check.ts'
-import { malformed } from '../../helpers/malformed.ts'
-import { check } from './check.ts'
+import { check } from '../../support/processes/check.ts'
+import { malformed } from '../malformed.ts'
 
 const NAME = 'db.web.account'
 const REF = `{name: ${NAME}, key: password}`

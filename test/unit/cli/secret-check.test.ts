@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { check } from './check.ts'
+import { check } from '../../support/processes/check.ts'
 
 const GOOD = `kind: Secret
 type: kubernetes.io/basic-auth

@@ -5,8 +5,8 @@ import type { Failure } from '../../../src/core/failure.ts'
 import { statusBody } from '../../../src/handlers/answer.ts'
 import { internal, toStatus, unavailable } from '../../../src/handlers/status.ts'
 import { malformedAnswer } from '../../../src/node/refusals.ts'
-import { keysOf, readPage } from '../../docs/blocks.ts'
-import { GROUP, kubeTable, NAME, table } from '../handlers/status-rows.ts'
+import { keysOf, readPage } from '../../support/pages/blocks.ts'
+import { GROUP, kubeTable, NAME, table } from '../../support/samples/status-rows.ts'
 
 const sampled = [...kubeTable, ...table].map(({ failure }) => failure)
 // A new failure needs a row in those tables.

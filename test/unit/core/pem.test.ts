@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { certificatesIn } from '../../../src/core/pem.ts'
-import { sharedCertificates } from '../k8s/loopback.ts'
+import { sharedCertificates } from '../../support/network/loopback.ts'
 
 test('returns the DER of each certificate, and ignores the text around them', async () => {
   const { ca, server } = await sharedCertificates()

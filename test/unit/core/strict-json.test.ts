@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { duplicateFields } from '../../../src/core/strict-json.ts'
-import { cpuTime } from '../../helpers/cpu-time.ts'
+import { cpuTime } from '../cpu-time.ts'
 
 /** The function's contract is for text that parses: every row proves that it does. */
 const duplicatesOf = (text: string): readonly string[] => {

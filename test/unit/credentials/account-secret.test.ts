@@ -24,7 +24,7 @@ import {
   RELEASE_UID as OURS,
   ownerReference,
   release,
-} from '../../helpers/orders.ts'
+} from '../../support/samples/orders.ts'
 
 const ACCOUNT = 'credentials.cozystack.io/account'
 const UID = 'credentials.cozystack.io/release-uid'

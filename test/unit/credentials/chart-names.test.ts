@@ -3,10 +3,17 @@ import { toAccountName } from '../../../src/credentials/naming.ts'
 import { mutate } from '../../../src/platform/sync/admission/mutate.ts'
 import { validate } from '../../../src/platform/sync/admission/validate.ts'
 import { exampleSecret } from '../../../src/sandbox/example.ts'
-import { createOf, newRelease, refusalIn, updateOf } from '../../helpers/admission.ts'
-import { callOver } from '../../helpers/app-over.ts'
-import { TENANT } from '../../helpers/sync-cluster.ts'
-import { DEFINITION, RELEASE, RELEASES, type SyncPlace, syncPlace, users } from '../../helpers/sync-place.ts'
+import { callOver } from '../../support/in-memory/app-over.ts'
+import { TENANT } from '../../support/in-memory/sync-cluster.ts'
+import {
+  DEFINITION,
+  RELEASE,
+  RELEASES,
+  type SyncPlace,
+  syncPlace,
+  users,
+} from '../../support/in-memory/sync-place.ts'
+import { createOf, newRelease, refusalIn, updateOf } from '../../support/samples/admission.ts'
 
 let place: SyncPlace
 beforeEach(async () => {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { DELIVER_TO } from '../../../src/credentials/consent.ts'
-import { callOver } from '../../helpers/app-over.ts'
-import { withFaults } from '../../helpers/faults.ts'
-import { syncCluster, TENANT } from '../../helpers/sync-cluster.ts'
+import { callOver } from '../../support/in-memory/app-over.ts'
+import { withFaults } from '../../support/in-memory/faults.ts'
+import { syncCluster, TENANT } from '../../support/in-memory/sync-cluster.ts'
 
 const WEB = 'credentials/postgres-orders.web'
 const SECRET = `/api/v1/namespaces/${TENANT}/secrets/postgres-orders.web.account`

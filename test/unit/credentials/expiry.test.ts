@@ -1,12 +1,12 @@
 import { expect, test, vi } from 'vitest'
 import { noMetrics } from '../../../src/core/deps.ts'
 import { createExpiry } from '../../../src/credentials/expiry.ts'
-import { type Anything, decode } from '../../contract/kube.ts'
-import { declare, HTPASSWD, KEY } from '../../contract/suite/self-declared.ts'
-import { accepts } from '../../contract/verify.ts'
-import { callOver } from '../../helpers/app-over.ts'
-import { withFaults } from '../../helpers/faults.ts'
-import { syncCluster, syncServicesOver, TENANT } from '../../helpers/sync-cluster.ts'
+import { declare, HTPASSWD, KEY } from '../../support/contract/suite/self-declared.ts'
+import { callOver } from '../../support/in-memory/app-over.ts'
+import { withFaults } from '../../support/in-memory/faults.ts'
+import { syncCluster, syncServicesOver, TENANT } from '../../support/in-memory/sync-cluster.ts'
+import { type Anything, decode } from '../../support/kube.ts'
+import { accepts } from '../../support/passwords/verify.ts'
 
 const SECRET = `/api/v1/namespaces/${TENANT}/secrets/web.account`
 const NOTHING = { expired: 0, failures: [] }

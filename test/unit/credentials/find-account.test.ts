@@ -4,9 +4,15 @@ import { readAccount } from '../../../src/credentials/find-account.ts'
 import { createDefinitionLookup } from '../../../src/definitions/lookup.ts'
 import type { Kube } from '../../../src/k8s/kube.ts'
 import type { ApplicationDefinition, HelmRelease } from '../../../src/k8s/objects.ts'
-import { accountSecret, applicationLabels, CREDENTIAL, release, target } from '../../helpers/orders.ts'
-import { scriptedKube } from '../../helpers/scripted-kube.ts'
-import { definitionWith } from '../definitions/definition.ts'
+import { scriptedKube } from '../../support/in-memory/scripted-kube.ts'
+import { definitionWith } from '../../support/samples/definition.ts'
+import {
+  accountSecret,
+  applicationLabels,
+  CREDENTIAL,
+  release,
+  target,
+} from '../../support/samples/orders.ts'
 
 const block = {
   format: { kind: 'BuiltIn', name: 'sha256' },

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { exampleSecret } from '../../../src/sandbox/example.ts'
-import { callOver } from '../../helpers/app-over.ts'
-import { TENANT } from '../../helpers/sync-cluster.ts'
-import { RELEASE, SECRETS, type SyncPlace, syncPlace, users } from '../../helpers/sync-place.ts'
+import { callOver } from '../../support/in-memory/app-over.ts'
+import { TENANT } from '../../support/in-memory/sync-cluster.ts'
+import { RELEASE, SECRETS, type SyncPlace, syncPlace, users } from '../../support/in-memory/sync-place.ts'
 
 const name = `${RELEASE}.web`
 const FILLER = 'example.org/filler'

@@ -6,6 +6,7 @@ import { issue, type Order } from '../../../src/credentials/issue.ts'
 import type { Format } from '../../../src/formats/format.ts'
 import type { Kube } from '../../../src/k8s/kube.ts'
 import type { KubeEvent, Secret, StoredSecret } from '../../../src/k8s/objects.ts'
+import { scriptedKube } from '../../support/in-memory/scripted-kube.ts'
 import {
   accountAnnotations,
   accountSecret,
@@ -19,8 +20,7 @@ import {
   rules,
   SECRET,
   target,
-} from '../../helpers/orders.ts'
-import { scriptedKube } from '../../helpers/scripted-kube.ts'
+} from '../../support/samples/orders.ts'
 
 const call = 'write Secret'
 const TIMEOUT: KubeFailure = { reason: 'kube_timeout', call }

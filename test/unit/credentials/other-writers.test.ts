@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { examineSecret } from '../../../src/credentials/origin.ts'
 import { overwriteWarnings } from '../../../src/credentials/other-writers.ts'
-import type { Anything } from '../../contract/kube.ts'
+import type { Anything } from '../../support/kube.ts'
 
 const KEY = 'credentials.cozystack.io/'
 const HASH = '$apr1$saltsalt$0123456789abcdefghijk.'

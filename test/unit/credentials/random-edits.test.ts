@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import type { Anything } from '../../contract/kube.ts'
-import { accepts } from '../../contract/verify.ts'
-import { callOver } from '../../helpers/app-over.ts'
-import { pick, type Random, seeded } from '../../helpers/fuzz-http.ts'
-import { RELEASE, SECRETS, type SyncPlace, syncPlace, users } from '../../helpers/sync-place.ts'
+import { pick, type Random, seeded } from '../../support/fuzz/http.ts'
+import { callOver } from '../../support/in-memory/app-over.ts'
+import { RELEASE, SECRETS, type SyncPlace, syncPlace, users } from '../../support/in-memory/sync-place.ts'
+import type { Anything } from '../../support/kube.ts'
+import { accepts } from '../../support/passwords/verify.ts'
 
 const SEED = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
 const KEY = 'credentials.cozystack.io/'

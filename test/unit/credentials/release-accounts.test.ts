@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { findAccount, nameAccounts } from '../../../src/credentials/release-accounts.ts'
 import { resolveDeclared } from '../../../src/definitions/resolve.ts'
-import { releaseWith, rulesOf } from '../definitions/definition.ts'
+import { releaseWith, rulesOf } from '../../support/samples/definition.ts'
 
 const rules = rulesOf({
   format: { name: 'sha256' },

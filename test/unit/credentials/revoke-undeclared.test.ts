@@ -1,7 +1,6 @@
 import { beforeEach, expect, test } from 'vitest'
 import { validate } from '../../../src/platform/sync/admission/validate.ts'
-import { updateOf } from '../../helpers/admission.ts'
-import { callOver } from '../../helpers/app-over.ts'
+import { callOver } from '../../support/in-memory/app-over.ts'
 import {
   aboutToDelete,
   DEFINITION,
@@ -10,7 +9,8 @@ import {
   type SyncPlace,
   syncPlace,
   users,
-} from '../../helpers/sync-place.ts'
+} from '../../support/in-memory/sync-place.ts'
+import { updateOf } from '../../support/samples/admission.ts'
 
 let place: SyncPlace
 beforeEach(async () => {

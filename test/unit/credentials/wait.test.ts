@@ -7,8 +7,8 @@ import { watchCredentials } from '../../../src/credentials/watch.ts'
 import { createEngines } from '../../../src/engines/applied.ts'
 import { createKube } from '../../../src/k8s/adapter.ts'
 import type { Send } from '../../../src/k8s/send.ts'
-import type { Anything } from '../../contract/kube.ts'
-import { SOUND } from '../../helpers/sync-place.ts'
+import { SOUND } from '../../support/in-memory/sync-place.ts'
+import type { Anything } from '../../support/kube.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

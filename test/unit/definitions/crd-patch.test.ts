@@ -5,7 +5,7 @@ import { parse } from 'yaml'
 import { isObject, type Json, own } from '../../../src/core/json.ts'
 import { sourceKinds } from '../../../src/definitions/sources/index.ts'
 
-// Which blocks it accepts is tested on a real API server: test/cluster/definition-schema.test.ts.
+// Which blocks it accepts is tested on a real API server: test/control-plane/definition-schema.test.ts.
 
 const FOLDER = join(import.meta.dirname, '../../../deploy/crd')
 const read = async (file: string) => parse(await readFile(join(FOLDER, file), 'utf8'))

@@ -3,8 +3,8 @@ import { fail, ok, type Result } from '../../../src/core/result.ts'
 import { createDefinitionLookup } from '../../../src/definitions/lookup.ts'
 import type { KubeCallOptions } from '../../../src/k8s/kube.ts'
 import type { ApplicationDefinition } from '../../../src/k8s/objects.ts'
-import { postgres } from './blocks.ts'
-import { definitionWith } from './definition.ts'
+import { definitionWith } from '../../support/samples/definition.ts'
+import { postgres } from '../../support/samples/definition-blocks.ts'
 
 type Listed = Result<readonly ApplicationDefinition[]>
 

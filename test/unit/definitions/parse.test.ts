@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { parseRules } from '../../../src/definitions/parse.ts'
 import { formats } from '../../../src/formats/index.ts'
-import { postgres, served, wrong } from './blocks.ts'
-import { CALLED } from './blocks-webhook.ts'
-import { definitionWith, rulesOf } from './definition.ts'
+import { definitionWith, rulesOf } from '../../support/samples/definition.ts'
+import { postgres, served, wrong } from '../../support/samples/definition-blocks.ts'
+import { CALLED } from '../../support/samples/definition-blocks-webhook.ts'
 
 const ANNOTATION = 'credentials.cozystack.io/definition'
 

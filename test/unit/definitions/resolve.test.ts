@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { resolveDeclared } from '../../../src/definitions/resolve.ts'
-import { postgres } from './blocks.ts'
-import { releaseWith, rulesOf } from './definition.ts'
+import { releaseWith, rulesOf } from '../../support/samples/definition.ts'
+import { postgres } from '../../support/samples/definition-blocks.ts'
 
 const users = { kind: 'ValuesMap', path: 'users' }
 const resolve = (values: unknown, accounts: readonly object[] = [users], valuesFrom?: unknown) =>

@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { deriveStored } from '../../../src/formats/derive.ts'
-import { late, misbehaving } from '../../helpers/misbehaving.ts'
-import { localConfig, localWebhooks, withFormatWebhook } from '../../helpers/webhook-blocks.ts'
 import {
   answering,
   type TestAuthority,
   testAuthority,
   type WebhookServer,
   webhookServer,
-} from '../../helpers/webhook-server.ts'
-import { rulesOf } from './definition.ts'
+} from '../../support/network/webhook-server.ts'
+import { rulesOf } from '../../support/samples/definition.ts'
+import { localConfig, localWebhooks, withFormatWebhook } from '../../support/samples/webhook-blocks.ts'
+import { late, misbehaving } from './misbehaving.ts'
 
 const FIELD = 'spec.credentials.format.webhook'
 const P32 = 'Xq7Lw2Zp9Rk4Nd8Vb3Tc6Ym1Hs5Gf0Ja'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { NO_WEBHOOKS, readWebhook } from '../../../src/definitions/webhook.ts'
 import { createWebhooks } from '../../../src/definitions/webhook-client.ts'
-import { CALLED } from './blocks-webhook.ts'
+import { CALLED } from '../../support/samples/definition-blocks-webhook.ts'
 
 // Mistakes in a webhook's fields are in blocks-webhook.ts.
 

@@ -6,9 +6,9 @@ import { readCredential } from '../../../src/credentials/view.ts'
 import { watchCredentials } from '../../../src/credentials/watch.ts'
 import { createEngines } from '../../../src/engines/applied.ts'
 import { parseCredentialRequest } from '../../../src/handlers/credential-request.ts'
-import type { Anything } from '../../contract/kube.ts'
-import { accountSecret } from '../../helpers/orders.ts'
-import { scriptedKube } from '../../helpers/scripted-kube.ts'
+import { scriptedKube } from '../../support/in-memory/scripted-kube.ts'
+import type { Anything } from '../../support/kube.ts'
+import { accountSecret } from '../../support/samples/orders.ts'
 
 const STORED = {
   namespace: 'a',

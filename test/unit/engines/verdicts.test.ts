@@ -1,9 +1,9 @@
-/** What the operators' files make of their objects. test/plain/role-settings.ts asks the real CloudNativePG. */
+/** What the operators' files make of their objects. test/plain-node/role-settings.ts asks the real CloudNativePG. */
 import { hash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { judge } from '../../../src/engines/index.ts'
-import type { Anything } from '../../contract/kube.ts'
-import { malformed } from '../../helpers/malformed.ts'
+import type { Anything } from '../../support/kube.ts'
+import { malformed } from '../malformed.ts'
 
 const VALUE = 'the+value+of+at+least+32+characters'
 const DIGEST = hash('sha256', VALUE)

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import { deriveStored } from '../../../src/formats/derive.ts'
 import { formats } from '../../../src/formats/index.ts'
-import { accepts } from '../../contract/verify.ts'
+import { accepts } from '../../support/passwords/verify.ts'
 import { randomBytes, saltOf, vectorsOf } from './vectors.ts'
 
 const PASSWORDS = 64

@@ -3,7 +3,7 @@ import { apr1 } from '../../../src/formats/apr1.ts'
 import { cachingSha2Password, literalOf } from '../../../src/formats/caching-sha2-password.ts'
 import { shaCrypt } from '../../../src/formats/sha-crypt.ts'
 import { sha512Crypt } from '../../../src/formats/sha512-crypt.ts'
-import * as another from '../../contract/crypt.ts'
+import * as another from '../../support/passwords/crypt.ts'
 import { randomBytes, vectorsOf } from './vectors.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { fail, ok } from '../../../src/core/result.ts'
-import { accountSecret, CREDENTIAL } from '../../helpers/orders.ts'
-import { CREDENTIALS, scriptedApp } from '../../helpers/scripted-app.ts'
+import { CREDENTIALS, scriptedApp } from '../../support/in-memory/scripted-app.ts'
+import { accountSecret, CREDENTIAL } from '../../support/samples/orders.ts'
 
 const ONE = `${CREDENTIALS}/${CREDENTIAL}`
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Anything } from '../../contract/kube.ts'
-import { GROUP, scriptedApp } from '../../helpers/scripted-app.ts'
+import { GROUP, scriptedApp } from '../../support/in-memory/scripted-app.ts'
+import type { Anything } from '../../support/kube.ts'
 
 const V2 = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
 const V2_BETA_1 = 'application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList'

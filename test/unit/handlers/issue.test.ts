@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest'
 import type { Authenticator } from '../../../src/auth/authenticator.ts'
 import type { KubeFailure } from '../../../src/core/failure.ts'
 import { fail, ok, type Result } from '../../../src/core/result.ts'
-import { accountSecret, CREDENTIAL, release } from '../../helpers/orders.ts'
 import {
   CREDENTIALS,
   MINT,
@@ -12,7 +11,8 @@ import {
   SYNC,
   scriptedApp,
   TOKEN,
-} from '../../helpers/scripted-app.ts'
+} from '../../support/in-memory/scripted-app.ts'
+import { accountSecret, CREDENTIAL, release } from '../../support/samples/orders.ts'
 
 const POST = { method: 'POST' } as const
 const bearer = { Authorization: `Bearer ${TOKEN}` }

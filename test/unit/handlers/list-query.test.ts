@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parseListQuery } from '../../../src/handlers/list-query.ts'
-import { cpuTime } from '../../helpers/cpu-time.ts'
+import { cpuTime } from '../cpu-time.ts'
 
 const read = (query: string | Record<string, string>) => parseListQuery(new URLSearchParams(query))
 const NAME = 'apps.cozystack.io/application.name'

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { noMetrics, type RequestLabels } from '../../../src/core/deps.ts'
 import { fail, ok } from '../../../src/core/result.ts'
 import { createBaseApp } from '../../../src/handlers/middleware.ts'
-import { applicationLabels, CREDENTIAL, release } from '../../helpers/orders.ts'
-import { CREDENTIALS, GROUP, MINT, scriptedApp } from '../../helpers/scripted-app.ts'
+import { CREDENTIALS, GROUP, MINT, scriptedApp } from '../../support/in-memory/scripted-app.ts'
+import { applicationLabels, CREDENTIAL, release } from '../../support/samples/orders.ts'
 
 const ONE = `${CREDENTIALS}/${CREDENTIAL}`
 const KIND_LABEL = 'apps.cozystack.io/application.kind'

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { checkTarget } from '../../../src/handlers/params.ts'
-import { cpuTime } from '../../helpers/cpu-time.ts'
+import { cpuTime } from '../cpu-time.ts'
 
-// test/runtime/raw-sockets.test.ts has the targets that Node's parser lets through.
+// test/processes/raw-sockets.test.ts has the targets that Node's parser lets through.
 
 test.each(['/', '/a?', '/a?continue=..%2F..', '/a??b=/../..'])('%j is accepted', (target) => {
   expect(checkTarget(target).ok).toBe(true)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { toStatus } from '../../../src/handlers/status.ts'
-import { GROUP, kubeTable, NAME, table } from './status-rows.ts'
+import { GROUP, kubeTable, NAME, table } from '../../support/samples/status-rows.ts'
 
 const about = { name: NAME, group: GROUP, kind: 'credentials' }
 

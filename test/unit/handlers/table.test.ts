@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { readCredential } from '../../../src/credentials/view.ts'
 import { humanDuration, toTable } from '../../../src/handlers/table.ts'
-import { accountSecret, NOW } from '../../helpers/orders.ts'
+import { accountSecret, NOW } from '../../support/samples/orders.ts'
 
 const MINUTE = 60
 const HOUR = 3600

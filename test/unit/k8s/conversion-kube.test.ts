@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest'
 import { pointerTo } from '../../../src/k8s/conversion-kube.ts'
-import { Cluster, merged, PLATFORM, SHOP } from '../platform/conversion/cluster.ts'
+import { Cluster, merged, PLATFORM, SHOP } from '../../support/in-memory/conversion-cluster.ts'
 
 let cluster: Cluster
 beforeEach(() => {

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest'
 import { fail, ok } from '../../../src/core/result.ts'
 import type { KubeListOptions } from '../../../src/k8s/kube.ts'
 import { listAll } from '../../../src/k8s/list-all.ts'
-import type { Anything } from '../../contract/kube.ts'
+import type { Anything } from '../../support/kube.ts'
 
 /** Three pages of one number each. */
 async function page({ continue: token = '0' }: KubeListOptions): Promise<Anything> {

@@ -1,8 +1,13 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { ok } from '../../../src/core/result.ts'
 import { createExec } from '../../../src/k8s/node-exec.ts'
-import { exitMessage, message, type Reaction, startExecEndpoint } from '../../helpers/exec-endpoint.ts'
-import { createAuthority, temporaryFolder } from './loopback.ts'
+import {
+  exitMessage,
+  message,
+  type Reaction,
+  startExecEndpoint,
+} from '../../support/network/exec-endpoint.ts'
+import { createAuthority, temporaryFolder } from '../../support/network/loopback.ts'
 
 const TARGET = { namespace: 'tenant-acme', pod: 'db-0', container: 'mariadb', command: ['sh', '-c', 'x y'] }
 

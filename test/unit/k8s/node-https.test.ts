@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http'
 import { networkInterfaces } from 'node:os'
 import { expect, test } from 'vitest'
 import { createHttpsClient, type TlsOptions } from '../../../src/k8s/node-https.ts'
-import { answerJson, rawServer, serve, sharedCertificates } from './loopback.ts'
+import { answerJson, rawServer, serve, sharedCertificates } from '../../support/network/loopback.ts'
 import { kubeOver, secret, unreachable } from './scripted-fetch.ts'
 
 const request = (init?: RequestInit) => new Request('https://kubernetes.default.svc/x', init)

@@ -3,7 +3,13 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import type { Kube } from '../../../src/k8s/kube.ts'
 import { inClusterSend } from '../../../src/k8s/node-in-cluster.ts'
-import { answerJson, createAuthority, rawServer, serve, temporaryFolder } from './loopback.ts'
+import {
+  answerJson,
+  createAuthority,
+  rawServer,
+  serve,
+  temporaryFolder,
+} from '../../support/network/loopback.ts'
 import { access, event, failed, kubeBy, secret, subject, unreachable } from './scripted-fetch.ts'
 
 /** A pod whose token is `one`. Its calls never time out, because that would also close their connections. */

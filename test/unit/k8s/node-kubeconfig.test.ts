@@ -5,8 +5,8 @@ import { runInNewContext } from 'node:vm'
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { Fetch } from '../../../src/core/deps.ts'
 import { openKubeconfig } from '../../../src/k8s/node-kubeconfig.ts'
-import { kubeconfig } from './kubeconfig-file.ts'
-import { answerJson, serve, sharedCertificates, temporaryFolder } from './loopback.ts'
+import { kubeconfig } from '../../support/network/kubeconfig-file.ts'
+import { answerJson, serve, sharedCertificates, temporaryFolder } from '../../support/network/loopback.ts'
 import { kubeBy, secret, unreachable } from './scripted-fetch.ts'
 
 // The expected behaviour is that of `tools/clientcmd` and `transport` in client-go.

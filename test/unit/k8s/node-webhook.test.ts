@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import { expect, test } from 'vitest'
 import { createWebhookClient, guardedLookup, isForbiddenAddress } from '../../../src/k8s/node-webhook.ts'
-import { serve } from './loopback.ts'
+import { serve } from '../../support/network/loopback.ts'
 
 test.each([
   ['loopback or unspecified', '127.0.0.1 127.8.8.8 0.0.0.0 :: ::1', true],

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { redactedReason } from '../../../src/k8s/redact.ts'
-import { callOver } from '../../helpers/app-over.ts'
-import { accountSecret } from '../../helpers/orders.ts'
-import { encode, RELEASE, syncPlace, users } from '../../helpers/sync-place.ts'
+import { callOver } from '../../support/in-memory/app-over.ts'
+import { encode, RELEASE, syncPlace, users } from '../../support/in-memory/sync-place.ts'
+import { accountSecret } from '../../support/samples/orders.ts'
 
 const VALUE = 'correct-horse-Xq7vB2'
 const DENIED = 'admission webhook "validate.kyverno.svc" denied the request: label team is missing'

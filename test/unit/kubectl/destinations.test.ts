@@ -2,8 +2,8 @@ import { mkdir, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { run } from '../../../src/kubectl/run.ts'
-import type { Anything } from '../../contract/kube.ts'
-import { temporaryFolder } from '../k8s/loopback.ts'
+import type { Anything } from '../../support/kube.ts'
+import { temporaryFolder } from '../../support/network/loopback.ts'
 import { fakeKubectl, statusOf } from './fake-kubectl.ts'
 
 const minted = () =>

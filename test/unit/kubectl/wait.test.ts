@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { run } from '../../../src/kubectl/run.ts'
 import { waitUntilApplied } from '../../../src/kubectl/wait.ts'
-import type { Anything } from '../../contract/kube.ts'
+import type { Anything } from '../../support/kube.ts'
 
 const apiVersion = 'credentials.cozystack.io/v1alpha1'
 const metadata = { name: 'web', namespace: 'a' }

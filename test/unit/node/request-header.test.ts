@@ -11,7 +11,7 @@ import {
   createRequestHeaderReader,
   parseRequestHeader as parseWithPins,
 } from '../../../src/node/request-header.ts'
-import { createAuthority } from '../../control-plane/certificates.ts'
+import { createAuthority } from '../../support/certificates.ts'
 
 const NO_PINS = { fingerprints: [], names: [] }
 const parseRequestHeader = (data: unknown) => parseWithPins(data, NO_PINS)

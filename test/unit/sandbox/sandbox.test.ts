@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { exampleFunction, exampleTenant, exampleUsers, TENANT } from '../../../src/sandbox/example.ts'
 import { createSandbox } from '../../../src/sandbox/sandbox.ts'
-import { shippedRoles } from '../../contract/backends/manifests.ts'
-import { clientOf, release, secret } from './client.ts'
-import { kubeApi } from './kube-api.ts'
+import { shippedRoles } from '../../support/backends/manifests.ts'
+import { clientOf, release, secret } from '../../support/kube-api/client.ts'
+import { kubeApi } from '../../support/kube-api/kube-api.ts'
 
 const SECRETS = '/api/v1/namespaces/default/secrets'
 const DEFAULT = { namespace: 'default' }

@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from 'vitest'
 import { describeChange } from '../../../src/credentials/store.ts'
 import { sweep } from '../../../src/platform/sync/sweep.ts'
-import { callOver } from '../../helpers/app-over.ts'
-import { BY, GRACE_MS } from '../../helpers/sync-cluster.ts'
-import { RELEASE, type SyncPlace, syncPlace, users } from '../../helpers/sync-place.ts'
+import { callOver } from '../../support/in-memory/app-over.ts'
+import { BY, GRACE_MS } from '../../support/in-memory/sync-cluster.ts'
+import { RELEASE, type SyncPlace, syncPlace, users } from '../../support/in-memory/sync-place.ts'
 
 let place: SyncPlace
 beforeEach(async () => {

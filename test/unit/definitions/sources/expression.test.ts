@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Json } from '../../../../src/core/json.ts'
-import { inputWith, sourceOf, tenants } from '../definition.ts'
+import { inputWith, sourceOf, tenants } from '../../../support/samples/definition.ts'
 
 const FIELD = 'spec.credentials.accounts[0].expression'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Json } from '../../../../src/core/json.ts'
-import { inputWith, sourceOf, tenants, wrongTypeAt } from '../definition.ts'
+import { inputWith, sourceOf, tenants, wrongTypeAt } from '../../../support/samples/definition.ts'
 
 const source = sourceOf({ kind: 'Static', name: 'app', when: 'auth.on' })
 const [ON, OFF] = [tenants('app'), tenants()]

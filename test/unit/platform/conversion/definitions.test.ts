@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { resolveDeclared } from '../../../../src/definitions/resolve.ts'
 import { type FileDefinition, kindsToConvert } from '../../../../src/platform/conversion/definitions.ts'
-import { FILES, merged } from './cluster.ts'
+import { FILES, merged } from '../../../support/in-memory/conversion-cluster.ts'
 
 const BLOCK = FILES[0]?.definition.spec.credentials as object
 const IN_FILE = 'postgres in postgres.yaml'

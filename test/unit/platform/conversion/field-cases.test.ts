@@ -1,8 +1,15 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { sync } from '../../../../src/platform/sync/sync.ts'
-import { accepts } from '../../../contract/verify.ts'
-import { GRACE_MS, syncServicesOver } from '../../../helpers/sync-cluster.ts'
-import { Cluster, EVENTS, HISTORY, LAST_APPLIED, SECRETS, TENANT } from './cluster.ts'
+import {
+  Cluster,
+  EVENTS,
+  HISTORY,
+  LAST_APPLIED,
+  SECRETS,
+  TENANT,
+} from '../../../support/in-memory/conversion-cluster.ts'
+import { GRACE_MS, syncServicesOver } from '../../../support/in-memory/sync-cluster.ts'
+import { accepts } from '../../../support/passwords/verify.ts'
 
 let cluster: Cluster
 beforeEach(() => {

@@ -1,8 +1,14 @@
 import { beforeEach, expect, test } from 'vitest'
-import { type Anything, decode } from '../../../contract/kube.ts'
-import { fixture, loaderOf } from '../../../helpers/fixtures.ts'
-import { Cluster, EVENTS, type InstallOptions, SHOP, TENANT } from './cluster.ts'
-import { nativeHash } from './fake-mariadb.ts'
+import { fixture, loaderOf } from '../../../support/fixtures.ts'
+import {
+  Cluster,
+  EVENTS,
+  type InstallOptions,
+  SHOP,
+  TENANT,
+} from '../../../support/in-memory/conversion-cluster.ts'
+import { nativeHash } from '../../../support/in-memory/fake-mariadb.ts'
+import { type Anything, decode } from '../../../support/kube.ts'
 
 let cluster: Cluster
 beforeEach(() => {

@@ -13,7 +13,7 @@ import {
   STARTED_AT,
   TENANT,
   TENANT_READABLE,
-} from './cluster.ts'
+} from '../../../support/in-memory/conversion-cluster.ts'
 
 let cluster: Cluster
 beforeEach(() => {

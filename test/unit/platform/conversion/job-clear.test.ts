@@ -1,6 +1,14 @@
 import { beforeEach, describe, expect, test } from 'vitest'
-import { Cluster, EVENTS, type InstallOptions, LAST_APPLIED, ORDERS, SECRETS, SHOP } from './cluster.ts'
-import { nativeHash } from './fake-mariadb.ts'
+import {
+  Cluster,
+  EVENTS,
+  type InstallOptions,
+  LAST_APPLIED,
+  ORDERS,
+  SECRETS,
+  SHOP,
+} from '../../../support/in-memory/conversion-cluster.ts'
+import { nativeHash } from '../../../support/in-memory/fake-mariadb.ts'
 
 let cluster: Cluster
 beforeEach(() => {

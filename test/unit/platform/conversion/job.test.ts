@@ -1,5 +1,4 @@
 import { beforeEach, describe, expect, test } from 'vitest'
-import type { Anything } from '../../../contract/kube.ts'
 import {
   Cluster,
   EVENTS,
@@ -10,8 +9,9 @@ import {
   SHOP,
   TENANT,
   TENANT_READABLE,
-} from './cluster.ts'
-import { nativeHash } from './fake-mariadb.ts'
+} from '../../../support/in-memory/conversion-cluster.ts'
+import { nativeHash } from '../../../support/in-memory/fake-mariadb.ts'
+import type { Anything } from '../../../support/kube.ts'
 
 let cluster: Cluster
 beforeEach(() => {

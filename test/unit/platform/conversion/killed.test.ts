@@ -1,6 +1,12 @@
 import { beforeAll, describe, expect, test } from 'vitest'
-import { Cluster, EVENTS, LOSE_RESPONSE, NEIGHBOUR, SHOP } from './cluster.ts'
-import { nativeHash } from './fake-mariadb.ts'
+import {
+  Cluster,
+  EVENTS,
+  LOSE_RESPONSE,
+  NEIGHBOUR,
+  SHOP,
+} from '../../../support/in-memory/conversion-cluster.ts'
+import { nativeHash } from '../../../support/in-memory/fake-mariadb.ts'
 
 /** Its formats have no salt, so every run stores the same values. */
 async function beforeHook(): Promise<Cluster> {

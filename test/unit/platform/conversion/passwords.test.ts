@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { formats } from '../../../../src/formats/index.ts'
 import { deriveFromLegacy } from '../../../../src/platform/conversion/migrated-secret.ts'
-import { accepts } from '../../../contract/verify.ts'
+import { accepts } from '../../../support/passwords/verify.ts'
 
 const deps = { randomBytes: (length: number) => crypto.getRandomValues(new Uint8Array(length)) }
 

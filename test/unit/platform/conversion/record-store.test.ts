@@ -13,8 +13,8 @@ import {
   readConversionRecord,
 } from '../../../../src/platform/conversion/record-store.ts'
 import { hintOf } from '../../../../src/platform/conversion/skip-causes.ts'
-import type { Anything } from '../../../contract/kube.ts'
-import { Cluster, RECORD, STARTED_AT, TENANT } from './cluster.ts'
+import { Cluster, RECORD, STARTED_AT, TENANT } from '../../../support/in-memory/conversion-cluster.ts'
+import type { Anything } from '../../../support/kube.ts'
 
 let cluster: Cluster
 beforeEach(() => {

@@ -2,7 +2,6 @@ import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { fail, ok } from '../../../../src/core/result.ts'
 import type { ExecInPod } from '../../../../src/k8s/conversion-kube.ts'
 import { deletePending, readPending } from '../../../../src/platform/conversion/rotate/pending.ts'
-import type { Anything } from '../../../contract/kube.ts'
 import {
   Cluster,
   EVENTS,
@@ -15,8 +14,9 @@ import {
   STARTED_AT,
   TENANT,
   TENANT_READABLE,
-} from './cluster.ts'
-import { nativeHash, primaryPod } from './fake-mariadb.ts'
+} from '../../../support/in-memory/conversion-cluster.ts'
+import { nativeHash, primaryPod } from '../../../support/in-memory/fake-mariadb.ts'
+import type { Anything } from '../../../support/kube.ts'
 
 let cluster: Cluster
 beforeEach(() => {

@@ -5,8 +5,16 @@ import {
   hintOf,
   isHookCause,
 } from '../../../../src/platform/conversion/skip-causes.ts'
-import type { Anything } from '../../../contract/kube.ts'
-import { Cluster, FILES, NEIGHBOUR, ORDERS, SECRETS, SHOP, TENANT } from './cluster.ts'
+import {
+  Cluster,
+  FILES,
+  NEIGHBOUR,
+  ORDERS,
+  SECRETS,
+  SHOP,
+  TENANT,
+} from '../../../support/in-memory/conversion-cluster.ts'
+import type { Anything } from '../../../support/kube.ts'
 
 let cluster: Cluster
 beforeEach(() => {

@@ -6,7 +6,7 @@ import {
   parseCloudEvents,
 } from '../../../../src/platform/hints/cloud-event.ts'
 import { parseHint } from '../../../../src/platform/hints/parse.ts'
-import { binary, reference, structured } from '../../../helpers/cloud-events.ts'
+import { binary, reference, structured } from '../../../support/samples/cloud-events.ts'
 
 const parse = (headers: Readonly<Record<string, string>>, body: string) =>
   parseCloudEvents(new Headers(headers), utf8(body))

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import type { KubeFailure } from '../../../../src/core/failure.ts'
 import { fail, ok } from '../../../../src/core/result.ts'
 import type { Kube } from '../../../../src/k8s/kube.ts'
-import { binary, reference, structured } from '../../../helpers/cloud-events.ts'
-import { EVENTS_KEY, type ScriptedApp, scriptedApp } from '../../../helpers/scripted-app.ts'
+import { EVENTS_KEY, type ScriptedApp, scriptedApp } from '../../../support/in-memory/scripted-app.ts'
+import { binary, reference, structured } from '../../../support/samples/cloud-events.ts'
 
 /** Never deployed, and no account Secret yet: until it was made. */
 function fresh(): Partial<Kube> {

@@ -1,8 +1,8 @@
 import { createHmac } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { ok } from '../../../../src/core/result.ts'
-import { reference } from '../../../helpers/cloud-events.ts'
-import { FLUX_KEY, scriptedApp } from '../../../helpers/scripted-app.ts'
+import { FLUX_KEY, scriptedApp } from '../../../support/in-memory/scripted-app.ts'
+import { reference } from '../../../support/samples/cloud-events.ts'
 
 const eventOf = (involvedObject: object = reference) => JSON.stringify({ involvedObject, severity: 'info' })
 const signed = (body: string, key = FLUX_KEY) => ({

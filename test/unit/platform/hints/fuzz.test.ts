@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { ok } from '../../../../src/core/result.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../../../src/k8s/names.ts'
-import { fuzzedHint, type HintRequest } from '../../../helpers/fuzz-hints.ts'
-import { seeded } from '../../../helpers/fuzz-http.ts'
-import { EVENTS_KEY, FLUX_KEY, scriptedApp } from '../../../helpers/scripted-app.ts'
+import { fuzzedHint, type HintRequest } from '../../../support/fuzz/hints.ts'
+import { seeded } from '../../../support/fuzz/http.ts'
+import { EVENTS_KEY, FLUX_KEY, scriptedApp } from '../../../support/in-memory/scripted-app.ts'
 
 const INPUTS = 900
 const SECRET = 'Zq3xN8vT1mKc7LrW5dYp0HsB2gJf9EaU'

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import type { Failure } from '../../../../src/core/failure.ts'
 import { fail, ok, type Result } from '../../../../src/core/result.ts'
 import type { Services } from '../../../../src/handlers/services.ts'
-import { binary, structured } from '../../../helpers/cloud-events.ts'
-import { NOW } from '../../../helpers/orders.ts'
-import { EVENTS_KEY, type ScriptedApp, scriptedApp } from '../../../helpers/scripted-app.ts'
+import { EVENTS_KEY, type ScriptedApp, scriptedApp } from '../../../support/in-memory/scripted-app.ts'
+import { binary, structured } from '../../../support/samples/cloud-events.ts'
+import { NOW } from '../../../support/samples/orders.ts'
 
 const key = { Authorization: `Bearer ${EVENTS_KEY}` }
 const tick = ({ call }: ScriptedApp, headers: Readonly<Record<string, string>> = key, body = '') =>

@@ -1,8 +1,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import { ok } from '../../../../src/core/result.ts'
 import { adopt, type ReleaseFilter } from '../../../../src/platform/sync/adopt.ts'
-import { TENANT } from '../../../helpers/sync-cluster.ts'
-import { NOTHING, RELEASE, users } from '../../../helpers/sync-place.ts'
+import { TENANT } from '../../../support/in-memory/sync-cluster.ts'
 import {
   addApplication,
   beforeNext,
@@ -19,7 +18,8 @@ import {
   secretPath,
   setSecretMeta,
   WEB,
-} from './fixture.ts'
+} from '../../../support/in-memory/sync-fixture.ts'
+import { NOTHING, RELEASE, users } from '../../../support/in-memory/sync-place.ts'
 
 beforeEach(resetCluster)
 beforeEach(() => cluster.orders(users('web')))

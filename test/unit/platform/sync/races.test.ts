@@ -4,19 +4,8 @@ import { fail } from '../../../../src/core/result.ts'
 import { mutate } from '../../../../src/platform/sync/admission/mutate.ts'
 import { validate } from '../../../../src/platform/sync/admission/validate.ts'
 import { sweep } from '../../../../src/platform/sync/sweep.ts'
-import { type Anything, decode } from '../../../contract/kube.ts'
-import { updateOf } from '../../../helpers/admission.ts'
-import { type Rule, statusBody } from '../../../helpers/faults.ts'
-import { BY, GRACE_MS, TENANT } from '../../../helpers/sync-cluster.ts'
-import {
-  aboutToDelete,
-  encode,
-  NOTHING,
-  RELEASES,
-  type SecretChange,
-  UNDECLARED_SINCE,
-  users,
-} from '../../../helpers/sync-place.ts'
+import { type Rule, statusBody } from '../../../support/in-memory/faults.ts'
+import { BY, GRACE_MS, TENANT } from '../../../support/in-memory/sync-cluster.ts'
 import {
   ABANDONED,
   addApplication,
@@ -39,7 +28,18 @@ import {
   setSecretMeta,
   setSpec,
   WEB,
-} from './fixture.ts'
+} from '../../../support/in-memory/sync-fixture.ts'
+import {
+  aboutToDelete,
+  encode,
+  NOTHING,
+  RELEASES,
+  type SecretChange,
+  UNDECLARED_SINCE,
+  users,
+} from '../../../support/in-memory/sync-place.ts'
+import { type Anything, decode } from '../../../support/kube.ts'
+import { updateOf } from '../../../support/samples/admission.ts'
 
 beforeEach(resetCluster)
 

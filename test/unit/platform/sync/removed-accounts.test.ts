@@ -1,16 +1,7 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { ok } from '../../../../src/core/result.ts'
 import { hasLanded } from '../../../../src/platform/sync/release-state.ts'
-import type { Anything } from '../../../contract/kube.ts'
-import { GRACE_MS } from '../../../helpers/sync-cluster.ts'
-import {
-  DEFINITION,
-  NOTHING,
-  RELEASE,
-  type SecretChange,
-  UNDECLARED_SINCE,
-  users,
-} from '../../../helpers/sync-place.ts'
+import { GRACE_MS } from '../../../support/in-memory/sync-cluster.ts'
 import {
   type Case,
   cluster,
@@ -32,7 +23,16 @@ import {
   setSpec,
   startDeleting,
   WEB,
-} from './fixture.ts'
+} from '../../../support/in-memory/sync-fixture.ts'
+import {
+  DEFINITION,
+  NOTHING,
+  RELEASE,
+  type SecretChange,
+  UNDECLARED_SINCE,
+  users,
+} from '../../../support/in-memory/sync-place.ts'
+import type { Anything } from '../../../support/kube.ts'
 
 beforeEach(resetCluster)
 beforeEach(async () => {

@@ -8,19 +8,7 @@ import { sendOver } from '../../../../src/k8s/send.ts'
 import { mutate } from '../../../../src/platform/sync/admission/mutate.ts'
 import { isOrphan, toListed } from '../../../../src/platform/sync/orphans.ts'
 import { type SweepReport, sweep } from '../../../../src/platform/sync/sweep.ts'
-import type { Anything } from '../../../contract/kube.ts'
-import { updateOf } from '../../../helpers/admission.ts'
-import { rules } from '../../../helpers/orders.ts'
-import { BY, GRACE_MS, TENANT } from '../../../helpers/sync-cluster.ts'
-import {
-  aboutToDelete,
-  DEFINITION,
-  RELEASE,
-  SECRETS,
-  type SecretChange,
-  UNDECLARED_SINCE,
-  users,
-} from '../../../helpers/sync-place.ts'
+import { BY, GRACE_MS, TENANT } from '../../../support/in-memory/sync-cluster.ts'
 import {
   ABANDONED,
   addApplication,
@@ -47,7 +35,19 @@ import {
   startDeleting,
   swept,
   WEB,
-} from './fixture.ts'
+} from '../../../support/in-memory/sync-fixture.ts'
+import {
+  aboutToDelete,
+  DEFINITION,
+  RELEASE,
+  SECRETS,
+  type SecretChange,
+  UNDECLARED_SINCE,
+  users,
+} from '../../../support/in-memory/sync-place.ts'
+import type { Anything } from '../../../support/kube.ts'
+import { updateOf } from '../../../support/samples/admission.ts'
+import { rules } from '../../../support/samples/orders.ts'
 
 beforeEach(resetCluster)
 

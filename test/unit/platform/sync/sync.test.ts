@@ -2,19 +2,8 @@ import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { fail, ok } from '../../../../src/core/result.ts'
 import { adopt } from '../../../../src/platform/sync/adopt.ts'
 import { seedValue } from '../../../../src/platform/sync/carry-out.ts'
-import { callOver } from '../../../helpers/app-over.ts'
-import { rules } from '../../../helpers/orders.ts'
-import { BY, GRACE_MS, TENANT } from '../../../helpers/sync-cluster.ts'
-import {
-  DECLARED_BY,
-  declaredByNow,
-  encode,
-  NOTHING,
-  RELEASE,
-  type SecretChange,
-  SOUND,
-  users,
-} from '../../../helpers/sync-place.ts'
+import { callOver } from '../../../support/in-memory/app-over.ts'
+import { BY, GRACE_MS, TENANT } from '../../../support/in-memory/sync-cluster.ts'
 import {
   ABANDONED,
   type Case,
@@ -43,7 +32,18 @@ import {
   startDeleting,
   swept,
   WEB,
-} from './fixture.ts'
+} from '../../../support/in-memory/sync-fixture.ts'
+import {
+  DECLARED_BY,
+  declaredByNow,
+  encode,
+  NOTHING,
+  RELEASE,
+  type SecretChange,
+  SOUND,
+  users,
+} from '../../../support/in-memory/sync-place.ts'
+import { rules } from '../../../support/samples/orders.ts'
 
 beforeEach(resetCluster)
 beforeEach(() => cluster.orders(users('web')))

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { affectedBy, type Changes } from '../../../../src/platform/trust-anchor/find.ts'
-import { TENANT } from '../../../helpers/sync-cluster.ts'
-import { RELEASES, SECRETS } from '../../../helpers/sync-place.ts'
+import { TENANT } from '../../../support/in-memory/sync-cluster.ts'
+import { RELEASES, SECRETS } from '../../../support/in-memory/sync-place.ts'
 import {
   ALL_LEGS,
   createTenant,
@@ -17,7 +17,7 @@ import {
   type Tenant,
   UNSUPPORTED,
   WITH_LABELS,
-} from './tenant.ts'
+} from '../../../support/trust-anchor/tenant.ts'
 
 let acme: Tenant
 beforeEach(async () => {

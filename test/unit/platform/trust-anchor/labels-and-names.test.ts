@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { reconcile } from '../../../../src/platform/trust-anchor/reconcile.ts'
-import { RELEASES } from '../../../helpers/sync-place.ts'
+import { RELEASES } from '../../../support/in-memory/sync-place.ts'
 import {
   ALL_LEGS,
   CA,
@@ -20,7 +20,7 @@ import {
   UNSUPPORTED,
   WITH_LABELS,
   warning,
-} from './tenant.ts'
+} from '../../../support/trust-anchor/tenant.ts'
 
 let acme: Tenant
 beforeEach(async () => {

@@ -1,7 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { reconcile } from '../../../../src/platform/trust-anchor/reconcile.ts'
-import { statusBody } from '../../../helpers/faults.ts'
-import { type Actor, interleave, ordersOfTwo } from '../../../helpers/interleave.ts'
+import { statusBody } from '../../../support/in-memory/faults.ts'
 import {
   ALL_LEGS,
   CA,
@@ -16,7 +15,8 @@ import {
   TARGET,
   type Tenant,
   WITH_LABELS,
-} from './tenant.ts'
+} from '../../../support/trust-anchor/tenant.ts'
+import { type Actor, interleave, ordersOfTwo } from './interleave.ts'
 
 /** One more than a reconcile makes. */
 const CALLS = 8

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import type { AnchorDeclaration } from '../../../../src/platform/trust-anchor/declaration.ts'
 import { sweepAnchors } from '../../../../src/platform/trust-anchor/sweep.ts'
-import type { Anything } from '../../../contract/kube.ts'
-import { pick, type Random, seeded } from '../../../helpers/fuzz-http.ts'
-import { RELEASES, SECRETS } from '../../../helpers/sync-place.ts'
+import { pick, type Random, seeded } from '../../../support/fuzz/http.ts'
+import { RELEASES, SECRETS } from '../../../support/in-memory/sync-place.ts'
+import type { Anything } from '../../../support/kube.ts'
 import {
   ALL_LEGS,
   CA,
@@ -19,7 +19,7 @@ import {
   TARGET,
   type Tenant,
   WITH_LABELS,
-} from './tenant.ts'
+} from '../../../support/trust-anchor/tenant.ts'
 
 const RUNS = 6
 const STEPS = 40

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { toEventObject } from '../../../../src/k8s/event.ts'
-import { statusBody } from '../../../helpers/faults.ts'
-import { TENANT } from '../../../helpers/sync-cluster.ts'
+import { statusBody } from '../../../support/in-memory/faults.ts'
+import { TENANT } from '../../../support/in-memory/sync-cluster.ts'
 import {
   CA,
   createTenant,
@@ -19,7 +19,7 @@ import {
   type Tenant,
   UNSUPPORTED,
   warning,
-} from './tenant.ts'
+} from '../../../support/trust-anchor/tenant.ts'
 
 let acme: Tenant
 beforeEach(async () => {

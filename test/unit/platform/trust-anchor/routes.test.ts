@@ -3,9 +3,6 @@ import { fail, ok } from '../../../../src/core/result.ts'
 import type { Kube } from '../../../../src/k8s/kube.ts'
 import type { TenantProjection } from '../../../../src/k8s/objects.ts'
 import type { Legs } from '../../../../src/platform/trust-anchor/services.ts'
-import type { Anything } from '../../../contract/kube.ts'
-import { structured } from '../../../helpers/cloud-events.ts'
-import { NAMESPACE } from '../../../helpers/orders.ts'
 import {
   EVENTS_KEY,
   GROUP,
@@ -13,7 +10,10 @@ import {
   type ScriptedApp,
   scriptedApp,
   TOKEN,
-} from '../../../helpers/scripted-app.ts'
+} from '../../../support/in-memory/scripted-app.ts'
+import type { Anything } from '../../../support/kube.ts'
+import { structured } from '../../../support/samples/cloud-events.ts'
+import { NAMESPACE } from '../../../support/samples/orders.ts'
 
 const POST = { method: 'POST' } as const
 const bearer = { Authorization: `Bearer ${TOKEN}` }

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import { sweepAnchors } from '../../../../src/platform/trust-anchor/sweep.ts'
-import { TENANT } from '../../../helpers/sync-cluster.ts'
-import { ALL_LEGS, CA, createTenant, PUBLISH, type Tenant } from './tenant.ts'
+import { TENANT } from '../../../support/in-memory/sync-cluster.ts'
+import { ALL_LEGS, CA, createTenant, PUBLISH, type Tenant } from '../../../support/trust-anchor/tenant.ts'
 
 /** Three releases, each declared in a different way. */
 let acme: Tenant

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { reconcile } from '../../../../src/platform/trust-anchor/reconcile.ts'
-import type { Anything } from '../../../contract/kube.ts'
-import { DEFINITION, SECRETS } from '../../../helpers/sync-place.ts'
+import { DEFINITION, SECRETS } from '../../../support/in-memory/sync-place.ts'
+import type { Anything } from '../../../support/kube.ts'
 import {
   CA,
   createTenant,
@@ -18,7 +18,7 @@ import {
   TARGET,
   type Tenant,
   warning,
-} from './tenant.ts'
+} from '../../../support/trust-anchor/tenant.ts'
 
 let acme: Tenant
 beforeEach(async () => {

@@ -2,8 +2,6 @@ import { createHash } from 'node:crypto'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { mutate } from '../../../../../src/platform/sync/admission/mutate.ts'
 import { type AdmissionRequest, ALLOWED } from '../../../../../src/platform/sync/admission/verdict.ts'
-import { createOf, newRelease, updateOf } from '../../../../helpers/admission.ts'
-import { RELEASE, users } from '../../../../helpers/sync-place.ts'
 import {
   type Case,
   cluster,
@@ -17,7 +15,9 @@ import {
   setSchema,
   startDeleting,
   WEB,
-} from '../fixture.ts'
+} from '../../../../support/in-memory/sync-fixture.ts'
+import { RELEASE, users } from '../../../../support/in-memory/sync-place.ts'
+import { createOf, newRelease, updateOf } from '../../../../support/samples/admission.ts'
 
 beforeEach(resetCluster)
 

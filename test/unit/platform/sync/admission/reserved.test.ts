@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { validate } from '../../../../../src/platform/sync/admission/validate.ts'
-import { createOf, newRelease, updateOf } from '../../../../helpers/admission.ts'
-import { NOTHING, type SyncPlace, syncPlace, users } from '../../../../helpers/sync-place.ts'
+import { NOTHING, type SyncPlace, syncPlace, users } from '../../../../support/in-memory/sync-place.ts'
+import { createOf, newRelease, updateOf } from '../../../../support/samples/admission.ts'
 
 let place: SyncPlace
 beforeEach(async () => {

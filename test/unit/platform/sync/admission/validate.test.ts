@@ -6,17 +6,7 @@ import { mutate } from '../../../../../src/platform/sync/admission/mutate.ts'
 import { adoptSecrets } from '../../../../../src/platform/sync/admission/seeding.ts'
 import { validate } from '../../../../../src/platform/sync/admission/validate.ts'
 import { type AdmissionRequest, ALLOWED } from '../../../../../src/platform/sync/admission/verdict.ts'
-import { decode } from '../../../../contract/kube.ts'
-import { createOf, deleteOf, newRelease, refusalIn, updateOf } from '../../../../helpers/admission.ts'
-import { TENANT } from '../../../../helpers/sync-cluster.ts'
-import {
-  encode,
-  RELEASE,
-  type SecretChange,
-  SOUND,
-  UNDECLARED_SINCE,
-  users,
-} from '../../../../helpers/sync-place.ts'
+import { TENANT } from '../../../../support/in-memory/sync-cluster.ts'
 import {
   ABANDONED,
   beforeNext,
@@ -40,7 +30,17 @@ import {
   setSpec,
   startDeleting,
   WEB,
-} from '../fixture.ts'
+} from '../../../../support/in-memory/sync-fixture.ts'
+import {
+  encode,
+  RELEASE,
+  type SecretChange,
+  SOUND,
+  UNDECLARED_SINCE,
+  users,
+} from '../../../../support/in-memory/sync-place.ts'
+import { decode } from '../../../../support/kube.ts'
+import { createOf, deleteOf, newRelease, refusalIn, updateOf } from '../../../../support/samples/admission.ts'
 
 beforeEach(resetCluster)
 

@@ -1,11 +1,23 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { decodeData } from '../../../../../src/core/text.ts'
-import type { Anything } from '../../../../contract/kube.ts'
-import { admissionAppOf, createOf, newRelease, updateOf, wireOf } from '../../../../helpers/admission.ts'
-import { statusBody } from '../../../../helpers/faults.ts'
-import { scriptedApp } from '../../../../helpers/scripted-app.ts'
-import { users } from '../../../../helpers/sync-place.ts'
-import { breakRules, cluster, failCalls, MARKED, resetCluster } from '../fixture.ts'
+import { statusBody } from '../../../../support/in-memory/faults.ts'
+import { scriptedApp } from '../../../../support/in-memory/scripted-app.ts'
+import {
+  breakRules,
+  cluster,
+  failCalls,
+  MARKED,
+  resetCluster,
+} from '../../../../support/in-memory/sync-fixture.ts'
+import { users } from '../../../../support/in-memory/sync-place.ts'
+import type { Anything } from '../../../../support/kube.ts'
+import {
+  admissionAppOf,
+  createOf,
+  newRelease,
+  updateOf,
+  wireOf,
+} from '../../../../support/samples/admission.ts'
 
 const VALIDATE = '/admission/validate'
 const MUTATE = '/admission/mutate'

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import type { KubeFailure } from '../../../../../src/core/failure.ts'
 import { fail, ok } from '../../../../../src/core/result.ts'
 import type { Kube } from '../../../../../src/k8s/kube.ts'
-import { release, rules } from '../../../../helpers/orders.ts'
-import { GROUP, messageOf, SYNC, scriptedApp, TOKEN } from '../../../../helpers/scripted-app.ts'
+import { GROUP, messageOf, SYNC, scriptedApp, TOKEN } from '../../../../support/in-memory/scripted-app.ts'
+import { release, rules } from '../../../../support/samples/orders.ts'
 
 const POST = { method: 'POST' } as const
 const bearer = { Authorization: `Bearer ${TOKEN}` }

@@ -1,0 +1,63 @@
+/** `doctor` on the installations that test/plain-node/doctor.ts does not have. Nothing runs pods here. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { examine } from '../../src/cli/doctor/doctor.ts'
+import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
+import { applyForeignCrds } from '../support/control-plane/crds.ts'
+import { issueCertificate, succeed } from '../support/control-plane/stand-ins.ts'
+import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
+
+let plane: ControlPlane
+
+beforeAll(async () => {
+  plane = await startControlPlane()
+  await applyForeignCrds(plane)
+  await succeed(plane, ['apply', '-f', 'examples/any-cluster/nginx.yaml'])
+})
+afterAll(() => plane?.stop())
+
+/** The checks that are not ok. The API server has a random port, which no shipped NetworkPolicy allows. */
+async function complaints() {
+  const findings = await examine((await openKubeconfig({ path: plane.kubeconfig })).send, undefined)
+  expect(findings).toContainEqual(expect.objectContaining({ level: 'ok', object: 'accounts: 1' }))
+  return findings.filter(({ level, check }) => level !== 'ok' && check !== 'network')
+}
+
+const setStatus = (object: string, status: object) =>
+  succeed(plane, [
+    '-n',
+    'mintonce',
+    'patch',
+    object,
+    '--subresource=status',
+    '--type=merge',
+    '-p',
+    JSON.stringify({ status }),
+  ])
+
+test.each(['knative/standalone', 'knative'])('%s is healthy', async (folder) => {
+  await succeed(plane, ['apply', '-k', folder])
+  await setStatus('ksvc/mintonce', { conditions: [{ type: 'Ready', status: 'True' }] })
+  await setStatus('cronjob/mintonce-expiry', { lastSuccessfulTime: '2100-01-01T00:00:00Z' })
+  await expect.poll(complaints, { timeout: 60_000 }).toEqual([])
+})
+
+test('with cert-manager, it names the missing certificate, and then only the missing pods', async () => {
+  await succeed(plane, ['apply', '-k', 'deploy/apiserver'])
+  await setStatus('cronjob/mintonce-sweep', { lastSuccessfulTime: '2100-01-01T00:00:00Z' })
+  const errors = async () =>
+    (await complaints()).flatMap(({ level, check }) => (level === 'error' ? check : []))
+  await expect.poll(errors, { timeout: 60_000 }).toEqual(['certificate'])
+
+  await issueCertificate(plane)
+  for (const kind of ['validating', 'mutating']) {
+    const object = `${kind}webhookconfiguration/mintonce`
+    const { webhooks } = JSON.parse(await succeed(plane, ['get', object, '-o', 'json']))
+    for (const { clientConfig } of webhooks) clientConfig.caBundle = btoa(plane.ca)
+    await succeed(plane, ['patch', object, '--type=merge', '-p', JSON.stringify({ webhooks })])
+  }
+  await succeed(plane, ['-n', 'mintonce', 'delete', 'networkpolicies', '--all'])
+  expect(await complaints()).toMatchObject([
+    { level: 'error', check: 'pods', problem: 'has no ready pod' },
+    { level: 'warning', check: 'api' },
+  ])
+})

@@ -1,0 +1,137 @@
+/** The helper stops after each of its calls in turn: for good, or while a second helper takes over. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import {
+  createHelper,
+  openShop,
+  type Place,
+  runningShop,
+  type Shop,
+  startPlace,
+} from '../support/control-plane/logins-place.ts'
+
+const TIMEOUT_MS = 600_000
+
+let place: Place
+beforeAll(async () => {
+  place = await startPlace({ MINTONCE_LOG_LEVEL: 'info' })
+})
+afterAll(() => place?.stop())
+
+interface Scenario {
+  readonly accounts?: readonly string[]
+  /** Makes work for the helper of a running application. Without it, this is the first delivery. */
+  readonly trigger?: (shop: Shop) => Promise<unknown>
+  /** The calls after which to stop. The default is all. */
+  readonly counts?: (request: Request, hasDelivered: boolean) => boolean
+  /** What the second helper does before the first one goes on. Without it, the first is dead. */
+  readonly takeover?: (second: ReturnType<typeof createHelper>, shop: Shop) => Promise<unknown>
+  readonly rotations?: number
+}
+
+let requests = 0
+const rotate = (shop: Shop) => shop.edit({ rotation: { request: ++requests } })
+const isChange = ({ method, url }: Request) => method !== 'GET' && !/dryRun|\/events|\/status/.test(url)
+
+/** Returns false if the helper finished with fewer calls. */
+async function interrupt(shop: Shop, scenario: Scenario, calls: number): Promise<boolean> {
+  const { accounts = ['a', 'b'], trigger, counts = () => true, takeover, rotations = 1 } = scenario
+  const old = await shop.delivered()
+  await trigger?.(shop)
+
+  const lockedOut: unknown[] = []
+  let mints = 0
+  async function checked(call: () => Promise<Response>, request: Request): Promise<Response> {
+    const response = await call()
+    if (response.ok && request.url.includes('/mint?')) mints += 1
+    if (isChange(request) && accounts.length > 1)
+      lockedOut.push(...(await shop.lockedOut({ reports: false })))
+    return response
+  }
+
+  const [stopped, resumed] = [Promise.withResolvers<true>(), Promise.withResolvers<void>()]
+  let [count, hasDelivered] = [0, false]
+  const first = createHelper(place, shop, async (call, request) => {
+    if (count >= calls) await resumed.promise
+    const isLast = counts(request, hasDelivered) && ++count === calls
+    const response = await checked(call, request)
+    hasDelivered ||= request.url.includes('fieldManager=mintonce-deliver')
+    if (!isLast) return response
+    stopped.resolve(true)
+    return resumed.promise.then(() => response)
+  }).until()
+  const wasStopped = await Promise.race([stopped.promise, first.then(() => false)])
+
+  const second = createHelper(place, shop, checked)
+  if (wasStopped && takeover) {
+    await takeover(second, shop)
+    resumed.resolve()
+    await Promise.all([first, second.until()])
+  } else await second.until()
+  await shop.tick()
+  const where = `stopped after call ${calls}, in ${shop.namespace}`
+  expect([...lockedOut, ...(await shop.lockedOut())], where).toEqual([])
+  expect([shop.works(await shop.delivered()), shop.works(old)], where).toEqual([true, false])
+  // An interruption loses one password, at most.
+  expect([rotations, rotations + 1, ...(wasStopped ? [] : [1])], where).toContain(mints)
+  return wasStopped
+}
+
+/** Returns the number of interruptions. */
+async function afterEachCall(scenario: Scenario): Promise<number> {
+  const options = scenario.accounts && { accounts: scenario.accounts }
+  let [next, interruptions] = [0, 0]
+  async function lane(): Promise<void> {
+    const running = scenario.trigger && (await runningShop(place, options)).shop
+    while (await interrupt(running ?? (await openShop(place, options)), scenario, ++next)) interruptions += 1
+  }
+  await Promise.all([lane(), lane()])
+  return interruptions
+}
+
+const beforeDelivery = (_request: Request, hasDelivered: boolean) => !hasDelivered
+
+test.each<[string, number, Scenario]>([
+  ['killed after each call of a first delivery', 15, {}],
+  ['killed after each call of a rotation', 50, { trigger: rotate }],
+  // Being killed after a read is the same as after the write before it.
+  ['killed after each write for one account', 5, { accounts: ['a'], trigger: rotate, counts: isChange }],
+  [
+    'killed after each write for a deleted Secret',
+    5,
+    { trigger: (shop) => place.admin.remove(shop.paths.secret), counts: isChange },
+  ],
+  [
+    'frozen after each call up to the delivery, while a second helper mints',
+    20,
+    {
+      trigger: rotate,
+      counts: beforeDelivery,
+      takeover: (second) => second.until('WaitingForEngine', 'WaitingForPods'),
+    },
+  ],
+  [
+    'frozen after each call up to the delivery, while a second helper delivers',
+    20,
+    { trigger: rotate, counts: beforeDelivery, takeover: (second) => second.until('WaitingForPods') },
+  ],
+  [
+    'frozen with an old Secret or an old plan, while a second helper finishes and delivers the next rotation',
+    10,
+    {
+      trigger: rotate,
+      // The first and the last read of each step.
+      counts: ({ method, url }, hasDelivered) =>
+        hasDelivered && method === 'GET' && /\/(secrets|pods)\b/.test(url),
+      rotations: 2,
+      async takeover(second, shop) {
+        await second.until()
+        await rotate(shop)
+        await second.until('WaitingForPods')
+      },
+    },
+  ],
+])(
+  '%s',
+  async (_name, atLeast, scenario) => expect(await afterEachCall(scenario)).toBeGreaterThanOrEqual(atLeast),
+  TIMEOUT_MS,
+)

@@ -1,0 +1,237 @@
+/** docs/operations.md on a plain cluster. It has no node, so the function and the helper are processes. */
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { VERSION } from '../../src/version.ts'
+import { API_SERVICE, edit, onLoopback, read, startPod, succeed } from '../support/control-plane/stand-ins.ts'
+import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
+import { type Anything, adminOf, decode } from '../support/kube.ts'
+import { readObjects } from '../support/pages/blocks.ts'
+import { type Followed, follow } from '../support/pages/follow.ts'
+import { accepts } from '../support/passwords/verify.ts'
+import { command } from '../support/processes/command.ts'
+import type { RunningEntry } from '../support/processes/entry.ts'
+import { freePorts } from '../support/processes/ports.ts'
+import { startProgram } from '../support/processes/program.ts'
+import { buildPlugins, type Plugins } from './plugins.ts'
+
+const SOON = { timeout: 60_000, interval: 200 }
+const DEPLOYMENTS = ['mintonce-apiserver', 'mintonce-logins']
+
+let plane: ControlPlane
+let page: Followed
+let plugins: Plugins
+let port: number
+let entry: RunningEntry | undefined
+let helper: Awaited<ReturnType<typeof startProgram>> | undefined
+let kubelet: Promise<void> | undefined
+let isOver = false
+/** What the reader has in Git: the accounts and the Login of the README, and an account for a guest. */
+let manifests: string
+
+const kubectl = (line: string, stdin?: string) => succeed(plane, line.split(' '), stdin)
+const get = (line: string) => read(plane, ...line.split(' '))
+
+async function plugin(verb: string, ...args: readonly string[]) {
+  const flags = ['--kubeconfig', plane.kubeconfig]
+  const result = await command(join(plugins.bin, `kubectl-${verb}`), [...args, ...flags])
+  expect(result.code, result.stderr).toBe(0)
+  return result
+}
+const mint = async (...args: readonly string[]) =>
+  (await plugin('mint', ...args, '-o', 'password')).stdout.trim()
+
+async function works(password: string, credential: string, namespace = 'default'): Promise<boolean> {
+  const { data } = await get(`-n ${namespace} secret ${credential}.account`)
+  return data.password !== undefined && accepts(decode(data.password), password)
+}
+
+/** The application's login, once the helper has nothing left to do. */
+async function delivered() {
+  await kubectl('-n shop wait --for=condition=Ready --timeout=60s login/orders')
+  const { data } = await get('-n shop secret orders-login')
+  return [decode(data.password), `orders.${decode(data.username)}`, 'db'] as const
+}
+
+/** Stands in for the kubelet: reports mintonce's pods as ready. */
+async function reportPods(): Promise<void> {
+  const admin = adminOf(plane.adminFetch)
+  const pods = '/api/v1/namespaces/mintonce/pods'
+  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
+  for (; !isOver; await sleep(200))
+    for (const pod of (await admin.get(pods)).items.filter(
+      (each: Anything) => each.status.phase === 'Pending',
+    ))
+      await admin
+        .change(`${pods}/${pod.metadata.name}/status`, (each) => Object.assign(each, { status }))
+        // A rollout may have deleted the pod.
+        .catch(() => undefined)
+}
+
+async function startFunction(): Promise<void> {
+  const settings = {
+    MINTONCE_TLS_CERT_FILE: join(plane.folder, 'pod.crt'),
+    MINTONCE_TLS_KEY_FILE: join(plane.folder, 'pod.key'),
+    MINTONCE_METRICS_PORT: '0',
+    MINTONCE_EXPIRY: 'timer',
+  }
+  entry = await startPod(plane, 'deployment/mintonce-apiserver', { port, settings })
+  await expect
+    .poll(() => kubectl('get --raw /apis/credentials.cozystack.io/v1alpha1'), SOON)
+    .toContain('mint')
+}
+
+async function startHelper(): Promise<void> {
+  const file = join(plane.folder, 'helper.kubeconfig')
+  const name = 'helper'
+  const config = {
+    clusters: [{ name, cluster: { server: plane.url, 'certificate-authority': plane.caFile } }],
+    users: [{ name, user: { token: await plane.tokenOf('mintonce', 'mintonce-logins') } }],
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    'current-context': name,
+  }
+  await writeFile(file, JSON.stringify(config))
+  helper = await startProgram([join(plugins.bin, 'mintonce'), 'deliver', `--kubeconfig=${file}`], {
+    ready: /"event":"started"/,
+  })
+}
+
+async function readManifests(): Promise<string> {
+  const files = ['any-cluster/postgres', 'logins/database', 'logins/shop']
+  const objects = (await Promise.all(files.map((file) => readObjects(`examples/${file}.yaml`)))).flat()
+  const [web] = objects
+  const guest = { ...web, metadata: { ...web.metadata, name: 'orders.guest.account' } }
+  const items = [...objects, guest]
+    .filter(({ kind }) => kind !== 'Cluster' && kind !== 'Deployment')
+    // No engine reports here, and the default would only make the test wait.
+    .map((each) => (each.kind === 'Login' ? { ...each, spec: { ...each.spec, settleSeconds: 0 } } : each))
+  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
+}
+
+beforeAll(async () => {
+  ;[plane, plugins, manifests, [port = 0]] = await Promise.all([
+    startControlPlane({ isPlain: true, controllerManagerFlags: ['--controllers=replicaset-controller'] }),
+    buildPlugins(),
+    readManifests(),
+    freePorts(1),
+  ])
+  page = await follow('docs/operations.md', plane, (block) => `PATH=${plugins.bin}:$PATH\n${block}`)
+  await onLoopback(page.folder, port)
+  for (const folder of ['standalone', 'logins']) await kubectl(`apply -k ${page.folder}/deploy/${folder}`)
+  kubelet = reportPods()
+})
+
+afterAll(async () => {
+  isOver = true
+  await Promise.all([kubelet, helper?.stop()])
+  await entry?.stop()
+  await Promise.all([page?.remove(), plugins?.remove(), plane?.stop()])
+})
+
+test('a namespace stays while no pod answers, until the emergency exit', async () => {
+  await kubectl(`wait --for=condition=Available=False --timeout=60s ${API_SERVICE}`)
+  await kubectl('create namespace leaving')
+  await kubectl('delete namespace leaving --wait=false')
+  await kubectl('wait --for=condition=NamespaceDeletionDiscoveryFailure --timeout=60s namespace/leaving')
+  expect(await page.run('The emergency exit')).toMatch(/False \(FailedDiscoveryCheck\)/)
+  await kubectl('wait --for=delete --timeout=60s namespace/leaving')
+})
+
+test('an upgrade brings the new image and the APIService, and a rollback the old image', async () => {
+  const images = async () =>
+    (await get(`-n mintonce deployments ${DEPLOYMENTS.join(' ')}`)).items.map(
+      ({ spec }: Anything) => spec.template.spec.containers[0].image.split(':')[1],
+    )
+  await edit(
+    join(page.folder, 'deploy/image/kustomization.yaml'),
+    `  newTag: ${VERSION}\n`,
+    '  newTag: next\n',
+  )
+  await page.run('Upgrade')
+  expect(await images()).toEqual(['next', 'next'])
+  await startFunction()
+  await kubectl('-n mintonce rollout status deployment/mintonce-logins --timeout=60s')
+  await page.run('Roll back')
+  expect(await images()).toEqual([VERSION, VERSION])
+})
+
+/** The passwords at the time of the backup. */
+let saved: { person: string; guest: string; application: Awaited<ReturnType<typeof delivered>> }
+
+test('the backup has the password of the Login, and not that of a person', async () => {
+  await startHelper()
+  await kubectl('apply -f -', manifests)
+  const [person, application] = await Promise.all([mint('orders.web'), delivered()])
+  saved = { person, application, guest: await mint('orders.guest', '--ttl=10s') }
+  await page.run('Back up')
+  const file = (name: string) => readFile(join(page.folder, `backup/${name}.yaml`), 'utf8')
+  expect(await file('login-secrets')).toContain(btoa(application[0]))
+  expect(await file('accounts')).not.toContain(btoa(person))
+})
+
+test("a person's leaked password ends, and the history says who minted it", async () => {
+  expect(await works(saved.person, 'orders.web')).toBe(true)
+  const printed = await page.run("A person's")
+  expect(await works(saved.person, 'orders.web')).toBe(false)
+  const { username } = JSON.parse(await kubectl('auth whoami -o json')).status.userInfo
+  expect(JSON.parse(printed.slice(printed.indexOf('[{')))).toMatchObject([
+    { operation: 'Revoke' },
+    { operation: 'Mint', by: username, at: expect.any(String) },
+  ])
+})
+
+test("a Login's leaked password ends, and the application gets another", async () => {
+  expect(await works(...saved.application)).toBe(true)
+  await page.run("A Login's")
+  expect(await works(...saved.application)).toBe(false)
+  expect(await works(...(await delivered()))).toBe(true)
+})
+
+test('a restore over newer Secrets brings a revoked password back, and the Login recovers', async () => {
+  const later = await mint('orders.web')
+  await page.run('Restore')
+  expect([await works(saved.person, 'orders.web'), await works(later, 'orders.web')]).toEqual([true, false])
+  await expect.poll(async () => works(...(await delivered())), SOON).toBe(true)
+})
+
+async function loseEverything(): Promise<void> {
+  await kubectl('delete logins --all -A')
+  await kubectl('delete secrets -A -l credentials.cozystack.io/account')
+  await kubectl('-n shop delete secret orders-login')
+}
+
+test('after a loss, the passwords of the backup work again', async () => {
+  await loseEverything()
+  await page.run('Restore')
+  expect(await works(saved.person, 'orders.web')).toBe(true)
+  expect(await delivered()).toEqual(saved.application)
+  expect(await works(...saved.application)).toBe(true)
+})
+
+test('a restore fills the Secrets that GitOps has created, and later applies keep them', async () => {
+  await loseEverything()
+  await kubectl('apply --server-side -f -', manifests)
+  await delivered()
+  expect(await works(saved.person, 'orders.web')).toBe(false)
+  await page.run('Restore')
+  for (const apply of ['apply --server-side --force-conflicts', 'apply']) {
+    await kubectl(`${apply} -f -`, manifests)
+    expect(await works(saved.person, 'orders.web'), apply).toBe(true)
+  }
+  await expect.poll(async () => works(...(await delivered())), SOON).toBe(true)
+})
+
+test('a restored password still ends at its deadline', async () => {
+  await expect.poll(() => works(saved.guest, 'orders.guest'), SOON).toBe(false)
+  const [last] = (await get('credential orders.guest')).status.history
+  expect(last).toMatchObject({ operation: 'Revoke', by: 'system:mintonce:expiry' })
+})
+
+test('a restore is not taken for a manifest', async () => {
+  expect((await plugin('revoke', 'orders.web')).stderr).not.toContain('manifest')
+})
+
+test('all of it was run', () => {
+  expect(page.left()).toEqual([])
+})

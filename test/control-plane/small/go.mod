@@ -1,8 +1,0 @@
-module mintonce.test/control-plane/small
-
-go 1.26.0
-
-tool (
-	mintonce.test/control-plane/small/ok
-	mintonce.test/control-plane/small/pause
-)

@@ -1,0 +1,79 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { applyForeignCrds } from '../support/control-plane/crds.ts'
+import { build, buildOverlay, objectsIn } from '../support/control-plane/shipped.ts'
+import { succeed } from '../support/control-plane/stand-ins.ts'
+import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
+import { type Followed, follow } from '../support/pages/follow.ts'
+
+let plane: ControlPlane
+let page: Followed
+
+beforeAll(async () => {
+  plane = await startControlPlane()
+  await applyForeignCrds(plane)
+  page = await follow('docs/install.md', plane)
+})
+afterAll(() => Promise.all([page?.remove(), plane?.stop()]))
+
+/** What the function may do in a namespace, beyond what every ServiceAccount may. */
+async function rights(): Promise<readonly string[]> {
+  const of = async (name: string) => {
+    const table = await succeed(plane, [
+      'auth',
+      'can-i',
+      '--list',
+      `--as=system:serviceaccount:mintonce:${name}`,
+    ])
+    return new Set(table.replaceAll('[]', '').replaceAll(/ +/g, ' ').split('\n'))
+  }
+  const [own, common] = await Promise.all([of('mintonce'), of('default')])
+  return [...own].filter((row) => !common.has(row)).sort()
+}
+
+const COMMON = [
+  'clusters.postgresql.cnpg.io [list watch]',
+  'configmaps [get]',
+  'databaseroles.postgresql.cnpg.io [list watch]',
+  'users.k8s.mariadb.com [list watch]',
+  'applicationdefinitions.cozystack.io [list]',
+  'credentialtemplates.cozystack.io [get list]',
+  'events.events.k8s.io [create]',
+  'rolebindings.rbac.authorization.k8s.io [mintonce:accounts] [list]',
+  'subjectaccessreviews.authorization.k8s.io [create]',
+  'tokenreviews.authentication.k8s.io [create]',
+]
+
+test('on Knative, the function can neither create Secrets nor read HelmReleases', async () => {
+  await page.run('On Knative')
+  await expect
+    .poll(rights, { timeout: 30_000 })
+    .toEqual([...COMMON, 'secrets [get list watch update]'].sort())
+})
+
+test('for CredentialTemplates it can do both, and still deletes nothing', async () => {
+  await page.run('On Cozystack 1.8 and newer')
+  const more = [
+    'apiservices.apiregistration.k8s.io [v1alpha1.credentials.cozystack.io] [get patch]',
+    'credentialtemplates.cozystack.io/finalizers [update]',
+    'helmreleases.helm.toolkit.fluxcd.io [get list]',
+    'secrets [get list watch update create]',
+  ]
+  await expect.poll(rights, { timeout: 30_000 }).toEqual([...COMMON, ...more].sort())
+})
+
+test('deploy/standalone has no webhooks, no sweep and nothing of cert-manager', async () => {
+  expect(await build('deploy/standalone', plane)).not.toMatch(
+    /WebhookConfiguration|mintonce-admission|: admission$|ADMISSION|sweep|cert-manager/m,
+  )
+})
+
+test.each(['deploy/standalone', 'knative/standalone'])(
+  '%s for chosen namespaces does not bind the role for Secrets',
+  async (folder) => {
+    const components = ['deploy/standalone/chosen-namespaces', 'deploy/standalone/credential-templates']
+    const objects = objectsIn(await buildOverlay({ resources: [folder], components }, plane))
+    expect(objects.filter(({ metadata }) => metadata.name === 'mintonce:accounts')).toMatchObject([
+      { kind: 'ClusterRole' },
+    ])
+  },
+)

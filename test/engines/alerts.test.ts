@@ -1,0 +1,141 @@
+/** The chart's objects for monitoring, and its alerts in promtool. */
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { scratchFolder } from '../../dev/release/common.ts'
+import { objectsIn } from '../support/control-plane/shipped.ts'
+import type { Anything } from '../support/kube.ts'
+import { keysOf, readPage } from '../support/pages/blocks.ts'
+import { command } from '../support/processes/command.ts'
+import { alertsIn, buildChart, EVERYTHING, installPrometheus, jobsIn, ofKind } from './prometheus.ts'
+
+await installPrometheus()
+const scratch = await scratchFolder()
+afterAll(() => scratch.remove())
+const render = await buildChart(scratch.path)
+const objects = await render(EVERYTHING)
+const plain = await render({})
+await writeFile(join(scratch.path, 'rules.json'), JSON.stringify(ofKind(objects, 'PrometheusRule')[0].spec))
+
+const nameOf = ({ kind, metadata }: Anything) => `${kind}/${metadata.name}`
+const promtool = (line: string) => command('promtool', line.split(' '), { cwd: scratch.path })
+
+test.each([
+  [{ serviceMonitor: true }, ['ServiceMonitor/mintonce-apiserver']],
+  [{ alerts: true, labels: null }, ['PrometheusRule/mintonce']],
+  [{ dashboard: true }, ['ConfigMap/mintonce-dashboard']],
+  [null, []],
+])('without the helper, monitoring: %j adds %j', async (monitoring, added) => {
+  const before = plain.map(nameOf)
+  expect((await render({ monitoring })).map(nameOf).filter((name) => !before.includes(name))).toEqual(added)
+})
+
+test('the chart has the objects of install-monitoring.yaml, with the templates of Prometheus intact', async () => {
+  const shipped = objectsIn(await readFile(join(scratch.path, 'install-monitoring.yaml'), 'utf8'))
+  expect(shipped).toHaveLength(5)
+  expect(objects).toEqual(expect.arrayContaining([...shipped]))
+})
+
+test('labels go on the objects that Prometheus selects', async () => {
+  const monitoring = { ...EVERYTHING.monitoring, labels: { release: 'stack' } }
+  const labelled = (await render({ ...EVERYTHING, monitoring })).filter(
+    ({ metadata }) => metadata.labels?.release,
+  )
+  expect(labelled.map(({ kind }) => kind).sort()).toEqual([
+    'PrometheusRule',
+    'ServiceMonitor',
+    'ServiceMonitor',
+  ])
+})
+
+test.each(['standalone', 'platform-cert-manager'])('%s: each Deployment is scraped once', async (variant) => {
+  expect(jobsIn(await render({ ...EVERYTHING, variant }))).toEqual([
+    { job: 'mintonce-apiserver-metrics', deployment: 'mintonce-apiserver', honorLabels: false },
+    { job: 'mintonce-logins-metrics', deployment: 'mintonce-logins', honorLabels: true },
+  ])
+})
+
+test.each(['knative', 'platform-knative'])('%s refuses alerts', async (variant) => {
+  await expect(render({ variant, monitoring: { alerts: true } })).rejects.toThrow('remove monitoring.alerts')
+})
+
+test('every alert is valid, says what to do, and is documented', async () => {
+  expect(await promtool('check rules rules.json')).toMatchObject({ code: 0, stderr: '' })
+  const alerts = alertsIn(objects)
+  for (const { labels, annotations } of alerts) {
+    expect(['warning', 'critical']).toContain(labels.severity)
+    expect(annotations.summary).toBeTruthy()
+    expect(annotations.description).toMatch(/`mintonce doctor`.*operations.md#when-something-is-wrong/)
+  }
+  const documented = keysOf(await readPage('docs/metrics.md'), 'alert', 'fires when')
+  expect(alerts.map(({ alert }) => alert)).toEqual(documented)
+})
+
+const DAY = 86_400
+const INFO = 'mintonce_build_info{pod="a"}'
+const API_SERVICE = 'aggregator_unavailable_apiservice{name="v1alpha1.credentials.cozystack.io"}'
+const TIMER = { 'mintonce_expiry_info{mode="timer"}': '1x30' }
+const helper = (pod: string) => `up{job="mintonce-logins-metrics",pod="${pod}"}`
+const stuck = (reason: string) => `mintonce_login_stuck{namespace="shop",login="orders",reason="${reason}"}`
+const pods = (name: string, ...values: readonly string[]) =>
+  Object.fromEntries(values.map((each, pod) => [`mintonce_${name}{pod="${pod}"}`, each]))
+const looks = (...values: readonly string[]) => pods('expiry_last_look_timestamp_seconds', ...values)
+const certificate = (ends: string, lifetime: number, name = 'serving', pod = 'a') => ({
+  [`mintonce_certificate_end_timestamp_seconds{certificate="${name}",pod="${pod}"}`]: ends,
+  [`mintonce_certificate_lifetime_seconds{certificate="${name}",pod="${pod}"}`]: `${lifetime}x30`,
+})
+
+/** What happens in 30 minutes, with one sample a minute, and the only alert that fires at the end. */
+const CASES: readonly (readonly [what: string, series: Record<string, string>, alert?: string])[] = [
+  ['all pods go', { [INFO]: '1x20 stale' }, 'Down'],
+  ['all pods go for three minutes', { [INFO]: '1x26 stale' }],
+  ['one of two pods goes', pods('build_info', '1x10 stale')],
+  ['the APIService fails', { [API_SERVICE]: '0x20 1x9' }, 'Unavailable'],
+  ['the APIService fails without pods', { [API_SERVICE]: '1x30', [INFO]: '1 stale' }, 'Down'],
+  ['the APIService fails for three minutes', { [API_SERVICE]: '0x26 1x3' }],
+  ['another APIService fails', { [API_SERVICE.replace('credentials', 'apps')]: '1x30' }],
+  ['the first three mints fail', pods('failed_mints_total', '0x20 2x9', '0x20 1x9'), 'MintsFailing'],
+  ['two mints fail', pods('failed_mints_total', '0x20 2x9')],
+  ['mints failed long ago, and a pod restarts', pods('failed_mints_total', '0 9x19 0x9')],
+  ['two replicas see an overdue password', pods('overdue_passwords', '1x30', '1x30'), 'PasswordsOverdue'],
+  ['overdue passwords get revoked', pods('overdue_passwords', '0x20 5 0x5 5x2')],
+  ['looks stop', { ...TIMER, ...looks('0+60x10 600x19') }, 'ExpiryStopped'],
+  ['no look ever succeeds', { ...TIMER, ...looks('0x30') }, 'ExpiryStopped'],
+  ['one of two replicas looks', { ...TIMER, ...looks('0x30', '0+60x30') }],
+  ['expiry is off', { 'mintonce_expiry_info{mode="off"}': '1x30', ...looks('0x30') }],
+  ['a certificate has 29 of 90 days left', certificate(`${29 * DAY}x30`, 90 * DAY)],
+  [
+    'one pod keeps a certificate with 13 of 90 days left',
+    {
+      ...certificate(`${13 * DAY}x30`, 90 * DAY),
+      ...certificate(`${89 * DAY}x30`, 90 * DAY, 'serving', 'b'),
+    },
+    'CertificateEnding',
+  ],
+  ['a certificate for a minute is renewed', certificate('40+60x30', 60)],
+  ['a certificate for a minute has ended', certificate('60x30', 60), 'CertificateEnding'],
+  ['the CA enters its last year', certificate(`${364 * DAY}x30`, 3650 * DAY, 'ca')],
+  ['the CA has 13 days left', certificate(`${13 * DAY}x30`, 3650 * DAY, 'ca'), 'CertificateEnding'],
+  [
+    'a stuck Login changes its reason',
+    { [stuck('A')]: '1x27 stale', [stuck('B')]: '_x28 1x2' },
+    'LoginStuck',
+  ],
+  ['a stuck Login is repaired', { [stuck('A')]: '1x27 stale' }],
+  ['the helper does not answer', { [helper('a')]: '0x30' }, 'LoginsDown'],
+  ['the helper loses its pods', { [helper('a')]: '1x5 stale' }, 'LoginsDown'],
+  ['the helper gets a new pod', { [helper('a')]: '1x5 stale', [helper('b')]: '_x8 1x22' }],
+  ['one of two helpers answers', { [helper('a')]: '0x30', [helper('b')]: '1x30' }],
+]
+
+test.for(CASES)('%s', async ([, series, alert]) => {
+  const firing = {
+    expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+    eval_time: '30m',
+    exp_samples: alert ? [{ labels: `{alertname="Mintonce${alert}"}`, value: 1 }] : [],
+  }
+  const input = Object.entries({ [INFO]: '1x30', ...series }).map(([series, values]) => ({ series, values }))
+  const tests = [{ interval: '1m', input_series: input, promql_expr_test: [firing] }]
+  await writeFile(join(scratch.path, 'test.json'), JSON.stringify({ rule_files: ['rules.json'], tests }))
+  expect(await promtool('test rules test.json')).toMatchObject({ code: 0, stderr: '' })
+})

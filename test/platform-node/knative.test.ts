@@ -1,0 +1,189 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { letSync } from '../support/control-plane/seed.ts'
+import type { Anything } from '../support/kube.ts'
+import {
+  apply,
+  get,
+  inToolbox,
+  kubectl,
+  logsIn,
+  passwordsIn,
+  patch,
+  psql,
+  retry,
+  TENANT,
+} from '../support/node/cluster.ts'
+import { installOnKnative, open, uninstall } from '../support/node/install.ts'
+import { delivered, HELPER_PODS, installHelper, uninstallHelper } from '../support/node/logins.ts'
+import { deployed, installKnativeServing, order } from '../support/node/platform.ts'
+import { readPage } from '../support/pages/blocks.ts'
+import type { Followed } from '../support/pages/follow.ts'
+import { failuresDuring } from './stream.ts'
+
+const API = `http://mintonce.mintonce.svc.cluster.local/apis/core.cozystack.io/v1alpha1/namespaces/${TENANT}`
+
+let page: Followed
+let token: string
+
+const curl = (bearer: string, ...args: readonly string[]) =>
+  inToolbox('node', 'curl', '-sS', '-H', `Authorization: Bearer ${bearer}`, ...args)
+const noPodOf = (revision: string) =>
+  retry(async () =>
+    expect(await kubectl(`-n mintonce get pods -o name -l serving.knative.dev/revision=${revision}`)).toBe(
+      '',
+    ),
+  )
+
+async function tokenOf(path: string, heading: string): Promise<string> {
+  const other = await open(path, (block) => `${block}\nprintf %s "$TOKEN"`)
+  return other.run(heading).finally(other.remove)
+}
+
+beforeAll(async () => {
+  await installKnativeServing()
+  page = await installOnKnative()
+  token = await tokenOf('docs/platform/install-knative.md', '8. The first password')
+})
+afterAll(async () => {
+  await page?.remove()
+  await uninstall('knative')
+})
+
+test('a password ends while the function is scaled to zero', async () => {
+  const suspend = (isSuspended: boolean) =>
+    patch('-n mintonce cronjob mintonce-expiry', { spec: { suspend: isSuspended } })
+  await suspend(true)
+  await kubectl('-n mintonce delete jobs --all --cascade=foreground')
+  const mint = [
+    '-H',
+    'Content-Type: application/json',
+    '-d',
+    '{"spec":{"expirationSeconds":10}}',
+    `${API}/credentials/postgres-orders.web/mint`,
+  ]
+  const password = await retry(async () => {
+    const answer = await curl(token, ...mint)
+    expect(answer).toContain('"expiresAt"')
+    return passwordsIn(answer)[0] ?? ''
+  })
+  await logsIn('web', password)
+  await noPodOf('mintonce-00001')
+  const scale = async () =>
+    (await get('-n mintonce deployment mintonce-00001-deployment')).metadata.generation
+  const atZero = await scale()
+
+  await suspend(false)
+  await retry(async () => expect(await psql('web', password)).toContain('password authentication failed'))
+  expect(await scale()).toBe(atZero)
+})
+
+test("it scales to zero, and the page's first call brings a pod and a password that logs in", async () => {
+  await noPodOf('mintonce-00001')
+  const [block = ''] = (await readPage('docs/platform/install-knative.md')).blocks('in a pod')
+  const output = await inToolbox('node', 'env', `TOKEN=${token}`, 'bash', '-ec', block)
+  expect(passwordsIn(output), output).toHaveLength(1)
+  expect(output).toContain(`"by":"system:serviceaccount:${TENANT}:pipeline"`)
+  await logsIn('web', passwordsIn(output)[0] ?? '')
+})
+
+test.each([
+  ['docs/api.md', 'Tokens'],
+  ['docs/worker.md', 'Your own workerd'],
+])('the token of %s is accepted', async (path, heading) => {
+  await kubectl('create serviceaccount pipeline')
+  await kubectl('create rolebinding pipeline --clusterrole=mintonce:view --serviceaccount=default:pipeline')
+  onTestFinished(async () => void (await kubectl('delete serviceaccount,rolebinding pipeline')))
+  const [bearer, list] = [await tokenOf(path, heading), `${API.replace(TENANT, 'default')}/credentials`]
+  await retry(async () => expect(await curl(bearer, list)).toContain('"kind":"CredentialList"'))
+})
+
+test('a new application is seeded although Flux deployed it first', async () => {
+  await letSync({ apply: async (manifests) => void (await apply(manifests)) }, TENANT, {
+    kind: 'ServiceAccount',
+    name: 'pipeline',
+  })
+  await order('Postgres', 'quick', ['web'])
+  onTestFinished(async () => void (await kubectl(`-n ${TENANT} delete helmrelease postgres-quick`)))
+  await deployed('postgres-quick')
+  expect(await curl(token, '-X', 'POST', `${API}/helmreleases/postgres-quick/sync`)).toContain('created 1,')
+})
+
+test('a new revision under load loses no answer', async () => {
+  const failures = await failuresDuring(`${API}/credentials`, token, async () => {
+    await patch('-n mintonce ksvc mintonce', {
+      spec: { template: { metadata: { annotations: { 'example.org/again': 'yes' } } } },
+    })
+    await noPodOf('mintonce-00001')
+  })
+  expect(failures).toEqual([])
+  expect((await get('-n mintonce ksvc mintonce')).status.traffic).toMatchObject([
+    { revisionName: 'mintonce-00002' },
+  ])
+})
+
+describe('knative/logins', () => {
+  const ACCOUNT = `-n ${TENANT} secret postgres-orders.web.account`
+  const DELIVER_TO = 'credentials.cozystack.io/deliver-to'
+  const FUNCTION = '-l serving.knative.dev/service=mintonce'
+  let password: string
+
+  /** The Deployment of each revision. Scaling one changes its generation, so even a short start shows. */
+  const scales = async (): Promise<readonly { generation: number; replicas: number }[]> =>
+    (await get(`-n mintonce deployments ${FUNCTION}`)).items.map(({ metadata, spec }: Anything) => ({
+      generation: metadata.generation,
+      replicas: spec.replicas,
+    }))
+
+  beforeAll(async () => {
+    await installHelper('knative/logins')
+    await kubectl(`annotate --overwrite ${ACCOUNT} ${DELIVER_TO}=${TENANT}/web`)
+    await apply([
+      {
+        apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
+        kind: 'Login',
+        metadata: { name: 'web', namespace: TENANT },
+        spec: {
+          credentials: { names: ['postgres-orders.web'] },
+          secret: { name: 'web-login' },
+          rotation: { request: 1 },
+        },
+      },
+    ])
+  })
+  afterAll(async () => {
+    // Other files mint this account.
+    await kubectl(`annotate ${ACCOUNT} ${DELIVER_TO}-`)
+    await uninstallHelper('knative/logins')
+    await kubectl(`-n ${TENANT} delete secret web-login --ignore-not-found`)
+  })
+
+  test('a Login gets a password that logs in', async () => {
+    password = (await delivered(TENANT, 'web', 1)).password
+    expect(await psql('web', password)).toBe('web')
+  })
+
+  test('the function scales to zero while the helper runs, and stays there', async () => {
+    const atZero = await retry(async () => {
+      const now = await scales()
+      expect(Math.max(...now.map(({ replicas }) => replicas))).toBe(0)
+      return now
+    })
+    await Promise.all([
+      retry(async () => expect(await kubectl(`-n mintonce get pods -o name ${FUNCTION}`)).toBe('')),
+      // The last pod drains for about this long. The helper may wake the function again at its resync, after ten minutes.
+      sleep(35_000),
+    ])
+    expect(await scales()).toEqual(atZero)
+    expect((await get(HELPER_PODS)).items).toMatchObject([
+      { status: { containerStatuses: [{ ready: true, restartCount: 0 }] } },
+    ])
+  })
+
+  test('a new rotation.request wakes the function, and replaces the password', async () => {
+    await patch(`-n ${TENANT} login web`, { spec: { rotation: { request: 2 } } })
+    const next = await delivered(TENANT, 'web', 2)
+    expect(await psql('web', next.password)).toBe('web')
+    expect(await psql('web', password)).toContain('password authentication failed')
+  })
+})

@@ -1,0 +1,92 @@
+import { beforeAll, describe, expect, test } from 'vitest'
+import { createApp } from '../../../src/app.ts'
+import { servicesFor } from '../../../src/cli/cluster.ts'
+import { runDemo } from '../../../src/cli/demo.ts'
+import { openExample } from '../../../src/cli/example.ts'
+import { createDeps } from '../../../src/cli/run-app.ts'
+import { readConfig } from '../../../src/config/config.ts'
+import type { Fetch } from '../../../src/core/deps.ts'
+import { sendOver } from '../../../src/k8s/send.ts'
+import { type Ended, runCommand } from '../../support/processes/cli.ts'
+
+/** Changes a response. It also gets the first password and the first stored value. */
+type Fault = (body: string, first: readonly string[]) => string
+
+const storing = (body: string, value = '') => body.replace(/"password":"[^"]*"/, `"password":"${value}"`)
+
+test.each<[string, RegExp, Fault]>([
+  ['A Secret declares', /web$/, (body) => body.replace('NotIssued', 'Minted')],
+  ['Jane, an admin', /mint$/, (body) => storing(body, 'short')],
+  ['Jane, an admin', /mint$/, () => '<html>'],
+  ['Jane, an admin', /mint$/, () => expect.unreachable('no connection')],
+  ['She reads the credential: who', /web$/, (body, [password]) => body.replace('{', `{"a":"${password}",`)],
+  ['What the cluster holds (', /account$/, (body, [password = '']) => storing(body, btoa(password))],
+  ['What the cluster holds (', /account$/, (body) => storing(body, btoa('SCRAM-SHA-256$1:a$b:c'))],
+  ['What the cluster holds (', /account$/, () => '{}'],
+  ['A pipeline', /mint$/, (body, [password]) => storing(body, password)],
+  ['Jane mints once more', /mint$/, (body) => body.replace('issued by', 'issued by nobody')],
+  ['Victor may', /mint$/, (body) => body.replaceAll('victor', 'somebody')],
+  ['Jane revokes', /revoke$/, (body) => body.replace('"username"', '"password":"x","username"')],
+  ['What the cluster holds now', /account$/, (body, [, stored]) => storing(body, stored)],
+  ['On a platform', /helmreleases$/, () => ''],
+  ['She asks for a sync', /sync$/, (body) => body.replace('"message":"1"', '"message":"0"')],
+  ['She reads the credential: it is there', /ledger.web$/, (body) => body.replace('NotIssued', 'Minted')],
+])('the step "%s" fails on a wrong response to %s', async (title, url, fault) => {
+  const config = await readConfig({ MINTONCE_LOG_LEVEL: 'error' })
+  const rolesFolder = new URL('../../../deploy/base/rbac/', import.meta.url)
+  const { admin, kube } = await openExample({ ...config, deps: createDeps(config), rolesFolder })
+  const app = createApp(servicesFor(config, sendOver(kube)))
+  const seen: string[] = []
+  const faulty = (fetch: Fetch) => async (request: Request) => {
+    const response = await fetch(request)
+    const body = await response.text()
+    seen.push(...(body.match(/(?<="password":")[^"]+/) ?? []))
+    const changed = url.test(request.url) ? fault(body, seen) : body
+    return new Response(changed, { status: changed ? response.status : 500 })
+  }
+  const lines: string[] = []
+  const fetch = faulty(async (request) => app.request(request))
+  const print = (text: string) => lines.push(text)
+  expect(await runDemo({ baseUrl: 'http://mintonce.test', fetch, admin: faulty(admin), print })).toBe(false)
+  expect(lines.at(-1)).toContain(`These steps failed:\n  - ${title}`)
+})
+
+describe('mintonce demo', () => {
+  let run: Ended
+  beforeAll(async () => {
+    run = await runCommand(['demo'], { env: { MINTONCE_API_GROUP: 'not-even-a-group' } })
+  })
+
+  test('shows each password once', () => {
+    const passwords = run.stdout.match(/(?<="password": ?")\w{32}/g) ?? []
+    expect(passwords.map((password) => run.stdout.split(password).length - 1)).toEqual([1, 1])
+  })
+
+  test('passes, whatever the environment says', () => {
+    expect({ code: run.code, stderr: run.stderr }).toEqual({ code: 0, stderr: '' })
+    expect(run.stdout.trim().split('\n').at(-1)).toBe('All steps passed.')
+  })
+
+  test('shows a read, a mint, a conflict, a refusal, a revoke and a sync, each with its curl and its answer', () => {
+    const calls = [...run.stdout.matchAll(/\$ curl [\s\S]*?tenant-acme(\/\S*)\n\n +HTTP\/1\.1 (.*)/g)]
+    expect(calls.map(([, path, status]) => `${path} ${status}`)).toEqual([
+      '/credentials/orders.web 200 OK',
+      '/credentials/orders.web/mint 201 Created',
+      '/credentials/orders.web 200 OK',
+      '/credentials/orders.web/mint 201 Created',
+      '/credentials/orders.web/mint 409 Conflict',
+      '/credentials/orders.web/mint 403 Forbidden',
+      '/credentials/orders.web/revoke 201 Created',
+      '/helmreleases/postgres-ledger/sync 200 OK',
+      '/credentials/postgres-ledger.web 200 OK',
+    ])
+  })
+})
+
+test('an unknown command exits with 2, and points to the help', async () => {
+  expect(await runCommand(['dmeo'])).toEqual({
+    code: 2,
+    stdout: '',
+    stderr: "mintonce: unknown command 'dmeo'\n(Did you mean demo?)\nSee 'mintonce --help'.\n",
+  })
+})

@@ -1,0 +1,192 @@
+import { spawn } from 'node:child_process'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { fencesIn, readPage, readText } from '../../support/pages/blocks.ts'
+import { type Ended, ended, type Served, serveCommand } from '../../support/processes/cli.ts'
+
+const SCRIPT = await readText('examples/curl/mintonce.sh')
+const WEB = 'postgres-orders.web'
+const PASSWORD = /^[A-Za-z0-9]{32}$/
+const SERVED = 'http://127.0.0.1:8080'
+/** What the script's caller sets, here for the sandbox. */
+const CALLER = `API=${SERVED}/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials
+AUTH=$(mktemp)
+echo 'Authorization: Bearer tenant-admin' > "$AUTH"`
+
+/** In place of the function's own answers: what some servers do in between. */
+type Instead =
+  | { readonly code: number; readonly body: string; readonly location?: string }
+  | 'nothing'
+  | 'half'
+
+let folder: string
+let served: Served
+let between: Server
+let origin: string
+let instead: Instead | undefined
+/** Of all calls: the paths, and the arguments of every process while they were under way. */
+let asked: string[]
+let seenByPs: string[]
+
+/** What `ps` shows to everybody. */
+async function commandLines(): Promise<readonly string[]> {
+  const processes = (await readdir('/proc')).filter((name) => /^\d+$/.test(name))
+  const read = (id: string) => readFile(`/proc/${id}/cmdline`, 'utf8').catch(() => '')
+  return Promise.all(processes.map(read))
+}
+
+function answerInstead(now: Instead, request: IncomingMessage, response: ServerResponse): void {
+  if (now === 'nothing') request.socket.destroy()
+  else if (now === 'half') {
+    response.writeHead(201, { 'Content-Length': '400' }).write('{"kind":')
+    setImmediate(() => request.socket.destroy())
+  } else {
+    const { code, body, location } = now
+    response.writeHead(code, location === undefined ? {} : { location }).end(body)
+  }
+}
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'mintonce-curl.'))
+  served = await serveCommand([])
+  between = createServer(async (request, response) => {
+    asked.push(`${request.method} ${request.url}`)
+    seenByPs.push(...(await commandLines()))
+    const body = await text(request)
+    if (instead !== undefined) return answerInstead(instead, request, response)
+    const { authorization = '', 'content-type': type = '' } = request.headers
+    const answer = await fetch(`${served.origin}${request.url}`, {
+      method: request.method ?? '',
+      headers: { authorization, 'content-type': type },
+      ...(body === '' ? {} : { body }),
+    })
+    response.writeHead(answer.status, { 'Content-Type': 'application/json' }).end(await answer.text())
+  }).listen(0, '127.0.0.1')
+  await new Promise((resolve) => between.once('listening', resolve))
+  origin = `http://127.0.0.1:${Object(between.address()).port}`
+})
+afterAll(async () => {
+  between?.close()
+  await served?.stop()
+  await rm(folder, { recursive: true, force: true })
+})
+beforeEach(() => {
+  instead = undefined
+  asked = []
+  seenByPs = []
+})
+
+/** Pasted one after the other into one shell, which is a plain one and ends at the first mistake. */
+const paste = (...blocks: readonly string[]): Promise<Ended> => pasteInto(['sh', '-eu'], blocks)
+
+async function pasteInto(
+  [shell, ...options]: readonly [string, ...string[]],
+  blocks: readonly string[],
+): Promise<Ended> {
+  const script = blocks.join('\n').replaceAll(SERVED, origin)
+  const env = { PATH: process.env.PATH, HOME: folder, TMPDIR: folder }
+  return ended(spawn(shell, [...options, '-c', script], { cwd: folder, env }))
+}
+
+/** Of curl itself. */
+const complaint = (code: number): string => `curl: (22) The requested URL returned error: ${code}\n`
+
+describe('examples/curl/mintonce.sh', () => {
+  test('a mint prints the password and nothing else; the token stays out of ps', async () => {
+    const done = await paste(CALLER, SCRIPT, `mint ${WEB}`)
+    expect(done).toMatchObject({ code: 0, stderr: '' })
+    expect(done.stdout.trim()).toMatch(PASSWORD)
+    expect(asked).toHaveLength(1)
+    expect(seenByPs.some((line) => line.startsWith('curl\0-q'))).toBe(true)
+    expect(seenByPs.filter((line) => line.startsWith('curl\0') && line.includes('tenant-admin'))).toEqual([])
+  })
+
+  test('a .curlrc that retries is not read', async () => {
+    await writeFile(join(folder, '.curlrc'), 'retry = 3\nverbose\n')
+    instead = { code: 503, body: 'error trying to reach service: EOF' }
+    const done = await paste(CALLER, SCRIPT, `mint ${WEB}`)
+    await rm(join(folder, '.curlrc'))
+    expect(done.stderr).toBe(`${complaint(503)}the password may have been replaced\n`)
+    expect(asked).toHaveLength(1)
+  })
+
+  test.each([
+    ['nobody may', 'tenant-viewer', WEB, 403, 'Forbidden', 'victor@example.org'],
+    ['no such account', 'tenant-admin', 'postgres-orders.other', 404, 'NotFound', '"other"'],
+    ['no such token', 'nobody', WEB, 401, 'Unauthorized', 'Unauthorized'],
+  ])('%s: prints the Status and returns 1', async (_what, token, name, code, reason, says) => {
+    const done = await paste(CALLER.replace('tenant-admin', token), SCRIPT, `mint ${name}`)
+    expect(done).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(says) })
+    const [line = '', ...rest] = done.stderr.replace(complaint(code), '').split('\n')
+    expect(line.startsWith(`${code} ${reason}: `), done.stderr).toBe(true)
+    expect(rest).toEqual([''])
+  })
+
+  const status = (code: number, message: string, more: object = {}): Instead => ({
+    code,
+    body: JSON.stringify({ kind: 'Status', apiVersion: 'v1', code, reason: 'Any', message, ...more }),
+  })
+  const stored = (answer: unknown): Instead => ({ code: 201, body: JSON.stringify(answer) })
+  const to = (code: number): Instead => ({ code, body: '', location: 'https://elsewhere.test/' })
+  test.each<[string, Instead, number]>([
+    ['the function says that it cannot', status(503, 'the Kubernetes API did not answer'), 1],
+    ['the answer to the write was lost', status(500, 'the password may have been replaced'), 2],
+    ['kube-apiserver gave up waiting', status(504, 'request did not complete within 60s'), 2],
+    ['a proxy answers', { code: 502, body: '<html>' }, 2],
+    ['a proxy refuses', { code: 403, body: '<html>' }, 2],
+    ['the aggregation layer answers', { code: 503, body: 'error trying to reach service: EOF' }, 2],
+    ['a Status that says no code', status(500, 'no', { code: undefined }), 2],
+    ['a Status of another code than the answer', status(502, 'not found', { code: 404 }), 2],
+    ['a Status whose code is a text', status(502, 'not found', { code: '502 or 404' }), 2],
+    ['a gateway that wants https: 302', to(302), 1],
+    ['a gateway that wants https: 308', to(308), 1],
+    ['a redirect to nowhere', { code: 300, body: '' }, 2],
+    ['stored, and no word of it', { code: 201, body: '' }, 2],
+    ['stored, and a page', { code: 201, body: '<html>' }, 2],
+    ['stored, and no password', stored({}), 2],
+    ['stored, and no text', stored({ status: { password: { secret: 1 } } }), 2],
+    ['stored, and an empty one', stored({ status: { password: '' } }), 2],
+    ['a Status of success', stored({ kind: 'Status', status: 'Success', code: 201 }), 2],
+    ['no answer', 'nothing', 2],
+    ['half an answer', 'half', 2],
+  ])('%s: %j returns %d, and nothing is sent again', async (_what, answer, code) => {
+    instead = answer
+    const done = await paste(CALLER, SCRIPT, `mint ${WEB}`)
+    expect(done).toMatchObject({ code, stdout: '' })
+    expect(done.stderr.includes('may have been replaced'), done.stderr).toBe(code === 2)
+    expect(asked).toHaveLength(1)
+    // As the runners of CI have it.
+    const inCi = await pasteInto(['bash', '--norc', '-euo', 'pipefail'], [CALLER, SCRIPT, `mint ${WEB}`])
+    expect(inCi).toEqual(done)
+  })
+
+  test('a refused connection reports that nothing changed', async () => {
+    const done = await paste(CALLER.replace(SERVED, 'http://127.0.0.1:1'), SCRIPT, `mint ${WEB}`)
+    expect(done).toMatchObject({ code: 1, stderr: expect.stringContaining('nothing was changed') })
+  })
+
+  test('a CA that cannot be read reports that nothing changed', async () => {
+    const caller = CALLER.replace(SERVED, origin.replace('http:', 'https:'))
+    const done = await paste(caller, 'CA=/dev/null', SCRIPT, `mint ${WEB}`)
+    expect(done).toMatchObject({ code: 1, stderr: expect.stringContaining('nothing was changed') })
+  })
+
+  test('the body reaches the server: stale preconditions change nothing', async () => {
+    const mint = (spec: object) => paste(CALLER, SCRIPT, `mint ${WEB} '${JSON.stringify({ spec })}'`)
+    expect(await mint({})).toMatchObject({ code: 0 })
+    const done = await mint({ preconditions: { resourceVersion: '1' } })
+    expect(done).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('409 Conflict') })
+  })
+})
+
+test('no block of docs/calling.md leaves the file of a token behind', async () => {
+  const makes = fencesIn((await readPage('docs/calling.md')).text).filter(({ block }) =>
+    block.includes('AUTH='),
+  )
+  expect(makes).not.toEqual([])
+  for (const { block } of makes) expect(block).toMatch(/mktemp\)\ntrap 'rm -f "\$AUTH"/)
+})

@@ -1,0 +1,275 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { type AddressInfo, connect } from 'node:net'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import type { Anything } from '../../support/kube.ts'
+import { kubeconfig } from '../../support/network/kubeconfig-file.ts'
+import { temporaryFolder } from '../../support/network/loopback.ts'
+import { ended } from '../../support/processes/cli.ts'
+import { bareEnv } from '../../support/processes/program.ts'
+import { ROOT } from '../../support/root.ts'
+
+// The real plug-in, with a small server for the API and a script for kubectl. test/plain-node/connect.ts has the real ones.
+
+const apiVersion = 'credentials.cozystack.io/v1alpha1'
+const metadata = { name: 'web', namespace: 'default', uid: 'u' }
+
+/** Like `kubectl port-forward` with PostgreSQL, it exits after one connection. The far end is an echo. */
+const PORT_FORWARD = `const server = require('net').createServer((socket) => socket.on('close', () => process.exit(1)).pipe(socket))
+  server.listen(0, '127.0.0.1', () => {
+    require('fs').appendFileSync('ports', server.address().port + '\\n')
+    console.log('Forwarding from 127.0.0.1:' + server.address().port + ' -> 5432')
+  })`
+
+/** `refuse` sees each call before it is served, and may return a status code. */
+function account(refuse: (call: string) => number | undefined = () => undefined) {
+  const state = { origin: 'NotIssued', id: '', version: 1, applied: 'True', writes: [] as string[] }
+  function respond(url: string, spec: Anything): [number, object] {
+    const call = /\/((?:mint|revoke)(?:\?dryRun)?)/.exec(url)?.[1] ?? 'get'
+    const refusal = refuse(call)
+    const isStale = spec?.preconditions?.uid && spec.preconditions.resourceVersion !== `${state.version}`
+    const code = refusal ?? (isStale ? 409 : 200)
+    if (code !== 200) return [code, { kind: 'Status', code, reason: 'No', message: `no ${call}` }]
+    if (call === 'get') {
+      const { origin, id, applied, version } = state
+      const conditions = [{ type: 'Applied', status: applied, message: 'pending' }]
+      const status = { password: { origin, id, at: 'now' }, history: [{ at: 'now' }], conditions }
+      return [
+        200,
+        { apiVersion, kind: 'Credential', metadata: { ...metadata, resourceVersion: `${version}` }, status },
+      ]
+    }
+    if (!call.endsWith('dryRun')) {
+      state.writes.push(call)
+      Object.assign(state, {
+        origin: call === 'mint' ? 'Minted' : 'Revoked',
+        id: call,
+        version: state.version + 1,
+      })
+    }
+    const expiresAt = spec.expirationSeconds && 'later'
+    const status = { username: 'web', password: 'hunter2', issuedAt: 'now', id: state.id, expiresAt }
+    return [201, { apiVersion, kind: 'CredentialRequest', metadata, status }]
+  }
+  return Object.assign(state, { respond })
+}
+
+async function start(args: readonly string[], api = account(), env: Record<string, string> = {}) {
+  const server = createServer(async (request, response) => {
+    const [code, body] = api.respond(request.url ?? '', JSON.parse((await text(request)) || '{}').spec)
+    response.writeHead(code).end(JSON.stringify(body))
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const cwd = await temporaryFolder()
+  const cluster = { server: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
+  const KUBECONFIG = await kubeconfig(join(cwd, 'config'), { cluster, user: { token: 't' } })
+  const scripts = {
+    kubectl: `case "$*" in
+      config*) cat config;;
+      *svc/closed*) echo 'error: pods "db" is forbidden' >&2; exit 1;;
+      *) echo "$@" > forwarded; exec '${process.execPath}' forward.cjs;;
+    esac`,
+    mariadb: 'echo "$@"; cat /dev/fd/3',
+    'redis-cli': 'echo "$@" $REDISCLI_AUTH',
+  }
+  for (const [name, script] of Object.entries(scripts))
+    await writeFile(join(cwd, name), `#!/bin/sh\n${script}`, { mode: 0o755 })
+  await writeFile(join(cwd, 'forward.cjs'), PORT_FORWARD)
+  const child = spawn(process.execPath, [join(ROOT, 'src/kubectl/kubectl-mint.ts'), 'web', ...args], {
+    cwd,
+    detached: true,
+    env: bareEnv({ PATH: `${cwd}:${process.env.PATH}`, KUBECONFIG, HOME: cwd, TMPDIR: cwd, ...env }),
+  })
+  onTestFinished(() => {
+    child.stdin.destroy()
+    child.kill('SIGKILL')
+    server.close()
+  })
+  const read = (name: string) => readFile(join(cwd, name), 'utf8').catch(() => '')
+  const running = async () => {
+    await expect.poll(() => read('running'), { timeout: 50_000 }).toMatch(/\n$/)
+    return read('running')
+  }
+  return { child, cwd, read, running, result: ended(child).then((end) => ({ ...end, writes: api.writes })) }
+}
+
+const session = async (...args: Parameters<typeof start>) => (await start(...args)).result
+const sh = (script: string) => ['--', 'sh', '-c', script]
+const UNTIL_INPUT = 'echo $PGPORT > running; read line'
+const BOTH = ['mint', 'revoke']
+
+describe('the login', () => {
+  test('is in the variables, and the exit code is passed on', async () => {
+    const args = [
+      '--prefix=X_',
+      '--forward=svc/db:5432',
+      ...sh('echo $PGUSER $PGPASSWORD $X_PASSWORD $X_HOST $PGHOST $PGSERVICE$PGHOSTADDR; exit 42'),
+    ]
+    expect(await session(args, account(), { PGSERVICE: 'other', PGHOSTADDR: '127.0.0.2' })).toEqual({
+      code: 42,
+      stdout: 'web hunter2 hunter2 127.0.0.1 127.0.0.1\n',
+      stderr: '',
+      writes: BOTH,
+    })
+  })
+
+  test('reaches mariadb in a file that has no name', async () => {
+    const { result, cwd } = await start(['--', './mariadb', 'app'])
+    expect((await result).stdout).toMatch(
+      /^--defaults-file=\/dev\/fd\/3 app\n(!include .*\n)*\[client\]\nuser="web"\npassword="hunter2"\n$/,
+    )
+    expect((await readdir(cwd)).join()).not.toContain('mintonce')
+  })
+
+  test('reaches redis-cli in a variable', async () => {
+    const { stdout } = await session(['--forward=pod/db:6379', '--', 'redis-cli', 'ping'])
+    expect(stdout).toMatch(/^--user web -h 127.0.0.1 -p \d+ ping hunter2\n$/)
+  })
+})
+
+test('a password is revoked even if its value was removed from the Secret', async () => {
+  const api = account()
+  const { child, running, result } = await start(sh(UNTIL_INPUT), api)
+  await running()
+  Object.assign(api, { origin: 'NotIssued', id: undefined })
+  child.stdin.end('\n')
+  expect((await result).writes).toEqual(BOTH)
+})
+
+const forbids = (what: string) => account((call) => (call.startsWith(what) ? 403 : undefined))
+
+test.each([
+  ['a missing program', ['--', 'nothing'], '-', 2, 'not an executable program'],
+  ['an empty command', ['--ttl=1h', '--'], '-', 2, 'no command follows'],
+  ['a file that is not executable', ['--', './config'], '-', 2, 'not an executable program'],
+  ['another option file', ['--', 'mariadb', '--no-defaults'], '-', 2, 'would hide the login'],
+  ['a refused tunnel', ['--forward=svc/closed:1', '--', 'true'], '-', 3, 'is forbidden'],
+  ['no right to read', ['--', 'true'], 'get', 3, 'Add --ttl or --keep'],
+  ['no right to revoke', ['--', 'true'], 'revoke', 3, 'Add --ttl or --keep'],
+  ['no right to mint', ['--forward=svc/db:1', '--', 'true'], 'mint', 3, 'no mint'],
+  ['a dry run', ['--forward=svc/db:1', '--dry-run=server', '--', 'false'], '-', 0, ''],
+])('nothing is minted with %s', async (_what, args, forbidden, code, says) => {
+  expect(await session(args, forbids(forbidden))).toMatchObject({
+    code,
+    writes: [],
+    stderr: expect.stringContaining(says),
+  })
+})
+
+describe('the revoke', () => {
+  test.each(['--keep', '--ttl=1h'])('needs no right with %s', async (flag) => {
+    expect(await session([flag, '--', 'true'], forbids('revoke'))).toMatchObject({
+      code: 0,
+      writes: ['mint'],
+    })
+  })
+
+  test.each([
+    ['a newer password', { id: 'newer' }, /^Nothing was revoked/],
+    ['an expired password', { id: 'expiry', origin: 'Revoked' }, /^$/],
+  ])('leaves %s alone', async (_what, change, says) => {
+    const api: ReturnType<typeof account> = account((call) => {
+      // Between the read and the revoke.
+      if (call === 'revoke') Object.assign(api, change, { version: 9 })
+      return undefined
+    })
+    expect(await session(['--', 'true'], api)).toMatchObject({
+      code: 0,
+      writes: ['mint'],
+      stderr: expect.stringMatching(says),
+    })
+  })
+
+  test('is repeated after a conflict and an outage', async () => {
+    const refusals = [409, 503]
+    const api = account((call) => (call === 'revoke' ? refusals.shift() : undefined))
+    expect(await session(['--', 'true'], api)).toMatchObject({ stderr: '', writes: BOTH })
+  })
+
+  test('says what to run if it fails', async () => {
+    const api = account((call) => (call === 'revoke' ? 401 : undefined))
+    expect((await session(['--as=a b', '--', 'true'], api)).stderr).toMatch(
+      /REVOKE FAILED.*\n {2}kubectl revoke web -n default '--as=a b'\n$/,
+    )
+  })
+
+  test('follows a wait that fails', async () => {
+    const api = Object.assign(account(), { applied: 'False' })
+    expect(await session(['--wait=1s', '--', 'echo'], api)).toMatchObject({
+      code: 8,
+      stdout: '',
+      writes: BOTH,
+    })
+  })
+
+  test('follows a wait that is interrupted', async () => {
+    const api: ReturnType<typeof account> = account((call) => {
+      if (call === 'get' && api.id === 'mint' && !child.killed) child.kill('SIGINT')
+      return undefined
+    })
+    api.applied = 'False'
+    const { child, result } = await start(['--wait=1h', '--', 'echo'], api)
+    expect(await result).toMatchObject({ code: 130, stdout: '', writes: BOTH })
+  })
+
+  test.each([
+    ['SIGTERM', 143],
+    ['SIGHUP', 129],
+  ] as const)('follows %s, which is passed on', async (signal, code) => {
+    const { child, running, result } = await start(sh(UNTIL_INPUT))
+    await running()
+    child.kill(signal)
+    expect(await result).toMatchObject({ code, writes: BOTH })
+  })
+})
+
+describe('--forward', () => {
+  async function echoes(port: number) {
+    const socket = connect(port, '127.0.0.1')
+    onTestFinished(() => void socket.destroy())
+    const ask = async () => {
+      socket.write('hello')
+      expect(`${await once(socket, 'data')}`).toBe('hello')
+    }
+    await ask()
+    return { ask, socket }
+  }
+  /** Asks the system, because a connection would end the fake tunnel. */
+  async function isFree(port: number) {
+    const server = createServer().listen(port, '127.0.0.1')
+    return once(server, 'listening').then(
+      () => Boolean(server.close()),
+      () => false,
+    )
+  }
+
+  test.each(['ends', 'is killed'])(
+    'survives Ctrl-C and closed connections, and is gone when the plug-in %s',
+    async (how) => {
+      const { child, running, read, result } = await start([
+        '--forward=svc/db:5432',
+        '--context=one',
+        ...sh(`trap '' INT; ${UNTIL_INPUT}`),
+      ])
+      const port = Number(await running())
+      const [first, second] = [await echoes(port), await echoes(port)]
+      await once(first.socket.end(), 'close')
+      process.kill(-Number(child.pid), 'SIGINT')
+      await second.ask()
+      await echoes(port)
+      expect(await read('forwarded')).toBe(
+        'port-forward --address=127.0.0.1 --namespace=default --context=one svc/db :5432\n',
+      )
+
+      if (how === 'ends') child.stdin.end('\n')
+      else child.kill('SIGKILL')
+      expect(await result).toMatchObject(how === 'ends' ? { code: 0, writes: BOTH } : { code: null })
+      const ports = [port, ...(await read('ports')).trim().split('\n').map(Number)]
+      await expect.poll(() => Promise.all(ports.map(isFree))).toEqual(Array(5).fill(true))
+    },
+  )
+})

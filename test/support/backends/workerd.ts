@@ -1,0 +1,61 @@
+import type { Readable } from 'node:stream'
+import { Miniflare } from 'miniflare'
+import { BUNDLE, bundleWorker, RUNTIME } from '../../../dev/bundle-worker.ts'
+import { fireCron } from '../../../dev/cron.ts'
+import { bindingTo } from '../../../dev/kube-binding.ts'
+import type { Backend } from '../contract/backend.ts'
+import type { ApiServer } from './api-server.ts'
+import { sendLines } from './send-lines.ts'
+import { SETTINGS } from './settings.ts'
+
+export interface Workerd extends Backend {
+  /** Fires the cron trigger and returns its outcome: `ok` or `exception`. */
+  readonly cron: () => Promise<string>
+}
+
+/** Runs the bundled worker in workerd, with `KUBE` bound to a function in this process. */
+export async function workerd(api: ApiServer): Promise<Workerd> {
+  let output = ''
+  const worker = new Miniflare({
+    modules: true,
+    script: await bundleWorker(),
+    scriptPath: BUNDLE,
+    compatibilityDate: RUNTIME.compatibilityDate,
+    compatibilityFlags: [...RUNTIME.compatibilityFlags],
+    bindings: { ...SETTINGS },
+    serviceBindings: { KUBE: bindingTo(api.asFunction) },
+    cf: false,
+    handleRuntimeStdio: (stdout: Readable, stderr: Readable) => {
+      for (const stream of [stdout, stderr]) {
+        stream.on('data', (chunk: Buffer) => {
+          output += chunk.toString()
+        })
+      }
+    },
+  })
+  const origin = (await worker.ready).origin
+  return {
+    // Uses HTTP, because `dispatchFetch` requires Miniflare's own Request class.
+    call: (path, init = {}) => fetch(`${origin}${path}`, isLarge(init) ? lastOfItsConnection(init) : init),
+    callWithLines: sendLines(origin),
+    joinsHeaders: true,
+    admin: api.admin,
+    tokenOf: api.tokenOf,
+    logged: () => output,
+    stored: api.stored,
+    cron: () => fireCron(worker, '*/5 * * * *'),
+    stop: async () => {
+      await worker.dispose()
+      await api.stop()
+    },
+  }
+}
+
+/** workerd answers a large request early and then closes the connection, which would break the next request on it. */
+const isLarge = ({ body }: RequestInit): boolean => typeof body === 'string' && body.length > 60_000
+
+function lastOfItsConnection(init: RequestInit): RequestInit {
+  const headers = new Headers(init.headers)
+  headers.set('connection', 'close')
+  return { ...init, headers }
+}

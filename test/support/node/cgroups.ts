@@ -1,0 +1,43 @@
+import { existsSync } from 'node:fs'
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { command } from '../processes/command.ts'
+import { isRunning } from '../tools/cache.ts'
+
+const PREFIX = 'mintonce-node.'
+
+/** One for each controller with cgroups v1, a single one with v2. */
+const hierarchies = async (): Promise<readonly string[]> =>
+  (await readFile('/proc/mounts', 'utf8')).match(/\S+(?= cgroup2? rw)/g) ?? []
+
+/** A kubelet kills the pods that it does not know under its cgroup, so each node gets a separate one. */
+export async function createCgroup(): Promise<string> {
+  await removeCgroups()
+  const name = `/${PREFIX}${process.pid}`
+  for (const root of await hierarchies()) {
+    await mkdir(join(root, name), { recursive: true })
+    for (const file of ['cpuset.cpus', 'cpuset.mems'].filter((each) => existsSync(join(root, each)))) {
+      await writeFile(join(root, name, file), await readFile(join(root, file)))
+    }
+  }
+  return name
+}
+
+/** Removes the cgroups of this run, and those that a killed run left. */
+export async function removeCgroups(): Promise<void> {
+  for (const root of await hierarchies()) {
+    for (const name of (await readdir(root)).filter((each) => each.startsWith(PREFIX))) {
+      const pid = Number(name.slice(PREFIX.length))
+      if (pid === process.pid || !isRunning(pid)) await remove(join(root, name))
+    }
+  }
+}
+
+/** A cgroup is busy until the kernel has ended its last process. */
+async function remove(path: string): Promise<void> {
+  for (let tries = 0; tries < 100 && existsSync(path); tries += 1) {
+    const { code } = await command('find', [path, '-type', 'd', '-delete'])
+    if (code !== 0) await sleep(100)
+  }
+}

@@ -1,0 +1,88 @@
+/** The cluster that `KUBECONFIG` names. Everything goes through kubectl, so the pods' network need not be reachable. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Anything } from '../kube.ts'
+import { command, succeed } from '../processes/command.ts'
+
+export const TENANT = 'tenant-acme'
+export const CREDENTIALS = `/apis/credentials.cozystack.io/v1alpha1/namespaces/${TENANT}/credentials`
+
+/** `line` is split at spaces; `more` is not. Throws when kubectl fails. */
+export const kubectl = (line: string, ...more: readonly string[]): Promise<string> =>
+  succeed('kubectl', [...line.split(' '), ...more])
+
+export const get = async (line: string): Promise<Anything> => JSON.parse(await kubectl(`get ${line} -o json`))
+
+export const patch = (line: string, change: object): Promise<string> =>
+  kubectl(`patch ${line} --type=merge -p`, JSON.stringify(change))
+
+/** Applies YAML or objects, and returns the warnings. */
+export async function apply(
+  manifests: string | readonly object[],
+  ...more: readonly string[]
+): Promise<string> {
+  const stdin =
+    typeof manifests === 'string'
+      ? manifests
+      : JSON.stringify({ apiVersion: 'v1', kind: 'List', items: manifests })
+  const { code, stderr } = await command(
+    'kubectl',
+    ['apply', '--server-side', '--force-conflicts', '-f', '-', ...more],
+    { stdin },
+  )
+  if (code !== 0) throw new Error(`kubectl apply: ${stderr}`)
+  return stderr
+}
+
+/** Repeats `attempt` until it no longer throws, for three minutes at most. */
+export async function retry<T>(attempt: () => Promise<T>, pauseMs = 700): Promise<T> {
+  const deadline = performance.now() + 180_000
+  for (;;) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (performance.now() > deadline) throw error
+      await sleep(pauseMs)
+    }
+  }
+}
+
+export const rolledOut = (namespace: string): Promise<string> =>
+  kubectl(`-n ${namespace} rollout status deployment --timeout=5m`)
+
+const issue = async (path: string): Promise<string> =>
+  JSON.parse(
+    await succeed('kubectl', ['create', '--raw', `${CREDENTIALS}/${path}`, '-f', '-'], { stdin: '{}' }),
+  ).status.password
+
+export const mint = (credential: string) => issue(`${credential}/mint`)
+export const revoke = (credential: string) => issue(`${credential}/revoke`)
+
+export const secretValue = async (name: string, key = 'password'): Promise<string> =>
+  atob((await get(`-n ${TENANT} secret ${name}`)).data[key])
+
+/** Runs a command in a container of the pod in `toolbox.yaml`. */
+export const inToolbox = (container: 'node' | 'psql', ...args: readonly string[]): Promise<string> =>
+  kubectl(`-n toolbox exec toolbox -c ${container} --`, ...args)
+
+/** Logs in to the application "orders" from another pod. Returns what the statement prints, or the error. */
+export function psql(
+  user: string,
+  password: string,
+  { sql = 'select current_user', options = '' } = {},
+): Promise<string> {
+  const connection = `host=postgres-orders-rw.${TENANT}.svc dbname=app user=${user} connect_timeout=10 ${options}`
+  return inToolbox('psql', 'env', `PGPASSWORD=${password}`, 'psql', connection, '-qAtc', sql).then(
+    (printed) => printed.trim(),
+    String,
+  )
+}
+
+/** Waits until PostgreSQL accepts the password. */
+export const logsIn = (user: string, password: string): Promise<void> =>
+  retry(async () => {
+    const answer = await psql(user, password)
+    if (answer !== user) throw new Error(answer)
+  })
+
+export const passwordsIn = (output: string): readonly string[] =>
+  output.match(/(?<="password":")\w{32}/g) ?? []

@@ -1,0 +1,232 @@
+import { existsSync } from 'node:fs'
+import { chmod, cp, glob, mkdir, mkdtemp, readdir, realpath, rm, stat, writeFile } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { getCACertificates } from 'node:tls'
+import { VERSION } from '../../../src/version.ts'
+import { succeed } from '../processes/command.ts'
+import { ROOT } from '../root.ts'
+import { BUILD_FILES } from '../tools/build-files.ts'
+import { cachedFolder, cacheFolder, removeAbandoned, report } from '../tools/cache.ts'
+import { fromCondaForge } from '../tools/conda.ts'
+import { fromDebian } from '../tools/debian.ts'
+import { goTools } from '../tools/go.ts'
+import { installed } from '../tools/programs.ts'
+import { buildRelease, LAST_RELEASE } from '../tools/releases.ts'
+
+/** The test node builds these images itself. They carry their public names, so that any other cluster can pull them instead. */
+export const IMAGES = {
+  node: 'docker.io/library/node:24',
+  postgres: 'ghcr.io/cloudnative-pg/postgresql:15',
+  mariadb: 'docker.io/library/mariadb:10.11',
+  nginx: 'docker.io/library/nginx:stable',
+  traefik: 'docker.io/library/traefik:v3.7.1',
+  /** Holds Debian's 18.16. */
+  clickhouse: 'docker.io/clickhouse/clickhouse-server:25.8',
+  valkey: 'docker.io/valkey/valkey:9.1',
+  cloudNativePg: 'ghcr.io/cloudnative-pg/cloudnative-pg:1.30.0',
+  helmController: 'ghcr.io/fluxcd/helm-controller:v1.4.0',
+  mariadbOperator: 'ghcr.io/mariadb-operator/mariadb-operator:0.38.1',
+  knative: (part: string) => `gcr.io/knative-releases/knative.dev/serving/cmd/${part}:v1.15.2`,
+  pause: 'dev.local/pause:1',
+  smallest: 'dev.local/smallest:1',
+  released: `dev.local/released:${LAST_RELEASE}`,
+  /** The name in the install pages. */
+  mintonce: `registry.example.org/mintonce:${VERSION}`,
+} as const
+
+export interface Archive {
+  readonly file: string
+  /** The archive holds the first name; the others are tags of the same image. */
+  readonly names: readonly [string, ...string[]]
+}
+
+const SCRATCH = ['/dev/shm', 'mintonce-image.'] as const
+
+/** Builds every image that is not in the cache yet. */
+export async function buildImages(): Promise<readonly Archive[]> {
+  const base = await debian()
+  const archives = [base, await mintonce(base), await traefik(), await clickhouse(), await valkey()]
+  archives.push(await released(base))
+  const knative = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
+  const programs: readonly (readonly [image: string, module: string, tool: string, ...paths: string[]])[] = [
+    [IMAGES.pause, 'small', 'pause'],
+    [IMAGES.smallest, 'small', 'ok'],
+    [
+      IMAGES.cloudNativePg,
+      'cloudnative-pg',
+      'manager',
+      `/operator/manager_${process.arch.replace('x64', 'amd64')}`,
+    ],
+    [IMAGES.helmController, 'helm-controller', 'helm-controller'],
+    [IMAGES.mariadbOperator, 'mariadb-operator', 'controller'],
+    ...knative.map((part) => [IMAGES.knative(part), 'knative', part] as const),
+  ]
+  for (const [image, module, tool, ...paths] of programs) {
+    archives.push(await ofProgram(image, join(await goTools(module), tool), paths))
+  }
+  return archives
+}
+
+/** The project's own Dockerfile, on the base that was made here. */
+async function mintonce(base: Archive): Promise<Archive> {
+  const folders = ['src', 'dev'].map((name) =>
+    readdir(join(ROOT, name), { recursive: true, withFileTypes: true }),
+  )
+  const sources = (await Promise.all(folders)).flat().filter((entry) => entry.isFile())
+  const inputs = [
+    ...['Dockerfile', 'package-lock.json', ...BUILD_FILES].map((name) => join(ROOT, name)),
+    ...sources.map(({ parentPath, name }) => join(parentPath, name)).toSorted(),
+  ]
+  const image = await build([IMAGES.mintonce, `ghcr.io/mintonce/mintonce:${VERSION}`], inputs, (scratch) =>
+    onBase(scratch, base, ROOT),
+  )
+  // Every change of the source makes another one. Recent ones may belong to another checkout.
+  for await (const older of glob(join(cacheFolder(), 'image-mintonce-*-*'))) {
+    const isStale = Date.now() - (await stat(older)).mtimeMs > 24 * 60 * 60 * 1000
+    if (isStale && older !== dirname(image.file)) await rm(older, { recursive: true, force: true })
+  }
+  return image
+}
+
+/** The last release, from its own Dockerfile. */
+const released = (base: Archive): Promise<Archive> =>
+  build([IMAGES.released], [], async (scratch) => onBase(scratch, base, await buildRelease(LAST_RELEASE)))
+
+async function onBase(scratch: string, base: Archive, checkout: string): Promise<readonly string[]> {
+  await buildah(scratch, 'pull', `docker-archive:${base.file}`)
+  return ['--build-arg', `NODE=${IMAGES.node}`, checkout]
+}
+
+export function debian(): Promise<Archive> {
+  const recipe = join(import.meta.dirname, 'debian.Containerfile')
+  const entrypoint = join(import.meta.dirname, 'mariadb-entrypoint.sh')
+  const inputs = [recipe, entrypoint, process.execPath]
+  return build([IMAGES.node, IMAGES.postgres, IMAGES.mariadb, IMAGES.nginx], inputs, async (scratch) => {
+    const root = join(scratch, 'context/root')
+    await contained('debootstrap', '--variant=minbase', 'bookworm', root)
+    await rm(join(root, 'dev'), { recursive: true })
+    const npm = join(await realpath(process.env.npm_execpath ?? installed('npm') ?? 'npm'), '../..')
+    await cp(npm, join(root, 'usr/local/lib/node_modules/npm'), { recursive: true })
+    for (const file of [process.execPath, entrypoint])
+      await cp(file, join(root, 'usr/local/bin', basename(file)))
+    await writeFile(join(root, 'usr/local/share/host-ca.crt'), getCACertificates().join('\n'))
+    return ['--file', recipe, dirname(root)]
+  })
+}
+
+/** conda-forge's build needs no library, but it does need the dynamic loader. */
+async function traefik(): Promise<Archive> {
+  const files = [join(await fromCondaForge('traefik=3.7.1'), 'traefik'), '/lib64/ld-linux-x86-64.so.2']
+  return build([IMAGES.traefik], files, async (scratch) => {
+    const context = join(scratch, 'context')
+    for (const file of files) await cp(file, join(context, basename(file)), { dereference: true })
+    const recipe = ['FROM scratch', 'COPY traefik /', 'COPY ld-* /lib64/', 'ENTRYPOINT ["/traefik"]']
+    await writeFile(join(context, 'Containerfile'), recipe.join('\n'))
+    return [context]
+  })
+}
+
+async function clickhouse(): Promise<Archive> {
+  const server = '/usr/sbin/clickhouse-server'
+  if (!existsSync(server)) await fromDebian(['clickhouse-server'])
+  const files = {
+    '/etc/clickhouse-server/config.xml': join(import.meta.dirname, 'clickhouse/config.xml'),
+    '/etc/clickhouse-server/users.xml': join(import.meta.dirname, 'clickhouse/users.xml'),
+    '/usr/share/zoneinfo/UTC': '/usr/share/zoneinfo/UTC',
+  }
+  return withLibraries(IMAGES.clickhouse, [server], files, [
+    'ENV TZ=UTC',
+    'ENTRYPOINT ["clickhouse-server", "--config-file=/etc/clickhouse-server/config.xml"]',
+  ])
+}
+
+/** With the tools that the example's script uses. */
+async function valkey(): Promise<Archive> {
+  const folder = await fromCondaForge('valkey-server=9.1.0')
+  const programs = [
+    ...['valkey-server', 'valkey-cli'].map((name) => join(folder, name)),
+    ...['sh', 'base64', 'cat', 'head', 'sha256sum', 'sleep'].map((name) => join('/bin', name)),
+  ]
+  return withLibraries(IMAGES.valkey, programs, {}, ['WORKDIR /data'])
+}
+
+/** An image of this machine's programs and their libraries. It builds and loads much faster than one on Debian. */
+const withLibraries = (
+  image: string,
+  programs: readonly string[],
+  files: Readonly<Record<string, string>>,
+  instructions: readonly string[],
+): Promise<Archive> =>
+  build([image], [...programs, ...Object.values(files)], async (scratch) => {
+    const root = join(scratch, 'context/root')
+    const copy = (from: string, to: string) => cp(from, join(root, to), { dereference: true })
+    for (const program of programs) {
+      await copy(program, `bin/${basename(program)}`)
+      // Only the dynamic loader is listed without an arrow, and it must keep its path.
+      for (const [, arrow, path = ''] of (await succeed('ldd', [program])).matchAll(/(=> )?(\/\S+) \(/g))
+        await copy(path, arrow ? `lib/${basename(path)}` : path)
+    }
+    for (const [to, from] of Object.entries(files)) await copy(from, to)
+    for (const writable of ['tmp', 'data']) {
+      await mkdir(join(root, writable))
+      await chmod(join(root, writable), 0o1777)
+    }
+    const recipe = ['FROM scratch', 'COPY root /', 'ENV PATH=/bin', ...instructions]
+    await writeFile(join(dirname(root), 'Containerfile'), recipe.join('\n'))
+    return [dirname(root)]
+  })
+
+/** An image of one static program, which is also copied to `paths`. */
+const ofProgram = (image: string, program: string, paths: readonly string[]): Promise<Archive> =>
+  build([image], [program], async (scratch) => {
+    const name = basename(program)
+    const copies = [`/${name}`, ...paths].map((path) => `COPY ${name} ${path}`)
+    const recipe = join(scratch, 'Containerfile')
+    await writeFile(
+      recipe,
+      ['FROM scratch', ...copies, 'USER 65532:65532', `ENTRYPOINT ["/${name}"]`].join('\n'),
+    )
+    return ['--file', recipe, dirname(program)]
+  })
+
+/** `prepare` gets a folder in memory, and returns the arguments of `buildah build`. */
+async function build(
+  names: Archive['names'],
+  inputs: readonly string[],
+  prepare: (scratch: string) => Promise<readonly string[]>,
+): Promise<Archive> {
+  const [name] = names
+  const folder = await cachedFolder(
+    `image-${basename(name).replace(':', '-')}`,
+    inputs,
+    async (unfinished) => {
+      report(`building the image ${name}`)
+      await removeAbandoned(...SCRATCH)
+      const scratch = await mkdtemp(`${join(...SCRATCH)}${process.pid}.`)
+      try {
+        const options = ['--pull-never', '--isolation=chroot', '--network=host', '--tag', name]
+        await buildah(scratch, 'build', ...options, ...(await prepare(scratch)))
+        await buildah(scratch, 'push', name, `docker-archive:${join(unfinished, 'image.tar')}:${name}`)
+      } finally {
+        await rm(scratch, { recursive: true, force: true })
+      }
+    },
+  )
+  return { file: join(folder, 'image.tar'), names }
+}
+
+const buildah = (scratch: string, ...args: readonly string[]) =>
+  contained(
+    'env',
+    `TMPDIR=${scratch}`,
+    'buildah',
+    '--storage-driver=overlay',
+    `--root=${scratch}/storage`,
+    `--runroot=${scratch}/run`,
+    ...args,
+  )
+
+/** Arguments of `setpriv`: the mounts and processes of the command that follows end with it, or with this process. */
+export const CONTAINED = '--pdeathsig KILL unshare --mount --pid --fork --mount-proc --kill-child'.split(' ')
+
+const contained = (...command: readonly string[]) => succeed('setpriv', [...CONTAINED, ...command])

@@ -1,0 +1,22 @@
+import { existsSync } from 'node:fs'
+import { rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { succeed } from '../processes/command.ts'
+import { cacheFolder, report } from './cache.ts'
+
+/** Installs packages such as `etcd=3.4.16` from conda-forge into the cache, once. Returns the folder of their programs. */
+export async function fromCondaForge(...packages: readonly string[]): Promise<string> {
+  // Not `cachedFolder`: an environment contains its own path, so it cannot be renamed.
+  const prefix = join(cacheFolder(), `conda-${packages.join('_').replaceAll('=', '-')}`)
+  const finished = join(prefix, '.finished')
+  if (!existsSync(finished)) {
+    report(`installing ${packages.join(', ')} from conda-forge (once)`)
+    await rm(prefix, { recursive: true, force: true })
+    const create = ['create', '--yes', '--prefix', prefix, '--override-channels', '--channel', 'conda-forge']
+    await succeed('micromamba', [...create, ...packages]).catch((cause: Error) => {
+      throw new Error(`micromamba is needed to install ${packages.join(', ')}: ${cause.message}`, { cause })
+    })
+    await writeFile(finished, '')
+  }
+  return join(prefix, 'bin')
+}

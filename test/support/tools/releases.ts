@@ -1,0 +1,55 @@
+/** The global setup of this suite: builds each released commit once, and the working tree on every run. */
+import { cp, mkdtempDisposable, rm, symlink } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { TestProject } from 'vitest/node'
+import { succeed } from '../processes/command.ts'
+import { ROOT } from '../root.ts'
+import { cachedFolder, report } from './cache.ts'
+import { program } from './programs.ts'
+
+/** Each has a folder in `programs`. */
+export const RELEASES = ['0fe9416', 'd68a1e7'] as const
+export const LAST_RELEASE: Release = 'd68a1e7'
+
+export type Release = (typeof RELEASES)[number]
+export type Version = Release | 'today'
+
+declare module 'vitest' {
+  /** The folder of each version's built checkout, and the paths of two programs. */
+  interface ProvidedContext extends Record<Version | 'kubectl' | 'helm', string> {}
+}
+
+const build = (cwd: string) => succeed(process.execPath, ['dev/build.ts'], { cwd })
+
+/** Uses the release's own lockfile and build script. */
+export const buildRelease = (commit: Release) =>
+  cachedFolder(`release-${commit}`, [], async (cwd) => {
+    report(`building mintonce ${commit} (once)`)
+    const archive = join(cwd, 'source.tar')
+    await succeed('git', ['archive', '--output', archive, commit], { cwd: ROOT }).catch((cause) => {
+      throw new Error(`cannot read commit ${commit}: in a shallow clone, run git fetch --unshallow`, {
+        cause,
+      })
+    })
+    await succeed('tar', ['-xf', archive], { cwd })
+    await succeed('npm', ['ci', '--ignore-scripts', '--prefer-offline', '--no-audit'], { cwd })
+    await build(cwd)
+    for (const path of [archive, join(cwd, 'node_modules')]) await rm(path, { recursive: true })
+  })
+
+const SOURCES = ['src', 'dev', 'deploy', 'knative', 'package.json', 'tsconfig.json', 'tsconfig.client.json']
+
+export async function setup(project: TestProject): Promise<() => Promise<void>> {
+  for (const name of ['kubectl', 'helm'] as const) project.provide(name, await program(name))
+  for (const commit of RELEASES) project.provide(commit, await buildRelease(commit))
+
+  // A copy, because another suite may be using dist/.
+  const today = await mkdtempDisposable(join(tmpdir(), 'mintonce-today.'))
+  for (const name of SOURCES)
+    await cp(join(ROOT, name), join(today.path, name), { recursive: true, verbatimSymlinks: true })
+  await symlink(join(ROOT, 'node_modules'), join(today.path, 'node_modules'))
+  await build(today.path)
+  project.provide('today', today.path)
+  return today.remove
+}

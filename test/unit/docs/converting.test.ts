@@ -1,0 +1,100 @@
+import { expect, test } from 'vitest'
+import { parse, parseAllDocuments } from 'yaml'
+import { MAX_ENTRIES, RECORD_NAMES } from '../../../src/platform/conversion/record-store.ts'
+import { CAUSES } from '../../../src/platform/conversion/skip-causes.ts'
+import { exampleDefinitions } from '../../support/backends/manifests.ts'
+import { keysOf, readObjects, readPage, readText, rowsOf } from '../../support/pages/blocks.ts'
+
+const page = await readPage('docs/platform/converting.md')
+
+test('the table of causes has every cause', () => {
+  expect(keysOf(page, 'cause', 'meaning').toSorted()).toEqual(Object.keys(CAUSES).toSorted())
+})
+
+test('the blocks that are shipped are those that the engines are tested with', async () => {
+  const configMap = parse(await readText('deploy/convert/common/definitions.yaml'))
+  const shipped = parseAllDocuments(configMap.data['definitions.yaml']).map((each) => each.toJS().spec)
+  const kinds = shipped.map(({ application }) => application.kind)
+  expect(kinds).toEqual(['Postgres', 'MariaDB', 'ClickHouse'])
+  const tested = exampleDefinitions().map((definition) => Reflect.get(definition, 'spec'))
+  for (const { application, credentials } of shipped) {
+    const [example] = tested.filter((each) => each.application.kind === application.kind)
+    expect(credentials).toEqual(example.credentials)
+  }
+})
+
+test('the table of rights says what the roles say', async () => {
+  const rows = rowsOf(page, 'resource', 'hook', 'job')
+  const cellOf = (resource: string, column: number) =>
+    rows.find(([what = '']) => what.includes(resource))?.[column]?.split(';')[0]
+  for (const [column, part] of [
+    [1, 'hook'],
+    [2, 'job'],
+  ] as const) {
+    const documents = await readObjects(`deploy/convert/${part}/rbac.yaml`)
+    const { rules } = documents.find(({ kind }) => kind === 'ClusterRole')
+    for (const [resource, row] of [
+      ['secrets', 'Secrets, every namespace'],
+      ['helmreleases', 'HelmReleases'],
+      ['applicationdefinitions', 'ApplicationDefinitions'],
+      ['pods', 'Roles, Pods'],
+      ['roles', 'Roles, Pods'],
+      ['pods/exec', '`pods/exec`'],
+      ['events', 'Events'],
+    ] as const) {
+      const rule = rules.find(({ resources }: { resources: readonly string[] }) =>
+        resources.includes(resource),
+      )
+      expect(cellOf(row, column), `${part} ${resource}`).toBe(
+        rule === undefined ? 'none' : rule.verbs.join(', '),
+      )
+    }
+  }
+})
+
+test('each Job runs a command of the page, under its own ServiceAccount', async () => {
+  for (const part of ['hook', 'job']) {
+    const [job] = await readObjects(`deploy/convert/${part}/job.yaml`)
+    const { serviceAccountName, containers } = job.spec.template.spec
+    expect(serviceAccountName).toBe(`mintonce-convert-${part}`)
+    expect(containers[0].command.slice(0, 5)).toEqual([
+      'node',
+      'dist/cli.js',
+      'convert',
+      part,
+      '--platform-namespace=mintonce',
+    ])
+    expect(page.text).toContain(`mintonce convert ${part} --kubeconfig`)
+  }
+})
+
+test('both roles name every ConfigMap that a record may have, and the page says how many releases they hold', async () => {
+  for (const part of ['hook', 'job']) {
+    const documents = await readObjects(`deploy/convert/${part}/rbac.yaml`)
+    const [{ resourceNames }] = documents.find(({ kind }) => kind === 'Role').rules
+    expect(resourceNames, part).toEqual(RECORD_NAMES)
+  }
+  const most = (MAX_ENTRIES * RECORD_NAMES.length).toLocaleString('en-US')
+  expect(page.text.split(/\s/)).toEqual(expect.arrayContaining([String(MAX_ENTRIES), most]))
+})
+
+test('Helm runs the hook before an upgrade, and after the objects that it needs', async () => {
+  const files = [
+    'common/definitions',
+    'common/record-policy',
+    'hook/rbac',
+    'hook/admission-policy',
+    'hook/job',
+  ]
+  const objects = (await Promise.all(files.map((file) => readObjects(`deploy/convert/${file}.yaml`)))).flat()
+  const weights = objects.map(({ kind, metadata }) => {
+    expect(metadata.annotations, `${kind} ${metadata.name}`).toMatchObject({
+      'helm.sh/hook': 'pre-upgrade',
+      'helm.sh/hook-delete-policy': 'before-hook-creation',
+    })
+    return [kind, Number(metadata.annotations['helm.sh/hook-weight'])] as const
+  })
+  const [[, last] = ['', 0], ...more] = weights.filter(([kind]) => kind === 'Job')
+  expect(more).toEqual([])
+  expect(weights.filter(([kind, weight]) => kind !== 'Job' && weight >= last)).toEqual([])
+})

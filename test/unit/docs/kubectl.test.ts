@@ -1,0 +1,30 @@
+import { describe, expect, test } from 'vitest'
+import { EXIT, EXIT_MEANINGS } from '../../../src/kubectl/exit-codes.ts'
+import { flagsOf } from '../../../src/kubectl/flags.ts'
+import { readPage, rowsOf } from '../../support/pages/blocks.ts'
+
+const page = await readPage('docs/kubectl.md')
+
+describe('docs/kubectl.md', () => {
+  test('has the exit codes that there are, in the words of --help', () => {
+    expect(rowsOf(page, 'code', 'meaning')).toEqual(
+      EXIT_MEANINGS.map(([code, meaning]) => [String(code), meaning]),
+    )
+    expect(rowsOf(page, 'code', 'meaning').map(([code]) => Number(code))).toEqual(Object.values(EXIT))
+  })
+
+  test('has every form of output', () => {
+    const [output] = flagsOf('mint').filter(({ name }) => name === 'output')
+    const [none, ...forms] = rowsOf(page, '`-o`', 'standard output').map(([form]) => form)
+    expect(none).toBe('none')
+    expect(forms.toSorted()).toEqual((output?.values ?? []).map((value) => `\`${value}\``).toSorted())
+  })
+
+  test('names flags that both or one of the plug-ins have, and kubectl’s own where those are used', () => {
+    const ours = [...flagsOf('mint'), ...flagsOf('revoke')].map(({ name }) => `--${name}`)
+    const ofKubectl = ['--name-only', '--raw']
+    const named = new Set(page.text.match(/(?<![\w-])--[a-z][a-z-]+/g))
+    expect(named.size).toBeGreaterThan(10)
+    for (const flag of named) expect([...ours, ...ofKubectl]).toContain(flag)
+  })
+})
