@@ -1,5 +1,5 @@
 /**
- * `npm run bench [-- --only mint,start] [--quick]` prints the table of docs/performance.md, and its progress on stderr.
+ * `npm run bench [-- --only mint,start] [--except pods] [--quick]` prints the table of docs/performance.md, and its progress on stderr.
  * `--quick` only shows that the rows run. The exit code is 1 if a row fails, but never because of a missed goal.
  */
 import { spawn } from 'node:child_process'
@@ -18,15 +18,21 @@ const ALL = Object.keys({ ...IN_PODS, ...IN_PROCESSES })
 
 function readOptions() {
   try {
-    const { only, quick } = parseArgs({
-      options: { quick: { type: 'boolean' }, only: { type: 'string' } },
+    const { only, except, quick } = parseArgs({
+      options: { quick: { type: 'boolean' }, only: { type: 'string' }, except: { type: 'string' } },
     }).values
     const names = only?.split(',') ?? ALL
-    const unknown = names.find((name) => !ALL.includes(name))
+    const leftOut = except?.split(',') ?? []
+    const unknown = [...names, ...leftOut].find((name) => !ALL.includes(name))
     if (unknown !== undefined) throw new Error(`there is no row "${unknown}"`)
-    return { chosen: ALL.filter((name) => names.includes(name)), isQuick: quick === true }
+    return {
+      chosen: ALL.filter((name) => names.includes(name) && !leftOut.includes(name)),
+      isQuick: quick === true,
+    }
   } catch (error) {
-    console.error(`bench: ${(error as Error).message}\nUse --quick, or --only with some of ${ALL}`)
+    console.error(
+      `bench: ${(error as Error).message}\nUse --quick, or --only or --except with some of ${ALL}`,
+    )
     return process.exit(2)
   }
 }
@@ -59,10 +65,11 @@ async function runInPods(): Promise<void> {
   try {
     hear({ row: first, step: 'starting the test node' })
     // The node cannot download anything.
-    await Promise.all([program('vault'), installEngines()])
+    await installEngines()
     const inside = [process.execPath, 'bench/on-node.ts', String(isQuick), ...names]
     const child = spawn(process.execPath, ['test/support/node/run.ts', ...inside], {
-      env: { ...process.env, TEST_IMAGE: '' },
+      // In the shell of `npm run node`, use that node. Never use another cluster.
+      env: { ...process.env, ...(!process.env.ON_TEST_NODE && { TEST_IMAGE: '' }) },
       stdio: ['ignore', 'pipe', 'inherit'],
     })
     process.once('exit', () => child.kill())

@@ -16,6 +16,8 @@ defaults:
 jobs:
   test:
     uses: ./.github/workflows/test.yaml
+    with:
+      soak: true # sets SOAK=1
 
   release:
     needs: test

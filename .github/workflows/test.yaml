@@ -6,6 +6,11 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      soak:
+        description: Run the tests at their full sizes (docs/testing.md)
+        type: boolean
+        default: false
 
 permissions:
   contents: read
@@ -35,3 +40,5 @@ jobs:
       - run: npm ci
       # The modules under test may ask for a newer Go than conda-forge has.
       - run: GOTOOLCHAIN=auto npm run ${{ matrix.suite }}
+        env:
+          SOAK: ${{ inputs.soak && '1' || '' }}

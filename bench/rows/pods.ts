@@ -10,7 +10,11 @@ import { KubeConfig } from '@kubernetes/client-node'
 import type { Anything } from '../../test/support/kube.ts'
 import { get, kubectl, logsIn, patch, retry, rolledOut, TENANT } from '../../test/support/node/cluster.ts'
 import { installOnKnative } from '../../test/support/node/install.ts'
-import { installCloudNativePg, installKnativeServing, setup } from '../../test/support/node/platform.ts'
+import {
+  installCloudNativePg,
+  installKnativeServing,
+  installPlatform,
+} from '../../test/support/node/platform.ts'
 import { succeed } from '../../test/support/processes/command.ts'
 import { startDaemon } from '../../test/support/processes/daemon.ts'
 import { installEngines } from '../../test/support/tools/debian.ts'
@@ -151,7 +155,7 @@ export const pods: Row = async (bench) => {
   await Promise.all([
     kubectl(`delete --ignore-not-found -f ${EXAMPLE}`),
     kubectl('delete --ignore-not-found -k deploy/standalone'),
-    setup(),
+    installPlatform(),
     installKnativeServing(),
   ])
   bench.doing('installing mintonce on Knative')

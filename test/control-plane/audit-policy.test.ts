@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { beforeAll, expect, test } from 'vitest'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import { adminOf } from '../support/kube.ts'
-import { readText } from '../support/pages/blocks.ts'
+import { readText } from '../support/pages/page.ts'
 
 let plane: ControlPlane
 

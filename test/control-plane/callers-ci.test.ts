@@ -9,8 +9,8 @@ import { GROUP } from '../support/control-plane/aggregated.ts'
 import { registerApiService, SERVICE_HOST } from '../support/control-plane/api-service.ts'
 import { read, succeed } from '../support/control-plane/stand-ins.ts'
 import { type Admin, type Anything, adminOf, decode } from '../support/kube.ts'
-import { fencesIn, readPage } from '../support/pages/blocks.ts'
 import { AUDIENCE, bindings, ISSUERS, pathOf, SYSTEMS } from '../support/pages/ci-place.ts'
+import { type BlockId, codeOf } from '../support/pages/code.ts'
 import { follow } from '../support/pages/follow.ts'
 import { declareReadmeAccount } from '../support/pages/readme-account.ts'
 import { accepts } from '../support/passwords/verify.ts'
@@ -91,13 +91,11 @@ describe("from the README's installation", () => {
   const asInPod = (code: string): string =>
     code.replaceAll(MOUNTED, folder).replace('https://kubernetes.default.svc', api.plane.url)
 
-  /** Pastes the blocks under these headings into one shell, with the real curl. */
-  async function paste(headings: readonly string[], then = ''): Promise<string> {
-    const fences = fencesIn((await readPage(CURL)).text)
-    const script = fences.flatMap(({ heading, block }) => (headings.includes(heading) ? block : [])).join('')
-    const page = await follow(CURL, api.plane, () => `unset -f curl\n${asInPod(script)}${then}`)
+  /** Pastes these blocks into one shell, with the real curl. */
+  async function paste(ids: readonly BlockId[], then = ''): Promise<string> {
+    const page = await follow(CURL, api.plane, (script) => `unset -f curl\n${asInPod(script)}${then}`)
     onTestFinished(page.remove)
-    return page.run(headings[0] ?? '')
+    return page.run(...ids)
   }
 
   async function expectStored(password: string): Promise<void> {
@@ -108,26 +106,26 @@ describe("from the README's installation", () => {
 
   beforeAll(async () => {
     const page = await follow(CURL, api.plane)
-    await page.run('A ServiceAccount').finally(page.remove)
+    await page.run('#curl-serviceaccount').finally(page.remove)
     await writeFile(join(folder, 'token'), await api.plane.tokenOf('default', 'pipeline'))
     const { data } = await read(api.plane, 'configmap', 'kube-root-ca.crt')
     await writeFile(join(folder, 'ca.crt'), data['ca.crt'])
   })
 
-  test.each(['From a laptop', 'From a pod'])('%s, curl mints', async (place) => {
-    await expectStored(JSON.parse(await paste([place, 'Mint'])).status.password)
+  test.each(['#curl-from-laptop', '#curl-from-pod'] as const)('%s, curl mints', async (place) => {
+    await expectStored(JSON.parse(await paste([place, '#curl-mint'])).status.password)
   })
 
   test('the script mints, and may not revoke', async () => {
     const then = 'call -X POST "$API/orders.web/revoke" | jq .code || echo "$password"'
-    const printed = await paste(['From a laptop', 'Mint', 'In a script'], `echo; ${then}`)
+    const printed = await paste(['#curl-from-laptop', '#curl-mint', '#curl-in-script'], `echo; ${then}`)
     const [code, password = ''] = printed.trim().split('\n').slice(-2)
     expect(code).toBe('403')
     await expectStored(password)
   })
 
   test('the TypeScript example mints', async () => {
-    const code = asInPod((await readPage('docs/calling.md#typescript')).blocks('node').join(''))
+    const code = asInPod(codeOf('#typescript-node'))
     const file = join(folder, 'mint.mts')
     const client = join(ROOT, 'src/client/client.ts')
     await writeFile(file, `${code.replace('mintonce/client', client)}console.log(process.env.PGPASSWORD)`)

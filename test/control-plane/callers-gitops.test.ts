@@ -104,14 +104,14 @@ async function letsIn({ data }: Anything): Promise<boolean> {
 
 describe('the manifests', () => {
   test('pass strict validation', async () => {
-    const login = await page.run('The Job that mints once')
+    const login = await page.run('#gitops-job')
     expect(login.match(/\((?:server dry run|dry run)\)/g)).toHaveLength(5)
-    expect(await page.run('Flux')).toMatch(/^(?:kustomization\.\S+ created \(server dry run\)\n){3}$/)
-    expect(await page.run('With External Secrets Operator')).toMatch(/externalsecret\S* created/)
+    expect(await page.run('#gitops-flux')).toMatch(/^(?:kustomization\.\S+ created \(server dry run\)\n){3}$/)
+    expect(await page.run('#gitops-external-secrets')).toMatch(/externalsecret\S* created/)
   })
 
   test('Argo CD: an Application that it takes, and the waves are in order', async () => {
-    const output = await page.run('Argo CD')
+    const output = await page.run('#gitops-argo-cd')
     expect(output).toMatch(/^application\.argoproj\.io\/orders created \(server dry run\)$/m)
     const [, yaml = ''] = output.split('(server dry run)\n')
     const objects = parseAllDocuments(yaml).map((document): Anything => document.toJS())
@@ -247,7 +247,7 @@ describe('the Job', () => {
 
   test('a rotation creates a new Secret, and the Deployment uses it', async () => {
     const before = await delivered('orders-login-1')
-    await page.run('A rotation is a pull request')
+    await page.run('#gitops-rotate')
     await succeed(cluster.plane, ['apply', '-k', join(page.folder, LOGIN)])
     expect(await runJob()).toMatchObject({ code: 0, stdout: 'orders-login-2 has its password\n' })
     const after = await delivered('orders-login-2')

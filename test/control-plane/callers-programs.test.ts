@@ -21,6 +21,7 @@ const PASSWORD = /^[A-Za-z0-9]{32}$/
 const CALLERS = [
   {
     page: 'docs/calling.md#go',
+    blocks: { build: '#go-build-it', run: '#go-run-it' },
     program: ['./go-client'],
     folder: 'examples/go-client',
     // Above it client-go says on its own account what broke.
@@ -29,6 +30,7 @@ const CALLERS = [
   },
   {
     page: 'docs/calling.md#python',
+    blocks: { build: '#python-build-it', run: '#python-run-it' },
     program: ['.venv/bin/python', 'credentials.py'],
     folder: 'examples/python-client',
     unknown: /^Unknown: /,
@@ -69,7 +71,7 @@ async function isStored(password: string): Promise<boolean> {
 const stored = (): number =>
   [...aggregated.entry.output().matchAll(/"operation":"(?:Mint|Revoke)".*"code":201/g)].length
 
-describe.each(CALLERS)('$page', ({ page: path, program, folder, unknown, refused }) => {
+describe.each(CALLERS)('$page', ({ page: path, blocks, program, folder, unknown, refused }) => {
   let page: Followed
   let server: Server
   /** What the server in place of kube-apiserver was asked, and how it answers. */
@@ -115,8 +117,8 @@ describe.each(CALLERS)('$page', ({ page: path, program, folder, unknown, refused
   // On a new machine, Go first compiles client-go.
   test('the commands of the page mint and revoke', { timeout: 900_000 }, async () => {
     const before = stored()
-    await page.run('Build it')
-    const [minted = '', ...more] = (await page.run('Run it')).trim().split('\n')
+    await page.run(blocks.build)
+    const [minted = '', ...more] = (await page.run(blocks.run)).trim().split('\n')
     const answered = JSON.parse(minted)
     expect(answered).toEqual({
       username: 'web',
@@ -249,7 +251,7 @@ function half(response: ServerResponse): void {
 test('Python: debug logs do not contain the password', async () => {
   const page = await follow('docs/calling.md#python', { ...aggregated.plane, kubeconfig: kubeconfigs.jane })
   try {
-    await page.run('Build it')
+    await page.run('#python-build-it')
     const code = `
 import logging
 import credentials

@@ -11,6 +11,7 @@ import { declareReadmeAccount } from '../support/pages/readme-account.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { command, type Finished } from '../support/processes/command.ts'
 import { goTools } from '../support/tools/go.ts'
+import { program } from '../support/tools/programs.ts'
 import { answering, NO_ANSWERS, pausedBefore } from './kubectl-between.ts'
 
 /** OpenTofu's own program does what `docs/calling.md#terraform` says, against a real kube-apiserver. */
@@ -29,7 +30,7 @@ let proxy: ApiProxy | undefined
 const passwords = new Set<string>()
 
 beforeAll(async () => {
-  openTofu = await goTools('opentofu')
+  openTofu = dirname(await program('tofu'))
   aggregated = await startAggregated()
   admin = adminOf(aggregated.plane.adminFetch)
   await declareReadmeAccount(admin)
@@ -79,7 +80,7 @@ const shows = (text: string): boolean =>
   )
 
 test('the commands of the page mint twice, and no more; the state has a number, and nothing shows a password', async () => {
-  const printed = await page.run('By a script')
+  const printed = await page.run('#terraform-by-script')
   expect(printed).toContain('No changes. Your infrastructure matches the configuration.')
   expect(minted()).toBe(2)
   await delivered()
@@ -182,7 +183,7 @@ describe('what the page warns of, with a provider of our own that POSTs', () => 
     const { plane } = aggregated
     proxy ??= await startApiProxy(plane.adminFetch)
     await mkdir(join(page.folder, folder))
-    const overrides = `dev_overrides { "example.org/test/caller" = "${openTofu}" }`
+    const overrides = `dev_overrides { "example.org/test/caller" = "${await goTools('terraform-provider-caller')}" }`
     await writeFile(join(page.folder, folder, 'tofurc'), `provider_installation {\n  ${overrides}\n}\n`)
     const url = `${proxy.url}/apis/${GROUP}/v1alpha1/namespaces/default/credentials/orders.web/mint`
     const head = `terraform {

@@ -1,5 +1,10 @@
+import { describe } from 'vitest'
 import { startRealApiServer } from '../support/backends/real-api-server.ts'
 import { workerd } from '../support/backends/workerd.ts'
 import { contract } from '../support/contract/contract.ts'
+import { IS_SOAK } from '../support/soak.ts'
 
-contract('in workerd, on kube-apiserver', async () => workerd(await startRealApiServer()))
+// Every run has the contract in workerd on the sandbox, and worker.test.ts has workerd on kube-apiserver.
+describe.runIf(IS_SOAK)('SOAK=1', () => {
+  contract('in workerd, on kube-apiserver', async () => workerd(await startRealApiServer()))
+})

@@ -99,7 +99,7 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
 
   test('upgrading: the diff shows the new image, and then it is there', async () => {
     await edit(join(page.folder, TAG), `\n    newTag: ${VERSION}\n`, '\n    newTag: next\n')
-    const output = await page.run('Upgrading', 'cluster')
+    const output = await page.run('#platform-upgrading')
     expect(output).toContain(
       `-        image: ghcr.io/mintonce/mintonce:${VERSION}\n+        image: ghcr.io/mintonce/mintonce:next\n`,
     )
@@ -120,7 +120,7 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
       '-p',
       JSON.stringify({ spec }),
     ])
-    const output = await page.run('Upgrading', 'served')
+    const output = await page.run('#platform-upgrade-check')
     expect(output).toContain('"kind":"CredentialRequest"')
     expect(passwordsIn(output)).toEqual([])
     expect(await succeed(plane, ['get', ...SECRET, '--ignore-not-found'])).toBe('')
@@ -132,21 +132,21 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
       const { items } = await read(plane, 'replicasets', ...IN)
       return items.length === 2
     })
-    await page.run('Rolling back')
+    await page.run('#platform-rolling-back')
     expect(await imageOf('deployment/mintonce-apiserver')).toBe(`ghcr.io/mintonce/mintonce:${VERSION}`)
     const { spec } = await read(plane, 'ksvc/mintonce', ...IN)
     expect(spec.traffic).toEqual([{ revisionName: 'mintonce-00001', percent: 100 }])
   })
 
   test('certificates: the Secrets are deleted, and the pods restart', async () => {
-    await page.run('Certificates')
+    await page.run('#platform-certificates')
     expect(await succeed(plane, ['get', 'secrets', ...IN, '-o', 'name'])).toBe('')
     const { spec } = await read(plane, 'deployment/mintonce-apiserver', ...IN)
     expect(spec.template.metadata.annotations).toHaveProperty(['kubectl.kubernetes.io/restartedAt'])
   })
 
   test('from one group to the other: what both share stays', async () => {
-    await page.run('From one group to the other')
+    await page.run('#platform-change-group')
     const left = await ours(plane, before)
     expect(left.filter((name) => /apiserver|self-signed|knative/i.test(name))).toEqual([])
     expect(left).toEqual(
@@ -165,7 +165,7 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
     await install()
     await publishCas()
     const verifier = await storedVerifier(plane)
-    const output = await page.run('Uninstalling')
+    const output = await page.run('#platform-uninstalling')
     expect(output).toMatch(/^tenant-acme\ttenant-acme-admin$/m)
     expect(output).toMatch(/^\tplatform$/m)
     expect(output).toMatch(/^tenant-acme +postgres-orders\.web\.account /m)
@@ -185,7 +185,7 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
   })
 
   test('the CRD patch: the blocks are saved, and then gone', async () => {
-    await page.run('The CRD patch')
+    await page.run('#platform-crd-patch')
     const { items } = JSON.parse(
       await readFile(join(page.folder, 'overlay/applicationdefinitions.json'), 'utf8'),
     )

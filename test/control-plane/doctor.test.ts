@@ -1,4 +1,4 @@
-/** `doctor` on the installations that test/plain-node/doctor.ts does not have. Nothing runs pods here. */
+/** `doctor` on the installations that test/plain-node/3-repair/doctor.test.ts does not have. Nothing runs pods here. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { examine } from '../../src/cli/doctor/doctor.ts'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'

@@ -51,7 +51,7 @@ async function secretAt(from: Variable['valueFrom']): Promise<string> {
 }
 
 test('Knative Eventing: sources that prove who they are by a token, and a function that lets them in', async () => {
-  await page.run('Knative Eventing')
+  await page.run('#in-step-knative-eventing')
   const { eventSenders, fluxKeys } = await settings()
   expect({ eventSenders, fluxKeys }).toEqual({
     eventSenders: {
@@ -78,7 +78,7 @@ test('Knative Eventing: whoever watches sees HelmReleases and no Secrets', async
 })
 
 test('without the feature: sources have the key that the function knows', async () => {
-  await page.run('Without the feature: a key')
+  await page.run('#in-step-key')
   const { eventSenders } = await settings()
   const [key = ''] = eventSenders.keys
   expect(key).toMatch(/^[0-9a-f]{64}$/)
@@ -89,7 +89,7 @@ test('without the feature: sources have the key that the function knows', async 
 })
 
 test('Flux: the Provider signs with the key that the function knows, for the namespaces that are named', async () => {
-  await page.run('Flux')
+  await page.run('#in-step-flux')
   const { fluxKeys } = await settings()
   const { spec } = await read(plane, 'providers.notification.toolkit.fluxcd.io/mintonce', ...IN)
   expect(spec.type).toBe('generic-hmac')
@@ -109,7 +109,7 @@ test('what is waiting to be deleted, and what was said, can be looked at', async
   }
   const patch = ['--type=merge', '--patch', JSON.stringify({ metadata: marks })]
   await succeed(plane, ['patch', 'secret', 'postgres-orders.web.account', '-n', 'tenant-acme', ...patch])
-  expect(await page.run('Removing an account')).toMatch(
+  expect(await page.run('#in-step-removing-account')).toMatch(
     /^tenant-acme +postgres-orders\.web\.account +2026-10-02T09:14:07Z$/m,
   )
 })
@@ -119,7 +119,7 @@ test('Events: those of the function are found, and no others', async () => {
     eventBy('credentials.cozystack.io/mintonce', 'ours'),
     eventBy('somebody.example.org/else', 'theirs'),
   ])
-  const shown = await page.run('Events')
+  const shown = await page.run('#in-step-events')
   expect(shown).toContain('ours')
   expect(shown).not.toContain('theirs')
 })
@@ -140,9 +140,9 @@ const eventBy = (reportingController: string, note: string) => ({
 
 test('webhook configurations go, and then the sources', async () => {
   await succeed(plane, ['apply', '--server-side', '-f', join(page.folder, 'deploy/apiserver/webhooks.yaml')])
-  await page.run('When it is down')
+  await page.run('#in-step-when-it-is-down')
   expect((await read(plane, WEBHOOKS)).items).toEqual([])
-  await page.run('Uninstalling')
+  await page.run('#in-step-uninstalling')
   const { items } = await read(plane, 'apiserversources,pingsources,alerts,providers', ...IN)
   expect(items).toEqual([])
 })

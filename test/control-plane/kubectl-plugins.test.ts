@@ -7,8 +7,9 @@ import { type Aggregated, GROUP, startAggregated } from '../support/control-plan
 import { registerApiService } from '../support/control-plane/api-service.ts'
 import { type Admin, type Anything, adminOf, decode } from '../support/kube.ts'
 import { type ApiProxy, startApiProxy } from '../support/network/api-proxy.ts'
-import { readObjects, readPage } from '../support/pages/blocks.ts'
+import { type BlockId, blocksOf } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
+import { readObjects } from '../support/pages/page.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { command, type Finished } from '../support/processes/command.ts'
 import { startProgram } from '../support/processes/program.ts'
@@ -193,8 +194,8 @@ describe('docs/kubectl.md', () => {
     accepts(decode((await admin.get(`${SECRETS}/orders.web.account`)).data.password), password)
   let page: Followed
   const passwords: string[] = []
-  const run = async (heading: string): Promise<string> => {
-    const output = await page.run(heading)
+  const run = async (id: BlockId): Promise<string> => {
+    const output = await page.run(id)
     passwords.push(...(output.match(/\b[A-Za-z0-9]{32}\b/g) ?? []))
     return output
   }
@@ -212,13 +213,13 @@ describe('docs/kubectl.md', () => {
   })
 
   test('the plug-ins are built, and found', async () => {
-    expect(await run('Install')).toMatch(
+    expect(await run('#kubectl-install')).toMatch(
       /^kubectl-mint\nkubectl-revoke\n(kubectl-\S+\n)*kubectl-mint \d+\.\d+\.\d+\n$/m,
     )
   })
 
   test('the sandbox stands in for a cluster', async () => {
-    const [first = '', second = ''] = (await readPage('docs/kubectl.md')).blocks('sandbox')
+    const [first = '', second = ''] = blocksOf('#kubectl-sandbox')
     const PATH = [
       join(page.folder, 'bin'),
       dirname(aggregated.plane.binaries.kubectl),
@@ -233,7 +234,7 @@ describe('docs/kubectl.md', () => {
   })
 
   test('each way to mint delivers a password, and the last one is stored', async () => {
-    expect(await run('Mint')).toMatch(/\(server dry run\)\nusername: web\n/)
+    expect(await run('#kubectl-mint')).toMatch(/\(server dry run\)\nusername: web\n/)
     const read = (name: string) => readFile(join(page.folder, name), 'utf8')
     const { data } = await admin.get(`${SECRETS}/orders-login`)
     const [, inFile = ''] =
@@ -246,11 +247,11 @@ describe('docs/kubectl.md', () => {
   })
 
   test('the other commands work', async () => {
-    expect(await run('Revoke')).toMatch(/^credential\/orders\.web revoked at /)
-    expect(await run('Exit codes')).toBe('')
+    expect(await run('#kubectl-revoke')).toMatch(/^credential\/orders\.web revoked at /)
+    expect(await run('#kubectl-exit-codes')).toBe('')
     expect(await isCurrent((await readFile(join(page.folder, 'orders.password'), 'utf8')).trim())).toBe(true)
-    expect(await run('Completion')).toMatch(/^orders\.web\t.*Minted\n:4\n$/)
-    const output = await run('Without the plug-ins')
+    expect(await run('#kubectl-completion')).toMatch(/^orders\.web\t.*Minted\n:4\n$/)
+    const output = await run('#kubectl-without-plug-ins')
     expect(output).toMatch(/^orders\.web +<none> +web +Minted /m)
     expect(await isCurrent(passwords.at(-1))).toBe(true)
     expect(page.left()).toEqual([])

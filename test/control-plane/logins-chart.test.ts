@@ -1,4 +1,4 @@
-/** The helper in the install files and in the chart. test/plain-node/release.test.ts runs its pod. */
+/** The helper in the install files and in the chart. test/plain-node/1-install/from-a-release.test.ts runs its pod. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'

@@ -15,7 +15,7 @@ import {
   startPlace,
 } from '../support/control-plane/logins-place.ts'
 import type { Anything } from '../support/kube.ts'
-import { keysOf, readPage } from '../support/pages/blocks.ts'
+import { keysOf, readPage } from '../support/pages/page.ts'
 import { runCommand } from '../support/processes/cli.ts'
 import { startProgram } from '../support/processes/program.ts'
 import { ROOT } from '../support/root.ts'

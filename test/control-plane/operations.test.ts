@@ -7,8 +7,8 @@ import { VERSION } from '../../src/version.ts'
 import { API_SERVICE, edit, onLoopback, read, startPod, succeed } from '../support/control-plane/stand-ins.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import { type Anything, adminOf, decode } from '../support/kube.ts'
-import { readObjects } from '../support/pages/blocks.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
+import { readObjects } from '../support/pages/page.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { command } from '../support/processes/command.ts'
 import type { RunningEntry } from '../support/processes/entry.ts'
@@ -134,7 +134,7 @@ test('a namespace stays while no pod answers, until the emergency exit', async (
   await kubectl('create namespace leaving')
   await kubectl('delete namespace leaving --wait=false')
   await kubectl('wait --for=condition=NamespaceDeletionDiscoveryFailure --timeout=60s namespace/leaving')
-  expect(await page.run('The emergency exit')).toMatch(/False \(FailedDiscoveryCheck\)/)
+  expect(await page.run('#operations-emergency-exit')).toMatch(/False \(FailedDiscoveryCheck\)/)
   await kubectl('wait --for=delete --timeout=60s namespace/leaving')
 })
 
@@ -148,11 +148,11 @@ test('an upgrade brings the new image and the APIService, and a rollback the old
     `  newTag: ${VERSION}\n`,
     '  newTag: next\n',
   )
-  await page.run('Upgrade')
+  await page.run('#operations-upgrade')
   expect(await images()).toEqual(['next', 'next'])
   await startFunction()
   await kubectl('-n mintonce rollout status deployment/mintonce-logins --timeout=60s')
-  await page.run('Roll back')
+  await page.run('#operations-roll-back')
   expect(await images()).toEqual([VERSION, VERSION])
 })
 
@@ -164,7 +164,7 @@ test('the backup has the password of the Login, and not that of a person', async
   await kubectl('apply -f -', manifests)
   const [person, application] = await Promise.all([mint('orders.web'), delivered()])
   saved = { person, application, guest: await mint('orders.guest', '--ttl=10s') }
-  await page.run('Back up')
+  await page.run('#operations-back-up')
   const file = (name: string) => readFile(join(page.folder, `backup/${name}.yaml`), 'utf8')
   expect(await file('login-secrets')).toContain(btoa(application[0]))
   expect(await file('accounts')).not.toContain(btoa(person))
@@ -172,7 +172,7 @@ test('the backup has the password of the Login, and not that of a person', async
 
 test("a person's leaked password ends, and the history says who minted it", async () => {
   expect(await works(saved.person, 'orders.web')).toBe(true)
-  const printed = await page.run("A person's")
+  const printed = await page.run('#operations-leak-of-person')
   expect(await works(saved.person, 'orders.web')).toBe(false)
   const { username } = JSON.parse(await kubectl('auth whoami -o json')).status.userInfo
   expect(JSON.parse(printed.slice(printed.indexOf('[{')))).toMatchObject([
@@ -183,14 +183,14 @@ test("a person's leaked password ends, and the history says who minted it", asyn
 
 test("a Login's leaked password ends, and the application gets another", async () => {
   expect(await works(...saved.application)).toBe(true)
-  await page.run("A Login's")
+  await page.run('#operations-leak-of-login')
   expect(await works(...saved.application)).toBe(false)
   expect(await works(...(await delivered()))).toBe(true)
 })
 
 test('a restore over newer Secrets brings a revoked password back, and the Login recovers', async () => {
   const later = await mint('orders.web')
-  await page.run('Restore')
+  await page.run('#operations-restore')
   expect([await works(saved.person, 'orders.web'), await works(later, 'orders.web')]).toEqual([true, false])
   await expect.poll(async () => works(...(await delivered())), SOON).toBe(true)
 })
@@ -203,7 +203,7 @@ async function loseEverything(): Promise<void> {
 
 test('after a loss, the passwords of the backup work again', async () => {
   await loseEverything()
-  await page.run('Restore')
+  await page.run('#operations-restore')
   expect(await works(saved.person, 'orders.web')).toBe(true)
   expect(await delivered()).toEqual(saved.application)
   expect(await works(...saved.application)).toBe(true)
@@ -214,7 +214,7 @@ test('a restore fills the Secrets that GitOps has created, and later applies kee
   await kubectl('apply --server-side -f -', manifests)
   await delivered()
   expect(await works(saved.person, 'orders.web')).toBe(false)
-  await page.run('Restore')
+  await page.run('#operations-restore')
   for (const apply of ['apply --server-side --force-conflicts', 'apply']) {
     await kubectl(`${apply} -f -`, manifests)
     expect(await works(saved.person, 'orders.web'), apply).toBe(true)

@@ -38,7 +38,7 @@ describe('docs/platform/restore.md', () => {
         .replaceAll('tenant-acme', tenant.namespace),
     )
     tenant = await createTenant(backend)
-    await page.run('1. Have the command')
+    await page.run('#restore-have-command')
   })
   afterAll(() => page?.remove())
 
@@ -66,7 +66,7 @@ describe('docs/platform/restore.md', () => {
   const loseTheNamespace = () =>
     succeed(api.plane, ['delete', 'namespace', tenant.namespace, '--timeout=60s'])
   const markedAndSwept = async () =>
-    JSON.parse((await page.run('Without the mark')).split('\n').at(-2) ?? '').sweep
+    JSON.parse((await page.run('#restore-without-mark')).split('\n').at(-2) ?? '').sweep
 
   /** An application with a password that somebody holds. */
   beforeEach(async () => {
@@ -79,15 +79,15 @@ describe('docs/platform/restore.md', () => {
   })
 
   test('a marked Secret survives the garbage collector, and the new release adopts it', async () => {
-    const dry = await page.run('2. Before the backup')
+    const dry = await page.run('#restore-before-backup')
     expect(dry.match(/marked$/gm)).toHaveLength(2)
     expect((await find()).metadata).toMatchObject({ annotations: { [ADOPT]: 'true' } })
-    expect(await page.run('3. The backup')).toMatch(/postgres-orders\.web\.account +unchanged$/m)
+    expect(await page.run('#restore-backup')).toMatch(/postgres-orders\.web\.account +unchanged$/m)
     await loseTheNamespace()
-    await page.run('4. The restore')
+    await page.run('#restore-restore')
     await collected()
     expect((await find()).metadata.uid).not.toBe(before.metadata.uid)
-    const shown = await page.run('5. Adopt the Secrets')
+    const shown = await page.run('#restore-adopt-secrets')
     expect(JSON.parse(shown.split('\n').find((line) => line.startsWith('{')) ?? '').sweep).toMatchObject({
       created: 0,
       adopted: 1,
@@ -140,7 +140,7 @@ describe('docs/platform/restore.md', () => {
     ]) {
       await tenant.admin.create(path, { type, metadata: { name, labels } })
     }
-    await page.run('Published CAs')
+    await page.run('#restore-published-cas')
     const { items } = await tenant.admin.get(path)
     const names = items.map(({ metadata }: Anything) => metadata.name)
     expect(names).toEqual(['postgres-orders-tls', 'postgres-orders.web.account'])

@@ -44,14 +44,14 @@ const COMMON = [
 ]
 
 test('on Knative, the function can neither create Secrets nor read HelmReleases', async () => {
-  await page.run('On Knative')
+  await page.run('#install-on-knative')
   await expect
     .poll(rights, { timeout: 30_000 })
     .toEqual([...COMMON, 'secrets [get list watch update]'].sort())
 })
 
 test('for CredentialTemplates it can do both, and still deletes nothing', async () => {
-  await page.run('On Cozystack 1.8 and newer')
+  await page.run('#install-on-cozystack')
   const more = [
     'apiservices.apiregistration.k8s.io [v1alpha1.credentials.cozystack.io] [get patch]',
     'credentialtemplates.cozystack.io/finalizers [update]',

@@ -7,7 +7,7 @@ import { DEFAULT_NAMES } from '../../src/platform/trust-anchor/names.ts'
 import { SOURCE } from '../support/contract/anchoring.ts'
 import { applyForeignCrds } from '../support/control-plane/crds.ts'
 import { read, succeed } from '../support/control-plane/stand-ins.ts'
-import { readPage } from '../support/pages/blocks.ts'
+import { codeOf } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { type Anchored, encoded, projectionsIn, secretsIn, startAnchored } from './anchored.ts'
 
@@ -32,8 +32,7 @@ beforeAll(async () => {
     kind: 'Namespace',
     metadata: { name: NAMESPACE },
   })
-  const [declaration = ''] = (await readPage('docs/platform/trust-anchor.md')).blocks('declaration')
-  await admin.create(projectionsIn(NAMESPACE), parse(declaration))
+  await admin.create(projectionsIn(NAMESPACE), parse(codeOf('#anchor-declaration')))
   await admin.create(secretsIn(NAMESPACE), {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -55,7 +54,7 @@ async function published() {
 }
 
 test('Switch it on: the function publishes, and its source tells it of declarations', async () => {
-  await page.run('Switch it on')
+  await page.run('#anchor-switch-it-on')
   expect(await published()).toEqual({ labels: false, names: new Map() })
   const source = await read(anchored.plane, 'apiserversource/mintonce-releases', ...IN)
   expect(source.spec.mode).toBe('Reference')
@@ -64,12 +63,12 @@ test('Switch it on: the function publishes, and its source tells it of declarati
 })
 
 test('The names that operators use: the table that is built in', async () => {
-  await page.run('The names that operators use')
+  await page.run('#anchor-names')
   expect(await published()).toEqual({ labels: false, names: DEFAULT_NAMES })
 })
 
 test('Sync it now: the answer has the reason', async () => {
-  const { status, message, details } = JSON.parse(await page.run('Sync it now'))
+  const { status, message, details } = JSON.parse(await page.run('#anchor-sync-it-now'))
   expect(status).toBe('Success')
   expect(message).toBe(
     'Projected: 1 certificate of Secret postgres-orders-ca published as Secret postgres-orders.tenant-ca',
@@ -78,12 +77,12 @@ test('Sync it now: the answer has the reason', async () => {
 })
 
 test("Beside Cozystack's own controller: the writer of a status is shown", async () => {
-  const printed = await page.run("Beside Cozystack's own controller")
+  const printed = await page.run('#anchor-beside-cozystack')
   expect(printed).toMatch(/^NAMESPACE +NAME +STATUS-BY\ntenant-acme +postgres-orders-ca +mintonce\n$/)
 })
 
 test('For the tenant: the file has the certificate, to the byte, and nothing else', async () => {
-  await page.run('For the tenant')
+  await page.run('#anchor-for-tenant')
   expect(await readFile(join(page.folder, 'ca.crt'), 'utf8')).toBe(anchored.ca.certificate)
 })
 
@@ -92,12 +91,12 @@ test('Why it is not published: reasons, messages and Events are found', async ()
   await admin.change(`${secretsIn(NAMESPACE)}/${SOURCE}`, (secret) => {
     secret.data = encoded({ 'ca.crt': ca.certificate + ca.key })
   })
-  await page.run('Sync it now')
+  await page.run('#anchor-sync-it-now')
   // Events are written after the answer.
   await expect
-    .poll(() => page.run('Why it is not published'), { timeout: 30_000, interval: 500 })
+    .poll(() => page.run('#anchor-why-not'), { timeout: 30_000, interval: 500 })
     .toMatch(/Warning +CACertPrivateKeyRefused +secret\/postgres-orders-ca/)
-  const printed = await page.run('Why it is not published')
+  const printed = await page.run('#anchor-why-not')
   expect(printed).toMatch(/^NAMESPACE +NAME +READY +AGE\ntenant-acme +postgres-orders-ca +False/)
   expect(printed).toMatch(/^tenant-acme +postgres-orders-ca +SourceRejected +key ca\.crt of Secret/m)
   for (const line of ca.key.split('\n').filter((part) => part !== '')) expect(printed).not.toContain(line)
@@ -110,7 +109,7 @@ test('Switch it off: the roles, the settings and the published Secret are gone',
   const secrets = join(page.folder, 'knative/eventing/trust-anchor-secrets/rbac.yaml')
   await succeed(plane, ['apply', '--server-side', '-f', secrets])
   expect(await rights()).toMatch(/mintonce:events-trust-anchor-secrets/)
-  const printed = await page.run('Switch it off')
+  const printed = await page.run('#anchor-switch-it-off')
   expect(printed).toMatch(/^tenant-acme +postgres-orders\.tenant-ca +Opaque +1 /m)
   expect(await published()).toBeUndefined()
   const source = await read(plane, 'apiserversource/mintonce-releases', ...IN)

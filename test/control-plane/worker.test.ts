@@ -7,7 +7,7 @@ import type { Backend } from '../support/contract/backend.ts'
 import { createTenant } from '../support/contract/tenant.ts'
 import { startControlPlane } from '../support/control-plane/start.ts'
 import { decode } from '../support/kube.ts'
-import { fencesIn, readText } from '../support/pages/blocks.ts'
+import { type BlockId, codeOf } from '../support/pages/code.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { runInShell, serveCommand, serveWorker } from '../support/processes/cli.ts'
 import type { Running } from '../support/processes/program.ts'
@@ -76,11 +76,6 @@ test('wrangler dev mints through npm run dev:kube', async () => {
   await expectMints(backendOf(await startListening(project, 'npx wrangler dev --port 8080 --local')))
 })
 
-const blocksUnder = async (heading: string, mark: string) =>
-  fencesIn(await readText('docs/worker.md'))
-    .filter((fence) => fence.heading === heading && fence.mark === mark)
-    .map(({ block }) => block)
-
 test('"A worker against kind" goes from an empty cluster to a password', { timeout: 300_000 }, async () => {
   const plane = await startControlPlane({ isPlain: true })
   onTestFinished(plane.stop)
@@ -89,7 +84,7 @@ test('"A worker against kind" goes from an empty cluster to a password', { timeo
   const project = await createWorkerProject({ path, env })
   onTestFinished(project.remove)
   await symlink(join(ROOT, 'examples'), join(project.folder, 'examples'))
-  const [block = ''] = await blocksUnder('A worker against kind', 'workerd')
+  const block = codeOf('#worker-kind')
   const { output } = await project.start(block.replaceAll('kind-kind', 'mintonce-test'), /\/revoke\n/)
   const [printed = ''] = /^NAMESPACE=.*\/mint\n/ms.exec(output()) ?? []
   const [rest = ''] = /(?<=\/mint\n).*\/revoke\n/s.exec(output()) ?? []
@@ -122,21 +117,21 @@ describe('workerd with what deploy/workerd configures', () => {
   }
 
   /** The lines of docs/worker.md, on a port that is free. */
-  async function startAsDocumented(mark: string, kubeconfig: string) {
-    const lines = (await blocksUnder('Your own workerd', mark)).join('\n')
+  async function startAsDocumented(id: BlockId, kubeconfig: string) {
+    const lines = codeOf(id)
     expect(lines).toContain('npx workerd serve ')
     const elsewhere = lines.replace('npx workerd serve ', 'npx workerd serve -s http=127.0.0.1:8080 ')
     return startListening(await project(kubeconfig), elsewhere)
   }
 
   test('mints with the token of the ServiceAccount', async () => {
-    await expectMints(backendOf(await startAsDocumented('workerd', api.plane.kubeconfig)))
+    await expectMints(backendOf(await startAsDocumented('#worker-workerd', api.plane.kubeconfig)))
   })
 
   test('mints with a client certificate whose user has the rights of the function', async () => {
     await api.plane.apply([bindingOf({ kind: 'User', name: 'worker' })])
     const kubeconfig = await api.plane.kubeconfigFor('worker', [])
-    await expectMints(backendOf(await startAsDocumented('workerd-certificate', kubeconfig)))
+    await expectMints(backendOf(await startAsDocumented('#worker-workerd-certificate', kubeconfig)))
   })
 
   test('does not talk to an API server that another CA vouches for', async () => {

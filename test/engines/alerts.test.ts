@@ -5,7 +5,7 @@ import { afterAll, expect, test } from 'vitest'
 import { scratchFolder } from '../../dev/release/common.ts'
 import { objectsIn } from '../support/control-plane/shipped.ts'
 import type { Anything } from '../support/kube.ts'
-import { keysOf, readPage } from '../support/pages/blocks.ts'
+import { keysOf, readPage } from '../support/pages/page.ts'
 import { command } from '../support/processes/command.ts'
 import { alertsIn, buildChart, EVERYTHING, installPrometheus, jobsIn, ofKind } from './prometheus.ts'
 

@@ -7,7 +7,7 @@ import { type SecretsOperator, startSecretsOperator } from '../support/control-p
 import { edit, read, succeed } from '../support/control-plane/stand-ins.ts'
 import { eventually } from '../support/eventually.ts'
 import { type Admin, type Anything, adminOf, decode } from '../support/kube.ts'
-import { fencesIn, readPage } from '../support/pages/blocks.ts'
+import { codeOf } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { declareReadmeAccount } from '../support/pages/readme-account.ts'
 import { command } from '../support/processes/command.ts'
@@ -163,9 +163,9 @@ async function conditionOf(name: string): Promise<Anything> {
 }
 
 test('on Knative: the operator mints, and the Secret logs in', async () => {
-  await forKnative.run('The generator')
-  await forKnative.run('Its token')
-  expect(await page.run('The Secret')).toMatch(/^web$/m)
+  await forKnative.run('#external-secrets-generator')
+  await forKnative.run('#external-secrets-its-token')
+  expect(await page.run('#external-secrets-secret')).toMatch(/^web$/m)
   const login = await loggedIn()
   expect(login).toMatchObject({ username: 'web', password: expect.stringMatching(/^[A-Za-z0-9]{32}$/) })
   expect(login.uri).toBe(`postgresql://web:${login.password}@orders-rw:5432/app`)
@@ -179,10 +179,10 @@ test('a failed token request leaves the old token in place', async () => {
   const minter = `${SECRETS}/orders-minter`
   const { data } = await admin.get(minter)
   await succeed(aggregated.plane, ['delete', 'serviceaccount', 'orders-minter', ...IN])
-  await expect(page.run('Its token')).rejects.toThrow('not found')
+  await expect(page.run('#external-secrets-its-token')).rejects.toThrow('not found')
   expect((await admin.get(minter)).data).toEqual(data)
-  await forKnative.run('The generator')
-  await forKnative.run('Its token')
+  await forKnative.run('#external-secrets-generator')
+  await forKnative.run('#external-secrets-its-token')
   expect((await admin.get(minter)).data).not.toEqual(data)
 })
 
@@ -204,7 +204,7 @@ test('CreatedOnce: no annotation, label, edit or restart mints again', async () 
 test('deleting or editing the Secret causes a new mint', async () => {
   const first = (await target()) as Login
   const before = mints()
-  await page.run('A rotation')
+  await page.run('#external-secrets-rotation')
   const second = await rotated(first)
   expectMintedOnceOrTwice(before)
   const minted = mints()
@@ -218,7 +218,7 @@ test('deleting or editing the Secret causes a new mint', async () => {
 test('the pods are replaced after a rotation, and only then', async () => {
   await succeed(aggregated.plane, ['create', 'deployment', 'orders-api', '--image=orders-api', ...IN])
   const learn = async () => {
-    await page.run('Restarting the application')
+    await page.run('#external-secrets-restart')
     const { metadata, spec } = await read(aggregated.plane, 'deployment', 'orders-api', ...IN)
     const seen: string = spec.template.metadata.annotations['orders-login']
     return { generation: metadata.generation as number, seen }
@@ -226,7 +226,7 @@ test('the pods are replaced after a rotation, and only then', async () => {
   const first = await learn()
   expect(await learn()).toEqual(first)
   const before = (await target()) as Login
-  await page.run('A rotation')
+  await page.run('#external-secrets-rotation')
   await rotated(before)
   const second = await learn()
   expect(second.generation).toBe(first.generation + 1)
@@ -237,11 +237,11 @@ test('the pods are replaced after a rotation, and only then', async () => {
 test('behind an APIService: the same, through kube-apiserver', async () => {
   const before = (await target()) as Login
   const minted = mints()
-  await page.run('The generator')
-  await page.run('Its token')
+  await page.run('#external-secrets-generator')
+  await page.run('#external-secrets-its-token')
   await settled()
   expect(mints()).toBe(minted)
-  await page.run('A rotation')
+  await page.run('#external-secrets-rotation')
   await rotated(before)
   expect(aggregated.entry.output()).toContain(`"user":"${MINTER}"`)
 })
@@ -282,7 +282,7 @@ test('a forbidden mint is reported without details, and succeeds once access is 
   expect(message).not.toContain('403')
   expect(await operator.log()).toContain('endpoint gave error 403 Forbidden')
   expect(mints()).toBe(minted)
-  await page.run('The generator')
+  await page.run('#external-secrets-generator')
   await eventually('it is ready', async () => (await conditionOf('refused'))?.status === 'True')
   await settled()
   expectMintedOnceOrTwice(minted)
@@ -292,11 +292,9 @@ test('a forbidden mint is reported without details, and succeeds once access is 
 /** Runs the page's restart commands while the Secret is missing, in a shell without `set -e`. */
 async function doesNotReplacePods(): Promise<void> {
   const { kubeconfig, binaries } = aggregated.plane
-  const fences = fencesIn((await readPage(PAGE)).text)
-  const fence = fences.find(({ heading }) => heading === 'Restarting the application')
   const before = await read(aggregated.plane, 'deployment', 'orders-api', ...IN)
   const env = { KUBECONFIG: kubeconfig, PATH: `${dirname(binaries.kubectl)}:${process.env.PATH}` }
-  const { code, stderr } = await command('sh', ['-c', fence?.block ?? ''], { env })
+  const { code, stderr } = await command('sh', ['-c', codeOf('#external-secrets-restart')], { env })
   expect([code, stderr]).toEqual([1, expect.stringContaining('"orders-login" not found')])
   const after = await read(aggregated.plane, 'deployment', 'orders-api', ...IN)
   expect(after.metadata.generation).toBe(before.metadata.generation)
@@ -304,7 +302,7 @@ async function doesNotReplacePods(): Promise<void> {
 
 test('a second ExternalSecret with the same generator invalidates the password of the first', async () => {
   const dead = (await target()) as Login
-  await page.run('A rotation')
+  await page.run('#external-secrets-rotation')
   const first = await rotated(dead)
   const minted = mints()
   await aggregated.plane.apply([externalSecret('second', { target: { name: 'orders-login' } })])
@@ -341,7 +339,7 @@ test('a Secret that cannot be written: each try mints, and none delivers', async
 test('a recreated ExternalSecret mints again', async () => {
   await succeed(aggregated.plane, ['delete', 'externalsecret', 'orders-login', ...IN])
   const minted = mints()
-  expect(await page.run('The Secret')).toMatch(/^web$/m)
+  expect(await page.run('#external-secrets-secret')).toMatch(/^web$/m)
   // It mints twice if the garbage collector removes the old Secret after the new ExternalSecret has synced.
   expect(mints()).toBeGreaterThan(minted)
 })

@@ -5,8 +5,8 @@ import { type ReadmeCluster, startReadmeCluster } from '../support/control-plane
 import { read, succeed } from '../support/control-plane/stand-ins.ts'
 import { eventually } from '../support/eventually.ts'
 import { type Admin, adminOf, decode } from '../support/kube.ts'
-import { readPage } from '../support/pages/blocks.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
+import { readPage } from '../support/pages/page.ts'
 import { operatorOf, storedFor } from './operator.ts'
 import { startPods } from './pods.ts'
 import { type Postgres, startPostgres } from './postgres.ts'
@@ -104,7 +104,7 @@ async function prepare(): Promise<void> {
   const laptop = await follow(PAGE, plane)
   try {
     await succeed(plane, ['apply', '-f', join(laptop.folder, 'examples/any-cluster/postgres.yaml')])
-    await laptop.run('The accounts')
+    await laptop.run('#rotation-accounts')
   } finally {
     await laptop.remove()
   }
@@ -141,7 +141,7 @@ async function given(): Promise<Login & { readonly keys: readonly string[] }> {
 async function rotate(otherwise = ''): Promise<string> {
   isGiven = (await admin.find(SECRET)) !== undefined
   settings = otherwise
-  return page.run('The example')
+  return page.run('#rotation-example')
 }
 
 /** Pauses a rotation between its mint and its first login. */

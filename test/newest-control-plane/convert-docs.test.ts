@@ -59,26 +59,26 @@ describe('docs/platform/converting.md', () => {
     )
 
   test('1. the blocks are right, the overlays are there, and nobody mints', async () => {
-    const printed = await page.run('1. Before')
+    const printed = await page.run('#convert-before')
     expect(printed).toMatch(/mintonce convert hook/)
     for (const kind of ['Postgres', 'MariaDB', 'ClickHouse']) expect(printed).toContain(kind)
     expect(await mintRoles()).toEqual([])
   })
 
   test('2. a dry run says what would be, and writes nothing', async () => {
-    const printed = await page.run('2. The hook, dry')
+    const printed = await page.run('#convert-hook-dry')
     expect(printed.match(/created with the value of the existing password$/gm)).toHaveLength(3)
     expect(await succeed(plane, ['get', 'secrets', '-n', TENANT, '-o', 'name'])).not.toContain('.account')
   })
 
   test('3. the hook converts them, and the page shows it', async () => {
-    await page.run('3. The hook')
+    await page.run('#convert-hook')
     const job = await read(plane, 'job/mintonce-convert-hook', '-n', 'mintonce')
     expect(job.spec.template.spec.containers[0].image).toBe(`registry.example.org/mintonce:${VERSION}`)
     const hook = async () => {
       const { code, output } = await finish(await startPart(plane, 'hook'))
       expect({ code, output }).toMatchObject({ code: 0 })
-      return page.run('Look at it')
+      return page.run('#convert-look-at-it')
     }
     const shown = await hook()
     for (const release of RELEASES)
@@ -112,12 +112,12 @@ describe('docs/platform/converting.md', () => {
       ])
       await deployed(release, '2.0.0', 2)
     }
-    const shown = await page.run('4. The switch')
+    const shown = await page.run('#convert-switch')
     for (const release of RELEASES) expect(shown).toMatch(new RegExp(`${release} +2\\.0\\.0 +True$`, 'm'))
   })
 
   test('5. the job clears them, dry at first', async () => {
-    const printed = await page.run('5. The job')
+    const printed = await page.run('#convert-job')
     for (const release of RELEASES) expect(printed).toContain(release)
     expect(await read(plane, 'secret', 'postgres-orders-credentials', '-n', TENANT)).toBeDefined()
     const { code, output } = await finish(await startPart(plane, 'job'))
@@ -127,7 +127,7 @@ describe('docs/platform/converting.md', () => {
   })
 
   test('6. nothing is left, and the rights of the conversion are gone', async () => {
-    const shown = await page.run('6. Check')
+    const shown = await page.run('#convert-check')
     for (const line of [
       'nothing was left out',
       'no rotation is under way',

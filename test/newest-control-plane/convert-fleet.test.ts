@@ -12,16 +12,18 @@ import { BY, syncServicesOver } from '../support/in-memory/sync-cluster.ts'
 import { type Admin, type Anything, decode } from '../support/kube.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { ROOT } from '../support/root.ts'
+import { sized } from '../support/soak.ts'
 import { type FleetRelease, fleetOf, keptIn, leftOutIn, PLATFORM_MARK, TENANT_MARK } from './convert-fleet.ts'
 import { releasePath, secretPath, startFlux } from './convert-flux.ts'
 import { startMeter } from './convert-meter.ts'
 import { type ConvertPlace, convertPlace, putCredentials } from './convert-place.ts'
 import { type FleetState, isLate, isSuspendedByUs, stateOf } from './convert-state.ts'
 
-const RELEASES = 500
-const KILLS = { hook: 10, job: 20 } as const
+/** The first hundred include every oddity. */
+const RELEASES = sized({ usual: 100, full: 500 })
+const KILLS = sized({ usual: { hook: 4, job: 8 }, full: { hook: 10, job: 20 } })
 /** What a process may send at most before it is killed, in pieces (`convert-meter.ts`): a part of the work. */
-const AT_MOST = { hook: 1000, job: 1000 } as const
+const AT_MOST = 2 * RELEASES
 const IDLE_MS = 5000
 const SEED = Number(process.env.MINTONCE_FLEET_SEED ?? 1)
 const MINUTES = 60_000
@@ -61,12 +63,7 @@ describe(`a fleet of ${RELEASES} releases (MINTONCE_FLEET_SEED=${SEED})`, () => 
     const { printed } = await convert(place, async (part, more) => {
       const outputs: string[] = []
       while (killed[part] < KILLS[part]) {
-        const { hasKilled, output } = await killAfter(
-          place,
-          part,
-          more,
-          1 + Math.floor(random() * AT_MOST[part]),
-        )
+        const { hasKilled, output } = await killAfter(place, part, more, 1 + Math.floor(random() * AT_MOST))
         if (hasKilled) killed[part] += 1
         outputs.push(output)
       }

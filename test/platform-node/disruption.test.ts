@@ -50,7 +50,7 @@ test('a rolling update loses no answer', async () => {
   const failures = await underMints(async () => {
     const old = await pods()
     await kubectl('-n mintonce rollout restart deployment/mintonce-apiserver')
-    await page.run('Upgrading', 'pods')
+    await page.run('#platform-rollout')
     await Promise.all(old.map(gone))
   })
   expect(failures).toEqual([])

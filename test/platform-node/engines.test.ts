@@ -24,7 +24,7 @@ import {
 import { installApiService, prepareApiService, sweep, uninstall } from '../support/node/install.ts'
 import { delivered, installHelper, uninstallHelper } from '../support/node/logins.ts'
 import { deployed, installMariadbOperator, order } from '../support/node/platform.ts'
-import { readPage } from '../support/pages/blocks.ts'
+import { codeOf } from '../support/pages/code.ts'
 
 const REFUSED = 'password authentication failed'
 const shown: string[] = []
@@ -144,7 +144,7 @@ describe('CloudNativePG, with examples/postgres-chart', () => {
   })
 
   test("the operator's CA is published without its key, and verifies a TLS login", async () => {
-    await apply((await readPage('docs/platform/trust-anchor.md')).blocks('declaration').join('---\n'))
+    await apply(codeOf('#anchor-declaration'))
     await sweep()
     const { data } = await get(`-n ${TENANT} secret postgres-orders.tenant-ca`)
     expect(Object.keys(data)).toEqual(['ca.crt'])
@@ -161,8 +161,10 @@ describe('CloudNativePG, with examples/postgres-chart', () => {
 })
 
 test('the cluster accepts the manifests of docs/platform/definitions.md', async () => {
-  const { blocks } = await readPage('docs/platform/definitions.md')
-  await apply([...blocks('definition'), ...blocks('release')].join('---\n'), '--dry-run=server')
+  await apply(
+    [codeOf('#definitions-definition'), codeOf('#definitions-release')].join('---\n'),
+    '--dry-run=server',
+  )
 })
 
 test('helm-controller renders the seed, and then each minted value, through valuesFrom', async () => {

@@ -11,7 +11,7 @@ import {
   uninstall,
 } from '../support/node/install.ts'
 import { deployed, order } from '../support/node/platform.ts'
-import { readPage } from '../support/pages/blocks.ts'
+import { codeOf } from '../support/pages/code.ts'
 import type { Followed } from '../support/pages/follow.ts'
 import { succeed } from '../support/processes/command.ts'
 
@@ -28,9 +28,9 @@ afterAll(() => page?.remove())
 
 describe('docs/platform/install-apiservice.md', () => {
   test('pods that cannot start block nothing, even if the webhooks are applied too early', async () => {
-    const pods = page.run('The pods')
+    const pods = page.run('#apiservice-pods')
     await retry(async () => expect((await get(API_PODS)).items).toHaveLength(2))
-    await expect(page.run('The webhooks')).rejects.toThrow()
+    await expect(page.run('#apiservice-webhooks')).rejects.toThrow()
     expect(await kubectl(BLOCKING)).toBe('')
     await Promise.all([pods, issueCertificate()])
   })
@@ -40,13 +40,13 @@ describe('docs/platform/install-apiservice.md', () => {
       'apply --server-side -l credentials.cozystack.io/stage=apiservice -k',
       `${page.folder}/overlay/apiserver`,
     )
-    await retry(() => expect(page.run('The webhooks')).rejects.toThrow(/ServiceUnavailable/))
+    await retry(() => expect(page.run('#apiservice-webhooks')).rejects.toThrow(/ServiceUnavailable/))
     expect(await kubectl(BLOCKING)).not.toContain('webhook')
   })
 
   test('it installs, kubectl and curl mint, and the newest password logs in', async () => {
     await installApiService(page)
-    const output = await page.run('9. The first password')
+    const output = await page.run('#apiservice-first-password')
     const [first = '', second = '', ...more] = passwordsIn(output)
     expect(more).toEqual([])
     expect(output).toMatch(/^postgres-orders\.web +orders +web +Minted /m)
@@ -64,7 +64,7 @@ describe('docs/platform/install-apiservice.md', () => {
   })
 
   test('the command line works in a pod, as docs/platform/restore.md says', async () => {
-    const script = (await readPage('docs/platform/restore.md')).blocks('pods').join('')
+    const script = codeOf('#restore-in-a-pod')
     expect(await succeed('bash', ['-ec', script])).toContain('postgres-orders.web.account')
   })
 
@@ -74,7 +74,7 @@ describe('docs/platform/install-apiservice.md', () => {
       (block) => `${block.replaceAll('orders.web', `postgres-orders.web -n ${TENANT}`)}cat orders.password`,
     )
     onTestFinished(calling.remove)
-    const output = await calling.run('kubectl')
+    const output = await calling.run('#calling-kubectl')
     expect(output).toMatch(/^\w{32}$/m)
     expect((await get(`-n ${TENANT} credential postgres-orders.web`)).status.password.origin).toBe('Revoked')
   })
@@ -101,12 +101,12 @@ describe('with both pods down', () => {
   })
 
   test('one command unblocks the platform, and what was missed is seeded afterwards', async () => {
-    await page.run('When both pods are down')
+    await page.run('#apiservice-outage')
     await retry(() => order('Postgres', 'orders', ['web', 'late']))
     await deployed('postgres-orders')
     await kubectl('-n mintonce scale deployment/mintonce-apiserver --replicas=2')
     await installApiService(page)
-    await page.run('After the outage')
+    await page.run('#apiservice-after-outage')
     expect((await get(`-n ${TENANT} credential postgres-orders.late`)).status.password.origin).toBe(
       'NotIssued',
     )

@@ -17,7 +17,7 @@ import {
 import { installOnKnative, open, uninstall } from '../support/node/install.ts'
 import { delivered, HELPER_PODS, installHelper, uninstallHelper } from '../support/node/logins.ts'
 import { deployed, installKnativeServing, order } from '../support/node/platform.ts'
-import { readPage } from '../support/pages/blocks.ts'
+import { type BlockId, codeOf } from '../support/pages/code.ts'
 import type { Followed } from '../support/pages/follow.ts'
 import { failuresDuring } from './stream.ts'
 
@@ -35,15 +35,15 @@ const noPodOf = (revision: string) =>
     ),
   )
 
-async function tokenOf(path: string, heading: string): Promise<string> {
+async function tokenOf(path: string, id: BlockId): Promise<string> {
   const other = await open(path, (block) => `${block}\nprintf %s "$TOKEN"`)
-  return other.run(heading).finally(other.remove)
+  return other.run(id).finally(other.remove)
 }
 
 beforeAll(async () => {
   await installKnativeServing()
   page = await installOnKnative()
-  token = await tokenOf('docs/platform/install-knative.md', '8. The first password')
+  token = await tokenOf('docs/platform/install-knative.md', '#knative-token')
 })
 afterAll(async () => {
   await page?.remove()
@@ -80,7 +80,7 @@ test('a password ends while the function is scaled to zero', async () => {
 
 test("it scales to zero, and the page's first call brings a pod and a password that logs in", async () => {
   await noPodOf('mintonce-00001')
-  const [block = ''] = (await readPage('docs/platform/install-knative.md')).blocks('in a pod')
+  const block = codeOf('#knative-first-password')
   const output = await inToolbox('node', 'env', `TOKEN=${token}`, 'bash', '-ec', block)
   expect(passwordsIn(output), output).toHaveLength(1)
   expect(output).toContain(`"by":"system:serviceaccount:${TENANT}:pipeline"`)
@@ -88,13 +88,13 @@ test("it scales to zero, and the page's first call brings a pod and a password t
 })
 
 test.each([
-  ['docs/api.md', 'Tokens'],
-  ['docs/worker.md', 'Your own workerd'],
-])('the token of %s is accepted', async (path, heading) => {
+  ['docs/api.md', '#api-tokens'],
+  ['docs/worker.md', '#worker-token'],
+] as const)('the token of %s is accepted', async (path, id) => {
   await kubectl('create serviceaccount pipeline')
   await kubectl('create rolebinding pipeline --clusterrole=mintonce:view --serviceaccount=default:pipeline')
   onTestFinished(async () => void (await kubectl('delete serviceaccount,rolebinding pipeline')))
-  const [bearer, list] = [await tokenOf(path, heading), `${API.replace(TENANT, 'default')}/credentials`]
+  const [bearer, list] = [await tokenOf(path, id), `${API.replace(TENANT, 'default')}/credentials`]
   await retry(async () => expect(await curl(bearer, list)).toContain('"kind":"CredentialList"'))
 })
 

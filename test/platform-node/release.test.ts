@@ -53,22 +53,22 @@ test('pods that never start block nothing; failing closed is a choice, with a wa
   onTestFinished(impatient.remove)
   await apply([{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'mintonce' } }])
   await kubectl('-n mintonce create quota no-pods --hard=pods=0')
-  await impatient.run('On a platform')
+  await impatient.run('#release-on-platform')
   await kubectl('create namespace tenant-leaving')
   await order('Postgres', 'orders', ['web', 'open'])
   await Promise.all([deployed('postgres-orders'), kubectl('delete namespace tenant-leaving --timeout=3m')])
-  await expect(page.run('Failing closed')).rejects.toThrow()
+  await expect(page.run('#release-failing-closed')).rejects.toThrow()
 
   await kubectl('-n mintonce delete quota,replicasets --all')
-  await page.run('On a platform')
-  await retry(() => page.run('Failing closed'))
+  await page.run('#release-on-platform')
+  await retry(() => page.run('#release-failing-closed'))
   await declareAccounts(steps)
   await retry(() => order('Postgres', 'orders', ['web', 'seeded']))
   expect(await secretValue('postgres-orders.seeded.account')).toMatch(/^SCRAM/)
 
   await kubectl('-n mintonce delete deployment mintonce-apiserver --cascade=foreground')
   await expect(order('Postgres', 'orders', ['web'])).rejects.toThrow('failed calling webhook')
-  await page.run('Getting out')
+  await page.run('#release-getting-out')
   await retry(() => order('Postgres', 'orders', ['web']))
   await kubectl(
     `-n ${TENANT} delete secret --ignore-not-found postgres-orders.seeded.account postgres-orders.open.account`,
@@ -103,9 +103,9 @@ async function restoreOldAccount(): Promise<Anything> {
   return old
 }
 
-test.each(['To an install file', 'To the chart'])(
+test.each(['#release-to-install-file', '#release-to-chart'] as const)(
   '%s: upgrading from 0.1.0 loses no mint and no Secret',
-  async (heading) => {
+  async (id) => {
     onTestFinished(async () => {
       await uninstall('deploy/apiserver')
       await order('Postgres', 'orders', ['web'])
@@ -121,7 +121,7 @@ test.each(['To an install file', 'To the chart'])(
     const token = await kubectl(`-n ${TENANT} create token pipeline`)
     const failures = await failuresDuring(`https://kubernetes.default.svc${CREDENTIALS}`, token, async () => {
       const oldPods = (await kubectl(`get ${API_PODS} -o name`)).trim().split('\n')
-      await page.run(heading)
+      await page.run(id)
       await kubectl('-n mintonce wait --for=delete --timeout=3m', ...oldPods)
     })
 

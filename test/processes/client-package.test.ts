@@ -10,21 +10,17 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { RUNTIME } from '../../dev/bundle-worker.ts'
 import { VERSION } from '../../src/version.ts'
 import type { Anything } from '../support/kube.ts'
-import { readPage } from '../support/pages/blocks.ts'
+import { codeOf } from '../support/pages/code.ts'
 import { type Ended, ended, type Served, serveCommand } from '../support/processes/cli.ts'
 import { ROOT } from '../support/root.ts'
 import { BUILD_FILES } from '../support/tools/build-files.ts'
 
-const PAGE = 'docs/calling.md#typescript'
 const CREDENTIAL = '/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials/postgres-orders.web'
 const PASSWORD = /^[A-Za-z0-9]{32}$/
 /** Of the example tenant: her token is its name. */
 const TOKEN = 'tenant-admin'
 const TSC = join(ROOT, 'node_modules/.bin/tsc')
 const PATH = `${dirname(process.execPath)}:${process.env.PATH}`
-
-const page = await readPage(PAGE)
-const block = (mark: string): string => page.blocks(mark).join('\n')
 
 const WORKER = `import { createClient } from 'mintonce/client'
 
@@ -81,13 +77,17 @@ beforeAll(async () => {
   }
   for (const name of ['src', 'dev', 'node_modules']) await symlink(join(ROOT, name), file(`clone/${name}`))
   await cp(join(ROOT, 'deploy/base/rbac'), file('clone/deploy/base/rbac'), { recursive: true })
-  const packed = block('package')
+  const packed = codeOf('#typescript-package')
   expect(packed).toBe('npm ci && npm pack\n')
   await succeed(packed.replace('npm ci && ', ''), file('clone'))
   await cp(file(`clone/mintonce-${VERSION}.tgz`), file(`caller/mintonce-${VERSION}.tgz`))
   await writeFile(file('caller/package.json'), '{"type":"module","private":true}')
-  await succeed(block('install'), file('caller'))
-  for (const [name, code] of Object.entries({ node: block('node'), worker: WORKER, browser: BROWSER }))
+  await succeed(codeOf('#typescript-install'), file('caller'))
+  for (const [name, code] of Object.entries({
+    node: codeOf('#typescript-node'),
+    worker: WORKER,
+    browser: BROWSER,
+  }))
     await writeFile(file(`caller/${name}.ts`), code)
   served = await serveCommand([])
 })
@@ -284,7 +284,7 @@ describe('its types', () => {
 describe('in Node', () => {
   /** The page's example, with the sandbox's address and account. */
   async function run(origin = served.origin): Promise<Ended> {
-    const code = block('node')
+    const code = codeOf('#typescript-node')
       .replace('https://kubernetes.default.svc', origin)
       .replace('credentials.cozystack.io', 'core.cozystack.io')
       .replace("'default', name: 'orders.web'", "'tenant-acme', name: 'postgres-orders.web'")

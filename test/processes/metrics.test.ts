@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { openMetrics } from '../../src/node/metrics.ts'
 import { VERSION } from '../../src/version.ts'
 import { ADMIN_TOKEN, EXAMPLE_MINT, startExampleApiServer } from '../support/network/example-api-server.ts'
-import { codesIn, readText } from '../support/pages/blocks.ts'
+import { codesIn, readText } from '../support/pages/page.ts'
 import { startEntry } from '../support/processes/entry.ts'
 import { connectTo, hear } from './raw-http.ts'
 

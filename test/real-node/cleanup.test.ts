@@ -30,7 +30,7 @@ test('a node that is killed while a pod runs leaves no process, mount or network
   const { pid, found } = await startProgram(
     [process.execPath, join(import.meta.dirname, '../support/node/run.ts'), 'sh', '-c', script],
     {
-      env: { ...(process.env as Record<string, string>), TEST_IMAGE: '' },
+      env: { ...(process.env as Record<string, string>), TEST_IMAGE: '', TEST_NODE_IMAGES: IMAGES.smallest },
       ready: /net:\[\d+\]/,
     },
   )

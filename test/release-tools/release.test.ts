@@ -9,7 +9,7 @@ import { VARIANTS } from '../../dev/release/manifests.ts'
 import { VERSION } from '../../src/version.ts'
 import type { Anything } from '../support/kube.ts'
 import { CONTAINED, debian, IMAGES } from '../support/node/images.ts'
-import { readPage } from '../support/pages/blocks.ts'
+import { codeOf } from '../support/pages/code.ts'
 import { succeed } from '../support/processes/command.ts'
 import { fromCondaForge } from '../support/tools/conda.ts'
 import { program } from '../support/tools/programs.ts'
@@ -50,7 +50,7 @@ beforeAll(async () => {
   await sh(
     'git init && git config user.name test && git config user.email test@example.org && git add . && git commit -m start',
   )
-  await sh((await readPage('docs/releasing.md')).blocks('release').join(''))
+  await sh(codeOf('#releasing-version'))
   version = JSON.parse(await read('package.json')).version
 })
 afterAll(() => scratch.remove())

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, inject, test, vi } from 'vitest'
 import { parse } from 'yaml'
 import { objectsIn } from '../support/control-plane/shipped.ts'
 import type { Anything } from '../support/kube.ts'
-import { fencesIn, readPage } from '../support/pages/blocks.ts'
+import { codeOf } from '../support/pages/code.ts'
 import { succeed } from '../support/processes/command.ts'
 import { RELEASES, type Version } from '../support/tools/releases.ts'
 import { load, startCluster } from './installation.ts'
@@ -128,8 +128,7 @@ test.each([
 )
 
 test('with the step of the upgrade page, an overlay that tunes the readiness probe builds as in 0fe9416', async () => {
-  const { text } = await readPage('docs/platform/upgrade-and-uninstall.md')
-  const step = parse(fencesIn(text).find(({ mark }) => mark === 'probe')?.block ?? '').patches
+  const step = parse(codeOf('#platform-probe')).patches
   const tuning = {
     target: { kind: 'Service', name: 'mintonce' },
     patch:

@@ -14,7 +14,8 @@ import { sendOver } from '../../../src/k8s/send.ts'
 import { TENANT } from '../../../src/sandbox/example.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { adminOf, decode } from '../../support/kube.ts'
-import { readPage } from '../../support/pages/blocks.ts'
+import { codeOf } from '../../support/pages/code.ts'
+import { readPage } from '../../support/pages/page.ts'
 import { runCommand } from '../../support/processes/cli.ts'
 import { ROOT } from '../../support/root.ts'
 
@@ -26,12 +27,12 @@ afterAll(() => rm(folder, { recursive: true }))
 
 describe('definitions', async () => {
   const page = await readPage('docs/platform/definitions.md')
-  const [definition = ''] = page.blocks('definition')
+  const definition = codeOf('#definitions-definition')
 
   test('the check accepts the definition and the release', async () => {
     await writeFile(join(folder, 'postgres.yaml'), definition)
-    await writeFile(join(folder, 'orders.yaml'), page.blocks('release').join(''))
-    const [, ...words] = page.blocks('check').join('').trim().split(' ')
+    await writeFile(join(folder, 'orders.yaml'), codeOf('#definitions-release'))
+    const [, ...words] = codeOf('#definitions-check').trim().split(' ')
     const { code, stdout, stderr } = await runCommand(
       words.map((word) => (word.endsWith('.yaml') ? join(folder, word) : word)),
     )
@@ -86,21 +87,24 @@ async function mintInSandbox(manifest: string, name: string) {
 }
 
 test('the steps of docs/adding-an-engine.md add a format that mints', async () => {
-  const { text, blocks } = await readPage('docs/adding-an-engine.md')
+  const { text } = await readPage('docs/adding-an-engine.md')
   expect(formats.has('double-sha1')).toBe(false)
   for (const name of ['src', 'package.json'])
     await cp(join(ROOT, name), join(folder, name), { recursive: true })
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
   const named = (pattern: RegExp) => pattern.exec(text)?.[1] ?? ''
   const account = join(folder, named(/^kubectl apply -f (.*)$/m))
-  await writeFile(join(folder, named(/^Write `(.*?)`/m)), blocks('format').join(''))
-  await applyDiff(blocks('register').join(''))
-  await writeFile(account, blocks('account').join(''))
+  await writeFile(join(folder, named(/^Write `(.*?)`/m)), codeOf('#new-format-format'))
+  await applyDiff(codeOf('#new-format-register'))
+  await writeFile(account, codeOf('#new-format-account'))
 
   const checked = await runCommand(['check', account], { entry: join(folder, 'src/cli.ts') })
   expect(checked).toMatchObject({ code: 0, stderr: '' })
 
-  const { password, stored } = await mintInSandbox(blocks('account').join(''), named(/^kubectl mint (.*)$/m))
+  const { password, stored } = await mintInSandbox(
+    codeOf('#new-format-account'),
+    named(/^kubectl mint (.*)$/m),
+  )
   expect(password).toMatch(/^\w{32}$/)
   expect(stored).toBe(hash('sha1', hash('sha1', password, 'buffer')))
 })

@@ -6,7 +6,6 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { answerOf } from '../../support/contract/tenant.ts'
-import { readPage, readText } from '../../support/pages/blocks.ts'
 import {
   AUDIENCE,
   type CiPlace,
@@ -16,6 +15,7 @@ import {
   type SystemName,
   startCiPlace,
 } from '../../support/pages/ci-place.ts'
+import { readPage, readText } from '../../support/pages/page.ts'
 import { accepts } from '../../support/passwords/verify.ts'
 import { type Ended, ended } from '../../support/processes/cli.ts'
 import { ciSystems } from '../../support/samples/ci-claims.ts'

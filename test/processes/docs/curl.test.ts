@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { fencesIn, readPage, readText } from '../../support/pages/blocks.ts'
+import { fencesOf } from '../../support/pages/code.ts'
+import { readText } from '../../support/pages/page.ts'
 import { type Ended, ended, type Served, serveCommand } from '../../support/processes/cli.ts'
 
 const SCRIPT = await readText('examples/curl/mintonce.sh')
@@ -184,9 +185,7 @@ describe('examples/curl/mintonce.sh', () => {
 })
 
 test('no block of docs/calling.md leaves the file of a token behind', async () => {
-  const makes = fencesIn((await readPage('docs/calling.md')).text).filter(({ block }) =>
-    block.includes('AUTH='),
-  )
+  const makes = fencesOf('docs/calling.md').filter(({ block }) => block.includes('AUTH='))
   expect(makes).not.toEqual([])
   for (const { block } of makes) expect(block).toMatch(/mktemp\)\ntrap 'rm -f "\$AUTH"/)
 })

@@ -1,7 +1,8 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { readConfig } from '../../../src/config/config.ts'
-import { readObjects, readPage, readText } from '../../support/pages/blocks.ts'
+import { codeOf } from '../../support/pages/code.ts'
+import { readObjects, readPage, readText } from '../../support/pages/page.ts'
 import { answersTo, serveCommand } from '../../support/processes/cli.ts'
 
 const page = await readPage('docs/platform/keeping-in-step.md')
@@ -9,7 +10,7 @@ const page = await readPage('docs/platform/keeping-in-step.md')
 test('a call answers what the page says', async () => {
   const { origin, stop } = await serveCommand([])
   onTestFinished(async () => void (await stop()))
-  const script = page.blocks('sandbox').join('\n').replace('http://127.0.0.1:8080', origin)
+  const script = codeOf('#in-step-call').replace('http://127.0.0.1:8080', origin)
   const [{ status, message }] = await answersTo(script)
   expect(status).toBe('Success')
   expect(page.text).toContain(message)

@@ -4,7 +4,8 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { parse } from 'yaml'
 import { readConfig } from '../../../src/config/config.ts'
 import * as reader from '../../../src/config/reader.ts'
-import { codesIn, keysOf, readPage, readText, rowsOf } from '../../support/pages/blocks.ts'
+import { codeOf } from '../../support/pages/code.ts'
+import { codesIn, keysOf, readPage, readText, rowsOf } from '../../support/pages/page.ts'
 import { answersTo, serveCommand } from '../../support/processes/cli.ts'
 import { ROOT } from '../../support/root.ts'
 import { kubeTable, table } from '../../support/samples/status-rows.ts'
@@ -13,10 +14,7 @@ describe('docs/api.md', () => {
   test('the calls do what the comments above them say', async () => {
     const { origin, stop } = await serveCommand([])
     onTestFinished(async () => void (await stop()))
-    const script = (await readPage('docs/api.md'))
-      .blocks('sandbox')
-      .join('\n')
-      .replace('http://127.0.0.1:8080', origin)
+    const script = codeOf('#api-examples').replace('http://127.0.0.1:8080', origin)
     const answers = await answersTo(script)
     expect(answers).toMatchObject([
       { status: { username: 'web', password: expect.stringMatching(/^[A-Za-z0-9]{32}$/) } },
@@ -60,7 +58,7 @@ describe('the table of settings', async () => {
       example: codesIn(example)[0] ?? '',
     }),
   )
-  const [authentication = ''] = page.blocks('authentication')
+  const authentication = codeOf('#settings-authentication')
   const host = { readText: async () => authentication, parseYaml: async (yaml: string) => parse(yaml) }
 
   test('has every variable that the function reads, and no other', async () => {

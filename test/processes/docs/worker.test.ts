@@ -3,7 +3,8 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { BUNDLE, bundleWorker, RUNTIME } from '../../../dev/bundle-worker.ts'
 import { bindingTo } from '../../../dev/kube-binding.ts'
 import { startSandboxApiServer } from '../../support/backends/sandbox-api-server.ts'
-import { readPage, readText } from '../../support/pages/blocks.ts'
+import { type BlockId, codeOf } from '../../support/pages/code.ts'
+import { readPage, readText } from '../../support/pages/page.ts'
 import { answersTo, serveWorker } from '../../support/processes/cli.ts'
 import { createWorkerProject, startListening } from '../../support/processes/worker-project.ts'
 
@@ -11,12 +12,14 @@ const TIMEOUT_MS = 120_000
 const page = await readPage('docs/worker.md')
 
 /** The lines of the only block with this mark, without comments. */
-const linesOf = (mark: string): readonly string[] =>
-  (page.blocks(mark)[0] ?? '').split('\n').filter((line) => line !== '' && !line.startsWith('#'))
+const linesOf = (id: BlockId): readonly string[] =>
+  codeOf(id)
+    .split('\n')
+    .filter((line) => line !== '' && !line.startsWith('#'))
 
 /** Pastes the calls of the page and looks at their answers. */
 async function expectMint(origin: string): Promise<void> {
-  const script = page.blocks('sandbox').join('\n').replace('http://127.0.0.1:8080', origin)
+  const script = codeOf('#worker-calls').replace('http://127.0.0.1:8080', origin)
   const answers = await answersTo(script)
   expect(answers).toMatchObject([
     { status: { username: 'web', password: expect.stringMatching(/^[A-Za-z0-9]{32}$/) } },
@@ -26,7 +29,7 @@ async function expectMint(origin: string): Promise<void> {
 
 describe('commands', { timeout: TIMEOUT_MS }, () => {
   test('the worker in Miniflare mints as the page says', async () => {
-    const [line = '', ...more] = linesOf('worker')
+    const [line = '', ...more] = linesOf('#worker-start')
     expect(more).toEqual([])
     const [, args = ''] = line.split('npm run dev:worker -- ')
     const { origin, stop } = await serveWorker(args.split(' '))
@@ -35,7 +38,7 @@ describe('commands', { timeout: TIMEOUT_MS }, () => {
   })
 
   test('wrangler dev mints beside the helper, with a secret that the helper has made', async () => {
-    const [helper = '', wrangler = '', ...more] = linesOf('beside')
+    const [helper = '', wrangler = '', ...more] = linesOf('#worker-wrangler-dev')
     expect(more).toEqual([])
     const project = await createWorkerProject()
     onTestFinished(project.remove)
@@ -48,7 +51,7 @@ describe('commands', { timeout: TIMEOUT_MS }, () => {
   test('wrangler dev alone names the helper', async () => {
     const project = await createWorkerProject()
     onTestFinished(project.remove)
-    const { origin, output } = await startListening(project, linesOf('beside')[1] ?? '')
+    const { origin, output } = await startListening(project, linesOf('#worker-wrangler-dev')[1] ?? '')
     expect((await fetch(`${origin}/readyz`)).status).toBe(503)
     await expect.poll(output).toContain('npm run dev:kube')
   })

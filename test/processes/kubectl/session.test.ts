@@ -13,7 +13,7 @@ import { ended } from '../../support/processes/cli.ts'
 import { bareEnv } from '../../support/processes/program.ts'
 import { ROOT } from '../../support/root.ts'
 
-// The real plug-in, with a small server for the API and a script for kubectl. test/plain-node/connect.ts has the real ones.
+// The real plug-in, with a small server for the API and a script for kubectl. test/plain-node/2-use/connect.test.ts has the real ones.
 
 const apiVersion = 'credentials.cozystack.io/v1alpha1'
 const metadata = { name: 'web', namespace: 'default', uid: 'u' }

@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path'
 import { startControlPlane, until } from '../control-plane/start.ts'
 import { succeed } from '../processes/command.ts'
 import { type Daemon, startDaemon } from '../processes/daemon.ts'
+import { sized } from '../soak.ts'
 import { report } from '../tools/cache.ts'
 import { program } from '../tools/programs.ts'
 import { type Archive, IMAGES } from './images.ts'
@@ -108,6 +109,8 @@ const kubelet = await file('kubelet.json', {
   volumePluginDir: join(FOLDER, 'volume-plugins'),
   evictionHard: { 'memory.available': '100Mi' },
   imageGCHighThresholdPercent: 100,
+  // A mounted Secret changes this long after a write. A minute is the default.
+  syncFrequency: sized({ usual: '10s', full: '1m' }),
 })
 const corefile = `. {\nbind ${ADDRESS}\nkubernetes cluster.local {\nkubeconfig ${plane.kubeconfig} mintonce-test\n}\n}\n`
 await start('kubelet', admin, node, `--config=${kubelet}`, `--node-ip=${ADDRESS}`)
@@ -141,6 +144,7 @@ const env = {
   KUBECONFIG: plane.kubeconfig,
   KUBECACHEDIR: join(FOLDER, 'kubectl-cache'),
   TEST_IMAGE: IMAGES.mintonce,
+  ON_TEST_NODE: '1',
   PATH: [
     dirname(process.execPath),
     dirname(plane.binaries.kubectl),

@@ -32,7 +32,7 @@ export function open(path: string, replace = (block: string) => block): Promise<
 export async function openRelease(replace = (block: string) => block): Promise<Followed> {
   const helm = dirname(await program('helm'))
   const page = await open('docs/install-release.md', (block) => `PATH=$PATH:${helm}\n${replace(block)}`)
-  await page.run('The files')
+  await page.run('#release-files')
   return page
 }
 
@@ -45,21 +45,20 @@ export async function everything(): Promise<string> {
 /** Steps 1 to 5. */
 export async function prepareApiService(): Promise<Followed> {
   const page = await open('docs/platform/install-apiservice.md')
-  for (const step of [
-    '1. What you need',
-    '4. An overlay that names it',
-    '5. The field in ApplicationDefinitions',
-  ])
+  for (const step of ['#apiservice-requirements', '#apiservice-overlay', '#apiservice-crd-patch'] as const)
     await page.run(step)
   return page
 }
 
 /** Steps 6 to 8. */
 export async function installApiService(page: Followed): Promise<void> {
-  await Promise.all([page.run('The pods'), issueCertificate()])
-  await Promise.all([page.run('The APIService'), injectCa('apiservice/v1alpha1.credentials.cozystack.io')])
+  await Promise.all([page.run('#apiservice-pods'), issueCertificate()])
   await Promise.all([
-    page.run('The webhooks'),
+    page.run('#apiservice-apiservice'),
+    injectCa('apiservice/v1alpha1.credentials.cozystack.io'),
+  ])
+  await Promise.all([
+    page.run('#apiservice-webhooks'),
     injectCa('validatingwebhookconfiguration/mintonce'),
     injectCa('mutatingwebhookconfiguration/mintonce'),
   ])
@@ -68,8 +67,8 @@ export async function installApiService(page: Followed): Promise<void> {
 
 /** Steps 7 and 8. */
 export async function declareAccounts(page: Followed): Promise<void> {
-  await page.run('7. Which accounts a kind has')
-  await retry(() => page.run('8. Grant access'))
+  await page.run('#apiservice-accounts')
+  await retry(() => page.run('#apiservice-grant-access'))
   // Discovery and the pods' cache of definitions may be some seconds behind.
   await retry(() => kubectl(`-n ${TENANT} get credentials`))
   await retry(() => kubectl(`create --raw ${CREDENTIALS}/postgres-orders.web/mint?dryRun=All -f -`))
@@ -77,7 +76,14 @@ export async function declareAccounts(page: Followed): Promise<void> {
 
 export async function installOnKnative(): Promise<Followed> {
   const page = await open('docs/platform/install-knative.md')
-  for (const step of new Set(page.left())) await page.run(step)
+  for (const step of [
+    '#knative-overlay',
+    '#knative-crd-patch',
+    '#knative-install',
+    '#knative-accounts',
+    '#knative-grant-access',
+  ] as const)
+    await page.run(step)
   return page
 }
 
@@ -86,7 +92,7 @@ export async function uninstall(way: 'knative' | 'deploy/apiserver'): Promise<vo
   const page = await open('docs/platform/upgrade-and-uninstall.md', (block) =>
     block.replaceAll(/^.* -k (\S+)$/gm, (line, folder) => (folder === way ? line : '')),
   )
-  await page.run('Uninstalling').finally(page.remove)
+  await page.run('#platform-uninstalling').finally(page.remove)
 }
 
 /** Stands in for cert-manager's controller. */

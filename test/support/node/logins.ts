@@ -27,6 +27,12 @@ export async function installHelper(folder: Folder): Promise<void> {
 export const uninstallHelper = (folder: Folder): Promise<string> =>
   kubectl('delete --ignore-not-found --cascade=foreground --timeout=3m -k', pathOf(folder))
 
+/** Removes the helper and the namespaces of examples/logins. */
+export async function uninstallLogins(): Promise<void> {
+  await uninstallHelper('deploy/logins')
+  await kubectl('delete --ignore-not-found --timeout=5m namespace shop db')
+}
+
 /** Waits until the Login is ready after exactly `revision` deliveries. Returns the values in its Secret. */
 export async function delivered(namespace: string, name: string, revision: number) {
   const { spec } = await retry(async () => {

@@ -50,7 +50,7 @@ export async function installCloudNativePg(): Promise<void> {
 }
 
 /** Flux's helm-controller, CloudNativePG, and the application "orders" with a user "web". */
-export async function setup(): Promise<void> {
+export async function installPlatform(): Promise<void> {
   await installCloudNativePg()
   const { platform, certManager } = await downloadManifests()
   await apply([platform, await readManifests(certManager)].join('\n---\n'))

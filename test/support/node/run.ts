@@ -4,21 +4,22 @@
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { report } from '../tools/cache.ts'
-import { fromDebian } from '../tools/debian.ts'
-import { controlPlanePrograms, installed, program } from '../tools/programs.ts'
-import { watchClients } from '../tools/watch-clients.ts'
 import { createCgroup, removeCgroups } from './cgroups.ts'
-import { buildImages, CONTAINED } from './images.ts'
-import { downloadManifests } from './platform.ts'
+import { type Archive, CONTAINED, IMAGES } from './images.ts'
+import { prepareNode } from './prepare.ts'
 
-const PACKAGES =
-  'buildah containerd containernetworking-plugins debootstrap iproute2 netavark nftables postgresql-client procps runc'
-const PROGRAMS = 'buildah containerd ctr debootstrap ip nft pgrep psql runc'
-/** The first process of a namespace has to collect orphans, which a shell does and Node does not. */
-const INIT = ['bash', '-c', '"$@"; exit', 'init']
+/**
+ * The first process of a namespace has to collect orphans, which a shell does and Node does not. It ends the other
+ * processes itself and collects them too, because only then does their CPU time count for the run.
+ */
+const INIT = [
+  'bash',
+  '-c',
+  '"$@"; code=$?; while kill -KILL -1 2>/dev/null; do sleep 0.1; done; exit $code',
+  'init',
+]
 
 const SHELL = ['env', 'PS1=(test node; exit removes it) \\W\\$ ', 'bash', '--norc']
 
@@ -31,20 +32,19 @@ async function run([name = '', ...args]: readonly string[], signal: NodeJS.Signa
   process.exitCode = code ?? 1
 }
 
+/** `TEST_NODE_IMAGES` may list the images to load, separated by spaces. Loading all of them is most of the node's start. */
+function isWanted({ names }: Archive): boolean {
+  const wanted = process.env.TEST_NODE_IMAGES?.split(' ')
+  return wanted === undefined || names.some((name) => name === IMAGES.pause || wanted.includes(name))
+}
+
 async function onOwnNode(): Promise<void> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) {
     throw new Error('the test node needs root on Linux. For another cluster, set KUBECONFIG and TEST_IMAGE')
   }
   if (process.env.KUBECONFIG) report('KUBECONFIG is ignored without TEST_IMAGE: starting the test node')
-  // Everything is fetched now: the node has no way out.
-  if (!PROGRAMS.split(' ').every(installed) || !existsSync('/usr/lib/cni/bridge'))
-    await fromDebian(PACKAGES.split(' '))
-  await controlPlanePrograms()
-  for (const name of ['kube-scheduler', 'kubelet', 'kube-proxy', 'coredns', 'helm'] as const)
-    await program(name)
-  await downloadManifests()
-  await watchClients()
-  const settings = JSON.stringify({ archives: await buildImages(), cgroup: await createCgroup() })
+  const archives = (await prepareNode()).filter(isWanted)
+  const settings = JSON.stringify({ archives, cgroup: await createCgroup() })
   const inside = [process.execPath, join(import.meta.dirname, 'inside.ts'), settings, ...command]
   await run(['setpriv', ...CONTAINED, '--net', ...INIT, ...inside], 'SIGKILL').finally(removeCgroups)
   report('the node is removed')

@@ -10,7 +10,8 @@ import { startSandboxApiServer } from '../backends/sandbox-api-server.ts'
 import type { Backend } from '../contract/backend.ts'
 import { type Admin, type Anything, adminOf, decode } from '../kube.ts'
 import { type CiSystem, ciSystems } from '../samples/ci-claims.ts'
-import { readObjects, readPage } from './blocks.ts'
+import { codeOf } from './code.ts'
+import { readObjects } from './page.ts'
 import { declareReadmeAccount } from './readme-account.ts'
 
 export const AUDIENCE = 'https://mintonce.example.org'
@@ -52,7 +53,7 @@ export async function startCiPlace(jwt = ISSUERS): Promise<CiPlace> {
   const backend = await inProcess(api, settings, () => getOver(issuersWith(key)))
   const admin = adminOf(backend.admin)
   await order(admin)
-  for (const object of [await roleOfPage(), ...(await bindings())]) await admin.create(pathOf(object), object)
+  for (const object of [roleOfPage(), ...(await bindings())]) await admin.create(pathOf(object), object)
   const server = await listen(backend)
   return {
     backend,
@@ -83,9 +84,8 @@ export async function startCiPlace(jwt = ISSUERS): Promise<CiPlace> {
   }
 }
 
-async function roleOfPage(): Promise<Anything> {
-  const { text } = await readPage('docs/calling.md#curl')
-  return parse(/<<EOF\n(.*?)^EOF$/ms.exec(text)?.[1] ?? '')
+function roleOfPage(): Anything {
+  return parse(/<<EOF\n(.*?)^EOF$/ms.exec(codeOf('#curl-serviceaccount'))?.[1] ?? '')
 }
 
 export const bindings = async (): Promise<readonly Anything[]> =>

@@ -5,7 +5,8 @@ import { CURL } from '../processes/cli.ts'
 import { command } from '../processes/command.ts'
 import { ROOT } from '../root.ts'
 import { BUILD_FILES } from '../tools/build-files.ts'
-import { type Fence, fencesIn, readPage } from './blocks.ts'
+import { type BlockId, codeOf, fencesIn } from './code.ts'
+import { readPage } from './page.ts'
 
 /** `cluster`: the API server is enough. `served`: the function answers as well. `pods`: it needs a node. */
 type Mark = 'cluster' | 'served' | 'pods'
@@ -14,18 +15,21 @@ type Mark = 'cluster' | 'served' | 'pods'
 export interface Followed {
   /** A clone after `npm ci`, as far as the commands of a page use it. */
   readonly folder: string
-  /**
-   * Pastes the blocks under a heading into one shell, which ends at the first mistake, and answers what they print.
-   * Throws when they fail, and when there is none.
-   */
-  readonly run: (heading: string, ...marks: readonly Mark[]) => Promise<string>
-  /** The headings of blocks that nobody has run. */
-  readonly left: () => readonly string[]
+  /** Pastes the blocks with these ids into one shell, and returns what they print. Throws at the first failure. */
+  readonly run: (...ids: readonly BlockId[]) => Promise<string>
+  /** The ids of the page's blocks that have not been run. */
+  readonly left: () => readonly BlockId[]
   readonly remove: () => Promise<void>
 }
 
 const COPIED = ['deploy', 'knative', 'docs', 'bin', 'examples', 'src', 'dev', ...BUILD_FILES]
-const LINKED = ['node_modules']
+
+export async function makeClone(): Promise<Pick<Followed, 'folder' | 'remove'>> {
+  const folder = await mkdtemp(join(tmpdir(), 'mintonce-clone.'))
+  for (const name of COPIED) await cp(join(ROOT, name), join(folder, name), { recursive: true })
+  await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
+  return { folder, remove: () => rm(folder, { recursive: true, force: true, maxRetries: 3 }) }
+}
 
 /** `replace`: changes what a block says, where this machine has something else in its place. */
 export async function follow(
@@ -35,11 +39,10 @@ export async function follow(
   followed: readonly Mark[] = ['cluster', 'served'],
 ): Promise<Followed> {
   const { text } = await readPage(path)
-  const folder = await mkdtemp(join(tmpdir(), 'mintonce-clone.'))
-  for (const name of COPIED) await cp(join(ROOT, name), join(folder, name), { recursive: true })
-  for (const name of LINKED) await symlink(join(ROOT, name), join(folder, name))
-  const fences = fencesIn(text).filter(({ mark }) => followed.some((each) => each === mark))
-  const done = new Set<Fence>()
+  const { folder, remove } = await makeClone()
+  const left = new Set(
+    fencesIn(text).flatMap(({ mark, id }) => (id && followed.some((each) => each === mark) ? id : [])),
+  )
   const env = {
     KUBECONFIG: plane.kubeconfig,
     KUBECACHEDIR: join(folder, '.kube/cache'),
@@ -49,23 +52,17 @@ export async function follow(
   }
   return {
     folder,
-    run: async (heading, ...marks) => {
-      const wanted = fences.filter(
-        (fence) =>
-          fence.heading === heading && (marks.length === 0 || marks.some((mark) => mark === fence.mark)),
-      )
-      if (wanted.length === 0) throw new Error(`${path} has nothing to run under "${heading}"`)
-      const script = replace(wanted.map(({ block }) => block).join('\n'))
+    run: async (...ids) => {
+      const script = replace(codeOf(...ids))
       const { code, stdout, stderr } = await command('bash', ['-euo', 'pipefail', '-c', `${CURL}${script}`], {
         cwd: folder,
         env,
       })
-      if (code !== 0)
-        throw new Error(`${path}, "${heading}" ended with ${code}:\n${script}\n${stdout}${stderr}`)
-      for (const fence of wanted) done.add(fence)
+      if (code !== 0) throw new Error(`${ids} ended with ${code}:\n${script}\n${stdout}${stderr}`)
+      for (const id of ids) left.delete(id)
       return stdout
     },
-    left: () => fences.filter((fence) => !done.has(fence)).map(({ heading }) => heading),
-    remove: () => rm(folder, { recursive: true, force: true, maxRetries: 3 }),
+    left: () => [...left],
+    remove,
   }
 }

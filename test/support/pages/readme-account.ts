@@ -1,5 +1,5 @@
 import type { Admin } from '../kube.ts'
-import { readObjects } from './blocks.ts'
+import { readObjects } from './page.ts'
 
 /** Creates the README's self-declared Secret: the account `orders.web` in the namespace `default`. */
 export async function declareReadmeAccount(admin: Admin): Promise<void> {

@@ -1,17 +1,15 @@
 import { createHash } from 'node:crypto'
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, readlink, rename, rm, stat, symlink } from 'node:fs/promises'
 import { homedir } from 'node:os'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 /** The build cache. It is outside the checkout, so that a fresh clone can reuse it. */
 export function cacheFolder(env: NodeJS.ProcessEnv = process.env): string {
   return env.MINTONCE_CACHE ?? join(env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'mintonce')
 }
 
-/**
- * Returns the cached folder for these input files, and calls `fill` if there is none. The folder appears atomically.
- * If two builds race, the first to finish wins.
- */
+/** Returns the cached folder for these input files, and calls `fill` if there is none. The folder appears atomically. */
 export async function cachedFolder(
   name: string,
   inputs: readonly string[],
@@ -21,17 +19,43 @@ export async function cachedFolder(
   const folder = join(root, `${name}-${await digest(inputs)}`)
   if (await exists(folder)) return folder
 
-  await mkdir(root, { recursive: true })
-  await removeAbandoned(root, `${name}.`)
-  const unfinished = await mkdtemp(join(root, `${name}.${process.pid}.`))
-  try {
-    await fill(unfinished)
-    await rename(unfinished, folder)
-  } catch (error) {
-    await rm(unfinished, { recursive: true, force: true })
-    if (!(await exists(folder))) throw error
-  }
+  await withLock(name, async () => {
+    if (await exists(folder)) return
+    await removeAbandoned(root, `${name}.`)
+    const unfinished = await mkdtemp(join(root, `${name}.${process.pid}.`))
+    try {
+      await fill(unfinished)
+      await rename(unfinished, folder)
+    } finally {
+      await rm(unfinished, { recursive: true, force: true })
+    }
+  })
   return folder
+}
+
+/** Suites run side by side, and may need the same download or build. One does the work while the others wait. */
+export async function withLock<T>(name: string, work: () => Promise<T>): Promise<T> {
+  const lock = join(cacheFolder(), 'locks', name)
+  await mkdir(dirname(lock), { recursive: true })
+  while (!(await take(lock))) await sleep(200)
+  try {
+    return await work()
+  } finally {
+    await rm(lock, { force: true })
+  }
+}
+
+/** A lock is a symbolic link to its owner's process id: one call creates it with its content, or fails. */
+async function take(lock: string): Promise<boolean> {
+  try {
+    await symlink(String(process.pid), lock)
+    return true
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+  }
+  const owner = await readlink(lock).catch(() => undefined)
+  if (owner !== undefined && !isRunning(Number(owner))) await rm(lock, { force: true })
+  return false
 }
 
 async function digest(inputs: readonly string[]): Promise<string> {

@@ -2,14 +2,17 @@ import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { succeed } from '../processes/command.ts'
-import { cacheFolder, report } from './cache.ts'
+import { cacheFolder, report, withLock } from './cache.ts'
 
 /** Installs packages such as `etcd=3.4.16` from conda-forge into the cache, once. Returns the folder of their programs. */
 export async function fromCondaForge(...packages: readonly string[]): Promise<string> {
   // Not `cachedFolder`: an environment contains its own path, so it cannot be renamed.
   const prefix = join(cacheFolder(), `conda-${packages.join('_').replaceAll('=', '-')}`)
   const finished = join(prefix, '.finished')
-  if (!existsSync(finished)) {
+  if (existsSync(finished)) return join(prefix, 'bin')
+
+  await withLock('conda', async () => {
+    if (existsSync(finished)) return
     report(`installing ${packages.join(', ')} from conda-forge (once)`)
     await rm(prefix, { recursive: true, force: true })
     const create = ['create', '--yes', '--prefix', prefix, '--override-channels', '--channel', 'conda-forge']
@@ -17,6 +20,6 @@ export async function fromCondaForge(...packages: readonly string[]): Promise<st
       throw new Error(`micromamba is needed to install ${packages.join(', ')}: ${cause.message}`, { cause })
     })
     await writeFile(finished, '')
-  }
+  })
   return join(prefix, 'bin')
 }

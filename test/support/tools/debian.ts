@@ -3,6 +3,7 @@ import { readdir, rm, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { succeed } from '../processes/command.ts'
 import { onProcessEnd } from '../processes/daemon.ts'
+import { withLock } from './cache.ts'
 
 /** Where the engines' programs are. */
 export interface Programs {
@@ -96,10 +97,11 @@ export async function fromDebian(packages: readonly string[]): Promise<void> {
   if (process.getuid?.() !== 0) throw new Error(`as root: apt-get install ${packages.join(' ')}`)
   const env = { DEBIAN_FRONTEND: 'noninteractive', NEEDRESTART_SUSPEND: '1' }
   const options = ['-o', 'DPkg::Lock::Timeout=300', '-qq', '-y']
-  await withoutServices(async () => {
+  const install = async () => {
     await succeed('apt-get', [...options, 'update'], { env })
     await succeed('apt-get', [...options, 'install', '--no-install-recommends', ...packages], { env })
-  })
+  }
+  await withLock('debian', () => withoutServices(install))
 }
 
 const POLICY = '/usr/sbin/policy-rc.d'

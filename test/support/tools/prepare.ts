@@ -1,10 +1,26 @@
-/** Builds every Go program in the order that `.ci/run` needs them, so that CI can compile while its first tests wait. */
+/**
+ * Compiles and builds what takes minutes on a new machine. `.ci/run` does this first, so that no test's time limit has
+ * to cover it. A suite that runs alone builds what it needs by itself.
+ */
+import { prepareNode } from '../node/prepare.ts'
+import { installEngines } from './debian.ts'
+import { fluxNotificationCrds } from './flux-notification.ts'
 import { goTools } from './go.ts'
 import { controlPlanePrograms } from './programs.ts'
+import { buildRelease, RELEASES } from './releases.ts'
 
-const FOR_PODS = ['cloudnative-pg', 'helm-controller', 'mariadb-operator', 'knative']
-const FOR_OTHERS = ['external-secrets', 'flux-notification', 'flux-values', 'opentofu']
+async function forNodeAndEngines(): Promise<void> {
+  await installEngines()
+  await prepareNode()
+}
 
-for (const module of [...FOR_PODS, ...FOR_OTHERS]) await goTools(module)
+async function forOtherSuites(): Promise<void> {
+  for (const release of RELEASES) await buildRelease(release)
+  for (const module of ['external-secrets', 'flux-values', 'terraform-provider-caller']) await goTools(module)
+  await fluxNotificationCrds()
+}
+
+// Two at once, so that one compiles while the other downloads.
+await Promise.all([forNodeAndEngines(), forOtherSuites()])
 process.env.TEST_KUBERNETES = 'newest'
 await controlPlanePrograms()

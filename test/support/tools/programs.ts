@@ -20,6 +20,7 @@ const SOURCES = {
   kubectl: kubernetes('client', 'kubectl'),
   coredns: ['coredns=1.8.4'],
   helm: ['kubernetes-helm=4.2.0'],
+  tofu: ['opentofu=1.11.5'],
   vault: ['vault=2.0.1'],
 } as const
 
@@ -43,10 +44,13 @@ export async function program(name: keyof typeof SOURCES): Promise<string> {
   return path
 }
 
+/** Only Go modules have the newest Kubernetes. The other programs work beside it as they are, and take minutes to compile. */
+const mustBeNewest = (name: string): boolean =>
+  process.env.TEST_KUBERNETES === 'newest' && (name === 'kube-apiserver' || name === 'kubectl')
+
 async function find(name: keyof typeof SOURCES): Promise<readonly [path: string, source: string]> {
   const [conda, tool] = SOURCES[name]
-  // Only Go modules have the newest Kubernetes.
-  if (tool === undefined || process.env.TEST_KUBERNETES !== 'newest') {
+  if (!mustBeNewest(name)) {
     // Most machines have some kubectl, but its version must match the API server's.
     const here = name === 'kubectl' && !installed('kube-apiserver') ? undefined : installed(name)
     if (here !== undefined) return [here, here]

@@ -1,16 +1,13 @@
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { command, succeed } from '../processes/command.ts'
+import { command } from '../processes/command.ts'
+import { fromDebian } from './debian.ts'
 
 /** Makes sure that `python3 -m venv` works, after installing from Debian what is missing. Throws what to do where it cannot. */
 export async function requirePython(): Promise<void> {
   if (await makesVenvs()) return
-  if (process.getuid?.() !== 0) throw new Error('as root: apt-get install python3-venv')
-  const env = { DEBIAN_FRONTEND: 'noninteractive', NEEDRESTART_SUSPEND: '1' }
-  const options = ['-o', 'DPkg::Lock::Timeout=300', '-qq', '-y']
-  await succeed('apt-get', [...options, 'update'], { env })
-  await succeed('apt-get', [...options, 'install', '--no-install-recommends', 'python3-venv'], { env })
+  await fromDebian(['python3-venv'])
   if (!(await makesVenvs()))
     throw new Error('python3-venv is installed, and python3 -m venv fails all the same')
 }

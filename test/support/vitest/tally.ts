@@ -1,3 +1,4 @@
+import { appendFileSync } from 'node:fs'
 import type { Reporter, SerializedError, TestModule } from 'vitest/node'
 
 function inShort(name: string, error: SerializedError | undefined): readonly string[] {
@@ -7,10 +8,22 @@ function inShort(name: string, error: SerializedError | undefined): readonly str
   return [name, ...[places.join(' '), ...kept].map((line) => `  ${line.slice(0, 300)}`)]
 }
 
+/** `.ci/run` names a file in `TEST_TIMES`, and prints the slowest test files of all its steps from it. */
+function recordTimes(modules: readonly TestModule[]): void {
+  const { TEST_TIMES: file } = process.env
+  if (!file) return
+  const lines = modules.map((module) => {
+    const { collectDuration, duration } = module.diagnostic()
+    return `${Math.round((collectDuration + duration) / 1000)} ${module.relativeModuleId}\n`
+  })
+  appendFileSync(file, lines.join(''))
+}
+
 /** Ends a run with the lines that CI reads: each failure in short, and the count. A function: vitest calls its default export with `new`. */
 export default function tally(): Reporter {
   return {
     onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly SerializedError[]) {
+      recordTimes(modules)
       const tests = modules.flatMap((module) => [...module.children.allTests()])
       const withState = (state: string) => tests.filter((test) => test.result().state === state)
       // What breaks outside of a test, a `beforeAll` for example, is a failure too: its tests are skipped.

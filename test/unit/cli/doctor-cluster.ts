@@ -4,7 +4,7 @@ import { examine } from '../../../src/cli/doctor/doctor.ts'
 import { sendOver } from '../../../src/k8s/send.ts'
 import { caCertificate, newKey, servingCertificate } from '../../../src/node/certificates.ts'
 import type { Anything } from '../../support/kube.ts'
-import { readObjects } from '../../support/pages/blocks.ts'
+import { readObjects } from '../../support/pages/page.ts'
 
 export const DAY = 86_400_000
 export const ago = (ms: number) => new Date(Date.now() - ms).toISOString().replace(/\.\d+/, '')

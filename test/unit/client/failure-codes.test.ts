@@ -5,7 +5,7 @@ import type { Failure } from '../../../src/core/failure.ts'
 import { statusBody } from '../../../src/handlers/answer.ts'
 import { internal, toStatus, unavailable } from '../../../src/handlers/status.ts'
 import { malformedAnswer } from '../../../src/node/refusals.ts'
-import { keysOf, readPage } from '../../support/pages/blocks.ts'
+import { keysOf, readPage } from '../../support/pages/page.ts'
 import { GROUP, kubeTable, NAME, table } from '../../support/samples/status-rows.ts'
 
 const sampled = [...kubeTable, ...table].map(({ failure }) => failure)

@@ -3,7 +3,7 @@ import { parse, parseAllDocuments } from 'yaml'
 import { MAX_ENTRIES, RECORD_NAMES } from '../../../src/platform/conversion/record-store.ts'
 import { CAUSES } from '../../../src/platform/conversion/skip-causes.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
-import { keysOf, readObjects, readPage, readText, rowsOf } from '../../support/pages/blocks.ts'
+import { keysOf, readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
 
 const page = await readPage('docs/platform/converting.md')
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { readConfig } from '../../../src/config/config.ts'
 import { DEADLINE_MS } from '../../../src/platform/sync/routes/admission.ts'
 import type { Anything } from '../../support/kube.ts'
-import { readObjects, readText } from '../../support/pages/blocks.ts'
+import { readObjects, readText } from '../../support/pages/page.ts'
 
 // What an install in test/platform-node would not notice.
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
-import { keysOf, readObjects, readPage, readText } from '../../support/pages/blocks.ts'
+import { keysOf, readObjects, readPage, readText } from '../../support/pages/page.ts'
 
 const { schemas } = JSON.parse(await readText('src/handlers/openapi.json')).components
 const [crd] = await readObjects('deploy/logins/crd.yaml')

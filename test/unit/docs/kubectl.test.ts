@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { EXIT, EXIT_MEANINGS } from '../../../src/kubectl/exit-codes.ts'
 import { flagsOf } from '../../../src/kubectl/flags.ts'
-import { readPage, rowsOf } from '../../support/pages/blocks.ts'
+import { readPage, rowsOf } from '../../support/pages/page.ts'
 
 const page = await readPage('docs/kubectl.md')
 

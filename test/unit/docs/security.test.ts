@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { FAILURE_COOL_DOWN_MS, MAX_AGE_MS, UNKNOWN_KEY_COOL_DOWN_MS } from '../../../src/auth/key-set.ts'
 import { readConfig } from '../../../src/config/config.ts'
 import { READ_AGAIN_MS } from '../../../src/k8s/node-in-cluster.ts'
-import { readObjects, readText } from '../../support/pages/blocks.ts'
+import { readObjects, readText } from '../../support/pages/page.ts'
 
 const security = await readText('docs/security.md')
 

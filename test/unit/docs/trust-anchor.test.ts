@@ -3,12 +3,11 @@ import { parse } from 'yaml'
 import { readConfig } from '../../../src/config/config.ts'
 import { DEFAULT_NAMES } from '../../../src/platform/trust-anchor/names.ts'
 import { DEFINITION, SECRETS } from '../../support/in-memory/sync-place.ts'
-import { codesIn, readPage, rowsOf } from '../../support/pages/blocks.ts'
+import { codeOf } from '../../support/pages/code.ts'
+import { codesIn, readPage, rowsOf } from '../../support/pages/page.ts'
 import { ALL_LEGS, CA, createTenant, PROJECTION, PROJECTIONS } from '../../support/trust-anchor/tenant.ts'
 
 const page = await readPage('docs/platform/trust-anchor.md')
-
-const block = (mark: string): string => page.blocks(mark)[0] ?? ''
 
 test('the table lists the built-in names', () => {
   const rows = rowsOf(page, 'kind', 'Secret').map((cells) => codesIn(cells.join()))
@@ -19,7 +18,7 @@ test('the table lists the built-in names', () => {
 test('the table of names to copy is accepted', async () => {
   const { anchors } = await readConfig({
     MINTONCE_TRUST_ANCHORS: 'on',
-    MINTONCE_TRUST_ANCHOR_NAMES: block('names'),
+    MINTONCE_TRUST_ANCHOR_NAMES: codeOf('#anchor-names-setting'),
   })
   expect(anchors?.names.size).toBe(2)
 })
@@ -28,8 +27,8 @@ describe('the examples', () => {
   test('the declaration publishes, and the definition selects what is published', async () => {
     const acme = await createTenant()
     await acme.secret()
-    await acme.admin.create(PROJECTIONS, parse(block('declaration')))
-    const definition = parse(block('definition'))
+    await acme.admin.create(PROJECTIONS, parse(codeOf('#anchor-declaration')))
+    const definition = parse(codeOf('#anchor-definition'))
     await acme.order('orders', [])
     await acme.admin.change(DEFINITION, ({ spec }) => {
       spec.secrets = definition.spec.secrets
@@ -42,7 +41,7 @@ describe('the examples', () => {
 
   test('the labelled Secret publishes itself for the release', async () => {
     const acme = await createTenant(ALL_LEGS)
-    const labelled = parse(block('labelled'))
+    const labelled = parse(codeOf('#anchor-labelled'))
     const { name, labels } = labelled.metadata
     const release = labels['internal.cozystack.io/publish-ca-cert-release']
     await acme.admin.create(

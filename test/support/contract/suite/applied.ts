@@ -192,8 +192,12 @@ export function watches({ tenant, backend }: Contract): void {
       await sees('ADDED Minted Pending', 'DELETED Minted', 'ADDED Minted Pending')
     })
 
-    test('ends after timeoutSeconds', async () => {
-      await (await watch(await tenant(), 'timeoutSeconds=1')).ended
+    test('ends after timeoutSeconds, and not before', async () => {
+      const acme = await tenant()
+      const start = performance.now()
+      await (await watch(acme, 'timeoutSeconds=1')).ended
+      // A busy machine only makes it longer. A timer may fire a moment early.
+      expect(performance.now() - start).toBeGreaterThan(900)
     })
 
     test('needs the verb watch, granted cluster-wide to watch all namespaces', async () => {

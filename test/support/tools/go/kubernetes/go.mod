@@ -1,4 +1,4 @@
-module mintonce.test/support/control-plane
+module mintonce.test/support/tools/go/kubernetes
 
 go 1.26.0
 

@@ -3,6 +3,6 @@ module mintonce.test/support/tools/go/small
 go 1.26.0
 
 tool (
-	mintonce.test/control-plane/small/ok
-	mintonce.test/control-plane/small/pause
+	mintonce.test/support/tools/go/small/ok
+	mintonce.test/support/tools/go/small/pause
 )

@@ -3,14 +3,16 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { caCertificate } from '../../src/node/certificates.ts'
-import type { Anything } from '../support/kube.ts'
-import { get, kubectl, passwordsIn, patch, retry, rolledOut } from '../support/node/cluster.ts'
-import { IMAGES } from '../support/node/images.ts'
-import { API_PODS, everything, open } from '../support/node/install.ts'
-import type { Followed } from '../support/pages/follow.ts'
-import { accepts } from '../support/passwords/verify.ts'
-import { succeed } from '../support/processes/command.ts'
+import { caCertificate } from '../../../src/node/certificates.ts'
+import type { Anything } from '../../support/kube.ts'
+import { get, kubectl, passwordsIn, patch, retry, rolledOut } from '../../support/node/cluster.ts'
+import { IMAGES } from '../../support/node/images.ts'
+import { API_PODS, everything, open } from '../../support/node/install.ts'
+import type { Followed } from '../../support/pages/follow.ts'
+import { accepts } from '../../support/passwords/verify.ts'
+import { succeed } from '../../support/processes/command.ts'
+import { sized } from '../../support/soak.ts'
+import { withoutMintonce } from '../states.ts'
 import { expectUpgradeLosesNothing } from './upgrade.ts'
 
 const MINT = '/apis/credentials.cozystack.io/v1alpha1/namespaces/trial/credentials/web/mint'
@@ -58,6 +60,7 @@ async function whileMinting(work: () => Promise<void>): Promise<void> {
 }
 
 beforeAll(async () => {
+  await withoutMintonce()
   page = await open('docs/install.md')
   const [name, tag] = (process.env.TEST_IMAGE ?? '').split(/:(?=[^:]+$)/)
   const file = join(page.folder, 'deploy/image/kustomization.yaml')
@@ -68,13 +71,13 @@ beforeAll(async () => {
 })
 
 afterAll(async () => {
-  await page.run('Uninstall').finally(page.remove)
+  await page.run('#install-uninstall').finally(page.remove)
   await kubectl('delete namespace trial --ignore-not-found')
 })
 
 test('one command installs, and the first mint works', async () => {
-  await page.run('Install')
-  await expectStored(await page.run('Try it'))
+  await page.run('#install-install')
+  await expectStored(await page.run('#install-try-it'))
 })
 
 test('a crash in the image names source files', async () => {
@@ -107,14 +110,16 @@ test("a namespace's admin mints, and its viewer only looks", async () => {
 test('applying again keeps the CA, and no mint fails', async () => {
   const ca = await trustedCa()
   await whileMinting(async () => {
-    await page.run('Install')
+    await page.run('#install-install')
     await kubectl('apply --server-side --force-conflicts -k', join(page.folder, 'deploy/standalone'))
   })
   expect([await trustedCa(), atob((await get(CA_SECRET)).data['ca.crt'])]).toEqual([ca, ca])
 })
 
 test('both pods renew their certificates and the CA, with no restart and no failed mint', async () => {
-  await kubectl('-n mintonce set env deployment/mintonce-apiserver MINTONCE_TLS_LIFETIME_SECONDS=90')
+  await kubectl(
+    `-n mintonce set env deployment/mintonce-apiserver MINTONCE_TLS_LIFETIME_SECONDS=${sized({ usual: 60, full: 90 })}`,
+  )
   await rolledOut('mintonce')
   await retry(async () => expect(await pods()).toHaveLength(2))
   const ca = await trustedCa()
@@ -134,7 +139,7 @@ test('both pods renew their certificates and the CA, with no restart and no fail
 
 test('both pods follow a replaced CA', async () => {
   const old = await trustedCa()
-  await page.run('Replacing the CA')
+  await page.run('#install-replacing-ca')
   await retry(async () => expect(await trustedCa()).not.toBe(old))
   await retry(async () => servedSerials(await trustedCa()))
   await expect(servedSerials(old)).rejects.toThrow('unable to verify')
@@ -142,10 +147,10 @@ test('both pods follow a replaced CA', async () => {
 })
 
 test('with chosen namespaces, it serves only those that bind its role', async () => {
-  await page.run('Chosen namespaces only')
+  await page.run('#install-chosen-namespaces-only')
   await retry(() => expect(mint()).rejects.toThrow())
   await expect(mint()).rejects.toThrow('mintonce:accounts')
-  await page.run('Adding a namespace')
+  await page.run('#install-adding-namespace')
   await expectStored(await retry(mint))
   expect(await kubectl('get credentials --all-namespaces -o name')).toBe(
     'credential.credentials.cozystack.io/web\n',
@@ -154,13 +159,13 @@ test('with chosen namespaces, it serves only those that bind its role', async ()
 
 test('uninstalling leaves the account Secret, and nothing of mintonce', async () => {
   const minted = await mint()
-  await page.run('Uninstall')
+  await page.run('#install-uninstall')
   const names = await everything()
   expect(names).toContain('secret/web.account')
   expect(names.match(/.*(mintonce|cozystack).*/g)).toBeNull()
   await expectStored(minted)
   // test/control-plane/standalone.test.ts runs these.
-  expect(page.left()).toEqual(['On Cozystack 1.8 and newer', 'On Knative'])
+  expect(page.left()).toEqual(['#install-on-cozystack', '#install-on-knative'])
 })
 
 // Only the test node has the release's image.

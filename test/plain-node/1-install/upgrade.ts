@@ -5,15 +5,15 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished } from 'vitest'
-import { openCluster } from '../../src/cli/cluster.ts'
-import { KUBE_ORIGIN } from '../../src/k8s/send.ts'
-import type { Anything } from '../support/kube.ts'
-import { apply, get, kubectl, retry, rolledOut } from '../support/node/cluster.ts'
-import { IMAGES } from '../support/node/images.ts'
-import { API_PODS } from '../support/node/install.ts'
-import type { Followed } from '../support/pages/follow.ts'
-import { accepts } from '../support/passwords/verify.ts'
-import { buildRelease, LAST_RELEASE } from '../support/tools/releases.ts'
+import { openCluster } from '../../../src/cli/cluster.ts'
+import { KUBE_ORIGIN } from '../../../src/k8s/send.ts'
+import type { Anything } from '../../support/kube.ts'
+import { apply, get, kubectl, retry, rolledOut } from '../../support/node/cluster.ts'
+import { IMAGES } from '../../support/node/images.ts'
+import { API_PODS } from '../../support/node/install.ts'
+import type { Followed } from '../../support/pages/follow.ts'
+import { accepts } from '../../support/passwords/verify.ts'
+import { buildRelease, LAST_RELEASE } from '../../support/tools/releases.ts'
 
 const NAMESPACE = 'trial'
 const CREDENTIALS = `${KUBE_ORIGIN}/apis/credentials.cozystack.io/v1alpha1/namespaces/${NAMESPACE}/credentials`
@@ -106,7 +106,7 @@ export async function expectUpgradeLosesNothing(page: Followed): Promise<void> {
     )
   try {
     await fiveMore()
-    await page.run('Install')
+    await page.run('#install-install')
     await rolledOut('mintonce')
     await retry(async () => expect(await runningImages()).toEqual([IMAGES.mintonce, IMAGES.mintonce]))
     await fiveMore()

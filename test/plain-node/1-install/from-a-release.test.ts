@@ -1,15 +1,16 @@
 /** docs/install-release.md on an ordinary cluster. test/platform-node/release.test.ts runs the sections about platforms. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { createAuthority } from '../support/certificates.ts'
-import { ASSIGNED_USER, REFUSES_FIXED_USERS } from '../support/control-plane/openshift.ts'
-import { buildOverlay, objectsIn } from '../support/control-plane/shipped.ts'
-import type { Anything } from '../support/kube.ts'
-import { apply, get, kubectl, passwordsIn, retry, rolledOut } from '../support/node/cluster.ts'
-import { API_PODS, everything, open, openRelease } from '../support/node/install.ts'
-import type { Followed } from '../support/pages/follow.ts'
-import { accepts } from '../support/passwords/verify.ts'
-import { command, succeed } from '../support/processes/command.ts'
+import { createAuthority } from '../../support/certificates.ts'
+import { ASSIGNED_USER, REFUSES_FIXED_USERS } from '../../support/control-plane/openshift.ts'
+import { buildOverlay, objectsIn } from '../../support/control-plane/shipped.ts'
+import type { Anything } from '../../support/kube.ts'
+import { apply, get, kubectl, passwordsIn, retry, rolledOut } from '../../support/node/cluster.ts'
+import { API_PODS, everything, open, openRelease } from '../../support/node/install.ts'
+import type { Followed } from '../../support/pages/follow.ts'
+import { accepts } from '../../support/passwords/verify.ts'
+import { command, succeed } from '../../support/processes/command.ts'
+import { withoutMintonce } from '../states.ts'
 
 let page: Followed
 let trial: Followed
@@ -17,8 +18,7 @@ let trial: Followed
 beforeAll(async () => {
   page = await openRelease()
   trial = await open('docs/install.md')
-  // Another test may have left an installation.
-  await trial.run('Uninstall')
+  await withoutMintonce()
 })
 afterAll(() => Promise.all([page?.remove(), trial?.remove()]))
 
@@ -28,24 +28,24 @@ async function upgradeAndRollBack(): Promise<void> {
       ({ spec }: Anything) => spec.template.spec.containers[0].image,
     )
   const before = await images()
-  await page.run('Upgrading with Helm')
+  await page.run('#release-upgrading-with-helm')
   expect(await images()).toEqual(Array(2).fill(expect.stringMatching(/^ghcr\.io\//)))
-  await page.run('Rolling back')
+  await page.run('#release-rolling-back')
   expect(await images()).toEqual(before)
   // After `kubectl rollout undo`, Helm would refuse this.
-  await page.run('Upgrading with Helm')
+  await page.run('#release-upgrading-with-helm')
 }
 
 test.each([
-  ['With kubectl', 'The helper from a file', ["The helper's file", 'An install file']],
-  ['With Helm', 'The helper from the chart', ['The chart', 'The Logins too']],
-])(
+  ['#release-with-kubectl', '#release-helper-from-file', ['#release-helper-file', '#release-install-file']],
+  ['#release-with-helm', '#release-helper-from-chart', ['#release-chart', '#release-logins-too']],
+] as const)(
   '%s: it installs, mints, and leaves the account Secret until asked',
   async (install, helper, uninstall) => {
     onTestFinished(async () => void (await kubectl('delete namespace trial --ignore-not-found')))
     const start = performance.now()
     await page.run(install)
-    const [password = ''] = passwordsIn(await trial.run('Try it'))
+    const [password = ''] = passwordsIn(await trial.run('#install-try-it'))
     console.log(`${install}: ${Math.round((performance.now() - start) / 1000)} s to the first password`)
 
     const ca = async () => (await get('-n mintonce secret mintonce-ca')).data['ca.crt']
@@ -54,14 +54,14 @@ test.each([
     expect(await ca()).toBe(before)
 
     expect(await page.run(helper)).toContain('deployment.apps/mintonce-logins condition met')
-    if (install === 'With Helm') await upgradeAndRollBack()
+    if (install === '#release-with-helm') await upgradeAndRollBack()
 
-    for (const heading of uninstall) await page.run(heading)
+    for (const id of uninstall) await page.run(id)
     expect((await everything()).match(/.*(mintonce|cozystack).*/g)).toBeNull()
     expect(accepts(atob((await get('-n trial secret web.account')).data.password), password)).toBe(true)
 
     await kubectl('-n trial create secret generic unrelated')
-    await page.run('The account Secrets too')
+    await page.run('#release-account-secrets-too')
     expect(await kubectl('-n trial get secrets -o name')).toBe('secret/unrelated\n')
   },
 )

@@ -1,0 +1,23 @@
+/** Runs the checks of `mintonce doctor` in this process, and records what it asked and said. */
+import { examine } from '../../src/cli/doctor/doctor.ts'
+import type { Finding } from '../../src/cli/doctor/finding.ts'
+import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
+
+export function startDoctor() {
+  const { KUBECONFIG: path = '' } = process.env
+  const reports: Finding[] = []
+  const requests = new Set<string>()
+
+  /** The findings that are not ok. */
+  async function complaints(namespace?: string, as?: string): Promise<readonly Finding[]> {
+    const { send } = await openKubeconfig({ path, impersonate: { as } })
+    const findings = await examine((request) => {
+      requests.add(request.method === 'GET' ? 'GET' : `${request.method} ${request.path}`)
+      return send(request)
+    }, namespace)
+    reports.push(...findings)
+    return findings.filter(({ level }) => level !== 'ok')
+  }
+
+  return { complaints, reports, requests }
+}

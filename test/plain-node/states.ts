@@ -1,0 +1,73 @@
+/**
+ * The states in which a test file can start. Each file asks for its state, so it can run alone. What an earlier file
+ * has installed is kept, and the folders are numbered so that little has to be installed twice.
+ */
+import { readFile } from 'node:fs/promises'
+import { delimiter, join } from 'node:path'
+import { inject } from 'vitest'
+import { apply, kubectl, retry, rolledOut } from '../support/node/cluster.ts'
+import { open } from '../support/node/install.ts'
+import { installHelper, uninstallLogins } from '../support/node/logins.ts'
+import { crdWithoutSchema, installMariadbOperator } from '../support/node/platform.ts'
+import type { Followed } from '../support/pages/follow.ts'
+
+export const EXAMPLES = 'examples/any-cluster'
+
+const TRAEFIK_KINDS =
+  'IngressRoute IngressRouteTCP IngressRouteUDP Middleware MiddlewareTCP ServersTransport ServersTransportTCP TLSOption TLSStore TraefikService'
+
+const exists = (object: string): Promise<boolean> => kubectl(`get ${object}`).then(Boolean, () => false)
+
+export async function withoutMintonce(): Promise<void> {
+  await uninstallLogins()
+  const page = await open('docs/install.md')
+  await page.run('#install-uninstall').finally(page.remove)
+}
+
+/** The state after the README's first commands: mintonce runs, the plug-ins are on `PATH`, and `orders.web` can log in. */
+export async function withReadmeCluster(): Promise<void> {
+  process.env.PATH = [join(inject('clone'), 'bin'), process.env.PATH].join(delimiter)
+  if (await exists('credential orders.web')) return
+
+  await kubectl('apply -k deploy/standalone')
+  await kubectl(`apply -f ${EXAMPLES}/postgres.yaml`)
+  await rolledOut('mintonce')
+  await kubectl('wait --for=condition=Ready --timeout=5m cluster/orders')
+  await retry(() => kubectl('mint orders.web --wait'))
+}
+
+/** Traefik itself, without the example's route. */
+export async function withTraefik(): Promise<void> {
+  await apply(TRAEFIK_KINDS.split(' ').map((kind) => crdWithoutSchema('traefik.io/v1alpha1', kind)))
+  await apply(await readFile(join(import.meta.dirname, 'traefik.yaml'), 'utf8'))
+  await retry(() => kubectl('get middlewares,ingressroutes'))
+}
+
+/** Traefik in front of the example's wiki, with the account `wiki.admin`. */
+export async function withWiki(): Promise<void> {
+  await withTraefik()
+  await kubectl(`apply -f ${EXAMPLES}/traefik.yaml`)
+  await kubectl('mint wiki.admin')
+  await Promise.all([rolledOut('traefik'), kubectl('wait --for=condition=Ready --timeout=5m pod/wiki')])
+}
+
+/** The example's MariaDB `shop`, with its operator. */
+export async function withMariadb(): Promise<void> {
+  if (await exists('users.k8s.mariadb.com/web')) return
+
+  await installMariadbOperator()
+  await kubectl(`apply -f ${EXAMPLES}/mariadb.yaml`)
+  await kubectl('mint shop.web')
+  await kubectl('wait --for=condition=Ready --timeout=5m users.k8s.mariadb.com/web')
+}
+
+/** The README's Login, with a helper that serves all namespaces. */
+export async function withLogins(): Promise<void> {
+  await installHelper('deploy/logins')
+  if (!(await exists('-n shop login orders'))) await kubectl('apply -f examples/logins')
+  await kubectl('-n shop wait --for=condition=Ready --timeout=5m login/orders')
+}
+
+/** A page, for a reader who has followed the README and is still in that shell. */
+export const openAfterReadme = (path: string, replace = (block: string) => block): Promise<Followed> =>
+  open(path, (block) => `cd ${inject('clone')}\n${replace(block)}`)

@@ -1,0 +1,46 @@
+/** The rules of docs/testing.md for the folders of `test/`. */
+import { globSync, readFileSync } from 'node:fs'
+import { dirname, join, sep } from 'node:path'
+import { expect, test } from 'vitest'
+import { includesCommand, runByCi } from '../../support/pages/ci-steps.ts'
+import { readText } from '../../support/pages/page.ts'
+import { ROOT } from '../../support/root.ts'
+
+const { scripts } = JSON.parse(await readText('package.json'))
+const files = globSync('{test,bench}/**/*.ts', { cwd: ROOT })
+
+/** The folder of `test/` that has this file. */
+function folderOf(file: string): string | undefined {
+  const [top, folder] = file.split(sep)
+  return top === 'test' ? folder : undefined
+}
+
+function importsOf(file: string): readonly string[] {
+  const paths = readFileSync(join(ROOT, file), 'utf8').matchAll(/(?:from |import ?\(?)'(\.[^']+)'/g)
+  return [...paths].map(([, path = '']) => join(dirname(file), path))
+}
+
+const suites = new Set(files.flatMap((file) => (file.endsWith('.test.ts') ? (folderOf(file) ?? []) : [])))
+
+test('no file imports from another suite', () => {
+  const imports = files.flatMap((file) => importsOf(file).map((imported) => ({ file, imported })))
+  const fromSuites = imports.filter(({ imported }) => suites.has(folderOf(imported) ?? ''))
+  expect(fromSuites).not.toEqual([])
+  expect(fromSuites.filter(({ file, imported }) => folderOf(file) !== folderOf(imported))).toEqual([])
+})
+
+test.each([...suites])('CI runs the suite %s, and docs/testing.md says what it needs', async (suite) => {
+  const isInNpmTest = scripts.test.includes(`--project ${suite}`)
+  const command = isInNpmTest ? 'npm test' : `npm run test:${suite}`
+  if (!isInNpmTest) expect(scripts[`test:${suite}`]).toContain(`--project ${suite}`)
+  expect(includesCommand(runByCi(), command)).toBe(true)
+  expect(await readText('docs/testing.md')).toContain(`| \`${suite}\` | \`${command}\` |`)
+})
+
+test.each(['runtime', 'compat', 'cluster', 'newest', 'engines', 'plain', 'pods', 'node', 'release'])(
+  'the released name test:%s still runs a suite',
+  (name) => {
+    const [, suite = ''] = /(?:npm run test:|--project )([\w-]+)/.exec(scripts[`test:${name}`]) ?? []
+    expect(suites).toContain(suite)
+  },
+)

@@ -1,0 +1,77 @@
+/** The manual and the tests must agree. A mismatch fails here, and not half an hour later on a real node. */
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { includesCommand, runByCi } from '../../support/pages/ci-steps.ts'
+import { type Fence, fencesIn, fencesOf, PAGES } from '../../support/pages/code.ts'
+import { readPage, readText } from '../../support/pages/page.ts'
+import { ROOT } from '../../support/root.ts'
+
+const MARKS = ['ci', 'shell', 'sandbox', 'cluster', 'served', 'pods', 'sample']
+const SHELLS = ['', 'sh', 'bash', 'shell', 'console', 'zsh']
+
+const sources = globSync('{test,bench}/**/*.ts', { cwd: ROOT })
+  .filter((file) => join(ROOT, file) !== import.meta.filename)
+  .map((file) => ({ file, text: readFileSync(join(ROOT, file), 'utf8') }))
+
+/** Every string literal of the tests that matches, with its file. */
+const literals = (pattern: RegExp) =>
+  sources.flatMap(({ file, text }) =>
+    [...text.matchAll(new RegExp(`'(${pattern.source})'`, 'g'))].map(([, value = '']) => ({ file, value })),
+  )
+
+const askedFor = literals(/#[a-z]+(?:-[a-z0-9]+)+/)
+const fences = PAGES.flatMap((page) => fencesOf(page).map((fence) => ({ ...fence, page })))
+
+describe('the tests', () => {
+  test('ask only for ids that the manual has', () => {
+    expect(askedFor).not.toEqual([])
+    expect(askedFor.filter(({ value }) => !fences.some(({ id }) => id === value))).toEqual([])
+  })
+
+  test('read only pages and sections that exist', async () => {
+    const paths = new Set(literals(/docs\/[\w/-]+\.md(?:#[\w-]+)?/).map(({ value }) => value))
+    expect(paths).toContain('docs/install.md')
+    for (const path of paths) await readPage(path)
+  })
+})
+
+describe.each(PAGES)('%s', (page) => {
+  const own = fences.filter((fence) => fence.page === page)
+  const saysWhyNot = ({ mark = '' }: Fence) => /^not run: .{10,}$/.test(mark)
+
+  test('every code block is found', async () => {
+    expect(own.length * 2).toBe((await readText(page)).match(/^ *```/gm)?.length ?? 0)
+  })
+
+  test('a command has a mark and an id, or says why it is not run', () => {
+    const commands = own.filter((fence) => SHELLS.includes(fence.language) && !saysWhyNot(fence))
+    expect(commands.filter(({ mark = '', id }) => id === undefined || !MARKS.includes(mark))).toEqual([])
+  })
+
+  test('a test asks for each id, and no other page has it', () => {
+    for (const { id, mark } of own.filter((fence) => fence.id !== undefined)) {
+      const isRun = mark === 'ci' || askedFor.some(({ value }) => value === id)
+      expect(isRun, `no test asks for ${id}`).toBe(true)
+      expect(
+        fences.filter((other) => other.id === id && (other.page !== page || other.mark !== mark)),
+      ).toEqual([])
+    }
+  })
+})
+
+test('CI runs the commands that are marked for it', () => {
+  const commands = fences.flatMap(({ mark, block }) => (mark === 'ci' ? block.trim().split(/\n| && /) : []))
+  expect(commands).toContain('npm test')
+  expect(commands.filter((command) => !includesCommand(runByCi(), command))).toEqual([])
+})
+
+test.each([
+  ['<!-- pods #a-b -->\n', { mark: 'pods', id: '#a-b' }],
+  ['<!-- not run: it needs Docker -->\n', { mark: 'not run: it needs Docker', id: undefined }],
+  ['<!-- pods #a-b -->\n\n', { mark: undefined, id: undefined }],
+])('the comment %j above a block', (comment, expected) => {
+  expect(fencesIn(`${comment}\`\`\`sh\nls\n\`\`\`\n`)).toEqual([
+    { ...expected, language: 'sh', block: 'ls\n' },
+  ])
+})
