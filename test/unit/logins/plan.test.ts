@@ -1,0 +1,267 @@
+/** What the planner does in each state. Unless a row says otherwise, the Secret holds the password a1, and b is idle. */
+import type { V1Secret } from '@kubernetes/client-node'
+import { describe, expect, test } from 'vitest'
+import { encodeData, toTimestamp } from '../../../src/core/text.ts'
+import { type LoginAccount, outOfReach } from '../../../src/logins/accounts.ts'
+import { fullName, type Login, type LoginSpec, type LoginStatus } from '../../../src/logins/login.ts'
+import { type LoginStep, plan, type Seen } from '../../../src/logins/plan.ts'
+import { type Consumer, kubectlName, restartAnnotation } from '../../../src/logins/readers.ts'
+import {
+  type Delivery,
+  LOGIN_LABEL,
+  readClaim,
+  readDelivery,
+  readPair,
+  render,
+  withClaim,
+} from '../../../src/logins/secret.ts'
+import { REASONS } from '../../../src/logins/status.ts'
+
+const NOW = Date.parse('2030-01-10T12:00:00Z')
+const HOUR_MS = 3_600_000
+const LOGIN: Login = {
+  metadata: { namespace: 'shop', name: 'orders', uid: 'uid', generation: 1, resourceVersion: '1' },
+  spec: { credentials: { namespace: 'db', names: ['a', 'b'] } },
+}
+
+/** The id "b2" means the second password of account b. */
+const ref = (id: string) => ({ namespace: 'db', name: id.charAt(0), id })
+const pair = (id: string) => ({ username: id.charAt(0), password: `password-${id}` })
+const held = (id: string) => ({ ...ref(id), ...pair(id) })
+const entry = (operation: string, by: string) =>
+  ({ operation, by, at: '2030-01-10T11:00:00Z' }) as LoginAccount['history'][number]
+
+const minted = (id: string, more: Partial<LoginAccount> = {}): LoginAccount => ({
+  ...ref(id),
+  username: id.charAt(0),
+  origin: 'Minted',
+  history: [entry('Mint', 'helper')],
+  applied: { status: 'True', reason: 'Applied', message: 'applied' },
+  preconditions: {},
+  deliverTo: 'shop/orders',
+  consents: true,
+  isListed: true,
+  ...more,
+})
+const unused = (name: string, more: Partial<LoginAccount> = {}) =>
+  minted(name, { id: '', origin: 'NotIssued', history: [], ...more })
+const revoked = (name: string, by: string, more: Partial<LoginAccount> = {}) =>
+  minted(`${name}0`, { origin: 'Revoked', history: [entry('Revoke', by), entry('Mint', 'helper')], ...more })
+
+const PENDING = { applied: { status: 'False', reason: 'Pending', message: 'not yet' } } as const
+const FAILED = { applied: { status: 'False', reason: 'Failed', message: 'no such role' } } as const
+const SILENT = { applied: { status: 'Unknown', reason: 'NotReported', message: 'no report' } } as const
+const UNREADABLE = { applied: { status: 'Unknown', reason: 'Unreadable', message: 'timed out' } } as const
+
+function secretOf(id: string, more: Partial<Delivery> = {}): V1Secret {
+  const at = toTimestamp(NOW - HOUR_MS)
+  const delivery = { ...ref(id), revision: 1, at, request: '', isRolling: false, retiring: [], ...more }
+  return render(LOGIN, undefined, pair(id), delivery)
+}
+const SECRET = secretOf('a1')
+const withMetadata = (metadata: object) => ({ ...SECRET, metadata: { ...SECRET.metadata, ...metadata } })
+const claimed = (name: string, helper = 'me') => withClaim(SECRET, { namespace: 'db', name, helper })
+const statusOf = (id: string, revision: number, more: Partial<LoginStatus> = {}): LoginStatus => ({
+  observedGeneration: 1,
+  active: { ...ref(id), revision },
+  lastRotationTime: toTimestamp(NOW - HOUR_MS),
+  ...more,
+})
+
+const reader = (kind: Consumer['kind'], id: string, more: Partial<Consumer> = {}): Consumer => ({
+  kind,
+  name: 'web',
+  createdAt: NOW - 2 * HOUR_MS,
+  annotations: { [restartAnnotation(LOGIN)]: id },
+  ...more,
+})
+
+interface Given extends Partial<Omit<Seen, 'login' | 'accounts'>> {
+  readonly spec?: Partial<LoginSpec>
+  readonly status?: LoginStatus
+  readonly accounts?: readonly LoginAccount[]
+}
+
+function planFor({ spec, status, accounts = [minted('a1'), unused('b')], ...more }: Given): LoginStep {
+  return plan({
+    login: { ...LOGIN, spec: { ...LOGIN.spec, ...spec }, ...(status && { status }) },
+    secret: SECRET,
+    accounts: new Map(accounts.map((account) => [fullName(account), account])),
+    held: undefined,
+    helper: 'me',
+    now: NOW,
+    quietMs: 0,
+    mayMintAt: 0,
+    ...more,
+  })
+}
+
+function describeRecord(secret: V1Secret): string {
+  const { id, isRolling, retiring = [] } = readDelivery(secret) ?? {}
+  return [id, ...(isRolling ? ['rolling'] : []), ...retiring.map((old) => `retiring ${old.id}`)].join(', ')
+}
+
+function summarize(step: LoginStep): string {
+  switch (step.do) {
+    case 'rest':
+      return step.state.until
+        ? `${step.state.reason} for ${(step.state.until - NOW) / 1000} s`
+        : step.state.reason
+    case 'find-readers':
+      return step.do
+    case 'note': {
+      const claim = readClaim(step.secret)
+      return claim ? `note that ${claim.helper} claims ${claim.name}` : `note ${describeRecord(step.secret)}`
+    }
+    case 'mint':
+    case 'revoke':
+      return `${step.do} ${step.account.name}`
+    case 'deliver':
+      return `deliver ${describeRecord(step.secret)} (${step.cause})`
+    case 'restart':
+      return `restart ${step.workloads.map(kubectlName).join(', ')} for ${step.id}`
+    case 'render':
+      return `render ${describeRecord(step.secret)}`
+    case 'finish':
+      return [
+        `finish ${describeRecord(step.secret)}`,
+        ...step.spared.map(({ name }) => `sparing ${name}`),
+      ].join(', ')
+  }
+}
+
+const NEW: Given = { secret: undefined, accounts: [unused('a'), unused('b')] }
+const FIRST_MINT: Given = { secret: undefined, accounts: [minted('a1'), unused('b')], held: held('a1') }
+const REQUESTED: Given = { spec: { rotation: { request: 1 } } }
+const CLAIMED: Given = { ...REQUESTED, secret: claimed('b') }
+const LOST: Given = { ...CLAIMED, accounts: [minted('a1'), minted('b1')] }
+const HOLDING: Given = { ...LOST, held: held('b1') }
+const ROLLING: Given = {
+  secret: secretOf('b1', { revision: 2, isRolling: true, retiring: [ref('a1')] }),
+  accounts: [minted('a1'), minted('b1')],
+}
+const ROLLED: Given = { ...ROLLING, readers: [reader('deployment', 'b1'), reader('pod', 'b1')] }
+const REVOKED: Given = { accounts: [revoked('a', 'jane'), unused('b')] }
+const only = (...names: string[]) => ({ credentials: { namespace: 'db', names } })
+const CLAIMS_A = 'note that me claims a'
+const CLAIMS_B = 'note that me claims b'
+
+/** The situation, what the planner sees, its step, and a part of its message. */
+type Row = readonly [string, Given, string, string?]
+
+// biome-ignore format: one row on each line
+const TABLE: Readonly<Record<string, readonly Row[]>> = {
+  'a Secret that the helper must not write': [
+    ['it has no label', { secret: { metadata: {} } }, 'SecretUnusable', `secret orders ${LOGIN_LABEL}=orders`],
+    ['another Login has it', { secret: withMetadata({ labels: { [LOGIN_LABEL]: 'x' } }) }, 'SecretUnusable', 'the Login x'],
+    ['a controller has it', { secret: withMetadata({ annotations: {}, ownerReferences: [{ controller: true, kind: 'Cluster', name: 'x' }] }) }, 'SecretUnusable', 'Cluster x'],
+    ['it is being deleted', { secret: withMetadata({ deletionTimestamp: new Date(NOW) }) }, 'SecretUnusable', 'finalizers'],
+    ['it is immutable', { secret: { ...SECRET, immutable: true } }, 'SecretUnusable', 'immutable'],
+    ['it has another type', { spec: { secret: { type: 'kubernetes.io/basic-auth' } } }, 'SecretUnusable', 'the type Opaque'],
+  ],
+  'the first delivery': [
+    ['an account is missing', { ...NEW, accounts: [unused('a')] }, 'WaitingForAccount', 'db/b'],
+    ['an account does not consent', { ...NEW, accounts: [unused('a'), unused('b', { consents: false })] }, 'WaitingForAccount', 'db/b'],
+    ['nothing has happened yet', NEW, 'mint a'],
+    ['a Secret that was handed over uses a', { secret: { metadata: { labels: { [LOGIN_LABEL]: 'orders' } }, data: { username: encodeData('a') } }, accounts: [minted('a1'), minted('b1')], quietMs: 3000 }, CLAIMS_B],
+    ['the engine has the password', FIRST_MINT, 'find-readers'],
+    ['the pods are waiting for the Secret', { ...FIRST_MINT, readers: [reader('pod', '')] }, 'deliver a1 (first)'],
+    ['a pod is running already', { ...FIRST_MINT, readers: [reader('pod', '', { hasStarted: true })] }, 'deliver a1, rolling (first)'],
+  ],
+  'nothing is due': [
+    ['the password works', {}, 'Delivered', 'holds the password of db/a'],
+    ['no engine reports', { accounts: [minted('a1', SILENT), unused('b')] }, 'Delivered', 'no engine has confirmed it'],
+    ['the engine now refuses the password', { accounts: [minted('a1', FAILED), unused('b')] }, 'EngineRefuses', 'no such role'],
+    ['the idle account is gone', { accounts: [minted('a1')] }, 'WaitingForAccount'],
+    ['the next rotation is at midnight', { spec: { rotation: { schedule: '@daily' } } }, 'Delivered for 43200 s'],
+    ['the schedule is suspended', { spec: { rotation: { schedule: '* * * * *', suspend: true } } }, 'Delivered'],
+    ['the schedule never fires', { spec: { rotation: { schedule: '0 0 31 2 *' } } }, 'Invalid', 'never fires'],
+    ['the data was edited', { spec: { secret: { data: { URL: '{password}' } } } }, 'render a1'],
+    ['a webhook undoes that edit', { spec: { secret: { data: { URL: '{password}' } } }, hasRendered: true }, 'Delivered'],
+    ['somebody forced a mint of the idle account', { accounts: [minted('a1'), minted('b1')] }, 'note a1, rolling, retiring b1'],
+  ],
+  'a rotation begins': [
+    ['the request has changed', REQUESTED, CLAIMS_B],
+    ['the request has changed, and the schedule is invalid', { spec: { rotation: { request: 1, schedule: '0 0 31 2 *' } } }, CLAIMS_B],
+    ['the scheduled time is now', { spec: { rotation: { schedule: '0 12 * * *' } } }, CLAIMS_B],
+    ['there is only one account', { spec: { ...only('a'), ...REQUESTED.spec }, accounts: [minted('a1')] }, CLAIMS_A],
+    ['this helper has the claim', CLAIMED, 'mint b'],
+    ['the request was taken back after the claim', { secret: claimed('b') }, 'mint b'],
+    ['another helper has the claim', { ...REQUESTED, secret: claimed('b', 'other'), quietMs: 1000 }, 'WaitingForHelper for 2 s'],
+    ['that helper does not go on', { ...REQUESTED, secret: claimed('b', 'other'), quietMs: 3000 }, CLAIMS_B],
+    ['there were too many mints', { ...CLAIMED, mayMintAt: NOW + 8000 }, 'BackingOff for 8 s', 'db/b'],
+  ],
+  'a password is minted and not delivered': [
+    ['the engine is pending', { ...HOLDING, accounts: [minted('a1'), minted('b1', PENDING)] }, 'WaitingForEngine', 'not yet'],
+    ['the report is unreadable', { ...HOLDING, accounts: [minted('a1'), minted('b1', UNREADABLE)], quietMs: HOUR_MS }, 'WaitingForEngine'],
+    ['the engine refuses', { ...HOLDING, accounts: [minted('a1'), minted('b1', FAILED)] }, 'EngineRefuses', 'no such role'],
+    ['the engine reports only on a', { ...HOLDING, accounts: [minted('a1'), minted('b1', SILENT)] }, 'EngineRefuses', 'has the user "b"'],
+    ['the engine never reports', { ...HOLDING, accounts: [minted('a1', SILENT), minted('b1', SILENT)], quietMs: 4000 }, 'WaitingForEngine for 6 s'],
+    ['it has had time to settle', { ...HOLDING, accounts: [minted('a1', SILENT), minted('b1', SILENT)], quietMs: 10_000 }, 'deliver b1, rolling, retiring a1 (request)'],
+    ['the engine has applied it', HOLDING, 'deliver b1, rolling, retiring a1 (request)'],
+    ['the schedule asked for it', { ...HOLDING, spec: { rotation: { schedule: '@hourly' } } }, 'deliver b1, rolling, retiring a1 (schedule)'],
+    ['the Login moves to a silent engine', { ...HOLDING, spec: only('b'), accounts: [minted('b1', SILENT), minted('a1', { isListed: false })] }, 'EngineRefuses', 'set spec.settleSeconds'],
+    ['it moves there with settleSeconds', { ...HOLDING, spec: { ...only('b'), settleSeconds: 0 }, accounts: [minted('b1', SILENT), minted('a1', { isListed: false })] }, 'deliver b1, rolling, retiring a1 (accounts)'],
+    ['another helper may hold it', LOST, 'WaitingForHelper for 3 s', 'may deliver'],
+    ['nobody holds it, and the engine is pending', { ...LOST, accounts: [minted('a1'), minted('b1', PENDING)], quietMs: HOUR_MS }, 'WaitingForEngine'],
+    ['nobody delivers it', { ...LOST, quietMs: 3000 }, 'mint b'],
+  ],
+  'the pods move to b1': [
+    ['the readers are unknown', ROLLING, 'find-readers'],
+    ['a workload has the old password', { ...ROLLING, readers: [reader('deployment', 'a1'), reader('daemonset', 'b1'), reader('pod', 'a1')] }, 'restart deployment/web for b1'],
+    ['an old pod is left', { ...ROLLING, readers: [reader('pod', 'a1')] }, 'WaitingForPods', 'pod/web'],
+    ['another rotation is requested meanwhile', { ...ROLLING, ...REQUESTED, readers: [reader('pod', 'a1')] }, 'WaitingForPods'],
+    ['a bare pod started after the delivery', { ...ROLLING, readers: [reader('pod', '', { createdAt: NOW })] }, 'revoke a'],
+    ['restarts are off', { ...ROLLING, spec: { restart: false, overlapSeconds: 3600 } }, 'Overlapping for 1 s'],
+    ['the overlap is over', { ...ROLLING, spec: { restart: false } }, 'revoke a'],
+    ['there is nothing to overlap with', { secret: secretOf('a1', { isRolling: true }), spec: { restart: false, overlapSeconds: 7200 } }, 'finish a1'],
+  ],
+  'no pod holds a1 any more': [
+    ['a1 still works', ROLLED, 'revoke a'],
+    ['the engine no longer confirms b1', { ...ROLLED, accounts: [minted('a1'), minted('b1', PENDING)] }, 'WaitingForEngine', 'db/b'],
+    ['the engine has yet to apply the revoke', { ...ROLLED, accounts: [revoked('a', 'helper', PENDING), minted('b1')] }, 'WaitingForEngine', 'db/a'],
+    ['the engine has applied the revoke', { ...ROLLED, accounts: [revoked('a', 'helper'), minted('b1')] }, 'finish b1'],
+    ['a has a newer password', { ...ROLLED, accounts: [minted('a2'), minted('b1')] }, 'finish b1'],
+    ['a no longer consents', { ...ROLLED, accounts: [minted('a1', { consents: false }), minted('b1')] }, 'WaitingForAccount'],
+    ['a has left the spec, and is out of reach', { ...ROLLED, spec: only('b'), accounts: [minted('b1'), outOfReach(ref('a1'))] }, 'finish b1, sparing a'],
+  ],
+  'the Secret has no working password': [
+    ['it was deleted', { secret: undefined, status: statusOf('a1', 1) }, 'mint b'],
+    ['it was deleted, and b1 is ready', { ...HOLDING, secret: undefined, status: statusOf('a1', 1) }, 'deliver b1, rolling, retiring a1 (repair)'],
+    ['it comes from a backup', { status: statusOf('b1', 2), accounts: [revoked('a', 'helper'), minted('b1')] }, CLAIMS_A],
+    ['the status comes from that backup too', { status: statusOf('a1', 1), accounts: [revoked('a', 'helper'), minted('b1')] }, CLAIMS_A],
+    ['its password was edited', { secret: { ...SECRET, data: { ...SECRET.data, password: encodeData('x') } } }, CLAIMS_B],
+    ['somebody forced a mint of the active account', { accounts: [minted('a2'), unused('b')] }, CLAIMS_B],
+  ],
+  'an administrator has revoked the active account': [
+    ['nothing else has changed', REVOKED, 'Revoked', 'jane revoked db/a'],
+    ['the schedule is due', { ...REVOKED, spec: { rotation: { schedule: '@hourly' } } }, 'Revoked'],
+    ['the Secret was deleted too', { ...REVOKED, secret: undefined, status: statusOf('a1', 1) }, 'Revoked'],
+    ['the other account has a password', { accounts: [revoked('a', 'jane'), minted('b1')] }, 'Revoked', 'db/b still has a password'],
+    ["the revoke used the helper's identity during a rotation", { secret: claimed('b'), accounts: [revoked('a', 'helper'), minted('b1')] }, 'Revoked'],
+    ['the request changed before the revoke', { ...REVOKED, ...REQUESTED, status: statusOf('a1', 1, { observedRequest: '1' }) }, 'Revoked'],
+    ['the request changed after the revoke', { ...REVOKED, ...REQUESTED, status: statusOf('a1', 1) }, CLAIMS_B],
+  ],
+}
+
+describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
+  test.for(rows)('%s', ([, given, expected, message]) => {
+    const step = planFor(given)
+    expect(summarize(step)).toBe(expected)
+    if (message) expect(step).toMatchObject({ state: { message: expect.stringContaining(message) } })
+  })
+})
+
+test('the table has every step, and every reason except CallFailed, which only a pass gives', () => {
+  const steps = ['find-readers', 'note', 'render', 'mint', 'deliver', 'restart', 'revoke', 'finish']
+  const rows = Object.values(TABLE).flat()
+  const covered = new Set(['CallFailed', ...rows.map(([, , expected]) => expected.split(' ')[0])])
+  expect(covered).toEqual(new Set([...steps, ...Object.keys(REASONS)]))
+})
+
+test('a delivery writes the password, the next revision and the request, and drops the claim', () => {
+  const { secret } = planFor(HOLDING) as { secret: V1Secret }
+  expect(readPair(secret)).toEqual(pair('b1'))
+  expect(readDelivery(secret)).toMatchObject({ revision: 2, request: '1', at: toTimestamp(NOW) })
+  expect(readClaim(secret)).toBeUndefined()
+})
