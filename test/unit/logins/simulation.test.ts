@@ -1,0 +1,147 @@
+/**
+ * Two helpers run the real pass against the real function, while they crash, lose calls and overtake each other. Every
+ * write is checked against `simulation/promises.ts`, and each test adds the promises of its own situation.
+ */
+import { expect, test } from 'vitest'
+import { readyCondition } from '../../../src/logins/login.ts'
+import { LOGIN_LABEL } from '../../../src/logins/secret.ts'
+import { sized } from '../../support/soak.ts'
+import { ACCOUNT_ACCIDENTS, ROUTINE, SECRET_ACCIDENTS } from './simulation/edits.ts'
+import { Helper, isWrite } from './simulation/helper.ts'
+import { promise } from './simulation/promises.ts'
+import { forSeeds, Run } from './simulation/run.ts'
+
+const MANY = sized({ usual: 12, full: 1000 })
+const FEW = sized({ usual: 3, full: 100 })
+const DAY_MS = 86_400_000
+const EVERYTHING = { ...ROUTINE, ...SECRET_ACCIDENTS, ...ACCOUNT_ACCIDENTS }
+
+test('routine changes never lock the application out', () =>
+  forSeeds(MANY, async (run) => {
+    await run.storm(30)
+    run.world.requestRotation()
+    await run.storm(80, ROUTINE)
+    await run.becomeReady()
+  }))
+
+test('each accident is repaired, and the repair locks nobody out', () =>
+  forSeeds(FEW, async (run) => {
+    const forcedMint = { 'somebody forces a mint': ACCOUNT_ACCIDENTS['somebody forces a mint'] }
+    await run.becomeReady()
+    for (const [name, accident] of Object.entries({ ...SECRET_ACCIDENTS, ...forcedMint })) {
+      await run.edit({ [name]: accident })
+      await run.storm(20)
+      await run.becomeReady()
+    }
+  }))
+
+test('after any mix of accidents, the application ends with a working password', () =>
+  forSeeds(MANY, async (run) => {
+    const { world } = run
+    await run.becomeReady()
+    await run.storm(100, EVERYTHING)
+    await run.calmDown()
+    const { reason, message = '' } = readyCondition(world.login) ?? {}
+    if (reason === 'Revoked') {
+      promise("only an administrator's revoke stops a Login", message.startsWith('administrator revoked'))
+      world.requestRotation()
+    }
+    await run.becomeReady()
+  }))
+
+test("an administrator's revoke lasts until the request changes", () =>
+  forSeeds(FEW, async (run) => {
+    const { world } = run
+    world.edit({ rotation: { schedule: '@daily' } })
+    await run.becomeReady()
+    await world.database.asAdministrator.revoke({ namespace: 'db', name: world.pair?.username ?? '' })
+    world.wait(2 * DAY_MS)
+    await run.storm(20, SECRET_ACCIDENTS)
+    await run.calmDown()
+    promise('a revoked Login gets no new password', world.minted.length === 1)
+    world.requestRotation()
+    await run.becomeReady()
+  }))
+
+test('a bare pod holds up the revoke and the next rotation, and the status names it', () =>
+  forSeeds(
+    FEW,
+    async (run) => {
+      const { world, helpers } = run
+      await run.becomeReady()
+      world.startPod({ name: 'debug' })
+      for (const _rotation of [1, 2]) {
+        world.requestRotation()
+        await run.storm(15)
+        await run.finishPasses()
+        await helpers[0].until('WaitingForPods')
+      }
+      promise('no rotation starts while an old pod is left', world.delivered.length === 2)
+      promise('the status names the pod', world.login.status?.waitingFor === 'pod/debug')
+      await run.becomeReady()
+    },
+    {},
+  ))
+
+test('a stopped engine causes one mint, however often the helpers restart', () =>
+  forSeeds(
+    FEW,
+    async (run) => {
+      const { world } = run
+      await run.becomeReady()
+      world.isEngineStopped = true
+      world.requestRotation()
+      await run.storm(40)
+      promise('the helper does not mint in a loop', world.minted.length <= 2)
+      await run.becomeReady()
+    },
+    {},
+  ))
+
+test('three missed times of a schedule cause one rotation', () =>
+  forSeeds(FEW, async (run) => {
+    run.world.edit({ rotation: { schedule: '@daily' } })
+    await run.becomeReady()
+    run.world.wait(3 * DAY_MS)
+    await run.storm(20)
+    await run.becomeReady()
+    promise('missed times cause exactly one rotation', run.world.delivered.length === 2)
+  }))
+
+test('an edit of the data causes no mint, and a restart causes no write', () =>
+  forSeeds(FEW, async (run) => {
+    const { world } = run
+    await run.becomeReady()
+    await run.edit({ 'the data is edited': ROUTINE['the data is edited'] })
+    await run.storm(10)
+    await run.becomeReady()
+    promise('the data is rendered from the stored password', world.minted.length === 1)
+    const restarted = new Helper(world)
+    await restarted.pass()
+    promise(
+      'a restart writes nothing',
+      !restarted.calls.some((call) => isWrite(call) || call === 'setStatus'),
+    )
+  }))
+
+test('nothing is minted until the Secret is handed over and can be written', () =>
+  forSeeds(FEW, async (run) => {
+    const { world } = run
+    world.putSecret({ type: 'Opaque', metadata: {} })
+    await run.storm(10)
+    world.putSecret({ type: 'Opaque', metadata: { labels: { [LOGIN_LABEL]: 'orders' } } })
+    world.isSecretRefused = true
+    await run.storm(10)
+    promise('the helper never mints what it cannot deliver', world.minted.length === 0)
+    await run.becomeReady()
+  }))
+
+test('a seed always gives the same run', async () => {
+  async function play() {
+    const run = new Run(7)
+    await run.storm(50, EVERYTHING)
+    await run.finishPasses()
+    return [run.world.history, run.world.secret]
+  }
+  expect(await play()).toEqual(await play())
+})

@@ -1,0 +1,99 @@
+/** One run of the simulation: two helpers, and the random choices of one seed. */
+import { type Random, seeded } from '../../../support/fuzz/http.ts'
+import { type Edit, oneOf } from './edits.ts'
+import { type Fate, Helper } from './helper.ts'
+import { checkReady, checkSecrecy } from './promises.ts'
+import { type Setup, World } from './world.ts'
+
+const SETUPS: readonly Setup[] = [
+  {},
+  {},
+  { isEngineSilent: true },
+  { accounts: ['a'] },
+  { spec: { restart: false } },
+]
+const FATES: readonly Fate[] = ['refused', 'lost', 'late', 'late']
+
+export class Run {
+  readonly random: Random
+  readonly world: World
+  readonly helpers: [Helper, Helper]
+
+  constructor(seed: number, setup?: Setup) {
+    this.random = seeded(seed)
+    const chosen = setup ?? oneOf(this.random, SETUPS)
+    this.world = new World(chosen)
+    this.world.history.push(JSON.stringify(chosen))
+    this.helpers = [new Helper(this.world), new Helper(this.world)]
+  }
+
+  async edit(edits: Readonly<Record<string, Edit>>): Promise<void> {
+    const [name, edit] = oneOf(this.random, Object.entries(edits))
+    this.world.history.push(name)
+    await edit(this.world, this.random)
+  }
+
+  /** The helpers take turns, crash and lose calls. Meanwhile time passes, and some of the `edits` happen. */
+  async storm(turns: number, edits?: Readonly<Record<string, Edit>>): Promise<void> {
+    const { random, world } = this
+    for (let turn = 0; turn < turns; turn += 1) {
+      await this.#takeTurn(random() < 0.7 ? 0 : 1)
+      if (random() < 0.4) world.wait(oneOf(random, [100, 1000, 4000]))
+      if (random() < 0.4) world.runEngine()
+      if (random() < 0.4) world.roll()
+      if (edits && random() < 0.12) await this.edit(edits)
+    }
+  }
+
+  async #takeTurn(index: 0 | 1): Promise<void> {
+    const { random, helpers } = this
+    const helper = helpers[index]
+    for (let calls = oneOf(random, [1, 2, 3, 5, 8, 13]); calls > 0; calls -= 1) await helper.step()
+    if (random() < 0.2) await helper.step(oneOf(random, FATES))
+    if (random() < 0.07) {
+      helper.kill()
+      helpers[index] = new Helper(this.world)
+    }
+  }
+
+  async finishPasses(): Promise<void> {
+    for (const helper of this.helpers) if (helper.isInPass) await helper.pass()
+  }
+
+  /** Removes every obstacle, and lets both helpers work until they have nothing left to do. */
+  async calmDown(): Promise<void> {
+    const { world, helpers } = this
+    world.history.push('all obstacles are removed')
+    Object.assign(world, { isRolloutStuck: false, isEngineStopped: false, isSecretRefused: false })
+    world.pods = world.pods.filter(({ controller }) => controller)
+    await this.finishPasses()
+    for (const helper of helpers) await helper.until('Delivered', 'Revoked')
+    for (let steps = 0; steps < 3; steps += 1) helpers[0].letWorldMove()
+  }
+
+  async becomeReady(): Promise<void> {
+    await this.calmDown()
+    checkReady(this.world)
+    this.world.mayLockOut = false
+  }
+}
+
+/** Plays a story for each of `count` seeds. A failure shows its seed and its history. */
+export async function forSeeds(
+  count: number,
+  story: (run: Run) => Promise<void>,
+  setup?: Setup,
+): Promise<void> {
+  const first = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
+  for (let seed = first; seed < first + count; seed += 1) {
+    const run = new Run(seed, setup)
+    try {
+      await story(run)
+      checkSecrecy(run.world)
+    } catch (cause) {
+      throw new Error([`MINTONCE_FUZZ_SEED=${seed}: ${cause}`, ...run.world.history].join('\n'), { cause })
+    } finally {
+      for (const helper of run.helpers) helper.kill()
+    }
+  }
+}
