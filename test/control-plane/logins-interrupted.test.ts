@@ -1,4 +1,7 @@
-/** The helper stops after each of its calls in turn: for good, or while a second helper takes over. */
+/**
+ * The helper stops after each of its calls in turn: for good, or while a second helper takes over. One scenario always
+ * runs here, and the others need `SOAK=1`. `test/unit/logins/interrupted.test.ts` always runs all of them in memory.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import {
   createHelper,
@@ -8,6 +11,7 @@ import {
   type Shop,
   startPlace,
 } from '../support/control-plane/logins-place.ts'
+import { sized } from '../support/soak.ts'
 
 const TIMEOUT_MS = 600_000
 
@@ -90,16 +94,20 @@ async function afterEachCall(scenario: Scenario): Promise<number> {
 
 const beforeDelivery = (_request: Request, hasDelivered: boolean) => !hasDelivered
 
-test.each<[string, number, Scenario]>([
+type Row = [name: string, leastInterruptions: number, Scenario]
+
+/** It is short, and still has a mint, a delivery, a restart and a revoke. */
+const DELETED_SECRET: Row = [
+  'killed after each write for a deleted Secret',
+  5,
+  { trigger: (shop) => place.admin.remove(shop.paths.secret), counts: isChange },
+]
+
+const OTHERS: Row[] = [
   ['killed after each call of a first delivery', 15, {}],
   ['killed after each call of a rotation', 50, { trigger: rotate }],
   // Being killed after a read is the same as after the write before it.
   ['killed after each write for one account', 5, { accounts: ['a'], trigger: rotate, counts: isChange }],
-  [
-    'killed after each write for a deleted Secret',
-    5,
-    { trigger: (shop) => place.admin.remove(shop.paths.secret), counts: isChange },
-  ],
   [
     'frozen after each call up to the delivery, while a second helper mints',
     20,
@@ -130,7 +138,9 @@ test.each<[string, number, Scenario]>([
       },
     },
   ],
-])(
+]
+
+test.each(sized({ usual: [DELETED_SECRET], full: [DELETED_SECRET, ...OTHERS] }))(
   '%s',
   async (_name, atLeast, scenario) => expect(await afterEachCall(scenario)).toBeGreaterThanOrEqual(atLeast),
   TIMEOUT_MS,
