@@ -70,6 +70,8 @@ export const outOfReach = (password: PasswordRef): LoginAccount => ({
   isListed: false,
 })
 
+export const toPasswordRef = ({ namespace, name, id }: LoginAccount): PasswordRef => ({ namespace, name, id })
+
 /** Whether somebody may know its password. */
 export const hasLivePassword = ({ origin }: LoginAccount): boolean =>
   origin !== 'NotIssued' && origin !== 'Revoked'
@@ -102,23 +104,26 @@ export function chooseIdle(
 ) {
   const last = typeof inUse === 'object' ? inUse : undefined
   const isNamed = (account: LoginAccount, name: Name | undefined) =>
-    name && fullName(account) === fullName(name)
-  // Each line outweighs those below it.
-  const harms = (account: LoginAccount) => [
-    last ? holds(account, last) : hasLivePassword(account) && account.username === inUse,
-    last?.retiring.some((old) => holds(account, old)),
-    !isNamed(account, begun),
-    hasLivePassword(account),
-    isNamed(account, last),
+    name !== undefined && fullName(account) === fullName(name)
+  const isInUse = (account: LoginAccount) =>
+    last ? holds(account, last) : hasLivePassword(account) && account.username === inUse
+  const isRetiring = (account: LoginAccount) => last?.retiring.some((old) => holds(account, old))
+
+  // The most important preference comes first. One that no candidate meets is skipped.
+  const preferences: readonly ((account: LoginAccount) => boolean)[] = [
+    (account) => !isInUse(account),
+    (account) => !isRetiring(account),
+    (account) => isNamed(account, begun),
+    (account) => !hasLivePassword(account),
+    (account) => !isNamed(account, last),
   ]
-  const weigh = (account: LoginAccount) => harms(account).reduce((sum, harm) => sum * 2 + (harm ? 1 : 0), 0)
+  let candidates = accountNames(login).flatMap((name) => accounts.get(fullName(name)) ?? [])
+  for (const isPreferred of preferences) {
+    if (candidates.some(isPreferred)) candidates = candidates.filter(isPreferred)
+  }
+
   // Without a record, the newer of two passwords is the more likely to be undelivered.
   const writtenAt = (account: LoginAccount) =>
     hasLivePassword(account) ? (account.history[0]?.at ?? '') : ''
-  return accountNames(login)
-    .flatMap((name) => accounts.get(fullName(name)) ?? [])
-    .reduce((best, other) => {
-      const difference = weigh(other) - weigh(best)
-      return difference < 0 || (difference === 0 && writtenAt(other) > writtenAt(best)) ? other : best
-    })
+  return candidates.reduce((newest, other) => (writtenAt(other) > writtenAt(newest) ? other : newest))
 }

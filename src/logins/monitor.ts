@@ -3,7 +3,7 @@ import { Hono } from 'hono'
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { secondsBetween } from '../core/deps.ts'
 import { type Login, readyCondition } from './login.ts'
-import type { MintCause } from './plan.ts'
+import type { MintCause } from './step.ts'
 
 /** Longer than a rollout may take by default, which is ten minutes. */
 const STUCK_SECONDS = 900

@@ -23,10 +23,12 @@ import {
   rotationRequest,
   secretName,
 } from './login.ts'
-import { type LoginStep, lastDelivery, type MintCause, plan, requestBeforeRevoke, type Seen } from './plan.ts'
+import { lastDelivery, plan } from './plan.ts'
+import { requestBeforeRevoke } from './plan-revoked.ts'
 import { type Consumer, kubectlName, restartAnnotation } from './readers.ts'
 import { type PasswordRef, readClaim, readDelivery, recordedPasswords } from './secret.ts'
 import { nextStatus, REASONS, type State, state } from './status.ts'
+import type { LoginStep, MintCause, Seen } from './step.ts'
 
 export interface LoginServices extends Pick<Deps, 'now' | 'log'> {
   readonly cluster: Cluster

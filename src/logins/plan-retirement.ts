@@ -1,0 +1,99 @@
+/** The second half of a rotation: restart the workloads, wait for the old pods to end, and revoke the old passwords. */
+import { toTimestamp } from '../core/text.ts'
+import { holds, type LoginAccount, toPasswordRef } from './accounts.ts'
+import { fullName } from './login.ts'
+import { awaitAccounts, awaitReport } from './plan-waits.ts'
+import { describeOldPods, findOldReaders, kubectlName } from './readers.ts'
+import { readClaim, render } from './secret.ts'
+import { type IntactDelivery, type LoginStep, rest, type Seen } from './step.ts'
+
+const OVERLAP_SECONDS = 300
+
+/** While a rotation is unfinished, this always returns a step, so no other rotation can start. */
+export function finishRotation(seen: Seen, intact: IntactDelivery): LoginStep | undefined {
+  const { isRolling, retiring } = intact.last
+  const isFinished = !isRolling && retiring.length === 0
+  if (isFinished) return undefined
+
+  const { restart = true } = seen.login.spec
+  return (
+    (restart ? replaceOldPods(seen, intact) : awaitOverlap(seen, intact)) ??
+    revokeOldPassword(seen, intact) ??
+    awaitRevokes(seen, intact) ??
+    recordFinish(seen, intact)
+  )
+}
+
+/** The idle account may have a password that no delivery has minted. Pods may have it, so it is retired like an old one. */
+export function retireStrayPasswords(
+  { login, accounts }: Seen,
+  { last, secret, pair, active }: IntactDelivery,
+): LoginStep | undefined {
+  // During a delivery, the idle account rightly has a new password.
+  if (readClaim(secret)) return undefined
+  const strays = [...accounts.values()].filter(
+    (other) => other !== active && other.isListed && other.consents && other.origin === 'Minted',
+  )
+  if (strays.length === 0) return undefined
+  const record = { ...last, isRolling: true, retiring: strays.map(toPasswordRef) }
+  return { do: 'note', secret: render(login, secret, pair, record) }
+}
+
+/** Restarts the workloads, and waits until no pod can hold an earlier password. */
+function replaceOldPods({ login, readers }: Seen, { last, secret }: IntactDelivery): LoginStep | undefined {
+  if (!last.isRolling) return undefined
+  if (!readers) return { do: 'find-readers' }
+  const oldReaders = findOldReaders(readers, login, secret, last)
+
+  const workloads = oldReaders.filter(({ kind }) => kind !== 'pod')
+  if (workloads.length > 0) return { do: 'restart', workloads, id: last.id }
+
+  const pods = oldReaders.filter(({ kind }) => kind === 'pod')
+  const [firstPod] = pods
+  if (!firstPod) return undefined
+  return rest('WaitingForPods', describeOldPods(pods, readers), { waitingFor: kubectlName(firstPod) })
+}
+
+/** With `restart: false`, the application gets a fixed time to read the new password. */
+function awaitOverlap({ login, now }: Seen, { last }: IntactDelivery): LoginStep | undefined {
+  if (last.retiring.length === 0) return undefined
+  const { overlapSeconds = OVERLAP_SECONDS } = login.spec
+  // The record's time is rounded down, so this adds a second.
+  const until = Date.parse(last.at) + (overlapSeconds + 1) * 1000
+  if (now >= until) return undefined
+  return rest('Overlapping', `the old password keeps working until ${toTimestamp(until)}`, { until })
+}
+
+function revokeOldPassword(seen: Seen, intact: IntactDelivery): LoginStep | undefined {
+  const unrevoked = findUnrevoked(seen, intact)
+  const account = unrevoked.find(({ consents }) => consents)
+  // The old password stays while the engine has a problem with the new one.
+  if (account) return awaitReport(intact.active) ?? { do: 'revoke', account }
+  // The remaining accounts do not name this Login. The helper waits for those in the spec, and spares the others.
+  return unrevoked.some(({ isListed }) => isListed) ? awaitAccounts(seen) : undefined
+}
+
+/** Waits until the engine has applied each revoke. */
+function awaitRevokes({ accounts }: Seen, { last }: IntactDelivery): LoginStep | undefined {
+  for (const password of last.retiring) {
+    const account = accounts.get(fullName(password))
+    const isRevoked = account?.origin === 'Revoked' && account.consents
+    const waiting = isRevoked ? awaitReport(account) : undefined
+    if (waiting) return waiting
+  }
+  return undefined
+}
+
+function recordFinish(seen: Seen, intact: IntactDelivery): LoginStep {
+  const { last, secret, pair } = intact
+  const finished = render(seen.login, secret, pair, { ...last, isRolling: false, retiring: [] })
+  return { do: 'finish', secret: finished, spared: findUnrevoked(seen, intact) }
+}
+
+/** The accounts that still have exactly the password that the delivery has replaced. A newer one may be in use. */
+function findUnrevoked({ accounts }: Seen, { last }: IntactDelivery): readonly LoginAccount[] {
+  return last.retiring.flatMap((password) => {
+    const account = accounts.get(fullName(password))
+    return holds(account, password) ? [account] : []
+  })
+}

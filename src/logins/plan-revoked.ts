@@ -1,0 +1,43 @@
+/** A phase of the planner: an administrator's revoke of the active account lasts until `rotation.request` changes. */
+import { hasLivePassword, holds, type LoginAccount } from './accounts.ts'
+import { fullName, type Login, rotationRequest } from './login.ts'
+import { type Delivery, readClaim } from './secret.ts'
+import { type LoginStep, rest, type Seen } from './step.ts'
+
+export function respectRevoke(seen: Seen, last: Delivery): LoginStep | undefined {
+  const { login, accounts } = seen
+  const active = accounts.get(fullName(last))
+  const isRevoked = active?.origin === 'Revoked' && active.consents
+  if (!isRevoked) return undefined
+  const hasNewRequest = rotationRequest(login) !== requestBeforeRevoke(login, last)
+  if (hasNewRequest || isHelpersOwnRevoke(seen, last, active)) return undefined
+  return rest('Revoked', describeRevoke(seen, active))
+}
+
+/** The request that was in force while the active password still worked. Only a later change ends a revoke. */
+export function requestBeforeRevoke({ status }: Login, last: Delivery): string {
+  const isStatusCurrent = status?.active?.id === last.id
+  return isStatusCurrent ? (status.observedRequest ?? '') : last.request
+}
+
+/**
+ * If the Secret and the status both come from a backup, they name an account that the helper has retired since. Then one
+ * user has minted that account, revoked it, and minted another account that the backup does not know about.
+ */
+function isHelpersOwnRevoke({ secret, accounts }: Seen, last: Delivery, active: LoginAccount): boolean {
+  const [revoke, mint] = active.history
+  if (revoke?.by !== mint?.by) return false
+  return [...accounts.values()].some((other) => {
+    const isMintedBySameUser = other.origin === 'Minted' && other.history[0]?.by === revoke?.by
+    const isBeingDelivered = other.name === readClaim(secret)?.name
+    const isRetiring = last.retiring.some((old) => holds(other, old))
+    return isMintedBySameUser && !isBeingDelivered && !isRetiring
+  })
+}
+
+function describeRevoke({ accounts }: Seen, active: LoginAccount): string {
+  const { by = 'somebody', at = '' } = active.history[0] ?? {}
+  const other = [...accounts.values()].find((account) => account.consents && hasLivePassword(account))
+  const warning = other ? `. ${fullName(other)} still has a password` : ''
+  return `${by} revoked ${fullName(active)} at ${at}: change spec.rotation.request to deliver a new password${warning}`
+}

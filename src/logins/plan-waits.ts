@@ -1,0 +1,79 @@
+/** The planner's waits for accounts and for the engine. Each returns undefined when there is nothing to wait for. */
+import { findAccountProblem, type LoginAccount } from './accounts.ts'
+import { fullName } from './login.ts'
+import type { Delivery } from './secret.ts'
+import { type LoginStep, rest, type Seen } from './step.ts'
+
+const SETTLE_SECONDS = 10
+
+/** Waits until every account in the spec exists and names this Login. */
+export function awaitAccounts({ login, accounts }: Seen): LoginStep | undefined {
+  const problem = findAccountProblem(login, accounts)
+  return problem && { do: 'rest', state: problem }
+}
+
+/**
+ * Waits until the account's password works: the engine has reported it, or has had time to apply it. Then waits another
+ * `graceMs`, in which a helper that holds the password can deliver it.
+ */
+export function awaitEngine(
+  seen: Seen,
+  account: LoginAccount,
+  last: Delivery | undefined,
+  { graceMs = 0 } = {},
+): LoginStep | undefined {
+  return awaitReport(account) ?? awaitMissingRole(seen, account, last) ?? awaitQuiet(seen, account, graceMs)
+}
+
+/** Waits while the engine has yet to apply what the account stores, has refused it, or cannot be asked. */
+export function awaitReport(account: LoginAccount): LoginStep | undefined {
+  const { status, reason, message } = account.applied
+  const isOutstanding = status === 'False' || reason === 'Unreadable'
+  if (!isOutstanding) return undefined
+  return rest(
+    reason === 'Failed' ? 'EngineRefuses' : 'WaitingForEngine',
+    `${fullName(account)}: ${message}`,
+    {
+      waitingFor: `credential/${account.name}`,
+    },
+  )
+}
+
+/** If the engine reports on the active account and not on the new one, it probably has no role for the new one. */
+function awaitMissingRole(
+  { login, accounts }: Seen,
+  account: LoginAccount,
+  last: Delivery | undefined,
+): LoginStep | undefined {
+  const active = last && accounts.get(fullName(last))
+  const reportsOnlyOnActive = active?.applied.status === 'True' && account.applied.status === 'Unknown'
+  if (!reportsOnlyOnActive) return undefined
+  // A Login that moves to other accounts may also move to an engine that never reports.
+  const movesToSilentEngine = !active.isListed && login.spec.settleSeconds !== undefined
+  if (movesToSilentEngine) return undefined
+
+  const advice = `check that it has the user ${JSON.stringify(account.username)}, with the Secret ${account.name}.account`
+  const otherwise = active.isListed ? '' : '. For an engine that does not report, set spec.settleSeconds'
+  const message = `the engine reports on ${fullName(active)} but not on ${fullName(account)}: ${advice}${otherwise}`
+  return rest('EngineRefuses', message, { waitingFor: `credential/${account.name}` })
+}
+
+function awaitQuiet(
+  { login, now, quietMs }: Seen,
+  account: LoginAccount,
+  graceMs: number,
+): LoginStep | undefined {
+  const isConfirmed = account.applied.status === 'True'
+  const settleMs = isConfirmed ? 0 : (login.spec.settleSeconds ?? SETTLE_SECONDS) * 1000
+  const remainingMs = settleMs + graceMs - quietMs
+  if (remainingMs <= 0) return undefined
+  const until = now + remainingMs
+
+  const hasSettled = quietMs >= settleMs
+  if (hasSettled)
+    return rest('WaitingForHelper', `another helper may deliver the password of ${fullName(account)}`, {
+      until,
+    })
+  const message = `${fullName(account)}: ${account.applied.message}; waiting ${settleMs / 1000} s (spec.settleSeconds)`
+  return rest('WaitingForEngine', message, { waitingFor: `credential/${account.name}`, until })
+}

@@ -1,0 +1,60 @@
+/** What the planner is given, and what it returns. */
+import type { V1Secret } from '@kubernetes/client-node'
+import type { Accounts, LoginAccount } from './accounts.ts'
+import type { Login } from './login.ts'
+import type { Consumer } from './readers.ts'
+import type { Delivery, Pair, PasswordRef } from './secret.ts'
+import { type State, state } from './status.ts'
+
+/** What a pass has read from the cluster, and what its process remembers. */
+export interface Seen {
+  readonly login: Login
+  readonly secret: V1Secret | undefined
+  readonly accounts: Accounts
+  /** Read only when a step asks for them. */
+  readonly readers?: readonly Consumer[]
+  /** A password that this helper has minted and not delivered yet. Its account still has it. */
+  readonly held: (PasswordRef & Pair) | undefined
+  /** Identifies this process. */
+  readonly helper: string
+  readonly now: number
+  /** For how long the claim, the accounts' passwords and their condition Applied have stayed the same. */
+  readonly quietMs: number
+  /** This pass has rendered the Secret already. If it still differs, a webhook changes it, and more writes would not help. */
+  readonly hasRendered?: boolean
+  /** Later than now after several mints in a row. */
+  readonly mayMintAt: number
+}
+
+/** The last delivery, when the Secret still holds its password and the account still accepts it. */
+export interface IntactDelivery {
+  readonly last: Delivery
+  readonly secret: V1Secret
+  readonly pair: Pair
+  readonly active: LoginAccount
+}
+
+export type MintCause = 'first' | 'request' | 'schedule' | 'accounts' | 'repair'
+
+export type LoginStep =
+  /** Ends the pass, and writes this state to the status. */
+  | { readonly do: 'rest'; readonly state: State }
+  /** Lists the pods and workloads that name the Secret, and asks the planner again. */
+  | { readonly do: 'find-readers' }
+  /** Writes the Secret with the same password. `note` changes only the record or the claim. */
+  | { readonly do: 'note' | 'render'; readonly secret: V1Secret }
+  /** Writes `trial`, which has a dummy password, as a dry run. Mints if that succeeds. */
+  | { readonly do: 'mint'; readonly account: LoginAccount; readonly trial: V1Secret }
+  /** Writes the Secret with a new password. */
+  | {
+      readonly do: 'deliver'
+      readonly account: LoginAccount
+      readonly secret: V1Secret
+      readonly cause: MintCause
+    }
+  | { readonly do: 'restart'; readonly workloads: readonly Consumer[]; readonly id: string }
+  | { readonly do: 'revoke'; readonly account: LoginAccount }
+  /** Records that the rotation is complete. `spared` lists old accounts that the helper may not revoke. */
+  | { readonly do: 'finish'; readonly secret: V1Secret; readonly spared: readonly LoginAccount[] }
+
+export const rest = (...args: Parameters<typeof state>): LoginStep => ({ do: 'rest', state: state(...args) })
