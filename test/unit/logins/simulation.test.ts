@@ -91,7 +91,13 @@ test('a stopped engine causes one mint, however often the helpers restart', () =
       await run.becomeReady()
       world.isEngineStopped = true
       world.requestRotation()
-      await run.storm(40)
+      await run.storm(20)
+      for (const _restart of [1, 2]) {
+        const restarted = new Helper(world)
+        await restarted.until('WaitingForEngine')
+        world.wait(60_000)
+        await restarted.pass()
+      }
       promise('the helper does not mint in a loop', world.minted.length <= 2)
       await run.becomeReady()
     },
