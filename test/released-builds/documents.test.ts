@@ -3,25 +3,30 @@ import { existsSync, globSync, readFileSync } from 'node:fs'
 import { cp, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, inject, test, vi } from 'vitest'
+import { afterAll, describe, expect, inject, test, vi } from 'vitest'
 import { parse } from 'yaml'
 import { objectsIn } from '../support/control-plane/shipped.ts'
 import type { Anything } from '../support/kube.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { succeed } from '../support/processes/command.ts'
-import { RELEASES, type Version } from '../support/tools/releases.ts'
+import { RELEASES, type Release, type Version } from '../support/tools/releases.ts'
 import { load, startCluster } from './installation.ts'
+import { remember } from './once.ts'
 
 /** Prose, CEL and versions: these fields must stay, but their values may change. */
 const FREE = /\/(description|summary|message|messageExpression|expression|rule|info\/version)$/
 
-/** One line for each value. A list item goes by its name, so that others can be added around it. */
-function flatten(value: Anything, path = ''): string[] {
+/**
+ * One line for each value. A list item goes by its name, so that others can be added around it. With `byIndex`, that
+ * holds only for whole objects and files: an item inside an object must keep its index.
+ */
+function flatten(value: Anything, byIndex: boolean, path = '', isInObject = false): string[] {
   if (typeof value !== 'object' || value === null)
     return [FREE.test(path) ? path : `${path}=${value}`.replace(/(ghcr\.io\/mintonce\/mintonce):.*/, '$1')]
   return Object.entries<Anything>(value).flatMap(([key, item]) => {
     const name = item?.metadata ? `${item.kind}:${item.metadata.name}` : (item?.name ?? '*')
-    return flatten(item, `${path}/${Array.isArray(value) ? name : key}`)
+    const step = Array.isArray(value) && !(byIndex && isInObject) ? name : key
+    return flatten(item, byIndex, `${path}/${step}`, isInObject || 'apiVersion' in value)
   })
 }
 
@@ -39,9 +44,20 @@ const CHANGED_SINCE_0FE9416 = [
 const FIXED_USER =
   /\/securityContext\/(runAsUser|runAsGroup|fsGroup)=65532$|\/volumes\/tls\/secret\/defaultMode=288$/
 
-async function expectNothingLost(release: Version, read: (version: Version) => Promise<unknown>) {
-  const [released, today] = [flatten(await read(release)), new Set(flatten(await read('today')))]
-  const excused = [FIXED_USER, ...(release === '0fe9416' ? CHANGED_SINCE_0FE9416 : [])]
+/** bccfe7f moved some list items of these releases. Since then, a list may only grow at its end. */
+const BEFORE_FIXED_INDEXES: readonly Version[] = ['0fe9416', 'd68a1e7']
+
+async function expectNothingLost(
+  release: Version,
+  read: (version: Version) => Promise<unknown>,
+  byIndex = !BEFORE_FIXED_INDEXES.includes(release),
+) {
+  const released = flatten(await read(release), byIndex)
+  const today = new Set(flatten(await read('today'), byIndex))
+  const excused = [
+    ...(BEFORE_FIXED_INDEXES.includes(release) ? [FIXED_USER] : []),
+    ...(release === '0fe9416' ? CHANGED_SINCE_0FE9416 : []),
+  ]
   expect(released).not.toEqual([])
   expect(released.filter((line) => !today.has(line) && !excused.some((each) => each.test(line)))).toEqual([])
 }
@@ -49,16 +65,21 @@ async function expectNothingLost(release: Version, read: (version: Version) => P
 const scratch = await mkdtempDisposable(join(tmpdir(), 'mintonce-overlays.'))
 afterAll(scratch.remove)
 
+const CRD = join(import.meta.dirname, '../support/control-plane/crd-applicationdefinition.yaml')
+const programsOf = (release: Release) => join(import.meta.dirname, 'programs', release)
+
 /** Builds an overlay that has a version's manifests beside it. */
-async function kustomize(version: Version, overlay: object): Promise<readonly Anything[]> {
+const kustomize = (version: Version, overlay: object): Promise<readonly Anything[]> =>
+  remember(version, { key: overlay, files: [import.meta.filename, CRD] }, () =>
+    buildOverlay(version, overlay),
+  )
+
+async function buildOverlay(version: Version, overlay: object) {
   const folder = join(scratch.path, version)
   if (!existsSync(folder)) {
     for (const name of ['deploy', 'knative'])
       await cp(join(inject(version), name), join(folder, name), { recursive: true, verbatimSymlinks: true })
-    await cp(
-      join(import.meta.dirname, '../support/control-plane/crd-applicationdefinition.yaml'),
-      join(folder, 'crd.yaml'),
-    )
+    await cp(CRD, join(folder, 'crd.yaml'))
   }
   await writeFile(join(folder, 'kustomization.yaml'), JSON.stringify(overlay))
   return objectsIn(await succeed(inject('kubectl'), ['kustomize', folder]))
@@ -67,6 +88,7 @@ async function kustomize(version: Version, overlay: object): Promise<readonly An
 /** What a component is applied to: a resource, then other components. The first match counts. */
 const BASES: readonly (readonly [RegExp, ...string[]])[] = [
   [/^deploy\/crd/, 'crd.yaml'],
+  [/^deploy\/logins\//, 'deploy/logins'],
   [/^deploy\/standalone\/(?!rights)/, 'deploy/standalone'],
   [/^knative\/eventing\//, 'knative', 'knative/eventing'],
   [/^knative/, 'knative'],
@@ -76,6 +98,25 @@ const BASES: readonly (readonly [RegExp, ...string[]])[] = [
 const images = [
   { name: 'ghcr.io/mintonce/mintonce', newName: 'registry.example.org/mintonce', newTag: 'ours' },
 ]
+
+const API_DOCUMENTS = [
+  '/openapi/v2',
+  '/openapi/v3/apis/core.cozystack.io/v1alpha1',
+  '/apis/core.cozystack.io/v1alpha1',
+]
+
+const readApiDocuments = (version: Version) =>
+  remember(version, { key: API_DOCUMENTS, files: [import.meta.filename], needsCode: true }, async () => {
+    const { serve } = await startCluster(version === 'today' ? RELEASES[0] : version)
+    const { port } = await serve(version)
+    const documents: Record<string, unknown> = {}
+    for (const path of API_DOCUMENTS) {
+      const answer = await fetch(`http://127.0.0.1:${port}${path}`)
+      expect(answer.status).toBe(200)
+      documents[path] = await answer.json()
+    }
+    return documents
+  })
 
 describe.each(RELEASES)('of %s', (release) => {
   const files = globSync('{deploy,knative}/**/*.*', { cwd: inject(release) }).sort()
@@ -103,17 +144,14 @@ describe.each(RELEASES)('of %s', (release) => {
     )
   })
 
-  test.each([
-    '/openapi/v2',
-    '/openapi/v3/apis/core.cozystack.io/v1alpha1',
-    '/apis/core.cozystack.io/v1alpha1',
-  ])('%s keeps every field', async (path) => {
-    const { serve } = await startCluster(release)
-    await expectNothingLost(release, async (version) => {
-      const answer = await fetch(`http://127.0.0.1:${(await serve(version)).port}${path}`)
-      expect(answer.status).toBe(200)
-      return answer.json()
-    })
+  test.each(API_DOCUMENTS)('%s keeps every field', (path) =>
+    expectNothingLost(release, async (version) => (await readApiDocuments(version))[path], false),
+  )
+
+  const overlays = globSync('overlays/*.yaml', { cwd: programsOf(release) })
+  test.each(overlays)('%s patches the same items', (file) => {
+    const overlay = parse(readFileSync(join(programsOf(release), file), 'utf8'))
+    return expectNothingLost(release, (version) => kustomize(version, overlay))
   })
 
   test('every npm script is there', () =>
@@ -141,52 +179,90 @@ test('with the step of the upgrade page, an overlay that tunes the readiness pro
   expect(await probe('today', [...step, tuning])).toEqual(await probe('0fe9416', [tuning]))
 })
 
-describe.each(RELEASES.filter((release) => release !== '0fe9416'))('the release files of %s', (release) => {
-  const out = (version: Version) => join(scratch.path, `${version}-files`)
-  beforeAll(async () => {
-    vi.stubEnv('PATH', [dirname(inject('kubectl')), dirname(inject('helm')), process.env.PATH].join(':'))
-    for (const version of [release, 'today'] as const) {
-      const { writeManifests, IMAGE } = load(version, 'dev/release/manifests.ts')
-      await writeManifests(out(version), IMAGE)
-    }
+/** The folder with a version's install files and chart, which it writes on the first call. */
+async function releaseFiles(version: Version): Promise<string> {
+  const out = join(scratch.path, `${version}-files`)
+  if (existsSync(join(out, 'mintonce-chart.tgz'))) return out
+  vi.stubEnv('PATH', [dirname(inject('kubectl')), dirname(inject('helm')), process.env.PATH].join(':'))
+  const { writeManifests, IMAGE } = load(version, 'dev/release/manifests.ts')
+  await writeManifests(out, IMAGE)
+  return out
+}
+
+const readInstallFiles = (version: Version) =>
+  remember(version, { key: 'install files', files: [import.meta.filename] }, async () => {
+    const cwd = await releaseFiles(version)
+    return globSync('*.yaml', { cwd }).map((name) => ({
+      name,
+      objects: objectsIn(readFileSync(join(cwd, name), 'utf8')),
+    }))
   })
 
-  test('the install files keep every field', () =>
-    expectNothingLost(release, async (version) =>
-      globSync('*.yaml', { cwd: out(version) }).map((name) => ({
-        name,
-        objects: objectsIn(readFileSync(join(out(version), name), 'utf8')),
-      })),
-    ))
+/** Values that not every variant accepts, or that exclude those of values.yaml. */
+const MORE_VALUES: Partial<Record<Release, readonly string[]>> = {
+  bccfe7f: [
+    '--set logins.enabled=true',
+    '--set variant=platform -f values-gke.yaml',
+    '-f values-host-network.yaml',
+    '-f values-monitoring.yaml',
+  ],
+}
 
+/** Flags that must leave out objects, and the flags to compare them with. */
+const LEFT_OUT: Partial<Record<Release, readonly string[][]>> = {
+  bccfe7f: [
+    ['', '-f values-monitoring.yaml'],
+    ['--set variant=standalone -f values.yaml', '--set logins.enabled=true'],
+    ['--set variant=platform -f values-gke.yaml', '--set variant=platform'],
+  ],
+}
+
+describe.each(RELEASES.filter((release) => release !== '0fe9416'))('the release files of %s', (release) => {
+  test('the install files keep every field', () => expectNothingLost(release, readInstallFiles))
+
+  const valueFiles = globSync(join(programsOf(release), 'values*.yaml')).sort()
   const variants = Object.keys(load(release, 'dev/release/manifests.ts').VARIANTS)
   test.each([
     '',
     '--set rbac.allNamespaces=false',
     ...variants.flatMap((variant) => [`--set variant=${variant}`, `--set variant=${variant} -f values.yaml`]),
+    ...(MORE_VALUES[release] ?? []),
   ])('the chart keeps every field with "%s"', (flags) =>
     expectNothingLost(release, (version) => helm(version, flags)),
   )
 
-  test.each(['rbac.engines', 'rbac.allNamespaces', 'networkPolicy'])(
-    '%s=false still leaves its objects out',
-    (value) =>
+  const switches = ['rbac.engines', 'rbac.allNamespaces', 'networkPolicy']
+  test.each([...switches.map((value) => [`--set ${value}=false`, '']), ...(LEFT_OUT[release] ?? [])])(
+    '"%s" still leaves out objects that "%s" has',
+    (fewer = '', more = '') =>
       expectNothingLost(release, async (version) => {
         const names = async (flags: string) =>
           new Set((await helm(version, flags)).map(({ kind, metadata }) => `${kind}:${metadata.name}`))
-        const left = await names(`--set ${value}=false`)
-        return [...(await names(''))].filter((name) => !left.has(name))
+        const left = await names(fewer)
+        return [...(await names(more))].filter((name) => !left.has(name))
       }),
   )
 
-  async function helm(version: Version, flags: string) {
-    const args = [
-      'template',
-      join(out(version), 'mintonce-chart.tgz'),
-      ...`-n mintonce ${flags}`.trim().split(' '),
-    ]
-    return objectsIn(
-      await succeed(inject('helm'), args, { cwd: join(import.meta.dirname, 'programs', release) }),
-    )
+  if (release in MORE_VALUES)
+    test('the files of values set every value of the chart', () => {
+      const pathsIn = (value: Anything, path = ''): string[] =>
+        value?.constructor === Object
+          ? [path, ...Object.entries(value).flatMap(([key, item]) => pathsIn(item, `${path}.${key}`))]
+          : [path]
+      const read = (file: string) => pathsIn(parse(readFileSync(file, 'utf8')))
+      const used = new Set(['.variant', ...valueFiles.flatMap(read)])
+      expect(
+        read(join(inject(release), 'dev/release/chart/values.yaml')).filter((path) => !used.has(path)),
+      ).toEqual([])
+    })
+
+  function helm(version: Version, flags: string) {
+    // Without a file of values, today's chart is rendered once for all releases.
+    const inputs = flags.includes('-f ') ? valueFiles : []
+    return remember(version, { key: flags, files: [import.meta.filename, ...inputs] }, async () => {
+      const chart = join(await releaseFiles(version), 'mintonce-chart.tgz')
+      const args = ['template', chart, ...`-n mintonce ${flags}`.trim().split(' ')]
+      return objectsIn(await succeed(inject('helm'), args, { cwd: programsOf(release) }))
+    })
   }
 })

@@ -22,6 +22,17 @@ import type { Release, Version } from '../support/tools/releases.ts'
 export const load = (version: Version, path: string): Anything =>
   createRequire(import.meta.url)(join(inject(version), path))
 
+export const startServer = (
+  version: Version,
+  api: Parameters<typeof startEntry>[0],
+  settings: Readonly<Record<string, string>>,
+) =>
+  startEntry(
+    api,
+    { NODE_COMPILE_CACHE: inject('compileCache'), ...settings },
+    { file: join(inject(version), 'dist/node.js') },
+  )
+
 /** Listens on loopback until the test ends. */
 async function listen(server: Server): Promise<string> {
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -72,7 +83,7 @@ export async function startCluster(release: Release) {
   /** Starts a version's server in front of this API. */
   async function serve(version: Version, settings: Record<string, string> = {}) {
     const api = { forProcess: async () => ({ url, caFile: authority.certFile, tokenFile }) }
-    const server = await startEntry(api, settings, { file: join(inject(version), 'dist/node.js') })
+    const server = await startServer(version, api, settings)
     onTestFinished(server.stop)
     return server
   }
@@ -114,6 +125,15 @@ export async function install({ release, tools, server }: Versions) {
     SILENT: await listen(createTcpServer((socket) => socket.resume().on('error', () => {}))),
   }
 
+  return { ...cluster, addresses, bash: await openShell(folder, { release, tools }, addresses) }
+}
+
+/** Installs the npm package in `folder`. Returns a function that runs bash there, after the prelude. */
+export async function openShell(
+  folder: string,
+  { release, tools }: Omit<Versions, 'server'>,
+  variables: Readonly<Record<string, string>>,
+) {
   const bin = join(folder, 'node_modules/.bin')
   await mkdir(bin, { recursive: true })
   await symlink(inject(tools), join(folder, 'node_modules/mintonce'))
@@ -122,20 +142,20 @@ export async function install({ release, tools, server }: Versions) {
   for (const [name, path] of Object.entries<string>(load(tools, 'package.json').bin))
     await symlink(join(inject(tools), path), join(bin, name))
   const env = {
-    ...addresses,
+    ...variables,
+    NODE_COMPILE_CACHE: inject('compileCache'),
     HOME: folder,
     PATH: [bin, dirname(inject('kubectl')), process.env.PATH].join(':'),
     BASH_ENV: join(import.meta.dirname, 'programs/prelude.sh'),
     RELEASED: inject(release),
   }
 
-  /** Runs bash with these arguments. It inherits nothing that could lead to another cluster. */
-  const bash = (...args: string[]) =>
+  // It inherits nothing that could lead to another cluster.
+  return (...args: string[]) =>
     new Promise<Finished>((resolve) => {
       const child = execFile('bash', ['--norc', ...args], { cwd: folder, env }, (_error, stdout, stderr) =>
         resolve({ code: child.exitCode ?? -1, stdout, stderr }),
       )
       child.stdin?.end()
     })
-  return { ...cluster, addresses, bash }
 }

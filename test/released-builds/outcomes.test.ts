@@ -2,8 +2,9 @@
 import { describe, expect, test } from 'vitest'
 import { releaseOf } from '../support/contract/tenant.ts'
 import { type Rule, statusBody } from '../support/in-memory/faults.ts'
-import { RELEASES } from '../support/tools/releases.ts'
+import { RELEASES, type Version } from '../support/tools/releases.ts'
 import { install, load, startCluster } from './installation.ts'
+import { testOnce } from './once.ts'
 
 const namespace = 'tenant-acme'
 const DEFINITIONS = '/apis/cozystack.io/v1alpha1/applicationdefinitions'
@@ -37,56 +38,55 @@ describe.each(RELEASES)('the client and plug-ins of %s', (release) => {
   const connect = (baseUrl: string) =>
     load(release, 'dist/client/client.js').createClient({ baseUrl, token: 'tenant-admin' })
 
-  test.each([release, 'today'] as const)(
-    'tell "unchanged" from "unknown" with the server of %s',
-    async (server) => {
-      const { admin, faults, addresses, bash } = await install({ release, tools: release, server })
-      const users = Object.fromEntries(FAULTS.map(([user]) => [user, {}]))
-      await admin.create(HELM_RELEASES, releaseOf('Postgres', 'faulty', { users }))
-      for (const [user, call, fault] of FAULTS) {
-        faults.add({
-          fault,
-          when: ({ method, path, body }) =>
-            call.test(`${method} ${path}`) && (path + body).includes(`.${user}`),
-        })
-      }
-      // One kind gets a wrong definition, and another a second one.
-      await admin.change(`${DEFINITIONS}/mariadb`, ({ spec }) =>
-        Object.assign(spec.credentials, { accounts: [] }),
-      )
-      await admin.create(DEFINITIONS, {
-        ...(await admin.get(`${DEFINITIONS}/redis`)),
-        metadata: { name: 'second' },
-      })
+  function withBothServers(title: string, check: (server: Version) => Promise<void>) {
+    testOnce(`${title} with the server of ${release}`, [import.meta.filename], () => check(release))
+    test(`${title} with today's server`, () => check('today'))
+  }
 
-      const client = connect(addresses.HTTP)
-      for (const [name, outcome, code] of [
-        ...FAULTS.map(([user, , , ...expected]) => [`postgres-faulty.${user}`, ...expected]),
-        ['mariadb-shop.app', 'unchanged', 1],
-        ['redis-cache.default', 'unchanged', 1],
-      ]) {
-        for (const verb of ['mint', 'revoke'])
-          expect
-            .soft(await client[verb]({ namespace, name }), `${verb} ${name}`)
-            .toMatchObject({ failure: { kind: 'status', outcome } })
+  withBothServers('tell "unchanged" from "unknown"', async (server) => {
+    const { admin, faults, addresses, bash } = await install({ release, tools: release, server })
+    const users = Object.fromEntries(FAULTS.map(([user]) => [user, {}]))
+    await admin.create(HELM_RELEASES, releaseOf('Postgres', 'faulty', { users }))
+    for (const [user, call, fault] of FAULTS) {
+      faults.add({
+        fault,
+        when: ({ method, path, body }) =>
+          call.test(`${method} ${path}`) && (path + body).includes(`.${user}`),
+      })
+    }
+    // One kind gets a wrong definition, and another a second one.
+    await admin.change(`${DEFINITIONS}/mariadb`, ({ spec }) =>
+      Object.assign(spec.credentials, { accounts: [] }),
+    )
+    await admin.create(DEFINITIONS, {
+      ...(await admin.get(`${DEFINITIONS}/redis`)),
+      metadata: { name: 'second' },
+    })
+
+    const client = connect(addresses.HTTP)
+    for (const [name, outcome, code] of [
+      ...FAULTS.map(([user, , , ...expected]) => [`postgres-faulty.${user}`, ...expected]),
+      ['mariadb-shop.app', 'unchanged', 1],
+      ['redis-cache.default', 'unchanged', 1],
+    ]) {
+      for (const verb of ['mint', 'revoke'])
         expect
-          .soft(await bash('-c', `kubectl-mint ${name}`), `kubectl mint ${name}`)
-          .toMatchObject({ code, stdout: '' })
-      }
-    },
-  )
+          .soft(await client[verb]({ namespace, name }), `${verb} ${name}`)
+          .toMatchObject({ failure: { kind: 'status', outcome } })
+      expect
+        .soft(await bash('-c', `kubectl-mint ${name}`), `kubectl mint ${name}`)
+        .toMatchObject({ code, stdout: '' })
+    }
+  })
 
-  test.each([release, 'today'] as const)(
-    'know that a timeout before the write of %s changed nothing',
-    async (server) => {
-      const { faults, serve } = await startCluster(release)
-      faults.add({ when: ({ path }) => path.includes('/secrets'), fault: { silent: 'before' } })
-      const { port } = await serve(server, { MINTONCE_KUBE_TIMEOUT_SECONDS: '1' })
-      const { failure } = await connect(`http://127.0.0.1:${port}`).mint({
-        namespace,
-        name: 'postgres-orders.web',
-      })
-      expect(failure).toMatchObject({ kind: 'status', outcome: 'unchanged', retry: { advice: 'after' } })
-    },
-  )
+  withBothServers('know that a timeout before the write changed nothing', async (server) => {
+    const { faults, serve } = await startCluster(release)
+    faults.add({ when: ({ path }) => path.includes('/secrets'), fault: { silent: 'before' } })
+    const { port } = await serve(server, { MINTONCE_KUBE_TIMEOUT_SECONDS: '1' })
+    const { failure } = await connect(`http://127.0.0.1:${port}`).mint({
+      namespace,
+      name: 'postgres-orders.web',
+    })
+    expect(failure).toMatchObject({ kind: 'status', outcome: 'unchanged', retry: { advice: 'after' } })
+  })
 })

@@ -61,7 +61,10 @@ test.each(RELEASES)(
 
 test.each(RELEASES)('an old deadline does not end the password that %s has minted since', async (release) => {
   const { admin, serve } = await startCluster(release)
-  const [today, released] = [await serve('today'), await serve(release)]
+  const hasExpiry = !['0fe9416', 'd68a1e7'].includes(release)
+  // Only today's server may end passwords here.
+  const settings = hasExpiry ? { MINTONCE_EXPIRY: 'tick' } : {}
+  const [today, released] = [await serve('today'), await serve(release, settings)]
   const secret = (name: string) => `/api/v1/namespaces/tenant-acme/secrets/${name}.account`
   async function mint({ port }: typeof today, name: string, spec = {}): Promise<string> {
     const api = `http://127.0.0.1:${port}/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme`
@@ -75,9 +78,9 @@ test.each(RELEASES)('an old deadline does not end the password that %s has minte
   const [web, control] = ['postgres-orders.web', 'postgres-orders.report']
   await mint(today, web, { expirationSeconds: 3600 })
   const password = await mint(released, web)
-  expect((await backdate(admin, secret(web))).metadata.labels).toHaveProperty([
-    'credentials.cozystack.io/expires',
-  ])
+  // A release without expiry leaves the label behind.
+  const { labels } = (await backdate(admin, secret(web))).metadata
+  expect('credentials.cozystack.io/expires' in labels).toBe(!hasExpiry)
 
   // After a second expiry, a whole look has ended.
   for (const count of [1, 2]) {

@@ -64,6 +64,13 @@ edit() {
   http 200 root "$1" -X PUT --json "$(jq "$2" <<<"$out")"
 }
 
+PASSWORD='[A-Za-z0-9]{32}'
+TIME='[0-9-]{10}T[0-9:]{8}Z'
+NL=$'\n'
+
+# A script for the real control plane gets its KUBECONFIG from the test.
+[[ -z ${NAMESPACE:-} ]] || return 0
+
 kubeconfig "$KUBE" '{token: root}' >cluster.yaml
 kubeconfig "$HTTPS" '{token: tenant-admin}' >tenant.yaml
 export KUBECONFIG=$PWD/tenant.yaml CURL_CA_BUNDLE=$PWD/ca.crt
@@ -71,6 +78,3 @@ export KUBECONFIG=$PWD/tenant.yaml CURL_CA_BUNDLE=$PWD/ca.crt
 API=$HTTP/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme
 SECRETS=$KUBE/api/v1/namespaces/tenant-acme/secrets
 HELM_RELEASES=$KUBE/apis/helm.toolkit.fluxcd.io/v2/namespaces/tenant-acme/helmreleases
-PASSWORD='[A-Za-z0-9]{32}'
-TIME='[0-9-]{10}T[0-9:]{8}Z'
-NL=$'\n'

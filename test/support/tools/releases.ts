@@ -9,15 +9,15 @@ import { cachedFolder, report } from './cache.ts'
 import { program } from './programs.ts'
 
 /** Each has a folder in `programs`. */
-export const RELEASES = ['0fe9416', 'd68a1e7'] as const
+export const RELEASES = ['0fe9416', 'd68a1e7', 'bccfe7f'] as const
 export const LAST_RELEASE: Release = 'd68a1e7'
 
 export type Release = (typeof RELEASES)[number]
 export type Version = Release | 'today'
 
 declare module 'vitest' {
-  /** The folder of each version's built checkout, and the paths of two programs. */
-  interface ProvidedContext extends Record<Version | 'kubectl' | 'helm', string> {}
+  /** The folder of each version's built checkout, the paths of two programs, and Node's compile cache. */
+  interface ProvidedContext extends Record<Version | 'kubectl' | 'helm' | 'compileCache', string> {}
 }
 
 const build = (cwd: string) => succeed(process.execPath, ['dev/build.ts'], { cwd })
@@ -51,5 +51,7 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
   await symlink(join(ROOT, 'node_modules'), join(today.path, 'node_modules'))
   await build(today.path)
   project.provide('today', today.path)
+  // Hundreds of short processes then compile each bundle only once.
+  project.provide('compileCache', join(today.path, 'compile-cache'))
   return today.remove
 }
