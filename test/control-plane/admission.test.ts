@@ -14,6 +14,7 @@ import { KIND, manyUsers, marks } from '../support/in-memory/sync-fixture.ts'
 import { DEFINITION, users } from '../support/in-memory/sync-place.ts'
 import { type Anything, decode } from '../support/kube.ts'
 import { createOf, deleteOf, updateOf, wireOf } from '../support/samples/admission.ts'
+import { sized } from '../support/soak.ts'
 import { fluxValues } from '../support/tools/flux-values.ts'
 import {
   accountSecrets,
@@ -156,7 +157,7 @@ test('a suspended release can be deleted only with its namespace', async () => {
 })
 
 const SEED = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
-test(`1,000 forged reviews cause no 500 and no echo, and only add seeds (seed ${SEED})`, async () => {
+test(`forged reviews cause no 500 and no echo, and only add seeds (seed ${SEED})`, async () => {
   const origin = `https://127.0.0.1:${webhookPort}`
   const client = createHttpsClient(origin, { ca: api.plane.ca })
   onTestFinished(() => client.close())
@@ -169,7 +170,7 @@ test(`1,000 forged reviews cause no 500 and no echo, and only add seeds (seed ${
   const valid = reviews.map((review) => wireOf({ ...review, namespace: tenant.namespace }))
   const random = seeded(SEED)
   const codes = new Set<number>()
-  for (let input = 0; input < 1000; input += 1) {
+  for (let input = 0; input < sized({ usual: 250, full: 1000 }); input += 1) {
     const url = `${origin}/admission/${pickFrom(random, ['validate', 'mutate'])}`
     const headers = { 'Content-Type': 'application/json' }
     const body = fuzzedReview(random, valid)

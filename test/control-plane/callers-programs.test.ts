@@ -11,6 +11,7 @@ import { type Followed, follow } from '../support/pages/follow.ts'
 import { declareReadmeAccount } from '../support/pages/readme-account.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { command, type Finished, succeed } from '../support/processes/command.ts'
+import { FAST_BUILD } from '../support/tools/go.ts'
 import { requirePython } from '../support/tools/python.ts'
 
 /** The Go and the Python example, as their pages say to run them, through the aggregation layer of a real kube-apiserver. */
@@ -43,6 +44,8 @@ let admin: Admin
 const kubeconfigs = { jane: '', bob: '' }
 
 beforeAll(async () => {
+  // The Go example has the same client-go as other programs that the tests compile.
+  Object.assign(process.env, FAST_BUILD)
   await requirePython()
   aggregated = await startAggregated()
   admin = adminOf(aggregated.plane.adminFetch)

@@ -14,6 +14,7 @@ import {
   temporaryFolder,
 } from '../support/network/loopback.ts'
 import { type Ended, ended } from '../support/processes/cli.ts'
+import { bareEnv } from '../support/processes/program.ts'
 import { ROOT } from '../support/root.ts'
 import { program } from '../support/tools/programs.ts'
 
@@ -54,7 +55,9 @@ async function server(answer: Answer = (response) => answerJson(response, ISSUED
     if (isUtf16) await writeFile(file, `\ufeff${await readFile(file, 'utf8')}`, 'utf16le')
     const PATH = [dirname(kubectl), process.env.PATH].join(delimiter)
     const command = [join(ROOT, 'src/kubectl/kubectl-mint.ts'), 'web', '-o=password', ...args]
-    return ended(spawn(process.execPath, command, { env: { PATH, HOME: folder, KUBECONFIG: file, ...env } }))
+    return ended(
+      spawn(process.execPath, command, { env: bareEnv({ PATH, HOME: folder, KUBECONFIG: file, ...env }) }),
+    )
   }
   return { ...served, mint }
 }

@@ -9,6 +9,7 @@ import { UNDECLARED_SINCE, users } from '../support/in-memory/sync-place.ts'
 import { type Anything, decode } from '../support/kube.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { startEntry } from '../support/processes/entry.ts'
+import { sized } from '../support/soak.ts'
 import {
   accountSecrets,
   annotate,
@@ -31,7 +32,7 @@ import {
 
 useWebhooks()
 
-const ROUNDS = 25
+const ROUNDS = sized({ usual: 8, full: 25 })
 const atOnce = <T>(count: number, work: () => Promise<T>) =>
   Promise.all(Array.from({ length: count }, () => work()))
 const statuses = (answers: readonly { readonly status: number }[]) =>
@@ -106,7 +107,7 @@ test('an account that returns while a sweep deletes it has either its password o
   const sweep = () => sweepAt(Date.now() + GRACE_MS)
   const races = Array.from(
     { length: ROUNDS },
-    (_, round) => () => Promise.all([sleep(round * 5).then(putBack), sleep(20).then(sweep)]),
+    (_, round) => () => Promise.all([sleep((round / ROUNDS) * 125).then(putBack), sleep(20).then(sweep)]),
   )
   const kept: boolean[] = []
   for (const race of [() => putBack().then(sweep), () => sweep().then(putBack), ...races]) {

@@ -9,6 +9,7 @@ import { type Admin, decode } from '../support/kube.ts'
 import { leaks } from '../support/passwords/seen.ts'
 import { runCommand } from '../support/processes/cli.ts'
 import { bodyLinesOf, type EngineCa } from '../support/samples/engine-ca.ts'
+import { sized } from '../support/soak.ts'
 import { makeCertificates } from '../support/trust-anchor/made.ts'
 import { WITH_LABELS } from '../support/trust-anchor/tenant.ts'
 import {
@@ -23,6 +24,7 @@ import {
 
 /** Longer than the garbage collector takes to see what has no owner. */
 const COLLECTED_MS = 3000
+const RANDOM_VALUES = sized({ usual: 50, full: 200 })
 
 let anchored: Anchored
 let admin: Admin
@@ -241,7 +243,7 @@ test('mintonce sweep publishes only when trust anchors are on', async () => {
   expect(await sweep('on')).toMatchObject({ failures: 0, written: 0 })
 })
 
-test('no key from 200 random source values reaches the target, a log, an Event or a status', async () => {
+test(`no key from ${RANDOM_VALUES} random source values reaches the target, a log, an Event or a status`, async () => {
   const made = await makeCertificates()
   onTestFinished(made.remove)
   const random = seeded(Number(process.env.MINTONCE_FUZZ_SEED ?? 1))
@@ -249,7 +251,7 @@ test('no key from 200 random source values reaches the target, a log, an Event o
   await acme.sync()
   const published = [ca.certificate]
   const reported: unknown[] = []
-  for (let i = 0; i < 200; i += 1) {
+  for (let i = 0; i < RANDOM_VALUES; i += 1) {
     const value = Buffer.from(fuzzedValue(random, ingredientsOf(made)), 'latin1')
     await acme.change(SOURCE, ({ data }) => Object.assign(data, { 'ca.crt': value.toString('base64') }))
     expect(await anchored.hint(acme.namespace, 'Secret', SOURCE)).toBe(204)
@@ -259,7 +261,7 @@ test('no key from 200 random source values reaches the target, a log, an Event o
     expect((await acme.secret(ANCHOR)).data).toEqual({ 'ca.crt': base64(published.at(-1) ?? '') })
     reported.push(await ready(acme))
   }
-  expect(published.length).toBeGreaterThan(20)
+  expect(published.length).toBeGreaterThan(RANDOM_VALUES / 10)
   reported.push(await admin.get('/apis/events.k8s.io/v1/events'))
   const reports = JSON.stringify(reported)
   expect(reports).toContain('CACertInvalid')

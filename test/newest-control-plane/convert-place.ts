@@ -11,6 +11,7 @@ import { eventually } from '../support/eventually.ts'
 import { nativeHash, primaryPod } from '../support/in-memory/fake-mariadb.ts'
 import { type Admin, type Anything, adminOf } from '../support/kube.ts'
 import { onProcessEnd } from '../support/processes/daemon.ts'
+import { bareEnv } from '../support/processes/program.ts'
 import { ROOT } from '../support/root.ts'
 import { type FleetRelease, fleetNamespaces } from './convert-fleet.ts'
 import { OLD, releasePath, rolePath, secretPath, statusOf } from './convert-flux.ts'
@@ -142,13 +143,12 @@ export async function startPart(
     .slice(2)
     .map((arg: string) => arg.replace('/etc/mintonce/definitions/definitions.yaml', definitions))
   const child = spawn(process.execPath, [join(ROOT, 'src/cli.ts'), ...args, ...more], {
-    env: {
-      PATH: process.env.PATH ?? '',
+    env: bareEnv({
       ...Object.fromEntries(env.map(({ name, value }: Anything) => [name, value])),
       MINTONCE_KUBE_URL: url,
       MINTONCE_KUBE_CA_FILE: plane.caFile,
       MINTONCE_KUBE_TOKEN_FILE: tokenFile,
-    },
+    }),
   })
   const forget = onProcessEnd(() => child.kill('SIGKILL'))
   let output = ''

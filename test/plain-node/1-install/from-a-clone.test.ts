@@ -170,6 +170,6 @@ test('uninstalling leaves the account Secret, and nothing of mintonce', async ()
 
 // Only the test node has the release's image.
 test.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)(
-  'an upgrade from the last release loses nothing under a stream of mints',
+  'an upgrade from an earlier release loses nothing under a stream of mints',
   () => expectUpgradeLosesNothing(page),
 )

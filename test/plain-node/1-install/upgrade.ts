@@ -1,4 +1,4 @@
-/** An upgrade from the last release, while several accounts get one password after another. */
+/** An upgrade from an earlier release, while several accounts get one password after another. */
 import { spawn } from 'node:child_process'
 import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ import { IMAGES } from '../../support/node/images.ts'
 import { API_PODS } from '../../support/node/install.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { accepts } from '../../support/passwords/verify.ts'
-import { buildRelease, LAST_RELEASE } from '../../support/tools/releases.ts'
+import { buildRelease, UPGRADED_RELEASE } from '../../support/tools/releases.ts'
 
 const NAMESPACE = 'trial'
 const CREDENTIALS = `${KUBE_ORIGIN}/apis/credentials.cozystack.io/v1alpha1/namespaces/${NAMESPACE}/credentials`
@@ -35,7 +35,7 @@ const accountSecret = (name: string) => ({
 
 async function installRelease(folder: string): Promise<void> {
   const deploy = join(folder, 'released')
-  await cp(join(await buildRelease(LAST_RELEASE), 'deploy'), deploy, { recursive: true })
+  await cp(join(await buildRelease(UPGRADED_RELEASE), 'deploy'), deploy, { recursive: true })
   const file = join(deploy, 'image/kustomization.yaml')
   const [name, tag] = IMAGES.released.split(':')
   const image = `    newName: ${name}\n    newTag: "${tag}"`

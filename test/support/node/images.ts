@@ -11,7 +11,7 @@ import { fromCondaForge } from '../tools/conda.ts'
 import { fromDebian } from '../tools/debian.ts'
 import { goTools } from '../tools/go.ts'
 import { installed } from '../tools/programs.ts'
-import { buildRelease, LAST_RELEASE } from '../tools/releases.ts'
+import { buildRelease, UPGRADED_RELEASE } from '../tools/releases.ts'
 
 /** The test node builds these images itself. They carry their public names, so that any other cluster can pull them instead. */
 export const IMAGES = {
@@ -29,7 +29,7 @@ export const IMAGES = {
   knative: (part: string) => `gcr.io/knative-releases/knative.dev/serving/cmd/${part}:v1.15.2`,
   pause: 'dev.local/pause:1',
   smallest: 'dev.local/smallest:1',
-  released: `dev.local/released:${LAST_RELEASE}`,
+  released: `dev.local/released:${UPGRADED_RELEASE}`,
   /** The name in the install pages. */
   mintonce: `registry.example.org/mintonce:${VERSION}`,
 } as const
@@ -88,9 +88,9 @@ async function mintonce(base: Archive): Promise<Archive> {
   return image
 }
 
-/** The last release, from its own Dockerfile. */
+/** An earlier release, from its own Dockerfile. */
 const released = (base: Archive): Promise<Archive> =>
-  build([IMAGES.released], [], async (scratch) => onBase(scratch, base, await buildRelease(LAST_RELEASE)))
+  build([IMAGES.released], [], async (scratch) => onBase(scratch, base, await buildRelease(UPGRADED_RELEASE)))
 
 async function onBase(scratch: string, base: Archive, checkout: string): Promise<readonly string[]> {
   await buildah(scratch, 'pull', `docker-archive:${base.file}`)

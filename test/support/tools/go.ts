@@ -5,9 +5,16 @@ import { command, succeed } from '../processes/command.ts'
 import { cachedFolder, report } from './cache.ts'
 
 const NEEDED_MINOR = 26
-/** No inlining, no debug information and a lazy garbage collector: here the time of the first build matters most. */
-const FLAGS = ['-trimpath', '-gcflags=all=-l -dwarf=false']
-const ENV = { CGO_ENABLED: '0', GOGC: '400' }
+
+/**
+ * No inlining, no debug information and a lazy garbage collector: here the time of the first build matters most.
+ * Builds with the same flags share their compiled packages.
+ */
+export const FAST_BUILD = {
+  GOFLAGS: `${process.env.GOFLAGS ?? ''} -buildvcs=false -trimpath '-gcflags=all=-l -dwarf=false'`,
+  CGO_ENABLED: '0',
+  GOGC: '400',
+}
 
 /**
  * Builds the tools of the Go module in `go/`, once, and returns the folder with the programs.
@@ -20,8 +27,8 @@ export async function goTools(module: string, tool = 'tool', ldflags = ''): Prom
   return cachedFolder(`go-${module}-${basename(tool)}`, inputs, async (folder) => {
     await requireGo()
     report(`building ${tool === 'tool' ? module : tool} from Go modules (a few minutes, once)`)
-    const args = ['build', ...FLAGS, '-ldflags', `-s -w ${ldflags}`, '-o', `${folder}/`, tool]
-    await succeed('go', args, { cwd, env: ENV })
+    const args = ['build', '-ldflags', `-s -w ${ldflags}`, '-o', `${folder}/`, tool]
+    await succeed('go', args, { cwd, env: FAST_BUILD })
   })
 }
 

@@ -10,7 +10,8 @@ import { program } from './programs.ts'
 
 /** Each has a folder in `programs`. */
 export const RELEASES = ['0fe9416', 'd68a1e7', 'bccfe7f'] as const
-export const LAST_RELEASE: Release = 'd68a1e7'
+/** The test node upgrades from this release's image and manifests. */
+export const UPGRADED_RELEASE: Release = 'd68a1e7'
 
 export type Release = (typeof RELEASES)[number]
 export type Version = Release | 'today'

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { type Anything, decode } from '../../kube.ts'
 import { accepts } from '../../passwords/verify.ts'
+import { sized } from '../../soak.ts'
 import type { Contract } from '../contract.ts'
 import { contentOf, historyIn, platformWrites, secretOf, templatesOf } from '../template-controller.ts'
 import type { Tenant } from '../tenant.ts'
@@ -114,7 +115,7 @@ export function templates({ tenant, backend }: Contract): void {
       expect(contentOf(secret)).toEqual(secretOf(template, secret.data.password, historyIn(secret)))
     })
 
-    test("coexists with the platform's controller through 200 mints, revokes and changes", async () => {
+    test("coexists with the platform's controller through many mints, revokes and changes", async () => {
       const acme = await tenant()
       await render(acme)
       const platform = (operation?: 'Mint' | 'Revoke') =>
@@ -133,7 +134,7 @@ export function templates({ tenant, backend }: Contract): void {
       await platform()
       let before = await acme.secret(WEB)
       let won = 0
-      for (let round = 0; round < 100; round += 1) {
+      for (let round = 0; round < sized({ usual: 30, full: 100 }); round += 1) {
         const theirs = () =>
           round % 2 === 0 ? relabel(round) : platform(round % 5 === 0 ? 'Revoke' : 'Mint')
         const [we, they] = await Promise.all([ours(round), sleep((round % 9) * 3).then(theirs)])
