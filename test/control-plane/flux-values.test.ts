@@ -6,6 +6,7 @@ import { deriveStored } from '../../src/formats/derive.ts'
 import type { Format } from '../../src/formats/format.ts'
 import { formats } from '../../src/formats/index.ts'
 import { referencesTo, wired } from '../../src/platform/sync/values-from.ts'
+import { sized } from '../support/soak.ts'
 import { type Composed, type Composition, fluxValues } from '../support/tools/flux-values.ts'
 
 /** Values as helm-controller composes them, with its own code: `github.com/fluxcd/pkg/chartutil`. */
@@ -69,18 +70,20 @@ describe('a minted value arrives as it is stored', () => {
     expect(wireable.length).toBeGreaterThan(5)
   })
 
+  const count = sized({ usual: 20, full: 100 })
+
   test.each(wireable.map((format) => [format.name, format] as const))(
-    'for 100 values in the format %s',
+    `for ${count} values in the format %s`,
     async (_, format) => {
       const stored = new Map<string, string>()
-      for (let index = 0; index < 100; index += 1) {
+      for (let index = 0; index < count; index += 1) {
         const username = `user-${index}`
         const value = await deriveStored(format, { username, password: generatePassword(deps) }, deps, {
           valuesPath: PATH,
         })
         stored.set(username, value.ok ? value.value : '')
       }
-      expect(new Set(stored.values()).size).toBe(100)
+      expect(new Set(stored.values()).size).toBe(count)
       expect(await compose(await wiredWith(stored))).toEqual({ values: { [PATH]: expected(stored) } })
     },
   )

@@ -19,6 +19,7 @@ import { keysOf, readPage } from '../support/pages/page.ts'
 import { runCommand } from '../support/processes/cli.ts'
 import { startProgram } from '../support/processes/program.ts'
 import { ROOT } from '../support/root.ts'
+import { sized } from '../support/soak.ts'
 
 const SOON = { timeout: 60_000, interval: 200 }
 
@@ -80,19 +81,20 @@ const reaches = (shop: Shop, reason: string, name?: string) =>
     }, SOON)
     .toEqual([reason, name])
 
-test('two helpers at once rotate five times, and lock nobody out', async () => {
+test('two helpers at once rotate several times, and lock nobody out', async () => {
+  const requests = sized({ usual: [1, 2], full: [1, 2, 3, 4, 5] })
   const shop = await openShop(place)
   const lockedOut = run(shop)
   await Promise.all([start(['-n', shop.namespace]), start(['-n', shop.namespace])])
   await reaches(shop, 'Delivered')
   const { revision } = (await shop.login()).status.active
-  for (const request of [1, 2, 3, 4, 5]) {
+  for (const request of requests) {
     const old = await shop.delivered()
     await shop.edit({ rotation: { request } })
     await reaches(shop, 'Delivered')
     expect([shop.works(await shop.delivered()), shop.works(old)]).toEqual([true, false])
   }
-  expect([lockedOut, (await shop.login()).status.active.revision]).toEqual([[], revision + 5])
+  expect([lockedOut, (await shop.login()).status.active.revision]).toEqual([[], revision + requests.length])
 })
 
 test('its watches notice a deleted Secret, a forced mint and a revoke; wrong Logins hold up nothing; it is measured', async () => {

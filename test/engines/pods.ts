@@ -1,4 +1,5 @@
 import { type Admin, type Anything, decode } from '../support/kube.ts'
+import { sized } from '../support/soak.ts'
 
 /** What a pod has in its environment. */
 interface PodLogin {
@@ -22,7 +23,10 @@ interface Pod {
   readonly end: () => Promise<void>
 }
 
-const pause = () => new Promise((resolve) => setTimeout(resolve, 10))
+/** Each login starts a psql and a backend, so a short pause takes all the CPU time that there is. */
+const PAUSE_MS = sized({ usual: 150, full: 10 })
+
+const pause = () => new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
 
 /**
  * Simulates the ReplicaSet controller and the kubelet. A pod polls the Secret `orders-login` until it has a password,

@@ -115,7 +115,8 @@ const environmentOf = (folder: string, nodePort: number, epmdPort: number): read
   `RABBITMQ_LOG_BASE=${folder}`,
   `RABBITMQ_PID_FILE=${folder}/pid`,
   `RABBITMQ_DIST_PORT=${nodePort}`,
-  'RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-kernel inet_dist_use_interface {127,0,0,1}',
+  // Erlang's schedulers would spin while they wait. On a busy machine, that makes a login take many seconds.
+  'RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-kernel inet_dist_use_interface {127,0,0,1} +sbwt none +sbwtdcpu none +sbwtdio none',
   // Makes the script exec the server instead of forking it.
   'RUNNING_UNDER_SYSTEMD=1',
   `ERL_EPMD_PORT=${epmdPort}`,
