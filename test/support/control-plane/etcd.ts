@@ -53,5 +53,10 @@ export async function compactEtcd(url: string): Promise<void> {
 export async function readEtcdLog(dataFolder: string): Promise<Buffer> {
   const folder = join(dataFolder, 'member', 'wal')
   const files = (await readdir(folder)).filter((file) => file.endsWith('.wal'))
-  return Buffer.concat(await Promise.all(files.map((file) => readFile(join(folder, file)))))
+  const contents = await Promise.all(files.map((file) => readFile(join(folder, file))))
+  return Buffer.concat(contents.map(withoutPadding))
 }
+
+/** etcd creates each file as 64 MB of zeros, which would take most of the time of every search. */
+const withoutPadding = (file: Buffer): Buffer =>
+  file.subarray(0, file.findLastIndex((byte) => byte !== 0) + 1)
