@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { sized } from './test/support/soak.ts'
 import { cacheFolder } from './test/support/tools/cache.ts'
 import { Sequencer } from './test/support/vitest/sequencer.ts'
 
@@ -25,7 +26,7 @@ export default defineConfig({
     // Much of what is tested waits: a second worker uses the time on a machine with two cores.
     maxWorkers: 2,
     // Generous, so that a busy machine passes too.
-    testTimeout: 180_000,
+    testTimeout: sized({ usual: 180_000, full: 600_000 }),
     hookTimeout: 180_000,
     expect: { poll: { timeout: 20_000 } },
     env: {

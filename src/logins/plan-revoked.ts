@@ -21,8 +21,9 @@ export function requestBeforeRevoke({ status }: Login, last: Delivery): string {
 }
 
 /**
- * If the Secret and the status both come from a backup, they name an account that the helper has retired since. Then one
- * user has minted that account, revoked it, and minted another account that the backup does not know about.
+ * A restored Secret and status can name an account that the helper itself has retired since the backup. That is not an
+ * administrator's revoke. The sign is that one user did all three: minted the account, revoked it, and minted another
+ * account that the backup does not know about.
  */
 function isHelpersOwnRevoke({ secret, accounts }: Seen, last: Delivery, active: LoginAccount): boolean {
   const [revoke, mint] = active.history

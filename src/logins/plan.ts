@@ -4,6 +4,8 @@
  *
  *   note (the claim) → mint → deliver       plan-delivery.ts
  *   restart → revoke → finish               plan-retirement.ts
+ *
+ * The claim is an annotation on the Secret. It says which helper is about to mint which account.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'

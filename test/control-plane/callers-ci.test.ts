@@ -22,7 +22,7 @@ import { type OidcIssuer, startIssuer } from './oidc-issuer.ts'
 
 /** The pages about CI and curl, in front of a real kube-apiserver with its own RBAC. */
 
-const CURL = 'docs/calling.md#curl'
+const PAGE = 'docs/calling.md'
 const CREDENTIALS = `/apis/${GROUP}/v1alpha1/namespaces/default/credentials`
 const WEB = `${CREDENTIALS}/orders.web`
 
@@ -93,7 +93,7 @@ describe("from the README's installation", () => {
 
   /** Pastes these blocks into one shell, with the real curl. */
   async function paste(ids: readonly BlockId[], then = ''): Promise<string> {
-    const page = await follow(CURL, api.plane, (script) => `unset -f curl\n${asInPod(script)}${then}`)
+    const page = await follow(PAGE, api.plane, (script) => `unset -f curl\n${asInPod(script)}${then}`)
     onTestFinished(page.remove)
     return page.run(...ids)
   }
@@ -105,7 +105,7 @@ describe("from the README's installation", () => {
   }
 
   beforeAll(async () => {
-    const page = await follow(CURL, api.plane)
+    const page = await follow(PAGE, api.plane)
     await page.run('#curl-serviceaccount').finally(page.remove)
     await writeFile(join(folder, 'token'), await api.plane.tokenOf('default', 'pipeline'))
     const { data } = await read(api.plane, 'configmap', 'kube-root-ca.crt')

@@ -21,7 +21,7 @@ const PASSWORD = /^[A-Za-z0-9]{32}$/
 
 const CALLERS = [
   {
-    page: 'docs/calling.md#go',
+    topic: 'go',
     blocks: { build: '#go-build-it', run: '#go-run-it' },
     program: ['./go-client'],
     folder: 'examples/go-client',
@@ -30,7 +30,7 @@ const CALLERS = [
     refused: /^(?!.*nobody knows)/s,
   },
   {
-    page: 'docs/calling.md#python',
+    topic: 'python',
     blocks: { build: '#python-build-it', run: '#python-run-it' },
     program: ['.venv/bin/python', 'credentials.py'],
     folder: 'examples/python-client',
@@ -74,7 +74,7 @@ async function isStored(password: string): Promise<boolean> {
 const stored = (): number =>
   [...aggregated.entry.output().matchAll(/"operation":"(?:Mint|Revoke)".*"code":201/g)].length
 
-describe.each(CALLERS)('$page', ({ page: path, blocks, program, folder, unknown, refused }) => {
+describe.each(CALLERS)('$topic', ({ topic, blocks, program, folder, unknown, refused }) => {
   let page: Followed
   let server: Server
   /** What the server in place of kube-apiserver was asked, and how it answers. */
@@ -83,7 +83,7 @@ describe.each(CALLERS)('$page', ({ page: path, blocks, program, folder, unknown,
   let standIn: string
 
   beforeAll(async () => {
-    page = await follow(path, { ...aggregated.plane, kubeconfig: kubeconfigs.jane })
+    page = await follow('docs/calling.md', { ...aggregated.plane, kubeconfig: kubeconfigs.jane })
     server = createServer(async (request, response) => {
       asked.push(`${request.method} ${await text(request)}`)
       answer(response)
@@ -131,7 +131,7 @@ describe.each(CALLERS)('$page', ({ page: path, blocks, program, folder, unknown,
     expect(more.map((line) => Object.keys(JSON.parse(line)).toSorted())).toEqual([['issuedAt', 'username']])
     expect(stored()).toBe(before + 2)
     expect(await isStored(answered.password)).toBe(false)
-    expect(page.left()).toEqual([])
+    expect(page.left(topic)).toEqual([])
   })
 
   test('a ServiceAccount mints with its token', async () => {
@@ -252,7 +252,7 @@ function half(response: ServerResponse): void {
 }
 
 test('Python: debug logs do not contain the password', async () => {
-  const page = await follow('docs/calling.md#python', { ...aggregated.plane, kubeconfig: kubeconfigs.jane })
+  const page = await follow('docs/calling.md', { ...aggregated.plane, kubeconfig: kubeconfigs.jane })
   try {
     await page.run('#python-build-it')
     const code = `
@@ -278,7 +278,7 @@ custom.get_namespaced_custom_object("${GROUP}", "v1alpha1", "default", "credenti
 })
 
 test('Go: go vet passes', async () => {
-  const page = await follow('docs/calling.md#go', aggregated.plane)
+  const page = await follow('docs/calling.md', aggregated.plane)
   try {
     await succeed('go', ['vet', './...'], { cwd: join(page.folder, 'examples/go-client') })
   } finally {

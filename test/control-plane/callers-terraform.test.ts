@@ -36,7 +36,7 @@ beforeAll(async () => {
   await declareReadmeAccount(admin)
   const set = Object.entries(MANNERS).map(([name, value]) => `export ${name}=${value}\n`)
   page = await follow(
-    'docs/calling.md#terraform',
+    'docs/calling.md',
     aggregated.plane,
     (block) => `PATH=${openTofu}:$PATH\n${set.join('')}${block}`,
   )
@@ -92,7 +92,7 @@ test('the commands of the page mint twice, and no more; the state has a number, 
     expect(text).not.toMatch(/password"|\b[A-Za-z0-9]{32}\b/)
     expect(shows(text)).toBe(false)
   }
-  expect(page.left()).toEqual([])
+  expect(page.left('terraform')).toEqual([])
 })
 
 test('a plan mints nothing and contains no password', async () => {

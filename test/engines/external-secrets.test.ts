@@ -17,7 +17,7 @@ import { type Postgres, startPostgres } from './postgres.ts'
 
 /** Follows the page with the real External Secrets Operator, kube-apiserver and PostgreSQL. */
 
-const PAGE = 'docs/calling.md#external-secrets'
+const PAGE = 'docs/calling.md'
 const NAMESPACE = 'default'
 const MINTER = `system:serviceaccount:${NAMESPACE}:orders-minter`
 const IN = ['-n', NAMESPACE]
@@ -360,7 +360,7 @@ test('the GitOps example delivers a working login and then stops minting', async
 })
 
 test('every command on the page was run, and no password is in a log', async () => {
-  expect(page.left()).toEqual([])
+  expect(page.left('external-secrets')).toEqual([])
   expect(passwords.size).toBeGreaterThan(4)
   const logs = [await operator.log(), onKnative.output(), aggregated.entry.output()].join('')
   for (const password of passwords) expect(logs.includes(password)).toBe(false)

@@ -70,7 +70,7 @@ describe('docs/platform/install-apiservice.md', () => {
 
   test('the plug-ins mint and revoke', async () => {
     const calling = await open(
-      'docs/calling.md#kubectl',
+      'docs/calling.md',
       (block) => `${block.replaceAll('orders.web', `postgres-orders.web -n ${TENANT}`)}cat orders.password`,
     )
     onTestFinished(calling.remove)

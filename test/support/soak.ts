@@ -1,6 +1,6 @@
 /** `SOAK=1` runs the tests at their full sizes, as a release does. Without it, they repeat less. */
 export const IS_SOAK = process.env.SOAK === '1'
 
-/** The size of a repetition: `usual` in every run, `full` with `SOAK=1`. */
+/** How much to repeat, or how long to wait: `usual` in every run, `full` with `SOAK=1`. */
 export const sized = <T>(sizes: { readonly usual: T; readonly full: T }): T =>
   IS_SOAK ? sizes.full : sizes.usual

@@ -9,7 +9,7 @@ import { ended, serveCommand } from '../../support/processes/cli.ts'
 import { bareEnv } from '../../support/processes/program.ts'
 import { ROOT } from '../../support/root.ts'
 
-// A shell script plays kubectl here. The real one runs in test/cluster/kubectl-{plugins,login}.test.ts.
+// A shell script plays kubectl here. The real one runs in test/control-plane/kubectl-{plugins,login}.test.ts.
 
 const MINT = `'${process.execPath}' '${join(ROOT, 'src/kubectl/kubectl-mint.ts')}'`
 const ANSWER = `echo '${JSON.stringify({

@@ -6,8 +6,11 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../root.ts'
 
-/** Write it as a literal, so that test/unit/docs/commands.test.ts can check it without running your test. */
-export type BlockId = `#${string}`
+/**
+ * Two or more words, of which the first names the page or the topic.
+ * Write it as a literal, so that test/unit/docs/commands.test.ts can check it without running your test.
+ */
+export type BlockId = `#${string}-${string}`
 
 export interface Fence {
   /** What the block needs, such as `pods`, or `not run: why`. */
@@ -20,12 +23,12 @@ export interface Fence {
 
 /** The paths of the manual's pages. */
 export const PAGES: readonly string[] = globSync(
-  ['{README,CONTRIBUTING,SECURITY}.md', 'docs/**/*.md', 'examples/{gitops,rotation}/README.md'],
+  ['{README,CONTRIBUTING,SECURITY}.md', 'docs/**/*.md', 'examples/*/README.md'],
   { cwd: ROOT },
 ).toSorted()
 
 const FENCE =
-  /^(?:<!-- (?<mark>.*?)(?: (?<id>#[\w-]+))? -->\n)?```(?<language>\w*)\n(?<block>[\s\S]*?)^```$/gm
+  /^(?:<!-- (?<mark>.*?)(?: (?<id>#\w+(?:-\w+)+))? -->\n)?```(?<language>\w*)\n(?<block>[\s\S]*?)^```$/gm
 
 /** All code blocks of a text, in order. */
 export const fencesIn = (text: string): readonly Fence[] =>

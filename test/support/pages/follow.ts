@@ -17,8 +17,8 @@ export interface Followed {
   readonly folder: string
   /** Pastes the blocks with these ids into one shell, and returns what they print. Throws at the first failure. */
   readonly run: (...ids: readonly BlockId[]) => Promise<string>
-  /** The ids of the page's blocks that have not been run. */
-  readonly left: () => readonly BlockId[]
+  /** The ids of the page's blocks that have not been run: all of them, or those that start with `#topic-`. */
+  readonly left: (topic?: string) => readonly BlockId[]
   readonly remove: () => Promise<void>
 }
 
@@ -62,7 +62,7 @@ export async function follow(
       for (const id of ids) left.delete(id)
       return stdout
     },
-    left: () => [...left],
+    left: (topic) => [...left].filter((id) => topic === undefined || id.startsWith(`#${topic}-`)),
     remove,
   }
 }

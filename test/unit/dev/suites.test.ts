@@ -26,7 +26,8 @@ test('no file imports from another suite', () => {
   const imports = files.flatMap((file) => importsOf(file).map((imported) => ({ file, imported })))
   const fromSuites = imports.filter(({ imported }) => suites.has(folderOf(imported) ?? ''))
   expect(fromSuites).not.toEqual([])
-  expect(fromSuites.filter(({ file, imported }) => folderOf(file) !== folderOf(imported))).toEqual([])
+  const fromOthers = fromSuites.filter(({ file, imported }) => folderOf(file) !== folderOf(imported))
+  expect(fromOthers, 'move the imported file to test/support').toEqual([])
 })
 
 test.each([...suites])('CI runs the suite %s, and docs/testing.md says what it needs', async (suite) => {

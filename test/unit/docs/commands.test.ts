@@ -20,19 +20,21 @@ const literals = (pattern: RegExp) =>
     [...text.matchAll(new RegExp(`'(${pattern.source})'`, 'g'))].map(([, value = '']) => ({ file, value })),
   )
 
-const askedFor = literals(/#[a-z]+(?:-[a-z0-9]+)+/)
+const askedFor = literals(/#\w+(?:-\w+)+/)
 const fences = PAGES.flatMap((page) => fencesOf(page).map((fence) => ({ ...fence, page })))
 
 describe('the tests', () => {
   test('ask only for ids that the manual has', () => {
     expect(askedFor).not.toEqual([])
-    expect(askedFor.filter(({ value }) => !fences.some(({ id }) => id === value))).toEqual([])
+    const missing = askedFor.filter(({ value }) => !fences.some(({ id }) => id === value))
+    expect(missing, 'give the block its id back, or change the test').toEqual([])
   })
 
   test('read only pages and sections that exist', async () => {
-    const paths = new Set(literals(/docs\/[\w/-]+\.md(?:#[\w-]+)?/).map(({ value }) => value))
-    expect(paths).toContain('docs/install.md')
-    for (const path of paths) await readPage(path)
+    const paths = literals(/docs\/[\w/-]+\.md(?:#[\w-]+)?/)
+    expect(paths).not.toEqual([])
+    for (const { file, value } of paths)
+      await expect(readPage(value), `${file} reads ${value}`).resolves.toBeDefined()
   })
 })
 
@@ -46,16 +48,22 @@ describe.each(PAGES)('%s', (page) => {
 
   test('a command has a mark and an id, or says why it is not run', () => {
     const commands = own.filter((fence) => SHELLS.includes(fence.language) && !saysWhyNot(fence))
-    expect(commands.filter(({ mark = '', id }) => id === undefined || !MARKS.includes(mark))).toEqual([])
+    const unmarked = commands.filter(({ mark = '', id }) => id === undefined || !MARKS.includes(mark))
+    const advice =
+      'put <!-- MARK #topic-name --> or <!-- not run: a reason in a few words --> above it (docs/testing.md)'
+    expect(unmarked, advice).toEqual([])
   })
 
   test('a test asks for each id, and no other page has it', () => {
     for (const { id, mark } of own.filter((fence) => fence.id !== undefined)) {
       const isRun = mark === 'ci' || askedFor.some(({ value }) => value === id)
-      expect(isRun, `no test asks for ${id}`).toBe(true)
-      expect(
-        fences.filter((other) => other.id === id && (other.page !== page || other.mark !== mark)),
-      ).toEqual([])
+      expect(isRun, `no test asks for ${id}: run it with page.run('${id}'), or mark it "not run: why"`).toBe(
+        true,
+      )
+      const elsewhere = fences.filter(
+        (other) => other.id === id && (other.page !== page || other.mark !== mark),
+      )
+      expect(elsewhere, `blocks that share ${id} need the same page and mark`).toEqual([])
     }
   })
 })

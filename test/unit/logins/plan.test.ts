@@ -180,6 +180,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the data was edited', { spec: { secret: { data: { URL: '{password}' } } } }, 'render a1'],
     ['a webhook undoes that edit', { spec: { secret: { data: { URL: '{password}' } } }, hasRendered: true }, 'Delivered'],
     ['somebody forced a mint of the idle account', { accounts: [minted('a1'), minted('b1')] }, 'note a1, rolling, retiring b1'],
+    ['an account outside the spec has a password', { accounts: [minted('a1'), unused('b'), minted('c1', { isListed: false })] }, 'Delivered'],
   ],
   'a rotation begins': [
     ['the request has changed', REQUESTED, CLAIMS_B],
@@ -240,6 +241,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the Secret was deleted too', { ...REVOKED, secret: undefined, status: statusOf('a1', 1) }, 'Revoked'],
     ['the other account has a password', { accounts: [revoked('a', 'jane'), minted('b1')] }, 'Revoked', 'db/b still has a password'],
     ["the revoke used the helper's identity during a rotation", { secret: claimed('b'), accounts: [revoked('a', 'helper'), minted('b1')] }, 'Revoked'],
+    ["the revoke used the helper's identity while a1 was retiring", { ...ROLLING, accounts: [minted('a1'), revoked('b', 'helper')] }, 'Revoked'],
     ['the request changed before the revoke', { ...REVOKED, ...REQUESTED, status: statusOf('a1', 1, { observedRequest: '1' }) }, 'Revoked'],
     ['the request changed after the revoke', { ...REVOKED, ...REQUESTED, status: statusOf('a1', 1) }, CLAIMS_B],
   ],

@@ -23,7 +23,7 @@ export class Run {
     this.random = seeded(seed)
     const chosen = setup ?? oneOf(this.random, SETUPS)
     this.world = new World(chosen)
-    this.world.history.push(JSON.stringify(chosen))
+    this.world.history.push(`the setup is ${JSON.stringify(chosen)}`)
     this.helpers = [new Helper(this.world), new Helper(this.world)]
   }
 
@@ -91,7 +91,8 @@ export async function forSeeds(
       await story(run)
       checkSecrecy(run.world)
     } catch (cause) {
-      throw new Error([`MINTONCE_FUZZ_SEED=${seed}: ${cause}`, ...run.world.history].join('\n'), { cause })
+      const replay = `replay it: MINTONCE_FUZZ_SEED=${seed} npx vitest run --project unit logins/simulation`
+      throw new Error([String(cause), replay, ...run.world.history].join('\n'), { cause })
     } finally {
       for (const helper of run.helpers) helper.kill()
     }
