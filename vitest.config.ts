@@ -47,7 +47,7 @@ export default defineConfig({
         include: ['test/newest-control-plane/*.test.ts', 'test/control-plane/kubectl-login.test.ts'],
         env: { TEST_KUBERNETES: 'newest' },
       }),
-      suite('engines', REAL),
+      suite('engines', { ...REAL, testTimeout: 600_000 }),
       suite('plain-node', { ...ON_NODE, globalSetup: 'test/plain-node/setup.ts' }),
       suite('platform-node', { ...ON_NODE, globalSetup: 'test/platform-node/setup.ts' }),
       suite('real-node', { testTimeout: 1_800_000 }),

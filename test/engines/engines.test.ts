@@ -129,13 +129,11 @@ const CASES: readonly Case[] = [
   { name: 'NATS', start: startNats, username: 'web', verifierOf: bcrypt, published: BCRYPT },
 ]
 
-const TIMEOUT_MS = 120_000
-
 describe.each(CASES)('$name', ({ start, username, verifierOf, published }) => {
   let engine: Engine
   beforeAll(async () => {
     engine = await start()
-  }, TIMEOUT_MS)
+  })
   afterAll(() => engine?.stop())
 
   test('refuses logins before a password is applied', async () => {

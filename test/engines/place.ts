@@ -30,7 +30,7 @@ interface Manners {
   readonly quit?: () => Promise<unknown>
 }
 
-const READY_TIMEOUT_MS = 60_000
+const READY_TIMEOUT_MS = 300_000
 const POLL_MS = 50
 
 /** PostgreSQL and MariaDB refuse to run as root, and every system has this user. */

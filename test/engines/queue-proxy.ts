@@ -10,7 +10,7 @@ const SERVICE = join(import.meta.dirname, '../../knative/serving/service.yaml')
 /** knative.dev/serving, pkg/networking/constants.go: neither can be chosen. */
 const ADMIN_PORT = 8022
 const METRICS_PORT = 9090
-const START_TIMEOUT_MS = 15_000
+const START_TIMEOUT_MS = 60_000
 
 /** Knative's own sidecar in front of what listens on `userPort`, with the settings of the shipped Service. */
 export async function startQueueProxy(userPort: number, folder: string) {

@@ -10,6 +10,8 @@ import { inPlace, type Place } from './place.ts'
 import { rabbitmqSha256 } from './verifiers.ts'
 
 const ADMIN = 'admin'
+/** The client waits only twelve seconds for the server's answer, and has no option for that. */
+const LOGIN_TRIES = 4
 
 export interface Rabbitmq extends Engine {
   /** Sends a JSON body to the management API. Throws unless the status is 2xx. */
@@ -70,10 +72,13 @@ async function startServer(place: Place, epmdPort: number): Promise<Rabbitmq> {
     async login(username, password) {
       const address = ['--server', '127.0.0.1', '--port', String(port)]
       const user = ['--username', username, '--password', password]
-      const { code, stderr } = await command(amqpDeclareQueue, [...address, ...user, '--queue', 'probe'])
-      if (code === 0) return true
-      if (/ACCESS_REFUSED/.test(stderr)) return false
-      throw new Error(`amqp-declare-queue: ${stderr}`)
+      for (let triesLeft = LOGIN_TRIES - 1; ; triesLeft -= 1) {
+        const { code, stderr } = await command(amqpDeclareQueue, [...address, ...user, '--queue', 'probe'])
+        if (code === 0) return true
+        if (/ACCESS_REFUSED/.test(stderr)) return false
+        if (triesLeft === 0 || !/request timed out/.test(stderr))
+          throw new Error(`amqp-declare-queue: ${stderr}`)
+      }
     },
     stop: place.close,
   }
@@ -115,8 +120,8 @@ const environmentOf = (folder: string, nodePort: number, epmdPort: number): read
   `RABBITMQ_LOG_BASE=${folder}`,
   `RABBITMQ_PID_FILE=${folder}/pid`,
   `RABBITMQ_DIST_PORT=${nodePort}`,
-  // Erlang's schedulers would spin while they wait. On a busy machine, that makes a login take many seconds.
-  'RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-kernel inet_dist_use_interface {127,0,0,1} +sbwt none +sbwtdcpu none +sbwtdio none',
+  // One scheduler: on a busy machine, several would wait for each other for seconds.
+  'RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-kernel inet_dist_use_interface {127,0,0,1} +S 1:1 +SDcpu 1:1',
   // Makes the script exec the server instead of forking it.
   'RUNNING_UNDER_SYSTEMD=1',
   `ERL_EPMD_PORT=${epmdPort}`,

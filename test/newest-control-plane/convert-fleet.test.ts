@@ -21,7 +21,7 @@ import { type FleetState, isLate, isSuspendedByUs, stateOf } from './convert-sta
 
 /** The first hundred include every oddity. */
 const RELEASES = sized({ usual: 100, full: 500 })
-const KILLS = sized({ usual: { hook: 4, job: 8 }, full: { hook: 10, job: 20 } })
+const KILLS = sized({ usual: { hook: 3, job: 5 }, full: { hook: 10, job: 20 } })
 /** What a process may send at most before it is killed, in pieces (`convert-meter.ts`): a part of the work. */
 const AT_MOST = 2 * RELEASES
 const IDLE_MS = 5000

@@ -33,8 +33,8 @@ test.each([
   ['a test fails', 'engines', "echo '1 passed, 2 failed'; exit 1", '3 passed, 2 failed'],
   ['a step fails before any test', 'engines', 'exit 1', '2 passed, 1 failed'],
   ['a step on a node fails', 'platform-node', 'exit 1', '2 passed, 1 failed'],
-  ['a lane is killed', 'engines', 'kill -KILL $PPID', '2 passed, 1 failed'],
-  ['a lane on a node is killed', 'plain-node', 'kill -KILL $PPID', '2 passed, 1 failed'],
+  ['a job is killed', 'engines', 'kill -KILL $PPID', '2 passed, 1 failed'],
+  ['a job on a node is killed', 'plain-node', 'kill -KILL $PPID', '2 passed, 1 failed'],
 ])('it fails if %s', async (_, suite, script, lastLine) => {
   expect(await runCi(suite, script)).toMatchObject({ code: 1, lastLine })
 })

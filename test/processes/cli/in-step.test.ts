@@ -10,10 +10,9 @@ import { type Admin, adminOf } from '../../support/kube.ts'
 import { kubeconfig as writeKubeconfig } from '../../support/network/kubeconfig-file.ts'
 import { runCommand } from '../../support/processes/cli.ts'
 
-const TIMEOUT_MS = 30_000
 const SECRETS = '/api/v1/namespaces/tenant-acme/secrets'
 
-describe('sweep and adopt as commands', { timeout: TIMEOUT_MS }, () => {
+describe('sweep and adopt as commands', () => {
   let api: ApiServer
   let admin: Admin
   let env: Readonly<Record<string, string>>

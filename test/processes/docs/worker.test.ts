@@ -8,7 +8,6 @@ import { readPage, readText } from '../../support/pages/page.ts'
 import { answersTo, serveWorker } from '../../support/processes/cli.ts'
 import { createWorkerProject, startListening } from '../../support/processes/worker-project.ts'
 
-const TIMEOUT_MS = 120_000
 const page = await readPage('docs/worker.md')
 
 /** The lines of the only block with this mark, without comments. */
@@ -27,7 +26,7 @@ async function expectMint(origin: string): Promise<void> {
   ])
 }
 
-describe('commands', { timeout: TIMEOUT_MS }, () => {
+describe('commands', () => {
   test('the worker in Miniflare mints as the page says', async () => {
     const [line = '', ...more] = linesOf('#worker-start')
     expect(more).toEqual([])
@@ -57,9 +56,7 @@ describe('commands', { timeout: TIMEOUT_MS }, () => {
   })
 })
 
-test('the proxy worker forwards calls to the cluster', {
-  timeout: TIMEOUT_MS,
-}, async () => {
+test('the proxy worker forwards calls to the cluster', async () => {
   const [script = ''] = [...page.text.matchAll(/```js\n(.*?)```/gs)].map(([, code]) => code)
   const api = await startSandboxApiServer()
   const asked: Request[] = []

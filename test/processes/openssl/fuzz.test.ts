@@ -93,9 +93,7 @@ const runsIn = (value: string): readonly string[] =>
 
 const judged = (value: string): Promise<Published> => publishable(Buffer.from(value, 'latin1'))
 
-test(`${INPUTS} random values publish only their certificates, and never a key`, {
-  timeout: 60_000,
-}, async () => {
+test(`${INPUTS} random values publish only their certificates, and never a key`, async () => {
   const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
   const random = seeded(seed)
   const ingredients = ingredientsOf(made)

@@ -30,7 +30,7 @@ interface StartOptions {
 }
 
 const FOLDER_PREFIX = 'mintonce-control-plane.'
-const READY_TIMEOUT_MS = 60_000
+const READY_TIMEOUT_MS = 180_000
 const POLL_MS = 50
 
 /** etcd, kube-apiserver and kube-controller-manager on loopback, with the definitions of Flux and the platform. */

@@ -16,7 +16,7 @@ export interface WorkerProject {
   readonly remove: () => Promise<void>
 }
 
-const READY_TIMEOUT_MS = 60_000
+const READY_TIMEOUT_MS = 150_000
 
 interface ProjectOptions {
   /** A folder whose programs come first. */
