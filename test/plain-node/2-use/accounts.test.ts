@@ -1,4 +1,4 @@
-/** docs/accounts.md, word for word, and who may mint its accounts. */
+/** docs/accounts.md, word for word, and which roles may mint. */
 import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'

@@ -1,6 +1,6 @@
 /**
  * Two helpers run the real pass against the real function, while they crash, lose calls and overtake each other. Every
- * write is checked against `simulation/promises.ts`, and each test adds the promises of its own situation.
+ * write is checked against `simulation/promises.ts`, and each test adds the promises for its situation.
  */
 import { expect, test } from 'vitest'
 import { readyCondition } from '../../../src/logins/login.ts'
