@@ -30,6 +30,7 @@ spec:
         - {name: Waiting for, type: string, jsonPath: .status.waitingFor}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
         - {name: Message, type: string, priority: 1, jsonPath: '.status.conditions[?(@.type=="Ready")].message'}
+        - {name: Rotatable, type: string, priority: 1, jsonPath: '.status.conditions[?(@.type=="Rotatable")].status'}
       schema:
         openAPIV3Schema:
           description: A Login puts a working password into a Secret for an application, and rotates it.
@@ -55,6 +56,8 @@ spec:
               x-kubernetes-validations:
                 - rule: "!has(self.overlapSeconds) || !self.?restart.orValue(true)"
                   message: "overlapSeconds needs restart: false. Otherwise the old password ends with its last pod"
+                - rule: "!self.?readyDuringOverlap.orValue(false) || !self.?restart.orValue(true)"
+                  message: "readyDuringOverlap needs restart: false"
               properties:
                 credentials:
                   description: >-
@@ -153,6 +156,11 @@ spec:
                       x-kubernetes-validations:
                         - rule: type(self) == int || self.size() <= 128
                           message: must have at most 128 characters
+                    skipChecks:
+                      description: >-
+                        Rotates without asking whether the rotation can finish. The condition Rotatable and its
+                        warnings are left out.
+                      type: boolean
                 restart:
                   description: >-
                     Whether to roll the Deployments, StatefulSets and DaemonSets that name the Secret. Defaults to true.
@@ -164,6 +172,14 @@ spec:
                   maximum: 2592000
                 settleSeconds:
                   description: How long a new password needs to work, if the engine does not report it. Defaults to 10.
+                  type: integer
+                  minimum: 0
+                  maximum: 3600
+                readyDuringOverlap:
+                  description: "With restart: false, makes Ready true as soon as the Secret has the new password."
+                  type: boolean
+                standbyLagSeconds:
+                  description: How much longer to wait after the engine has a new password, so that standbys get it too. Defaults to 0.
                   type: integer
                   minimum: 0
                   maximum: 3600
@@ -185,13 +201,17 @@ spec:
                 retiring:
                   description: The earlier passwords that are still to be revoked.
                   type: array
-                  items:
+                  items: &password
                     type: object
                     required: [namespace, name, id]
                     properties:
                       namespace: {type: string}
                       name: {type: string}
                       id: {type: string}
+                delivering:
+                  description: Passwords that the helper is writing to the Secret. They are noted here first, in case the Secret is lost.
+                  type: array
+                  items: *password
                 observedRequest:
                   description: The last rotation.request seen while the active password was not revoked.
                   type: string

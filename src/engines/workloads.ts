@@ -11,7 +11,7 @@ const CONTAINER = {
   envFrom: [{ secretRef: NAMED }],
   volumeMounts: [{ name: String, subPath: String, subPathExpr: String }],
 }
-const POD = {
+export const POD = {
   containers: [CONTAINER],
   initContainers: [CONTAINER],
   ephemeralContainers: [CONTAINER],
@@ -52,10 +52,6 @@ export const workloads: Operator = {
     )
   },
 }
-
-/** Whether a pod's spec reads the Secret, through a variable or a volume. */
-export const readsSecret = (spec: unknown, secretName: string): boolean =>
-  podReferences(read(POD, spec)).some(({ name }) => name === secretName)
 
 function podReferences(pod: Shaped<typeof POD>): readonly Reference[] {
   const containers = [...pod.initContainers, ...pod.containers, ...pod.ephemeralContainers]

@@ -8,17 +8,15 @@ import {
   ResponseContext,
   ServerConfiguration,
   setHeaderOptions,
-  type V1Deployment,
   type V1ListMeta,
   type V1Secret,
   wrapHttpLibrary,
 } from '@kubernetes/client-node'
 import type { Fetch } from '../core/deps.ts'
 import { codeOf } from '../core/error-code.ts'
-import { parseJson, textAt } from '../core/json.ts'
+import { type Json, parseJson, textAt } from '../core/json.ts'
 import { ok } from '../core/result.ts'
 import { timeLimit } from '../core/time-limit.ts'
-import { readsSecret } from '../engines/workloads.ts'
 import { toEventObject } from '../k8s/event.ts'
 import { listAll, type PageOptions } from '../k8s/list-all.ts'
 import type { KubeEvent } from '../k8s/objects.ts'
@@ -26,7 +24,8 @@ import { redactedReason } from '../k8s/redact.ts'
 import { KUBE_ORIGIN } from '../k8s/send.ts'
 import { VERSION } from '../version.ts'
 import { GROUP, LOGINS, type Login, type LoginStatus, type Name } from './login.ts'
-import { type Consumer, hasStarted, PASSWORD_MANAGER, WORKLOADS } from './readers.ts'
+import { PASSWORD_MANAGER } from './old-pods.ts'
+import { type Consumer, toReaders } from './readers.ts'
 
 export const USER_AGENT = `mintonce-logins/${VERSION}`
 const TIMEOUT_MS = 30_000
@@ -118,6 +117,15 @@ async function collect<T, Kept>(
 
 const apps = (kind: Consumer['kind']) => ({ group: 'apps', version: 'v1', plural: `${kind}s` })
 
+const READER_KINDS = [
+  { kind: 'Pod', group: '', fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' },
+  { kind: 'Deployment', group: 'apps', fieldSelector: '' },
+  { kind: 'StatefulSet', group: 'apps', fieldSelector: '' },
+  { kind: 'DaemonSet', group: 'apps', fieldSelector: '' },
+  { kind: 'CronJob', group: 'batch', fieldSelector: '' },
+]
+type ReaderKind = (typeof READER_KINDS)[number]
+
 export type Cluster = ReturnType<typeof createCluster>
 
 export function createCluster(fetch: Fetch) {
@@ -125,35 +133,24 @@ export function createCluster(fetch: Fetch) {
   const core = new CoreV1Api(configuration)
   const objects = new CustomObjectsApi(configuration)
 
-  const findPods = ({ namespace, name }: Name) =>
-    collect(
-      'pods',
-      (page) =>
-        core.listNamespacedPod({
-          ...page,
-          namespace,
-          fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed',
-        }),
-      (pod): Consumer | false =>
-        readsSecret(pod.spec, name) && {
-          ...identify('pod', pod),
-          annotations: pod.metadata?.annotations,
-          hasStarted: hasStarted(pod),
-          controller: pod.metadata?.ownerReferences?.find(({ controller }) => controller)?.kind,
-        },
-    )
-
-  const findWorkloads = (kind: Consumer['kind'], { namespace, name }: Name) =>
-    collect<V1Deployment, Consumer>(
-      `${kind}s`,
-      (page) => objects.listNamespacedCustomObject({ ...page, ...apps(kind), namespace }),
-      (workload) =>
-        readsSecret(workload.spec?.template.spec, name) && {
-          ...identify(kind, workload),
-          annotations: workload.spec?.template.metadata?.annotations,
-          isPaused: workload.spec?.paused,
-        },
-    )
+  const findReadersOfKind = ({ kind, group, fieldSelector }: ReaderKind, { namespace, name }: Name) => {
+    const plural = `${kind.toLowerCase()}s`
+    const root = group ? `/apis/${group}/v1` : '/api/v1'
+    async function list({ limit, _continue = '' }: { limit: number; _continue?: string }) {
+      const query = new URLSearchParams({ limit: String(limit), continue: _continue, fieldSelector })
+      const url = `${KUBE_ORIGIN}${root}/namespaces/${namespace}/${plural}?${query}`
+      const { signal, release } = timeLimit(TIMEOUT_MS)
+      try {
+        const response = await fetch(new Request(url, { headers: { 'User-Agent': USER_AGENT }, signal }))
+        const body = await response.json()
+        if (!response.ok) throw new ApiException(response.status, 'refused', body, {})
+        return body as Page<Json>
+      } finally {
+        release()
+      }
+    }
+    return collect(plural, list, (object) => toReaders(kind, object).get(name) ?? false)
+  }
 
   return {
     listLogins: (namespace: string | undefined) =>
@@ -200,14 +197,28 @@ export function createCluster(fetch: Fetch) {
       await call(`write Secret ${name}`, write, [secret, before ?? {}])
     },
 
-    /** The unfinished pods, and the workloads, that name the Secret. */
-    findReaders: async (secret: Name): Promise<readonly Consumer[]> =>
-      (await Promise.all([findPods(secret), ...WORKLOADS.map((kind) => findWorkloads(kind, secret))])).flat(),
+    /**
+     * The unfinished pods, the workloads and the CronJobs that name the Secret. The lists are begun after this call, or
+     * at most `maxAgeMs` before it.
+     */
+    async findReaders(secret: Name, _maxAgeMs = 0): Promise<readonly Consumer[]> {
+      const lists = READER_KINDS.map((kind) => {
+        const list = findReadersOfKind(kind, secret)
+        // The roles of earlier versions do not have this right, and CronJobs only matter for the checks.
+        return kind.kind === 'CronJob' ? list.catch(unless(403)) : list
+      })
+      return (await Promise.all(lists)).flatMap((readers) => readers ?? [])
+    },
 
-    async annotatePods(namespace: string, { kind, name }: Consumer, annotations: Record<string, string>) {
+    async annotatePods(
+      namespace: string,
+      { kind, name }: Consumer,
+      annotations: Record<string, string>,
+      { isDryRun = false } = {},
+    ) {
       const body = { spec: { template: { metadata: { annotations } } } }
       const patch = objects.patchNamespacedCustomObject(
-        { ...apps(kind), namespace, name, body, fieldManager: MANAGER },
+        { ...apps(kind), namespace, name, body, fieldManager: MANAGER, ...(isDryRun && { dryRun: 'All' }) },
         setHeaderOptions('Content-Type', PatchStrategy.MergePatch),
       )
       await call(`restart ${kind}/${name}`, patch).catch(unless(404))
@@ -223,9 +234,3 @@ export function createCluster(fetch: Fetch) {
     },
   }
 }
-
-const identify = (kind: Consumer['kind'], { metadata }: Pick<V1Deployment, 'metadata'>) => ({
-  kind,
-  name: metadata?.name ?? '',
-  createdAt: new Date(metadata?.creationTimestamp ?? 0).getTime(),
-})

@@ -37,16 +37,20 @@ export interface LoginSpec {
     readonly timeZone?: string
     readonly suspend?: boolean
     readonly request?: string | number
+    readonly skipChecks?: boolean
   }
   readonly restart?: boolean
   readonly overlapSeconds?: number
   readonly settleSeconds?: number
+  readonly readyDuringOverlap?: boolean
+  readonly standbyLagSeconds?: number
 }
 
 export interface LoginStatus {
   readonly observedGeneration: number
   readonly active?: (Name & { readonly id: string; readonly revision: number }) | undefined
   readonly retiring?: readonly (Name & { readonly id: string })[] | undefined
+  readonly delivering?: readonly (Name & { readonly id: string })[] | undefined
   readonly observedRequest?: string | undefined
   readonly lastRotationTime?: string | undefined
   readonly nextRotationTime?: string | undefined
@@ -54,9 +58,9 @@ export interface LoginStatus {
   readonly conditions?: readonly LoginCondition[]
 }
 
-interface LoginCondition {
-  readonly type: 'Ready' | 'Stalled'
-  readonly status: 'True' | 'False'
+export interface LoginCondition {
+  readonly type: 'Ready' | 'Stalled' | 'Rotatable' | 'Degraded'
+  readonly status: 'True' | 'False' | 'Unknown'
   readonly reason: string
   readonly message: string
   readonly observedGeneration: number
@@ -72,7 +76,10 @@ export const accountNames = ({ metadata, spec: { credentials } }: Login): readon
 
 export const rotationRequest = ({ spec }: Login): string => String(spec.rotation?.request ?? '')
 
-export const readyCondition = ({ status }: Login) => status?.conditions?.find(({ type }) => type === 'Ready')
+export const findCondition = ({ status }: Login, wanted: LoginCondition['type']) =>
+  status?.conditions?.find(({ type }) => type === wanted)
+
+export const readyCondition = (login: Login) => findCondition(login, 'Ready')
 
 /** The first scheduled time after `since`. Undefined if there is none. Throws for an invalid schedule or time zone. */
 export function nextScheduled(

@@ -2,8 +2,9 @@
 import { toTimestamp } from '../core/text.ts'
 import { holds, type LoginAccount, toPasswordRef } from './accounts.ts'
 import { fullName } from './login.ts'
+import { describeOldPods, findOldReaders } from './old-pods.ts'
 import { awaitAccounts, awaitReport } from './plan-waits.ts'
-import { describeOldPods, findOldReaders, kubectlName } from './readers.ts'
+import { isPod, isRestartable } from './readers.ts'
 import { readClaim, render } from './secret.ts'
 import { type IntactDelivery, type LoginStep, rest, type Seen } from './step.ts'
 
@@ -40,18 +41,25 @@ export function retireStrayPasswords(
 }
 
 /** Restarts the workloads, and waits until no pod can hold an earlier password. */
-function replaceOldPods({ login, readers }: Seen, { last, secret }: IntactDelivery): LoginStep | undefined {
+function replaceOldPods(seen: Seen, intact: IntactDelivery): LoginStep | undefined {
+  const { login, readers, now } = seen
+  const { last, secret } = intact
   if (!last.isRolling) return undefined
   if (!readers) return { do: 'find-readers' }
-  const oldReaders = findOldReaders(readers, login, secret, last)
+  const oldReaders = findOldReaders(readers, { login, secret, last, now })
 
-  const workloads = oldReaders.filter(({ kind }) => kind !== 'pod')
+  // A workload that refuses or undoes its restart is left to a person. Only its pods hold up the rotation.
+  const workloads = oldReaders.filter(
+    (reader) => isRestartable(reader) && !reader.refusal && reader.hindrance !== 'undone',
+  )
   if (workloads.length > 0) return { do: 'restart', workloads, id: last.id }
 
-  const pods = oldReaders.filter(({ kind }) => kind === 'pod')
-  const [firstPod] = pods
-  if (!firstPod) return undefined
-  return rest('WaitingForPods', describeOldPods(pods, readers), { waitingFor: kubectlName(firstPod) })
+  const pods = oldReaders.filter(isPod)
+  if (pods.length === 0) return undefined
+  const canGoBack = findUnrevoked(seen, intact).some(({ isListed }) => isListed)
+  const wayBack = canGoBack ? last.name : undefined
+  const { message, waitingFor } = describeOldPods(login.metadata.namespace, pods, readers, wayBack)
+  return rest('WaitingForPods', message, { waitingFor })
 }
 
 /** With `restart: false`, the application gets a fixed time to read the new password. */

@@ -1,66 +1,184 @@
-/** The pods and workloads that read a login Secret, and which of them may hold an old password. */
-import type { V1ObjectMeta, V1Pod, V1Secret } from '@kubernetes/client-node'
+/** The pods and workloads that read a login Secret, reduced to what the helper needs to know about them. */
+import { at, type Json, textAt } from '../core/json.ts'
+import { read } from '../engines/shape.ts'
 import type { Login } from './login.ts'
-import type { Delivery } from './secret.ts'
+import { findUses, type Uses } from './uses.ts'
 
-export const WORKLOADS = ['deployment', 'statefulset', 'daemonset'] as const
+/** The kinds that the helper restarts. */
+const WORKLOADS = ['deployment', 'statefulset', 'daemonset'] as const
+
+/**
+ * Why a restart by the helper does not replace a workload's pods. `undone`: its controller has removed the annotation.
+ * `foreign`: the helper does not restart this kind.
+ */
+export type Hindrance = 'paused' | 'OnDelete' | 'partition' | 'Knative' | 'undone' | 'foreign'
 
 export interface Consumer {
-  readonly kind: 'pod' | (typeof WORKLOADS)[number]
+  /** As kubectl names it, such as `pod`, `deployment` or `cronjob`. */
+  readonly kind: string
   readonly name: string
   /** By the API server's clock. */
   readonly createdAt: number
-  /** The annotations of a pod, or of a workload's pod template. */
-  readonly annotations: V1ObjectMeta['annotations']
-  /** A container of this pod has run. */
-  readonly hasStarted?: boolean
-  /** The kind of a pod's controller. */
+  /** The helper's annotations on a pod, or on a workload's pod template. */
+  readonly annotations: Readonly<Record<string, string>>
+  readonly uses: Uses
+  /** It, or its pod template, has an annotation for Stakater's Reloader. */
+  readonly hasReloader?: boolean
+
+  // Only for a workload:
+  /** It is scaled to zero, or suspended. */
+  readonly isIdle?: boolean
+  readonly hindrance?: Hindrance | undefined
+  /** Why the API server refuses the helper's restart. */
+  readonly refusal?: string | undefined
+  /** A StatefulSet with a readiness probe, which replaces no pod while one is unready. */
+  readonly waitsForReadyPods?: boolean
+
+  // Only for a pod:
+  /** The workload that controls it, as kubectl names it. */
   readonly controller?: string | undefined
-  readonly isPaused?: boolean | undefined
+  readonly isScheduled?: boolean
+  /** One of its containers has run. */
+  readonly hasStarted?: boolean
+  readonly isTerminating?: boolean
+  /** Set while its condition Ready is false. */
+  readonly unreadySince?: number | undefined
 }
 
-export const kubectlName = ({ kind, name }: Consumer): string => `${kind}/${name}`
+export const kubectlName = ({ kind, name }: Pick<Consumer, 'kind' | 'name'>): string => `${kind}/${name}`
+
+export const isPod = ({ kind }: Consumer): boolean => kind === 'pod'
+
+/** Each run of a Job starts with the current password, and ends by itself. */
+export const isBatch = ({ kind, controller }: Consumer): boolean =>
+  kind === 'job' || kind === 'cronjob' || controller?.startsWith('job/') === true
+
+const isWorkloadKind = (kind: string): boolean => WORKLOADS.some((workload) => workload === kind)
+
+/** Knative would undo a restart of its Deployments at once. */
+export const isRestartable = ({ kind, hindrance }: Consumer): boolean =>
+  isWorkloadKind(kind) && hindrance !== 'Knative'
+
+const RESTART_PREFIX = 'login.credentials.cozystack.io/'
+/** A password's id is much shorter. */
+const MAX_ID_LENGTH = 64
 
 /** The annotation that holds the password's id. Each Login has its own, because a workload may use several. */
-export const restartAnnotation = ({ metadata }: Login): string =>
-  `login.credentials.cozystack.io/${metadata.name}`
+export const restartAnnotation = ({ metadata }: Login): string => `${RESTART_PREFIX}${metadata.name}`
 
-/** Only writes of a new password use this field manager, so its entry says when the last one was. */
-export const PASSWORD_MANAGER = 'mintonce-deliver'
-
-/** The kubelet hears of a changed Secret a moment later. */
-const KUBELET_LAG_MS = 1000
-/** Only for a Secret without managedFields, where the helper's clock has to stand in for the API server's. */
-const CLOCK_SKEW_MS = 60_000
-
-export function findOldReaders(
-  readers: readonly Consumer[],
-  login: Login,
-  secret: V1Secret,
-  delivery: Delivery,
-) {
-  const written = secret.metadata?.managedFields?.find(({ manager }) => manager === PASSWORD_MANAGER)?.time
-  const deliveredAt = written?.getTime() ?? Date.parse(delivery.at) + CLOCK_SKEW_MS
-  return readers.filter(
-    ({ annotations, createdAt }) =>
-      annotations?.[restartAnnotation(login)] !== delivery.id && !(createdAt > deliveredAt + KUBELET_LAG_MS),
-  )
+const METADATA = {
+  name: String,
+  creationTimestamp: String,
+  deletionTimestamp: String,
+  ownerReferences: [{ kind: String, name: String, controller: Boolean }],
+}
+const WORKLOAD_SPEC = {
+  replicas: Number,
+  paused: Boolean,
+  suspend: Boolean,
+  podManagementPolicy: String,
+  updateStrategy: { type: String, rollingUpdate: { partition: Number } },
+  template: { spec: { containers: [{ readinessProbe: Object }] } },
+}
+const CONTAINER_STATUSES = [{ restartCount: Number, state: Object }]
+const POD_STATUS = {
+  conditions: [{ type: String, status: String, lastTransitionTime: String }],
+  initContainerStatuses: CONTAINER_STATUSES,
+  containerStatuses: CONTAINER_STATUSES,
 }
 
-export function describeOldPods(pods: readonly Consumer[], readers: readonly Consumer[]): string {
-  const names = pods.slice(0, 3).map(({ name }) => name)
-  const more = pods.length > names.length ? ` and ${pods.length - names.length} more` : ''
-  const paused = readers.find(({ isPaused }) => isPaused)
-  const bare = pods.find(({ controller }) => !controller)
-  const advice =
-    (paused && `${kubectlName(paused)} is paused: resume it`) ||
-    (bare && `Nothing replaces ${kubectlName(bare)}: delete it, or wait until it ends`) ||
-    (pods.every(({ controller }) => controller === 'Job') && 'Wait until the Jobs have finished') ||
-    'Wait for the rollout. If there is none, restart them'
-  return `these pods may hold the old password: ${names.join(', ')}${more}. ${advice}`
+/**
+ * The object as a reader of each Secret that it names, by the Secret's name. `kind` is the object's, such as Deployment,
+ * because the items of a list have none. The object is plain JSON, from a manifest or from the API server.
+ */
+export function toReaders(kind: string, object: Json): ReadonlyMap<string, Consumer> {
+  const template = findTemplate(kind, object)
+  const uses = findUses(at(template, 'spec'))
+  if (uses.size === 0) return new Map()
+
+  const { name, creationTimestamp } = read(METADATA, object.metadata)
+  // Only Knative's Service has a pod template.
+  const kubectlKind = kind === 'Service' ? 'ksvc' : kind.toLowerCase()
+  const common = {
+    kind: kubectlKind,
+    name,
+    createdAt: Date.parse(creationTimestamp) || 0,
+    annotations: Object.fromEntries(annotationsOf(template).filter(isRestartAnnotation)),
+    hasReloader: [object, template].flatMap(annotationsOf).some(isReloaderAnnotation),
+    ...(kind === 'Pod' ? describePod(object) : describeWorkload(kubectlKind, object)),
+  }
+  return new Map([...uses].map(([secret, taken]) => [secret, { ...common, uses: taken }]))
 }
 
-export const hasStarted = ({ status }: V1Pod): boolean =>
-  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(
-    ({ state, restartCount }) => !state?.waiting || restartCount > 0,
+function findTemplate(kind: string, object: Json): unknown {
+  if (kind === 'Pod') return object
+  if (kind === 'CronJob') return at(object, 'spec', 'jobTemplate', 'spec', 'template')
+  return at(object, 'spec', 'template')
+}
+
+type Annotation = readonly [string, string]
+
+const annotationsOf = (object: unknown): readonly Annotation[] =>
+  Object.entries(read(Object, at(object, 'metadata', 'annotations'))).map(([key, value]) => [
+    key,
+    read(String, value),
+  ])
+
+const isRestartAnnotation = ([key, value]: Annotation): boolean =>
+  key.startsWith(RESTART_PREFIX) && value.length <= MAX_ID_LENGTH
+
+const isReloaderAnnotation = ([key, value]: Annotation): boolean =>
+  /^(secret\.)?reloader\.stakater\.com\/(auto|reload|search)$/.test(key) && value !== 'false'
+
+const findOwner = (object: Json) =>
+  read(METADATA, object.metadata).ownerReferences.find(({ controller }) => controller)
+
+function describeWorkload(kind: string, object: Json) {
+  const { replicas, suspend, podManagementPolicy, template } = read(WORKLOAD_SPEC, object.spec)
+  const hasProbe = template.spec.containers.some(({ readinessProbe }) => hasFields(readinessProbe))
+  return {
+    isIdle: replicas === 0 || suspend === true,
+    hindrance: findHindrance(kind, object),
+    waitsForReadyPods: kind === 'statefulset' && podManagementPolicy !== 'Parallel' && hasProbe,
+  }
+}
+
+function findHindrance(kind: string, object: Json): Hindrance | undefined {
+  if (kind === 'job' || kind === 'cronjob') return undefined
+  if (kind === 'ksvc' || findOwner(object)?.kind === 'Revision') return 'Knative'
+  if (!isWorkloadKind(kind)) return 'foreign'
+  const { paused, updateStrategy } = read(WORKLOAD_SPEC, object.spec)
+  if (paused) return 'paused'
+  if (updateStrategy.type === 'OnDelete') return 'OnDelete'
+  return updateStrategy.rollingUpdate.partition ? 'partition' : undefined
+}
+
+function describePod(pod: Json) {
+  const { conditions, initContainerStatuses, containerStatuses } = read(POD_STATUS, pod.status)
+  const unready = conditions.find(({ type, status }) => type === 'Ready' && status === 'False')
+  const hasStarted = [...initContainerStatuses, ...containerStatuses].some(
+    ({ state, restartCount }) => Boolean(restartCount) || !('waiting' in state),
   )
+  return {
+    controller: findController(pod),
+    isScheduled: Boolean(textAt(pod, 'spec', 'nodeName')),
+    hasStarted,
+    isTerminating: read(METADATA, pod.metadata).deletionTimestamp !== '',
+    unreadySince: unready && (Date.parse(unready.lastTransitionTime) || 0),
+  }
+}
+
+/** A Deployment's ReplicaSet has the Deployment's name, and then the hash that its pods have as a label. */
+function findController(pod: Json): string | undefined {
+  const owner = findOwner(pod)
+  if (!owner) return undefined
+  const suffix = `-${textAt(pod, 'metadata', 'labels', 'pod-template-hash')}`
+  const isOfDeployment = owner.kind === 'ReplicaSet' && owner.name.endsWith(suffix)
+  const name = isOfDeployment
+    ? `deployment/${owner.name.slice(0, -suffix.length)}`
+    : `${owner.kind.toLowerCase()}/${owner.name}`
+  // Kubernetes does not limit the length of these fields.
+  return name.slice(0, 320)
+}
+
+const hasFields = (object: Json): boolean => Object.keys(object).length > 0

@@ -130,6 +130,7 @@ const ROTATION = fields(
     timeZone: text(64),
     suspend: flag,
     request: (value, path) => (Number.isInteger(value) ? [] : text(128)(value, path)),
+    skipChecks: flag,
   },
   undefined,
   ({ timeZone, schedule }) => isSet(timeZone) && !isSet(schedule) && 'timeZone needs a schedule',
@@ -143,12 +144,16 @@ const SPEC = fields(
     restart: flag,
     overlapSeconds: seconds(2_592_000),
     settleSeconds: seconds(3600),
+    readyDuringOverlap: flag,
+    standbyLagSeconds: seconds(3600),
   },
   'credentials',
   ({ overlapSeconds, restart }) =>
     isSet(overlapSeconds) &&
     restart !== false &&
     'overlapSeconds needs restart: false. Otherwise the old password ends with its last pod',
+  ({ readyDuringOverlap, restart }) =>
+    readyDuringOverlap === true && restart !== false && 'readyDuringOverlap needs restart: false',
 )
 
 /** A Login that was read from a cluster has these, too. */

@@ -1,0 +1,206 @@
+/**
+ * Can a rotation of this Login finish, without locking the application out? The helper asks this before it mints, and
+ * `check` and `doctor` ask it too. It is pure, and knows only what the manifests show.
+ */
+import type { LoginSpec } from './login.ts'
+import { type Consumer, isBatch, isPod, kubectlName } from './readers.ts'
+import { describeHindrance, findRestartCommand } from './remedies.ts'
+import { ALL_KEYS, allKeys, keysAtStart } from './uses.ts'
+
+export const OBSTACLE_REASONS = [
+  'FixedUsername',
+  'StaleKey',
+  'RestartRefused',
+  'ManualRestart',
+  'OrderedRollout',
+  'NoRestart',
+  'NoReaders',
+] as const
+
+export interface Obstacle {
+  readonly reason: (typeof OBSTACLE_REASONS)[number]
+  /** True if a rotation would certainly lock the application out. Otherwise this is a warning. */
+  readonly blocks: boolean
+  /** The cause, a colon, and the remedy. */
+  readonly message: string
+  /** The reader that it is about, as kubectl names it. */
+  readonly object?: string
+}
+
+export interface Situation {
+  /** The Login's. Undefined for a manifest without one. */
+  readonly namespace: string | undefined
+  readonly secretName: string
+  readonly spec: Pick<LoginSpec, 'secret' | 'restart' | 'rotation'>
+  /** The accounts in the spec. An unknown format counts as one whose engine checks the user name. */
+  readonly accounts: readonly { readonly username: string; readonly format?: string | undefined }[]
+  readonly readers: readonly Consumer[]
+  /** Keys that others have put into the Secret, and that contain the current password. */
+  readonly staleKeys?: readonly string[]
+}
+
+type Rule = (reader: Consumer, context: Context) => Omit<Obstacle, 'object'> | undefined
+
+interface Context extends Situation {
+  /** The keys whose values contain the password, and those that contain the user name. */
+  readonly passwordKeys: ReadonlySet<string>
+  readonly usernameKeys: ReadonlySet<string>
+  /** A rotation changes the user name. Otherwise it replaces the password that the pods are using. */
+  readonly changesUsername: boolean
+}
+
+/** Those that block come first. Empty with `spec.rotation.skipChecks`. */
+export function findObstacles(situation: Situation): readonly Obstacle[] {
+  if (situation.spec.rotation?.skipChecks) return []
+  if (situation.readers.length === 0) return [describeNoReaders(situation)]
+
+  const context: Context = {
+    ...situation,
+    passwordKeys: findKeysWith('password', situation),
+    usernameKeys: findKeysWith('username', situation),
+    changesUsername: new Set(situation.accounts.map(({ username }) => username)).size > 1,
+  }
+  const ofReaders = withoutControlledPods(situation.readers).flatMap((reader) =>
+    RULES.flatMap((rule) => {
+      const found = rule(reader, context)
+      if (!found) return []
+      // A workload without pods may be a leftover, and a pod never gets the new password.
+      const isRunning = !reader.isIdle && !isPod(reader)
+      return { ...found, blocks: found.blocks && isRunning, object: kubectlName(reader) }
+    }),
+  )
+  const all = [...ofReaders, ...findFixedTemplates(context)]
+  return all.toSorted((one, other) => Number(other.blocks) - Number(one.blocks))
+}
+
+function findKeysWith(field: 'username' | 'password', { spec }: Situation): ReadonlySet<string> {
+  const templates = Object.entries(spec.secret?.data ?? {})
+  const rendered = templates.filter(([, text]) => text.includes(`{${field}}`)).map(([key]) => key)
+  return new Set([ALL_KEYS, field, ...rendered])
+}
+
+/** A workload speaks for its pods. One pod stands in for a controller of a kind that the helper does not list. */
+function withoutControlledPods(readers: readonly Consumer[]): readonly Consumer[] {
+  const byName = new Map(readers.filter((reader) => !isPod(reader)).map((each) => [kubectlName(each), each]))
+  for (const pod of readers) {
+    if (!isPod(pod) || isBatch(pod) || pod.isTerminating) continue
+    const name = pod.controller ?? kubectlName(pod)
+    // A listed workload that is missing here no longer reads the Secret, so its pods are on their way out.
+    const isLeaving = /^(deployment|statefulset|daemonset)\//.test(name)
+    if (byName.has(name) || isLeaving) continue
+    const [kind = '', controller = ''] = name.split('/')
+    byName.set(name, pod.controller ? { ...pod, kind, name: controller, hindrance: 'foreign' } : pod)
+  }
+  return [...byName.values()]
+}
+
+const takesAny = (keys: readonly string[], wanted: ReadonlySet<string>): boolean =>
+  keys.some((key) => wanted.has(key))
+
+const describeNoReaders = ({ secretName }: Situation): Obstacle => ({
+  reason: 'NoReaders',
+  blocks: false,
+  message: `no pod, workload or CronJob reads Secret ${secretName}, so a rotation restarts nothing, and a copy of the password stops working: make the application read this Secret. If it uses the API or a copy that is kept up to date, set spec.restart: false, a long spec.overlapSeconds and spec.rotation.skipChecks: true`,
+})
+
+const ONE_ACCOUNT_OR_USERNAME =
+  'use one account in spec.credentials.names, or pass the user name too, from the key username'
+
+/** As in the charts of Harbor, Authelia and Temporal. */
+const findFixedUsername: Rule = (reader, { changesUsername, passwordKeys, usernameKeys, accounts }) => {
+  if (!changesUsername) return undefined
+  const { variables, files, fixedFiles } = reader.uses
+  const lacksUsername = (keys: readonly string[]) =>
+    takesAny(keys, passwordKeys) && !takesAny(keys, usernameKeys)
+  const isWholePod = lacksUsername(allKeys(reader.uses))
+  const hasUsernameFile = takesAny([...files, ...fixedFiles], usernameKeys)
+  const isOneContainer = !hasUsernameFile && variables.some(lacksUsername)
+  if (!isWholePod && !isOneContainer) return undefined
+
+  // A plaintext value may be an API key, which needs no user name.
+  const needsUsername = accounts.every(({ format }) => format !== 'plaintext')
+  const who = isWholePod ? kubectlName(reader) : `a container of ${kubectlName(reader)}`
+  return {
+    reason: 'FixedUsername',
+    blocks: isWholePod && needsUsername,
+    message: `${who} takes the password from the Secret but not the user name, so after a rotation it tries one account with the other's password: ${ONE_ACCOUNT_OR_USERNAME}`,
+  }
+}
+
+/** With `envFrom` or a whole volume, only the template can show a fixed user name. */
+function findFixedTemplates({ changesUsername, spec, accounts, usernameKeys }: Context): readonly Obstacle[] {
+  if (!changesUsername) return []
+  return Object.entries(spec.secret?.data ?? {}).flatMap(([key, text]) => {
+    const words = text.split(/[^-.\w]/)
+    const named = accounts.find(({ username }) => username !== '' && words.includes(username))
+    if (!named || !text.includes('{password}') || usernameKeys.has(key)) return []
+    const message = `spec.secret.data[${JSON.stringify(key)}] has the fixed user name ${named.username}, but the accounts take turns: use {username} in its place`
+    return { reason: 'FixedUsername', blocks: false, message } as const
+  })
+}
+
+const findStaleKey: Rule = (reader, { staleKeys = [] }) => {
+  const keys = allKeys(reader.uses)
+  const named = staleKeys.find((key) => keys.includes(key))
+  const key = named ?? (keys.includes(ALL_KEYS) ? staleKeys[0] : undefined)
+  if (key === undefined) return undefined
+  return {
+    reason: 'StaleKey',
+    blocks: named !== undefined,
+    message: `${kubectlName(reader)} reads the key ${key}, which holds a copy of the password that a rotation does not change: add that key to spec.secret.data`,
+  }
+}
+
+const ADD_ACCOUNT = 'add a second account to spec.credentials.names'
+
+/** With one account, the old pods lose their login at the mint. With two, the rotation only waits for them. */
+const findHinderedRestart: Rule = (reader, { spec, accounts, passwordKeys, namespace }) => {
+  const cause = describeHindrance(reader)
+  if (spec.restart === false || !cause) return undefined
+  const { hindrance } = reader
+  const reason = hindrance ? 'ManualRestart' : 'RestartRefused'
+  const command = findRestartCommand(namespace, reader)
+  const replace = command ? `run "${command}"` : 'delete its pods'
+  if (accounts.length > 1)
+    return {
+      reason,
+      blocks: false,
+      message: `${cause}, so a rotation waits, and the old password keeps working: ${replace} when it does`,
+    }
+
+  const keepsOldPassword = takesAny(keysAtStart(reader.uses), passwordKeys) && !reader.hasReloader
+  // Knative ends idle pods, and another controller may watch the Secret.
+  const mayEndByItself = hindrance === 'Knative' || hindrance === 'foreign'
+  return {
+    reason,
+    blocks: keepsOldPassword && !mayEndByItself,
+    message: `${cause}, so after a rotation of the only account its pods keep a password that no longer works: ${ADD_ACCOUNT}. Or set spec.rotation.skipChecks: true, and ${replace} after each rotation`,
+  }
+}
+
+const findOrderedRollout: Rule = (reader, { spec, accounts }) => {
+  if (spec.restart === false || accounts.length > 1 || !reader.waitsForReadyPods) return undefined
+  return {
+    reason: 'OrderedRollout',
+    blocks: false,
+    message: `${kubectlName(reader)} replaces no pod while one is unready, so if its readiness probe needs the database, a rotation of the only account stops it until you delete its pods: ${ADD_ACCOUNT}, or use podManagementPolicy: Parallel`,
+  }
+}
+
+const findMissingRestart: Rule = (reader, { spec, passwordKeys }) => {
+  if (spec.restart !== false || isBatch(reader) || reader.hasReloader) return undefined
+  if (!takesAny(keysAtStart(reader.uses), passwordKeys)) return undefined
+  return {
+    reason: 'NoRestart',
+    blocks: false,
+    message: `${kubectlName(reader)} keeps the old password after a rotation, because restart is false: remove spec.restart, mount the Secret without subPath, or add a Reloader annotation`,
+  }
+}
+
+const RULES: readonly Rule[] = [
+  findFixedUsername,
+  findStaleKey,
+  findHinderedRestart,
+  findOrderedRollout,
+  findMissingRestart,
+]

@@ -1,0 +1,77 @@
+/** Which keys of which Secrets a pod takes. */
+import { read, type Shaped } from '../engines/shape.ts'
+import { POD } from '../engines/workloads.ts'
+
+/** Stands for every key, as with `envFrom`. No key can have this name. */
+export const ALL_KEYS = '*'
+
+/** The keys that a pod takes from one Secret. */
+export interface Uses {
+  /** One list for each container that has variables from the Secret. */
+  readonly variables: string[][]
+  /** The kubelet keeps these files up to date. */
+  readonly files: string[]
+  /** These are mounted with `subPath`, so they never change. */
+  readonly fixedFiles: string[]
+}
+
+type Pod = Shaped<typeof POD>
+type Container = Pod['containers'][number]
+type Volume = Pod['volumes'][number]
+
+/** By the Secret's name. */
+export function findUses(podSpec: unknown): ReadonlyMap<string, Uses> {
+  const pod = read(POD, podSpec)
+  const found = new Map<string, Uses>()
+  function usesOf(secret: string): Uses {
+    const uses = found.get(secret) ?? { variables: [], files: [], fixedFiles: [] }
+    found.set(secret, uses)
+    return uses
+  }
+
+  const containers = [...pod.initContainers, ...pod.containers, ...pod.ephemeralContainers]
+  for (const container of containers) {
+    for (const [secret, references] of Map.groupBy(findVariables(container), ({ name }) => name))
+      usesOf(secret).variables.push([...new Set(references.map(({ key }) => key))])
+  }
+
+  const mountsOf = Map.groupBy(
+    containers.flatMap(({ volumeMounts }) => volumeMounts),
+    ({ name }) => name,
+  )
+  for (const volume of pod.volumes) {
+    const mounts = mountsOf.get(volume.name) ?? []
+    const isFixed = mounts.length > 0 && mounts.every(({ subPath, subPathExpr }) => subPath || subPathExpr)
+    for (const { name, keys } of findSources(volume, isFixed ? mounts : [])) {
+      const list = usesOf(name)[isFixed ? 'fixedFiles' : 'files']
+      for (const key of keys.length > 0 ? keys : [ALL_KEYS]) list.push(key)
+    }
+  }
+  return found
+}
+
+const findVariables = ({ env, envFrom }: Container) =>
+  [
+    ...env.map(({ valueFrom }) => valueFrom.secretKeyRef),
+    ...envFrom.map(({ secretRef }) => ({ name: secretRef.name, key: ALL_KEYS })),
+  ].filter(({ name }) => name)
+
+/** The Secrets in a volume. No keys means all of them. */
+function findSources({ secret, projected }: Volume, subPathMounts: Container['volumeMounts']) {
+  const keysOf = ({ items }: Pick<Volume['secret'], 'items'>) => items.map(({ key }) => key)
+  if (!secret.secretName) {
+    const secrets = projected.sources.map((source) => source.secret).filter(({ name }) => name)
+    return secrets.map((each) => ({ name: each.name, keys: keysOf(each) }))
+  }
+  // Without `items`, a file has the name of its key, so a subPath names the key.
+  const subPaths = subPathMounts.map(({ subPath }) => subPath || ALL_KEYS)
+  return [{ name: secret.secretName, keys: secret.items.length > 0 ? keysOf(secret) : subPaths }]
+}
+
+/** The keys that a container reads once, when it starts. */
+export const keysAtStart = ({ variables, fixedFiles }: Uses): readonly string[] => [
+  ...variables.flat(),
+  ...fixedFiles,
+]
+
+export const allKeys = (uses: Uses): readonly string[] => [...keysAtStart(uses), ...uses.files]
