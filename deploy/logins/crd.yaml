@@ -208,6 +208,14 @@ spec:
                       namespace: {type: string}
                       name: {type: string}
                       id: {type: string}
+                claim:
+                  description: Before the first Secret exists, which helper is about to mint which Credential.
+                  type: object
+                  required: [namespace, name, helper]
+                  properties:
+                    namespace: {type: string}
+                    name: {type: string}
+                    helper: {type: string}
                 delivering:
                   description: Passwords that the helper is writing to the Secret. They are noted here first, in case the Secret is lost.
                   type: array

@@ -15,6 +15,10 @@ export interface Credential {
     readonly user: string
     /** `NAMESPACE/NAME` of the Login that gets the password, if the account's Secret names one. */
     readonly deliverTo?: string
+    /** Only with `deliverTo`: the format that the account's Secret declares. */
+    readonly format?: string
+    /** Only with `deliverTo`: the value is part of a file, such as an htpasswd file or a template. */
+    readonly inFile?: true
   }
   readonly status: {
     readonly password: {

@@ -29,6 +29,8 @@ export interface CredentialView {
     readonly application?: { readonly apiGroup: string; readonly kind: string; readonly name: string }
     readonly user: string
     readonly deliverTo?: string
+    readonly format?: string
+    readonly inFile?: true
   }
   readonly status: {
     readonly password: {
@@ -84,7 +86,7 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
     spec: {
       ...(app && { application: { apiGroup: app.group, kind: app.kind, name: app.name } }),
       user,
-      ...(deliverTo && { deliverTo }),
+      ...(deliverTo && { deliverTo, ...describeStorage(secret) }),
     },
     status: {
       password: {
@@ -114,6 +116,14 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
     isRevoked: origin === 'Revoked',
   }
   return { view, stored }
+}
+
+/** What a Login's helper needs to know about the engine. */
+function describeStorage(secret: StoredSecret) {
+  const declared = readDeclaration(secret)
+  if (!declared.ok) return {}
+  const { format, isHtpasswd, isTemplated } = declared.value
+  return { format: format.name, ...((isHtpasswd || isTemplated) && { inFile: true as const }) }
 }
 
 const OVERDUE =

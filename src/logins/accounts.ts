@@ -1,11 +1,14 @@
-/** What the helper knows about a Login's Credentials, and which of them to mint next. */
+/** What the helper knows about a Login's Credentials. */
 import type { Condition, Credential, Preconditions } from '../client/client.ts'
 import { accountNames, fullName, type Login, type Name } from './login.ts'
-import type { Delivery, PasswordRef } from './secret.ts'
+import type { PasswordRef } from './secret.ts'
 import { type State, state } from './status.ts'
 
 export interface LoginAccount extends PasswordRef {
   readonly username: string
+  /** Undefined on a platform, and if mintonce is too old to say. */
+  readonly format?: string | undefined
+  readonly inFile?: boolean | undefined
   readonly origin: string
   readonly history: Credential['status']['history']
   readonly applied: Omit<Condition, 'type'>
@@ -36,25 +39,30 @@ export function toAccount(
   consent: ConsentProof,
 ): LoginAccount {
   const { namespace, name, uid, resourceVersion } = metadata
-  const { deliverTo = '', user: username } = spec
+  const { deliverTo = '', user: username, format, inFile } = spec
   return {
     namespace,
     name,
     id: status.password.id ?? '',
     username,
+    format,
+    inFile,
     origin: status.password.origin,
     history: status.history,
     applied: status.conditions?.find(({ type }) => type === 'Applied') ?? NOT_REPORTED,
     preconditions: { uid, resourceVersion },
     deliverTo,
     consents: deliverTo === fullName(login.metadata) || (deliverTo === '' && consent === 'rbac'),
-    isListed: accountNames(login).some((listed) => fullName(listed) === fullName(metadata)),
+    isListed: isListed(login, metadata),
   }
 }
 
+export const isListed = (login: Login, name: Name): boolean =>
+  accountNames(login).some((listed) => fullName(listed) === fullName(name))
+
 /**
- * Stands in for an account that has left the spec and is gone, unreadable or no longer names the Login. Its password may
- * still work. The record that names it could be forged, so nothing about the real account may show.
+ * Stands in for a recorded account that is gone, unreadable or does not name the Login. Its password may still work.
+ * The record could be forged, so nothing about the real account may show.
  */
 export const outOfReach = (password: PasswordRef): LoginAccount => ({
   namespace: password.namespace,
@@ -92,38 +100,9 @@ export function findAccountProblem(login: Login, accounts: Accounts): State | un
   return state('WaitingForAccount', message, { waitingFor: `credential/${wrong.name}` })
 }
 
-/**
- * The account whose mint does the least harm. `inUse` is the last delivery, or else the username in a Secret that was
- * handed over. `begun` is the account that a delivery in progress has chosen.
- */
-export function chooseIdle(
-  login: Login,
-  accounts: Accounts,
-  inUse: Delivery | string | undefined,
-  begun: Name | undefined,
-) {
-  const last = typeof inUse === 'object' ? inUse : undefined
-  const isNamed = (account: LoginAccount, name: Name | undefined) =>
-    name !== undefined && fullName(account) === fullName(name)
-  const isInUse = (account: LoginAccount) =>
-    last ? holds(account, last) : hasLivePassword(account) && account.username === inUse
-  const isRetiring = (account: LoginAccount) => last?.retiring.some((old) => holds(account, old))
-
-  // The most important preference comes first. One that no candidate meets is skipped.
-  const preferences: readonly ((account: LoginAccount) => boolean)[] = [
-    (account) => !isInUse(account),
-    (account) => !isRetiring(account),
-    (account) => isNamed(account, begun),
-    (account) => !hasLivePassword(account),
-    (account) => !isNamed(account, last),
-  ]
-  let candidates = accountNames(login).flatMap((name) => accounts.get(fullName(name)) ?? [])
-  for (const isPreferred of preferences) {
-    if (candidates.some(isPreferred)) candidates = candidates.filter(isPreferred)
-  }
-
-  // Without a record, the newer of two passwords is the more likely to be undelivered.
-  const writtenAt = (account: LoginAccount) =>
-    hasLivePassword(account) ? (account.history[0]?.at ?? '') : ''
-  return candidates.reduce((newest, other) => (writtenAt(other) > writtenAt(newest) ? other : newest))
-}
+/** The accounts in the spec that exist and name the Login, in the spec's order. */
+export const listedAccounts = (login: Login, accounts: Accounts): readonly LoginAccount[] =>
+  accountNames(login).flatMap((name) => {
+    const account = accounts.get(fullName(name))
+    return account?.consents ? account : []
+  })

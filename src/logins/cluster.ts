@@ -168,10 +168,10 @@ export function createCluster(fetch: Fetch) {
         unless(404),
       ),
 
-    async setStatus(login: Login, status: LoginStatus): Promise<void> {
+    async setStatus(login: Login, status: LoginStatus): Promise<Login> {
       const { namespace, name } = login.metadata
       const request = { ...LOGINS, namespace, name, body: { ...login, status } }
-      await call('write the status', objects.replaceNamespacedCustomObjectStatus(request))
+      return call<Login>('write the status', objects.replaceNamespacedCustomObjectStatus(request))
     },
 
     getSecret: (name: Name) =>

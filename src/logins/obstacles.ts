@@ -174,7 +174,7 @@ const findHinderedRestart: Rule = (reader, { spec, accounts, passwordKeys, names
   return {
     reason,
     blocks: keepsOldPassword && !mayEndByItself,
-    message: `${cause}, so after a rotation of the only account its pods keep a password that no longer works: ${ADD_ACCOUNT}. Or set spec.rotation.skipChecks: true, and ${replace} after each rotation`,
+    message: `${cause}, so after a rotation of the only account its pods keep a password that no longer works: ${ADD_ACCOUNT}, or ${replace} after each rotation`,
   }
 }
 

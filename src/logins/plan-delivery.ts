@@ -1,15 +1,22 @@
-/** The first half of a rotation: claim the Secret, mint the idle account, wait for the engine, and write the password. */
+/** The first half of a rotation: ask for obstacles, claim the Secret, mint the idle account, wait for the engine, and write the password. */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
-import { decodeData, toTimestamp } from '../core/text.ts'
-import { chooseIdle, hasLivePassword, holds, type LoginAccount, toPasswordRef } from './accounts.ts'
+import { toTimestamp } from '../core/text.ts'
+import { hasLivePassword, holds, type LoginAccount, toPasswordRef } from './accounts.ts'
+import { chooseIdle, chooseSameAccount } from './choose-account.ts'
 import { fullName, rotationRequest } from './login.ts'
+import type { Obstacle } from './obstacles.ts'
+import { primeFile } from './plan-prime.ts'
 import { awaitAccounts, awaitEngine } from './plan-waits.ts'
+import { findClaim, findUnrecorded, isBeforeFirstSecret } from './record.ts'
+import { describeBlock, findLoginObstacles } from './review.ts'
 import { type Delivery, type Pair, readClaim, recordedPasswords, render, withClaim } from './secret.ts'
 import { type LoginStep, type MintCause, rest, type Seen } from './step.ts'
 
 /** Another helper gets this long for its next step, before this one takes over. */
 const GRACE_MS = 3000
+/** It gets this long to create the first Secret, because no version of the Secret can stop a late write. */
+const CREATE_GRACE_MS = 15_000
 const DUMMY = { password: '0'.repeat(32), id: '0'.repeat(16) }
 
 /** The delivery that is being planned. */
@@ -26,32 +33,82 @@ export function deliverNewPassword(seen: Seen, cause: MintCause, last: Delivery 
   const waiting = awaitAccounts(seen)
   if (waiting) return waiting
 
-  const { login, secret, accounts, held } = seen
-  const inUse = last ?? decodeData(secret?.data?.username)
-  const begun = held ?? readClaim(secret)
-  const next = { account: chooseIdle(login, accounts, inUse, begun), cause, last }
+  const { accounts, held, readers } = seen
+  const minted = held && accounts.get(fullName(held))
+  if (held && holds(minted, held) && minted.isListed) {
+    const next = { account: minted, cause, last }
+    return primeFile(seen, last) ?? awaitNewPassword(seen, next) ?? writePassword(seen, next, held)
+  }
 
-  const hasMinted = held !== undefined && holds(next.account, held)
-  if (hasMinted) return awaitEngine(seen, next.account, last) ?? writePassword(seen, next, held)
+  if (!isRotation(cause) && !readers) return { do: 'find-readers' }
+  const next = { account: chooseAccount(seen, cause, last), cause, last }
   return (
     awaitUndeliveredPassword(seen, next) ??
     awaitOtherClaim(seen) ??
     backOff(seen, next) ??
+    refuseLockout(seen, next) ??
     claimSecret(seen, next) ??
     mint(seen, next)
   )
 }
 
+/** Otherwise the Secret has no working password, so nothing can be won by waiting. */
+const isRotation = (cause: MintCause): boolean => cause !== 'first' && cause !== 'repair'
+
+const isFixedUsername = ({ reason }: Obstacle): boolean => reason === 'FixedUsername'
+
+const findBlocks = (seen: Seen): readonly Obstacle[] =>
+  findLoginObstacles(seen, seen.readers ?? []).filter(({ blocks }) => blocks)
+
+function chooseAccount(seen: Seen, cause: MintCause, last: Delivery | undefined): LoginAccount {
+  const mustKeepUsername = !isRotation(cause) && findBlocks(seen).some(isFixedUsername)
+  return mustKeepUsername ? chooseSameAccount(seen, last) : chooseIdle(seen, last)
+}
+
+/** Leaves the working password alone if the rotation would lock the application out. */
+function refuseLockout(seen: Seen, { cause }: NextDelivery): LoginStep | undefined {
+  if (!isRotation(cause) || seen.login.spec.rotation?.skipChecks) return undefined
+  if (!seen.readers) return { do: 'find-readers', triesRestarts: true }
+  // A move to other accounts keeps the old password until its pods are gone, however they are replaced.
+  const block = findBlocks(seen).find((each) => cause !== 'accounts' || isFixedUsername(each))
+  if (!block) return undefined
+  const message = `the rotation has not started, and the password still works. ${describeBlock(block)}`
+  return rest('RotationBlocked', message, block.object ? { waitingFor: block.object } : {})
+}
+
+/** Waits for the engine. If the engine refuses the new account while the old one works, the message offers the way back. */
+function awaitNewPassword(
+  seen: Seen,
+  next: NextDelivery,
+  options?: { graceMs: number },
+): LoginStep | undefined {
+  const { account, last } = next
+  const step = awaitEngine(seen, account, last, options)
+  const active = last && seen.accounts.get(fullName(last))
+  const canGoBack = last && holds(active, last) && active.isListed
+  if (step?.do !== 'rest' || step.state.reason !== 'EngineRefuses' || !canGoBack) return step
+  const { reason, message, ...more } = step.state
+  return rest(
+    reason,
+    `${message}. To give up this rotation, remove ${account.name} from spec.credentials.names`,
+    more,
+  )
+}
+
 /** Another helper may hold the account's password. Waiting also keeps a restarting helper from minting in a loop. */
-function awaitUndeliveredPassword(seen: Seen, { account, last }: NextDelivery): LoginStep | undefined {
+function awaitUndeliveredPassword(seen: Seen, next: NextDelivery): LoginStep | undefined {
+  const { account, last } = next
   const wasDelivered = recordedPasswords(last).some((password) => holds(account, password))
   if (account.origin !== 'Minted' || wasDelivered) return undefined
-  return awaitEngine(seen, account, last, { graceMs: GRACE_MS })
+  const isBeingCreated =
+    isBeforeFirstSecret(seen.login, seen.secret) &&
+    findUnrecorded(seen.login, last).some((password) => holds(account, password))
+  return awaitNewPassword(seen, next, { graceMs: isBeingCreated ? CREATE_GRACE_MS : GRACE_MS })
 }
 
 /** A helper that has claimed the Secret may be about to mint. */
-function awaitOtherClaim({ secret, helper, now, quietMs }: Seen): LoginStep | undefined {
-  const claim = readClaim(secret)
+function awaitOtherClaim({ login, secret, helper, now, quietMs }: Seen): LoginStep | undefined {
+  const claim = findClaim(login, secret)
   const isClaimedByOther = claim !== undefined && claim.helper !== helper
   if (!isClaimedByOther || quietMs >= GRACE_MS) return undefined
   return rest('WaitingForHelper', 'another helper has begun a delivery', { until: now + GRACE_MS - quietMs })
@@ -63,7 +120,6 @@ function backOff({ now, mayMintAt }: Seen, { account }: NextDelivery): LoginStep
   return rest('BackingOff', message, { until: mayMintAt })
 }
 
-/** A missing Secret is not created for a claim, because pods would start without a password. */
 function claimSecret({ secret, helper }: Seen, { account }: NextDelivery): LoginStep | undefined {
   const claim = { namespace: account.namespace, name: account.name, helper }
   if (!secret || isDeepStrictEqual(readClaim(secret), claim)) return undefined
@@ -102,10 +158,14 @@ function secretWith(seen: Seen, next: NextDelivery, password: NewPassword): V1Se
 }
 
 /** The accounts whose passwords must end after this delivery. */
-function findReplacedAccounts({ accounts }: Seen, { account, last }: NextDelivery): readonly LoginAccount[] {
+function findReplacedAccounts(
+  { login, accounts }: Seen,
+  { account, last }: NextDelivery,
+): readonly LoginAccount[] {
+  const delivered = [...recordedPasswords(last), ...findUnrecorded(login, last)]
   return [...accounts.values()].filter((other) => {
     if (fullName(other) === fullName(account) || !hasLivePassword(other)) return false
-    // An account that has left the spec may have another user by now, so only a recorded password counts.
-    return other.isListed || recordedPasswords(last).some((password) => holds(other, password))
+    // An account that has left the spec may have another user by now, so only a delivered password counts.
+    return other.isListed || delivered.some((password) => holds(other, password))
   })
 }

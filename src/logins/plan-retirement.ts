@@ -1,20 +1,19 @@
 /** The second half of a rotation: restart the workloads, wait for the old pods to end, and revoke the old passwords. */
 import { toTimestamp } from '../core/text.ts'
 import { holds, type LoginAccount, toPasswordRef } from './accounts.ts'
-import { fullName } from './login.ts'
+import { fullName, type Login, rotationRequest } from './login.ts'
 import { describeOldPods, findOldReaders } from './old-pods.ts'
 import { awaitAccounts, awaitReport } from './plan-waits.ts'
 import { isPod, isRestartable } from './readers.ts'
-import { readClaim, render } from './secret.ts'
+import { findUnrecorded } from './record.ts'
+import { type Delivery, isUnfinished, readClaim, render } from './secret.ts'
 import { type IntactDelivery, type LoginStep, rest, type Seen } from './step.ts'
 
 const OVERLAP_SECONDS = 300
 
 /** While a rotation is unfinished, this always returns a step, so no other rotation can start. */
 export function finishRotation(seen: Seen, intact: IntactDelivery): LoginStep | undefined {
-  const { isRolling, retiring } = intact.last
-  const isFinished = !isRolling && retiring.length === 0
-  if (isFinished) return undefined
+  if (!isUnfinished(intact.last)) return undefined
 
   const { restart = true } = seen.login.spec
   return (
@@ -32,9 +31,11 @@ export function retireStrayPasswords(
 ): LoginStep | undefined {
   // During a delivery, the idle account rightly has a new password.
   if (readClaim(secret)) return undefined
-  const strays = [...accounts.values()].filter(
-    (other) => other !== active && other.isListed && other.consents && other.origin === 'Minted',
-  )
+  const unrecorded = findUnrecorded(login, last)
+  const strays = [...accounts.values()].filter((other) => {
+    const isOurs = other.isListed || unrecorded.some((password) => holds(other, password))
+    return other !== active && isOurs && other.consents && other.origin === 'Minted'
+  })
   if (strays.length === 0) return undefined
   const record = { ...last, isRolling: true, retiring: strays.map(toPasswordRef) }
   return { do: 'note', secret: render(login, secret, pair, record) }
@@ -65,12 +66,16 @@ function replaceOldPods(seen: Seen, intact: IntactDelivery): LoginStep | undefin
 /** With `restart: false`, the application gets a fixed time to read the new password. */
 function awaitOverlap({ login, now }: Seen, { last }: IntactDelivery): LoginStep | undefined {
   if (last.retiring.length === 0) return undefined
-  const { overlapSeconds = OVERLAP_SECONDS } = login.spec
-  // The record's time is rounded down, so this adds a second.
-  const until = Date.parse(last.at) + (overlapSeconds + 1) * 1000
+  const until = overlapEnd(login, last)
   if (now >= until) return undefined
-  return rest('Overlapping', `the old password keeps working until ${toTimestamp(until)}`, { until })
+  const isDelivered = rotationRequest(login) === last.request
+  const isReady = isDelivered && login.spec.readyDuringOverlap === true
+  return rest('Overlapping', `the old password keeps working until ${toTimestamp(until)}`, { until, isReady })
 }
+
+/** The record's time is rounded down, so this adds a second. */
+export const overlapEnd = ({ spec }: Login, last: Delivery): number =>
+  Date.parse(last.at) + ((spec.overlapSeconds ?? OVERLAP_SECONDS) + 1) * 1000
 
 function revokeOldPassword(seen: Seen, intact: IntactDelivery): LoginStep | undefined {
   const unrevoked = findUnrevoked(seen, intact)

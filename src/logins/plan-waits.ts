@@ -64,7 +64,12 @@ function awaitQuiet(
   graceMs: number,
 ): LoginStep | undefined {
   const isConfirmed = account.applied.status === 'True'
-  const settleMs = isConfirmed ? 0 : (login.spec.settleSeconds ?? SETTLE_SECONDS) * 1000
+  const { settleSeconds = SETTLE_SECONDS, standbyLagSeconds = 0 } = login.spec
+  const waits = [
+    ...(isConfirmed ? [] : [{ seconds: settleSeconds, field: 'spec.settleSeconds' }]),
+    ...(standbyLagSeconds > 0 ? [{ seconds: standbyLagSeconds, field: 'spec.standbyLagSeconds' }] : []),
+  ]
+  const settleMs = waits.reduce((sum, { seconds }) => sum + seconds * 1000, 0)
   const remainingMs = settleMs + graceMs - quietMs
   if (remainingMs <= 0) return undefined
   const until = now + remainingMs
@@ -74,6 +79,7 @@ function awaitQuiet(
     return rest('WaitingForHelper', `another helper may deliver the password of ${fullName(account)}`, {
       until,
     })
-  const message = `${fullName(account)}: ${account.applied.message}; waiting ${settleMs / 1000} s (spec.settleSeconds)`
+  const why = waits.map(({ seconds, field }) => `${seconds} s (${field})`).join(' and ')
+  const message = `${fullName(account)}: ${account.applied.message}; waiting ${why}`
   return rest('WaitingForEngine', message, { waitingFor: `credential/${account.name}`, until })
 }

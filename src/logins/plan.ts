@@ -2,36 +2,25 @@
  * Decides the next step for one Login. It is pure: `pass.ts` reads the cluster, carries the step out, and asks again.
  * A rotation takes these steps, and rests between them whenever it has to wait:
  *
- *   note (the claim) → mint → deliver       plan-delivery.ts
- *   restart → revoke → finish               plan-retirement.ts
+ *   ask for obstacles → note (the claim) → mint → deliver       plan-delivery.ts
+ *   restart → revoke → finish                                   plan-retirement.ts
  *
  * The claim is an annotation on the Secret. It says which helper is about to mint which account.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
 import { holds } from './accounts.ts'
-import {
-  findScheduleProblem,
-  fullName,
-  type Login,
-  nextScheduled,
-  rotationRequest,
-  secretName,
-} from './login.ts'
+import { findScheduleProblem, fullName, rotationRequest, secretName } from './login.ts'
+import { abandonRotation } from './plan-abandon.ts'
 import { deliverNewPassword } from './plan-delivery.ts'
+import { primeIdleAccount } from './plan-prime.ts'
 import { finishRotation, retireStrayPasswords } from './plan-retirement.ts'
 import { respectRevoke } from './plan-revoked.ts'
 import { refuseUnusableSecret } from './plan-unusable.ts'
 import { awaitAccounts, awaitReport } from './plan-waits.ts'
-import {
-  type Delivery,
-  isValidName,
-  LOGIN_LABEL,
-  readClaim,
-  readDelivery,
-  readPair,
-  render,
-} from './secret.ts'
+import { lastDelivery } from './record.ts'
+import { type Delivery, readClaim, readDelivery, readPair, render } from './secret.ts'
+import { nextRotationTime } from './status.ts'
 import { type IntactDelivery, type LoginStep, type MintCause, rest, type Seen } from './step.ts'
 
 /** The phases run in this order. Each returns a step, or undefined if it has nothing to do. */
@@ -50,26 +39,14 @@ export function plan(seen: Seen): LoginStep {
 
   return (
     renderEdits(seen, intact) ??
+    awaitActiveAccount(seen, intact) ??
+    abandonRotation(seen, intact) ??
     finishRotation(seen, intact) ??
     retireStrayPasswords(seen, intact) ??
     rotateIfDue(seen, intact) ??
+    primeIdleAccount(seen, intact) ??
     reportHealth(seen, intact)
   )
-}
-
-/** The Login's status repeats the record, in case the Secret is deleted or restored from a backup. */
-export function lastDelivery(login: Login, secret: V1Secret | undefined): Delivery | undefined {
-  const isOwnSecret = secret?.metadata?.labels?.[LOGIN_LABEL] === login.metadata.name
-  const recorded = isOwnSecret ? readDelivery(secret) : undefined
-  const reported = deliveryInStatus(login)
-  const isRecordCurrent = !reported || reported.revision <= (recorded?.revision ?? 0)
-  return isRecordCurrent ? recorded : reported
-}
-
-function deliveryInStatus({ status }: Login): Delivery | undefined {
-  const { active, lastRotationTime: at, observedRequest: request = '', retiring = [] } = status ?? {}
-  if (!active || !at || !isValidName(active)) return undefined
-  return { ...active, at, request, isRolling: false, retiring: retiring.filter(isValidName) }
 }
 
 /** Undefined if the Secret or the account has lost the password of the last delivery. */
@@ -93,6 +70,10 @@ function renderEdits(
 
 const contents = ({ data, metadata }: V1Secret) => [data, metadata?.labels, metadata?.annotations]
 
+/** Without its consent, the helper cannot see whether the active account's password still works. */
+const awaitActiveAccount = (seen: Seen, { active }: IntactDelivery): LoginStep | undefined =>
+  active.isListed && !active.consents ? awaitAccounts(seen) : undefined
+
 function rotateIfDue(seen: Seen, intact: IntactDelivery): LoginStep | undefined {
   const cause = findRotationCause(seen, intact)
   return cause && deliverNewPassword(seen, cause, intact.last)
@@ -109,11 +90,6 @@ function findRotationCause(
   // A rotation that has begun may have minted already, so it is finished even if its cause is gone.
   const hasBegun = readClaim(secret) !== undefined
   return hasBegun ? 'request' : undefined
-}
-
-/** It counts from the last delivery, so several missed times cause one rotation. */
-function nextRotationTime({ spec: { rotation } }: Login, last: Delivery): number | undefined {
-  return findScheduleProblem(rotation) ? undefined : nextScheduled(rotation, Date.parse(last.at))
 }
 
 /** The helper has nothing to write. The Login is ready, unless its schedule, an account or the engine has a problem. */

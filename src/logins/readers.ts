@@ -28,6 +28,8 @@ export interface Consumer {
   // Only for a workload:
   /** It is scaled to zero, or suspended. */
   readonly isIdle?: boolean
+  /** It still has pods from an earlier template. */
+  readonly isRollingOut?: boolean
   readonly hindrance?: Hindrance | undefined
   /** Why the API server refuses the helper's restart. */
   readonly refusal?: string | undefined
@@ -136,7 +138,9 @@ const findOwner = (object: Json) =>
 function describeWorkload(kind: string, object: Json) {
   const { replicas, suspend, podManagementPolicy, template } = read(WORKLOAD_SPEC, object.spec)
   const hasProbe = template.spec.containers.some(({ readinessProbe }) => hasFields(readinessProbe))
+  const pods = read({ replicas: Number, updatedReplicas: Number }, object.status)
   return {
+    isRollingOut: (pods.replicas ?? 0) > (pods.updatedReplicas ?? 0),
     isIdle: replicas === 0 || suspend === true,
     hindrance: findHindrance(kind, object),
     waitsForReadyPods: kind === 'statefulset' && podManagementPolicy !== 'Parallel' && hasProbe,

@@ -34,7 +34,11 @@ export interface Delivery extends PasswordRef {
   readonly isRolling: boolean
   /** The passwords to revoke when those pods are gone. */
   readonly retiring: readonly PasswordRef[]
+  /** When a later rotation was given up. The schedule counts from then. */
+  readonly abandonedAt?: string | undefined
 }
+
+export const isUnfinished = ({ isRolling, retiring }: Delivery): boolean => isRolling || retiring.length > 0
 
 /** The password of a delivery, and the earlier ones that it has yet to revoke. */
 export const recordedPasswords = (delivery: Delivery | undefined): readonly PasswordRef[] =>
@@ -57,11 +61,12 @@ const STORED = {
   request: String,
   isRolling: Boolean,
   retiring: [REF],
+  abandonedAt: String,
   digest: String,
   /** The keys that came from the Login, so that they can leave with it. Other keys are kept. */
   keys: { data: [String], labels: [String], annotations: [String] },
 }
-const MAX_RETIRING = 4
+export const MAX_RETIRING = 4
 
 const annotation = (secret: V1Secret | undefined, key: string) =>
   parseJson(secret?.metadata?.annotations?.[key] ?? '')
@@ -74,7 +79,13 @@ export function readDelivery(secret: V1Secret | undefined): Delivery | undefined
   const { digest: _digest, keys: _keys, ...record } = read(STORED, annotation(secret, RECORD))
   const { revision = Number.NaN, isRolling = false, retiring } = record
   if (!isValidName(record) || !Number.isSafeInteger(revision) || !parseTimestamp(record.at)) return undefined
-  return { ...record, revision, isRolling, retiring: retiring.filter(isValidName).slice(0, MAX_RETIRING) }
+  return {
+    ...record,
+    revision,
+    isRolling,
+    retiring: retiring.filter(isValidName).slice(0, MAX_RETIRING),
+    abandonedAt: parseTimestamp(record.abandonedAt) ? record.abandonedAt : undefined,
+  }
 }
 
 /** The username and password. Undefined unless they are the ones that were delivered. */
@@ -84,6 +95,16 @@ export function readPair(secret: V1Secret | undefined): Pair | undefined {
     decodeData(secret?.data?.[key]),
   )
   return digestOf(id, { username, password }) === digest ? { username, password } : undefined
+}
+
+/** The keys that others have put into the Secret, and that contain its password. */
+export function findStaleKeys(secret: V1Secret | undefined): readonly string[] {
+  const pair = readPair(secret)
+  if (!pair) return []
+  const ours = read(STORED, annotation(secret, RECORD)).keys.data
+  return Object.entries(secret?.data ?? {})
+    .filter(([key, value]) => !ours.includes(key) && decodeData(value)?.includes(pair.password))
+    .map(([key]) => key)
 }
 
 /** Shows an edit of the password. Its 190 random bits cannot be found from this. */
@@ -133,9 +154,21 @@ export function render(
     labels: sortedKeys(labels),
     annotations: sortedKeys(annotations),
   }
-  const { namespace, name, id, revision, at, request, isRolling, retiring } = delivery
+  const { namespace, name, id, revision, at, request, isRolling, retiring, abandonedAt } = delivery
   const digest = digestOf(id, pair)
-  const record = { namespace, name, id, revision, at, request, isRolling, retiring, digest, keys }
+  const record = {
+    namespace,
+    name,
+    id,
+    revision,
+    at,
+    request,
+    isRolling,
+    retiring,
+    abandonedAt,
+    digest,
+    keys,
+  }
   return {
     ...current,
     type,

@@ -1,7 +1,14 @@
 /** Where a Login stands when the helper has nothing to do for now, and how its status says so. */
 import { cutBytes, toTimestamp, visible } from '../core/text.ts'
-import { findScheduleProblem, type Login, type LoginStatus, nextScheduled, readyCondition } from './login.ts'
-import type { Delivery } from './secret.ts'
+import {
+  findCondition,
+  findScheduleProblem,
+  type Login,
+  type LoginCondition,
+  type LoginStatus,
+  nextScheduled,
+} from './login.ts'
+import type { Delivery, PasswordRef } from './secret.ts'
 
 /**
  * The reasons of the condition Ready. `waiting` ends by itself. `blocked` needs a change elsewhere, which may be on its
@@ -20,6 +27,7 @@ export const REASONS = {
   Invalid: 'stalled',
   SecretUnusable: 'stalled',
   Revoked: 'stalled',
+  RotationBlocked: 'stalled',
 } as const
 
 export interface State {
@@ -29,39 +37,66 @@ export interface State {
   readonly waitingFor?: string
   /** When time alone changes this state. */
   readonly until?: number | undefined
+  /** The Login counts as ready, although the reason is not `Delivered`. */
+  readonly isReady?: boolean
 }
+
+/** A condition without its times. */
+export type Finding = Pick<LoginCondition, 'type' | 'status' | 'reason' | 'message'>
 
 export const state = (
   reason: State['reason'],
   message: string,
-  more: Pick<State, 'waitingFor' | 'until'> = {},
-): State => ({ reason, message: cutBytes(visible(message), 1024), ...more })
+  more: Pick<State, 'waitingFor' | 'until' | 'isReady'> = {},
+): State => ({ reason, message: tidy(message), ...more })
 
-/** `request` is the value for `observedRequest`. */
+const tidy = (message: string): string => cutBytes(visible(message), 1024)
+
+/** It counts from the last delivery, so several missed times cause one rotation. */
+export function nextRotationTime({ spec: { rotation } }: Login, last: Delivery): number | undefined {
+  if (findScheduleProblem(rotation)) return undefined
+  return nextScheduled(rotation, Date.parse(last.abandonedAt ?? last.at))
+}
+
+interface Progress {
+  readonly last: Delivery | undefined
+  readonly delivering: readonly PasswordRef[]
+  /** The value for `observedRequest`. */
+  readonly request: string | undefined
+  /** Undefined if this pass has not looked at the readers. Their conditions then stay as they are. */
+  readonly findings: readonly Finding[] | undefined
+  readonly now: number
+}
+
 export function nextStatus(
   login: Login,
-  { reason, message, waitingFor }: State,
-  { last, request, now }: { last: Delivery | undefined; request: string | undefined; now: number },
+  { reason, message, waitingFor, isReady }: State,
+  { last, delivering, request, findings, now }: Progress,
 ): LoginStatus {
-  const { rotation } = login.spec
   const observedGeneration = login.metadata.generation
-  const status = reason === 'Delivered' ? 'True' : 'False'
-  const before = readyCondition(login)
-  const lastTransitionTime = before?.status === status ? before.lastTransitionTime : toTimestamp(now)
-  const common = { reason, message, observedGeneration, lastTransitionTime }
-  const isScheduled = last && reason !== 'Revoked' && !findScheduleProblem(rotation)
-  const next = isScheduled ? nextScheduled(rotation, Date.parse(last.at)) : undefined
+  function toCondition(finding: Finding): LoginCondition {
+    const before = findCondition(login, finding.type)
+    const lastTransitionTime =
+      before?.status === finding.status ? before.lastTransitionTime : toTimestamp(now)
+    return { ...finding, message: tidy(finding.message), observedGeneration, lastTransitionTime }
+  }
+  const status = reason === 'Delivered' || isReady ? 'True' : 'False'
+  const ready = toCondition({ type: 'Ready', status, reason, message })
+  const stalled =
+    REASONS[reason] === 'stalled' ? [{ ...ready, type: 'Stalled', status: 'True' } as const] : []
+  const kept = (['Rotatable', 'Degraded'] as const).flatMap((type) => findCondition(login, type) ?? [])
+
+  const next = last && reason !== 'Revoked' ? nextRotationTime(login, last) : undefined
   return {
     observedGeneration,
     active: last && { namespace: last.namespace, name: last.name, id: last.id, revision: last.revision },
     retiring: last?.retiring.length ? last.retiring : undefined,
+    claim: last ? undefined : login.status?.claim,
+    delivering: delivering.length > 0 ? delivering : undefined,
     observedRequest: request,
     lastRotationTime: last?.at,
     nextRotationTime: next === undefined ? undefined : toTimestamp(next),
     waitingFor,
-    conditions: [
-      { type: 'Ready', status, ...common },
-      ...(REASONS[reason] === 'stalled' ? [{ type: 'Stalled', status: 'True', ...common } as const] : []),
-    ],
+    conditions: [ready, ...stalled, ...(findings?.map(toCondition) ?? kept)],
   }
 }

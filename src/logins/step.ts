@@ -39,10 +39,10 @@ export type MintCause = 'first' | 'request' | 'schedule' | 'accounts' | 'repair'
 export type LoginStep =
   /** Ends the pass, and writes this state to the status. */
   | { readonly do: 'rest'; readonly state: State }
-  /** Lists the pods and workloads that name the Secret, and asks the planner again. */
-  | { readonly do: 'find-readers' }
-  /** Writes the Secret with the same password. `note` changes only the record or the claim. */
-  | { readonly do: 'note' | 'render'; readonly secret: V1Secret }
+  /** Lists the pods and workloads that name the Secret, and asks the planner again. It can try each restart as a dry run. */
+  | { readonly do: 'find-readers'; readonly triesRestarts?: true }
+  /** Writes the Secret with the same password. `note` and `abandon` change only the record or the claim. */
+  | { readonly do: 'note' | 'render' | 'abandon'; readonly secret: V1Secret }
   /** Writes `trial`, which has a dummy password, as a dry run. Mints if that succeeds. */
   | { readonly do: 'mint'; readonly account: LoginAccount; readonly trial: V1Secret }
   /** Writes the Secret with a new password. */
@@ -53,7 +53,8 @@ export type LoginStep =
       readonly cause: MintCause
     }
   | { readonly do: 'restart'; readonly workloads: readonly Consumer[]; readonly id: string }
-  | { readonly do: 'revoke'; readonly account: LoginAccount }
+  /** Both store a value that nobody knows. `prime` does it for an account that has never had one. */
+  | { readonly do: 'revoke' | 'prime'; readonly account: LoginAccount }
   /** Records that the rotation is complete. `spared` lists old accounts that the helper may not revoke. */
   | { readonly do: 'finish'; readonly secret: V1Secret; readonly spared: readonly LoginAccount[] }
 

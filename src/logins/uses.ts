@@ -42,9 +42,9 @@ export function findUses(podSpec: unknown): ReadonlyMap<string, Uses> {
   for (const volume of pod.volumes) {
     const mounts = mountsOf.get(volume.name) ?? []
     const isFixed = mounts.length > 0 && mounts.every(({ subPath, subPathExpr }) => subPath || subPathExpr)
-    for (const { name, keys } of findSources(volume, isFixed ? mounts : [])) {
-      const list = usesOf(name)[isFixed ? 'fixedFiles' : 'files']
-      for (const key of keys.length > 0 ? keys : [ALL_KEYS]) list.push(key)
+    const [list, subPathMounts] = isFixed ? (['fixedFiles', mounts] as const) : (['files', []] as const)
+    for (const { name, keys } of findSources(volume, subPathMounts)) {
+      for (const key of keys.length > 0 ? keys : [ALL_KEYS]) usesOf(name)[list].push(key)
     }
   }
   return found

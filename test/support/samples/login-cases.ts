@@ -41,6 +41,16 @@ export const RIGHT: readonly (readonly [what: string, login: object])[] = [
     (macro) => [`@${macro}`, rotation({ schedule: `@${macro}` })] as const,
   ),
   ['the longest waits', login({ restart: false, overlapSeconds: 2_592_000, settleSeconds: 3600 })],
+  [
+    'the switches',
+    login({
+      restart: false,
+      readyDuringOverlap: true,
+      standbyLagSeconds: 3600,
+      rotation: { skipChecks: true },
+    }),
+  ],
+  ['a switch that is off', login({ readyDuringOverlap: false })],
   ['no waits', login({ restart: false, overlapSeconds: 0, settleSeconds: 0 })],
 ]
 
@@ -53,6 +63,12 @@ const ACCOUNT = ['must not end with .account', 'does not end with .account'] as 
 /** The check's message is left out where it is the API server's. */
 export const WRONG: readonly (readonly [what: string, login: object, server: string, check?: string])[] = [
   ['no spec', { ...login(), spec: undefined }, 'spec: Required', 'spec: required'],
+  [
+    'Ready without an overlap',
+    login({ readyDuringOverlap: true }),
+    'readyDuringOverlap needs restart: false',
+  ],
+  ['a long lag', login({ standbyLagSeconds: 3601 }), 'spec.standbyLagSeconds'],
   ['no name', login({}, { name: undefined }), 'name or generateName is required', 'metadata.name: required'],
   ['a long name', login({}, { name: long(64) }), 'must have at most 63 characters'],
   ['a name in capitals', login({}, { name: 'Orders' }), 'metadata.name: Invalid', 'metadata.name: must be'],

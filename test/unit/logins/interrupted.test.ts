@@ -59,6 +59,8 @@ async function interrupt(world: World, scenario: Scenario, calls: number): Promi
   second.letWorldMove()
 
   checkReady(world)
+  // A chart with a fixed user name relies on this.
+  if (!trigger) expect(world.pair?.username).toBe('a')
   expect(world.database.works(old)).toBe(false)
   // An interruption loses one password, at most.
   expect(wasStopped ? [rotations, rotations + 1] : [1]).toContain(world.minted.length - mintsBefore)
@@ -89,6 +91,11 @@ const beforeDelivery = (_call: string, hasDelivered: boolean) => !hasDelivered
 
 test.each<[string, number, Scenario]>([
   ['killed after each call of a first delivery', 15, {}],
+  [
+    'frozen after each call of a first delivery, while a second helper delivers',
+    15,
+    { takeover: (second) => second.until('Delivered') },
+  ],
   ['killed after each call of a rotation', 45, { trigger: rotate }],
   // Being killed after a read is the same as after the write before it.
   ['killed after each write for one account', 5, { accounts: ['a'], trigger: rotate, counts: isWrite }],

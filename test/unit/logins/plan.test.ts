@@ -74,16 +74,26 @@ const reader = (kind: Consumer['kind'], id: string, more: Partial<Consumer> = {}
   name: 'web',
   createdAt: NOW - 2 * HOUR_MS,
   annotations: { [restartAnnotation(LOGIN)]: id },
+  uses: { variables: [['username', 'password']], files: [], fixedFiles: [] },
+  hasStarted: kind === 'pod',
   ...more,
 })
 
-interface Given extends Partial<Omit<Seen, 'login' | 'accounts'>> {
+interface Given extends Partial<Omit<Seen, 'login' | 'accounts' | 'readers'>> {
+  /** By default, one ordinary Deployment. */
+  readonly readers?: readonly Consumer[] | 'unknown'
   readonly spec?: Partial<LoginSpec>
   readonly status?: LoginStatus
   readonly accounts?: readonly LoginAccount[]
 }
 
-function planFor({ spec, status, accounts = [minted('a1'), unused('b')], ...more }: Given): LoginStep {
+function planFor({
+  spec,
+  status,
+  accounts = [minted('a1'), unused('b')],
+  readers = [reader('deployment', 'a1')],
+  ...more
+}: Given): LoginStep {
   return plan({
     login: { ...LOGIN, spec: { ...LOGIN.spec, ...spec }, ...(status && { status }) },
     secret: SECRET,
@@ -93,6 +103,7 @@ function planFor({ spec, status, accounts = [minted('a1'), unused('b')], ...more
     now: NOW,
     quietMs: 0,
     mayMintAt: 0,
+    ...(readers !== 'unknown' && { readers }),
     ...more,
   })
 }
@@ -109,20 +120,22 @@ function summarize(step: LoginStep): string {
         ? `${step.state.reason} for ${(step.state.until - NOW) / 1000} s`
         : step.state.reason
     case 'find-readers':
-      return step.do
+      return step.triesRestarts ? 'find-readers and try the restarts' : step.do
     case 'note': {
       const claim = readClaim(step.secret)
       return claim ? `note that ${claim.helper} claims ${claim.name}` : `note ${describeRecord(step.secret)}`
     }
     case 'mint':
     case 'revoke':
+    case 'prime':
       return `${step.do} ${step.account.name}`
     case 'deliver':
       return `deliver ${describeRecord(step.secret)} (${step.cause})`
     case 'restart':
       return `restart ${step.workloads.map(kubectlName).join(', ')} for ${step.id}`
     case 'render':
-      return `render ${describeRecord(step.secret)}`
+    case 'abandon':
+      return `${step.do} ${describeRecord(step.secret)}`
     case 'finish':
       return [
         `finish ${describeRecord(step.secret)}`,
@@ -144,6 +157,25 @@ const ROLLING: Given = {
 const ROLLED: Given = { ...ROLLING, readers: [reader('deployment', 'b1'), reader('pod', 'b1')] }
 const REVOKED: Given = { accounts: [revoked('a', 'jane'), unused('b')] }
 const only = (...names: string[]) => ({ credentials: { namespace: 'db', names } })
+const takes = (...keys: string[]) => ({ uses: { variables: [keys], files: [], fixedFiles: [] } })
+const FIXED: Given = { readers: [reader('deployment', 'a1', takes('password'))] }
+const ON_DELETE: Given = { readers: [reader('statefulset', 'a1', { hindrance: 'OnDelete' })] }
+const REFUSING = reader('deployment', 'a1', { refusal: '422: no' })
+const ONE_REQUESTED: Given = { spec: { ...only('a'), ...REQUESTED.spec }, accounts: [minted('a1')] }
+const OLD_POD = reader('pod', 'a1', { controller: 'deployment/web' })
+const NOT_STARTED = { hasStarted: false, isScheduled: true }
+const RABBITMQ: Given = { accounts: [minted('a1'), unused('b', { format: 'rabbitmq-sha512' })] }
+const FIRST_CLAIM = { namespace: 'db', name: 'a', helper: 'other' }
+const CRASHED: Given = {
+  secret: undefined,
+  status: { observedGeneration: -1, claim: FIRST_CLAIM },
+  accounts: [minted('a1'), unused('b')],
+  quietMs: 3000,
+}
+const handedOver = (username: string) => ({
+  metadata: { labels: { [LOGIN_LABEL]: 'orders' } },
+  data: { username: encodeData(username) },
+})
 const CLAIMS_A = 'note that me claims a'
 const CLAIMS_B = 'note that me claims b'
 
@@ -164,9 +196,18 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['an account is missing', { ...NEW, accounts: [unused('a')] }, 'WaitingForAccount', 'db/b'],
     ['an account does not consent', { ...NEW, accounts: [unused('a'), unused('b', { consents: false })] }, 'WaitingForAccount', 'db/b'],
     ['nothing has happened yet', NEW, 'mint a'],
-    ['a Secret that was handed over uses a', { secret: { metadata: { labels: { [LOGIN_LABEL]: 'orders' } }, data: { username: encodeData('a') } }, accounts: [minted('a1'), minted('b1')], quietMs: 3000 }, CLAIMS_B],
-    ['the engine has the password', FIRST_MINT, 'find-readers'],
-    ['the pods are waiting for the Secret', { ...FIRST_MINT, readers: [reader('pod', '')] }, 'deliver a1 (first)'],
+    ['a Secret that was handed over uses a', { secret: handedOver('a'), accounts: [minted('a1'), minted('b1')], quietMs: 3000 }, CLAIMS_B],
+    ['it uses a, whose password only the engine knows', { ...NEW, secret: handedOver('a') }, CLAIMS_B],
+    ['it uses b, and the user name is fixed', { ...NEW, ...FIXED, secret: handedOver('b') }, CLAIMS_B],
+    ['the readers are unknown', { ...NEW, readers: 'unknown' }, 'find-readers'],
+    ['the helper crashed after it minted a', CRASHED, 'mint a'],
+    ['another helper has just claimed a', { ...CRASHED, ...NEW, quietMs: 0 }, 'WaitingForHelper for 3 s'],
+    ['another helper may be creating the Secret', { ...CRASHED, status: { observedGeneration: -1, claim: FIRST_CLAIM, delivering: [ref('a1')] } }, 'WaitingForHelper for 12 s'],
+    ['a pod has started since, so a may be in use', { ...CRASHED, readers: [OLD_POD] }, 'mint b'],
+    ['somebody else minted a', { secret: undefined }, 'mint b'],
+    ['somebody else minted a, and the user name is fixed', { ...FIXED, secret: undefined, quietMs: 3000 }, 'mint a'],
+    ['the engine has the password', { ...FIRST_MINT, readers: 'unknown' }, 'find-readers'],
+    ['the pods are waiting for the Secret', { ...FIRST_MINT, readers: [reader('pod', '', { hasStarted: false })] }, 'deliver a1 (first)'],
     ['a pod is running already', { ...FIRST_MINT, readers: [reader('pod', '', { hasStarted: true })] }, 'deliver a1, rolling (first)'],
   ],
   'nothing is due': [
@@ -180,6 +221,8 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the data was edited', { spec: { secret: { data: { URL: '{password}' } } } }, 'render a1'],
     ['a webhook undoes that edit', { spec: { secret: { data: { URL: '{password}' } } }, hasRendered: true }, 'Delivered'],
     ['somebody forced a mint of the idle account', { accounts: [minted('a1'), minted('b1')] }, 'note a1, rolling, retiring b1'],
+    ['a backup has replaced the delivery of c1, and c has left the spec', { status: statusOf('a1', 1, { delivering: [ref('c1')] }), accounts: [minted('a1'), unused('b'), minted('c1', { isListed: false })] }, 'note a1, rolling, retiring c1'],
+    ['the user name is fixed', FIXED, 'Delivered'],
     ['an account outside the spec has a password', { accounts: [minted('a1'), unused('b'), minted('c1', { isListed: false })] }, 'Delivered'],
   ],
   'a rotation begins': [
@@ -193,7 +236,42 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['that helper does not go on', { ...REQUESTED, secret: claimed('b', 'other'), quietMs: 3000 }, CLAIMS_B],
     ['there were too many mints', { ...CLAIMED, mayMintAt: NOW + 8000 }, 'BackingOff for 8 s', 'db/b'],
   ],
+  'a rotation is due, and might lock the application out': [
+    ['the readers are unknown', { ...REQUESTED, readers: 'unknown' }, 'find-readers and try the restarts'],
+    ['the user name is fixed', { ...REQUESTED, ...FIXED }, 'RotationBlocked', 'use one account'],
+    ['the schedule asked for it', { ...FIXED, spec: { rotation: { schedule: '@hourly' } } }, 'RotationBlocked'],
+    ['the chart arrived after the claim', { ...CLAIMED, ...FIXED }, 'RotationBlocked'],
+    ['the checks are off', { ...FIXED, spec: { rotation: { request: 1, skipChecks: true } } }, CLAIMS_B],
+    ['the user name is fixed, and one account is left', { ...FIXED, ...ONE_REQUESTED }, CLAIMS_A],
+    ['the user name is fixed, and the Login moves to two other accounts', { ...FIXED, spec: only('b', 'c'), accounts: [minted('a1', { isListed: false }), unused('b'), unused('c')] }, 'RotationBlocked'],
+    ['nothing reads the Secret', { ...REQUESTED, readers: [] }, CLAIMS_B],
+    ['nothing replaces the pods, with two accounts', { ...REQUESTED, ...ON_DELETE }, CLAIMS_B],
+    ['nothing replaces the pods, with one account', { ...ONE_REQUESTED, ...ON_DELETE }, 'RotationBlocked', 'OnDelete'],
+    ['the restart is refused, with one account', { ...ONE_REQUESTED, readers: [REFUSING] }, 'RotationBlocked', '422: no'],
+    ['nothing replaces the pods, and the Login moves to another account', { ...ON_DELETE, spec: only('b'), accounts: [minted('a1', { isListed: false }), unused('b')] }, CLAIMS_B],
+    ['the application reads a copy under another key', { ...REQUESTED, secret: { ...SECRET, data: { ...SECRET.data, URL: encodeData('x://a:password-a1@db') } }, readers: [reader('deployment', 'a1', takes('URL'))] }, 'RotationBlocked', 'the key URL'],
+  ],
+  'the new account leaves the spec': [
+    ['before the delivery', { ...ONE_REQUESTED, secret: claimed('b') }, 'abandon a1'],
+    ['another takes its place', { spec: only('a', 'c'), secret: claimed('b'), accounts: [minted('a1'), unused('c')] }, 'note that me claims c'],
+    ['the schedule had asked for the abandoned rotation', { spec: { ...only('a'), rotation: { schedule: '@hourly' } }, secret: secretOf('a1', { abandonedAt: toTimestamp(NOW) }) }, 'Delivered for 3600 s'],
+    ['after the delivery, while an old pod is left', { ...ROLLING, spec: only('a'), accounts: [minted('a1'), minted('b1', { isListed: false })], readers: [OLD_POD] }, CLAIMS_A],
+    ['a has its new password', { ...ROLLING, spec: only('a'), accounts: [minted('a2'), minted('b1', { isListed: false })], held: held('a2') }, 'deliver a2, rolling, retiring b1 (accounts)'],
+  ],
+  'the idle account has never had a value': [
+    ['PostgreSQL does not need one', { accounts: [minted('a1'), unused('b', { format: 'scram-sha-256' })] }, 'Delivered'],
+    ['its file needs one', { accounts: [minted('a1'), unused('b', { inFile: true })] }, 'prime b'],
+    ['its file needs one before the first delivery', { ...FIRST_MINT, accounts: [minted('a1', SILENT), unused('b', { inFile: true })] }, 'prime b'],
+    ['RabbitMQ needs one', RABBITMQ, 'prime b'],
+    ['RabbitMQ has one from elsewhere', { accounts: [minted('a1'), unused('b', { format: 'rabbitmq-sha512', origin: 'Migrated' })] }, 'Delivered'],
+    ['the application still reads another Secret', { ...RABBITMQ, readers: [] }, 'Delivered'],
+    ['it is moving to this one', { ...RABBITMQ, readers: [reader('deployment', 'a1', { isRollingOut: true })] }, 'Delivered'],
+    ['pods from before the first delivery are left', { ...RABBITMQ, secret: secretOf('a1', { isRolling: true }), readers: [reader('pod', '')] }, 'WaitingForPods'],
+    ['they may still be rereading the Secret', { ...RABBITMQ, spec: { restart: false, overlapSeconds: 7200 } }, 'Delivered'],
+  ],
   'a password is minted and not delivered': [
+    ['the standbys need longer', { ...HOLDING, spec: { ...REQUESTED.spec, standbyLagSeconds: 30 }, quietMs: 10_000 }, 'WaitingForEngine for 20 s', 'spec.standbyLagSeconds'],
+    ['the engine refuses, and a1 still works', { ...HOLDING, accounts: [minted('a1'), minted('b1', FAILED)] }, 'EngineRefuses', 'remove b from spec.credentials.names'],
     ['the engine is pending', { ...HOLDING, accounts: [minted('a1'), minted('b1', PENDING)] }, 'WaitingForEngine', 'not yet'],
     ['the report is unreadable', { ...HOLDING, accounts: [minted('a1'), minted('b1', UNREADABLE)], quietMs: HOUR_MS }, 'WaitingForEngine'],
     ['the engine refuses', { ...HOLDING, accounts: [minted('a1'), minted('b1', FAILED)] }, 'EngineRefuses', 'no such role'],
@@ -209,11 +287,20 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['nobody delivers it', { ...LOST, quietMs: 3000 }, 'mint b'],
   ],
   'the pods move to b1': [
-    ['the readers are unknown', ROLLING, 'find-readers'],
+    ['the readers are unknown', { ...ROLLING, readers: 'unknown' }, 'find-readers'],
     ['a workload has the old password', { ...ROLLING, readers: [reader('deployment', 'a1'), reader('daemonset', 'b1'), reader('pod', 'a1')] }, 'restart deployment/web for b1'],
     ['an old pod is left', { ...ROLLING, readers: [reader('pod', 'a1')] }, 'WaitingForPods', 'pod/web'],
     ['another rotation is requested meanwhile', { ...ROLLING, ...REQUESTED, readers: [reader('pod', 'a1')] }, 'WaitingForPods'],
     ['a bare pod started after the delivery', { ...ROLLING, readers: [reader('pod', '', { createdAt: NOW })] }, 'revoke a'],
+    ['a rollout is under way', { ...ROLLING, readers: [reader('deployment', 'b1'), OLD_POD] }, 'WaitingForPods', 'To go back, remove b from'],
+    ['the restart is refused', { ...ROLLING, readers: [REFUSING, OLD_POD] }, 'WaitingForPods', 'rollout restart deployment/web'],
+    ['a person has restarted that workload', { ...ROLLING, readers: [REFUSING] }, 'revoke a'],
+    ['Knative would undo a restart', { ...ROLLING, readers: [reader('deployment', 'a1', { hindrance: 'Knative' }), OLD_POD] }, 'WaitingForPods', 'delete pod/web'],
+    ['a CronJob reads the Secret', { ...ROLLING, readers: [reader('cronjob', '')] }, 'revoke a'],
+    ['a pod has no node', { ...ROLLING, readers: [reader('pod', '', { hasStarted: false })] }, 'revoke a'],
+    ['a pod cannot pull its image', { ...ROLLING, readers: [reader('pod', '', NOT_STARTED)] }, 'revoke a'],
+    ['the kubelet may be about to report its start', { ...ROLLING, now: NOW - HOUR_MS + 5000, readers: [reader('pod', '', NOT_STARTED)] }, 'WaitingForPods'],
+    ['its volume has the old password already', { ...ROLLING, readers: [reader('pod', '', { ...NOT_STARTED, uses: { variables: [], files: ['*'], fixedFiles: [] } })] }, 'WaitingForPods'],
     ['restarts are off', { ...ROLLING, spec: { restart: false, overlapSeconds: 3600 } }, 'Overlapping for 1 s'],
     ['the overlap is over', { ...ROLLING, spec: { restart: false } }, 'revoke a'],
     ['there is nothing to overlap with', { secret: secretOf('a1', { isRolling: true }), spec: { restart: false, overlapSeconds: 7200 } }, 'finish a1'],
@@ -223,6 +310,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the engine no longer confirms b1', { ...ROLLED, accounts: [minted('a1'), minted('b1', PENDING)] }, 'WaitingForEngine', 'db/b'],
     ['the engine has yet to apply the revoke', { ...ROLLED, accounts: [revoked('a', 'helper', PENDING), minted('b1')] }, 'WaitingForEngine', 'db/a'],
     ['the engine has applied the revoke', { ...ROLLED, accounts: [revoked('a', 'helper'), minted('b1')] }, 'finish b1'],
+    ['b no longer consents', { ...ROLLED, accounts: [minted('a1'), { ...outOfReach(ref('b1')), isListed: true }] }, 'WaitingForAccount'],
     ['a has a newer password', { ...ROLLED, accounts: [minted('a2'), minted('b1')] }, 'finish b1'],
     ['a no longer consents', { ...ROLLED, accounts: [minted('a1', { consents: false }), minted('b1')] }, 'WaitingForAccount'],
     ['a has left the spec, and is out of reach', { ...ROLLED, spec: only('b'), accounts: [minted('b1'), outOfReach(ref('a1'))] }, 'finish b1, sparing a'],
@@ -232,6 +320,9 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['it was deleted, and b1 is ready', { ...HOLDING, secret: undefined, status: statusOf('a1', 1) }, 'deliver b1, rolling, retiring a1 (repair)'],
     ['it comes from a backup', { status: statusOf('b1', 2), accounts: [revoked('a', 'helper'), minted('b1')] }, CLAIMS_A],
     ['the status comes from that backup too', { status: statusOf('a1', 1), accounts: [revoked('a', 'helper'), minted('b1')] }, CLAIMS_A],
+    ['it was deleted, and the user name is fixed', { ...FIXED, secret: undefined, status: statusOf('a1', 1) }, 'mint a'],
+    ['it comes from a backup whose password still works', { status: statusOf('b1', 2, { retiring: [ref('a1')] }), accounts: [minted('a1'), minted('b1')] }, CLAIMS_B],
+    ['only the status knows of c1, and c has left the spec', { ...HOLDING, secret: undefined, status: statusOf('a1', 1, { delivering: [ref('c1')] }), accounts: [minted('a1'), minted('b1'), minted('c1', { isListed: false })] }, 'deliver b1, rolling, retiring a1, retiring c1 (repair)'],
     ['its password was edited', { secret: { ...SECRET, data: { ...SECRET.data, password: encodeData('x') } } }, CLAIMS_B],
     ['somebody forced a mint of the active account', { accounts: [minted('a2'), unused('b')] }, CLAIMS_B],
   ],
@@ -256,7 +347,18 @@ describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
 })
 
 test('the table has every step, and every reason except CallFailed, which only a pass gives', () => {
-  const steps = ['find-readers', 'note', 'render', 'mint', 'deliver', 'restart', 'revoke', 'finish']
+  const steps = [
+    'find-readers',
+    'note',
+    'render',
+    'mint',
+    'deliver',
+    'restart',
+    'revoke',
+    'finish',
+    'abandon',
+    'prime',
+  ]
   const rows = Object.values(TABLE).flat()
   const covered = new Set(['CallFailed', ...rows.map(([, , expected]) => expected.split(' ')[0])])
   expect(covered).toEqual(new Set([...steps, ...Object.keys(REASONS)]))
@@ -267,4 +369,18 @@ test('a delivery writes the password, the next revision and the request, and dro
   expect(readPair(secret)).toEqual(pair('b1'))
   expect(readDelivery(secret)).toMatchObject({ revision: 2, request: '1', at: toTimestamp(NOW) })
   expect(readClaim(secret)).toBeUndefined()
+})
+
+test('an abandoned rotation serves its request, and drops the claim', () => {
+  const { secret } = planFor({ ...ONE_REQUESTED, secret: claimed('b') }) as { secret: V1Secret }
+  expect(summarize(planFor({ ...ONE_REQUESTED, secret }))).toBe('Delivered')
+})
+
+test.each([
+  [{}, false],
+  [{ readyDuringOverlap: true }, true],
+  [{ readyDuringOverlap: true, rotation: { request: 'not served yet' } }, false],
+])('during an overlap with %j, Ready is %s', (spec, isReady) => {
+  const step = planFor({ ...ROLLING, spec: { restart: false, overlapSeconds: 7200, ...spec } })
+  expect(step).toMatchObject({ state: { reason: 'Overlapping', isReady } })
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nextScheduled } from '../../../src/logins/login.ts'
+import { findScheduleProblem, nextScheduled } from '../../../src/logins/login.ts'
 
 const next = (schedule: string, since: string, timeZone?: string) =>
   new Date(nextScheduled({ schedule, ...(timeZone && { timeZone }) }, Date.parse(since)) ?? 0).toISOString()
@@ -11,6 +11,11 @@ test.each([
   ['@midnight', '2027-01-02T00:00'],
   [' 0  3 ? * mon ', '2027-01-04T03:00'],
   ['0 0 13 * 1', '2027-01-04T00:00'],
+  ['0 3 1 * */1', '2027-02-01T03:00'],
+  ['0 3 */1 * mon', '2027-01-04T03:00'],
+  ['0 3 ?/1 * mon', '2027-01-04T03:00'],
+  ['0 3 15 * *,1', '2027-01-15T03:00'],
+  ['0 3 15 * */2', '2027-01-02T03:00'],
   ['5/20 * * * *', '2027-01-01T03:05'],
   ['0 0 1 */3 *', '2027-04-01T00:00'],
   ['0 0 29 feb *', '2028-02-29T00:00'],
@@ -23,4 +28,14 @@ test('a time zone follows daylight saving time, and a repeated hour fires once',
   const first = next('30 2 * * *', '2027-10-30T12:00:00Z', 'Europe/Berlin')
   expect(first).toMatch(/^2027-10-31T0[01]:30/)
   expect(next('30 2 * * *', first, 'Europe/Berlin')).toBe('2027-11-01T01:30:00.000Z')
+})
+
+test.each([
+  ['0 0 */90 * *', 'the step /90 in the day field must be from 1 to 31'],
+  ['*/120 * * * *', 'the step /120 in the minute field must be from 1 to 60'],
+  ['0 1,2-20/48 * * *', 'the step /48 in the hour field'],
+  ['0 0 1 */0 *', 'the step /0 in the month field'],
+  ['0 0 30 2 *', 'never fires'],
+])('%j is refused', (schedule, problem) => {
+  expect(findScheduleProblem({ schedule })).toContain(problem)
 })

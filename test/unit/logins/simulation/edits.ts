@@ -1,7 +1,6 @@
 /** What people and other controllers do to a Login while the helpers work. */
 import { encodeData } from '../../../../src/core/text.ts'
-import { lastDelivery } from '../../../../src/logins/plan.ts'
-import { readDelivery, recordedPasswords } from '../../../../src/logins/secret.ts'
+import { readDelivery } from '../../../../src/logins/secret.ts'
 import type { Random } from '../../../support/fuzz/http.ts'
 import type { World } from './world.ts'
 
@@ -23,18 +22,12 @@ function isAtRest({ secret, login, pods, pair, delivered, database }: World): bo
   return isReported && database.isStored(pair) && inUse.every(({ password }) => password === pair?.password)
 }
 
-const recordedIds = ({ login, secret }: World) =>
-  recordedPasswords(lastDelivery(login, secret)).map(({ id }) => id)
-
 const accident =
   (edit: Edit): Edit =>
   async (world, random) => {
     // An accident excuses a lockout only if it strikes during a rotation or another repair.
     world.mayLockOut ||= !isAtRest(world)
-    const before = recordedIds(world)
     await edit(world, random)
-    const after = recordedIds(world)
-    for (const id of before) if (!after.includes(id)) world.forgottenIds.add(id)
   }
 
 export const ROUTINE = {
@@ -53,6 +46,9 @@ export const ROUTINE = {
   },
   'a webhook starts or stops refusing the Secret': (world) => {
     world.isSecretRefused = !world.isSecretRefused
+  },
+  'a webhook starts or stops refusing restarts': (world) => {
+    world.isRestartRefused = !world.isRestartRefused
   },
 } satisfies Record<string, Edit>
 

@@ -138,7 +138,9 @@ export class Helper {
   }
 }
 
-function nameOf(method: string, [, , options]: Anything[]): string {
+function nameOf(method: string, args: Anything[]): string {
+  const options = args.at(-1)
+  if (method === 'annotatePods' && options.isDryRun) return 'tryRestart'
   if (method !== 'writeSecret') return method
   if (options?.isDryRun) return 'dryRun'
   return options?.hasNewPassword ? 'deliver' : method

@@ -1,7 +1,7 @@
 /** What a Login promises at every moment, and what it promises once it is ready. */
 import { decodeData } from '../../../../src/core/text.ts'
 import { readyCondition, rotationRequest } from '../../../../src/logins/login.ts'
-import { LOGIN_LABEL, type Pair, readDelivery } from '../../../../src/logins/secret.ts'
+import { LOGIN_LABEL, readDelivery } from '../../../../src/logins/secret.ts'
 import type { World } from './world.ts'
 
 export function promise(name: string, isKept: boolean): void {
@@ -27,15 +27,6 @@ export function watchWrite(world: World): () => void {
   }
 }
 
-/**
- * A known fault. The Secret is deleted or restored after a delivery and before the next status write, and the account
- * then leaves the spec. Nothing names that password any more, so the helper neither revokes it nor warns.
- */
-function isOrphan({ login, minted, forgottenIds }: World, { username, password }: Pair): boolean {
-  const id = minted.find((each) => each.password === password)?.id
-  return forgottenIds.has(id) && !login.spec.credentials.names.includes(username)
-}
-
 export function checkReady(world: World): void {
   const { database, login, secret, pair, pods } = world
   promise('the Login becomes ready', readyCondition(login)?.status === 'True')
@@ -50,9 +41,7 @@ export function checkReady(world: World): void {
   )
   promise(
     'every earlier password is revoked',
-    world.delivered.every(
-      (old) => old.password === pair?.password || !database.works(old) || isOrphan(world, old),
-    ),
+    world.delivered.every((old) => old.password === pair?.password || !database.works(old)),
   )
   promise('every request is served', readDelivery(secret)?.request === rotationRequest(login))
   for (const [key, template] of Object.entries(login.spec.secret?.data ?? {})) {

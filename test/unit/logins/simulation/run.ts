@@ -64,8 +64,14 @@ export class Run {
   async calmDown(): Promise<void> {
     const { world, helpers } = this
     world.history.push('all obstacles are removed')
-    Object.assign(world, { isRolloutStuck: false, isEngineStopped: false, isSecretRefused: false })
-    world.pods = world.pods.filter(({ controller }) => controller)
+    Object.assign(world, {
+      isRolloutStuck: false,
+      isEngineStopped: false,
+      isSecretRefused: false,
+      isRestartRefused: false,
+    })
+    // A pod that started with a hand-made password never worked, and a later restore hides that from the helper.
+    world.pods = world.pods.filter(({ controller, pair }) => controller && pair.password !== 'by hand')
     await this.finishPasses()
     for (const helper of helpers) await helper.until('Delivered', 'Revoked')
     for (let steps = 0; steps < 3; steps += 1) helpers[0].letWorldMove()

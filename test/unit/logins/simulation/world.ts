@@ -23,6 +23,8 @@ interface Pod extends Consumer {
   pair: Pair
 }
 
+const USES = { variables: [['username', 'password']], files: [], fixedFiles: [] }
+
 export class World {
   now = Date.parse('2030-01-01T00:10:00Z')
   login: Login
@@ -36,8 +38,8 @@ export class World {
   isSecretRefused = false
   /** An accident has struck during a rotation. docs/logins.md says that old pods may then lose their login early. */
   mayLockOut = false
-  /** Passwords whose only record an accident has destroyed, before the status could repeat it. */
-  readonly forgottenIds = new Set<string | undefined>()
+  /** A webhook refuses every restart of the Deployment. */
+  isRestartRefused = false
 
   /** What has happened, for the message of a failure. */
   readonly history: string[] = []
@@ -113,14 +115,14 @@ export class World {
     const isCurrent = ({ annotations }: Pod) => JSON.stringify(annotations) === JSON.stringify(this.#template)
     const old = own.find((pod) => !isCurrent(pod))
     if (own.some(isCurrent)) this.pods = this.pods.filter((pod) => pod !== old)
-    else this.startPod({ controller: 'ReplicaSet', annotations: this.#template })
+    else this.startPod({ controller: 'deployment/orders', annotations: this.#template })
   }
 
   /** Starts a bare pod, unless `more` names a controller. No pod starts without the Secret. */
   startPod(more: Partial<Consumer> = {}): void {
     const { pair } = this
     const pod = { kind: 'pod', name: `orders-${this.unique()}`, annotations: {}, hasStarted: true } as const
-    if (pair) this.pods.push({ ...pod, createdAt: this.#timestamp(), pair, ...more })
+    if (pair) this.pods.push({ ...pod, uses: USES, createdAt: this.#timestamp(), pair, ...more })
   }
 
   /** The API server rounds its times down to seconds. */
@@ -140,6 +142,7 @@ export class World {
         throw new CallError('conflict', 409)
       const resourceVersion = this.unique()
       this.login = { ...this.login, metadata: { ...metadata, resourceVersion }, status: JSON.parse(text) }
+      return this.login
     },
     writeSecret: async (secret, before, { isDryRun = false, hasNewPassword = false } = {}) => {
       this.published.push(JSON.stringify(secret.metadata))
@@ -156,10 +159,17 @@ export class World {
     },
     findReaders: async () => [
       ...this.pods.map(({ pair: _pair, ...pod }) => pod),
-      { kind: 'deployment', name: 'orders', createdAt: this.#createdAt, annotations: this.#template },
+      {
+        kind: 'deployment',
+        name: 'orders',
+        createdAt: this.#createdAt,
+        annotations: this.#template,
+        uses: USES,
+      },
     ],
-    annotatePods: async (_namespace, _workload, annotations) => {
-      this.#template = { ...this.#template, ...annotations }
+    annotatePods: async (_namespace, _workload, annotations, { isDryRun = false } = {}) => {
+      if (this.isRestartRefused) throw new CallError('a webhook denied the request', 422)
+      if (!isDryRun) this.#template = { ...this.#template, ...annotations }
     },
     createEvent: async (event) => void this.published.push(JSON.stringify(event)),
   }

@@ -1,0 +1,113 @@
+/** The reads that come before each step of a pass. */
+import type { V1Secret } from '@kubernetes/client-node'
+import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from './accounts.ts'
+import { unless } from './cluster.ts'
+import { accountNames, fullName, type Login, type Name, secretName } from './login.ts'
+import { findClaim, findUnrecorded, lastDelivery } from './record.ts'
+import { type MintClaim, readDelivery, recordedPasswords } from './secret.ts'
+import { type LoginServices, type Memory, unwrap, within } from './services.ts'
+import type { Seen } from './step.ts'
+
+/** As far as the pass has got with its reads. */
+export interface Known {
+  login: Login
+  secret?: V1Secret | undefined
+  accounts?: Accounts | undefined
+}
+
+const MINTS = { free: 3, longestPauseMs: 300_000, forgottenAfterMs: 900_000 }
+
+/**
+ * The order matters. The Secret comes first, and every mint follows a write or a dry run under its version. That
+ * proves that nothing was delivered while the Login and the accounts were being read.
+ */
+export async function observe(
+  services: LoginServices,
+  known: Known,
+  memory: Memory,
+): Promise<Seen | undefined> {
+  const { cluster, helper } = services
+  const { metadata } = known.login
+  const name = secretName(known.login)
+  const secret = await cluster.getSecret({ namespace: metadata.namespace, name })
+  const login = await cluster.getLogin(metadata)
+  if (login?.metadata.uid !== metadata.uid) return undefined
+  if (secretName(login) !== name)
+    return observe(services, Object.assign(known, { login, secret: undefined }), memory)
+  Object.assign(known, { login, secret, accounts: undefined })
+  const accounts = await readAccounts(services, login, secret)
+  known.accounts = accounts
+
+  const claim = findClaim(login, secret)
+  const isOvertaken = claim !== undefined && claim.helper !== helper
+  if (isOvertaken || !isUndelivered(memory.held, secret, accounts)) memory.held = undefined
+  const now = services.now()
+  const quietMs = now - findQuietSince(memory, now, claim, accounts)
+  return {
+    login,
+    secret,
+    accounts,
+    held: memory.held,
+    helper,
+    now,
+    quietMs,
+    mayMintAt: findNextMint(memory, now),
+  }
+}
+
+/** False if the password has reached the Secret, or its account has another one by now. */
+const isUndelivered = (held: Memory['held'], secret: V1Secret | undefined, accounts: Accounts): boolean =>
+  held !== undefined && held.id !== readDelivery(secret)?.id && holds(accounts.get(fullName(held)), held)
+
+function findQuietSince(
+  memory: Memory,
+  now: number,
+  claim: MintClaim | undefined,
+  accounts: Accounts,
+): number {
+  const passwords = [...accounts.values()].map(({ id, applied }) => [id, applied.reason])
+  const fingerprint = JSON.stringify([claim, passwords])
+  if (memory.quiet?.fingerprint !== fingerprint) memory.quiet = { fingerprint, since: now }
+  return memory.quiet.since
+}
+
+function findNextMint(memory: Memory, now: number): number {
+  if (memory.mints && now - memory.mints.at > MINTS.forgottenAfterMs) memory.mints = undefined
+  const { count = 0, at = 0 } = memory.mints ?? {}
+  return count < MINTS.free ? 0 : at + Math.min(2 ** count * 1000, MINTS.longestPauseMs)
+}
+
+/** An account that does not name the Login looks exactly like one that does not exist. */
+async function readAccounts(
+  services: LoginServices,
+  login: Login,
+  secret: V1Secret | undefined,
+): Promise<Accounts> {
+  const last = lastDelivery(login, secret)
+  const recorded = recordedPasswords(last)
+  const names = [...accountNames(login), ...recorded, ...findUnrecorded(login, last)]
+  const distinct = new Map(
+    names.map(({ namespace, name }) => [fullName({ namespace, name }), { namespace, name }]),
+  )
+
+  async function read(name: Name): Promise<LoginAccount | undefined> {
+    const isInSpec = isListed(login, name)
+    const reading = readAccount(services, login, name)
+    // The helper may have lost its rights in the namespace of a former account.
+    const account = await (isInSpec ? reading : reading.catch(unless(403)))
+    if (account?.consents) return account
+    const password = recorded.find((each) => fullName(each) === fullName(name))
+    return password && { ...outOfReach(password), isListed: isInSpec }
+  }
+  const found = await Promise.all([...distinct.values()].map(read))
+  return new Map(found.flatMap((account) => (account ? [[fullName(account), account] as const] : [])))
+}
+
+async function readAccount({ mintonce, consent }: LoginServices, login: Login, name: Name) {
+  const answer = await within((signal) => mintonce.get(name, { signal }))
+  const isMissing =
+    !answer.ok && answer.failure.kind === 'status' && answer.failure.failureCode === 'CredentialNotFound'
+  return isMissing
+    ? undefined
+    : toAccount(unwrap(`read Credential ${fullName(name)}`, answer), login, consent)
+}

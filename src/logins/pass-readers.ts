@@ -1,0 +1,121 @@
+/** A pass's view of the pods and workloads that read the Secret: it lists them, tries their restarts, and restarts them. */
+import { inTurns } from '../core/concurrency.ts'
+import { CallError, unless } from './cluster.ts'
+import { type Login, secretName } from './login.ts'
+import { type Consumer, isRestartable, kubectlName, restartAnnotation } from './readers.ts'
+import { lastDelivery } from './record.ts'
+import type { LoginServices, Memory } from './services.ts'
+import type { Seen } from './step.ts'
+
+/** For the conditions of a Login at rest, a list that a neighbor has just caused is good enough. */
+const RECENT_MS = 3000
+const PATCHES_AT_ONCE = 4
+const TRIAL_ID = '0'.repeat(16)
+/** How admission policies and webhooks say no. */
+const REFUSALS: readonly (number | undefined)[] = [400, 403, 422]
+
+export type Readers = ReturnType<typeof createReaders>
+
+/** Lives for one pass, so a refused restart is tried again in the next. */
+export function createReaders({ cluster }: LoginServices, memory: Memory) {
+  /** A list that was begun after the pass had seen this delivery. */
+  let listed: { readonly id: string | undefined; readonly readers: readonly Consumer[] } | undefined
+  /** By workload: why its restart has failed, or has failed as a dry run. */
+  const failed = new Map<string, string>()
+  const refused = new Map<string, string>()
+  let hasTriedAll = false
+
+  const list = (login: Login, maxAgeMs: number) =>
+    cluster.findReaders({ namespace: login.metadata.namespace, name: secretName(login) }, maxAgeMs)
+
+  async function listOnce({ login, secret }: Seen): Promise<readonly Consumer[]> {
+    const id = lastDelivery(login, secret)?.id
+    if (!listed || listed.id !== id) listed = { id, readers: await list(login, 0) }
+    return listed.readers
+  }
+
+  /** Adds what has become of this process's restarts. */
+  function withRestarts({ login }: Seen, readers: readonly Consumer[]) {
+    const { id, names } = memory.restarted ?? {}
+    return readers.map((reader): Consumer => {
+      const name = kubectlName(reader)
+      const isUndone = names?.has(name) && reader.annotations[restartAnnotation(login)] !== id
+      return { ...reader, refusal: failed.get(name), hindrance: isUndone ? 'undone' : reader.hindrance }
+    })
+  }
+
+  /** Annotates each workload's pod template. One that fails does not hold up the others. Returns the errors. */
+  async function annotate(login: Login, workloads: readonly Consumer[], id: string, isDryRun: boolean) {
+    const errors = new Map<string, unknown>()
+    await inTurns(workloads, PATCHES_AT_ONCE, (workload) =>
+      cluster
+        .annotatePods(login.metadata.namespace, workload, { [restartAnnotation(login)]: id }, { isDryRun })
+        .catch((error) => void errors.set(kubectlName(workload), error)),
+    )
+    return errors
+  }
+
+  /** Tries the restarts that have not been tried yet, and adds the refusals. */
+  async function withTrials({ login }: Seen, readers: readonly Consumer[]): Promise<readonly Consumer[]> {
+    if (login.spec.restart === false || login.spec.rotation?.skipChecks) return readers
+    const workloads = readers.filter(isRestartable)
+    const isUntried = (name: string) => !memory.restartable?.has(name) && !refused.has(name)
+    const untried = workloads.filter((workload) => isUntried(kubectlName(workload)))
+    for (const [name, error] of await annotate(login, untried, TRIAL_ID, true)) {
+      if (!(error instanceof CallError && REFUSALS.includes(error.status))) throw error
+      refused.set(name, describeRefusal(error))
+    }
+    memory.restartable = new Set(workloads.map(kubectlName).filter((name) => !refused.has(name)))
+    return readers.map((reader) => ({ ...reader, refusal: refused.get(kubectlName(reader)) }))
+  }
+
+  return {
+    async current(seen: Seen): Promise<readonly Consumer[]> {
+      // What was done for an earlier password says nothing about this one.
+      if (memory.restarted?.id !== lastDelivery(seen.login, seen.secret)?.id) {
+        delete memory.restarted
+        failed.clear()
+      }
+      return withRestarts(seen, await listOnce(seen))
+    },
+
+    async beforeRotation(seen: Seen): Promise<readonly Consumer[]> {
+      const listing = listOnce(seen)
+      // Without restarts, only the check needs the right to list workloads.
+      const readers = (await (seen.login.spec.restart === false ? listing.catch(unless(403)) : listing)) ?? []
+      if (!hasTriedAll) memory.restartable = new Set()
+      hasTriedAll = true
+      return withTrials(seen, readers)
+    },
+
+    async forReview(seen: Seen): Promise<readonly Consumer[]> {
+      const readers = listed?.readers ?? (await list(seen.login, RECENT_MS))
+      return withTrials(seen, readers)
+    },
+
+    /** Returns the workloads that were restarted. The API server's refusals show in the next list. */
+    async restart(login: Login, workloads: readonly Consumer[], id: string): Promise<readonly string[]> {
+      const errors = await annotate(login, workloads, id, false)
+      const done = workloads.map(kubectlName).filter((name) => !errors.has(name))
+      memory.restarted = { id, names: new Set([...(memory.restarted?.names ?? []), ...done]) }
+      if (done.length > 0) listed = undefined
+      for (const [name, error] of errors) {
+        if (!(error instanceof CallError) || error.status === undefined) throw error
+        failed.set(name, describeRefusal(error))
+        memory.restartable = new Set()
+      }
+      return done
+    },
+  }
+}
+
+/** The remedy must still fit into the message. */
+const MAX_REFUSAL_LENGTH = 400
+
+function describeRefusal({ message }: CallError): string {
+  const reason = message.replace(/^could not restart \S+ \((\d+)\)/, '$1').slice(0, MAX_REFUSAL_LENGTH)
+  const isOwnPolicy = message.includes('mintonce-logins-workloads')
+  return isOwnPolicy
+    ? 'a mutating webhook or policy changes it too, which the policy mintonce-logins-workloads forbids'
+    : reason
+}

@@ -1,0 +1,166 @@
+/** How a pass ends: the status, Events and log lines. */
+import { isDeepStrictEqual } from 'node:util'
+import { CallError, describeError } from './cluster.ts'
+import {
+  findCondition,
+  fullName,
+  LOGIN_API_VERSION,
+  type Login,
+  type LoginStatus,
+  readyCondition,
+  rotationRequest,
+} from './login.ts'
+import type { Known } from './pass-observe.ts'
+import type { Readers } from './pass-readers.ts'
+import { requestBeforeRevoke } from './plan-revoked.ts'
+import { keepDelivering, lastDelivery } from './record.ts'
+import { findEndOfOldPassword, review } from './review.ts'
+import type { Delivery } from './secret.ts'
+import type { LoginServices } from './services.ts'
+import { type Finding, nextStatus, REASONS, type State, state } from './status.ts'
+import type { Seen } from './step.ts'
+
+/** In these states the Secret has a working password, so the next rotation is worth a look. */
+const REVIEWED: readonly State['reason'][] = [
+  'Delivered',
+  'RotationBlocked',
+  'Invalid',
+  'Overlapping',
+  'WaitingForPods',
+]
+const FIRST_LOOK_MS = 5000
+
+/** Writes the status of a pass that has nothing more to do. Returns the state, with the time of the next pass. */
+export async function reportRest(
+  services: LoginServices,
+  seen: Seen,
+  rest: State,
+  readers: Readers,
+): Promise<State> {
+  const last = lastDelivery(seen.login, seen.secret)
+  if (!last || !REVIEWED.includes(rest.reason)) {
+    await report(services, seen, rest)
+    return rest
+  }
+  const findings = await readers.forReview(seen).then(
+    (found) => review(seen, last, found),
+    (error) => describeFailedReview(seen.login, error),
+  )
+  const status = await report(services, seen, rest, findings)
+  if (rest.reason !== 'Delivered') return rest
+  return {
+    ...rest,
+    until: Math.min(rest.until ?? Number.POSITIVE_INFINITY, findNextLook(seen, last, status)),
+  }
+}
+
+/** A Login that works stays ready. What was found earlier stands until a look succeeds. */
+function describeFailedReview(login: Login, error: unknown): readonly Finding[] | undefined {
+  const hasFinding = findCondition(login, 'Degraded') || findCondition(login, 'Rotatable')?.status === 'False'
+  if (hasFinding || login.spec.rotation?.skipChecks) return undefined
+  return [{ type: 'Rotatable', status: 'Unknown', reason: 'NotChecked', message: describeError(error) }]
+}
+
+/** The helper does not watch workloads. It looks again soon after a change, and then ever less often. */
+function findNextLook(seen: Seen, last: Delivery, { conditions = [] }: LoginStatus): number {
+  const transitions = conditions.map(({ lastTransitionTime }) => Date.parse(lastTransitionTime))
+  const changedAt = Math.max(findEndOfOldPassword(seen, last), ...transitions)
+  return seen.now + Math.max(Math.abs(seen.now - changedAt), FIRST_LOOK_MS)
+}
+
+/** Writes the status, if it has changed. */
+export async function report(
+  services: LoginServices,
+  { login, secret, accounts }: Known,
+  current: State,
+  findings?: readonly Finding[],
+): Promise<LoginStatus> {
+  const last = lastDelivery(login, secret)
+  const active = last && accounts?.get(fullName(last))
+  const isLive = active?.consents && active.origin === 'Minted'
+  // After a revoke, keep the old observedRequest, so that a new request still differs from it.
+  const request = last && (isLive ? rotationRequest(login) : requestBeforeRevoke(login, last))
+  const delivering = keepDelivering(login, last, accounts)
+  const status = nextStatus(login, current, { last, delivering, request, findings, now: services.now() })
+  if (isDeepStrictEqual(JSON.parse(JSON.stringify(status)), login.status)) return status
+
+  await services.cluster.setStatus(login, status)
+  for (const news of findNews(login, current, status)) await announce(services, login, news)
+  return status
+}
+
+interface News {
+  readonly reason: string
+  readonly note: string
+  readonly isWarning: boolean
+}
+
+/** A reason gets an Event when it appears, unless it needs nobody's attention. */
+function findNews(
+  before: Login,
+  { reason, message }: State,
+  { conditions = [] }: LoginStatus,
+): readonly News[] {
+  const kind = REASONS[reason]
+  const needsHelp = kind === 'blocked' || kind === 'stalled'
+  const isNew = readyCondition(before)?.reason !== reason
+  const ofReady =
+    isNew && (needsHelp || reason === 'WaitingForPods')
+      ? [{ reason, note: message, isWarning: needsHelp }]
+      : []
+
+  const ofReview = conditions.filter((condition) => {
+    const earlier = findCondition(before, condition.type)
+    const isWarning =
+      condition.type === 'Rotatable' ? condition.status !== 'True' : condition.type === 'Degraded'
+    return isWarning && (earlier?.reason !== condition.reason || earlier.status !== condition.status)
+  })
+  return [
+    ...ofReview.map((each) => ({ reason: each.reason, note: each.message, isWarning: true })),
+    ...ofReady,
+  ]
+}
+
+/** After this many failures in a row, the status shows even a conflict, or the failure of a Login that was ready. */
+const QUIET_FAILURES = 5
+
+export async function reportFailure(
+  services: LoginServices,
+  known: Known,
+  failures: number,
+  error: unknown,
+): Promise<State> {
+  const { login } = known
+  const failed = state('CallFailed', describeError(error))
+  const isConflict = error instanceof CallError && error.status === 409
+  services.log(isConflict ? 'debug' : 'warn', 'pass_failed', {
+    login: fullName(login.metadata),
+    error: failed.message,
+  })
+  const ready = readyCondition(login)
+  const isReady = ready?.status === 'True' && ready.observedGeneration === login.metadata.generation
+  if (failures >= QUIET_FAILURES || !(isReady || isConflict))
+    await report(services, known, failed).catch(() => undefined)
+  return failed
+}
+
+/** Logs a step, and makes its Event. An Event that fails stops nothing. */
+export async function announce(
+  { cluster, log, now, helper }: LoginServices,
+  login: Login,
+  { reason, note, isWarning }: News,
+): Promise<void> {
+  const { namespace, name, uid } = login.metadata
+  log(isWarning ? 'warn' : 'info', 'login', { login: fullName(login.metadata), reason, message: note })
+  const regarding = { apiVersion: LOGIN_API_VERSION, kind: 'Login', namespace, name, uid }
+  const event = {
+    type: isWarning ? 'Warning' : 'Normal',
+    action: 'Deliver',
+    reason,
+    note,
+    regarding,
+  } as const
+  await cluster
+    .createEvent(event, now(), helper)
+    .catch((error) => log('warn', 'event_failed', { error: describeError(error) }))
+}

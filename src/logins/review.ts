@@ -1,0 +1,90 @@
+/** The conditions Rotatable and Degraded: what the readers say about the next rotation, and about the last one. */
+import { listedAccounts } from './accounts.ts'
+import { accountNames, fullName, secretName } from './login.ts'
+import { findObstacles, type Obstacle } from './obstacles.ts'
+import { type Consumer, isBatch, isPod } from './readers.ts'
+import { kubectlIn } from './remedies.ts'
+import { type Delivery, findStaleKeys } from './secret.ts'
+import type { Finding } from './status.ts'
+import type { Seen } from './step.ts'
+
+export function findLoginObstacles(
+  { login, secret, accounts }: Seen,
+  readers: readonly Consumer[],
+): readonly Obstacle[] {
+  return findObstacles({
+    namespace: login.metadata.namespace,
+    secretName: secretName(login),
+    spec: login.spec,
+    accounts: accountNames(login).map((name) => {
+      const account = accounts.get(fullName(name))
+      return account?.consents ? account : { username: name.name }
+    }),
+    readers,
+    staleKeys: findStaleKeys(secret),
+  })
+}
+
+export const describeBlock = ({ message }: Obstacle): string =>
+  `${message}. To rotate anyway, set spec.rotation.skipChecks: true`
+
+export function review(seen: Seen, last: Delivery, readers: readonly Consumer[]): readonly Finding[] {
+  return [judgeNextRotation(seen, readers), judgeLastRotation(seen, last, readers)].flatMap(
+    (each) => each ?? [],
+  )
+}
+
+function judgeNextRotation(seen: Seen, readers: readonly Consumer[]): Finding | undefined {
+  if (seen.login.spec.rotation?.skipChecks) return undefined
+  const type = 'Rotatable'
+  const [worst, ...others] = findLoginObstacles(seen, readers)
+  if (!worst)
+    return {
+      type,
+      status: 'True',
+      reason: 'NoObstacle',
+      message: 'the helper sees no obstacle to a rotation',
+    }
+  const more = others.length > 0 ? `. "mintonce doctor" lists ${others.length} more` : ''
+  const { reason, blocks, message } = worst
+  return blocks
+    ? { type, status: 'False', reason, message: `${describeBlock(worst)}${more}` }
+    : { type, status: 'Unknown', reason, message: `${message}${more}` }
+}
+
+/** A new pod may need this long to become ready. */
+const STARTUP_MS = 30_000
+/** A pod that becomes unready later than this after the rotation probably has another reason. */
+const BLAME_MS = 3_600_000
+
+/** An application that has saved its password passes every check, and fails only when that password ends. */
+function judgeLastRotation(seen: Seen, last: Delivery, readers: readonly Consumer[]): Finding | undefined {
+  if (last.revision < 2) return undefined
+  const [from, to] = [Date.parse(last.at), findEndOfOldPassword(seen, last) + BLAME_MS]
+  const hasFailedSince = ({ unreadySince: since }: Consumer) =>
+    since !== undefined && since >= from && since <= to && seen.now - since >= STARTUP_MS
+
+  const pods = readers.filter((reader) => isPod(reader) && !isBatch(reader) && !reader.isTerminating)
+  const [workload, ...others] = [...Map.groupBy(pods, (pod) => pod.controller ?? `pod/${pod.name}`)]
+    .filter(([, own]) => own.every(({ unreadySince }) => unreadySince !== undefined))
+    .filter(([, own]) => own.some((pod) => pod.hasStarted && hasFailedSince(pod)))
+    .map(([name]) => name)
+  if (!workload) return undefined
+
+  const more = others.length > 0 ? ` (and ${others.length} more)` : ''
+  const logs = `${kubectlIn(seen.login.metadata.namespace)} logs ${workload}`
+  return {
+    type: 'Degraded',
+    status: 'True',
+    reason: 'UnreadyAfterRotation',
+    message: `${workload}${more} has had no ready pod since the rotation: see "${logs}". If it has saved the old user name or password, replace them with those in Secret ${secretName(seen.login)}, and restart it`,
+  }
+}
+
+/** The revoke of the old account, or else the delivery. */
+export function findEndOfOldPassword({ login, accounts }: Seen, last: Delivery): number {
+  const revokes = listedAccounts(login, accounts)
+    .filter(({ origin }) => origin === 'Revoked')
+    .map(({ history }) => Date.parse(history[0]?.at ?? '') || 0)
+  return Math.max(Date.parse(last.at), ...revokes)
+}

@@ -1,0 +1,48 @@
+/** What a pass works with. */
+import type { Answer, Client } from '../client/client.ts'
+import type { Deps } from '../core/deps.ts'
+import { timeLimit } from '../core/time-limit.ts'
+import type { ConsentProof } from './accounts.ts'
+import { CallError, type Cluster } from './cluster.ts'
+import type { MintCause, Seen } from './step.ts'
+
+export interface LoginServices extends Pick<Deps, 'now' | 'log'> {
+  readonly cluster: Cluster
+  readonly mintonce: Pick<Client, 'get' | 'mint' | 'revoke'>
+  readonly consent: ConsentProof
+  /** Differs in each process. */
+  readonly helper: string
+  readonly onDelivery: (cause: MintCause) => void
+}
+
+/** What a process remembers about a Login between passes. Losing it costs time and one mint, at most. */
+export interface Memory {
+  held?: Seen['held']
+  /** What `quietMs` is about, and since when it has been so. */
+  quiet?: { readonly fingerprint: string; readonly since: number }
+  /** Mints since the last rotation that was asked for. */
+  mints?: { readonly count: number; readonly at: number } | undefined
+  /** The workloads restarted for the current password. An operator that undoes the restart must not start a fight. */
+  restarted?: { readonly id: string; readonly names: Set<string> }
+  /** The workloads whose restart has passed a dry run. Each rotation tries them again. */
+  restartable?: ReadonlySet<string>
+  /** Passes in a row that have failed. */
+  failures?: number
+}
+
+const MINTONCE_TIMEOUT_MS = 60_000
+
+/** Gives a call to mintonce its time limit. */
+export function within<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const { signal, release } = timeLimit(MINTONCE_TIMEOUT_MS)
+  return work(signal).finally(release)
+}
+
+/** The value of mintonce's answer. A failure becomes a `CallError`. */
+export function unwrap<T>(what: string, answer: Answer<T>): T {
+  if (answer.ok) return answer.value
+  const { failure } = answer
+  const status = failure.kind === 'silence' ? undefined : failure.code
+  const hint = status === 404 && failure.kind === 'foreign' ? ': is mintonce installed?' : ''
+  throw new CallError(`could not ${what}: ${failure.message}${hint}`, status)
+}

@@ -1,0 +1,133 @@
+/** What keeps a rotation from finishing. Unless a row says otherwise, two PostgreSQL accounts take turns. */
+import { describe, expect, test } from 'vitest'
+import { findObstacles, OBSTACLE_REASONS, type Situation } from '../../../src/logins/obstacles.ts'
+import { toReaders } from '../../../src/logins/readers.ts'
+import { ownedBy, reader, TAKES_ALL, takes, variable } from './readers.ts'
+
+const accountsOf = (format: string | undefined, ...names: string[]) => ({
+  accounts: names.map((username) => ({ username, format })),
+})
+const ONE = accountsOf('scram-sha-256', 'web-a')
+const data = {
+  URL: 'x://{username}:{password}@db',
+  PGPASSWORD: '{password}',
+  PGUSER: '{username}',
+  HOST: 'db',
+}
+
+const find = (more: Partial<Situation>) =>
+  findObstacles({
+    namespace: 'shop',
+    secretName: 'orders',
+    spec: { secret: { data } },
+    readers: [],
+    ...accountsOf('scram-sha-256', 'web-a', 'web-b'),
+    ...more,
+  })
+
+const a = (...args: Parameters<typeof reader>) => ({ readers: [reader(...args)] })
+const deployment = (pod: object, spec?: object) => a('Deployment', pod, { spec })
+const FIXED = deployment(takes('password'))
+const mounted = (secret: object, ...volumeMounts: object[]) => ({
+  containers: [{ volumeMounts: volumeMounts.map((mount) => ({ name: 'login', ...mount })) }],
+  volumes: [{ name: 'login', secret: { secretName: 'orders', ...secret } }],
+})
+const ON_DELETE = { spec: { updateStrategy: { type: 'OnDelete' } } }
+const PROBED = { containers: [{ ...TAKES_ALL.containers[0], readinessProbe: { exec: {} } }] }
+const REFUSING = { readers: [{ ...reader('Deployment', TAKES_ALL), refusal: '422: no' }] }
+const NO_RESTART = { spec: { restart: false } }
+const OF_DEPLOYMENT = { ...ownedBy('ReplicaSet', 'web-5d4'), labels: { 'pod-template-hash': '5d4' } }
+
+/** The situation, what is found in it, and a part of the message. */
+type Row = readonly [string, Partial<Situation>, string, string?]
+
+// biome-ignore format: one row on each line
+const TABLE: Readonly<Record<string, readonly Row[]>> = {
+  'the user name': [
+    ['comes with envFrom', deployment(TAKES_ALL), ''],
+    ['comes in a URI', deployment(takes('URL')), ''],
+    ['comes from another key', deployment(takes('password', 'PGUSER')), ''],
+    ['comes with a whole volume', deployment(mounted({}, {})), ''],
+    ['is not needed for the host', deployment(takes('HOST')), ''],
+    ['is fixed', FIXED, 'FixedUsername blocks', 'use one account in spec.credentials.names, or pass the user name too'],
+    ['is fixed beside a key of the Login', deployment(takes('PGPASSWORD', 'HOST')), 'FixedUsername blocks'],
+    ["is missing from a volume's items", deployment(mounted({ items: [{ key: 'password' }] }, {})), 'FixedUsername blocks'],
+    ['is missing from the subPaths', deployment(mounted({}, { subPath: 'password' })), 'FixedUsername blocks'],
+    ['is missing from a projected volume', deployment({ volumes: [{ projected: { sources: [{ secret: { name: 'orders', items: [{ key: 'password' }] } }] } }] }), 'FixedUsername blocks'],
+    ['is fixed in a CronJob', a('CronJob', takes('password')), 'FixedUsername blocks'],
+    ["is fixed in another controller's pods", a('Pod', takes('password'), { metadata: ownedBy('CloneSet', 'web') }), 'FixedUsername blocks, ManualRestart warns', 'cloneset/web'],
+    ['is fixed, on a platform', { ...FIXED, ...accountsOf(undefined, 'a', 'b') }, 'FixedUsername blocks'],
+    ['is fixed, and the value may be an API key', { ...FIXED, ...accountsOf('plaintext', 'a', 'b') }, 'FixedUsername warns'],
+    ['is fixed in a workload without pods', deployment(takes('password'), { replicas: 0 }), 'FixedUsername warns'],
+    ['is fixed in a suspended CronJob', a('CronJob', takes('password'), { spec: { suspend: true } }), 'FixedUsername warns'],
+    ['is fixed in a bare pod', a('Pod', takes('password')), 'FixedUsername warns'],
+    ['is fixed in one container only', deployment({ initContainers: [{ env: [variable('URL')] }], ...takes('password') }), 'FixedUsername warns', 'a container of'],
+    ['is fixed in a template', { ...deployment(TAKES_ALL), spec: { secret: { data: { URL: 'x://web-a:{password}@db' } } } }, 'FixedUsername warns', 'use {username}'],
+    ['was fixed in the pods that a rollout is replacing', { readers: [reader('Deployment', TAKES_ALL), reader('Pod', takes('password'), { metadata: OF_DEPLOYMENT })] }, ''],
+    ['is the same for both accounts', { ...FIXED, ...accountsOf('redis-acl', 'web', 'web') }, ''],
+    ['never changes with one account', { ...FIXED, ...ONE }, ''],
+    ['is not checked', { ...FIXED, spec: { rotation: { skipChecks: true } } }, ''],
+  ],
+  'a copy of the password': [
+    ['may be in another Secret', {}, 'NoReaders warns', 'Secret orders'],
+    ['is not, if a CronJob reads the Secret', a('CronJob', TAKES_ALL), ''],
+    ['is in a key that the application names', { ...deployment(takes('OLD')), staleKeys: ['OLD'] }, 'StaleKey blocks', 'add that key to spec.secret.data'],
+    ['is in a key that it may ignore', { ...deployment(TAKES_ALL), staleKeys: ['OLD'] }, 'StaleKey warns'],
+    ['is in a key that it does not get', { ...deployment(takes('URL')), staleKeys: ['OLD'] }, ''],
+  ],
+  'with two accounts, the old pods': [
+    ['wait for OnDelete', a('StatefulSet', TAKES_ALL, ON_DELETE), 'ManualRestart warns', 'delete its pods'],
+    ['are below a partition', a('StatefulSet', TAKES_ALL, { spec: { updateStrategy: { rollingUpdate: { partition: 1 } } } }), 'ManualRestart warns', 'partition'],
+    ['are paused', deployment(TAKES_ALL, { paused: true }), 'ManualRestart warns', 'kubectl -n shop rollout resume deployment/web'],
+    ["belong to Knative's Service", a('Service', TAKES_ALL), 'ManualRestart warns', 'ksvc/web belongs to Knative'],
+    ["belong to Knative's Deployment", a('Deployment', TAKES_ALL, { metadata: ownedBy('Revision', 'web-1') }), 'ManualRestart warns', 'Knative'],
+    ['belong to a Rollout', a('Rollout', TAKES_ALL), 'ManualRestart warns'],
+    ['cannot be restarted', REFUSING, 'RestartRefused warns', 'rollout restart deployment/web'],
+    ['are replaced in order', a('StatefulSet', PROBED), ''],
+  ],
+  'with one account, the old pods': [
+    ['are restarted', { ...deployment(TAKES_ALL), ...ONE }, ''],
+    ['wait for OnDelete', { ...a('DaemonSet', TAKES_ALL, ON_DELETE), ...ONE }, 'ManualRestart blocks', 'add a second account'],
+    ['wait for OnDelete, and may reread their file', { ...a('DaemonSet', mounted({}, {}), ON_DELETE), ...ONE }, 'ManualRestart warns'],
+    ['cannot be restarted', { ...REFUSING, ...ONE }, 'RestartRefused blocks'],
+    ['may be ended by Knative', { ...a('Service', TAKES_ALL), ...ONE }, 'ManualRestart warns'],
+    ['are replaced in order', { ...a('StatefulSet', PROBED), ...ONE }, 'OrderedRollout warns', 'podManagementPolicy: Parallel'],
+    ['are replaced in parallel', { ...a('StatefulSet', PROBED, { spec: { podManagementPolicy: 'Parallel' } }), ...ONE }, ''],
+    ['have no readiness probe', { ...a('StatefulSet', TAKES_ALL), ...ONE }, ''],
+  ],
+  'with restart: false, the application': [
+    ['has variables', { ...deployment(TAKES_ALL), ...NO_RESTART }, 'NoRestart warns'],
+    ['has a subPath', { ...deployment(mounted({}, { subPath: 'username' }, { subPath: 'password' })), ...NO_RESTART }, 'NoRestart warns'],
+    ['rereads a file', { ...deployment(mounted({}, {}), { paused: true }), ...NO_RESTART }, ''],
+    ['has Reloader', { ...a('Deployment', TAKES_ALL, { metadata: { annotations: { 'reloader.stakater.com/auto': 'true' } } }), ...NO_RESTART }, ''],
+    ['is a CronJob', { ...a('CronJob', TAKES_ALL), ...NO_RESTART }, ''],
+  ],
+}
+
+describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
+  test.for(rows)('%s', ([, situation, expected, message]) => {
+    const found = find(situation)
+    expect(found.map(({ reason, blocks }) => `${reason} ${blocks ? 'blocks' : 'warns'}`).join(', ')).toBe(
+      expected,
+    )
+    if (message) expect(found[0]?.message).toContain(message)
+  })
+})
+
+test('the table has every reason', () => {
+  const found = Object.values(TABLE).flatMap((rows) => rows.flatMap(([, situation]) => find(situation)))
+  expect(new Set(found.map(({ reason }) => reason))).toEqual(new Set(OBSTACLE_REASONS))
+})
+
+test('an obstacle that blocks comes before the warnings', () => {
+  const readers = [reader('StatefulSet', TAKES_ALL, ON_DELETE), ...FIXED.readers]
+  expect(find({ readers }).map(({ object }) => object)).toEqual(['deployment/web', 'statefulset/web'])
+})
+
+test.each([null, 1, 'text', [], [null], { containers: 1 }, { containers: [{ env: [{ valueFrom: [] }] }] }])(
+  'a manifest with the spec %j reads nothing',
+  (spec) => {
+    for (const kind of ['Pod', 'Deployment', 'CronJob'])
+      expect(toReaders(kind, { metadata: spec, spec, status: spec }).size).toBe(0)
+  },
+)
