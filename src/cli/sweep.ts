@@ -1,5 +1,5 @@
 import type { Failure } from '../core/failure.ts'
-import type { Expiry } from '../credentials/expiry.ts'
+import { type Expiry, lookForTick } from '../credentials/expiry.ts'
 import { type Swept, sweepOnce } from '../platform/sweep-once.ts'
 import type { SweepReport } from '../platform/sync/sweep.ts'
 import type { AnchorSweepReport } from '../platform/trust-anchor/sweep.ts'
@@ -36,10 +36,10 @@ export async function runSweep(
 
 /** Revokes every overdue password. Returns whether nothing failed. */
 export async function runExpire(
-  { look }: Expiry,
+  expiry: Expiry,
   { print, complain, isPod }: Omit<SweepCommandOptions, 'isTerminal'>,
 ): Promise<boolean> {
-  const { expired, failures } = await look()
+  const { expired, failures } = await lookForTick(expiry)
   print(JSON.stringify({ expired, failures: failures.length }))
   const [first] = failures
   if (first) complain(`expiry failed: ${describeFailure(first)}: see the log lines above`)

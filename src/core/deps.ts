@@ -32,8 +32,12 @@ export interface Metrics {
   readonly kubeCall: (labels: KubeCallLabels, seconds: number) => void
   /** An engine has applied a password that somebody was waiting for. */
   readonly applied: (labels: { readonly engine: string }, seconds: number) => void
-  /** A look has found `overdue` passwords, or has ended and left that many. */
-  readonly looked: (result: { readonly overdue: number; readonly isComplete: boolean }) => void
+  /** A look has found `overdue` passwords, or has ended and left that many. `at` is the API server's time. */
+  readonly looked: (result: {
+    readonly overdue: number
+    readonly isComplete: boolean
+    readonly at: number
+  }) => void
   /** Every scrape will call `count`. */
   readonly trackOpen: (what: 'waits' | 'watches', count: () => number) => void
   /** Every scrape will call `read`, which must not reject. */

@@ -30,7 +30,13 @@ export type KubeFailure =
   /** 404 with a Status on a write. (A read answers undefined instead.) */
   | { readonly reason: 'kube_absent' }
   /** 403: our own rights do not cover the call, or an admission plug-in or webhook refused it. */
-  | { readonly reason: 'kube_forbidden'; readonly call: string; readonly closedNamespace?: string }
+  | {
+      readonly reason: 'kube_forbidden'
+      readonly call: string
+      readonly closedNamespace?: string
+      /** The same read was allowed until a moment ago. */
+      readonly mayBeRestart?: true
+    }
   | { readonly reason: 'kube_quota_exceeded'; readonly quota: string }
   | { readonly reason: 'kube_namespace_terminating'; readonly namespace: string }
   | { readonly reason: 'kube_immutable' }

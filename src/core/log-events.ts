@@ -35,6 +35,7 @@ export const LOG_EVENTS = {
     'token_review_error',
     'watch_failed',
   ],
+  'docs/expiry.md': ['clock_differs'],
   'docs/platform/keeping-in-step.md': [
     'account_secret',
     'admission',

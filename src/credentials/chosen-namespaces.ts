@@ -5,6 +5,7 @@
 import { inTurns } from '../core/concurrency.ts'
 import { ok, type Result } from '../core/result.ts'
 import { timeLimit } from '../core/time-limit.ts'
+import { isForbidden, lacksRight } from '../k8s/forbidden-reads.ts'
 import type { Kube, KubeListOptions, Page, WatchEvent } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
@@ -17,25 +18,23 @@ const IDLE_MS = 4 * 60_000
 /** Clients refuse to watch from "" or "0". */
 const OLDEST_VERSION = '1'
 
-export const isForbidden = (result: Result<unknown>): boolean =>
-  !result.ok && result.failure.reason === 'kube_forbidden'
-
-/** Calls `read` for each chosen namespace. Leaves out those that forbid it: any tenant can give a binding that name. */
-export async function inChosenNamespaces<T>(
-  kube: Pick<Kube, 'namespacesBinding'>,
-  read: (namespace: string) => Promise<Result<T>>,
-): Promise<Result<ReadonlyMap<string, Result<T>>>> {
-  const chosen = await kube.namespacesBinding(BINDING)
-  if (!chosen.ok) return chosen
-  const found = new Map<string, Result<T>>()
-  await inTurns(chosen.value, CONCURRENCY, async (namespace) => {
+/** Calls `read` for each namespace. It returns undefined for one without rights: any tenant can give a binding that name. */
+export async function inNamespaces<T>(
+  namespaces: readonly string[],
+  read: (namespace: string) => Promise<T | undefined>,
+): Promise<Map<string, T>> {
+  const found = new Map<string, T>()
+  await inTurns(namespaces, CONCURRENCY, async (namespace) => {
     const result = await read(namespace)
-    if (!isForbidden(result)) found.set(namespace, result)
+    if (result !== undefined) found.set(namespace, result)
   })
-  return ok(found)
+  return found
 }
 
-/** The Secrets of one request. Where mintonce lacks the right, a list has what can be seen and a watch is idle. */
+/**
+ * The Secrets of one request. Where mintonce lacks the right, a list has what can be seen and a watch is idle. A 403 that
+ * may come from a restart fails the request: an empty list would tell an informer that every Credential was deleted.
+ */
 export function visibleSecrets(kube: Kube) {
   const warnings = new Set<string>()
 
@@ -46,8 +45,13 @@ export function visibleSecrets(kube: Kube) {
       warnings.add(
         `mintonce may not read all namespaces: this shows only those that have a RoleBinding ${BINDING}`,
       )
-      return listChosen(kube, options)
+      const chosen = await kube.namespacesBinding(BINDING)
+      if (!chosen.ok && !lacksRight(chosen)) return chosen
+      const namespaces = chosen.ok ? chosen.value : []
+      const isForChosenNamespaces = lacksRight(page) || namespaces.length > 0
+      return isForChosenNamespaces ? listChosen(kube, namespaces, options) : page
     }
+    if (!lacksRight(page)) return page
     warnings.add(
       `mintonce is not installed for namespace "${namespace}": an administrator can bind the ClusterRole ${BINDING} to its ServiceAccount there`,
     )
@@ -56,7 +60,7 @@ export function visibleSecrets(kube: Kube) {
 
   const watchSecrets: Kube['watchSecrets'] = async (namespace, options) => {
     const events = await kube.watchSecrets(namespace, options)
-    if (!isForbidden(events)) return events
+    if (!lacksRight(events)) return events
     warnings.add('this watch will not report changes: watch one of the namespaces that mintonce serves')
     return ok(idle(options.signal))
   }
@@ -65,19 +69,23 @@ export function visibleSecrets(kube: Kube) {
 }
 
 /** One page, whatever the limit: Kubernetes lets a server ignore it. */
-async function listChosen(kube: Kube, options: KubeListOptions): Promise<Result<Page<StoredSecret>>> {
+async function listChosen(
+  kube: Kube,
+  namespaces: readonly string[],
+  options: KubeListOptions,
+): Promise<Result<Page<StoredSecret>>> {
   let resourceVersion = OLDEST_VERSION
-  const lists = await inChosenNamespaces(kube, (namespace) => {
+  const lists = await inNamespaces(namespaces, async (namespace) => {
     const list = async (next: KubeListOptions) => {
       const page = await kube.listSecrets(namespace, next)
       if (page.ok && resourceVersion === OLDEST_VERSION) resourceVersion = page.value.resourceVersion
       return page
     }
-    return listAll(list, options, (secret) => secret)
+    const listed = await listAll(list, options, (secret) => secret)
+    return lacksRight(listed) ? undefined : listed
   })
-  if (!lists.ok) return isForbidden(lists) ? ok({ items: [], resourceVersion }) : lists
   let items: readonly StoredSecret[] = []
-  for (const [, listed] of [...lists.value].sort(([a], [b]) => (a < b ? -1 : 1))) {
+  for (const [, listed] of [...lists].sort(([a], [b]) => (a < b ? -1 : 1))) {
     if (!listed.ok) return listed
     items = items.concat(listed.value)
   }

@@ -55,7 +55,7 @@ export interface IssueResult {
 
 interface IssueServices {
   readonly kube: Kube
-  readonly deps: Pick<Deps, 'now' | 'randomBytes'>
+  readonly deps: Pick<Deps, 'randomBytes'>
   /** Best effort, after the response. */
   readonly emit: (event: KubeEvent) => void
 }
@@ -86,7 +86,7 @@ export async function issue(
   )
   if (!stored.ok) return order.signal.aborted ? fail({ reason: 'caller_gone' }) : stored
 
-  const entry = newEntry(order, deps.now(), describeWrite(account, format, stored.value))
+  const entry = newEntry(order, kube.serverNow(), describeWrite(account, format, stored.value))
   const { at: issuedAt, expiresAt } = entry
   const fitted = fitRecord(name, buildRecord(holder, entry), (record) =>
     withDeadlineLabel(account.secretWith(stored.value, record), expiresAt),

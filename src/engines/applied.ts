@@ -5,6 +5,7 @@ import type { Deps } from '../core/deps.ts'
 import { secondsBetween } from '../core/deps.ts'
 import type { Failure } from '../core/failure.ts'
 import type { Result } from '../core/result.ts'
+import { isForbidden } from '../k8s/forbidden-reads.ts'
 import type { EngineKind } from '../k8s/kube.ts'
 import { isDnsSubdomain } from '../k8s/names.ts'
 import type { EngineVerdict, Stored } from './engine.ts'
@@ -38,6 +39,12 @@ const FEW_NAMESPACES = 3
 /** How long a clock is kept when nobody checks its account. */
 const IDLE_MS = 2500
 
+/** NotPermitted ends a wait, and lets a Login go on without the engine's report. A passing 403 must do neither. */
+const unlessRestart = (failure: Failure): Failure =>
+  failure.reason === 'kube_forbidden' && failure.mayBeRestart
+    ? { reason: 'kube_error', call: failure.call, code: 403 }
+    : failure
+
 export function createEngines(options: SharedReadOptions & Pick<Deps, 'metrics'>): Engines {
   const { now, metrics } = options
   const shared = createSharedReads(options)
@@ -70,16 +77,17 @@ export function createEngines(options: SharedReadOptions & Pick<Deps, 'metrics'>
       const objects = (namespace: string) => {
         const failures: Failure[] = []
         function unwrap<T>(result: Result<T>) {
-          if (!result.ok && result.failure.reason !== 'kube_not_served') failures.push(result.failure)
+          if (!result.ok && result.failure.reason !== 'kube_not_served')
+            failures.push(unlessRestart(result.failure))
           return result.ok ? result.value : undefined
         }
         return {
           failures,
-          now,
+          now: options.kube.serverNow,
           async list(kind: EngineKind) {
             const wide = isWide ? await listIn(undefined, kind) : undefined
             // An installation for chosen namespaces must ask each of them.
-            const isUsable = wide && (wide.ok || wide.failure.reason !== 'kube_forbidden')
+            const isUsable = wide && !isForbidden(wide)
             return unwrap(isUsable ? wide : await listIn(namespace, kind))?.get(namespace) ?? []
           },
           configMap: async (name: string) =>

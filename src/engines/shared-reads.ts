@@ -7,6 +7,7 @@ import type { Deps } from '../core/deps.ts'
 import { type Json, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { isFresh, timeLimit } from '../core/time-limit.ts'
+import { lacksRight } from '../k8s/forbidden-reads.ts'
 import type { EngineKind, Kube, KubeListOptions } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import { changes } from '../k8s/watch.ts'
@@ -17,7 +18,7 @@ type Scope = string | undefined
 type Listed = Map<Scope, readonly Json[]>
 
 export interface SharedReadOptions extends Pick<Deps, 'now'> {
-  readonly kube: Pick<Kube, 'listEngineObjects' | 'watchEngineObjects' | 'getConfigMap'>
+  readonly kube: Pick<Kube, 'listEngineObjects' | 'watchEngineObjects' | 'getConfigMap' | 'serverNow'>
   readonly timeoutMs: number
   /** False in a worker, where a connection ends with the request that opened it. */
   readonly canShareWatches?: boolean
@@ -118,7 +119,7 @@ export function createSharedReads({ kube, now, timeoutMs, canShareWatches }: Sha
       if (maxAgeMs === 0) return list(kind, scope)
       const entry = use(lists, `${scope ?? ''}/${kind.apiVersion}/${kind.plural}`)
       const { result } = entry
-      const isQuiet = result?.ok ? result.value.size === 0 : result?.failure.reason === 'kube_forbidden'
+      const isQuiet = result?.ok ? result.value.size === 0 : result && lacksRight(result)
       return recent(entry, Math.max(maxAgeMs, isQuiet ? QUIET_MS : 0), () => list(kind, scope, entry))
     },
     configMap(namespace: string, name: string, maxAgeMs: number): Promise<Result<Json | undefined>> {

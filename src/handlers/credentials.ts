@@ -86,13 +86,13 @@ export function list(services: Services): Handler<Env> {
   }
 }
 
-const viewsOf = async ({ engines, deps }: Services, secrets: readonly StoredSecret[]) =>
+const viewsOf = async ({ engines, kube }: Services, secrets: readonly StoredSecret[]) =>
   (await engines.check(secrets.flatMap((secret) => readCredential(secret) ?? []))).map((each) =>
-    completeView(each, deps.now()),
+    completeView(each, kube.serverNow()),
   )
 
 /** Chooses between plain objects and a Table. Fails with `request_malformed` or `not_acceptable`. */
-function chooseFormat({ group, deps }: Services, c: Context<Env>) {
+function chooseFormat({ group, kube }: Services, c: Context<Env>) {
   const wanted = readSearchParams(c).get('includeObject') || 'Metadata'
   const includeObject = INCLUDE_OBJECT.find((each) => each === wanted)
   if (includeObject === undefined) return malformed('includeObject must be "None", "Metadata" or "Object"')
@@ -103,7 +103,7 @@ function chooseFormat({ group, deps }: Services, c: Context<Env>) {
   const apiVersion = `${group}/${API_VERSION}`
   const list = (views: readonly CredentialView[], metadata: object): unknown =>
     isTable
-      ? toTable(views, metadata, { apiVersion, includeObject, now: deps.now() })
+      ? toTable(views, metadata, { apiVersion, includeObject, now: kube.serverNow() })
       : { apiVersion, kind: 'CredentialList', metadata, items: views.map(one) }
   const one = (view: CredentialView): unknown =>
     isTable

@@ -186,12 +186,13 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   kube_conflict: () => internal('the Kubernetes API answered a conflict to a read'),
   kube_exists: () => internal('the Kubernetes API answered AlreadyExists to a read'),
   kube_absent: () => internal('the Kubernetes API did not find what was to be written'),
-  kube_forbidden: ({ call, closedNamespace }) =>
-    internal(
-      closedNamespace
-        ? `the Kubernetes API does not let this function ${call}: mintonce is not installed for namespace "${closedNamespace}"; an administrator can bind the ClusterRole mintonce:accounts to its ServiceAccount there`
-        : `the Kubernetes API does not let this function ${call}: check its ClusterRole and admission policies`,
-    ),
+  kube_forbidden: ({ call, closedNamespace, mayBeRestart }) => {
+    const advice = closedNamespace
+      ? `mintonce is not installed for namespace "${closedNamespace}"; an administrator can bind the ClusterRole mintonce:accounts to its ServiceAccount there`
+      : 'check its ClusterRole and admission policies'
+    const doubt = mayBeRestart ? 'the API server may be restarting, so try again. If this lasts: ' : ''
+    return internal(`the Kubernetes API does not let this function ${call}: ${doubt}${advice}`)
+  },
   kube_quota_exceeded: ({ quota }) => internal(`resource quota ${quota} is exceeded`),
   kube_namespace_terminating: ({ namespace }) => internal(`namespace ${namespace} is being terminated`),
   kube_immutable: () => internal('the object is immutable'),

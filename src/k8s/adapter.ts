@@ -1,10 +1,10 @@
 import type { Deps } from '../core/deps.ts'
 import { isObject, type Json } from '../core/json.ts'
 import { ok } from '../core/result.ts'
-import { parseHttpDate } from '../core/text.ts'
 import { isFresh } from '../core/time-limit.ts'
 import { createCaller, type KubeCaller, type KubeResult, measured } from './call.ts'
 import { toEventObject } from './event.ts'
+import { createForbiddenReads, lacksRight } from './forbidden-reads.ts'
 import type { Kube } from './kube.ts'
 import { listAll } from './list-all.ts'
 import { joinPath } from './names.ts'
@@ -20,6 +20,7 @@ import type {
 import { CONFIG_MAP, RELEASE, resource, withSpec } from './resource.ts'
 import { createReviews } from './reviews.ts'
 import type { Send } from './send.ts'
+import { createServerClock } from './server-clock.ts'
 import { watch } from './watch.ts'
 
 const SECRET = { apiVersion: 'v1', kind: 'Secret' }
@@ -42,20 +43,16 @@ interface KubeOptions extends Pick<Deps, 'now' | 'metrics'> {
   readonly reportingInstance: string
 }
 
-/** Each call is sent once. Callers must validate names: an invalid one throws a TypeError. */
+/** Each write is sent once. Callers must validate names: an invalid one throws a TypeError. */
 export function createKube({ send, timeoutMs, reportingInstance, ...deps }: KubeOptions): Kube {
-  let date: string | null = null
-  const dated: Send = async (request) => {
-    const answer = await send(request)
-    // An error may come from a proxy, with the proxy's clock.
-    if (answer.status < 300) date = answer.header('date')
-    return answer
-  }
-  const callOver = (over: Send) => measured(createCaller(over, timeoutMs, deps.log), deps)
+  const clock = createServerClock(deps.now, deps.log)
+  const dated = clock.following(send)
+  const repeatingForbidden = createForbiddenReads(deps.now, deps.log)
+  const callOver = (over: Send) => repeatingForbidden(measured(createCaller(over, timeoutMs, deps.log), deps))
   const call = callOver(dated)
   const ifServed = skippingMissingKinds(call, deps.now)
   const secrets = resource(call, SECRET, asSecret)
-  const quietly = measured(createCaller(dated, timeoutMs), deps)
+  const quietly = repeatingForbidden(measured(createCaller(dated, timeoutMs), deps))
   const cached: KubeCaller = (each) =>
     quietly({ ...each, query: { ...each.query, limit: undefined, resourceVersion: '0' } })
   const bindings = resource<{ metadata: ObjectMeta }>(cached, ROLE_BINDING)
@@ -64,7 +61,7 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
   const projections = resource(call, PROJECTION, withSpec<TenantProjection>)
   const templates = resource<CredentialTemplate>(ifServed, TEMPLATE)
   return {
-    serverNow: () => parseHttpDate(date ?? '') ?? deps.now(),
+    serverNow: () => deps.now() + clock.offsetMs(),
     ...createReviews(call, deps.log),
     getSecret: secrets.get,
     listSecrets: secrets.list,
@@ -96,9 +93,8 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     listEngineObjects: (kind, namespace, options) => resource<Json>(ifServed, kind).list(namespace, options),
     getCredentialTemplate: async (namespace, name, options) => {
       const answer = await templates.get(namespace, name, options)
-      return !answer.ok && ['kube_not_served', 'kube_forbidden'].includes(answer.failure.reason)
-        ? ok(undefined)
-        : answer
+      const isNotServed = !answer.ok && answer.failure.reason === 'kube_not_served'
+      return isNotServed || lacksRight(answer) ? ok(undefined) : answer
     },
     listDefinitions: (options = {}) =>
       listAll(
@@ -110,7 +106,7 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     createEvent: async (event, atMilliseconds) => {
       const { namespace } = event.regarding
       const path = joinPath('apis', 'events.k8s.io', 'v1', 'namespaces', namespace, 'events')
-      const body = toEventObject(event, atMilliseconds, reportingInstance)
+      const body = toEventObject(event, atMilliseconds + clock.offsetMs(), reportingInstance)
       const answer = await call({ method: 'POST', path, body, what: 'create Event' })
       return answer.ok || answer.failure.reason === 'kube_exists' ? ok(undefined) : answer
     },

@@ -89,8 +89,8 @@ type Update<T> = (object: T, options?: WriteOptions) => Promise<Result<T>>
 /** Every call that the function makes to the Kubernetes API. Writes are never retried. */
 export interface Kube {
   /**
-   * The API server's time at its latest successful response, in milliseconds; call it right after a read. Replicas agree on
-   * it whatever their own clocks say. Falls back to the local clock if the response had no `Date` header.
+   * The API server's time, in milliseconds. Use it for every time that is stored or compared with a stored one, and only after
+   * a successful call: until then it is the local time. Use the local clock for durations, because this one can jump.
    */
   readonly serverNow: () => number
   readonly getHelmRelease: Get<HelmRelease>
@@ -146,7 +146,7 @@ export interface Kube {
   ) => Promise<Result<boolean>>
   /** The username of this function itself (`authentication.k8s.io/v1` SelfSubjectReview). */
   readonly whoAmI: (options?: KubeCallOptions) => Promise<Result<string>>
-  /** An Event that already exists counts as success. */
+  /** Takes a local time, and stores the API server's. An Event that already exists counts as success. */
   readonly createEvent: (event: KubeEvent, atMilliseconds: number) => Promise<Result<undefined>>
   /** Whether the API server answers at all. */
   readonly ping: (options?: KubeCallOptions) => Promise<Result<undefined>>

@@ -89,7 +89,8 @@ function secondsOf(retryAfter: string | null): number | undefined {
   return Math.min(Number(retryAfter), MAX_RETRY_AFTER_SECONDS)
 }
 
-const namespaceOf = (path: string): string | undefined => /\/namespaces\/([^/]+)\//.exec(`${path}/`)?.[1]
+export const namespaceOf = (path: string): string | undefined =>
+  /\/namespaces\/([^/]+)\//.exec(`${path}/`)?.[1]
 
 /** `/apis/<group>/<version>/…` or `/api/v1/…`. */
 function groupVersionOf(path: string): string {

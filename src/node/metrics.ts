@@ -177,10 +177,10 @@ function stateMetrics(
   gauge('mintonce_build_info', 'Always 1: the version is a label.', 'version').set({ version }, 1)
 
   return {
-    looked({ overdue, isComplete }) {
+    looked({ overdue, isComplete, at }) {
       // A look that could not list has not seen the overdue passwords end.
       if (isComplete || overdue > 0) overduePasswords.set(overdue)
-      if (isComplete) lastLook.setToCurrentTime()
+      if (isComplete) lastLook.set(at / 1000)
     },
     trackOpen: (what, count) => open[what].set([], count),
     trackCertificate(certificate, read) {

@@ -126,7 +126,7 @@ async function recordVersions(
   targets: readonly HookTarget[],
   { concurrency, signal }: HookOptions,
 ): Promise<Result<undefined>> {
-  const at = toTimestamp(services.deps.now())
+  const at = toTimestamp(services.kube.serverNow())
   // One invalid key would make the whole write fail.
   const todo = targets.filter(({ key, recorded }) => isRecordKey(key) && !recorded?.chartVersion)
   const onNewChart = new Set<string>()
@@ -257,7 +257,7 @@ function watchRefusals(inner: Kube) {
 
 /** Replaces the hook's skips and keeps the job's. Ignores the signal, so that an interrupted run saves them. */
 function recordSkips(services: ConvertServices, reports: ReadonlyMap<HookTarget, HookReport>) {
-  const at = toTimestamp(services.deps.now())
+  const at = toTimestamp(services.kube.serverNow())
   const changes = new Map<string, EntryChange>()
   for (const [{ key, release }, { skips, isDone }] of reports) {
     if (isDone) continue

@@ -121,7 +121,7 @@ async function pollAll(services: JobServices, tasks: readonly Task[], options: J
     logRelease(services, report, { ...countsOf(report), dryRun })
     if (!dryRun) {
       if (regarding !== undefined) await sendEvents(services, regarding, report)
-      const change = entryChange(task.recorded, polled.value, toTimestamp(services.deps.now()))
+      const change = entryChange(task.recorded, polled.value, toTimestamp(services.kube.serverNow()))
       unsaved.push([recordKeyOf(task.namespace, task.release), change])
     }
     if (unsaved.length >= BATCH_SIZE) await save()

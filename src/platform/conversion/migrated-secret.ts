@@ -123,10 +123,10 @@ async function write(
   attempt = 1,
 ): Promise<Result<SecretState>> {
   if (state.is === 'issued' || state.is === 'skipped') return ok(state)
-  const { kube, deps } = services
+  const { kube } = services
   const { by, dryRun } = target
   const history = state.is === 'absent' ? [] : state.history
-  const entry: HistoryEntry = { operation: 'Migrate', at: toTimestamp(deps.now()), by }
+  const entry: HistoryEntry = { operation: 'Migrate', at: toTimestamp(kube.serverNow()), by }
   const record: AccountRecord = { origin: 'Migrated', history: addEntry(history, entry) }
   const wanted = accountSecretOf(target, account)
   const written =

@@ -40,7 +40,7 @@ const REPORTED_AS = {
 
 interface CarryOutServices {
   readonly kube: Pick<Kube, 'createSecret' | 'updateSecret' | 'deleteSecret' | 'getHelmRelease' | 'serverNow'>
-  readonly deps: Pick<Deps, 'now' | 'randomBytes' | 'log'>
+  readonly deps: Pick<Deps, 'randomBytes' | 'log'>
 }
 
 export interface Plan extends ServedRelease {
@@ -118,7 +118,7 @@ async function write(
       const record = seedRecord(
         holder.record.history,
         describeSeed(served, account, stored.value),
-        deps.now(),
+        kube.serverNow(),
         options,
       )
       const refilled = changedSecret(accountSecretOf(served, account), holder.secret, stored.value, record)
@@ -177,7 +177,10 @@ function seedRecord(
 
 /** The seed of a release that is not stored yet gets no owner, or the garbage collector would delete it. */
 export async function seed(
-  { kube, deps }: Pick<CarryOutServices, 'deps'> & { readonly kube: Pick<Kube, 'createSecret'> },
+  {
+    kube,
+    deps,
+  }: Pick<CarryOutServices, 'deps'> & { readonly kube: Pick<Kube, 'createSecret' | 'serverNow'> },
   { isStored = true, ...served }: ServedRelease & { readonly isStored?: boolean },
   account: NamedAccount,
   options: AuthoredOptions,
@@ -185,7 +188,7 @@ export async function seed(
   const stored = await seedValue(served.rules, account.username, deps)
   if (!stored.ok) return stored
   const build = isStored ? newSecret : newSeed
-  const record = seedRecord([], describeSeed(served, account, stored.value), deps.now(), options)
+  const record = seedRecord([], describeSeed(served, account, stored.value), kube.serverNow(), options)
   return kube.createSecret(build(accountSecretOf(served, account), stored.value, record), options)
 }
 

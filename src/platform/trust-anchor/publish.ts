@@ -37,7 +37,7 @@ interface Wanted extends Pick<Desired, 'release' | 'owner'> {
  * `kube_exists` or `kube_absent`, and the caller must read everything again.
  */
 export async function publish(scope: Scope, wanted: Wanted): Promise<Result<AnchorVerdict>> {
-  const { kube, deps, namespace, options } = scope
+  const { kube, namespace, options } = scope
   const { release, owner, target } = wanted
   const { name, key } = wanted.source
   const selectors = await selectorsDigest(scope, wanted.kind, 'load')
@@ -64,7 +64,7 @@ export async function publish(scope: Scope, wanted: Wanted): Promise<Result<Anch
   )
   const desired = { namespace, release, owner, source: name, pem, selectors: selectors.value }
   const done = await write(scope, wanted, desired, success)
-  const warnings = certificateEvents(source, key, certificates, deps.now())
+  const warnings = certificateEvents(source, key, certificates, kube.serverNow())
   return done.ok ? ok({ ...done.value, events: [...warnings, ...done.value.events] }) : done
 }
 

@@ -78,7 +78,7 @@ async function report(
   leg: AnchorDeclaration['leg'],
 ): Promise<Result<AnchorOutcome>> {
   const { projection, helmRelease, reason, message, wrote, events, failure } = done
-  const next = projection && withStatus(projection, done, scope.deps.now())
+  const next = projection && withStatus(projection, done, scope.kube.serverNow())
   if (next !== undefined) {
     const updated = await scope.kube.updateTenantProjectionStatus(next, scope.options)
     if (!updated.ok) return updated

@@ -21,6 +21,7 @@ export interface AnchorServices {
     | 'updateTenantProjectionStatus'
     | 'getHelmRelease'
     | 'listHelmReleases'
+    | 'serverNow'
     | 'getSecret'
     | 'listSecrets'
     | 'createSecret'
@@ -28,7 +29,7 @@ export interface AnchorServices {
     | 'deleteSecret'
   >
   readonly definitions: Pick<DefinitionLookup, 'load' | 'read'>
-  readonly deps: Pick<Deps, 'now' | 'log'>
+  readonly deps: Pick<Deps, 'log'>
   /** Best effort, sent after the response. */
   readonly emit: (event: KubeEvent) => void
   readonly legs: Legs

@@ -126,13 +126,13 @@ test('an outage is counted, logged once a minute, and made up for by the first l
   pass(60_000)
   way.add({ when: ({ method }) => method === 'PUT', fault: { breaks: 'before' }, times: 2 })
   for (const _ of [1, 2]) expect((await look()).failures).toMatchObject([{ reason: 'write_refused' }])
-  expect([looked.mock.lastCall, logged.length]).toEqual([[{ overdue: 1, isComplete: true }], 1])
+  expect([looked.mock.lastCall, logged.length]).toMatchObject([[{ overdue: 1, isComplete: true }], 1])
   way.add({ when: () => true, fault: { breaks: 'before' }, times: 1 })
   expect((await look()).failures).toMatchObject([{ reason: 'kube_unreachable' }])
-  expect([looked.mock.lastCall, await works()]).toEqual([[{ overdue: 0, isComplete: false }], true])
+  expect([looked.mock.lastCall, await works()]).toMatchObject([[{ overdue: 0, isComplete: false }], true])
   pass(86_400_000)
   expect([await look(), await works()]).toEqual([ONE, false])
-  expect(looked.mock.lastCall).toEqual([{ overdue: 0, isComplete: true }])
+  expect(looked.mock.lastCall).toMatchObject([{ overdue: 0, isComplete: true }])
 })
 
 test("if the cache's one page is too long, the look reads pages", async () => {

@@ -78,13 +78,14 @@ async function mint(before: StoredSecret | undefined, { writeError, kube, derive
     createSecret: write,
     updateSecret: write,
     deleteSecret: async () => ok(undefined),
+    serverNow: () => NOW,
     ...kube,
   })
   const events: KubeEvent[] = []
   const format = { ...reversing, derive: vi.fn(derive ?? reversing.derive) }
   const { signal } = new AbortController()
   const result = await issue(
-    { kube: scripted.kube, deps: { now: () => NOW, randomBytes }, emit: (event) => events.push(event) },
+    { kube: scripted.kube, deps: { randomBytes }, emit: (event) => events.push(event) },
     target,
     accountWith(before, { rules: { ...rules, format, declaredBy: 'new-rules' } }),
     { operation: 'Mint', preconditions: {}, dryRun: false, by: 'pipeline', signal, deadline, ...order },

@@ -89,7 +89,7 @@ test("a failure never contains the server's text, because a policy may quote the
 })
 
 test('a 403 makes a CredentialTemplate absent, and marks the namespace of a Secret as closed', async () => {
-  const { kube } = scripted(json({}, 403), json({}, 403))
+  const { kube } = scripted(...Array.from({ length: 4 }, () => json({}, 403)))
   expect(await kube.getCredentialTemplate('a', 's')).toEqual({ ok: true, value: undefined })
   expect(await kube.getSecret('a', 's')).toMatchObject(failed({ closedNamespace: 'a' }))
 })

@@ -54,7 +54,7 @@ export function suspend(services: ConvertServices, watch: Watch): Promise<Result
     if (isSuspended(release)) return ok(isObserved)
     if (!hasLanded(release)) return ok(false)
     const patched = await tryPatch(services, release, [
-      ...annotate(release, { [MARK]: toTimestamp(services.deps.now()) }),
+      ...annotate(release, { [MARK]: toTimestamp(services.kube.serverNow()) }),
       { op: 'add', path: '/spec/suspend', value: true },
     ])
     return patched.ok ? ok(false) : patched

@@ -17,7 +17,13 @@ import type { AdmissionRequest } from './verdict.ts'
 export interface AdmissionServices {
   readonly kube: Pick<
     Kube,
-    'getNamespace' | 'getHelmRelease' | 'getSecret' | 'listSecrets' | 'createSecret' | 'updateSecret'
+    | 'getNamespace'
+    | 'getHelmRelease'
+    | 'getSecret'
+    | 'listSecrets'
+    | 'createSecret'
+    | 'updateSecret'
+    | 'serverNow'
   >
   readonly definitions: DefinitionLookup
   readonly deps: Pick<Deps, 'now' | 'randomBytes' | 'log'>

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Contract } from '../contract.ts'
 import { adminOfTenant } from '../tenant.ts'
+import { declare } from './self-declared.ts'
 
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/
 
@@ -82,6 +83,21 @@ export function preconditions({ tenant }: Contract): void {
       expect((await acme.secret('postgres-orders.web')).metadata).toEqual(metadata)
       expect((await acme.mint('postgres-orders.web', given(metadata.uid))).status).toBe(201)
       expect((await acme.secret('postgres-orders.web')).metadata.uid).not.toBe(metadata.uid)
+    })
+
+    test("as the platform's dashboard builds it from a list is never empty; an empty one keeps the password", async () => {
+      const acme = await tenant()
+      await declare(acme, 'web')
+      const given = (resourceVersion = '') => ({ body: { spec: { preconditions: { resourceVersion } } } })
+      const [neverMinted] = (await acme.list()).body.items
+      expect((await acme.mint('web', given(neverMinted.metadata.resourceVersion))).status).toBe(201)
+
+      const stored = await acme.secret('web')
+      for (const verb of ['mint', 'revoke'] as const) {
+        const { status, body } = await acme[verb]('web', given())
+        expect([status, body.message]).toEqual([422, expect.stringContaining('leave the field out')])
+      }
+      expect(await acme.secret('web')).toEqual(stored)
     })
 
     test.each([

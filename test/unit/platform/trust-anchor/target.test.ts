@@ -136,7 +136,7 @@ describe("the digest of the definition's selectors", () => {
       value: { wrote: true },
     })
     const { labels, annotations } = (await markAsSeen()).metadata
-    acme.inject('GET', 'applicationdefinitions', { answer: 403 }, 1)
+    acme.inject('GET', 'applicationdefinitions', { answer: 403 }, 2)
     await expect(acme.reconcile()).rejects.toThrow('kube_')
     await acme.fill({ 'ca.crt': CA.second })
     expect(await acme.reconcile()).toMatchObject({ wrote: true })

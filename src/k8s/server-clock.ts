@@ -1,0 +1,52 @@
+/** A pod's clock can be wrong. All replicas share the API server's, and each of its responses shows it in `Date`. */
+import type { Deps, Log } from '../core/deps.ts'
+import { parseHttpDate } from '../core/text.ts'
+import { isFresh } from '../core/time-limit.ts'
+import type { Send } from './send.ts'
+
+/** The header has whole seconds. */
+const RESOLUTION_MS = 1000
+/** A server may reuse the header for a moment. Within this distance, the local clock is right, and more exact. */
+const TOLERANCE_MS = 1000
+/** A header that is further off is taken for a broken proxy's. Following it could end every password at once. */
+const MAX_OFFSET_MS = 7 * 86_400_000
+const WARN_EVERY_MS = 3_600_000
+
+export function createServerClock(now: Deps['now'], log?: Log) {
+  let offsetMs = 0
+  let warnedAt: number | undefined
+
+  /** The server read its clock at some moment between `sentAt` and `receivedAt`, so a response gives a range of offsets. */
+  function learn(date: number, sentAt: number, receivedAt: number): void {
+    const least = date - receivedAt
+    const most = date + RESOLUTION_MS - sentAt
+    const isLocalClockRight = least - TOLERANCE_MS <= 0 && most + TOLERANCE_MS >= 0
+    if (isLocalClockRight) {
+      offsetMs = 0
+      return
+    }
+    const isFollowed = Math.abs(least) <= MAX_OFFSET_MS
+    const isOffsetInRange = least <= offsetMs && offsetMs < most
+    // The least offset never ends a password early.
+    if (isFollowed && !isOffsetInRange) offsetMs = least
+    if (isFresh(warnedAt, WARN_EVERY_MS, receivedAt)) return
+    warnedAt = receivedAt
+    log?.('warn', 'clock_differs', { serverAheadSeconds: Math.round(least / 1000), isFollowed })
+  }
+
+  return {
+    /** What to add to the local clock. A response without a usable header leaves it unchanged. */
+    offsetMs: () => offsetMs,
+    /** Returns a sender whose responses set this clock. */
+    following:
+      (send: Send): Send =>
+      async (request) => {
+        const sentAt = now()
+        const answer = await send(request)
+        // An error may come from a proxy, with the proxy's clock.
+        const date = answer.status < 300 ? parseHttpDate(answer.header('date') ?? '') : undefined
+        if (date !== undefined) learn(date, sentAt, now())
+        return answer
+      },
+  }
+}
