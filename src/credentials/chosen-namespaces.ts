@@ -37,35 +37,39 @@ export async function inNamespaces<T>(
  */
 export function visibleSecrets(kube: Kube) {
   const warnings = new Set<string>()
+  let isListPartial = false
 
   const listSecrets: Kube['listSecrets'] = async (namespace, options) => {
     const page = await kube.listSecrets(namespace, options)
     if (!isForbidden(page) || options.continue !== undefined) return page
-    if (namespace === undefined) {
-      warnings.add(
-        `mintonce may not read all namespaces: this shows only those that have a RoleBinding ${BINDING}`,
-      )
-      const chosen = await kube.namespacesBinding(BINDING)
-      if (!chosen.ok && !lacksRight(chosen)) return chosen
-      const namespaces = chosen.ok ? chosen.value : []
-      const isForChosenNamespaces = lacksRight(page) || namespaces.length > 0
-      return isForChosenNamespaces ? listChosen(kube, namespaces, options) : page
-    }
-    if (!lacksRight(page)) return page
+    const chosen = namespace === undefined ? await findChosen(kube) : ok([])
+    if (!chosen.ok) return chosen
+    // Only an installation for chosen namespaces has those bindings, so they explain even a new 403.
+    if (!lacksRight(page) && chosen.value.length === 0) return page
+    isListPartial = true
     warnings.add(
-      `mintonce is not installed for namespace "${namespace}": an administrator can bind the ClusterRole ${BINDING} to its ServiceAccount there`,
+      namespace === undefined
+        ? `mintonce may not read all namespaces: this shows only those that have a RoleBinding ${BINDING}`
+        : `mintonce is not installed for namespace "${namespace}": an administrator can bind the ClusterRole ${BINDING} to its ServiceAccount there`,
     )
-    return ok({ items: [], resourceVersion: OLDEST_VERSION })
+    return listChosen(kube, chosen.value, options)
   }
 
   const watchSecrets: Kube['watchSecrets'] = async (namespace, options) => {
     const events = await kube.watchSecrets(namespace, options)
-    if (!lacksRight(events)) return events
+    const staysForbidden = isListPartial ? isForbidden(events) : lacksRight(events)
+    if (!staysForbidden) return events
     warnings.add('this watch will not report changes: watch one of the namespaces that mintonce serves')
     return ok(idle(options.signal))
   }
 
   return { listSecrets, watchSecrets, serverNow: kube.serverNow, warnings: () => [...warnings] }
+}
+
+/** Older manifests do not let mintonce list RoleBindings. */
+async function findChosen(kube: Kube): Promise<Result<readonly string[]>> {
+  const chosen = await kube.namespacesBinding(BINDING)
+  return lacksRight(chosen) ? ok([]) : chosen
 }
 
 /** One page, whatever the limit: Kubernetes lets a server ignore it. */
