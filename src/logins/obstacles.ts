@@ -47,6 +47,8 @@ interface Context extends Situation {
   readonly usernameKeys: ReadonlySet<string>
   /** A rotation changes the user name. Otherwise it replaces the password that the pods are using. */
   readonly changesUsername: boolean
+  /** The workloads that have pods. */
+  readonly controllers: ReadonlySet<string | undefined>
 }
 
 /** Those that block come first. Empty with `spec.rotation.skipChecks`. */
@@ -59,19 +61,22 @@ export function findObstacles(situation: Situation): readonly Obstacle[] {
     passwordKeys: findKeysWith('password', situation),
     usernameKeys: findKeysWith('username', situation),
     changesUsername: new Set(situation.accounts.map(({ username }) => username)).size > 1,
+    controllers: new Set(situation.readers.map(({ controller }) => controller)),
   }
   const ofReaders = withoutControlledPods(situation.readers).flatMap((reader) =>
     RULES.flatMap((rule) => {
       const found = rule(reader, context)
       if (!found) return []
-      // A workload without pods may be a leftover, and a pod never gets the new password.
-      const isRunning = !reader.isIdle && !isPod(reader)
-      return { ...found, blocks: found.blocks && isRunning, object: kubectlName(reader) }
+      return { ...found, blocks: found.blocks && willStartAgain(reader), object: kubectlName(reader) }
     }),
   )
   const all = [...ofReaders, ...findFixedTemplates(context)]
   return all.toSorted((one, other) => Number(other.blocks) - Number(one.blocks))
 }
+
+/** A workload that is scaled to zero at night starts again. A bare pod does not, and Knative keeps old revisions. */
+const willStartAgain = (reader: Consumer): boolean =>
+  !isPod(reader) && !(reader.hindrance === 'Knative' && reader.isScaledToZero)
 
 function findKeysWith(field: 'username' | 'password', { spec }: Situation): ReadonlySet<string> {
   const templates = Object.entries(spec.secret?.data ?? {})
@@ -154,7 +159,7 @@ const findStaleKey: Rule = (reader, { staleKeys = [] }) => {
 const ADD_ACCOUNT = 'add a second account to spec.credentials.names'
 
 /** With one account, the old pods lose their login at the mint. With two, the rotation only waits for them. */
-const findHinderedRestart: Rule = (reader, { spec, accounts, passwordKeys, namespace }) => {
+const findHinderedRestart: Rule = (reader, { spec, accounts, passwordKeys, namespace, controllers }) => {
   const cause = describeHindrance(reader)
   if (spec.restart === false || !cause) return undefined
   const { hindrance } = reader
@@ -168,7 +173,8 @@ const findHinderedRestart: Rule = (reader, { spec, accounts, passwordKeys, names
       message: `${cause}, so a rotation waits, and the old password keeps working: ${replace} when it does`,
     }
 
-  const keepsOldPassword = takesAny(keysAtStart(reader.uses), passwordKeys) && !reader.hasReloader
+  const hasPods = !reader.isScaledToZero || controllers.has(kubectlName(reader))
+  const keepsOldPassword = hasPods && takesAny(keysAtStart(reader.uses), passwordKeys) && !reader.hasReloader
   // Knative ends idle pods, and another controller may watch the Secret.
   const mayEndByItself = hindrance === 'Knative' || hindrance === 'foreign'
   return {

@@ -25,6 +25,7 @@ export async function observe(
   services: LoginServices,
   known: Known,
   memory: Memory,
+  remembered?: Accounts,
 ): Promise<Seen | undefined> {
   const { cluster, helper } = services
   const { metadata } = known.login
@@ -35,7 +36,7 @@ export async function observe(
   if (secretName(login) !== name)
     return observe(services, Object.assign(known, { login, secret: undefined }), memory)
   Object.assign(known, { login, secret, accounts: undefined })
-  const accounts = await readAccounts(services, login, secret)
+  const accounts = remembered ?? (await readAccounts(services, login, secret))
   known.accounts = accounts
 
   const claim = findClaim(login, secret)

@@ -18,13 +18,18 @@ export type { LoginServices, Memory }
 /** A rotation has at most seven steps. More mean that something undoes them. */
 const MAX_STEPS = 20
 
-/** Never rejects. Returns undefined if the Login is gone. `cached` only names it and its Secret. */
+/**
+ * Never rejects. Returns undefined if the Login is gone. `cached` only names it and its Secret. With `isOnlyTimer`,
+ * nothing has changed but the time, so a Login at rest does not wake a function that has scaled to zero.
+ */
 export async function runPass(
   services: LoginServices,
   cached: Login,
   memory: Memory,
+  { isOnlyTimer = false } = {},
 ): Promise<State | undefined> {
   const known: Known = { login: cached }
+  if (!isOnlyTimer) memory.accountsAtRest = undefined
   try {
     const state = await takeSteps(services, known, memory).catch(async (error) => {
       if (!(error instanceof SecretRefused)) throw error
@@ -43,14 +48,17 @@ async function takeSteps(services: LoginServices, known: Known, memory: Memory):
   const readers = createReaders(services, memory)
   let renderedFor: number | undefined
   for (let steps = 0; steps < MAX_STEPS; steps += 1) {
-    const seen = await observe(services, known, memory)
+    const remembered = memory.accountsAtRest
+    memory.accountsAtRest = undefined
+    const seen = await observe(services, known, memory, remembered)
     if (!seen) return undefined
     const { generation } = seen.login.metadata
     const step = await decide({ ...seen, hasRendered: renderedFor === generation }, readers)
-    if (step.do === 'rest') {
-      if (step.state.reason === 'Delivered') memory.held = undefined
-      return reportRest(services, seen, step.state, readers)
-    }
+    const isDelivered = step.do === 'rest' && step.state.reason === 'Delivered'
+    // Anything else needs the accounts as they are now.
+    if (remembered && !isDelivered) continue
+    if (isDelivered) Object.assign(memory, { held: undefined, accountsAtRest: seen.accounts })
+    if (step.do === 'rest') return reportRest(services, seen, step.state, readers)
     if (step.do === 'render') renderedFor = generation
     await carryOut({ services, seen, known, memory, readers }, step)
   }

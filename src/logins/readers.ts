@@ -26,8 +26,7 @@ export interface Consumer {
   readonly hasReloader?: boolean
 
   // Only for a workload:
-  /** It is scaled to zero, or suspended. */
-  readonly isIdle?: boolean
+  readonly isScaledToZero?: boolean
   /** It still has pods from an earlier template. */
   readonly isRollingOut?: boolean
   readonly hindrance?: Hindrance | undefined
@@ -77,7 +76,6 @@ const METADATA = {
 const WORKLOAD_SPEC = {
   replicas: Number,
   paused: Boolean,
-  suspend: Boolean,
   podManagementPolicy: String,
   updateStrategy: { type: String, rollingUpdate: { partition: Number } },
   template: { spec: { containers: [{ readinessProbe: Object }] } },
@@ -136,12 +134,12 @@ const findOwner = (object: Json) =>
   read(METADATA, object.metadata).ownerReferences.find(({ controller }) => controller)
 
 function describeWorkload(kind: string, object: Json) {
-  const { replicas, suspend, podManagementPolicy, template } = read(WORKLOAD_SPEC, object.spec)
+  const { replicas, podManagementPolicy, template } = read(WORKLOAD_SPEC, object.spec)
   const hasProbe = template.spec.containers.some(({ readinessProbe }) => hasFields(readinessProbe))
   const pods = read({ replicas: Number, updatedReplicas: Number }, object.status)
   return {
     isRollingOut: (pods.replicas ?? 0) > (pods.updatedReplicas ?? 0),
-    isIdle: replicas === 0 || suspend === true,
+    isScaledToZero: replicas === 0,
     hindrance: findHindrance(kind, object),
     waitsForReadyPods: kind === 'statefulset' && podManagementPolicy !== 'Parallel' && hasProbe,
   }

@@ -2,7 +2,7 @@
 import type { Answer, Client } from '../client/client.ts'
 import type { Deps } from '../core/deps.ts'
 import { timeLimit } from '../core/time-limit.ts'
-import type { ConsentProof } from './accounts.ts'
+import type { Accounts, ConsentProof } from './accounts.ts'
 import { CallError, type Cluster } from './cluster.ts'
 import type { MintCause, Seen } from './step.ts'
 
@@ -26,6 +26,8 @@ export interface Memory {
   restarted?: { readonly id: string; readonly names: Set<string> }
   /** The workloads whose restart has passed a dry run. Each rotation tries them again. */
   restartable?: ReadonlySet<string>
+  /** The accounts of a Login whose last pass ended with `Delivered`. */
+  accountsAtRest?: Accounts | undefined
   /** Passes in a row that have failed. */
   failures?: number
 }

@@ -50,7 +50,10 @@ describe.concurrent('a delivery', () => {
     expect((await shop.login()).status).toMatchObject({
       observedGeneration: 1,
       active: { namespace: shop.db, name: 'a', id },
-      conditions: [{ type: 'Ready', status: 'True', reason: 'Delivered', observedGeneration: 1 }],
+      conditions: [
+        { type: 'Ready', status: 'True', reason: 'Delivered', observedGeneration: 1 },
+        { type: 'Rotatable', status: 'True', observedGeneration: 1 },
+      ],
     })
   })
 
@@ -79,7 +82,8 @@ describe.concurrent('a delivery', () => {
   test('every way to name the Secret restarts a workload, and no other workload is touched', async () => {
     const { shop, helper } = await runningShop(place)
     const container = { name: 'app', image: 'app' }
-    const env = (name: string) => [{ name: 'P', valueFrom: { secretKeyRef: { name, key: 'password' } } }]
+    const env = (name: string) =>
+      ['username', 'password'].map((key) => ({ name: key, valueFrom: { secretKeyRef: { name, key } } }))
     const workloads = {
       'deployments/env': { containers: [{ ...container, env: env('orders') }] },
       'deployments/init': {
@@ -174,13 +178,6 @@ describe.concurrent('an old pod is left', () => {
     expect(await shop.mints()).toBe(3)
   })
 
-  test('the status says when the rollout is paused', async () => {
-    const { shop, helper } = await runningShop(place)
-    await place.admin.change(shop.paths.deployment, ({ spec }) => Object.assign(spec, { paused: true }))
-    await request(shop, 1)
-    expect((await helper.until('WaitingForPods')).message).toContain('deployment/orders is paused')
-  })
-
   test('an operator that undoes the restart starts no fight', async () => {
     const { shop, helper } = await runningShop(place)
     shop.controls.isRolloutOn = false
@@ -188,6 +185,7 @@ describe.concurrent('an old pod is left', () => {
     await helper.until('WaitingForPods')
     await place.admin.change(shop.paths.deployment, ({ spec }) => delete spec.template.metadata.annotations)
     expect([await helper.idle(), await shop.restartId()]).toEqual([['WaitingForPods'], undefined])
+    expect((await ready(shop)).message).toContain('deployment/orders has a controller that undid the restart')
   })
 
   test('a pod that is slow to stop holds it up', async () => {

@@ -14,9 +14,11 @@ import {
   retry,
   TENANT,
 } from '../support/node/cluster.ts'
+import { IMAGES } from '../support/node/images.ts'
 import { installOnKnative, open, uninstall } from '../support/node/install.ts'
 import { delivered, HELPER_PODS, installHelper, uninstallHelper } from '../support/node/logins.ts'
 import { deployed, installKnativeServing, order } from '../support/node/platform.ts'
+import { followRemedies, messageOf } from '../support/node/remedies.ts'
 import { type BlockId, codeOf } from '../support/pages/code.ts'
 import type { Followed } from '../support/pages/follow.ts'
 import { failuresDuring } from './stream.ts'
@@ -185,5 +187,29 @@ describe('knative/logins', () => {
     const next = await delivered(TENANT, 'web', 2)
     expect(await psql('web', next.password)).toBe('web')
     expect(await psql('web', password)).toContain('password authentication failed')
+  })
+
+  test("the command in the message ends a rotation that waits for a Knative Service's pod", async () => {
+    const login = `-n ${TENANT} login/web`
+    const template = {
+      metadata: { annotations: { 'autoscaling.knative.dev/min-scale': '1' } },
+      // The time limit of a request is also the pod's grace period.
+      spec: {
+        timeoutSeconds: 2,
+        containers: [{ image: IMAGES.smallest, envFrom: [{ secretRef: { name: 'web-login' } }] }],
+      },
+    }
+    const metadata = { name: 'reader', namespace: TENANT }
+    await apply([{ apiVersion: 'serving.knative.dev/v1', kind: 'Service', metadata, spec: { template } }])
+    onTestFinished(async () => void (await kubectl(`-n ${TENANT} delete ksvc reader --wait=false`)))
+    await retry(() =>
+      kubectl(`-n ${TENANT} wait --for=condition=Ready pods -l serving.knative.dev/service=reader`),
+    )
+
+    await patch(login, { spec: { rotation: { request: 3 } } })
+    expect((await followRemedies(login))[0]).toContain('belongs to Knative')
+    await messageOf(login, { type: 'Rotatable', status: 'Unknown', reason: 'ManualRestart' })
+    const { password: current } = await delivered(TENANT, 'web', 3)
+    expect(await psql('web', current)).toBe('web')
   })
 })

@@ -47,8 +47,11 @@ const UNSEEN = 'no helper has seen this Login since it was loaded'
 const loginIn = ({ objects }: Anything) => objects.find(({ kind }: Anything) => kind === 'Login')
 const pathOf = (object: Anything) => `${collectionOf(object)}/${object.metadata.name}`
 const readyOf = (login: Anything) => login.status?.conditions?.[0]
-const withoutProse = (status: unknown) =>
-  JSON.parse(JSON.stringify(status, (key, value) => (key === 'message' ? undefined : value)))
+/** Without its messages, and without the condition that released versions did not write. */
+function asReleased({ conditions, ...status }: Anything) {
+  const released = conditions.filter(({ type }: Anything) => type !== 'Rotatable')
+  return { ...status, conditions: released.map(({ message: _message, ...condition }: Anything) => condition) }
+}
 
 async function loadSample(sample: Anything): Promise<void> {
   const { admin } = cluster
@@ -255,7 +258,7 @@ test("today's helper leaves settled Logins alone, finishes the others, and rotat
   for (const { name } of resting) {
     const [before, now] = statesOf(name, loaded, settled)
     expect.soft(now.versions, name).toEqual(before.versions)
-    expect.soft(withoutProse(now.login.status), name).toEqual(withoutProse(before.login.status))
+    expect.soft(asReleased(now.login.status), name).toEqual(asReleased(before.login.status))
     if (!UNDELIVERED.test(name)) expect.soft(now.works(now.pair), name).toBe(name !== 'revoked')
   }
   for (const { name, oldLogin } of rolling) {

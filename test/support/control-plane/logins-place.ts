@@ -196,11 +196,18 @@ export async function openShop(
   /** One step of the Deployment's rollout: a new pod starts, or else the old one ends. */
   async function roll(): Promise<void> {
     if (!(await delivered())) return
-    const { annotations } = (await admin.get(paths.deployment)).spec.template.metadata
+    const {
+      metadata: { uid },
+      spec,
+    } = await admin.get(paths.deployment)
+    const { annotations } = spec.template.metadata
+    const ownerReferences = [
+      { apiVersion: 'apps/v1', kind: 'Deployment', name: 'orders', uid, controller: true },
+    ]
     const own = [...pods].filter(([name]) => name.startsWith('orders-'))
     const [old] = own.find(([, { restart }]) => restart !== annotations?.[RESTART]) ?? []
     if (!own.some(([, { restart }]) => restart === annotations?.[RESTART]))
-      await startPod(`orders-${++podCount}`, { annotations })
+      await startPod(`orders-${++podCount}`, { annotations, ownerReferences })
     else if (old) await stopPod(old)
   }
 

@@ -40,8 +40,8 @@ export async function delivered(namespace: string, name: string, revision: numbe
     expect(login.status, login.status.conditions?.[0].message).toMatchObject({
       observedGeneration: login.metadata.generation,
       active: { revision },
-      conditions: [{ type: 'Ready', status: 'True' }],
     })
+    expect(login.status.conditions[0]).toMatchObject({ type: 'Ready', status: 'True' })
     return login
   })
   const { data } = await get(`-n ${namespace} secret ${spec.secret.name}`)

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { LOG_EVENTS } from '../../../src/core/log-events.ts'
+import { OBSTACLE_REASONS } from '../../../src/logins/obstacles.ts'
 import { REASONS } from '../../../src/logins/status.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { PAGES } from '../../support/pages/code.ts'
@@ -75,6 +76,14 @@ test('docs/logins.md explains every reason of a Login', async () => {
   expect(keysOf(await readPage('docs/logins.md'), 'reason', 'what to do').toSorted()).toEqual(
     Object.keys(REASONS).sort(),
   )
+})
+
+test('docs/rotation-problems.md explains every obstacle', async () => {
+  const page = await readPage('docs/rotation-problems.md')
+  expect(keysOf(page, 'reason', 'what the helper has seen', 'blocks', 'what to do')).toEqual([
+    ...OBSTACLE_REASONS,
+    'NotChecked',
+  ])
 })
 
 test('docs/operations.md explains the log events of a plain cluster, and no others', async () => {

@@ -122,6 +122,20 @@ const secret = accountSecret({
 })
 const annotations = { ...secret.metadata.annotations, 'credentials.cozystack.io/deliver-to': 'shop/orders' }
 const delivered = { ...secret, metadata: { ...secret.metadata, annotations } }
+const inFile = {
+  ...secret,
+  metadata: {
+    ...secret.metadata,
+    labels: { 'credentials.cozystack.io/account': 'true' },
+    annotations: {
+      'credentials.cozystack.io/format': 'bcrypt',
+      'credentials.cozystack.io/htpasswd-key': 'users',
+      'credentials.cozystack.io/deliver-to': 'shop/orders',
+    },
+  },
+  type: 'Opaque',
+  data: { username: btoa('web') },
+}
 const wrote = { id: valueId('stored'), format: 'plaintext', key: 'password', username: 'web' }
 const history = JSON.stringify([{ ...HISTORY[0], expiresAt: '2026-10-01T09:00:00Z', wrote }])
 const overdue = {
@@ -153,6 +167,7 @@ const EXCHANGES: readonly [string, string, RequestInit, Partial<Kube>, number][]
     200,
   ],
   ['a delivered account', ONE, byJane(), { getSecret: async () => ok(delivered) }, 200],
+  ['a delivered account in a file', ONE, byJane(), { getSecret: async () => ok(inFile) }, 200],
   ['an overdue password', ONE, byJane(), { getSecret: async () => ok(overdue) }, 200],
   ['a mint with a deadline', MINT, body({ spec: { expirationSeconds: 60 } }), {}, 201],
   ['a mint', MINT, body(FULL), {}, 201],

@@ -11,6 +11,8 @@ import type { World } from './world.ts'
 /** `refused`: the call has no effect. `lost`: it has its effect, but fails. `late`: its response waits for the next step. */
 export type Fate = 'answered' | 'refused' | 'lost' | 'late'
 
+type PassOptions = Parameters<typeof runPass>[3]
+
 interface Call {
   readonly name: string
   readonly run: () => Promise<unknown>
@@ -66,9 +68,9 @@ export class Helper {
   }
 
   /** Lets one call through, and starts a pass if none is running. */
-  async step(fate: Fate = 'answered'): Promise<void> {
+  async step(fate: Fate = 'answered', options?: PassOptions): Promise<void> {
     if (!this.isInPass) {
-      void runPass(this.#services, this.#world.login, this.#memory).then((state) => {
+      void runPass(this.#services, this.#world.login, this.#memory, options).then((state) => {
         this.state = state
       })
     }
@@ -112,8 +114,8 @@ export class Helper {
   }
 
   /** Finishes the running pass, or else makes a whole one. */
-  async pass(): Promise<State | undefined> {
-    do await this.step()
+  async pass(options?: PassOptions): Promise<State | undefined> {
+    do await this.step('answered', options)
     while (this.isInPass)
     return this.state
   }

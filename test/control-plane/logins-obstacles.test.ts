@@ -1,0 +1,208 @@
+/** What only a real API server and the real function show about obstacles to a rotation. The unit tests have the rules. */
+import { hash } from 'node:crypto'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import {
+  accountSecret,
+  createHelper,
+  openShop,
+  type Place,
+  READS_SECRET,
+  runningShop,
+  type Shop,
+  startPlace,
+} from '../support/control-plane/logins-place.ts'
+import { eventually } from '../support/eventually.ts'
+import type { Anything } from '../support/kube.ts'
+import { answering, testAuthority, webhookServer } from '../support/network/webhook-server.ts'
+import { expectNoLeak, expectOnly, request } from './logins-checks.ts'
+
+let place: Place
+beforeAll(async () => {
+  place = await startPlace()
+})
+afterAll(() => place?.stop())
+
+const conditionOf = async (shop: Shop, wanted: string) =>
+  (await shop.login()).status.conditions.find(({ type }: Anything) => type === wanted)
+const warningsOf = async (shop: Shop) =>
+  (await shop.events()).filter(({ type }) => type === 'Warning').map(({ reason }) => reason)
+
+/** Like a sidecar injector, it changes each Deployment that is updated. */
+async function addMutatingWebhook({ namespace }: Shop): Promise<() => Promise<void>> {
+  const authority = await testAuthority()
+  const server = await webhookServer(await authority.serverFor(['127.0.0.1']))
+  const patch = (uid: string) => [{ op: 'add', path: '/metadata/labels', value: { seen: uid } }]
+  server.behave(
+    answering(({ request: { uid } }) => ({
+      allowed: true,
+      patchType: 'JSONPatch',
+      patch: btoa(JSON.stringify(patch(uid))),
+    })),
+  )
+  const path = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations'
+  const webhook = {
+    name: 'labels.example.org',
+    admissionReviewVersions: ['v1'],
+    sideEffects: 'None',
+    clientConfig: { url: `https://127.0.0.1:${server.port}`, caBundle: authority.caBundle },
+    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
+    rules: [{ apiGroups: ['apps'], apiVersions: ['v1'], operations: ['UPDATE'], resources: ['deployments'] }],
+  }
+  await place.admin.create(path, { metadata: { name: namespace }, webhooks: [webhook] })
+  return async () => {
+    await place.admin.remove(`${path}/${namespace}`)
+    await Promise.all([server.stop(), authority.remove()])
+  }
+}
+
+describe.concurrent('a mutating webhook changes the workload too', () => {
+  async function refusingShop(accounts: readonly string[], cleanUp: (work: () => Promise<void>) => void) {
+    const { shop } = await runningShop(place, { accounts })
+    cleanUp(await addMutatingWebhook(shop))
+    await eventually('the API server calls the webhook', async () => {
+      await createHelper(place, shop).pass()
+      return (await conditionOf(shop, 'Rotatable')).reason === 'RestartRefused'
+    })
+    await request(shop, 1)
+    return { shop, helper: createHelper(place, shop) }
+  }
+
+  test('with one account, a dry run finds it, and nothing is minted', async ({ onTestFinished }) => {
+    const { shop, helper } = await refusingShop(['a'], onTestFinished)
+    expect((await helper.until('RotationBlocked')).message).toContain('a mutating webhook or policy')
+    expect([await shop.mints(), await shop.lockedOut()]).toEqual([1, []])
+    expect(await conditionOf(shop, 'Stalled')).toMatchObject({ status: 'True' })
+    expect(await warningsOf(shop)).toEqual(['RestartRefused', 'RotationBlocked'])
+  })
+
+  test('with two, the command in the message ends the rotation', async ({ onTestFinished }) => {
+    const { shop, helper } = await refusingShop(['a', 'b'], onTestFinished)
+    const { message } = await helper.until('WaitingForPods')
+    expect([await helper.idle(), await shop.lockedOut()]).toEqual([['WaitingForPods'], []])
+    const command = message.split('Run: kubectl ')[1]?.split(' ') ?? []
+    expect(await place.plane.kubectl(command)).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('restarted'),
+    })
+    // This cluster has no kubelet.
+    await shop.stopPod('orders-1')
+    shop.controls.isRolloutOn = false
+    await helper.until()
+    await expectOnly(shop, 'b')
+    expect(await shop.restartId()).toBeUndefined()
+  })
+})
+
+describe.concurrent('a Login', () => {
+  test('warns while nothing reads its Secret, and a CronJob counts', async () => {
+    const shop = await openShop(place)
+    shop.controls.isRolloutOn = false
+    await place.admin.remove(shop.paths.deployment)
+    const helper = createHelper(place, shop)
+    await helper.until()
+    expect([await helper.idle(), await warningsOf(shop)]).toEqual([['Delivered'], ['NoReaders']])
+
+    const template = { spec: { ...READS_SECRET, restartPolicy: 'Never' } }
+    await place.admin.create(`/apis/batch/v1/namespaces/${shop.namespace}/cronjobs`, {
+      metadata: { name: 'report' },
+      spec: { schedule: '@daily', jobTemplate: { spec: { template } } },
+    })
+    await createHelper(place, shop).pass()
+    expect(await conditionOf(shop, 'Rotatable')).toMatchObject({ status: 'True' })
+  })
+
+  test('whose Secret can never be written is stalled, and goes on when its label is corrected', async () => {
+    const shop = await openShop(place, { spec: { secret: { labels: { team: 'Order Team' } } } })
+    const helper = createHelper(place, shop)
+    expect((await helper.until('SecretUnusable')).message).toMatch(/metadata\.labels.*correct spec\.secret/)
+    expect([await shop.mints(), (await conditionOf(shop, 'Stalled')).status]).toEqual([0, 'True'])
+    await shop.edit({ secret: { labels: { team: 'orders' } } })
+    await helper.until()
+  })
+
+  test('gives up a rotation that the engine refuses, when the account leaves the spec', async () => {
+    const { shop, helper } = await runningShop(place, { roles: ['a'] })
+    const before = await shop.delivered()
+    await request(shop, 1)
+    expect((await helper.until('EngineRefuses')).message).toContain('remove b from spec.credentials.names')
+    await shop.edit({ credentials: { namespace: shop.db, names: ['a'] } })
+    expect([await helper.idle(), await shop.delivered(), await shop.lockedOut()]).toEqual([
+      ['Delivered'],
+      before,
+      [],
+    ])
+  })
+
+  test.for<[string, object, string]>([
+    ['RabbitMQ', { format: 'rabbitmq-sha512', key: 'passwordHash' }, 'Revoked'],
+    [
+      'a mounted file',
+      { format: 'redis-acl', key: 'acl', template: 'user {username} on {value}' },
+      'Revoked',
+    ],
+    ['MariaDB', { format: 'mysql-native' }, 'NotIssued'],
+  ])('for %s leaves its idle account with %j as %s', async ([, declared, origin]) => {
+    const shop = await openShop(place, { hasAccounts: false, spec: { settleSeconds: 0 } })
+    Object.assign(shop.controls, { isEngineOn: false, isRolloutOn: false })
+    await place.admin.remove(shop.paths.cluster)
+    for (const name of ['a', 'b']) {
+      const { metadata, stringData } = accountSecret(name, `${shop.namespace}/orders`)
+      const annotations = Object.entries(declared).map(([key, value]) => [
+        `credentials.cozystack.io/${key}`,
+        value,
+      ])
+      Object.assign(metadata.annotations, Object.fromEntries(annotations))
+      const labels = { 'credentials.cozystack.io/account': 'true' }
+      await place.admin.create(shop.paths.accounts, { metadata: { ...metadata, labels }, stringData })
+    }
+    await createHelper(place, shop).until()
+    const { data } = await place.admin.get(`${shop.paths.accounts}/b.account`)
+    expect([await shop.origins(), Object.keys(data).length]).toEqual([
+      ['Minted', origin],
+      origin === 'Revoked' ? 2 : 1,
+    ])
+  })
+
+  test.for(['active', 'retiring'])(
+    "with a hand-made record shows nothing of a stranger's %s account",
+    async (field) => {
+      /** Everything that the Login's author sees, if the stranger's account has this data or does not exist. */
+      async function probe(data: object | undefined) {
+        const { shop, helper } = await runningShop(place, { accounts: ['a'] })
+        shop.controls.isRolloutOn = false
+        await shop.stopPod('orders-1')
+        if (data)
+          await place.admin.create(shop.paths.accounts, {
+            ...accountSecret('x'),
+            stringData: { username: 'x', ...data },
+          })
+        const stranger = { namespace: shop.db, name: 'x', id: '' }
+        const forged = field === 'active' ? { ...stranger, revision: 2 } : { retiring: [stranger] }
+        await shop.edit({ credentials: { namespace: shop.db, names: ['a', 'x'] } })
+        await place.admin.change(shop.paths.secret, (secret) => forgeRecord(secret, forged))
+        const reasons = await helper.idle()
+        const { metadata } = await place.admin.get(shop.paths.secret)
+        const { retiring } = JSON.parse(metadata.annotations[RECORD])
+        return [reasons, (await shop.events()).map(({ reason }) => reason), retiring.length]
+      }
+      const [handSet, unissued, missing] = await Promise.all(
+        [{ password: 'by hand' }, {}, undefined].map(probe),
+      )
+      expect([handSet, unissued]).toEqual([missing, missing])
+    },
+  )
+})
+
+const RECORD = 'delivery.credentials.cozystack.io/record'
+
+/** Anyone who can write the Secret can compute the digest. `isRolling` makes the helper say when it has finished. */
+function forgeRecord({ metadata: { annotations }, data }: Anything, change: object): void {
+  const record = { ...JSON.parse(annotations[RECORD]), ...change, isRolling: true }
+  record.digest = hash('sha256', JSON.stringify([record.id, atob(data.username), atob(data.password)])).slice(
+    0,
+    16,
+  )
+  annotations[RECORD] = JSON.stringify(record)
+}
+
+test('no password is in a log, an Event, a status or any other Secret', () => expectNoLeak(place))

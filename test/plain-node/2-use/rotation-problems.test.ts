@@ -1,0 +1,308 @@
+/** docs/rotation-problems.md: applications that make a rotation hard, with real pods and PostgreSQL. */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { parse } from 'yaml'
+import type { Anything } from '../../support/kube.ts'
+import { apply, get, kubectl, patch, retry } from '../../support/node/cluster.ts'
+import { IMAGES } from '../../support/node/images.ts'
+import { inTemporaryFolder } from '../../support/node/platform.ts'
+import { followRemedies, messageOf } from '../../support/node/remedies.ts'
+import { codeOf } from '../../support/pages/code.ts'
+import { succeed } from '../../support/processes/command.ts'
+import { program } from '../../support/tools/programs.ts'
+import { openAfterReadme, withLogins, withReadmeCluster } from '../states.ts'
+
+const LABEL = 'rotation-problems'
+const labels = { [LABEL]: 'true' }
+const READY = { type: 'Ready', status: 'True' }
+const envFrom = [{ secretRef: { name: 'orders' } }]
+
+beforeAll(async () => {
+  await withReadmeCluster()
+  await withLogins()
+})
+afterAll(async () => {
+  await kubectl(`delete namespaces --wait=false -l ${LABEL}`)
+  await kubectl(`-n db delete databaseroles,secrets --wait=false -l ${LABEL}`)
+})
+
+function account(user: string, namespace: string): readonly object[] {
+  const name = `orders.${user}.account`
+  const secret = {
+    name,
+    namespace: 'db',
+    labels: { ...labels, 'credentials.cozystack.io/account': 'true', 'cnpg.io/reload': 'true' },
+    annotations: {
+      'credentials.cozystack.io/format': 'scram-sha-256',
+      'credentials.cozystack.io/deliver-to': `${namespace}/orders`,
+    },
+  }
+  return [
+    {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      type: 'kubernetes.io/basic-auth',
+      metadata: secret,
+      data: { username: btoa(user) },
+    },
+    {
+      apiVersion: 'postgresql.cnpg.io/v1',
+      kind: 'DatabaseRole',
+      metadata: { name: user, namespace: 'db', labels },
+      spec: { cluster: { name: 'orders' }, name: user, login: true, passwordSecret: { name } },
+    },
+  ]
+}
+
+/** A namespace for one application, whose users are named after it. */
+async function openNamespace(namespace: string, suffixes = ['a', 'b']) {
+  const users = suffixes.map((suffix) => `${namespace}-${suffix}`)
+  await apply([
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } },
+    ...users.flatMap((user) => account(user, namespace)),
+  ])
+  const manifest = {
+    apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
+    kind: 'Login',
+    metadata: { name: 'orders' },
+    spec: {
+      credentials: { namespace: 'db', names: users.map((user) => `orders.${user}`) },
+      secret: { data: { URL: 'postgresql://{username}:{password}@orders-rw.db/app' } },
+    },
+  }
+  const login = `-n ${namespace} login/orders`
+  return {
+    manifest,
+    login,
+    run: (line: string, ...more: string[]) => kubectl(`-n ${namespace} ${line}`, ...more),
+    add: (...objects: object[]) => apply(objects, '-n', namespace),
+    rotate: (more = {}) => patch(login, { spec: { rotation: { request: 1, ...more } } }),
+    keepOnly: (user: string) => patch(login, { spec: { credentials: { names: [`orders.${user}`] } } }),
+    origins: () =>
+      Promise.all(
+        users.map(async (user) => (await get(`-n db credential orders.${user}`)).status.password.origin),
+      ),
+    refusals: async () =>
+      (await kubectl('-n db logs orders-1 -c postgres')).match(
+        new RegExp(`authentication failed for user \\S*${namespace}-`, 'g'),
+      ) ?? [],
+  }
+}
+type Namespace = Awaited<ReturnType<typeof openNamespace>>
+
+/** It is ready while it can log in. `container`, `pod` and `spec` are merged into those parts. */
+function workload(kind: string, connect: string, { container, pod, spec, first = '' }: Anything = {}) {
+  const loop = `${first}while :; do psql ${connect} -Atc "select session_user" && touch /tmp/ready || rm -f /tmp/ready; sleep 1; done`
+  const app = {
+    name: 'app',
+    image: IMAGES.postgres,
+    command: ['sh', '-c', loop],
+    readinessProbe: {
+      exec: { command: ['test', '-e', '/tmp/ready'] },
+      periodSeconds: 2,
+      failureThreshold: 1,
+    },
+    ...(container ?? { envFrom }),
+  }
+  const template = {
+    metadata: { labels: { app: 'app' } },
+    spec: { terminationGracePeriodSeconds: 1, containers: [app], ...pod },
+  }
+  const selector = { matchLabels: { app: 'app' } }
+  return { apiVersion: 'apps/v1', kind, metadata: { name: 'app' }, spec: { selector, template, ...spec } }
+}
+
+const job = (metadata: object, command: string, pod: object = {}) => ({
+  apiVersion: 'batch/v1',
+  kind: 'Job',
+  metadata,
+  spec: {
+    template: {
+      spec: {
+        restartPolicy: 'Never',
+        containers: [{ name: 'job', image: IMAGES.postgres, command: ['sh', '-c', command], envFrom }],
+        ...pod,
+      },
+    },
+  },
+})
+
+/** Waits until the application has one pod, which is ready and has last logged in as this user. */
+const logsInAs = ({ run }: Namespace, user: string) =>
+  retry(async () => {
+    expect(
+      await run('get pods -l app=app -o', 'jsonpath={.items[*].status.containerStatuses[0].ready}'),
+    ).toBe('true')
+    expect((await run('logs -l app=app --tail=1')).trim()).toBe(user)
+  }, 2000)
+
+async function running(name: string, objects: readonly object[], suffixes?: string[]): Promise<Namespace> {
+  const namespace = await openNamespace(name, suffixes)
+  await namespace.add(...objects, namespace.manifest)
+  await logsInAs(namespace, `${name}-a`)
+  await messageOf(namespace.login, READY)
+  return namespace
+}
+
+/** As in Harbor's chart, only the password comes from the Secret. */
+function withFixedUser(user: string) {
+  const env = [{ name: 'PGPASSWORD', valueFrom: { secretKeyRef: { name: 'orders', key: 'password' } } }]
+  return workload('Deployment', `-h orders-rw.db -U ${user} app`, { container: { env } })
+}
+
+describe.concurrent('a rotation', () => {
+  test('is blocked by a fixed user name, which the first delivery reports; with one account it goes on', async () => {
+    const app = await running('fixed', [withFixedUser('fixed-a')])
+    await messageOf(app.login, { type: 'Rotatable', status: 'False', reason: 'FixedUsername' })
+    await app.rotate()
+    const message = await messageOf(app.login, { type: 'Stalled', status: 'True', reason: 'RotationBlocked' })
+    expect(message).toContain('use one account in spec.credentials.names')
+    expect([await app.origins(), await app.refusals()]).toEqual([['Minted', 'NotIssued'], []])
+
+    await app.keepOnly('fixed-a')
+    await messageOf(app.login, READY)
+    await logsInAs(app, 'fixed-a')
+    expect((await get(app.login)).status.active.revision).toBe(2)
+  })
+
+  test('that is stuck goes back when the account in the message is removed', async () => {
+    const app = await running('stuck', [withFixedUser('stuck-a')])
+    await app.rotate({ skipChecks: true })
+    await retry(async () => expect(await app.refusals()).not.toEqual([]), 2000)
+    const message = await messageOf(app.login, { type: 'Ready', status: 'False', reason: 'WaitingForPods' })
+    expect(message).toContain('To go back, remove orders.stuck-b from spec.credentials.names')
+
+    await app.keepOnly('stuck-a')
+    await messageOf(app.login, READY)
+    await logsInAs(app, 'stuck-a')
+    expect(await app.origins()).toEqual(['Minted', 'Revoked'])
+  })
+
+  test('goes ahead with a warning if the application reads a copy of the Secret', async () => {
+    const app = await openNamespace('copied')
+    await app.add(app.manifest)
+    await messageOf(app.login, { type: 'Rotatable', status: 'Unknown', reason: 'NoReaders' })
+    const { data } = await get('-n copied secret orders')
+    const container = { envFrom: [{ secretRef: { name: 'copy' } }] }
+    await app.add(
+      { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'copy' }, data },
+      workload('Deployment', '"$URL"', { container }),
+    )
+    await logsInAs(app, 'copied-a')
+    await app.rotate()
+    await messageOf(app.login, READY)
+    expect(await app.origins()).toEqual(['Revoked', 'Minted'])
+    expect(await app.run('get events --field-selector type=Warning,reason=NoReaders')).toContain(
+      'make the application read this Secret',
+    )
+
+    await app.add(workload('Deployment', '"$URL"'))
+    await logsInAs(app, 'copied-b')
+    await messageOf(app.login, { type: 'Rotatable', status: 'True' })
+  })
+
+  test('reports an application that has saved its first password', async () => {
+    const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+    const app = await running('saved', [
+      { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec: claim },
+      workload('Deployment', '"$saved"', {
+        first: 'test -e /data/url || echo "$URL" > /data/url; saved=$(cat /data/url); ',
+        container: { envFrom, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
+        pod: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
+        spec: { strategy: { type: 'Recreate' } },
+      }),
+    ])
+    await app.rotate()
+    const message = await messageOf(app.login, { type: 'Degraded', status: 'True' })
+    const [, logs = ''] = /see "kubectl (.*?)"/.exec(message) ?? []
+    expect(await kubectl(logs)).toContain('password authentication failed')
+
+    await app.run('exec deployment/app -- sh -c', 'echo "$URL" > /data/url')
+    await app.run('rollout restart deployment/app')
+    await logsInAs(app, 'saved-b')
+    await retry(
+      async () => expect(JSON.stringify((await get(app.login)).status)).not.toContain('Degraded'),
+      2000,
+    )
+  })
+
+  test('does not wait for a pod that has never started', async () => {
+    const app = await openNamespace('pending')
+    await app.add(
+      app.manifest,
+      job({ name: 'no-node' }, 'true', { nodeSelector: { gpu: 'yes' } }),
+      job({ name: 'no-image' }, 'true', {
+        containers: [{ name: 'job', image: 'dev.local/missing:1', imagePullPolicy: 'Never', envFrom }],
+      }),
+    )
+    await messageOf(app.login, READY)
+    await retry(async () =>
+      expect((await app.run('get pods')).match(/Pending|ErrImageNeverPull/g)).toHaveLength(2),
+    )
+    await app.rotate()
+    await messageOf(app.login, READY)
+    expect(await app.origins()).toEqual(['Revoked', 'Minted'])
+  })
+
+  test('of a StatefulSet with OnDelete ends with the command in the message', async () => {
+    const spec = { updateStrategy: { type: 'OnDelete' } }
+    const app = await running('manual', [workload('StatefulSet', '"$URL"', { spec })])
+    await messageOf(app.login, { type: 'Rotatable', status: 'Unknown', reason: 'ManualRestart' })
+    await app.rotate()
+    expect((await followRemedies(app.login))[0]).toContain('statefulset/app has the update strategy OnDelete')
+    await logsInAs(app, 'manual-b')
+    expect([await app.origins(), await app.refusals()]).toEqual([['Revoked', 'Minted'], []])
+  })
+
+  test('of the only account of an ordered StatefulSet warns first, and then names the pod to delete', async () => {
+    const app = await running('ordered', [workload('StatefulSet', '"$URL"')], ['a'])
+    await messageOf(app.login, { type: 'Rotatable', status: 'Unknown', reason: 'OrderedRollout' })
+    // The wait lets the pod become unready before the restart, as a slower engine would.
+    await patch(app.login, { spec: { standbyLagSeconds: 20, rotation: { request: 1 } } })
+    expect((await followRemedies(app.login))[0]).toContain('Run: kubectl -n ordered delete pod/app-0')
+    await logsInAs(app, 'ordered-a')
+  })
+
+  test('is a revision of the Deployment, so a rollback must name the one before it', async () => {
+    const release = (version: string) =>
+      workload('Deployment', '"$URL"', { container: { envFrom, env: [{ name: 'VERSION', value: version }] } })
+    const app = await running('undo', [release('good')])
+    await app.add(release('bad'))
+    await app.rotate()
+    await messageOf(app.login, READY)
+    const page = await openAfterReadme('docs/rotation-problems.md', (block) =>
+      block.replaceAll('-n shop', '-n undo').replaceAll('deployment/orders', 'deployment/app'),
+    )
+    expect(await page.run('#rotation-roll-back').finally(page.remove)).toMatch(/^3 /m)
+    await app.run('rollout status deployment/app --timeout=3m')
+    await logsInAs(app, 'undo-b')
+    expect([await app.run('exec deployment/app -- printenv VERSION'), page.left()]).toEqual(['good\n', []])
+  })
+
+  test("survives a Helm upgrade, if the Login is a hook that runs before the chart's migration", async () => {
+    const app = await openNamespace('hooks')
+    const { annotations } = parse(codeOf('#logins-helm-hook')).metadata
+    const migration = job(
+      { name: 'migrate', annotations: { 'helm.sh/hook': 'pre-install,pre-upgrade' } },
+      'psql "$URL" -c "select 1"',
+    )
+    const helm = await program('helm')
+    await inTemporaryFolder(async (chart) => {
+      await mkdir(join(chart, 'templates'))
+      await writeFile(
+        join(chart, 'Chart.yaml'),
+        JSON.stringify({ apiVersion: 'v2', name: 'app', version: '1.0.0' }),
+      )
+      await writeFile(join(chart, 'templates/job.yaml'), JSON.stringify(migration))
+      await writeFile(
+        join(chart, 'templates/login.yaml'),
+        JSON.stringify({ ...app.manifest, metadata: { name: 'orders', annotations } }),
+      )
+      for (const _ of ['install', 'upgrade'])
+        await succeed(helm, ['upgrade', '--install', '-n', 'hooks', '--timeout=3m', 'app', chart])
+    })
+    await messageOf(app.login, READY)
+    expect([(await get(app.login)).status.active.revision, await app.refusals()]).toEqual([1, []])
+  })
+})
