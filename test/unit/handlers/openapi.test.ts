@@ -126,6 +126,7 @@ const inFile = {
   ...secret,
   metadata: {
     ...secret.metadata,
+    ownerReferences: [],
     labels: { 'credentials.cozystack.io/account': 'true' },
     annotations: {
       'credentials.cozystack.io/format': 'bcrypt',
