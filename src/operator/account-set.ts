@@ -1,0 +1,98 @@
+/** The resource AccountSet, as `deploy/operator/crd.yaml` defines it. */
+
+const GROUP = 'delivery.credentials.cozystack.io'
+export const ACCOUNT_SETS = { group: GROUP, version: 'v1alpha1', plural: 'accountsets' } as const
+export const ACCOUNT_SET_API_VERSION = `${GROUP}/${ACCOUNT_SETS.version}`
+
+/** On an account Secret that the operator has created. It names the AccountSet. */
+export const ACCOUNT_SET_LABEL = `${GROUP}/account-set`
+
+export interface AccountSet {
+  readonly metadata: {
+    readonly namespace: string
+    readonly name: string
+    readonly uid: string
+    readonly generation: number
+    readonly resourceVersion: string
+  }
+  readonly spec: { readonly server: ServerSpec; readonly accounts?: readonly AccountSpec[] }
+  readonly status?: AccountSetStatus
+}
+
+export interface ServerSpec {
+  readonly engine: 'postgresql' | 'mysql' | 'mariadb'
+  /** The Secret with the administrator's login, in the AccountSet's namespace. */
+  readonly adminSecret: string
+  /** The keys in that Secret, if they do not have the usual names. */
+  readonly adminSecretKeys?: Readonly<
+    Partial<Record<'username' | 'password' | 'host' | 'port' | 'database', string>>
+  >
+  /** For a Secret that has no user name, as Bitnami's charts make. */
+  readonly adminUser?: string
+  readonly host?: string
+  readonly port?: number
+  /** The application's database. */
+  readonly database?: string
+  /** PostgreSQL: the database that the operator connects to. The default is `postgres`. */
+  readonly adminDatabase?: string
+  /** HOST or HOST:PORT for the accounts' address, such as a pooler's. */
+  readonly clientHost?: string
+  /** Further servers, as HOST or HOST:PORT, whose sessions count and are ended too. */
+  readonly replicas?: readonly string[]
+  /** Tells this cluster's AccountSets from those of another cluster that uses the same server. */
+  readonly clusterName?: string
+  readonly tls?: { readonly mode?: 'verify-full' | 'require' | 'disable'; readonly caSecret?: string }
+}
+
+export interface AccountSpec {
+  /** The Credential is SET.NAME, or with two users SET.NAME-a and SET.NAME-b. */
+  readonly name: string
+  /** The user's name in place of `name`. Two users get -a and -b after it. */
+  readonly username?: string
+  /** The default is 2 with `deliverTo`, and otherwise 1. */
+  readonly users?: 1 | 2
+  readonly role?: string
+  readonly memberOf?: readonly string[]
+  readonly privileges?: readonly string[]
+  readonly deliverTo?: string
+  readonly maxTTL?: string
+  readonly adopt?: boolean
+}
+
+export interface AccountSetStatus {
+  readonly observedGeneration: number
+  readonly users?: readonly UserStatus[]
+  /** `Ready` comes first. If the server cannot be used, its reason and message say why. */
+  readonly conditions?: readonly {
+    readonly type: 'Ready' | 'Stalled'
+    readonly status: 'True' | 'False'
+    readonly reason: string
+    readonly message: string
+    readonly observedGeneration: number
+    readonly lastTransitionTime: string
+  }[]
+}
+
+/** The function reads this for the Credential's condition Applied: see `src/engines/account-set.ts`. */
+export interface UserStatus {
+  /** The Credential's name. */
+  readonly credential: string
+  readonly username: string
+  /** The resourceVersion of the account Secret that `state` is about. Absent if the operator could not create that Secret. */
+  readonly secretVersion?: string
+  /** `Pending`: the operator tries again by itself, as when the server is down. `Failed`: a person must act. */
+  readonly state: 'Applied' | 'Pending' | 'Failed'
+  /** Why it is not applied, and what to do. */
+  readonly message?: string
+  readonly warnings?: readonly string[]
+  /** The Secret has no password yet, but the user can log in with one from elsewhere, as after `adopt`. */
+  readonly hasOtherPassword?: true
+  /** Only while both users of a Login's account have a live password. Absent if the last look has failed. */
+  readonly sessions?: {
+    readonly count: number
+    /** At most five. */
+    readonly addresses: readonly string[]
+    /** When the look began, in RFC 3339 with milliseconds. It changes with each look. */
+    readonly checkedAt: string
+  }
+}

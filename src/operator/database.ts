@@ -1,0 +1,78 @@
+/** What the operator asks of a database. Nothing behind this interface knows Kubernetes. */
+import type { AccountSpec, ServerSpec, UserStatus } from './account-set.ts'
+
+export interface HostAndPort {
+  readonly host: string
+  readonly port: number
+}
+
+/** The administrator's way to a server. Never log or show this. */
+export interface Endpoint extends HostAndPort {
+  readonly engine: ServerSpec['engine']
+  readonly username: string
+  readonly password?: string | undefined
+  /** The application's database. */
+  readonly database?: string | undefined
+  readonly adminDatabase?: string | undefined
+  readonly replicas: readonly HostAndPort[]
+  /** The texts are PEM. */
+  readonly tls: {
+    readonly mode: 'verify-full' | 'require' | 'disable'
+    readonly ca?: string | undefined
+    readonly cert?: string | undefined
+    readonly key?: string | undefined
+  }
+}
+
+/** Never log or show this: it has the verifier. */
+export type WantedPassword =
+  | { readonly is: 'notIssued' }
+  /** A revoke, an expiry, or an account that has left the list. */
+  | { readonly is: 'revoked'; readonly id: string }
+  | {
+      readonly is: 'live'
+      /** Differs for each verifier. */
+      readonly id: string
+      readonly verifier: string
+      readonly expiresAt?: string | undefined
+      /** The id of the newest revoke in the history. If the database has not seen that revoke, the earlier sessions end. */
+      readonly lastRevokeId?: string | undefined
+    }
+
+export interface WantedUser extends Pick<AccountSpec, 'role' | 'memberOf' | 'privileges' | 'adopt'> {
+  readonly username: string
+  readonly password: WantedPassword
+  /** The version of the Secret that `password` comes from. */
+  readonly secretVersion: string
+  /** The account has left the list, so its rights are unknown and stay as they are. */
+  readonly isRemoved?: boolean
+  readonly countsSessions: boolean
+  /** Reads the Secret again, without a cache. Undefined if it is gone. Call it under the lock, before each write. */
+  readonly reread: () => Promise<Pick<WantedUser, 'password' | 'secretVersion'> | undefined>
+}
+
+export type UserResult = Omit<UserStatus, 'credential'>
+
+/** Why the whole server cannot be used. The message is safe to show, and says what to do. */
+export interface ServerProblem {
+  readonly reason:
+    | 'Unreachable'
+    | 'TimedOut'
+    | 'CertificateRefused'
+    | 'LoginRefused'
+    | 'ReadOnly'
+    | 'NotPrepared'
+  readonly message: string
+}
+
+export interface Database {
+  /**
+   * Makes the server hold these users, and writes nothing if it does already. Never rejects. `owner` identifies the
+   * AccountSet. The results have the order of `users`.
+   */
+  readonly converge: (
+    owner: string,
+    users: readonly WantedUser[],
+  ) => Promise<{ readonly results: readonly UserResult[] } | { readonly problem: ServerProblem }>
+  readonly close: () => Promise<void>
+}
