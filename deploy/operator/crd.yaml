@@ -1,0 +1,276 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: accountsets.delivery.credentials.cozystack.io
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+spec:
+  group: delivery.credentials.cozystack.io
+  scope: Namespaced
+  names:
+    kind: AccountSet
+    plural: accountsets
+    singular: accountset
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - {name: Engine, type: string, jsonPath: .spec.server.engine}
+        - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
+        - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: Message, type: string, priority: 1, jsonPath: '.status.conditions[?(@.type=="Ready")].message'}
+      schema:
+        openAPIV3Schema:
+          description: An AccountSet keeps users in a PostgreSQL, MySQL or MariaDB server, and gives each one a Credential.
+          type: object
+          required: [spec]
+          x-kubernetes-validations:
+            - rule: self.metadata.name.size() <= 63
+              message: the name of an AccountSet must have at most 63 characters, because it becomes a label
+          properties:
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
+            spec:
+              type: object
+              required: [server]
+              x-kubernetes-validations:
+                - rule: self.server.engine == 'postgresql' || !has(self.accounts) || self.accounts.all(a, !has(a.role))
+                  message: role is only for PostgreSQL. Use privileges, or memberOf on MySQL
+                  fieldPath: .accounts
+                - rule: self.server.engine != 'mariadb' || !has(self.accounts) || self.accounts.all(a, !has(a.memberOf))
+                  message: memberOf is not for MariaDB. Use privileges
+                  fieldPath: .accounts
+                - rule: self.server.engine != 'postgresql' || !has(self.accounts) || self.accounts.all(a, !has(a.privileges))
+                  message: privileges is not for PostgreSQL. Grant them to a role, and name it in role or memberOf
+                  fieldPath: .accounts
+              properties:
+                server:
+                  description: The server, and how the operator logs in to it.
+                  type: object
+                  required: [engine, adminSecret]
+                  x-kubernetes-validations:
+                    - rule: self.engine == 'postgresql' || !has(self.adminDatabase)
+                      message: adminDatabase is only for PostgreSQL
+                    - rule: self.?clusterName.orValue('') == oldSelf.?clusterName.orValue('')
+                      message: clusterName cannot change, because the database records it as part of each user's owner
+                  properties:
+                    engine:
+                      description: The kind of server. It cannot change.
+                      type: string
+                      maxLength: 16
+                      enum: [postgresql, mysql, mariadb]
+                      x-kubernetes-validations:
+                        - rule: self == oldSelf
+                          message: cannot change, because the stored verifiers fit only one engine. Create another AccountSet
+                    adminSecret:
+                      description: The Secret with the administrator's login, in this namespace.
+                      type: string
+                      maxLength: 253
+                      pattern: &subdomain ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    adminSecretKeys:
+                      description: The keys in that Secret, if they do not have the usual names.
+                      type: object
+                      properties:
+                        username: &key {type: string, pattern: '^[-._a-zA-Z0-9]{1,253}$'}
+                        password: *key
+                        host: *key
+                        port: *key
+                        database: *key
+                    adminUser:
+                      description: The administrator's user name, for a Secret that has none.
+                      type: string
+                      minLength: 1
+                      maxLength: 128
+                    host:
+                      description: The primary server, never a pooler. Defaults to the host in the admin Secret.
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([-.\\w]+|[0-9a-fA-F.]*(:[0-9a-fA-F.]*){2,})$')
+                          message: must be a host name or an IP address. The port belongs in spec.server.port
+                    port:
+                      description: Defaults to the port in the admin Secret, or else to the engine's usual port.
+                      type: integer
+                      minimum: 1
+                      maximum: 65535
+                    database:
+                      description: The application's database. Defaults to the one in the admin Secret.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    adminDatabase:
+                      description: On PostgreSQL, the database that the operator connects to. Defaults to postgres.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                    clientHost:
+                      description: HOST or HOST:PORT for the accounts' address, such as a pooler's.
+                      type: string
+                      maxLength: 260
+                      pattern: &hostAndPort ^([-.\w]+|\[[0-9a-fA-F:.]+\])(:[1-9][0-9]{0,4})?$
+                    replicas:
+                      description: Further servers, as HOST or HOST:PORT. Their sessions count, and a revoke ends them too.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        maxLength: 260
+                        pattern: *hostAndPort
+                    clusterName:
+                      description: >-
+                        Tells this cluster's AccountSets from those of another cluster that uses the same server. It
+                        cannot change.
+                      type: string
+                      maxLength: 63
+                      pattern: &label ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    tls:
+                      type: object
+                      x-kubernetes-validations:
+                        - rule: "!has(self.caSecret) || self.?mode.orValue('verify-full') == 'verify-full'"
+                          message: caSecret needs the mode verify-full. The other modes do not check the certificate
+                      properties:
+                        mode:
+                          description: >-
+                            verify-full (the default) checks the server's certificate and name. require encrypts without
+                            that check. disable does not encrypt.
+                          type: string
+                          maxLength: 16
+                          enum: [verify-full, require, disable]
+                        caSecret:
+                          description: A Secret in this namespace whose key ca.crt has the server's CA.
+                          type: string
+                          maxLength: 253
+                          pattern: *subdomain
+                accounts:
+                  description: An account that leaves this list is locked in the database, and its Secret is deleted.
+                  type: array
+                  maxItems: 100
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  x-kubernetes-validations:
+                    - rule: >-
+                        self.all(a, a.?users.orValue(has(a.deliverTo) ? 2 : 1) == 1 ||
+                        !self.exists(b, b.name in [a.name + '-a', a.name + '-b']))
+                      message: an account with two users takes the names NAME-a and NAME-b, so no other account may have them
+                    - rule: >-
+                        self.all(a, !has(a.username) ||
+                        self.exists_one(b, (has(b.username) ? b.username : b.name) in [a.username]))
+                      message: two accounts have the same user name
+                  items:
+                    type: object
+                    required: [name]
+                    x-kubernetes-validations:
+                      - rule: "(has(self.username) ? self.username : self.name) in [has(oldSelf.username) ? oldSelf.username : oldSelf.name]"
+                        message: username cannot change. Add an account with another name, and then remove this one
+                      - rule: "!has(self.maxTTL) || !has(self.deliverTo)"
+                        message: maxTTL and deliverTo do not combine, because expiry would lock the application out
+                    properties:
+                      name:
+                        description: The Credential is SET.NAME, or with two users SET.NAME-a and SET.NAME-b.
+                        type: string
+                        maxLength: 63
+                        pattern: *label
+                      username:
+                        description: The user's name in the database. Defaults to name. Two users get -a and -b after it. It cannot change.
+                        type: string
+                        minLength: 1
+                        maxLength: 128
+                      users:
+                        description: Two users take turns, so that a Login rotates without a refused login. Defaults to 2 with deliverTo, and otherwise to 1.
+                        type: integer
+                        minimum: 1
+                        maximum: 2
+                      role:
+                        description: On PostgreSQL, the role that the user acts as. That role owns what the user creates.
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                      memberOf:
+                        description: On PostgreSQL and MySQL, the roles whose rights the user gets.
+                        type: array
+                        maxItems: 32
+                        x-kubernetes-list-type: set
+                        items: {type: string, minLength: 1, maxLength: 63}
+                      privileges:
+                        description: On MySQL and MariaDB, the privileges on the database, such as SELECT or ALL.
+                        type: array
+                        maxItems: 32
+                        x-kubernetes-list-type: set
+                        items: {type: string, maxLength: 32, pattern: '^[A-Za-z]+( [A-Za-z]+)*$'}
+                      deliverTo:
+                        description: The Login that gets the password, as NAMESPACE/NAME.
+                        type: string
+                        maxLength: 127
+                        x-kubernetes-validations:
+                          - rule: self.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?/[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                            message: must be the NAMESPACE/NAME of a Login
+                      maxTTL:
+                        description: The longest life of a minted password, such as 30m or 720h.
+                        type: string
+                        maxLength: 32
+                        x-kubernetes-validations:
+                          - rule: self.matches('^([0-9]{1,6}[hms])+$') && duration(self) >= duration('10s')
+                            message: must be a duration of at least 10s, such as 30m or 720h
+                      adopt:
+                        description: Takes over a user that exists already. Its password stays until the first mint or revoke.
+                        type: boolean
+            status:
+              type: object
+              # GitOps tools would take an AccountSet without a status for ready.
+              default: {observedGeneration: -1}
+              properties:
+                observedGeneration: {type: integer, format: int64}
+                users:
+                  description: What the database holds for each Credential.
+                  type: array
+                  items:
+                    type: object
+                    required: [credential, username, state]
+                    properties:
+                      credential: {type: string}
+                      username: {type: string}
+                      secretVersion:
+                        description: The resourceVersion of the account Secret that state is about.
+                        type: string
+                      state:
+                        description: Pending means that the operator tries again. Failed means that a person must act.
+                        type: string
+                        enum: [Applied, Pending, Failed]
+                      message: {type: string}
+                      warnings:
+                        type: array
+                        items: {type: string}
+                      hasOtherPassword:
+                        description: The Secret has no password yet, but the user can log in with one from elsewhere.
+                        type: boolean
+                      sessions:
+                        description: The user's sessions, while both users of a Login's account have a live password.
+                        type: object
+                        required: [count, addresses, checkedAt]
+                        properties:
+                          count: {type: integer}
+                          addresses:
+                            type: array
+                            items: {type: string}
+                          checkedAt: {type: string, format: date-time}
+                conditions:
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    required: [type, status, reason, message, lastTransitionTime]
+                    properties:
+                      type: {type: string}
+                      status: {type: string, enum: ["True", "False", Unknown]}
+                      reason: {type: string}
+                      message: {type: string}
+                      observedGeneration: {type: integer, format: int64}
+                      lastTransitionTime: {type: string, format: date-time}

@@ -1,0 +1,73 @@
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: mintonce-operator
+  namespace: mintonce
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+---
+# What the operator needs in each namespace that has AccountSets. It has no right to mint.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mintonce:operator
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+rules:
+  - apiGroups: [delivery.credentials.cozystack.io]
+    resources: [accountsets]
+    verbs: [get, list, watch]
+  - apiGroups: [delivery.credentials.cozystack.io]
+    resources: [accountsets/status]
+    verbs: [update]
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [get, list, watch, create, update, delete]
+  - apiGroups: [events.k8s.io]
+    resources: [events]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: mintonce:operator
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: mintonce:operator
+subjects:
+  - kind: ServiceAccount
+    name: mintonce-operator
+    namespace: mintonce
+---
+# Bind this role in the database's namespace. It is not part of Kubernetes' role edit, because the author of an
+# AccountSet chooses which host the operator connects to, and where it sends the administrator's password.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mintonce:operator:edit
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+rules:
+  - apiGroups: [delivery.credentials.cozystack.io]
+    resources: [accountsets]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mintonce:operator:view
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+rules:
+  - apiGroups: [delivery.credentials.cozystack.io]
+    resources: [accountsets]
+    verbs: [get, list, watch]
