@@ -40,3 +40,34 @@ spec:
     - port: metrics
       # Keeps the Login's namespace in the label `namespace`, where Prometheus would put the pod's.
       honorLabels: true
+---
+# Without the operator for AccountSets, this Service has no endpoints, and nothing is scraped.
+apiVersion: v1
+kind: Service
+metadata:
+  name: mintonce-operator-metrics
+  labels: &operator
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+spec:
+  clusterIP: None
+  selector: *operator
+  ports:
+    - name: metrics
+      port: 9090
+      targetPort: metrics
+      appProtocol: http
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: mintonce-operator
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: mintonce
+      app.kubernetes.io/component: operator
+  endpoints:
+    - port: metrics
+      # Keeps the AccountSet's namespace in the label `namespace`, where Prometheus would put the pod's.
+      honorLabels: true

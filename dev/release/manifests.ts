@@ -20,6 +20,7 @@ export const VARIANTS = {
 const ADDITIONS = {
   logins: 'deploy/logins',
   'logins-knative': 'knative/logins',
+  operator: 'deploy/operator',
   monitoring: 'deploy/monitoring',
 }
 

@@ -62,34 +62,43 @@ test.each([
   expect(stderr).toMatch(/unknown field|field not declared in schema/)
 })
 
-test.each(['knative', 'deploy/apiserver', ...HELPERS])(
-  '%s: one line of an overlay names the image',
-  async (folder) => {
-    // Of every container: the function itself, and its sweep where there is one.
-    const imagesIn = (text: string) => [
-      ...new Set([...text.matchAll(/ image: (.*)/g)].map(([, image]) => image)),
-    ]
-    const { version } = JSON.parse(await readFile(join(import.meta.dirname, '../../package.json'), 'utf8'))
-    expect(imagesIn(await build(folder, plane))).toEqual([`ghcr.io/mintonce/mintonce:${version}`])
-    const images = [
-      { name: 'ghcr.io/mintonce/mintonce', newName: 'registry.example.org/mintonce', newTag: 'tried' },
-    ]
-    const overlaid = await buildOverlay({ resources: [folder], images }, plane)
-    expect(imagesIn(overlaid)).toEqual(['registry.example.org/mintonce:tried'])
-  },
-)
+test.each([
+  'knative',
+  'deploy/apiserver',
+  ...HELPERS,
+  'deploy/operator',
+  'deploy/complete',
+  'knative/complete',
+])('%s: one line of an overlay names the image', async (folder) => {
+  // Of every container: the function itself, and its sweep where there is one.
+  const imagesIn = (text: string) => [
+    ...new Set([...text.matchAll(/ image: (.*)/g)].map(([, image]) => image)),
+  ]
+  const { version } = JSON.parse(await readFile(join(import.meta.dirname, '../../package.json'), 'utf8'))
+  expect(imagesIn(await build(folder, plane))).toEqual([`ghcr.io/mintonce/mintonce:${version}`])
+  const images = [
+    { name: 'ghcr.io/mintonce/mintonce', newName: 'registry.example.org/mintonce', newTag: 'tried' },
+  ]
+  const overlaid = await buildOverlay({ resources: [folder], images }, plane)
+  expect(imagesIn(overlaid)).toEqual(['registry.example.org/mintonce:tried'])
+})
 
-test.each(HELPERS)(
-  '%s: a component leaves out the rights in all namespaces, and nothing else',
-  async (folder) => {
-    const text = await buildOverlay(
-      { resources: [folder], components: ['deploy/logins/chosen-namespaces'] },
-      plane,
-    )
-    const all = objectsIn(await build(folder, plane))
-    expect(objectsIn(text)).toEqual(all.filter(({ kind }) => kind !== 'ClusterRoleBinding'))
-  },
-)
+test.each([
+  ['deploy/complete', ['deploy/standalone', 'deploy/logins', 'deploy/operator']],
+  ['knative/complete', ['knative/standalone', 'knative/logins', 'deploy/operator']],
+])('%s has the objects of %j', async (folder, parts) => {
+  const texts = await Promise.all(parts.map((part) => build(part, plane)))
+  expect(new Set(objectsIn(await build(folder, plane)))).toEqual(new Set(texts.flatMap(objectsIn)))
+})
+
+test.each([
+  ...HELPERS.map((folder) => [folder, 'deploy/logins/chosen-namespaces']),
+  ['deploy/operator', 'deploy/operator/chosen-namespaces'],
+])('%s: %s leaves out the rights in all namespaces, and nothing else', async (folder, component) => {
+  const text = await buildOverlay({ resources: [folder], components: [component] }, plane)
+  const all = objectsIn(await build(folder, plane))
+  expect(objectsIn(text)).toEqual(all.filter(({ kind }) => kind !== 'ClusterRoleBinding'))
+})
 
 describe('publishing CAs', () => {
   const EVENTING = ['knative/eventing', 'deploy/trust-anchor', 'knative/eventing/trust-anchor']

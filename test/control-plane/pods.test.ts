@@ -33,6 +33,7 @@ beforeAll(async () => {
       'Deployment mintonce-apiserver',
       'Service mintonce',
       'Deployment mintonce-logins',
+      'Deployment mintonce-operator',
     ]),
   )
 })
@@ -63,9 +64,9 @@ test('every server has probes, and on Knative they do not depend on the API serv
       const isTls = env.some(({ name }: Anything) => name === 'MINTONCE_TLS_CERT_FILE')
       const asks = (path: string) => ({ httpGet: { path, ...(isTls && { scheme: 'HTTPS' }) } })
       expect(livenessProbe, owner).toMatchObject(asks('/livez'))
-      const isHelper = owner === 'Deployment mintonce-logins'
+      const isController = /^Deployment mintonce-(logins|operator)$/.test(owner)
       // Knative's probe has no period, and too little time to ask the Kubernetes API.
-      expect(readinessProbe, owner).toMatchObject(asks(isTls || isHelper ? '/readyz' : '/livez'))
+      expect(readinessProbe, owner).toMatchObject(asks(isTls || isController ? '/readyz' : '/livez'))
       if (startupProbe) expect(startupProbe, owner).toMatchObject(asks('/livez'))
       // One slow answer must not end a process in which passwords are on their way.
       expect(livenessProbe?.failureThreshold, owner).toBeGreaterThan(1)

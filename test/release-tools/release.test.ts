@@ -61,7 +61,7 @@ test('npm version commits and tags the new version, and the changelog gives the 
   expect(await read('release/NOTES.md')).toBe('### Added\n\n- New.\n')
   expect(await read('release/install.yaml')).toContain(`image: ghcr.io/mintonce/mintonce:${version}\n`)
   const checked = await sh('cd release && sha256sum --check SHA256SUMS')
-  for (const name of ['install', 'install-logins', 'install-logins-knative'])
+  for (const name of ['install', 'install-logins', 'install-logins-knative', 'install-operator'])
     expect(checked).toContain(`${name}.yaml: OK`)
 })
 

@@ -7,6 +7,7 @@ imagePullSecrets: []
 
 # Settings for the function and the sweep, such as MINTONCE_LOG_LEVEL: debug.
 # The helper gets only the log level, and the API group and audience that it needs to call the function.
+# The operator gets only the log level.
 env: {}
 
 # Merged into the requests and limits of the function.
@@ -57,6 +58,16 @@ logins:
   # The namespaces of their accounts. They must exist. Empty means the same as `namespaces`.
   accountNamespaces: []
   # Merged into the requests and limits of the helper.
+  resources: {}
+
+# The operator that keeps users in PostgreSQL, MySQL and MariaDB servers. See docs/account-sets.md.
+# It shares the same values as the helper.
+operator:
+  # Turning this off, or uninstalling, keeps the CustomResourceDefinition and every AccountSet.
+  enabled: false
+  # The namespaces of the AccountSets. They must exist. Empty means all.
+  namespaces: []
+  # Merged into the requests and limits of the operator.
   resources: {}
 
 monitoring:

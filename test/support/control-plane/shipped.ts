@@ -66,14 +66,16 @@ export async function forgottenFiles(): Promise<readonly string[]> {
 
 /**
  * What a folder is built to. A component is built in an overlay, as its users do it, with the function on Knative and
- * the platform's definition of ApplicationDefinitions. A component of the helper gets the helper too.
+ * the platform's definition of ApplicationDefinitions. A component of the helper or the operator gets that too.
  * Throws what kubectl complains about, warnings included.
  */
 export async function build(folder: string, plane: Pick<ControlPlane, 'kubectl'>): Promise<string> {
   const { kind } = await readKustomization(folder)
   if (kind === 'Kustomization') return kustomize(join(ROOT, folder), plane)
   const helper = folder.startsWith('deploy/logins/') ? ['knative/logins'] : []
-  return buildOverlay({ resources: ['crd.yaml', 'knative', ...helper], components: [folder] }, plane)
+  const operator = folder.startsWith('deploy/operator/') ? ['deploy/operator'] : []
+  const resources = ['crd.yaml', 'knative', ...helper, ...operator]
+  return buildOverlay({ resources, components: [folder] }, plane)
 }
 
 /** The same of an overlay: paths go from the root of the repository, and `crd.yaml` is the platform's definition. */

@@ -17,6 +17,8 @@ import { buildRelease, UPGRADED_RELEASE } from '../tools/releases.ts'
 export const IMAGES = {
   node: 'docker.io/library/node:24',
   postgres: 'ghcr.io/cloudnative-pg/postgresql:15',
+  /** Lacks the public image's entry point, so a pod must bring its own command. */
+  plainPostgres: 'docker.io/library/postgres:15',
   mariadb: 'docker.io/library/mariadb:10.11',
   nginx: 'docker.io/library/nginx:stable',
   traefik: 'docker.io/library/traefik:v3.7.1',
@@ -101,7 +103,8 @@ export function debian(): Promise<Archive> {
   const recipe = join(import.meta.dirname, 'debian.Containerfile')
   const entrypoint = join(import.meta.dirname, 'mariadb-entrypoint.sh')
   const inputs = [recipe, entrypoint, process.execPath]
-  return build([IMAGES.node, IMAGES.postgres, IMAGES.mariadb, IMAGES.nginx], inputs, async (scratch) => {
+  const names = [IMAGES.node, IMAGES.postgres, IMAGES.plainPostgres, IMAGES.mariadb, IMAGES.nginx] as const
+  return build(names, inputs, async (scratch) => {
     const root = join(scratch, 'context/root')
     await contained('debootstrap', '--variant=minbase', 'bookworm', root)
     await rm(join(root, 'dev'), { recursive: true })

@@ -1,0 +1,127 @@
+# RBAC cannot limit the operator to its own Secrets, or keep it from setting a password. This policy does.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: mintonce-operator-secrets
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        resources: [secrets]
+        operations: [CREATE, UPDATE, DELETE]
+  matchConditions:
+    - name: the-operator-itself
+      expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce-operator'
+  variables:
+    # A create has no old Secret, and a delete has no new one.
+    - name: secrets
+      expression: "[dyn(oldObject), dyn(object)].filter(secret, secret != null)"
+    - name: sets
+      expression: >-
+        variables.secrets.map(secret,
+        secret.metadata.?labels[?'delivery.credentials.cozystack.io/account-set'].orValue(''))
+    - name: oldData
+      expression: "oldObject == null ? {} : oldObject.?data.orValue({})"
+    - name: newData
+      expression: "object == null ? variables.oldData : object.?data.orValue({})"
+    - name: oldAnnotations
+      expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})"
+    - name: newAnnotations
+      expression: "object == null ? variables.oldAnnotations : object.metadata.?annotations.orValue({})"
+  validations:
+    - expression: variables.sets.all(set, set != '' && set == variables.sets[0])
+      message: >-
+        the operator may write or delete only Secrets with the label delivery.credentials.cozystack.io/account-set,
+        and may not add or change it
+    # The control plane would fill in a Secret of type kubernetes.io/service-account-token.
+    - expression: >-
+        variables.secrets.all(secret, secret.metadata.name.endsWith('.account')
+        && secret.type in ['Opaque', 'kubernetes.io/basic-auth'])
+      message: the operator may write or delete only Secrets named *.account, of type Opaque or kubernetes.io/basic-auth
+    - expression: >-
+        [variables.oldData, variables.newData].all(data, data.all(key,
+        key == 'username' || variables.oldData[?key] == variables.newData[?key]))
+      message: the operator may write only the key username, and must leave every other key as it is
+    # With the format plaintext, the next mint would store the password itself, and the operator could read it.
+    - expression: >-
+        object == null || variables.newAnnotations[?'credentials.cozystack.io/format'].orValue('')
+        in ['scram-sha-256', 'caching_sha2_password', 'mysql-native']
+      message: the operator may declare only the formats scram-sha-256, caching_sha2_password and mysql-native
+    # The first three decide what a mint writes. The last two are the record of mints and revokes.
+    - expression: >-
+        ['key', 'template', 'htpasswd-key', 'origin', 'history'].map(name, 'credentials.cozystack.io/' + name)
+        .all(name, variables.oldAnnotations[?name] == variables.newAnnotations[?name])
+      message: >-
+        the operator may not set, change or remove the annotations credentials.cozystack.io/key, template,
+        htpasswd-key, origin and history
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: mintonce-operator-secrets
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+spec:
+  policyName: mintonce-operator-secrets
+  validationActions: [Deny]
+---
+# The author of an AccountSet chooses a Secret, and the host to which the operator sends its password. Without this
+# policy, the right to write AccountSets would be the right to read every Secret in the namespace.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: mintonce-operator-authors
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [delivery.credentials.cozystack.io]
+        apiVersions: ["*"]
+        resources: [accountsets]
+        operations: [CREATE, UPDATE]
+  variables:
+    - name: before
+      expression: "oldObject == null ? dyn({}) : dyn(oldObject.spec.server)"
+    - name: after
+      expression: dyn(object.spec.server)
+    # Every field of spec.server but these two decides what the operator sends, or where, or how safely.
+    - name: keepsConnection
+      expression: >-
+        [variables.before, variables.after].all(server, server.all(field, field in ['database', 'clientHost']
+        || (field in variables.before && field in variables.after && variables.before[field] == variables.after[field])))
+  validations:
+    - expression: >-
+        variables.keepsConnection || authorizer.group('').resource('secrets').namespace(request.namespace)
+        .name(object.spec.server.adminSecret).check('get').allowed()
+      messageExpression: >-
+        'to set or change spec.server, you need the right to get the Secret ' + object.spec.server.adminSecret
+        + ' that spec.server.adminSecret names'
+      reason: Forbidden
+    - expression: >-
+        variables.keepsConnection || !object.spec.server.?tls.?caSecret.hasValue()
+        || authorizer.group('').resource('secrets').namespace(request.namespace)
+        .name(object.spec.server.tls.caSecret).check('get').allowed()
+      messageExpression: >-
+        'to set or change spec.server, you need the right to get the Secret ' + object.spec.server.tls.caSecret
+        + ' that spec.server.tls.caSecret names'
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: mintonce-operator-authors
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+spec:
+  policyName: mintonce-operator-authors
+  validationActions: [Deny]

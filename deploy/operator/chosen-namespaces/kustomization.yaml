@@ -1,0 +1,8 @@
+# Leaves out the operator's rights in all namespaces. Bind the ClusterRole mintonce:operator in each namespace that has
+# AccountSets, and name those namespaces with --namespace: docs/account-sets.md.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+patches:
+  - target: {kind: ClusterRoleBinding, name: "mintonce:operator"}
+    patch: |
+      {$patch: delete, kind: Any, metadata: {name: any}}

@@ -1,0 +1,44 @@
+{{- /* Does the same as objects.yaml for the operator. After --reuse-values, any key of operator may be missing. */}}
+{{- $operator := .Values.operator | default dict }}
+{{- $namespaces := $operator.namespaces | default list | uniq }}
+{{- if $operator.enabled }}
+{{- if not (or $namespaces .Values.rbac.allNamespaces) }}
+  {{- fail "rbac.allNamespaces=false needs operator.namespaces: without it, the operator could read Secrets in every namespace" }}
+{{- end }}
+{{- if not .Values.rbac.engines }}
+  {{- fail "operator.enabled needs rbac.engines=true: mintonce reads an AccountSet's status to know that a password works" }}
+{{- end }}
+
+{{- range .Files.Get "manifests/operator.yaml" | splitList "\n---\n" }}
+{{- with $object := fromYaml . }}
+  {{- if not $.Chart.IsRoot }}
+    {{- $_ := merge .metadata (dict "annotations" (dict "credentials.cozystack.io/subchart" "true")) }}
+  {{- end }}
+  {{- with dig "spec" "template" "spec" nil . }}
+    {{- include "mintonce.pod" (list . (set (omit $.Values "env") "env" (pick $.Values.env "MINTONCE_LOG_LEVEL"))) }}
+    {{- $container := first .containers }}
+    {{- $_ := mergeOverwrite $container.resources ($operator.resources | default dict) }}
+    {{- range $namespaces }}{{ $_ := set $container "args" (append $container.args (print "--namespace=" .)) }}{{ end }}
+  {{- end }}
+  {{- if eq .kind "NetworkPolicy" }}
+    {{- include "mintonce.scrapers" (list .spec $.Values) }}
+  {{- end }}
+  {{- /* Deleting the definition would delete every AccountSet. */}}
+  {{- if eq .kind "CustomResourceDefinition" }}
+    {{- $_ := merge .metadata (dict "annotations" (dict "helm.sh/resource-policy" "keep")) }}
+  {{- end }}
+
+  {{- if and $namespaces (eq .kind "ClusterRoleBinding") }}
+    {{- $_ := set . "kind" "RoleBinding" }}
+    {{- range $namespaces }}
+      {{- $_ := set $object.metadata "namespace" . }}
+---
+{{ toYaml $object }}
+    {{- end }}
+  {{- else if or $.Values.networkPolicy (ne .kind "NetworkPolicy") }}
+---
+{{ toYaml . }}
+  {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

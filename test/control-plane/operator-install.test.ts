@@ -1,0 +1,365 @@
+/** The operator's admission policies, its install file and its part of the chart. test/plain-node runs its pod. */
+import { readFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { writeManifests } from '../../dev/release/manifests.ts'
+import { createHttpsClient, type HttpsClient } from '../../src/k8s/node-https.ts'
+import { ACCOUNT_SET_API_VERSION, ACCOUNT_SET_LABEL } from '../../src/operator/account-set.ts'
+import { SERVERS } from '../../src/operator/servers/index.ts'
+import { build, objectsIn } from '../support/control-plane/shipped.ts'
+import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
+import type { Anything } from '../support/kube.ts'
+import { succeed } from '../support/processes/command.ts'
+import { program } from '../support/tools/programs.ts'
+
+const SETS = `/apis/${ACCOUNT_SET_API_VERSION}/namespaces/db/accountsets`
+const SECRETS = '/api/v1/namespaces/db/secrets'
+const POLICIES = '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies'
+const DRY = '?dryRun=All'
+const SOON = { timeout: 60_000, interval: 200 }
+const IMAGE = 'registry.example.org/mintonce:tried'
+const PREFIX = 'credentials.cozystack.io'
+
+let plane: ControlPlane
+let client: HttpsClient
+const tokens = { operator: '', function: '' }
+
+type Call = [method: string, path: string, body?: object]
+async function call(send: ControlPlane['adminFetch'], as: object, ...[method, path, body]: Call) {
+  const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
+  const headers = { 'Content-Type': type, ...as }
+  const response = await send(new Request(plane.url + path, { method, headers, body: JSON.stringify(body) }))
+  return { ...Object(await response.json()), code: response.status }
+}
+const asAdmin = (...args: Call) => call(plane.adminFetch, {}, ...args)
+const asUser = (user: string, ...args: Call) => call(plane.adminFetch, { 'Impersonate-User': user }, ...args)
+const withToken = (token: string, ...args: Call) =>
+  call(client.fetch, { Authorization: `Bearer ${token}` }, ...args)
+const asOperator = (...args: Call) => withToken(tokens.operator, ...args)
+
+const refusal = (message: string, code = 422) => ({ code, message: expect.stringContaining(message) })
+
+/** An account Secret as the operator creates it. A change to `undefined` leaves that entry out. */
+const account = (name: string, { labels, annotations, stringData, ...more }: Anything = {}) => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  type: 'kubernetes.io/basic-auth',
+  metadata: {
+    name,
+    namespace: 'db',
+    labels: { [ACCOUNT_SET_LABEL]: 'orders', [`${PREFIX}/account`]: 'true', ...labels },
+    annotations: { [`${PREFIX}/format`]: 'scram-sha-256', ...annotations },
+  },
+  stringData: { username: 'web', ...stringData },
+  ...more,
+})
+
+/** The same after a mint. */
+const minted = ({ annotations, stringData, ...more }: Anything = {}) =>
+  account('orders.minted.account', {
+    annotations: { [`${PREFIX}/origin`]: 'Minted', [`${PREFIX}/history`]: '[]', ...annotations },
+    stringData: { password: 'a verifier', ...stringData },
+    ...more,
+  })
+
+const FOREIGN = { labels: { [ACCOUNT_SET_LABEL]: undefined } }
+
+const accountSet = (name: string, server: object = {}) => ({
+  apiVersion: ACCOUNT_SET_API_VERSION,
+  kind: 'AccountSet',
+  metadata: { name, namespace: 'db' },
+  spec: { server: { engine: 'postgresql', adminSecret: 'admin', host: 'orders.db.svc', ...server } },
+})
+
+const rbac = (kind: string, name: string, more: object) => ({
+  apiVersion: 'rbac.authorization.k8s.io/v1',
+  kind,
+  metadata: { name, namespace: 'db' },
+  ...more,
+})
+const binding = (kind: string, name: string, users: readonly string[]) =>
+  rbac('RoleBinding', name, {
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name },
+    subjects: users.map((user) => ({ kind: 'User', name: user })),
+  })
+
+beforeAll(async () => {
+  plane = await startControlPlane({
+    isPlain: true,
+    // It checks the types in a policy's expressions.
+    controllerManagerFlags: ['--controllers=validatingadmissionpolicy-status-controller'],
+  })
+  for (const folder of ['deploy/base', 'deploy/operator']) await plane.apply(await build(folder, plane))
+  await plane.apply([
+    ...['db', 'other'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
+    minted(),
+    account('foreign.account', FOREIGN),
+    account('labelled-by-mistake'),
+    // Both users may write AccountSets. Only the owner may read the Secrets admin and ca.
+    binding('ClusterRole', 'mintonce:operator:edit', ['owner', 'editor']),
+    rbac('Role', 'reader', {
+      rules: [{ apiGroups: [''], resources: ['secrets'], resourceNames: ['admin', 'ca'], verbs: ['get'] }],
+    }),
+    binding('Role', 'reader', ['owner']),
+  ])
+  tokens.operator = await plane.tokenOf('mintonce', 'mintonce-operator')
+  tokens.function = await plane.tokenOf('mintonce', 'mintonce')
+  client = createHttpsClient(plane.url, { ca: plane.ca })
+
+  // A new definition and new policies take a moment.
+  const answers = (expected: object, ask: () => Promise<object>) =>
+    expect.poll(ask, SOON).toMatchObject(expected)
+  await answers({ code: 201 }, () => asAdmin('POST', SETS, accountSet('orders')))
+  await answers({ code: 422 }, () => asOperator('POST', SECRETS + DRY, account('probe', FOREIGN)))
+  await answers({ code: 422 }, () => withToken(tokens.function, 'POST', SECRETS + DRY, account('probe')))
+  await answers(refusal('you need the right', 403), () =>
+    asUser('editor', 'POST', SETS + DRY, accountSet('a')),
+  )
+})
+
+afterAll(() => {
+  vi.unstubAllEnvs()
+  client?.close()
+  return plane?.stop()
+})
+
+test.each(['secrets', 'authors'])('the API server finds no type error in the policy for %s', async (name) => {
+  const status = async () => (await asAdmin('GET', `${POLICIES}/mintonce-operator-${name}`)).status
+  await expect.poll(status, SOON).toHaveProperty('observedGeneration')
+  expect((await status()).typeChecking).toEqual({})
+})
+
+describe("the operator's token", () => {
+  const LABEL = 'only Secrets with the label'
+  const KIND = 'only Secrets named *.account, of type'
+  const DATA = 'only the key username'
+  const FORMAT = 'only the formats'
+  const ANNOTATION = 'may not set, change or remove the annotations'
+  const annotated = (name: string, value?: string) => ({ annotations: { [`${PREFIX}/${name}`]: value } })
+  const RESERVED = ['key', 'template', 'htpasswd-key', 'origin', 'history']
+
+  test.each(Object.values(SERVERS))(
+    'creates and deletes an account Secret for $format',
+    async ({ format }) => {
+      const created = account('orders.new.account', annotated('format', format))
+      expect(await asOperator('POST', SECRETS, created)).toMatchObject({ code: 201 })
+      expect(await asOperator('DELETE', `${SECRETS}/orders.new.account`)).toMatchObject({ code: 200 })
+    },
+  )
+
+  test.each(['Opaque', 'kubernetes.io/basic-auth'])(
+    'lets the function mint into its %s Secret',
+    async (type) => {
+      const name = `orders.${type.slice(-4)}.account`
+      expect(await asOperator('POST', SECRETS, account(name, { type }))).toMatchObject({ code: 201 })
+      const written = account(name, { type, stringData: { password: 'a' }, ...annotated('origin', 'Minted') })
+      expect(await withToken(tokens.function, 'PUT', `${SECRETS}/${name}`, written)).toMatchObject({
+        code: 200,
+      })
+    },
+  )
+
+  test('changes the settings of a minted account, and deletes it', async () => {
+    const path = `${SECRETS}/orders.minted.account${DRY}`
+    for (const name of ['address', 'deliver-to', 'max-ttl'])
+      expect(await asOperator('PUT', path, minted(annotated(name, 'new')))).toMatchObject({ code: 200 })
+    expect(await asOperator('DELETE', path)).toMatchObject({ code: 200 })
+  })
+
+  const token = {
+    type: 'kubernetes.io/service-account-token',
+    annotations: { 'kubernetes.io/service-account.name': 'default' },
+  }
+  test.each<[string, Anything, string]>([
+    ['without its label', FOREIGN, LABEL],
+    ['with an empty label', { labels: { [ACCOUNT_SET_LABEL]: '' } }, LABEL],
+    ["for a ServiceAccount's token", token, KIND],
+    ['with a password', { stringData: { password: 'a' } }, DATA],
+    ['with an empty password', { stringData: { password: '' } }, DATA],
+    ['with another key', { stringData: { other: 'a' } }, DATA],
+    ['with the format plaintext', annotated('format', 'plaintext'), FORMAT],
+    ['without a format', annotated('format'), FORMAT],
+    ...RESERVED.map((name): [string, Anything, string] => [`with ${name}`, annotated(name, 'a'), ANNOTATION]),
+  ])('does not create a Secret %s', async (_, change, message) => {
+    expect(await asOperator('POST', SECRETS, account('a.account', change))).toMatchObject(refusal(message))
+  })
+
+  test('does not create a Secret that is not named like an account', async () => {
+    expect(await asOperator('POST', SECRETS, account('admin'))).toMatchObject(refusal(KIND))
+  })
+
+  test.each([
+    [
+      'update a foreign Secret',
+      account('foreign.account', { ...FOREIGN, ...annotated('max-ttl', '1h') }),
+      LABEL,
+    ],
+    ['add its label to a foreign Secret', account('foreign.account'), LABEL],
+    ['remove its label', minted(FOREIGN), LABEL],
+    ['change its label', minted({ labels: { [ACCOUNT_SET_LABEL]: 'other' } }), LABEL],
+    ['change the password', minted({ stringData: { password: 'another' } }), DATA],
+    ['remove the password', minted({ stringData: { password: undefined } }), DATA],
+    ['add a key', minted({ stringData: { other: 'a' } }), DATA],
+    ['change the format to plaintext', minted(annotated('format', 'plaintext')), FORMAT],
+    ['add a template', minted(annotated('template', '{value}')), ANNOTATION],
+    ['change the origin', minted(annotated('origin', 'Revoked')), ANNOTATION],
+    ['remove the history', minted(annotated('history')), ANNOTATION],
+  ])('does not %s', async (_, object, message) => {
+    const path = `${SECRETS}/${object.metadata.name}${DRY}`
+    expect(await asOperator('PUT', path, object)).toMatchObject(refusal(message))
+    expect(await asAdmin('PUT', path, object)).toMatchObject({ code: 200 })
+  })
+
+  test.each([
+    ['foreign.account', LABEL],
+    ['labelled-by-mistake', KIND],
+  ])('does not delete the Secret %s', async (name, message) => {
+    expect(await asOperator('DELETE', `${SECRETS}/${name}`)).toMatchObject(refusal(message))
+  })
+
+  // kube-apiserver asks RBAC before it looks for the APIService, and mintonce asks the same question again.
+  test.each(['mint', 'revoke'])('does not %s', async (verb) => {
+    for (const group of [PREFIX, 'core.cozystack.io']) {
+      const path = `/apis/${group}/v1alpha1/namespaces/db/credentials/orders.minted/${verb}`
+      expect(await asOperator('POST', path, {})).toMatchObject(refusal(`"credentials/${verb}"`, 403))
+    }
+  })
+
+  test('writes the status of an AccountSet, but not its spec', async () => {
+    const { code: _, ...stored } = await asOperator('GET', `${SETS}/orders`)
+    const changed = { ...stored, status: { observedGeneration: 1 } }
+    expect(await asOperator('PUT', `${SETS}/orders/status${DRY}`, changed)).toMatchObject({ code: 200 })
+    expect(await asOperator('PUT', `${SETS}/orders`, changed)).toMatchObject(refusal('cannot update', 403))
+  })
+})
+
+describe('the author of an AccountSet', () => {
+  const needs = (secret: string) => refusal(`you need the right to get the Secret ${secret} that`, 403)
+  const change = (user: string, patch: object) => asUser(user, 'PATCH', `${SETS}/orders${DRY}`, patch)
+
+  test.each([
+    ['owner', {}, { code: 201 }],
+    ['owner', { tls: { caSecret: 'ca' } }, { code: 201 }],
+    ['owner', { adminSecret: 'other' }, needs('other')],
+    ['owner', { tls: { caSecret: 'other' } }, needs('other')],
+    ['editor', {}, needs('admin')],
+  ])('%s creates one with %j', async (user, server, expected) => {
+    expect(await asUser(user, 'POST', SETS + DRY, accountSet('new', server))).toMatchObject(expected)
+  })
+
+  test.each([
+    { host: 'elsewhere.example.org' },
+    { host: null },
+    { port: 5433 },
+    { replicas: ['elsewhere.example.org'] },
+    { tls: { mode: 'disable' } },
+    { adminSecretKeys: { host: 'password' } },
+  ])('must be allowed to read the admin Secret to set %j', async (server) => {
+    expect(await change('editor', { spec: { server } })).toMatchObject(needs('admin'))
+    expect(await change('owner', { spec: { server } })).toMatchObject({ code: 200 })
+  })
+
+  test('must be allowed to read a new admin Secret', async () => {
+    expect(await change('owner', { spec: { server: { adminSecret: 'other' } } })).toMatchObject(
+      needs('other'),
+    )
+  })
+
+  test.each([
+    { metadata: { labels: { team: 'a' } } },
+    { spec: { accounts: [{ name: 'jane' }] } },
+    { spec: { server: { database: 'other', clientHost: 'pooler.db.svc' } } },
+  ])('needs no Secret to set %j', async (patch) => {
+    expect(await change('editor', patch)).toMatchObject({ code: 200 })
+  })
+})
+
+describe('the chart', () => {
+  const DEPLOYMENT = 'Deployment/mintonce-operator'
+
+  beforeAll(async () => {
+    const tools = [plane.binaries.kubectl, await program('helm')].map(dirname)
+    vi.stubEnv('PATH', [...tools, process.env.PATH].join(':'))
+    await writeManifests(plane.folder, IMAGE)
+  })
+
+  /** The operator's manifests by `Kind/name`, followed by the namespace for a RoleBinding. */
+  const operatorIn = (yaml: string): Anything =>
+    Object.fromEntries(
+      objectsIn(yaml)
+        .filter(({ metadata }: Anything) => metadata.labels['app.kubernetes.io/component'] === 'operator')
+        .map((each) => {
+          const { name, namespace } = each.metadata
+          return [`${each.kind}/${name}${each.kind === 'RoleBinding' ? ` in ${namespace}` : ''}`, each]
+        }),
+    )
+
+  async function render(values: object): Promise<Anything> {
+    const args = 'template mintonce-chart.tgz -n mintonce --kubeconfig /dev/null -f -'.split(' ')
+    return operatorIn(await succeed('helm', args, { cwd: plane.folder, stdin: JSON.stringify(values) }))
+  }
+
+  // After --reuse-values, an older release has no value `operator`.
+  test.each([{}, { operator: null }])('has no operator with %j', async (values) => {
+    expect(await render(values)).toEqual({})
+  })
+
+  test.each(['standalone', 'knative'])('adds install-operator.yaml to the variant %s', async (variant) => {
+    const text = await readFile(join(plane.folder, 'install-operator.yaml'), 'utf8')
+    const objects = operatorIn(text)
+    expect(Object.values(objects)).toEqual(objectsIn(text))
+    expect(objects[DEPLOYMENT].spec.template.spec.containers).toMatchObject([{ image: IMAGE }])
+    const { metadata } = objects['CustomResourceDefinition/accountsets.delivery.credentials.cozystack.io']
+    metadata.annotations = { ...metadata.annotations, 'helm.sh/resource-policy': 'keep' }
+    expect(await render({ variant, operator: { enabled: true } })).toEqual(objects)
+  })
+
+  test("gives the operator the shared values and its own, but not the function's", async () => {
+    const objects = await render({
+      image: 'other:1',
+      nodeSelector: { pool: 'system' },
+      networkPolicy: false,
+      replicas: 3,
+      resources: { requests: { cpu: '2' } },
+      env: { MINTONCE_LOG_LEVEL: 'debug', MINTONCE_MAX_WAITS: '5' },
+      operator: { enabled: true, resources: { limits: { memory: '1Gi' } } },
+    })
+    const container = {
+      image: 'other:1',
+      env: [{ name: 'MINTONCE_LOG_LEVEL', value: 'debug' }],
+      resources: { requests: { cpu: '20m' }, limits: { memory: '1Gi' } },
+    }
+    expect(objects[DEPLOYMENT].spec).toMatchObject({
+      replicas: 1,
+      template: { spec: { nodeSelector: { pool: 'system' }, containers: [container] } },
+    })
+    expect(Object.keys(objects).join()).not.toContain('NetworkPolicy')
+  })
+
+  test('binds the operator only in the chosen namespaces', async () => {
+    const objects = await render({
+      rbac: { allNamespaces: false },
+      operator: { enabled: true, namespaces: ['db', 'other', 'db'] },
+      monitoring: { namespaces: ['prometheus'] },
+    })
+    expect(Object.keys(objects).filter((name) => name.includes('RoleBinding'))).toEqual([
+      'RoleBinding/mintonce:operator in db',
+      'RoleBinding/mintonce:operator in other',
+    ])
+    const [{ args }] = objects[DEPLOYMENT].spec.template.spec.containers
+    expect(args).toEqual(['--port=9090', '--namespace=db', '--namespace=other'])
+    expect(objects['NetworkPolicy/mintonce-operator'].spec.ingress).toMatchObject([
+      { from: [{ namespaceSelector: { matchExpressions: [{ values: ['prometheus'] }] } }] },
+    ])
+    const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: Object.values(objects) })
+    const dryRun = 'apply --server-side --force-conflicts --dry-run=server --validate=strict -f -'.split(' ')
+    expect(await plane.kubectl(dryRun, list)).toMatchObject({ code: 0, stderr: '' })
+  })
+
+  test.each([
+    [{ allNamespaces: false }, 'rbac.allNamespaces=false needs operator.namespaces'],
+    [{ engines: false }, 'operator.enabled needs rbac.engines=true'],
+  ])('refuses the operator with rbac: %j', (rbac, message) =>
+    expect(render({ rbac, operator: { enabled: true } })).rejects.toThrow(message),
+  )
+})
