@@ -24,9 +24,14 @@ export async function withoutMintonce(): Promise<void> {
   await page.run('#install-uninstall').finally(page.remove)
 }
 
+/** Puts `kubectl mint` and `kubectl revoke` on `PATH`. */
+export function withPlugins(): void {
+  process.env.PATH = [join(inject('clone'), 'bin'), process.env.PATH].join(delimiter)
+}
+
 /** The state after the README's first commands: mintonce runs, the plug-ins are on `PATH`, and `orders.web` can log in. */
 export async function withReadmeCluster(): Promise<void> {
-  process.env.PATH = [join(inject('clone'), 'bin'), process.env.PATH].join(delimiter)
+  withPlugins()
   if (await exists('credential orders.web')) return
 
   await kubectl('apply -k deploy/standalone')

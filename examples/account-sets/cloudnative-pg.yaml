@@ -1,0 +1,83 @@
+# An AccountSet for a Cluster of CloudNativePG. That operator keeps one role, the login of mintonce's operator.
+apiVersion: postgresql.cnpg.io/v1
+kind: Cluster
+metadata:
+  name: billing
+  namespace: db
+spec:
+  instances: 1 # with more, list the standbys in the AccountSet's server.replicas
+  imageName: ghcr.io/cloudnative-pg/postgresql:15
+  storage: { size: 1Gi }
+  bootstrap:
+    initdb:
+      database: app
+      owner: app
+      # A managed role cannot have the ADMIN option. For an existing Cluster, run these as postgres.
+      postInitApplicationSQL:
+        - CREATE ROLE mintonce
+        - GRANT app, pg_read_all_data TO mintonce WITH ADMIN OPTION
+  managed:
+    roles:
+      - name: mintonce
+        login: true
+        createrole: true
+        inRoles: [app, pg_read_all_data, pg_read_all_stats, pg_signal_backend]
+        passwordSecret: { name: billing-admin.account }
+      - name: app
+        login: false # the accounts act as this role, and could otherwise give it a password
+---
+# This account and this Login make the Secret billing-admin, so that no manifest holds a password.
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/basic-auth
+metadata:
+  name: billing-admin.account
+  namespace: db
+  labels:
+    credentials.cozystack.io/account: "true"
+    cnpg.io/reload: "true"
+  annotations:
+    credentials.cozystack.io/format: scram-sha-256
+    credentials.cozystack.io/deliver-to: db/billing-admin
+stringData:
+  username: mintonce
+---
+apiVersion: delivery.credentials.cozystack.io/v1alpha1
+kind: Login
+metadata:
+  name: billing-admin
+  namespace: db
+spec:
+  credentials:
+    names: [billing-admin]
+---
+apiVersion: delivery.credentials.cozystack.io/v1alpha1
+kind: AccountSet
+metadata:
+  name: billing
+  namespace: db
+spec:
+  server:
+    engine: postgresql
+    adminSecret: billing-admin
+    host: billing-rw.db.svc
+    database: app
+    tls:
+      caSecret: billing-ca # CloudNativePG makes it
+  accounts:
+    - name: web
+      role: app
+      deliverTo: shop/billing
+    - name: jane
+      memberOf: [pg_read_all_data]
+      maxTTL: 1h
+---
+apiVersion: delivery.credentials.cozystack.io/v1alpha1
+kind: Login
+metadata:
+  name: billing
+  namespace: shop
+spec:
+  credentials:
+    namespace: db
+    names: [billing.web-a, billing.web-b]

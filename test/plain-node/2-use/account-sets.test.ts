@@ -1,0 +1,161 @@
+/** docs/account-sets.md, with the operator's pod and a PostgreSQL that has no operator. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { Anything } from '../../support/kube.ts'
+import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
+import { IMAGES } from '../../support/node/images.ts'
+import { uninstallLogins } from '../../support/node/logins.ts'
+import { codeOf } from '../../support/pages/code.ts'
+import type { Followed } from '../../support/pages/follow.ts'
+import { readObjects } from '../../support/pages/page.ts'
+import { sized } from '../../support/soak.ts'
+import { openAfterReadme, withPlugins } from '../states.ts'
+
+const ROTATIONS = sized({ usual: 2, full: 5 })
+const EXAMPLE = 'examples/account-sets/postgresql'
+const LOGIN = '-n shop login/orders'
+
+let page: Followed
+const passwords: string[] = []
+
+/** Returns what the statements print, or the error. */
+const psql = (connection: string, sql = 'select session_user') =>
+  kubectl(`-n db exec orders-0 -- psql ${connection} -qAtc`, sql).then((text) => text.trim(), String)
+const asSuperuser = (sql: string) => psql('postgresql://postgres@/app', sql)
+const uriOf = (user: string, password: string) => `postgresql://${user}:${password}@orders.db.svc/app`
+
+const sessionsOf = (user: string) =>
+  asSuperuser(`select count(*) from pg_stat_activity where usename = '${user}'`)
+
+/** Only the applications' users count: other tests make the server refuse jane. */
+const refusals = async () =>
+  (await kubectl('-n db logs orders-0')).match(/.*FATAL: .*(user|role) "(web|report).*/g) ?? []
+
+async function deliveredUri(secret: string): Promise<string> {
+  const { data } = await get(`-n shop secret ${secret}`)
+  passwords.push(atob(data.password))
+  return atob(data.uri)
+}
+
+async function requestRotation(request: number): Promise<void> {
+  await patch(LOGIN, { spec: { rotation: { request } } })
+}
+const loginIsReady = () => kubectl(`wait --for=condition=Ready --timeout=3m ${LOGIN}`)
+
+beforeAll(async () => {
+  withPlugins()
+  await uninstallLogins()
+  page = await openAfterReadme('docs/account-sets.md')
+  await page.run('#sets-install')
+  await kubectl('wait --for=condition=Available --timeout=3m apiservice/v1alpha1.credentials.cozystack.io')
+})
+afterAll(async () => {
+  await kubectl('delete --ignore-not-found -k deploy/operator')
+  await uninstallLogins()
+  await page?.remove()
+})
+
+test('one apply in the reverse order comes up', async () => {
+  const files = ['database', 'orders', 'shop'].map((name) => readObjects(`${EXAMPLE}/${name}.yaml`))
+  const objects = (await Promise.all(files)).flat().reverse()
+  const isNamespace = ({ kind }: Anything) => kind === 'Namespace'
+  await apply([...objects.filter(isNamespace), ...objects.filter((each) => !isNamespace(each))])
+  await rolledOut('shop')
+
+  expect(await page.run('#sets-example')).toContain(codeOf('#sets-example-output'))
+  const withoutAge = (table: string) => table.replace(/\w+\n$/, '')
+  await retry(async () =>
+    expect(withoutAge(await page.run('#sets-status'))).toBe(withoutAge(codeOf('#sets-status-output'))),
+  )
+  expect(await asSuperuser("select rolsuper from pg_roles where rolname = 'mintonce'")).toBe('f')
+})
+
+test('a person gets psql without flags', async () => {
+  expect(await page.run('#sets-person')).toBe(codeOf('#sets-person-output'))
+})
+
+test('a revoke ends an open session', async () => {
+  const password = (await kubectl('mint -n db orders.jane --wait -o password')).trim()
+  passwords.push(password)
+  const session = psql(uriOf('jane', password), 'select pg_sleep(300)')
+  await retry(async () => expect(await sessionsOf('jane')).toBe('1'))
+
+  await page.run('#sets-revoke')
+  expect(await sessionsOf('jane')).toBe('0')
+  expect(await session).toContain('terminating connection due to administrator command')
+  expect(await psql(uriOf('jane', password))).toContain('FATAL')
+})
+
+test(`${ROTATIONS} rotations refuse no login, and the last waits for a client with a copied password`, async () => {
+  await loginIsReady()
+  expect(await psql(await deliveredUri('orders'), 'create table made (); select session_user')).toBe('web-a')
+  expect(await page.run('#sets-rotate')).toContain(codeOf('#sets-rotate-output'))
+  for (let request = 2; request < ROTATIONS; request += 1) {
+    await requestRotation(request)
+    await loginIsReady()
+  }
+
+  const copied = await deliveredUri('orders')
+  const { username: user } = new URL(copied)
+  const sleep = ['--', 'psql', copied, '-c', 'select pg_sleep(600)']
+  await kubectl(`-n shop run copy --image=${IMAGES.plainPostgres} --restart=Never --command`, ...sleep)
+  await retry(async () =>
+    expect(await asSuperuser("select usename from pg_stat_activity where wait_event = 'PgSleep'")).toBe(user),
+  )
+  const { podIP } = await retry(async () => {
+    const { status } = await get('-n shop pod copy')
+    expect(status.podIP).toBeDefined()
+    return status
+  })
+
+  await requestRotation(ROTATIONS)
+  const message = codeOf('#sets-waiting-output').trim().replace('10.244.0.17', podIP).replaceAll('web-b', user)
+  await retry(async () => expect(await page.run('#sets-waiting')).toBe(message))
+  expect(await psql(copied, 'alter table made add column more int; select session_user')).toBe(user)
+  expect((await get('-n shop pod copy')).status.phase).toBe('Running')
+
+  // The server notices that a sleeping client has gone only when it next writes to it.
+  await asSuperuser("select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'")
+  await loginIsReady()
+  await kubectl('-n shop delete pod copy')
+  expect(await psql(await deliveredUri('orders'), 'drop table made; select user')).toBe('app')
+  expect(await refusals()).toEqual([])
+
+  // The old password has ended, and the log does show a refusal.
+  expect(await psql(copied)).toContain('FATAL')
+  await retry(async () => expect(await refusals()).not.toEqual([]))
+})
+
+test('an existing user moves to a Login, and its password works until the revoke', async () => {
+  const old = uriOf('reports', 'by-hand')
+  await asSuperuser(`create role reports login password 'by-hand';
+    create table sums (); alter table sums owner to reports`)
+  await page.run('#sets-adopt')
+  const uri = await deliveredUri('reporting')
+  const count = 'select session_user, count(*) from sums'
+  expect([await psql(old, count), await psql(uri, count)]).toEqual(['reports|0', 'reporting-a|0'])
+
+  await page.run('#sets-adopt-revoke')
+  expect(await psql(old)).toContain('FATAL')
+  expect(await psql(uri, count)).toBe('reporting-a|0')
+})
+
+test('no password or verifier is in a log, an Event or a status', async () => {
+  passwords.push(atob((await get('-n db secret orders-admin')).data.password))
+  const texts = await Promise.all([
+    kubectl('-n mintonce logs -l app.kubernetes.io/name=mintonce --tail=-1'),
+    kubectl('get accountsets,logins,events,credentials -A -o json'),
+    kubectl('-n db logs orders-0'),
+  ])
+  const secrets = [...passwords, 'SCRAM-SHA-256$']
+  expect(secrets.filter((each) => texts.join().includes(each))).toEqual([])
+})
+
+test('for chosen namespaces it still applies a mint, and can read no other', async () => {
+  await page.run('#sets-for-chosen-namespaces')
+  await rolledOut('mintonce')
+  expect(await page.run('#sets-person')).toBe(codeOf('#sets-person-output'))
+  await expect(
+    kubectl('-n shop get secrets --as=system:serviceaccount:mintonce:mintonce-operator'),
+  ).rejects.toThrow('Forbidden')
+  expect(page.left()).toEqual([])
+})
