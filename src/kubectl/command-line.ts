@@ -36,8 +36,20 @@ export interface Issue {
 export interface Run {
   readonly argv: readonly string[]
   readonly prefix: string
-  readonly forward: string | undefined
+  readonly forward: Forward | undefined
   readonly keep: boolean
+}
+
+/** `--forward TYPE/NAME:[LOCAL:]PORT`. */
+export interface Forward {
+  /** As the user wrote it, for messages. */
+  readonly text: string
+  /** `TYPE/NAME`, or the name of a pod. */
+  readonly resource: string
+  /** Zero for any free port. */
+  readonly localPort: number
+  /** A number or a name. */
+  readonly port: string
 }
 
 export interface KubectlScope {
@@ -79,7 +91,7 @@ export function parsePluginArguments(verb: PluginVerb, args: readonly string[]):
       : {
           argv,
           prefix: last(values, 'prefix') ?? 'DB_',
-          forward: last(values, 'forward'),
+          forward: parseForward(last(values, 'forward')),
           keep: values.has('keep'),
         }
   const [resourceVersion, uid] = [last(values, 'resource-version'), last(values, 'uid')]
@@ -171,6 +183,16 @@ const targetIn = (values: Values): KubectlScope => ({
   flags: KUBECTL_FLAGS.flatMap(({ name }) => (values.get(name) ?? []).map((value) => `--${name}=${value}`)),
 })
 
+const FORWARD = /^((?:[a-z.]+\/)?[a-z0-9][a-z0-9.-]*):(?:(\d*):)?([a-z0-9][a-z0-9-]*)$/
+const HIGHEST_PORT = 65_535
+
+/** Undefined for a missing or invalid value. */
+function parseForward(text = ''): Forward | undefined {
+  const [, resource, local = '', port] = FORWARD.exec(text) ?? []
+  const localPort = Number(local)
+  return resource && port && localPort <= HIGHEST_PORT ? { text, resource, localPort, port } : undefined
+}
+
 const isDryRun = (values: Values): boolean => last(values, 'dry-run') === 'server'
 
 /** The longest delay that `setTimeout` supports, about 24 days. */
@@ -238,8 +260,8 @@ function wrongDestination({ values, argv }: Args): string | undefined {
   if (stray) return `--${stray} requires a command: kubectl mint NAME [options] -- psql`
   if (last(values, 'to-file') === '-') return '--to-file needs a file: for standard output, use only -o'
   const [forward, secret] = [last(values, 'forward'), last(values, 'to-secret')]
-  if (forward && !/^([a-z.]+\/)?[a-z0-9][a-z0-9.-]*:[a-z0-9][a-z0-9-]*$/.test(forward))
-    return '--forward must be TYPE/NAME:PORT, such as svc/orders-rw:5432'
+  if (forward && !parseForward(forward))
+    return `--forward must be TYPE/NAME:PORT, such as svc/orders-rw:5432. A local port, up to ${HIGHEST_PORT}, goes first: svc/orders-rw:15432:5432`
   if (secret && !isName(secret)) return `--to-secret: ${JSON.stringify(secret)} is not a valid name`
   return secret?.endsWith('.account')
     ? '--to-secret: an account\'s Secret must never hold a password: choose a name without ".account"'

@@ -95,7 +95,7 @@ const mintFlags: readonly Flag[] = [
   },
   {
     name: 'forward',
-    value: 'TYPE/NAME:PORT',
+    value: 'TYPE/NAME:[LOCAL:]PORT',
     help: 'with a command: connect it through a tunnel to this service or pod',
   },
   { name: 'keep', help: 'with a command: do not revoke afterwards' },

@@ -10,7 +10,7 @@ Exit codes:
 ${EXIT_MEANINGS.map(([code, meaning]) => `  ${code}  ${meaning}`).join('\n')}
 `
 
-const COLUMN = 34
+const COLUMN = 38
 
 function lineOf({ name, short, value, implied, help }: Flag): string {
   const placeholder = implied ? `[=${value}]` : ` ${value}`
@@ -32,6 +32,9 @@ Examples:
 
   # Straight into psql, through a tunnel. The password ends when you leave, or after an hour
   kubectl mint postgres-orders.web --ttl 1h --forward svc/postgres-orders-rw:5432 -- psql app
+
+  # The same with the local port 15432, for a program that has saved its address
+  kubectl mint postgres-orders.web --ttl 1h --forward svc/postgres-orders-rw:15432:5432 -- ./report.sh
 
   # Into a Secret of your own
   kubectl mint postgres-orders.web --to-secret orders-login
@@ -60,13 +63,15 @@ What it means:
 With a command:
   The plug-in mints, waits until the password works (--wait=TIME sets the limit), runs the command, and
   revokes the password. Once the command has started, the exit code is the command's.
-  mariadb, mysql, redis-cli and valkey-cli get the login in their own ways. psql and all other programs get
-  PGUSER, PGPASSWORD, DB_USERNAME and DB_PASSWORD; with --forward also PGHOST, PGPORT, DB_HOST and DB_PORT.
+  The clients of MariaDB and MySQL, clickhouse-client, redis-cli and valkey-cli get the login in their own
+  ways. PostgreSQL's clients and all other programs get PGUSER, PGPASSWORD, DB_USERNAME and DB_PASSWORD;
+  with --forward also PGHOST, PGPORT, DB_HOST and DB_PORT.
+  An account has one password. A second command for the same account replaces the first one's, and warns.
 `
 
 const REVOKE = `
 Revoke the password of an account: it is replaced by a random one that is never shown,
-so that nobody can log in with a password any more. A mint gives access again.
+so that the old password stops working. A mint gives access again.
 
 Usage:
   kubectl revoke NAME [options]      flags go after "revoke": kubectl takes none before a plug-in
@@ -83,7 +88,9 @@ Examples:
 
 What it means:
   When it is done (the API answers 201), it is stored. The old password works until the operator of the
-  database has applied that, and open sessions stay open: end them in the database.
+  database has applied that.
+  A revoke does not end open sessions. On PostgreSQL, such a session can even set a new password for its
+  own account. After a leak, follow "Open sessions" in docs/operations.md.
   When the answer was lost (exit code 6, or an interruption), revoke again: it does no harm.
 `
 

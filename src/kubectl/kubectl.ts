@@ -19,6 +19,7 @@ import {
   USERNAME_PROMPT,
   VERBOSITY,
 } from './response.ts'
+import { shareProxy } from './share-proxy.ts'
 
 /** A cluster, reached through kubectl: it reads the kubeconfig, logs in and sends. */
 export interface Kubectl {
@@ -31,6 +32,8 @@ export interface Kubectl {
   readonly fetch: (request: Request, timeoutMs?: number) => Promise<Response>
   /** Passes on each line of a watch. Resolves when the watch ends or is refused. */
   readonly watch?: (path: string, onLine: (line: string) => void, signal: AbortSignal) => Promise<unknown>
+  /** The Unix socket of a `kubectl proxy` that is logged in, and can carry a WebSocket to the server. */
+  readonly proxySocket?: (signal: AbortSignal) => Promise<string | undefined>
 }
 
 /** The client needs a base URL. It is never contacted: kubectl chooses the server. */
@@ -55,7 +58,7 @@ export async function openKubectl(flags: readonly string[], show?: Show): Promis
     if (error instanceof KubectlMissing) return undefined
     throw error
   }
-  const [cluster, user] = await Promise.all([chosen('cluster', config, flags), chosen('user', config, flags)])
+  const { cluster, user } = await chosenEntries(config, flags)
   const server = textAt(cluster, 'server') ?? ''
   const hasPlugin = Boolean(own(user, 'exec'))
   const hasToken = hasPlugin || own(user, 'token') || own(user, 'tokenFile')
@@ -65,24 +68,34 @@ export async function openKubectl(flags: readonly string[], show?: Show): Promis
   const [context] = [own(config, 'contexts')].flat()
   const namespace = config === undefined ? await podNamespace() : textAt(context, 'context', 'namespace')
   const prefix = await missingPrefix(server, flags)
-  return {
-    namespace: namespace || 'default',
-    fetch: (request, timeoutMs) => send(request, { prefix, flags, show, hasPlugin, timeoutMs }),
-    watch: (path, onLine, signal) =>
-      runKubectl(['get', `--raw=${prefix}${path}`, ...flags], { signal, onLine }),
-  }
+  const { proxySocket, ...requests } = shareProxy(
+    {
+      fetch: (request, timeoutMs) => send(request, { prefix, flags, show, hasPlugin, timeoutMs }),
+      watch: (path, onLine, signal) =>
+        runKubectl(['get', `--raw=${prefix}${path}`, ...flags], { signal, onLine }),
+    },
+    // The proxy needs `sh` and a Unix socket.
+    async () =>
+      process.platform === 'win32' ? undefined : (await import('./proxy.ts')).startProxy(flags, show),
+  )
+  return { namespace: namespace || 'default', ...requests, ...(!hasHttpProxy(cluster) && { proxySocket }) }
 }
 
-/** The cluster or user that kubectl will use. --minify ignores --cluster and --user. */
-async function chosen(
-  kind: 'cluster' | 'user',
-  minified: unknown,
-  flags: readonly string[],
-): Promise<unknown> {
-  const name = flagValues(flags, kind).at(-1)
-  const entries = [own(name ? await viewConfig(flags) : minified, `${kind}s`)].flat()
-  const entry = entries.find((each) => !name || name === textAt(each, 'name'))
-  return own(entry, kind)
+/** For a WebSocket, `kubectl proxy` would ignore these settings and connect directly. */
+const hasHttpProxy = (cluster: unknown): boolean =>
+  Boolean(own(cluster, 'proxy-url') || process.env.HTTPS_PROXY || process.env.https_proxy)
+
+/** The cluster and the user that kubectl will use. --minify ignores --cluster and --user. */
+async function chosenEntries(minified: unknown, flags: readonly string[]) {
+  const nameOf = (kind: string) => flagValues(flags, kind).at(-1)
+  const whole = nameOf('cluster') || nameOf('user') ? await viewConfig(flags) : undefined
+  const entryOf = (kind: 'cluster' | 'user'): unknown => {
+    const name = nameOf(kind)
+    const entries = [own(name ? whole : minified, `${kind}s`)].flat()
+    const entry = entries.find((each) => !name || name === textAt(each, 'name'))
+    return own(entry, kind)
+  }
+  return { cluster: entryOf('cluster'), user: entryOf('user') }
 }
 
 /** The merged kubeconfig, with credentials redacted. Undefined if it has no current context. */

@@ -1,4 +1,4 @@
-/** How a login reaches a program. A new program is one entry in PROGRAMS. */
+/** How a login reaches a program. A new family of programs is one entry in PROGRAMS. */
 import {
   accessSync,
   constants,
@@ -23,6 +23,8 @@ interface Login {
 
 interface Program {
   readonly names: RegExp
+  /** The first argument, if one executable holds several programs. */
+  readonly subcommand?: string
   /** An undefined value removes an inherited variable. */
   readonly env: (login: Login, prefix: string) => Record<string, string | undefined>
   /** They go before the user's arguments, and must not hold the password. */
@@ -31,6 +33,8 @@ interface Program {
   readonly file?: (login: Login) => string
   /** Arguments that would hide the login from the program. */
   readonly refuses?: RegExp
+  /** With such an argument the user configures the program, so it is treated like one without an entry. */
+  readonly unless?: RegExp
 }
 
 /** psql, libpq's other clients, and any program without an entry. */
@@ -47,9 +51,26 @@ const ANY: Omit<Program, 'names'> = {
   }),
 }
 
+/** The file replaces the user's own, which would override the variables that newer clients read. */
+const CLICKHOUSE: Omit<Program, 'names'> = {
+  env: ANY.env,
+  args: () => ['--config-file=/dev/fd/3'],
+  file: ({ username, password, at }) =>
+    [
+      `<config><user>${xmlText(username)}</user><password>${xmlText(password)}</password>`,
+      at ? `<host>${at.host}</host><port>${at.port}</port>` : '',
+      '</config>\n',
+    ].join(''),
+  unless: /^(-[Cc]|--config(-file)?(=|$))/,
+}
+
+const redisAddress = ({ at }: Login): readonly string[] => (at ? ['-h', at.host, '-p', `${at.port}`] : [])
+
 const PROGRAMS: readonly Program[] = [
   {
-    names: /^(mariadb|mariadb-dump|mysql|mysqldump)$/,
+    // Each tool has two names, such as mariadb-admin and mysqladmin.
+    names:
+      /^(mariadb|mysql)([-_]?(admin|analyze|binlog|check|dump|import|optimize|pump|repair|show|slap|upgrade))?$/,
     // MySQL reads ~/.mylogin.cnf last, even with --defaults-file.
     env: () => ({ MYSQL_TEST_LOGIN_FILE: '/dev/null' }),
     // ~/.my.cnf would override a --defaults-extra-file. So this file includes the usual ones, and has the last word.
@@ -67,9 +88,16 @@ const PROGRAMS: readonly Program[] = [
   {
     names: /^(redis|valkey)-cli$/,
     env: ({ password }) => ({ REDISCLI_AUTH: password, VALKEYCLI_AUTH: undefined }),
-    args: ({ username, at }) => ['--user', username, ...(at ? ['-h', at.host, '-p', `${at.port}`] : [])],
+    args: (login) => ['--user', login.username, ...redisAddress(login)],
   },
+  // These take a password only on the command line, where other users could read it. The address keeps them off a local server.
+  { names: /^(redis|valkey)-benchmark$/, env: ANY.env, args: redisAddress },
+  { names: /^clickhouse-client$/, ...CLICKHOUSE },
+  { names: /^clickhouse$/, subcommand: 'client', ...CLICKHOUSE },
 ]
+
+const xmlText = (text: string): string =>
+  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 
 const optionValue = (text: string): string => `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`
 
@@ -77,15 +105,23 @@ const optionValue = (text: string): string => `"${text.replace(/["\\]/g, '\\$&')
 export function prepareProgram([name = '', ...args]: readonly string[], prefix: string) {
   if (!isExecutable(name))
     throw misuse(`${JSON.stringify(name)} is not an executable program: check its name and the PATH`)
-  const program = PROGRAMS.find(({ names }) => names.test(basename(name))) ?? ANY
+  const program = findProgram(name, args)
   const refused = args.find((arg) => program.refuses?.test(arg))
   if (refused) throw misuse(`${refused} would hide the login from ${name}: put your options in ~/.my.cnf`)
   const files = program.file ? [namelessFile()] : []
   return (login: Login) => {
     for (const file of files) writeSync(file, program.file?.(login) ?? '', 0)
     const env = { ...process.env, ...program.env(login, prefix) }
-    return { name, args: [...(program.args?.(login) ?? []), ...args], env, files }
+    const ours = program.args?.(login) ?? []
+    return { name, args: args.toSpliced(program.subcommand ? 1 : 0, 0, ...ours), env, files }
   }
+}
+
+function findProgram(name: string, args: readonly string[]): Omit<Program, 'names'> {
+  const program = PROGRAMS.find(
+    ({ names, subcommand }) => names.test(basename(name)) && (!subcommand || subcommand === args[0]),
+  )
+  return program && !args.some((arg) => program.unless?.test(arg)) ? program : ANY
 }
 
 const misuse = (message: string) => new KubectlError(EXIT.usage, `error: ${message}. Nothing was sent`)

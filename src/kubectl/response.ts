@@ -84,6 +84,10 @@ const BAD_CONFIGURATION = [
   /^error: .*( does not exist$| (must be|are both) specified for )/m,
 ]
 
+/** Whether an error of `kubectl proxy` proves that nothing was sent. The proxy gives only the reason. */
+export const failedBeforeSending = (reason: string): boolean =>
+  NEVER_SENT.some(([pattern]) => pattern.test(`Unable to connect to the server: ${reason}`))
+
 /** Failures that come before the first byte of a request. After any other failure, the outcome is unknown. */
 const NEVER_SENT = [
   [/^Unable to connect to the server: getting credentials: /, EXIT.forbidden],

@@ -71,10 +71,12 @@ async function issue(command: Issue & Attempt, kubectl: Kubectl, io: Io): Promis
   const store = await prepareStore(command, kubectl)
   const session: Session | undefined =
     command.run &&
-    (await (await import('./session.ts')).prepareSession(command.run, { command, calls, say: io.say }))
+    (await (
+      await import('./session.ts')
+    ).prepareSession(command.run, { command, kubectl, calls, say: io.say }))
   // An interruption can lose the password until it has been delivered.
   const cancelWarning = dryRun ? undefined : io.whenInterrupted(`interrupted. ${retryAdvice(command)}`)
-  const read = waitMs ? await calls.get(timeoutMs ?? waitMs) : undefined
+  const read = waitMs || session ? await calls.get(timeoutMs ?? waitMs) : undefined
   const before = read?.ok ? read.value : undefined
   const answer = await calls.issue(verb, { preconditions, dryRun, force, expirationSeconds }, timeoutMs)
   if (answer.ok && session && !dryRun) {
@@ -119,12 +121,23 @@ const SCROLL_BACK =
   'warning: the password stays in the scroll-back of your terminal: clear it, or pipe with -o password'
 const WHAT_NEXT = {
   mint: 'Shown this once. It works once the engine has applied the change; until then any old one does.',
-  revoke: 'Logins stop once the engine has applied the change; open sessions stay open.',
+  revoke: 'Logins stop once the engine has applied the change.',
+}
+const NOT_ENDED = [
+  'A revoke does not end open sessions. On PostgreSQL, they can even set a new password for their account.',
+  'After a leak, follow "Open sessions" in mintonce\'s docs/operations.md.',
+]
+
+/** For standard error, after a change that was printed. */
+function adviceAfter({ verb, dryRun, waitMs }: Issue, hasFormat: boolean): readonly string[] {
+  if (dryRun) return []
+  const next = hasFormat || waitMs ? [] : [WHAT_NEXT[verb]]
+  return verb === 'revoke' ? [...next, ...NOT_ENDED] : next
 }
 
 /** The change is stored by now, so a password that cannot be written is lost. */
 async function deliver(command: Issue, issued: Issued, store: Store | undefined, io: Io): Promise<Exit> {
-  const { verb, name, dryRun, waitMs } = command
+  const { verb, name, dryRun } = command
   if (showsPassword(command) && io.isTerminal) io.say(SCROLL_BACK)
   try {
     if (store) {
@@ -136,7 +149,7 @@ async function deliver(command: Issue, issued: Issued, store: Store | undefined,
     await io.print(`${render ? render(issued) : renderText(issued, verb, name, dryRun)}\n`)
     const { expiresAt } = issued.status
     if (render && expiresAt && !dryRun) io.say(`The password expires at ${visible(expiresAt)}.`)
-    return { code: EXIT.done, lines: render || dryRun || waitMs ? [] : [WHAT_NEXT[verb]] }
+    return { code: EXIT.done, lines: adviceAfter(command, render !== undefined) }
   } catch (error) {
     const line = `error: the request succeeded, but ${visible(store?.name ?? 'the output')} could not be written (${codeOf(error) ?? 'no reason'})`
     if (dryRun) return { code: EXIT.failed, lines: [line] }

@@ -9,9 +9,10 @@ import type { Called, Calls } from './calls.ts'
 import type { Issue, Run } from './command-line.ts'
 import { type Attempt, EXIT, type ExitCode, KubectlError, SIGNALS, signalExitCode } from './exit-codes.ts'
 import { AGGREGATED_GROUP } from './flags.ts'
+import type { Kubectl } from './kubectl.ts'
 import { shellQuote } from './output.ts'
 import { prepareProgram } from './programs.ts'
-import type { Tunnel } from './tunnel.ts'
+import type { Tunnel } from './tunnel/tunnel.ts'
 
 export interface Session {
   /** Takes over the signals at once. Returns the exit code. */
@@ -21,6 +22,7 @@ export interface Session {
 
 interface Context {
   readonly command: Issue & Attempt
+  readonly kubectl: Kubectl
   readonly calls: Calls
   readonly say: (line: string) => void
 }
@@ -34,14 +36,14 @@ export async function prepareSession(
   { argv, prefix, forward, keep }: Run,
   context: Context,
 ): Promise<Session> {
-  const { command, calls, say } = context
+  const { command, kubectl, calls, say } = context
   const { waitMs, namespace, target } = command
   const withLogin = prepareProgram(argv, prefix)
   const revokes = !keep && (await mayRevoke(context))
   let tunnel: Tunnel | undefined
   if (forward) {
-    const { openTunnel } = await import('./tunnel.ts')
-    tunnel = await openTunnel(forward, [`--namespace=${namespace}`, ...target.flags], say)
+    const { openTunnel } = await import('./tunnel/tunnel.ts')
+    tunnel = await openTunnel(forward, { kubectl, namespace, flags: target.flags }, say)
   }
 
   let child: ChildProcess | undefined
@@ -69,6 +71,7 @@ export async function prepareSession(
       const { name, args, env, files } = withLogin({ username, password, at: tunnel })
       child = spawn(name, args, { env, stdio: ['inherit', 'inherit', 'inherit', ...files] })
       const [code, signal] = await once(child, 'exit')
+      if (tunnel && !tunnel.wasUsed()) say(unusedTunnelWarning(name, tunnel))
       return code ?? signalExitCode(signal)
     } catch (error) {
       say(`error: cannot run ${visible(argv[0] ?? '')} (${codeOf(error) ?? 'no reason'})`)
@@ -80,6 +83,7 @@ export async function prepareSession(
     close: () => tunnel?.close(),
     async run(minted, before) {
       for (const signal of SIGNALS) process.on(signal, onSignal)
+      if (before && isInUse(before)) say(replacedPasswordWarning(before))
       const { expiresAt } = minted.status
       if (expiresAt) say(`The password expires at ${visible(expiresAt)}.`)
       const code = (await awaitPassword(minted, before)) ?? (await runCommand(minted))
@@ -95,6 +99,20 @@ export async function prepareSession(
       return code
     },
   }
+}
+
+const unusedTunnelWarning = (program: string, { host, port }: Tunnel): string =>
+  `warning: nothing connected to the tunnel at ${host}:${port}. If ${visible(program)} reached a database, it took another address from its arguments or settings`
+
+/** A command ends with a revoke. So a password that still works belongs to another terminal, person or program. */
+const isInUse = ({ status: { password } }: Credential): boolean =>
+  !['NotIssued', 'Revoked'].includes(password.origin) && !password.overdue
+
+function replacedPasswordWarning({ metadata, status: { password } }: Credential): string {
+  const source = password.by && password.at ? `, which ${password.by} set at ${password.at}` : ''
+  return visible(
+    `warning: this replaced the password of ${metadata.name}${source}. A terminal or program that still uses it cannot connect again: use one account for each`,
+  )
 }
 
 /** Without the rights to read and to revoke, only a password with a deadline is minted. */

@@ -5,10 +5,11 @@ import { parseJson, textAt } from '../core/json.ts'
 import { encodeData } from '../core/text.ts'
 import type { ObjectMeta } from '../k8s/objects.ts'
 import { BY_STATUS, EXIT, KubectlError } from './exit-codes.ts'
+import { claimKeys, FIELD_MANAGER, type ManagedFields } from './field-manager.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
 
 interface Secret {
-  readonly metadata: ObjectMeta
+  readonly metadata: ObjectMeta & { readonly managedFields?: readonly ManagedFields[] }
   readonly data?: Readonly<Record<string, string>>
 }
 
@@ -68,30 +69,34 @@ export async function prepareSecret(
     )
   }
 
-  async function write({ username, password = '' }: Pair, query = ''): Promise<void> {
+  async function write({ username, password = '' }: Pair, isDryRun: boolean): Promise<void> {
     const old = await send('GET', `/${name}`)
     const owner = old && describeOwner(old.metadata)
     if (owner) throw new KubectlError(EXIT.conflict, `this is ${owner}: choose another name`)
     // The old resourceVersion makes the update fail if the Secret has changed since.
     const data = { ...old?.data, username: encodeData(username), password: encodeData(password) }
-    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, ...old, data }
+    const metadata = old
+      ? { ...old.metadata, managedFields: claimKeys(old.metadata.managedFields) }
+      : { name }
+    const secret = { apiVersion: 'v1', kind: 'Secret', ...old, metadata, data }
+    const query = `?fieldManager=${FIELD_MANAGER}${isDryRun ? '&dryRun=All' : ''}`
     await (old ? send('PUT', `/${name}${query}`, secret) : send('POST', query, secret))
   }
 
   /** The write can be repeated safely, and giving up would lose the password. */
-  async function insist(pair: Pair, query?: string, attempt = 1): Promise<void> {
+  async function insist(pair: Pair, isDryRun: boolean, attempt = 1): Promise<void> {
     try {
-      await write(pair, query)
+      await write(pair, isDryRun)
     } catch (error) {
       // Before the mint nothing is at stake, so only a conflict is worth waiting for.
-      if (!mayPass(error) || attempt === ATTEMPTS || (query && codeOf(error) !== 'HTTP_409')) throw error
+      if (!mayPass(error) || attempt === ATTEMPTS || (isDryRun && codeOf(error) !== 'HTTP_409')) throw error
       await pause(PAUSE_MS * 2 ** attempt)
-      await insist(pair, query, attempt + 1)
+      await insist(pair, isDryRun, attempt + 1)
     }
   }
 
   // A new value, so that an immutable Secret refuses it.
-  await insist({ username: 'dry-run', password: randomUUID() }, '?dryRun=All').catch((error: Error) => {
+  await insist({ username: 'dry-run', password: randomUUID() }, true).catch((error: Error) => {
     const code =
       error instanceof KubectlError && error.exitCode !== EXIT.unknown ? error.exitCode : EXIT.unavailable
     throw new KubectlError(
@@ -99,5 +104,5 @@ export async function prepareSecret(
       `error: --to-secret ${name}: ${error.message.replace(/^error: /, '')}. Nothing was minted`,
     )
   })
-  return (pair) => insist(pair)
+  return (pair) => insist(pair, false)
 }

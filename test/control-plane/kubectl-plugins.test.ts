@@ -292,6 +292,63 @@ describe('--to-secret', () => {
     expect(await isStored(decode(data.password))).toBe(true)
   })
 
+  describe('in a Secret that Flux also applies', () => {
+    const call = async (method: string, path: string, type: string, body: object) => {
+      const request = {
+        method,
+        headers: { 'Content-Type': `application/${type}` },
+        body: JSON.stringify(body),
+      }
+      const response = await aggregated.plane.adminFetch(
+        new Request(`${aggregated.plane.url}${SECRETS}${path}`, request),
+      )
+      expect(response.ok, await response.text()).toBe(true)
+    }
+    const FLUX = 'kustomize-controller'
+    const applyAs = (manager: string, name: string, more: object = {}) =>
+      call('PATCH', `/${name}?fieldManager=${manager}&force=true`, 'apply-patch+yaml', {
+        apiVersion: 'v1',
+        kind: 'Secret',
+        metadata: { name, labels: { from: 'git' } },
+        ...more,
+      })
+
+    /** As kustomize-controller does: it takes over the fields of every kubectl, and its apply then removes them. */
+    async function reconcile(name: string): Promise<string[]> {
+      const { managedFields } = (await admin.get(`${SECRETS}/${name}`)).metadata
+      const isKubectl = ({ manager }: Anything) => manager.startsWith('kubectl')
+      const taken = managedFields
+        .filter(isKubectl)
+        .map((entry: Anything) => ({ ...entry, manager: FLUX, operation: 'Apply' }))
+      const rest = managedFields.filter((entry: Anything) => !isKubectl(entry) && entry.manager !== FLUX)
+      const replace = { op: 'replace', path: '/metadata/managedFields', value: [...rest, ...taken] }
+      if (taken.length > 0) await call('PATCH', `/${name}`, 'json-patch+json', [replace])
+      await applyAs(FLUX, name)
+      return Object.keys((await admin.get(`${SECRETS}/${name}`)).data ?? {})
+    }
+
+    const writeAsEarlierVersion = (name: string) =>
+      call('POST', '?fieldManager=kubectl', 'json', {
+        metadata: { name },
+        data: { username: btoa('web'), password: btoa('old') },
+      })
+
+    test('Flux removes what kubectl wrote', async () => {
+      await writeAsEarlierVersion('lost')
+      expect(await reconcile('lost')).toEqual([])
+    })
+
+    test.each<[string, (name: string) => Promise<void>]>([
+      ['new', async () => undefined],
+      ['from-git', (name) => applyAs(FLUX, name)],
+      ['from-an-earlier-version', writeAsEarlierVersion],
+    ])('the login stays in a Secret that is %s', async (name, prepare) => {
+      await prepare(name)
+      expect(await mintTo(name)).toMatchObject({ code: 0 })
+      expect(await reconcile(name)).toEqual(['password', 'username'])
+    })
+  })
+
   test('mints nothing if the Secret cannot or must not be written', async () => {
     await create('frozen', {}, { immutable: true })
     await create('labelled', { [`${GROUP}/account`]: 'false' })

@@ -36,6 +36,7 @@ export async function startClickhouse(): Promise<Engine> {
 
     return {
       name: 'ClickHouse',
+      port,
       version: await asAdmin('SELECT version()'),
       async apply(username, stored) {
         await put(place, `users.d/${username}.xml`, userConfig(username, stored))

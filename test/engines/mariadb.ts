@@ -25,6 +25,7 @@ export async function startMariadb(): Promise<Engine> {
 
     return {
       name: 'MariaDB',
+      port,
       version: await asAdmin('SELECT VERSION()'),
       apply: async (username, stored) => void (await asAdmin(userStatements(username, stored))),
       login: createLogin(programs.mariadb, port, '--skip-ssl'),

@@ -1,12 +1,13 @@
 /** `kubectl mint -- psql` through a tunnel, with the real CloudNativePG. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { readFile, writeFile } from 'node:fs/promises'
+import { delimiter, join } from 'node:path'
 import { beforeAll, expect, inject, onTestFinished, test } from 'vitest'
+import { temporaryFolder } from '../../support/network/loopback.ts'
 import { get } from '../../support/node/cluster.ts'
 import { codeOf } from '../../support/pages/code.ts'
-import { command } from '../../support/processes/command.ts'
+import { command, succeed } from '../../support/processes/command.ts'
 import { withReadmeCluster } from '../states.ts'
 
 const SOON = { timeout: 90_000 }
@@ -15,8 +16,14 @@ beforeAll(withReadmeCluster)
 
 test('a person gets a prompt, and leaves neither a password nor a tunnel', async () => {
   const line = codeOf('#kubectl-run-command')
+  const folder = await temporaryFolder()
+  const kubectl = (await succeed('sh', ['-c', 'command -v kubectl'])).trim()
+  const counting = `#!/bin/sh\necho "$1" >> '${folder}/started'\nexec '${kubectl}' "$@"`
+  await writeFile(join(folder, 'kubectl'), counting, { mode: 0o755 })
   const env = {
     ...process.env,
+    PATH: [folder, process.env.PATH].join(delimiter),
+    TMPDIR: folder,
     TERM: 'dumb',
     PAGER: 'cat',
     SHELL: '/bin/sh',
@@ -51,12 +58,15 @@ test('a person gets a prompt, and leaves neither a password nor a tunnel', async
   await expect.poll(async () => (await psql(direct, sleeping)).stdout, SOON).toBe('1\n')
   await type('\x03', /canceling statement due to user request.*app=> $/s)
   await type('select 6 * 8;\n', /48.*app=> $/s)
+  // Longer than the tunnel's heartbeat.
+  await type('select 6 * 9 from pg_sleep(6);\n', /54.*app=> $/s)
 
   terminal.stdin.write('\\q\n')
   expect(await ended, screen).toEqual([0, null])
   expect(screen).not.toContain(password)
   expect((await psql(direct, 'select 1')).stderr).toContain('password authentication failed')
   expect((await psql(`host=127.0.0.1 port=${port}`, 'select 1')).stderr).toContain('Connection refused')
-  const tunnels = () => command('pgrep', ['--full', 'port-forward .*svc/orders-rw :5432'])
-  await expect.poll(tunnels, SOON).toMatchObject({ stdout: '' })
+  expect(await readFile(join(folder, 'started'), 'utf8')).toBe('mint\nconfig\nget\nproxy\n')
+  const proxies = () => command('pgrep', ['--full', `proxy --unix-socket=${folder}`])
+  await expect.poll(proxies, SOON).toMatchObject({ stdout: '' })
 })

@@ -6,17 +6,16 @@ import { type AddressInfo, connect } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import type { Anything } from '../../support/kube.ts'
+import { account } from '../../support/in-memory/one-account.ts'
 import { kubeconfig } from '../../support/network/kubeconfig-file.ts'
 import { temporaryFolder } from '../../support/network/loopback.ts'
 import { ended } from '../../support/processes/cli.ts'
+import { freePorts } from '../../support/processes/ports.ts'
 import { bareEnv } from '../../support/processes/program.ts'
 import { ROOT } from '../../support/root.ts'
 
 // The real plug-in, with a small server for the API and a script for kubectl. test/plain-node/2-use/connect.test.ts has the real ones.
-
-const apiVersion = 'credentials.cozystack.io/v1alpha1'
-const metadata = { name: 'web', namespace: 'default', uid: 'u' }
+// The server is http://, so no proxy starts: test/control-plane/kubectl-proxy.test.ts has that.
 
 /** Like `kubectl port-forward` with PostgreSQL, it exits after one connection. The far end is an echo. */
 const PORT_FORWARD = `const server = require('net').createServer((socket) => socket.on('close', () => process.exit(1)).pipe(socket))
@@ -24,39 +23,6 @@ const PORT_FORWARD = `const server = require('net').createServer((socket) => soc
     require('fs').appendFileSync('ports', server.address().port + '\\n')
     console.log('Forwarding from 127.0.0.1:' + server.address().port + ' -> 5432')
   })`
-
-/** `refuse` sees each call before it is served, and may return a status code. */
-function account(refuse: (call: string) => number | undefined = () => undefined) {
-  const state = { origin: 'NotIssued', id: '', version: 1, applied: 'True', writes: [] as string[] }
-  function respond(url: string, spec: Anything): [number, object] {
-    const call = /\/((?:mint|revoke)(?:\?dryRun)?)/.exec(url)?.[1] ?? 'get'
-    const refusal = refuse(call)
-    const isStale = spec?.preconditions?.uid && spec.preconditions.resourceVersion !== `${state.version}`
-    const code = refusal ?? (isStale ? 409 : 200)
-    if (code !== 200) return [code, { kind: 'Status', code, reason: 'No', message: `no ${call}` }]
-    if (call === 'get') {
-      const { origin, id, applied, version } = state
-      const conditions = [{ type: 'Applied', status: applied, message: 'pending' }]
-      const status = { password: { origin, id, at: 'now' }, history: [{ at: 'now' }], conditions }
-      return [
-        200,
-        { apiVersion, kind: 'Credential', metadata: { ...metadata, resourceVersion: `${version}` }, status },
-      ]
-    }
-    if (!call.endsWith('dryRun')) {
-      state.writes.push(call)
-      Object.assign(state, {
-        origin: call === 'mint' ? 'Minted' : 'Revoked',
-        id: call,
-        version: state.version + 1,
-      })
-    }
-    const expiresAt = spec.expirationSeconds && 'later'
-    const status = { username: 'web', password: 'hunter2', issuedAt: 'now', id: state.id, expiresAt }
-    return [201, { apiVersion, kind: 'CredentialRequest', metadata, status }]
-  }
-  return Object.assign(state, { respond })
-}
 
 async function start(args: readonly string[], api = account(), env: Record<string, string> = {}) {
   const server = createServer(async (request, response) => {
@@ -112,7 +78,9 @@ describe('the login', () => {
     expect(await session(args, account(), { PGSERVICE: 'other', PGHOSTADDR: '127.0.0.2' })).toEqual({
       code: 42,
       stdout: 'web hunter2 hunter2 127.0.0.1 127.0.0.1\n',
-      stderr: '',
+      stderr: expect.stringMatching(
+        /^warning: nothing connected to the tunnel at 127.0.0.1:\d+\. If sh .*\n$/,
+      ),
       writes: BOTH,
     })
   })
@@ -138,6 +106,20 @@ test('a password is revoked even if its value was removed from the Secret', asyn
   Object.assign(api, { origin: 'NotIssued', id: undefined })
   child.stdin.end('\n')
   expect((await result).writes).toEqual(BOTH)
+})
+
+test.each([
+  [
+    'Minted',
+    /^warning: this replaced the password of web, which jane set at now\. .*one account for each\n$/,
+  ],
+  ['Revoked', /^$/],
+])('a command warns if it replaces a password that works: %s', async (origin, says) => {
+  expect(await session(['--wait=0', '--', 'true'], Object.assign(account(), { origin }))).toMatchObject({
+    code: 0,
+    writes: BOTH,
+    stderr: expect.stringMatching(says),
+  })
 })
 
 const forbids = (what: string) => account((call) => (call.startsWith(what) ? 403 : undefined))
@@ -247,6 +229,23 @@ describe('--forward', () => {
     )
   }
 
+  test('listens on the local port that it is given, and mints nothing if that is taken', async () => {
+    const [port] = await freePorts(1)
+    const forward = `--forward=svc/db:${port}:5432`
+    const { running, read } = await start([forward, ...sh(UNTIL_INPUT)])
+    expect(Number(await running())).toBe(port)
+    await echoes(Number(port))
+    expect(await read('forwarded')).toMatch(/ svc\/db :5432\n$/)
+
+    expect(await session([forward, '--', 'true'])).toMatchObject({
+      code: 1,
+      writes: [],
+      stderr: expect.stringMatching(
+        `127.0.0.1:${port} is already in use. .* write svc/db:5432 to get a free one`,
+      ),
+    })
+  })
+
   test.each(['ends', 'is killed'])(
     'survives Ctrl-C and closed connections, and is gone when the plug-in %s',
     async (how) => {
@@ -267,7 +266,9 @@ describe('--forward', () => {
 
       if (how === 'ends') child.stdin.end('\n')
       else child.kill('SIGKILL')
-      expect(await result).toMatchObject(how === 'ends' ? { code: 0, writes: BOTH } : { code: null })
+      expect(await result).toMatchObject(
+        how === 'ends' ? { code: 0, stderr: '', writes: BOTH } : { code: null },
+      )
       const ports = [port, ...(await read('ports')).trim().split('\n').map(Number)]
       await expect.poll(() => Promise.all(ports.map(isFree))).toEqual(Array(5).fill(true))
     },

@@ -127,7 +127,9 @@ describe('usage errors', () => {
     ['output with a Secret', [NAME, '-o', 'env', '--to-secret=a'], /leave out -o/],
     ['a tunnel alone', [NAME, '--forward=svc/a:1'], /--forward requires a command/],
     ['--keep alone', [NAME, '--keep'], /--keep requires a command/],
-    ['a local port', [NAME, '--forward=svc/a:1:2', '--', 'psql'], /must be TYPE\/NAME:PORT/],
+    ['a tunnel without a port', [NAME, '--forward=svc/a', '--', 'psql'], /must be TYPE\/NAME:PORT/],
+    ['a named local port', [NAME, '--forward=svc/a:sql:2', '--', 'psql'], /A local port, up to 65535/],
+    ['a local port that is too high', [NAME, '--forward=svc/a:65536:2', '--', 'psql'], /up to 65535/],
     ['a bad prefix for a command', [NAME, '--prefix=A=', '--', 'psql'], /not a valid start/],
     ["an account's Secret", [NAME, '--to-secret=a.account'], /must never hold a password/],
     ['a path for a Secret', [NAME, '--to-secret=../a'], /not a valid name/],
@@ -151,5 +153,15 @@ describe('usage errors', () => {
     ['--prefix', 'X'],
   ])('a revoke has no password: %s %s', (...args) => {
     expect(mistake('revoke', NAME, ...args)).toMatch(/--output is json, not "password"|Unknown option/)
+  })
+})
+
+test.each([
+  ['svc/a:5432', 'svc/a', 0, '5432'],
+  ['svc/a:15432:sql', 'svc/a', 15432, 'sql'],
+  ['a-1::5432', 'a-1', 0, '5432'],
+])('--forward %s', (text, resource, localPort, port) => {
+  expect(parsePluginArguments('mint', [NAME, '--forward', text, '--', 'psql'])).toMatchObject({
+    run: { forward: { resource, localPort, port } },
   })
 })

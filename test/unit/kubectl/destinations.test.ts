@@ -85,7 +85,7 @@ describe('--to-secret', () => {
       if (request.method === 'GET')
         return Response.json({ kind: 'Secret', metadata: { resourceVersion: `${++version}` } })
       const secret = await request.json()
-      if (request.url.endsWith('?dryRun=All')) return Response.json(secret)
+      if (request.url.endsWith('dryRun=All')) return Response.json(secret)
       written.push(secret)
       const code = refusals.shift()
       return code ? statusOf(code, 'No', 'hunter2 is too weak') : Response.json(secret)

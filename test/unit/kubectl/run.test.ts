@@ -198,6 +198,13 @@ describe('what is sent', () => {
   })
 })
 
+const NOT_ENDED =
+  /does not end open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*operations\.md/s
+
+test('the help says what a revoke does not end', async () => {
+  expect((await runWith(answer, { verb: 'revoke', args: ['--help'] })).stdout).toMatch(NOT_ENDED)
+})
+
 describe('standard error', () => {
   test('warns about the scroll-back only for a password on a terminal', async () => {
     const args = [NAME, '-o', 'password']
@@ -211,6 +218,19 @@ describe('standard error', () => {
   test('says what happens next only with the default output', async () => {
     expect((await runWith(answer)).stderr).toMatch(/^Shown this once\. /)
     expect((await runWith(answer, { args: [NAME, '-o', 'json'] })).stderr).toBe('')
+  })
+
+  test.each([[[]], [['-o=json']], [['--wait=1ms']]])(
+    'says what a revoke with %j does not end',
+    async (flags) => {
+      const { stdout, stderr } = await runWith(answer, { verb: 'revoke', args: [NAME, ...flags] })
+      expect(stderr).toMatch(NOT_ENDED)
+      expect(stdout).not.toContain('sessions')
+    },
+  )
+
+  test('says nothing about sessions after a dry run', async () => {
+    expect((await runWith(answer, { verb: 'revoke', args: [NAME, '--dry-run=server'] })).stderr).toBe('')
   })
 
   // k8s.io/apiserver/pkg/endpoints/filters/impersonation, by the old verb and by those of KEP-5284.

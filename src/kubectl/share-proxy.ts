@@ -1,0 +1,66 @@
+/**
+ * Each kubectl process runs the credential plug-in again, so a command with several requests shares one `kubectl proxy`.
+ * An ordinary kubectl still sends the first request: it has the terminal for a login, and it explains a wrong kubeconfig.
+ * It also takes over whenever the proxy fails, for example because its token has expired.
+ */
+import { wasNeverSent } from '../core/error-code.ts'
+import { whenAborted } from '../core/time-limit.ts'
+import { EXIT, KubectlError } from './exit-codes.ts'
+import type { Kubectl } from './kubectl.ts'
+import type { KubectlProxy } from './proxy.ts'
+
+/** `start` resolves to undefined if a proxy does not work here. It is then not called again. */
+export function shareProxy(
+  ordinary: Required<Pick<Kubectl, 'fetch' | 'watch'>>,
+  start: () => Promise<KubectlProxy | undefined>,
+): Required<Omit<Kubectl, 'namespace'>> {
+  let isLoggedIn = false
+  let shared: Promise<KubectlProxy | undefined> | undefined
+  const retired = new Set<KubectlProxy>()
+
+  async function currentProxy(signal: AbortSignal): Promise<KubectlProxy | undefined> {
+    if (!isLoggedIn || signal.aborted) return undefined
+    shared ??= start()
+    return Promise.race([shared, whenAborted(signal)])
+  }
+
+  /** The process keeps running, because a tunnel may have open connections through it. */
+  function retire(proxy: KubectlProxy): void {
+    if (retired.has(proxy)) return
+    retired.add(proxy)
+    isLoggedIn = false
+    shared = undefined
+  }
+
+  /** Undefined if an ordinary kubectl should send the request. A write gets that only if it has not left. */
+  async function tryProxy(proxy: KubectlProxy, request: Request, timeoutMs: number | undefined) {
+    const isRead = request.method === 'GET'
+    const signal = timeoutMs ? AbortSignal.timeout(timeoutMs) : request.signal
+    try {
+      const response = await proxy.fetch(request.clone(), signal)
+      if (response.status !== 401) return response
+      retire(proxy)
+      return isRead ? undefined : response
+    } catch (error) {
+      if (request.signal.aborted) throw error
+      retire(proxy)
+      if (signal.aborted) throw new KubectlError(EXIT.unknown, 'error: no response within --request-timeout')
+      if (isRead || wasNeverSent(error)) return undefined
+      throw new KubectlError(EXIT.unknown, 'error: the connection broke before the response arrived')
+    }
+  }
+
+  return {
+    async fetch(request, timeoutMs) {
+      const proxy = await currentProxy(request.signal)
+      const proxied = proxy && (await tryProxy(proxy, request, timeoutMs))
+      if (proxied) return proxied
+      const response = await ordinary.fetch(request, timeoutMs)
+      isLoggedIn ||= response.status !== 401 && response.status < 500
+      return response
+    },
+    watch: async (path, onLine, signal) =>
+      ((await currentProxy(signal)) ?? ordinary).watch(path, onLine, signal),
+    proxySocket: async (signal) => (await currentProxy(signal))?.socketPath,
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * One `kubectl port-forward` for one connection. Connections cannot share it: it exits when a server resets any of them,
+ * as PostgreSQL does at the end of a TLS session.
+ */
+import { connect, type Socket } from 'node:net'
+import { createInterface } from 'node:readline'
+import { visible } from '../../core/text.ts'
+import type { Forward } from '../command-line.ts'
+import { EXIT, KubectlError } from '../exit-codes.ts'
+import { startOnLeash } from '../leash.ts'
+
+export const HOST = '127.0.0.1'
+export const SOCKET = { allowHalfOpen: true, noDelay: true }
+
+export async function connectThroughKubectl(
+  forward: Forward,
+  flags: readonly string[],
+  signal: AbortSignal,
+): Promise<Socket> {
+  return connect({ host: HOST, port: await startPortForward(forward, flags, signal), ...SOCKET })
+}
+
+/** Resolves to kubectl's local port, or rejects with a KubectlError. The signal ends kubectl. */
+export function startPortForward(
+  { text, resource, port }: Forward,
+  flags: readonly string[],
+  signal: AbortSignal,
+): Promise<number> {
+  signal.throwIfAborted()
+  const child = startOnLeash(['port-forward', `--address=${HOST}`, ...flags, resource, `:${port}`])
+  signal.addEventListener('abort', () => child.stdin.destroy())
+  return new Promise((resolve, reject) => {
+    let stderr = ''
+    child.stderr.on('data', (chunk) => {
+      stderr += chunk
+    })
+    createInterface(child.stdout).on('line', (line) => {
+      const [, found] = /^Forwarding from \S+:(\d+) /.exec(line) ?? []
+      if (found) resolve(Number(found))
+    })
+    const fail = (why: string) => {
+      const code = /forbidden|unauthorized/i.test(why) ? EXIT.forbidden : EXIT.failed
+      const reason = visible(why.trim().replace(/^error: /, ''))
+      reject(new KubectlError(code, `error: --forward ${text}: ${reason}`))
+    }
+    child.on('error', ({ message }) => fail(message)).on('close', () => fail(stderr || 'kubectl has ended'))
+  })
+}

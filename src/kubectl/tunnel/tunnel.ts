@@ -1,0 +1,114 @@
+/** `--forward`: listens on a local port, and carries each connection to a pod. */
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import { codeOf } from '../../core/error-code.ts'
+import type { Forward } from '../command-line.ts'
+import { EXIT, KubectlError } from '../exit-codes.ts'
+import type { Kubectl } from '../kubectl.ts'
+import { findPod } from './find-pod.ts'
+import { connectThroughKubectl, HOST, SOCKET, startPortForward } from './port-forward.ts'
+import { connectOverWebSocket } from './websocket.ts'
+
+export interface Tunnel {
+  readonly host: string
+  readonly port: number
+  readonly wasUsed: () => boolean
+  readonly close: () => void
+}
+
+interface Cluster {
+  readonly kubectl: Kubectl
+  readonly namespace: string
+  /** The flags that are passed on to kubectl. */
+  readonly flags: readonly string[]
+}
+
+/** Opens one connection to the pod. The signal ends it, and releases all that it holds. */
+type Connect = (signal: AbortSignal) => Promise<Duplex>
+
+/** Throws a KubectlError if the local port is taken, or the pod cannot be reached. */
+export async function openTunnel(
+  forward: Forward,
+  cluster: Cluster,
+  say: (line: string) => void,
+): Promise<Tunnel> {
+  const connect = await chooseRoute(forward, cluster)
+  const clients = new Set<Socket>()
+  let wasUsed = false
+
+  async function serve(client: Socket) {
+    const closed = new AbortController()
+    wasUsed = true
+    clients.add(client)
+    client.on('error', () => undefined).on('close', () => closed.abort())
+    try {
+      const pod = await connect(closed.signal)
+      await Promise.all([pipeline(client, pod), pipeline(pod, client)])
+    } catch (error) {
+      if (error instanceof KubectlError && !client.destroyed) say(error.message)
+      client.destroy()
+    }
+    clients.delete(client)
+  }
+
+  const listener = createServer(SOCKET, (client) => void serve(client))
+  return {
+    host: HOST,
+    port: await listen(listener, forward),
+    wasUsed: () => wasUsed,
+    close() {
+      listener.close()
+      for (const client of clients) client.destroy()
+    },
+  }
+}
+
+async function listen(listener: Server, { text, resource, localPort, port }: Forward): Promise<number> {
+  await once(listener.listen(localPort, HOST), 'listening').catch((error: unknown) => {
+    const code = codeOf(error)
+    const problem = code === 'EADDRINUSE' ? 'is already in use' : `cannot be opened (${code})`
+    const advice = `Choose another port, or write ${resource}:${port} to get a free one`
+    throw new KubectlError(
+      EXIT.failed,
+      `error: --forward ${text}: ${HOST}:${localPort} ${problem}. ${advice}. Nothing was minted`,
+    )
+  })
+  return (listener.address() as AddressInfo).port
+}
+
+/**
+ * A WebSocket through the shared proxy needs no further process. Where that fails, `kubectl port-forward` takes over: it
+ * knows more protocols and kinds of targets, waits for a pod, and explains what is wrong.
+ */
+async function chooseRoute(forward: Forward, cluster: Cluster): Promise<Connect> {
+  const flags = [`--namespace=${cluster.namespace}`, ...cluster.flags]
+  const throughKubectl: Connect = (signal) => connectThroughKubectl(forward, flags, signal)
+  const throughProxy = (signal: AbortSignal) =>
+    connectThroughProxy(forward, cluster, signal).catch(() => undefined)
+
+  const trial = new AbortController()
+  try {
+    if (await throughProxy(trial.signal))
+      return async (signal) => (await throughProxy(signal)) ?? throughKubectl(signal)
+    await startPortForward(forward, flags, trial.signal)
+    return throughKubectl
+  } finally {
+    trial.abort()
+  }
+}
+
+async function connectThroughProxy(
+  forward: Forward,
+  { kubectl, namespace }: Cluster,
+  signal: AbortSignal,
+): Promise<Duplex | undefined> {
+  if (!kubectl.proxySocket) return undefined
+  // Each connection looks for the pod again. That follows a failover, and renews an expired login.
+  const pod = await findPod(kubectl, namespace, forward, signal)
+  const socketPath = pod && (await kubectl.proxySocket(signal))
+  if (!pod || !socketPath) return undefined
+  const path = `/api/v1/namespaces/${namespace}/pods/${pod.name}/portforward?ports=${pod.port}`
+  return connectOverWebSocket(socketPath, path, signal)
+}
