@@ -33,8 +33,8 @@ Examples:
   # Straight into psql, through a tunnel. The password ends when you leave, or after an hour
   kubectl mint postgres-orders.web --ttl 1h --forward svc/postgres-orders-rw:5432 -- psql app
 
-  # The same with the local port 15432, for a program that has saved its address
-  kubectl mint postgres-orders.web --ttl 1h --forward svc/postgres-orders-rw:15432:5432 -- ./report.sh
+  # With the local port 15432, instead of any free one
+  kubectl mint postgres-orders.web --ttl 1h --forward svc/postgres-orders-rw:15432:5432 -- psql app
 
   # Into a Secret of your own
   kubectl mint postgres-orders.web --to-secret orders-login

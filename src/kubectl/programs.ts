@@ -61,7 +61,7 @@ const CLICKHOUSE: Omit<Program, 'names'> = {
       at ? `<host>${at.host}</host><port>${at.port}</port>` : '',
       '</config>\n',
     ].join(''),
-  unless: /^(-[Cc]|--config(-file)?(=|$))/,
+  unless: /^(-[Cc]|--config(-file)?(=|$)|clickhouse:)/,
 }
 
 const redisAddress = ({ at }: Login): readonly string[] => (at ? ['-h', at.host, '-p', `${at.port}`] : [])

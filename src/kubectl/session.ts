@@ -83,7 +83,7 @@ export async function prepareSession(
     close: () => tunnel?.close(),
     async run(minted, before) {
       for (const signal of SIGNALS) process.on(signal, onSignal)
-      if (before && isInUse(before)) say(replacedPasswordWarning(before))
+      if (before && isInUse(before)) say(replacedPasswordWarning(command.name, before))
       const { expiresAt } = minted.status
       if (expiresAt) say(`The password expires at ${visible(expiresAt)}.`)
       const code = (await awaitPassword(minted, before)) ?? (await runCommand(minted))
@@ -108,10 +108,10 @@ const unusedTunnelWarning = (program: string, { host, port }: Tunnel): string =>
 const isInUse = ({ status: { password } }: Credential): boolean =>
   !['NotIssued', 'Revoked'].includes(password.origin) && !password.overdue
 
-function replacedPasswordWarning({ metadata, status: { password } }: Credential): string {
+function replacedPasswordWarning(name: string, { status: { password } }: Credential): string {
   const source = password.by && password.at ? `, which ${password.by} set at ${password.at}` : ''
   return visible(
-    `warning: this replaced the password of ${metadata.name}${source}. A terminal or program that still uses it cannot connect again: use one account for each`,
+    `warning: this replaced the password of ${name}${source}. A terminal or program that still uses it cannot connect again: use one account for each`,
   )
 }
 

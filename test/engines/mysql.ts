@@ -27,6 +27,7 @@ export async function startMysql(): Promise<Engine> {
 
     return {
       name: 'MySQL',
+      port,
       version: await asAdmin('SELECT VERSION()'),
       async apply(username, stored) {
         const user = `${literal(username)}@'%' IDENTIFIED WITH caching_sha2_password AS ${stored}`

@@ -14,6 +14,11 @@ const SOON = { timeout: 90_000 }
 
 beforeAll(withReadmeCluster)
 
+test('the tunnel can have a fixed local port', async () => {
+  const line = codeOf('#kubectl-local-port').replace(' -- ', ' --wait=2m -- ')
+  expect(await succeed('sh', ['-c', line])).toBe('web\n')
+})
+
 test('a person gets a prompt, and leaves neither a password nor a tunnel', async () => {
   const line = codeOf('#kubectl-run-command')
   const folder = await temporaryFolder()

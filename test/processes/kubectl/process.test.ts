@@ -62,7 +62,7 @@ test('the examples in the help run', async () => {
 test("--to-secret keeps the password out of kubectl's arguments and of temporary files", async () => {
   const { code, stderr, sent } = await shell('kubectl mint web --to-secret login --request-timeout=1m')
   expect(code, stderr).toBe(0)
-  expect(sent).toMatch(/^replace --filename=- --raw=\S+\/secrets\/login --v=6$/m)
+  expect(sent).toMatch(/^replace --filename=- --raw=\S+\/secrets\/login\?fieldManager=[\w-]+ --v=6$/m)
 })
 
 test('without a context, uses the namespace of the pod, and sends nothing outside a pod', async () => {
