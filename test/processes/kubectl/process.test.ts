@@ -41,6 +41,7 @@ async function shell(script: string, { create = ANSWER, config = 'echo {}', vers
       'get --raw'*) ${CREDENTIAL};;
       get*) echo 7;;
       replace*) echo "$@" >> sent; test ! -f /dev/stdin && cat;;
+      proxy*) exit 1;;
       port-forward*) echo 'Forwarding from 127.0.0.1:1 -> 5432';;
       *) echo "$3" >> sent; ${create};;
     esac`
