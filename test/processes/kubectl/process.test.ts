@@ -41,6 +41,7 @@ async function shell(script: string, { create = ANSWER, config = 'echo {}', vers
       'get --raw'*) ${CREDENTIAL};;
       get*) echo 7;;
       replace*) echo "$@" >> sent; test ! -f /dev/stdin && cat;;
+      proxy*) exit 1;;
       port-forward*) echo 'Forwarding from 127.0.0.1:1 -> 5432';;
       *) echo "$3" >> sent; ${create};;
     esac`
@@ -62,7 +63,7 @@ test('the examples in the help run', async () => {
 test("--to-secret keeps the password out of kubectl's arguments and of temporary files", async () => {
   const { code, stderr, sent } = await shell('kubectl mint web --to-secret login --request-timeout=1m')
   expect(code, stderr).toBe(0)
-  expect(sent).toMatch(/^replace --filename=- --raw=\S+\/secrets\/login --v=6$/m)
+  expect(sent).toMatch(/^replace --filename=- --raw=\S+\/secrets\/login\?fieldManager=[\w-]+ --v=6$/m)
 })
 
 test('without a context, uses the namespace of the pod, and sends nothing outside a pod', async () => {
