@@ -19,6 +19,10 @@ export interface Credential {
     readonly format?: string
     /** Only with `deliverTo`: the value is part of a file, such as an htpasswd file or a template. */
     readonly inFile?: true
+    /** Where the account logs in, such as `postgresql://orders.db.svc:5432/app`, if its Secret says. */
+    readonly address?: string
+    /** The AccountSet that applies its passwords. */
+    readonly accountSet?: string
   }
   readonly status: {
     readonly password: {
@@ -34,12 +38,16 @@ export interface Credential {
       readonly expiresAt?: string
       /** `expiresAt` has passed, and the password is not revoked yet. */
       readonly overdue?: true
+      /** The origin is `NotIssued`, but an AccountSet has found that the user can log in. */
+      readonly setElsewhere?: true
       /** Set if the Secret or its declaration was changed in a way that needs attention. */
       readonly message?: string
     }
     /** The newest ten operations, the newest first. */
     readonly history: readonly { readonly operation: string; readonly at: string; readonly by: string }[]
     readonly conditions?: readonly Condition[]
+    /** The user's open sessions. An AccountSet reports them while a Login moves between its accounts. */
+    readonly sessions?: { readonly count: number; readonly addresses: readonly string[]; readonly checkedAt: string }
   }
 }
 
@@ -79,6 +87,10 @@ export interface Issued {
     readonly expiresAt?: string
     /** Identifies this password, and is not secret. Absent in a dry run. */
     readonly id?: string
+    /** Where the account logs in, if its Secret says. */
+    readonly address?: string
+    /** The AccountSet that applies the change. Only then does a revoke end the user's sessions. */
+    readonly accountSet?: string
     /** Only with `waitSeconds`: whether the engine has confirmed the change. If not, `conditions` says why. */
     readonly applied?: boolean
     readonly conditions?: readonly Condition[]

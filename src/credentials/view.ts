@@ -1,6 +1,6 @@
 import { textAt } from '../core/json.ts'
 import type { Applied } from '../engines/applied.ts'
-import type { Stored } from '../engines/engine.ts'
+import type { DatabaseReport, Stored } from '../engines/engine.ts'
 import { formatObstacle } from '../engines/index.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { ACCOUNT_LABEL, hasAccountLabel, readUsername } from './account-secret.ts'
@@ -13,6 +13,8 @@ import { declaredPlace, describeRename, examineSecret, lastWrite } from './origi
 import { identifyDeclarer } from './ownership.ts'
 import { guessFormat } from './places.ts'
 import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from './record.ts'
+import { ACCOUNT_SET_LABEL } from '../engines/account-set.ts'
+import { findAddressProblem, readAddress } from './address.ts'
 
 /** What the API shows of an account Secret. It has neither the data nor the operators' labels. */
 export interface CredentialView {
@@ -31,6 +33,8 @@ export interface CredentialView {
     readonly deliverTo?: string
     readonly format?: string
     readonly inFile?: true
+    readonly address?: string
+    readonly accountSet?: string
   }
   readonly status: {
     readonly password: {
@@ -40,10 +44,12 @@ export interface CredentialView {
       readonly by?: string
       readonly expiresAt?: string
       readonly overdue?: true
+      readonly setElsewhere?: true
       readonly message?: string
     }
     readonly history: readonly Omit<HistoryEntry, 'wrote'>[]
     readonly conditions?: readonly Applied[]
+    readonly sessions?: DatabaseReport['sessions']
   }
 }
 
@@ -75,18 +81,22 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
   const newest = isIntact ? history[0] : undefined
   const expiresAt = readDeadline(secret, record)
   const limit = describeLimit(secret, origin, record?.history[0]?.at, expiresAt)
-  const message = [problem, finding, rename, limit].filter(Boolean).join('; ')
+  const message = [problem, finding, rename, limit, findAddressProblem(secret)].filter(Boolean).join('; ')
   const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
   // A password that somebody chose may look like a hash. A generated one never does.
   const format = origin === 'Migrated' ? undefined : guessFormat(value)
   const { key, isTemplated } = declaredPlace(secret)
   const deliverTo = readDeliverTo(secret)
+  const address = readAddress(secret)
+  const accountSet = textAt(secret.metadata.labels, ACCOUNT_SET_LABEL)
   const view = {
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp, labels },
     spec: {
       ...(app && { application: { apiGroup: app.group, kind: app.kind, name: app.name } }),
       user,
       ...(deliverTo && { deliverTo, ...describeStorage(secret) }),
+      ...(address && { address }),
+      ...(accountSet && { accountSet }),
     },
     status: {
       password: {
@@ -112,6 +122,7 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
     // A watch keeps this in memory. What operators report in annotations is short.
     annotations: Object.fromEntries(Object.entries(annotations).filter(([, text]) => text.length <= 64)),
     isSelfDeclared,
+    accountSet,
     doubt: origin === 'Revoked' ? rename : undefined,
     isRevoked: origin === 'Revoked',
   }
@@ -131,13 +142,14 @@ const OVERDUE =
 
 /** Adds what the Secret alone cannot tell: the engine's condition, and whether the deadline has passed. */
 export function completeView(
-  { view, applied }: StoredCredential & { readonly applied: Applied },
+  { view, applied, report = {} }: StoredCredential & { readonly applied: Applied; readonly report?: DatabaseReport | undefined },
   now: number,
 ): CredentialView {
-  const { password } = view.status
+  const { hasOtherPassword, sessions } = report
+  const password = { ...view.status.password, ...(hasOtherPassword && { setElsewhere: true as const }) }
   // The record knows better than an operator why there is no value.
   const message = (applied.reason === 'NoPassword' && password.message) || applied.message
-  const status = { ...view.status, conditions: [{ ...applied, message }] }
+  const status = { ...view.status, password, conditions: [{ ...applied, message }], ...(sessions && { sessions }) }
   if (!hasPassed(password.expiresAt, now)) return { ...view, status }
   const overdue = { overdue: true, message: [OVERDUE, password.message ?? []].flat().join('; ') } as const
   return { ...view, status: { ...status, password: { ...password, ...overdue } } }

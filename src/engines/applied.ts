@@ -8,7 +8,7 @@ import type { Result } from '../core/result.ts'
 import { isForbidden } from '../k8s/forbidden-reads.ts'
 import type { EngineKind } from '../k8s/kube.ts'
 import { isDnsSubdomain } from '../k8s/names.ts'
-import type { EngineVerdict, Stored } from './engine.ts'
+import type { DatabaseReport, EngineVerdict, Stored } from './engine.ts'
 import { judge } from './index.ts'
 import { createSharedReads, dropIdle, type SharedReadOptions } from './shared-reads.ts'
 
@@ -18,7 +18,7 @@ export interface Applied extends Pick<EngineVerdict, 'status' | 'message'> {
 }
 
 /** `isFinal`: waiting will not help. */
-type Checked<T> = T & { readonly applied: Applied; readonly isFinal: boolean }
+type Checked<T> = T & { readonly applied: Applied; readonly isFinal: boolean; readonly report?: DatabaseReport | undefined }
 
 export interface Engines {
   /** Never fails: what cannot be read is Unknown. With `maxAgeMs`, callers share recent reads, which can only delay a True. */
@@ -105,12 +105,14 @@ export function createEngines(options: SharedReadOptions & Pick<Deps, 'metrics'>
           reason,
           message,
           isFinal = false,
+          report,
         } = await judge(stored, objects(stored.namespace))
         measure(stored, engine, status)
         checked[index] = {
           ...account,
           applied: { type: 'Applied', status, reason, message },
           isFinal,
+          report,
         }
       })
       return checked

@@ -116,6 +116,8 @@ export interface Stored {
   /** Why an old password may still work even when this value is applied. */
   readonly doubt?: string | undefined
   readonly isSelfDeclared?: boolean
+  /** The AccountSet that has created the Secret. */
+  readonly accountSet?: string | undefined
 }
 
 export interface EngineVerdict {
@@ -132,6 +134,14 @@ export interface EngineVerdict {
   readonly message: string
   /** The failure follows from a spec, so waiting cannot help. An operator's report may be about an earlier value. */
   readonly isFinal?: true
+  readonly report?: DatabaseReport
+}
+
+/** What only an operator that logs in to the database can tell. */
+export interface DatabaseReport {
+  /** The user can log in with a password that the Secret does not have. */
+  readonly hasOtherPassword?: true
+  readonly sessions?: { readonly count: number; readonly addresses: readonly string[]; readonly checkedAt: string }
 }
 
 /** Reads the Secret's namespace. A read that fails finds nothing; `applied.ts` reports the failure. */

@@ -23,9 +23,10 @@ import { percona } from './percona.ts'
 import { rabbitmq } from './rabbitmq.ts'
 import { traefik } from './traefik.ts'
 import { workloads } from './workloads.ts'
+import { ACCOUNT_SET_LABEL, accountSet } from './account-set.ts'
 
 /** A new operator is a file, an entry here and, if `judge` lists objects, a rule in deploy/base/rbac/engines.yaml. */
-export const ENGINES: readonly Engine[] = [cloudNativePg, mariadb, percona, clickhouse]
+export const ENGINES: readonly Engine[] = [cloudNativePg, mariadb, percona, clickhouse, accountSet]
 export const OPERATORS: readonly Operator[] = [
   ...ENGINES,
   rabbitmq,
@@ -47,9 +48,11 @@ export async function judge(
   stored: Stored,
   objects: Objects & { readonly failures: readonly Failure[] },
 ): Promise<EngineVerdict & { readonly engine?: string }> {
-  if (stored.value === '') return unknown('NoPassword', 'no password has been minted yet')
+  // An AccountSet is the only reader of its Secrets, and it also reports on a user without a password.
+  const isOfAccountSet = stored.accountSet !== undefined
+  if (stored.value === '' && !isOfAccountSet) return unknown('NoPassword', 'no password has been minted yet')
   const verdicts = await Promise.all(
-    ENGINES.map(async ({ name, judge }) =>
+    (isOfAccountSet ? [accountSet] : ENGINES).map(async ({ name, judge }) =>
       (await judge(stored, objects)).map((verdict) => ({ ...verdict, engine: name })),
     ),
   )
@@ -101,7 +104,8 @@ export function engineWarnings(
   declared: Omit<DeclaredSecret, 'secret' | 'format'> & { readonly format: Format },
 ): readonly string[] {
   const account = { ...declared, secret, format: declared.format.name }
-  const isWatched = (findWatcher(secret) ?? own(secret.metadata.labels, FLUX_LABEL)) !== undefined
+  const isWatched = findWatcher(secret) !== undefined ||
+    [FLUX_LABEL, ACCOUNT_SET_LABEL].some((label) => own(secret.metadata.labels, label) !== undefined)
   return OPERATORS.flatMap(({ warnings, watches }) => [
     ...(warnings?.(account, isWatched) ?? []),
     !isWatched && watches?.format === account.format && askForLabel(watches),

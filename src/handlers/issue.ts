@@ -16,6 +16,9 @@ import { authorize, toAuthor } from './identity.ts'
 import { deadline } from './middleware.ts'
 import { parseTarget } from './params.ts'
 import { API_VERSION, type Services } from './services.ts'
+import { readAddress } from '../credentials/address.ts'
+import { textAt } from '../core/json.ts'
+import { ACCOUNT_SET_LABEL } from '../engines/account-set.ts'
 
 type Operation = Order['operation']
 
@@ -33,7 +36,7 @@ const issueHandler =
     const issued = await attempt(services, c, operation, target.value)
     if (!issued.ok) return refuse(c, issued.failure)
 
-    const { username, password, id, issuedAt, expiresAt, applied } = issued.value
+    const { username, password, id, issuedAt, expiresAt, applied, secret } = issued.value
     const isApplied = applied?.status === 'True'
     const warnings = [
       ...issued.value.warnings,
@@ -49,6 +52,8 @@ const issueHandler =
         issuedAt,
         expiresAt,
         id,
+        address: readAddress(secret),
+        accountSet: textAt(secret.metadata.labels, ACCOUNT_SET_LABEL),
         ...(applied && { applied: isApplied, conditions: [applied] }),
       },
     }

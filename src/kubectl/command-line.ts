@@ -18,6 +18,8 @@ export interface Issue {
   readonly target: KubectlScope
   /** Undefined without `-o`. */
   readonly render: ((issued: Issued) => string) | undefined
+  /** `-o uri` without `--template`: `render` needs the account's address first. */
+  readonly needsAddress: boolean
   readonly preconditions: Preconditions
   readonly dryRun: boolean
   readonly force: boolean
@@ -101,6 +103,7 @@ export function parsePluginArguments(verb: PluginVerb, args: readonly string[]):
     name: nameIn(positionals[0] ?? ''),
     target: targetIn(values),
     render: format && ((issued) => format.render(issued, format.flag && last(values, format.flag.name))),
+    needsAddress: last(values, 'output') === 'uri' && !values.has('template'),
     preconditions: { ...(resourceVersion && { resourceVersion }), ...(uid && { uid }) },
     dryRun: isDryRun(values),
     force: values.has('force'),

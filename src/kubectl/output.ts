@@ -35,7 +35,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
     flag: {
       name: 'template',
       value: 'TEXT',
-      help: 'text with {username} and {password}, each percent-encoded',
+      help: 'text with {username} and {password}, each percent-encoded (default: the account\'s address)',
     },
     check: checkTemplate,
     render: ({ status }, template = '') => fillTemplate(template, status),
@@ -54,7 +54,7 @@ export function renderText({ status }: Issued, verb: string, name: string, dryRu
 export const shellQuote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
 function checkTemplate(template: string | undefined): string | undefined {
-  if (!template) return "-o uri needs --template 'postgresql://{username}:{password}@host:5432/db'"
+  if (template === undefined) return undefined
   const known = '{username} and {password}'
   const stray = template.match(/\{[^{}]*\}|[{}]/g)?.find((piece) => !piece.match(PLACEHOLDER))
   if (stray === '{' || stray === '}') {

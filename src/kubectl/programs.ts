@@ -17,8 +17,10 @@ import { EXIT, KubectlError } from './exit-codes.ts'
 interface Login {
   readonly username: string
   readonly password: string
-  /** Only with `--forward`. */
+  /** The tunnel, or else the account's address. */
   readonly at: { readonly host: string; readonly port: number } | undefined
+  /** From the account's address. */
+  readonly database?: string | undefined
 }
 
 interface Program {
@@ -39,7 +41,7 @@ interface Program {
 
 /** psql, libpq's other clients, and any program without an entry. */
 const ANY: Omit<Program, 'names'> = {
-  env: ({ username, password, at }, prefix) => ({
+  env: ({ username, password, at, database }, prefix) => ({
     [`${prefix}USERNAME`]: username,
     [`${prefix}PASSWORD`]: password,
     PGUSER: username,
@@ -48,6 +50,7 @@ const ANY: Omit<Program, 'names'> = {
     PGSERVICE: undefined,
     ...(at && { [`${prefix}HOST`]: at.host, [`${prefix}PORT`]: `${at.port}` }),
     ...(at && { PGHOST: at.host, PGPORT: `${at.port}`, PGHOSTADDR: undefined }),
+    ...(database && { [`${prefix}NAME`]: database, PGDATABASE: database }),
   }),
 }
 
@@ -75,13 +78,15 @@ const PROGRAMS: readonly Program[] = [
     env: () => ({ MYSQL_TEST_LOGIN_FILE: '/dev/null' }),
     // ~/.my.cnf would override a --defaults-extra-file. So this file includes the usual ones, and has the last word.
     args: () => ['--defaults-file=/dev/fd/3'],
-    file: ({ username, password, at }) =>
+    file: ({ username, password, at, database }) =>
       [
         ...['/etc/my.cnf', '/etc/mysql/my.cnf', join(homedir(), '.my.cnf')]
           .filter(existsSync)
           .map((file) => `!include ${file}`),
         `[client]\nuser=${optionValue(username)}\npassword=${optionValue(password)}`,
         at ? `host=${at.host}\nport=${at.port}\nprotocol=TCP\n` : '',
+        // Only the interactive client has this option.
+        database ? `[mysql]\ndatabase=${optionValue(database)}\n` : '',
       ].join('\n'),
     refuses: /^--(no-defaults|defaults-(extra-)?file)/,
   },

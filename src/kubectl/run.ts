@@ -3,7 +3,10 @@ import type { Issued } from '../client/client.ts'
 import { codeOf } from '../core/error-code.ts'
 import { visible } from '../core/text.ts'
 import { VERSION } from '../version.ts'
-import { createCalls } from './calls.ts'
+import { askForAddress } from './address.ts'
+import { uriTemplate } from '../core/server-address.ts'
+import { fillTemplate } from '../core/template.ts'
+import { type Calls, createCalls } from './calls.ts'
 import { type Issue, parsePluginArguments } from './command-line.ts'
 import { type Attempt, EXIT, type Exit, KubectlError, retryAdvice } from './exit-codes.ts'
 import { AGGREGATED_GROUP, type PluginVerb } from './flags.ts'
@@ -65,9 +68,19 @@ const isPrinted = ({ toFile, toSecret, run }: Issue): boolean => !(toFile || toS
 const showsPassword = (command: Issue): boolean =>
   command.verb === 'mint' && !command.dryRun && isPrinted(command)
 
-async function issue(command: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<number> {
+/** It asks before the mint, because without an address the password could not be printed. */
+async function withAddress(command: Issue & Attempt, calls: Calls): Promise<Issue & Attempt> {
+  const address = await askForAddress(command, calls)
+  if (address) return { ...command, render: ({ status }) => fillTemplate(uriTemplate(address), status) }
+  const example = "'postgresql://{username}:{password}@host:5432/db'"
+  const why = `${command.name} has no annotation credentials.cozystack.io/address`
+  throw new KubectlError(EXIT.usage, `error: -o uri needs --template ${example}, because ${why}. Nothing was minted`)
+}
+
+async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<number> {
+  const calls = createCalls(given, kubectl, io.say)
+  const command = given.needsAddress ? await withAddress(given, calls) : given
   const { verb, preconditions, dryRun, force, expirationSeconds, timeoutMs, waitMs } = command
-  const calls = createCalls(command, kubectl, io.say)
   const store = await prepareStore(command, kubectl)
   const session: Session | undefined =
     command.run &&
@@ -129,10 +142,11 @@ const NOT_ENDED = [
 ]
 
 /** For standard error, after a change that was printed. */
-function adviceAfter({ verb, dryRun, waitMs }: Issue, hasFormat: boolean): readonly string[] {
+function adviceAfter({ verb, dryRun, waitMs }: Issue, hasFormat: boolean, issued: Issued): readonly string[] {
   if (dryRun) return []
   const next = hasFormat || waitMs ? [] : [WHAT_NEXT[verb]]
-  return verb === 'revoke' ? [...next, ...NOT_ENDED] : next
+  const leavesSessions = verb === 'revoke' && issued.status.accountSet === undefined
+  return leavesSessions ? [...next, ...NOT_ENDED] : next
 }
 
 /** The change is stored by now, so a password that cannot be written is lost. */
@@ -149,7 +163,7 @@ async function deliver(command: Issue, issued: Issued, store: Store | undefined,
     await io.print(`${render ? render(issued) : renderText(issued, verb, name, dryRun)}\n`)
     const { expiresAt } = issued.status
     if (render && expiresAt && !dryRun) io.say(`The password expires at ${visible(expiresAt)}.`)
-    return { code: EXIT.done, lines: adviceAfter(command, render !== undefined) }
+    return { code: EXIT.done, lines: adviceAfter(command, render !== undefined, issued) }
   } catch (error) {
     const line = `error: the request succeeded, but ${visible(store?.name ?? 'the output')} could not be written (${codeOf(error) ?? 'no reason'})`
     if (dryRun) return { code: EXIT.failed, lines: [line] }

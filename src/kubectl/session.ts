@@ -13,6 +13,8 @@ import type { Kubectl } from './kubectl.ts'
 import { shellQuote } from './output.ts'
 import { prepareProgram } from './programs.ts'
 import type { Tunnel } from './tunnel/tunnel.ts'
+import { parseServerAddress } from '../core/server-address.ts'
+import { askForAddress, findService } from './address.ts'
 
 export interface Session {
   /** Takes over the signals at once. Returns the exit code. */
@@ -39,11 +41,13 @@ export async function prepareSession(
   const { command, kubectl, calls, say } = context
   const { waitMs, namespace, target } = command
   const withLogin = prepareProgram(argv, prefix)
-  const revokes = !keep && (await mayRevoke(context))
+  const read = keep && forward ? undefined : await calls.get(command.timeoutMs)
+  const revokes = !keep && read !== undefined && (await mayRevoke(read, context))
+  const route = forward ? { forward, namespace } : findService(await findAddress(read, context))
   let tunnel: Tunnel | undefined
-  if (forward) {
+  if (route) {
     const { openTunnel } = await import('./tunnel/tunnel.ts')
-    tunnel = await openTunnel(forward, { kubectl, namespace, flags: target.flags }, say)
+    tunnel = await openTunnel(route.forward, { kubectl, namespace: route.namespace, flags: target.flags }, say)
   }
 
   let child: ChildProcess | undefined
@@ -66,9 +70,12 @@ export async function prepareSession(
     return code
   }
 
-  async function runCommand({ status: { username, password = '' } }: Issued): Promise<number> {
+  async function runCommand({ status }: Issued): Promise<number> {
+    const { username, password = '' } = status
+    const address = parseServerAddress(status.address)
+    const direct = address?.port ? { host: address.host, port: address.port } : undefined
     try {
-      const { name, args, env, files } = withLogin({ username, password, at: tunnel })
+      const { name, args, env, files } = withLogin({ username, password, at: tunnel ?? direct, database: address?.database })
       child = spawn(name, args, { env, stdio: ['inherit', 'inherit', 'inherit', ...files] })
       const [code, signal] = await once(child, 'exit')
       if (tunnel && !tunnel.wasUsed()) say(unusedTunnelWarning(name, tunnel))
@@ -101,6 +108,11 @@ export async function prepareSession(
   }
 }
 
+async function findAddress(read: Called<Credential> | undefined, { command, calls }: Context) {
+  if (read?.ok) return parseServerAddress(read.value.spec.address)
+  return read?.code === EXIT.forbidden ? askForAddress(command, calls) : undefined
+}
+
 const unusedTunnelWarning = (program: string, { host, port }: Tunnel): string =>
   `warning: nothing connected to the tunnel at ${host}:${port}. If ${visible(program)} reached a database, it took another address from its arguments or settings`
 
@@ -116,9 +128,8 @@ function replacedPasswordWarning(name: string, { status: { password } }: Credent
 }
 
 /** Without the rights to read and to revoke, only a password with a deadline is minted. */
-async function mayRevoke({ command, calls, say }: Context): Promise<boolean> {
+async function mayRevoke(read: Called<Credential>, { command, calls, say }: Context): Promise<boolean> {
   const { timeoutMs, force, expirationSeconds } = command
-  const read = await calls.get(timeoutMs)
   // An application's account may have no Credential before its first mint.
   const mayRead = read.ok || read.code === EXIT.notFound
   const trial = mayRead ? await calls.issue('revoke', { dryRun: true }, timeoutMs) : read

@@ -9,6 +9,9 @@ export interface LoginAccount extends PasswordRef {
   /** Undefined on a platform, and if mintonce is too old to say. */
   readonly format?: string | undefined
   readonly inFile?: boolean | undefined
+  readonly address?: string | undefined
+  readonly accountSet?: string | undefined
+  readonly sessions?: Credential['status']['sessions']
   readonly origin: string
   readonly history: Credential['status']['history']
   readonly applied: Omit<Condition, 'type'>
@@ -39,7 +42,7 @@ export function toAccount(
   consent: ConsentProof,
 ): LoginAccount {
   const { namespace, name, uid, resourceVersion } = metadata
-  const { deliverTo = '', user: username, format, inFile } = spec
+  const { deliverTo = '', user: username, format, inFile, address, accountSet } = spec
   return {
     namespace,
     name,
@@ -47,7 +50,11 @@ export function toAccount(
     username,
     format,
     inFile,
-    origin: status.password.origin,
+    address,
+    accountSet,
+    sessions: status.sessions,
+    // A user that an AccountSet has adopted is in use, like one whose password was set by hand.
+    origin: status.password.setElsewhere ? 'Migrated' : status.password.origin,
     history: status.history,
     applied: status.conditions?.find(({ type }) => type === 'Applied') ?? NOT_REPORTED,
     preconditions: { uid, resourceVersion },

@@ -6,6 +6,7 @@ import type { LoginSpec } from './login.ts'
 import { type Consumer, isBatch, isPod, kubectlName } from './readers.ts'
 import { describeHindrance, findRestartCommand } from './remedies.ts'
 import { ALL_KEYS, allKeys, keysAtStart } from './uses.ts'
+import { addressTemplates } from '../core/server-address.ts'
 
 export const OBSTACLE_REASONS = [
   'FixedUsername',
@@ -33,7 +34,7 @@ export interface Situation {
   readonly secretName: string
   readonly spec: Pick<LoginSpec, 'secret' | 'restart' | 'rotation'>
   /** The accounts in the spec. An unknown format counts as one whose engine checks the user name. */
-  readonly accounts: readonly { readonly username: string; readonly format?: string | undefined }[]
+  readonly accounts: readonly { readonly username: string; readonly format?: string | undefined; readonly address?: string | undefined }[]
   readonly readers: readonly Consumer[]
   /** Keys that others have put into the Secret, and that contain the current password. */
   readonly staleKeys?: readonly string[]
@@ -78,8 +79,8 @@ export function findObstacles(situation: Situation): readonly Obstacle[] {
 const willStartAgain = (reader: Consumer): boolean =>
   !isPod(reader) && !(reader.hindrance === 'Knative' && reader.isScaledToZero)
 
-function findKeysWith(field: 'username' | 'password', { spec }: Situation): ReadonlySet<string> {
-  const templates = Object.entries(spec.secret?.data ?? {})
+function findKeysWith(field: 'username' | 'password', { spec, accounts }: Situation): ReadonlySet<string> {
+  const templates = Object.entries({ ...addressTemplates(accounts[0]?.address), ...spec.secret?.data })
   const rendered = templates.filter(([, text]) => text.includes(`{${field}}`)).map(([key]) => key)
   return new Set([ALL_KEYS, field, ...rendered])
 }

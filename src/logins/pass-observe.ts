@@ -7,6 +7,7 @@ import { findClaim, findUnrecorded, lastDelivery } from './record.ts'
 import { type MintClaim, readDelivery, recordedPasswords } from './secret.ts'
 import { type LoginServices, type Memory, unwrap, within } from './services.ts'
 import type { Seen } from './step.ts'
+import { LOOKS_NEEDED } from './plan-sessions.ts'
 
 /** As far as the pass has got with its reads. */
 export interface Known {
@@ -52,6 +53,7 @@ export async function observe(
     helper,
     now,
     quietMs,
+    looks: noteLooks(memory, secret, accounts),
     mayMintAt: findNextMint(memory, now),
   }
 }
@@ -70,6 +72,18 @@ function findQuietSince(
   const fingerprint = JSON.stringify([claim, passwords])
   if (memory.quiet?.fingerprint !== fingerprint) memory.quiet = { fingerprint, since: now }
   return memory.quiet.since
+}
+
+/** Counting needs no clock, so the operator's may differ from the helper's. */
+function noteLooks(memory: Memory, secret: V1Secret | undefined, accounts: Accounts): Seen['looks'] {
+  if (memory.sessions?.id !== readDelivery(secret)?.id) memory.sessions = undefined
+  const looks = memory.sessions?.looks
+  for (const [name, { sessions }] of accounts) {
+    if (!looks || !sessions) continue
+    const latest = [...new Set([...(looks.get(name) ?? []), sessions.checkedAt])].slice(-LOOKS_NEEDED)
+    looks.set(name, new Set(latest))
+  }
+  return looks
 }
 
 function findNextMint(memory: Memory, now: number): number {

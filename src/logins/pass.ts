@@ -12,6 +12,7 @@ import { plan } from './plan.ts'
 import type { LoginServices, Memory } from './services.ts'
 import type { State } from './status.ts'
 import type { LoginStep, Seen } from './step.ts'
+import { readDelivery } from './secret.ts'
 
 export type { LoginServices, Memory }
 
@@ -58,11 +59,21 @@ async function takeSteps(services: LoginServices, known: Known, memory: Memory):
     // Anything else needs the accounts as they are now.
     if (remembered && !isDelivered) continue
     if (isDelivered) Object.assign(memory, { held: undefined, accountsAtRest: seen.accounts })
-    if (step.do === 'rest') return reportRest(services, seen, step.state, readers)
+    if (step.do === 'rest') {
+      startCountingLooks(memory, seen, step.state)
+      return reportRest(services, seen, step.state, readers)
+    }
     if (step.do === 'render') renderedFor = generation
     await carryOut({ services, seen, known, memory, readers }, step)
   }
   throw new CallError('something else keeps changing the Secret or a workload')
+}
+
+/** The planner waits for sessions only when the old pods are gone. */
+function startCountingLooks(memory: Memory, { secret }: Seen, { reason }: State): void {
+  const id = readDelivery(secret)?.id
+  if (reason === 'WaitingForSessions' && id) memory.sessions ??= { id, looks: new Map() }
+  else if (reason === 'WaitingForPods') memory.sessions = undefined
 }
 
 async function decide(seen: Seen, readers: Readers): Promise<LoginStep> {

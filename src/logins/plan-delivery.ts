@@ -7,7 +7,7 @@ import { chooseIdle, chooseSameAccount } from './choose-account.ts'
 import { fullName, rotationRequest } from './login.ts'
 import type { Obstacle } from './obstacles.ts'
 import { primeFile } from './plan-prime.ts'
-import { awaitAccounts, awaitEngine } from './plan-waits.ts'
+import { awaitAccounts, awaitEngine, awaitUsers } from './plan-waits.ts'
 import { findClaim, findUnrecorded, isBeforeFirstSecret } from './record.ts'
 import { describeBlock, findLoginObstacles } from './review.ts'
 import { type Delivery, type Pair, readClaim, recordedPasswords, render, withClaim } from './secret.ts'
@@ -40,6 +40,8 @@ export function deliverNewPassword(seen: Seen, cause: MintCause, last: Delivery 
     return primeFile(seen, last) ?? awaitNewPassword(seen, next) ?? writePassword(seen, next, held)
   }
 
+  const unprepared = awaitUsers(seen)
+  if (unprepared) return unprepared
   if (!isRotation(cause) && !readers) return { do: 'find-readers' }
   const next = { account: chooseAccount(seen, cause, last), cause, last }
   return (
@@ -151,6 +153,7 @@ function secretWith(seen: Seen, next: NextDelivery, password: NewPassword): V1Se
     revision: (last?.revision ?? 0) + 1,
     at: toTimestamp(now),
     request: rotationRequest(login),
+    address: account.address,
     isRolling: mayHaveOldPods,
     retiring: findReplacedAccounts(seen, next).map(toPasswordRef),
   }

@@ -1,5 +1,5 @@
 /** The planner's waits for accounts and for the engine. Each returns undefined when there is nothing to wait for. */
-import { findAccountProblem, type LoginAccount } from './accounts.ts'
+import { findAccountProblem, type LoginAccount, listedAccounts } from './accounts.ts'
 import { fullName } from './login.ts'
 import type { Delivery } from './secret.ts'
 import { type LoginStep, rest, type Seen } from './step.ts'
@@ -10,6 +10,12 @@ const SETTLE_SECONDS = 10
 export function awaitAccounts({ login, accounts }: Seen): LoginStep | undefined {
   const problem = findAccountProblem(login, accounts)
   return problem && { do: 'rest', state: problem }
+}
+
+/** An AccountSet must look at each new user first. It may find one that is in use, which must not be minted yet. */
+export function awaitUsers({ login, accounts }: Seen): LoginStep | undefined {
+  const unissued = listedAccounts(login, accounts).filter(({ origin }) => origin === 'NotIssued')
+  return unissued.map(awaitReport).find(Boolean)
 }
 
 /**

@@ -58,12 +58,13 @@ function checkDelivery({ secret, accounts }: Seen, last: Delivery): IntactDelive
   return pair && holds(active, last) ? { last, secret, pair, active } : undefined
 }
 
-/** An edit of `spec.secret` needs no mint: the Secret is rendered again from the password that it holds. */
+/** An edit of `spec.secret`, or of the account's address, needs no mint: the Secret is rendered again from the password that it holds. */
 function renderEdits(
   { login, hasRendered }: Seen,
-  { last, secret, pair }: IntactDelivery,
+  { last, secret, pair, active }: IntactDelivery,
 ): LoginStep | undefined {
-  const rendered = render(login, secret, pair, last)
+  const address = active.consents ? active.address : last.address
+  const rendered = render(login, secret, pair, { ...last, address })
   const isUpToDate = isDeepStrictEqual(contents(rendered), contents(secret))
   return isUpToDate || hasRendered ? undefined : { do: 'render', secret: rendered }
 }

@@ -7,6 +7,7 @@ import { decodeData, encodeData, parseTimestamp } from '../core/text.ts'
 import { read } from '../engines/shape.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 import { GROUP, type Login, type Name, secretName } from './login.ts'
+import { addressTemplates } from '../core/server-address.ts'
 
 /** Names the Login that may write the Secret. */
 export const LOGIN_LABEL = `${GROUP}/login`
@@ -34,6 +35,8 @@ export interface Delivery extends PasswordRef {
   readonly isRolling: boolean
   /** The passwords to revoke when those pods are gone. */
   readonly retiring: readonly PasswordRef[]
+  /** The account's address, from which the Secret gets more keys. */
+  readonly address?: string | undefined
   /** When a later rotation was given up. The schedule counts from then. */
   readonly abandonedAt?: string | undefined
 }
@@ -62,6 +65,7 @@ const STORED = {
   isRolling: Boolean,
   retiring: [REF],
   abandonedAt: String,
+  address: String,
   digest: String,
   /** The keys that came from the Login, so that they can leave with it. Other keys are kept. */
   keys: { data: [String], labels: [String], annotations: [String] },
@@ -84,6 +88,7 @@ export function readDelivery(secret: V1Secret | undefined): Delivery | undefined
     revision,
     isRolling,
     retiring: retiring.filter(isValidName).slice(0, MAX_RETIRING),
+    address: record.address || undefined,
     abandonedAt: parseTimestamp(record.abandonedAt) ? record.abandonedAt : undefined,
   }
 }
@@ -142,6 +147,7 @@ export function render(
   // The Service Binding specification requires this key.
   const templates = {
     ...(binding && { type: binding }),
+    ...addressTemplates(delivery.address),
     ...data,
     username: '{username}',
     password: '{password}',
@@ -154,7 +160,7 @@ export function render(
     labels: sortedKeys(labels),
     annotations: sortedKeys(annotations),
   }
-  const { namespace, name, id, revision, at, request, isRolling, retiring, abandonedAt } = delivery
+  const { namespace, name, id, revision, at, request, isRolling, retiring, abandonedAt, address } = delivery
   const digest = digestOf(id, pair)
   const record = {
     namespace,
@@ -166,6 +172,7 @@ export function render(
     isRolling,
     retiring,
     abandonedAt,
+    address,
     digest,
     keys,
   }

@@ -18,6 +18,7 @@ export const REASONS = {
   Delivered: 'ready',
   WaitingForEngine: 'waiting',
   WaitingForPods: 'waiting',
+  WaitingForSessions: 'waiting',
   WaitingForHelper: 'waiting',
   Overlapping: 'waiting',
   WaitingForAccount: 'blocked',

@@ -137,6 +137,29 @@ const inFile = {
   type: 'Opaque',
   data: { username: btoa('web') },
 }
+const inAccountSet = {
+  ...inFile,
+  metadata: {
+    ...inFile.metadata,
+    labels: { ...inFile.metadata.labels, 'delivery.credentials.cozystack.io/account-set': 'orders' },
+    annotations: {
+      'credentials.cozystack.io/format': 'scram-sha-256',
+      'credentials.cozystack.io/address': 'postgresql://orders.db.svc/app',
+    },
+  },
+}
+const adopted = {
+  credential: secret.metadata.name.replace(/\.account$/, ''),
+  secretVersion: secret.metadata.resourceVersion,
+  state: 'Applied',
+  hasOtherPassword: true,
+  sessions: { count: 1, addresses: ['10.0.0.7'], checkedAt: '2026-10-01T08:00:00.000Z' },
+}
+const accountSet = { metadata: { namespace: secret.metadata.namespace, name: 'orders' }, status: { users: [adopted] } }
+const withAccountSet = {
+  getSecret: async () => ok(inAccountSet),
+  listEngineObjects: async () => ok({ items: [accountSet], resourceVersion: '1' }),
+}
 const wrote = { id: valueId('stored'), format: 'plaintext', key: 'password', username: 'web' }
 const history = JSON.stringify([{ ...HISTORY[0], expiresAt: '2026-10-01T09:00:00Z', wrote }])
 const overdue = {
@@ -169,6 +192,8 @@ const EXCHANGES: readonly [string, string, RequestInit, Partial<Kube>, number][]
   ],
   ['a delivered account', ONE, byJane(), { getSecret: async () => ok(delivered) }, 200],
   ['a delivered account in a file', ONE, byJane(), { getSecret: async () => ok(inFile) }, 200],
+  ['an adopted user', ONE, byJane(), withAccountSet, 200],
+  ['a mint in an AccountSet', MINT, POST, withAccountSet, 201],
   ['an overdue password', ONE, byJane(), { getSecret: async () => ok(overdue) }, 200],
   ['a mint with a deadline', MINT, body({ spec: { expirationSeconds: 60 } }), {}, 201],
   ['a mint', MINT, body(FULL), {}, 201],

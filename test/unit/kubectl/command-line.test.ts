@@ -113,7 +113,6 @@ describe('usage errors', () => {
     ['an unknown output', [NAME, '-o', 'yaml'], /--output is json, env, password or uri, not "yaml"/],
     ['another dry run', [NAME, '--dry-run=client'], /--dry-run is none or server, not "client"/],
     ['nothing to print', [NAME, '--dry-run=server', '-o', 'password'], /dry run shows no password/],
-    ['a URI without a template', [NAME, '-o', 'uri'], /-o uri needs --template 'postgresql:\/\/\{username\}/],
     ['a template without a URI', [NAME, '--template', '{password}'], /--template requires -o uri/],
     ['a prefix without -o env', [NAME, '--prefix', 'X'], /--prefix requires -o env/],
     ['a prefix that would be a command', [NAME, '-o', 'env', '--prefix', 'X;rm '], /not a valid start/],

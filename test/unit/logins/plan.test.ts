@@ -176,6 +176,13 @@ const handedOver = (username: string) => ({
   metadata: { labels: { [LOGIN_LABEL]: 'orders' } },
   data: { username: encodeData(username) },
 })
+const IN_SET = { accountSet: 'orders' }
+const seenTimes = (count: number) => ({ looks: new Map([['db/a', new Set(['1', '2', '3'].slice(0, count))]]) })
+const withSessions = (count: number | undefined): Given => {
+  const sessions = count === undefined ? undefined : { count, addresses: count ? ['10.0.0.7'] : [], checkedAt: '3' }
+  return { ...ROLLED, ...seenTimes(3), accounts: [minted('a1', { ...IN_SET, sessions }), minted('b1', IN_SET)] }
+}
+const ADDRESS = { address: 'postgresql://orders.db.svc/app' }
 const CLAIMS_A = 'note that me claims a'
 const CLAIMS_B = 'note that me claims b'
 
@@ -315,6 +322,19 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['a no longer consents', { ...ROLLED, accounts: [minted('a1', { consents: false }), minted('b1')] }, 'WaitingForAccount'],
     ['a has left the spec, and is out of reach', { ...ROLLED, spec: only('b'), accounts: [minted('b1'), outOfReach(ref('a1'))] }, 'finish b1, sparing a'],
   ],
+  'the accounts belong to an AccountSet': [
+    ['it has not looked at a new user yet', { ...NEW, accounts: [unused('a'), unused('b', PENDING)] }, 'WaitingForEngine', 'db/b'],
+    ['it has adopted a', { ...NEW, accounts: [unused('a', { origin: 'Migrated' }), unused('b')] }, 'mint b'],
+    ['the account has got an address', { accounts: [minted('a1', ADDRESS), unused('b')] }, 'render a1'],
+    ['the address cannot be read', { secret: secretOf('a1', ADDRESS), accounts: [{ ...outOfReach(ref('a1')), isListed: true }, unused('b')] }, 'WaitingForAccount'],
+    ['the application takes the password and the URI', { ...REQUESTED, secret: secretOf('a1', ADDRESS), accounts: [minted('a1', ADDRESS), unused('b')], readers: [reader('deployment', 'a1', takes('password', 'uri'))] }, CLAIMS_B],
+    ['a client still uses a1', withSessions(2), 'WaitingForSessions', 'from 10.0.0.7'],
+    ['the database does not answer', withSessions(undefined), 'WaitingForSessions', 'kubectl revoke -n db a'],
+    ['the look may be older than the end of the last pod', { ...withSessions(0), ...seenTimes(2) }, 'WaitingForSessions'],
+    ['a later look has found no session', withSessions(0), 'revoke a'],
+    ['a person has revoked a', { ...ROLLED, accounts: [revoked('a', 'jane', IN_SET), minted('b1', IN_SET)] }, 'finish b1'],
+    ['the Login is leaving the AccountSet', { ...ROLLED, accounts: [minted('a1', IN_SET), minted('b1')] }, 'revoke a'],
+  ],
   'the Secret has no working password': [
     ['it was deleted', { secret: undefined, status: statusOf('a1', 1) }, 'mint b'],
     ['it was deleted, and b1 is ready', { ...HOLDING, secret: undefined, status: statusOf('a1', 1) }, 'deliver b1, rolling, retiring a1 (repair)'],
@@ -383,4 +403,19 @@ test.each([
 ])('during an overlap with %j, Ready is %s', (spec, isReady) => {
   const step = planFor({ ...ROLLING, spec: { restart: false, overlapSeconds: 7200, ...spec } })
   expect(step).toMatchObject({ state: { reason: 'Overlapping', isReady } })
+})
+
+test("an address adds keys to the Secret, and the Login's own data wins", () => {
+  const spec = { secret: { data: { host: 'pooler' } } }
+  const { secret } = planFor({ spec, accounts: [minted('a1', ADDRESS), unused('b')] }) as { secret: V1Secret }
+  expect(Object.fromEntries(Object.entries(secret.data ?? {}).map(([key, value]) => [key, atob(value)]))).toEqual({
+    ...pair('a1'),
+    host: 'pooler',
+    port: '5432',
+    dbname: 'app',
+    uri: 'postgresql://a:password-a1@orders.db.svc/app',
+    'jdbc-uri': 'jdbc:postgresql://orders.db.svc/app?password=password-a1&user=a',
+  })
+  const { secret: without } = planFor({ secret }) as { secret: V1Secret }
+  expect(Object.keys(without.data ?? {}).sort()).toEqual(['password', 'username'])
 })

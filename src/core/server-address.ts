@@ -1,0 +1,69 @@
+/** Where an account logs in, such as `postgresql://orders.db.svc:5432/app`. The function, the helper and the plug-ins read it. */
+
+export interface ServerAddress {
+  readonly scheme: string
+  /** An IPv6 address has no brackets here. */
+  readonly host: string
+  readonly port: number | undefined
+  /** Empty if the address names none. */
+  readonly database: string
+  /** What follows "://". */
+  readonly rest: string
+}
+
+export const ADDRESS_FORM = 'SCHEME://HOST[:PORT][/DATABASE][?OPTIONS], without a user, such as postgresql://orders.db.svc:5432/app'
+
+/** Only characters that are text in a URI, a variable and a client's option file. */
+const ADDRESS =
+  /^([a-z][a-z0-9+]*):\/\/((?:([A-Za-z0-9][-.\w]*)|\[([0-9A-Fa-f:.]+)\])(?::(\d{1,5}))?(?:\/([-.~%\w]*))?(?:\?[-.~%=&+/:,\w]+)?)$/
+const MAX_LENGTH = 1024
+const HIGHEST_PORT = 65_535
+const DEFAULT_PORTS = new Map([
+  ['postgresql', 5432],
+  ['postgres', 5432],
+  ['mysql', 3306],
+  ['mariadb', 3306],
+])
+
+/** Undefined if the text is missing or does not have `ADDRESS_FORM`. */
+export function parseServerAddress(text: string | undefined): ServerAddress | undefined {
+  const match = text !== undefined && text.length <= MAX_LENGTH && ADDRESS.exec(text)
+  if (!match) return undefined
+  const [, scheme = '', rest = '', name, ipv6, digits, path = ''] = match
+  const port = digits === undefined ? DEFAULT_PORTS.get(scheme) : Number(digits)
+  const database = decodeDatabase(path)
+  if (database === undefined || port === 0 || (port ?? 0) > HIGHEST_PORT) return undefined
+  return { scheme, host: name ?? ipv6 ?? '', port, database, rest }
+}
+
+function decodeDatabase(path: string): string | undefined {
+  try {
+    const name = decodeURIComponent(path)
+    return /[\p{Cc}{}]/u.test(name) ? undefined : name
+  } catch {
+    return undefined
+  }
+}
+
+/** With the placeholders `{username}` and `{password}`. */
+export const uriTemplate = ({ scheme, rest }: ServerAddress): string => `${scheme}://{username}:{password}@${rest}`
+
+/** The keys that a Login adds for an account with this address. CloudNativePG's Secrets have the same ones. */
+export function addressTemplates(text: string | undefined): Readonly<Record<string, string>> {
+  const address = parseServerAddress(text)
+  if (!address) return {}
+  const { scheme, host, port, database, rest } = address
+  const driver = scheme === 'postgres' ? 'postgresql' : scheme
+  const separator = rest.includes('?') ? '&' : '?'
+  // PostgreSQL's driver needs the slash even without a database.
+  const target = rest.replace(/^[^/?]*(?=\?|$)/, '$&/')
+  return {
+    host,
+    ...(port && { port: String(port) }),
+    ...(database && { dbname: database }),
+    uri: uriTemplate(address),
+    ...(DEFAULT_PORTS.has(scheme) && {
+      'jdbc-uri': `jdbc:${driver}://${target}${separator}password={password}&user={username}`,
+    }),
+  }
+}

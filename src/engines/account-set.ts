@@ -1,0 +1,70 @@
+/** mintonce's own operator. It reports on each user in its AccountSet's status: see `src/operator/account-set.ts`. */
+import { applied, type Engine, type EngineVerdict, pending, type Stored, unknown } from './engine.ts'
+import { NAMED, oncePerObject, read, type Shaped } from './shape.ts'
+
+const ACCOUNT_SETS = {
+  apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
+  kind: 'AccountSet',
+  plural: 'accountsets',
+}
+
+/** On an account Secret that the operator has created. It names the AccountSet. */
+export const ACCOUNT_SET_LABEL = 'delivery.credentials.cozystack.io/account-set'
+
+const USER = {
+  credential: String,
+  secretVersion: String,
+  state: String,
+  message: String,
+  hasOtherPassword: Boolean,
+  sessions: { count: Number, addresses: [String], checkedAt: String },
+}
+const ACCOUNT_SET = {
+  metadata: NAMED,
+  status: { users: [USER], conditions: [{ type: String, status: String, message: String }] },
+}
+
+const readAccountSet = oncePerObject((object) => {
+  const { metadata, status } = read(ACCOUNT_SET, object)
+  const ready = status.conditions.find(({ type }) => type === 'Ready')
+  return {
+    name: metadata.name,
+    users: new Map(status.users.map((user) => [`${user.credential}.account`, user])),
+    problem: ready?.status === 'False' ? ready.message : undefined,
+  }
+})
+
+export const accountSet: Engine = {
+  name: 'account-set',
+  groups: /^$/,
+  kinds: [],
+  references: () => [],
+
+  // Never Unknown for a password, or a Login would deliver one that does not work.
+  async judge(stored, objects) {
+    if (stored.accountSet === undefined) return []
+    const who = `AccountSet ${stored.accountSet}`
+    const found = (await objects.list(ACCOUNT_SETS)).map(readAccountSet).find(({ name }) => name === stored.accountSet)
+    if (!found)
+      return [pending(who, 'does not exist or cannot be read, so nothing applies the password: run "mintonce doctor"')]
+
+    const user = found.users.get(stored.secretName)
+    if (user?.secretVersion === stored.resourceVersion) return [judgeUser(who, user, stored)]
+    const why = user?.message || found.problem
+    return [pending(who, `has not applied the ${stored.value ? 'password' : 'account'} yet${why ? `: ${why}` : ''}`)]
+  },
+}
+
+function judgeUser(who: string, user: Shaped<typeof USER>, { value, isRevoked }: Stored): EngineVerdict {
+  const { state, message, hasOtherPassword, sessions } = user
+  if (state === 'Failed') return { status: 'False', reason: 'Failed', message: `${who} reports: ${message}` }
+  if (state !== 'Applied') return pending(who, `reports: ${message}`)
+
+  const { count, addresses, checkedAt } = sessions
+  const report = { ...(count !== undefined && { sessions: { count, addresses, checkedAt } }) }
+  if (value !== '')
+    return { ...applied(who, isRevoked ? 'has locked the user, and ended its sessions' : undefined), report }
+  return hasOtherPassword
+    ? { ...unknown('NoPassword', 'the user still has a password from elsewhere'), report: { ...report, hasOtherPassword } }
+    : unknown('NoPassword', 'no password has been minted yet')
+}

@@ -1,0 +1,34 @@
+/**
+ * A phase of the planner: an AccountSet can see who is connected. That shows what pods cannot, such as a copy of the
+ * Secret, a saved password, or a client outside the cluster.
+ */
+import type { LoginAccount } from './accounts.ts'
+import { fullName } from './login.ts'
+import { type LoginStep, rest, type Seen } from './step.ts'
+
+/** The first look may be older than the end of the last pod, and so may the start of the second. */
+export const LOOKS_NEEDED = 3
+
+/** Waits until a look that began after the last old pod had ended finds no session of the old account. */
+export function awaitSessions({ looks }: Seen, old: LoginAccount, active: LoginAccount): LoginStep | undefined {
+  // The operator counts sessions only between the accounts of one Login in one AccountSet.
+  const isSameSet = old.accountSet === active.accountSet && old.namespace === active.namespace
+  if (old.accountSet === undefined || !isSameSet || old.deliverTo === '') return undefined
+
+  const { sessions } = old
+  const isRecent = (looks?.get(fullName(old))?.size ?? 0) >= LOOKS_NEEDED
+  if (sessions?.count === 0 && isRecent) return undefined
+  const message = `${describeSessions(old)}. To end its password and its sessions now, run: kubectl revoke -n ${old.namespace} ${old.name}`
+  return rest('WaitingForSessions', message, { waitingFor: `credential/${old.name}` })
+}
+
+function describeSessions(old: LoginAccount): string {
+  const { sessions, accountSet, applied } = old
+  const name = fullName(old)
+  if (!sessions?.count) {
+    const doubt = applied.status === 'False' ? ` (${applied.message})` : ''
+    return `waiting for AccountSet ${accountSet} to confirm that ${name} has no session${doubt}`
+  }
+  const from = sessions.addresses.length > 0 ? `, from ${sessions.addresses.join(', ')}` : ''
+  return `${name} still has ${sessions.count === 1 ? 'a session' : 'sessions'}${from}: give that client the new password, or stop it`
+}

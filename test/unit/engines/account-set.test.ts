@@ -1,0 +1,77 @@
+/** What a Credential says about an account that the operator serves. */
+import { expect, test } from 'vitest'
+import { completeView, readCredential, type StoredCredential } from '../../../src/credentials/view.ts'
+import { ACCOUNT_SET_LABEL } from '../../../src/engines/account-set.ts'
+import { judge } from '../../../src/engines/index.ts'
+import type { StoredSecret } from '../../../src/k8s/objects.ts'
+import type { Anything } from '../../support/kube.ts'
+
+const ADDRESS = 'postgresql://orders.db.svc:5432/app'
+const SESSIONS = { count: 1, addresses: ['10.0.0.7'], checkedAt: '2030-01-01T00:00:00.000Z' }
+
+const secretWith = (data: object, address = ADDRESS) =>
+  ({
+    metadata: {
+      namespace: 'db',
+      name: 'orders.web.account',
+      uid: 'uid',
+      resourceVersion: '7',
+      labels: { 'credentials.cozystack.io/account': 'true', [ACCOUNT_SET_LABEL]: 'orders' },
+      annotations: { 'credentials.cozystack.io/format': 'scram-sha-256', 'credentials.cozystack.io/address': address },
+    },
+    data: { username: btoa('web'), ...data },
+  }) as unknown as StoredSecret
+const UNISSUED = secretWith({})
+const ISSUED = secretWith({ password: btoa('a verifier') })
+
+const reporting = (user: object, more: object = {}) => [
+  {
+    metadata: { name: 'orders' },
+    status: { users: [{ credential: 'orders.web', secretVersion: '7', state: 'Applied', ...user }], ...more },
+  },
+]
+
+async function viewOf(secret: StoredSecret, sets: readonly Anything[], failures: readonly Anything[] = []) {
+  const credential = readCredential(secret) as StoredCredential
+  const objects = { list: async () => sets, configMap: async () => undefined, failures }
+  const { status, reason, message, report } = await judge(credential.stored, objects)
+  return completeView({ ...credential, applied: { type: 'Applied', status, reason, message }, report }, 0)
+}
+
+const DOWN = { conditions: [{ type: 'Ready', status: 'False', message: 'the server is down' }] }
+
+// biome-ignore format: one row on each line
+test.for<[string, StoredSecret, readonly Anything[], string, string?]>([
+  ['the operator has applied this version', ISSUED, reporting({}), 'True Applied'],
+  ['it has applied an earlier one', ISSUED, reporting({ secretVersion: '6' }), 'False Pending'],
+  ['it has not seen the Secret, and the server is down', ISSUED, reporting({ credential: 'other' }, DOWN), 'False Pending', 'the server is down'],
+  ['it will try again', ISSUED, reporting({ state: 'Pending', message: 'read-only' }), 'False Pending', 'read-only'],
+  ['it has refused the user', ISSUED, reporting({ state: 'Failed', message: 'a superuser' }), 'False Failed', 'a superuser'],
+  ['no operator has written a status', ISSUED, [{ metadata: { name: 'orders' } }], 'False Pending'],
+  ['the AccountSet is gone', ISSUED, [{ ...reporting({})[0], metadata: { name: 'other' } }], 'False Pending', 'does not exist'],
+  ['the user waits for its first password', UNISSUED, reporting({}), 'Unknown NoPassword'],
+  ['the user is not created yet', UNISSUED, reporting({ secretVersion: '' }), 'False Pending'],
+])('%s', async ([, secret, sets, expected, message = '']) => {
+  const [applied] = (await viewOf(secret, sets)).status.conditions ?? []
+  expect([`${applied?.status} ${applied?.reason}`, applied?.message]).toEqual([expected, expect.stringContaining(message)])
+})
+
+test('without the right to list AccountSets, the condition is False and never Unknown', async () => {
+  const { status } = await viewOf(ISSUED, [], [{ reason: 'kube_forbidden' }])
+  expect(status.conditions).toMatchObject([{ status: 'False' }])
+})
+
+test('it shows the address, an adopted password and the sessions', async () => {
+  expect(await viewOf(UNISSUED, reporting({ hasOtherPassword: true, sessions: SESSIONS }))).toMatchObject({
+    spec: { address: ADDRESS, accountSet: 'orders' },
+    status: { password: { origin: 'NotIssued', setElsewhere: true }, sessions: SESSIONS },
+  })
+  const stale = await viewOf(ISSUED, reporting({ secretVersion: '6', sessions: SESSIONS }))
+  expect(stale.status.sessions).toBeUndefined()
+})
+
+test('an address with a password in it is named, and never shown', async () => {
+  const view = await viewOf(secretWith({}, 'postgresql://web:hunter2@orders/app'), reporting({}))
+  expect(view.status.password.message).toContain('the annotation credentials.cozystack.io/address is ignored')
+  expect(JSON.stringify(view)).not.toContain('hunter2')
+})
