@@ -47,7 +47,11 @@ export interface Credential {
     readonly history: readonly { readonly operation: string; readonly at: string; readonly by: string }[]
     readonly conditions?: readonly Condition[]
     /** The user's open sessions. An AccountSet reports them while a Login moves between its accounts. */
-    readonly sessions?: { readonly count: number; readonly addresses: readonly string[]; readonly checkedAt: string }
+    readonly sessions?: {
+      readonly count: number
+      readonly addresses: readonly string[]
+      readonly checkedAt: string
+    }
   }
 }
 

@@ -11,7 +11,8 @@ export interface ServerAddress {
   readonly rest: string
 }
 
-export const ADDRESS_FORM = 'SCHEME://HOST[:PORT][/DATABASE][?OPTIONS], without a user, such as postgresql://orders.db.svc:5432/app'
+export const ADDRESS_FORM =
+  'SCHEME://HOST[:PORT][/DATABASE][?OPTIONS], without a user, such as postgresql://orders.db.svc:5432/app'
 
 /** Only characters that are text in a URI, a variable and a client's option file. */
 const ADDRESS =
@@ -46,7 +47,8 @@ function decodeDatabase(path: string): string | undefined {
 }
 
 /** With the placeholders `{username}` and `{password}`. */
-export const uriTemplate = ({ scheme, rest }: ServerAddress): string => `${scheme}://{username}:{password}@${rest}`
+export const uriTemplate = ({ scheme, rest }: ServerAddress): string =>
+  `${scheme}://{username}:{password}@${rest}`
 
 /** The keys that a Login adds for an account with this address. CloudNativePG's Secrets have the same ones. */
 export function addressTemplates(text: string | undefined): Readonly<Record<string, string>> {

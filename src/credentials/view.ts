@@ -1,9 +1,11 @@
 import { textAt } from '../core/json.ts'
+import { ACCOUNT_SET_LABEL } from '../engines/account-set.ts'
 import type { Applied } from '../engines/applied.ts'
 import type { DatabaseReport, Stored } from '../engines/engine.ts'
 import { formatObstacle } from '../engines/index.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { ACCOUNT_LABEL, hasAccountLabel, readUsername } from './account-secret.ts'
+import { findAddressProblem, readAddress } from './address.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from './application.ts'
 import { readDeliverTo } from './consent.ts'
 import { describeLimit, hasPassed, readDeadline } from './deadline.ts'
@@ -13,8 +15,6 @@ import { declaredPlace, describeRename, examineSecret, lastWrite } from './origi
 import { identifyDeclarer } from './ownership.ts'
 import { guessFormat } from './places.ts'
 import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from './record.ts'
-import { ACCOUNT_SET_LABEL } from '../engines/account-set.ts'
-import { findAddressProblem, readAddress } from './address.ts'
 
 /** What the API shows of an account Secret. It has neither the data nor the operators' labels. */
 export interface CredentialView {
@@ -142,14 +142,23 @@ const OVERDUE =
 
 /** Adds what the Secret alone cannot tell: the engine's condition, and whether the deadline has passed. */
 export function completeView(
-  { view, applied, report = {} }: StoredCredential & { readonly applied: Applied; readonly report?: DatabaseReport | undefined },
+  {
+    view,
+    applied,
+    report = {},
+  }: StoredCredential & { readonly applied: Applied; readonly report?: DatabaseReport | undefined },
   now: number,
 ): CredentialView {
   const { hasOtherPassword, sessions } = report
   const password = { ...view.status.password, ...(hasOtherPassword && { setElsewhere: true as const }) }
   // The record knows better than an operator why there is no value.
   const message = (applied.reason === 'NoPassword' && password.message) || applied.message
-  const status = { ...view.status, password, conditions: [{ ...applied, message }], ...(sessions && { sessions }) }
+  const status = {
+    ...view.status,
+    password,
+    conditions: [{ ...applied, message }],
+    ...(sessions && { sessions }),
+  }
   if (!hasPassed(password.expiresAt, now)) return { ...view, status }
   const overdue = { overdue: true, message: [OVERDUE, password.message ?? []].flat().join('; ') } as const
   return { ...view, status: { ...status, password: { ...password, ...overdue } } }

@@ -44,14 +44,26 @@ export const accountSet: Engine = {
   async judge(stored, objects) {
     if (stored.accountSet === undefined) return []
     const who = `AccountSet ${stored.accountSet}`
-    const found = (await objects.list(ACCOUNT_SETS)).map(readAccountSet).find(({ name }) => name === stored.accountSet)
+    const found = (await objects.list(ACCOUNT_SETS))
+      .map(readAccountSet)
+      .find(({ name }) => name === stored.accountSet)
     if (!found)
-      return [pending(who, 'does not exist or cannot be read, so nothing applies the password: run "mintonce doctor"')]
+      return [
+        pending(
+          who,
+          'does not exist or cannot be read, so nothing applies the password: run "mintonce doctor"',
+        ),
+      ]
 
     const user = found.users.get(stored.secretName)
     if (user?.secretVersion === stored.resourceVersion) return [judgeUser(who, user, stored)]
     const why = user?.message || found.problem
-    return [pending(who, `has not applied the ${stored.value ? 'password' : 'account'} yet${why ? `: ${why}` : ''}`)]
+    return [
+      pending(
+        who,
+        `has not applied the ${stored.value ? 'password' : 'account'} yet${why ? `: ${why}` : ''}`,
+      ),
+    ]
   },
 }
 
@@ -65,6 +77,9 @@ function judgeUser(who: string, user: Shaped<typeof USER>, { value, isRevoked }:
   if (value !== '')
     return { ...applied(who, isRevoked ? 'has locked the user, and ended its sessions' : undefined), report }
   return hasOtherPassword
-    ? { ...unknown('NoPassword', 'the user still has a password from elsewhere'), report: { ...report, hasOtherPassword } }
+    ? {
+        ...unknown('NoPassword', 'the user still has a password from elsewhere'),
+        report: { ...report, hasOtherPassword },
+      }
     : unknown('NoPassword', 'no password has been minted yet')
 }

@@ -18,7 +18,11 @@ export interface Applied extends Pick<EngineVerdict, 'status' | 'message'> {
 }
 
 /** `isFinal`: waiting will not help. */
-type Checked<T> = T & { readonly applied: Applied; readonly isFinal: boolean; readonly report?: DatabaseReport | undefined }
+type Checked<T> = T & {
+  readonly applied: Applied
+  readonly isFinal: boolean
+  readonly report?: DatabaseReport | undefined
+}
 
 export interface Engines {
   /** Never fails: what cannot be read is Unknown. With `maxAgeMs`, callers share recent reads, which can only delay a True. */

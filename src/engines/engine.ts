@@ -141,7 +141,11 @@ export interface EngineVerdict {
 export interface DatabaseReport {
   /** The user can log in with a password that the Secret does not have. */
   readonly hasOtherPassword?: true
-  readonly sessions?: { readonly count: number; readonly addresses: readonly string[]; readonly checkedAt: string }
+  readonly sessions?: {
+    readonly count: number
+    readonly addresses: readonly string[]
+    readonly checkedAt: string
+  }
 }
 
 /** Reads the Secret's namespace. A read that fails finds nothing; `applied.ts` reports the failure. */

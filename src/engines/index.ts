@@ -5,6 +5,7 @@ import { cutBytes, visible } from '../core/text.ts'
 import type { Format, NamedFormat } from '../formats/format.ts'
 import { formats } from '../formats/index.ts'
 import type { Secret } from '../k8s/objects.ts'
+import { ACCOUNT_SET_LABEL, accountSet } from './account-set.ts'
 import { clickhouse } from './clickhouse.ts'
 import { cloudNativePg } from './cloudnative-pg.ts'
 import {
@@ -23,7 +24,6 @@ import { percona } from './percona.ts'
 import { rabbitmq } from './rabbitmq.ts'
 import { traefik } from './traefik.ts'
 import { workloads } from './workloads.ts'
-import { ACCOUNT_SET_LABEL, accountSet } from './account-set.ts'
 
 /** A new operator is a file, an entry here and, if `judge` lists objects, a rule in deploy/base/rbac/engines.yaml. */
 export const ENGINES: readonly Engine[] = [cloudNativePg, mariadb, percona, clickhouse, accountSet]
@@ -104,7 +104,8 @@ export function engineWarnings(
   declared: Omit<DeclaredSecret, 'secret' | 'format'> & { readonly format: Format },
 ): readonly string[] {
   const account = { ...declared, secret, format: declared.format.name }
-  const isWatched = findWatcher(secret) !== undefined ||
+  const isWatched =
+    findWatcher(secret) !== undefined ||
     [FLUX_LABEL, ACCOUNT_SET_LABEL].some((label) => own(secret.metadata.labels, label) !== undefined)
   return OPERATORS.flatMap(({ warnings, watches }) => [
     ...(warnings?.(account, isWatched) ?? []),

@@ -1,10 +1,13 @@
 import type { Context, Handler, MiddlewareHandler } from 'hono'
+import { textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import type { Account, Target } from '../credentials/account.ts'
+import { readAddress } from '../credentials/address.ts'
 import { chooseLifetime } from '../credentials/deadline.ts'
 import { readAccount } from '../credentials/find-account.ts'
 import { type IssueResult, issue, type Order } from '../credentials/issue.ts'
+import { ACCOUNT_SET_LABEL } from '../engines/account-set.ts'
 import type { Applied } from '../engines/applied.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { json, refuse, warningHeaders } from './answer.ts'
@@ -16,9 +19,6 @@ import { authorize, toAuthor } from './identity.ts'
 import { deadline } from './middleware.ts'
 import { parseTarget } from './params.ts'
 import { API_VERSION, type Services } from './services.ts'
-import { readAddress } from '../credentials/address.ts'
-import { textAt } from '../core/json.ts'
-import { ACCOUNT_SET_LABEL } from '../engines/account-set.ts'
 
 type Operation = Order['operation']
 

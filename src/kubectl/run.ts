@@ -1,11 +1,11 @@
 import { isName } from '../client/address.ts'
 import type { Issued } from '../client/client.ts'
 import { codeOf } from '../core/error-code.ts'
+import { uriTemplate } from '../core/server-address.ts'
+import { fillTemplate } from '../core/template.ts'
 import { visible } from '../core/text.ts'
 import { VERSION } from '../version.ts'
 import { askForAddress } from './address.ts'
-import { uriTemplate } from '../core/server-address.ts'
-import { fillTemplate } from '../core/template.ts'
 import { type Calls, createCalls } from './calls.ts'
 import { type Issue, parsePluginArguments } from './command-line.ts'
 import { type Attempt, EXIT, type Exit, KubectlError, retryAdvice } from './exit-codes.ts'
@@ -74,7 +74,10 @@ async function withAddress(command: Issue & Attempt, calls: Calls): Promise<Issu
   if (address) return { ...command, render: ({ status }) => fillTemplate(uriTemplate(address), status) }
   const example = "'postgresql://{username}:{password}@host:5432/db'"
   const why = `${command.name} has no annotation credentials.cozystack.io/address`
-  throw new KubectlError(EXIT.usage, `error: -o uri needs --template ${example}, because ${why}. Nothing was minted`)
+  throw new KubectlError(
+    EXIT.usage,
+    `error: -o uri needs --template ${example}, because ${why}. Nothing was minted`,
+  )
 }
 
 async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<number> {

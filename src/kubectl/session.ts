@@ -4,7 +4,9 @@ import { once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Credential, Issued } from '../client/client.ts'
 import { codeOf } from '../core/error-code.ts'
+import { parseServerAddress } from '../core/server-address.ts'
 import { visible } from '../core/text.ts'
+import { askForAddress, findService } from './address.ts'
 import type { Called, Calls } from './calls.ts'
 import type { Issue, Run } from './command-line.ts'
 import { type Attempt, EXIT, type ExitCode, KubectlError, SIGNALS, signalExitCode } from './exit-codes.ts'
@@ -13,8 +15,6 @@ import type { Kubectl } from './kubectl.ts'
 import { shellQuote } from './output.ts'
 import { prepareProgram } from './programs.ts'
 import type { Tunnel } from './tunnel/tunnel.ts'
-import { parseServerAddress } from '../core/server-address.ts'
-import { askForAddress, findService } from './address.ts'
 
 export interface Session {
   /** Takes over the signals at once. Returns the exit code. */
@@ -47,7 +47,11 @@ export async function prepareSession(
   let tunnel: Tunnel | undefined
   if (route) {
     const { openTunnel } = await import('./tunnel/tunnel.ts')
-    tunnel = await openTunnel(route.forward, { kubectl, namespace: route.namespace, flags: target.flags }, say)
+    tunnel = await openTunnel(
+      route.forward,
+      { kubectl, namespace: route.namespace, flags: target.flags },
+      say,
+    )
   }
 
   let child: ChildProcess | undefined
@@ -75,7 +79,12 @@ export async function prepareSession(
     const address = parseServerAddress(status.address)
     const direct = address?.port ? { host: address.host, port: address.port } : undefined
     try {
-      const { name, args, env, files } = withLogin({ username, password, at: tunnel ?? direct, database: address?.database })
+      const { name, args, env, files } = withLogin({
+        username,
+        password,
+        at: tunnel ?? direct,
+        database: address?.database,
+      })
       child = spawn(name, args, { env, stdio: ['inherit', 'inherit', 'inherit', ...files] })
       const [code, signal] = await once(child, 'exit')
       if (tunnel && !tunnel.wasUsed()) say(unusedTunnelWarning(name, tunnel))

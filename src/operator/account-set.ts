@@ -4,7 +4,8 @@ const GROUP = 'delivery.credentials.cozystack.io'
 export const ACCOUNT_SETS = { group: GROUP, version: 'v1alpha1', plural: 'accountsets' } as const
 export const ACCOUNT_SET_API_VERSION = `${GROUP}/${ACCOUNT_SETS.version}`
 
-export { ACCOUNT_SET_LABEL } from '../engines/account-set.ts'
+/** On an account Secret that the operator has created. It names the AccountSet. */
+export const ACCOUNT_SET_LABEL = `${GROUP}/account-set`
 
 export interface AccountSet {
   readonly metadata: {

@@ -28,7 +28,10 @@ test.each([
 })
 
 test.each([
-  ['postgres://db?sslmode=require', 'jdbc:postgresql://db/?sslmode=require&password={password}&user={username}'],
+  [
+    'postgres://db?sslmode=require',
+    'jdbc:postgresql://db/?sslmode=require&password={password}&user={username}',
+  ],
   ['mysql://db:3307/app', 'jdbc:mysql://db:3307/app?password={password}&user={username}'],
   ['rediss://cache:6380', undefined],
 ])("JDBC's form of %s", (text, uri) => {

@@ -17,7 +17,10 @@ const secretWith = (data: object, address = ADDRESS) =>
       uid: 'uid',
       resourceVersion: '7',
       labels: { 'credentials.cozystack.io/account': 'true', [ACCOUNT_SET_LABEL]: 'orders' },
-      annotations: { 'credentials.cozystack.io/format': 'scram-sha-256', 'credentials.cozystack.io/address': address },
+      annotations: {
+        'credentials.cozystack.io/format': 'scram-sha-256',
+        'credentials.cozystack.io/address': address,
+      },
     },
     data: { username: btoa('web'), ...data },
   }) as unknown as StoredSecret

@@ -155,7 +155,10 @@ const adopted = {
   hasOtherPassword: true,
   sessions: { count: 1, addresses: ['10.0.0.7'], checkedAt: '2026-10-01T08:00:00.000Z' },
 }
-const accountSet = { metadata: { namespace: secret.metadata.namespace, name: 'orders' }, status: { users: [adopted] } }
+const accountSet = {
+  metadata: { namespace: secret.metadata.namespace, name: 'orders' },
+  status: { users: [adopted] },
+}
 const withAccountSet = {
   getSecret: async () => ok(inAccountSet),
   listEngineObjects: async () => ok({ items: [accountSet], resourceVersion: '1' }),
