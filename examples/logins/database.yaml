@@ -40,8 +40,13 @@ metadata:
   namespace: db
 spec:
   instances: 1
-  imageName: ghcr.io/cloudnative-pg/postgresql:15
+  imageName: ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie
   storage: { size: 1Gi }
+  bootstrap:
+    initdb:
+      postInitSQL: # what either account creates belongs to app (docs/postgresql-roles.md)
+        - CREATE ROLE "web-a" IN ROLE app; ALTER ROLE "web-a" SET role = app
+        - CREATE ROLE "web-b" IN ROLE app; ALTER ROLE "web-b" SET role = app
   managed:
     roles:
       - name: web-a
@@ -52,3 +57,5 @@ spec:
         login: true
         inRoles: [app]
         passwordSecret: { name: orders.web-b.account }
+      - name: app
+        login: false # its members can set its password, so it must not log in

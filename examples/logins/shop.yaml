@@ -10,8 +10,8 @@ spec:
   credentials: { namespace: db, names: [orders.web-a, orders.web-b] } # they take turns
   secret:
     name: orders-login
-    data: # role=app: both accounts act as the owner of the tables
-      DATABASE_URL: postgresql://{username}:{password}@orders-rw.db/app?options=-c%20role%3Dapp
+    data:
+      DATABASE_URL: postgresql://{username}:{password}@orders-rw.db/app
   rotation: { schedule: "0 3 1 * *", request: 1 } # any other request rotates once
 ---
 apiVersion: apps/v1
@@ -31,7 +31,7 @@ spec:
       containers:
         # Stands for your application: it logs in every second, and also while its pod is stopping.
         - name: orders
-          image: ghcr.io/cloudnative-pg/postgresql:15
+          image: ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie
           command: [sh, -c]
           args:
             - while :; do psql "$DATABASE_URL" -Atc "select session_user" && touch /tmp/ready; sleep 1; done

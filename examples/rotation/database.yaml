@@ -31,8 +31,12 @@ metadata:
   name: orders
 spec:
   instances: 1
-  imageName: ghcr.io/cloudnative-pg/postgresql:15
+  imageName: ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie
   storage: { size: 1Gi }
+  bootstrap:
+    initdb:
+      postInitSQL: # what web creates belongs to app (docs/postgresql-roles.md)
+        - CREATE ROLE web IN ROLE app; ALTER ROLE web SET role = app
   managed:
     roles:
       - name: web
@@ -47,3 +51,5 @@ spec:
         login: true
         inRoles: [app]
         passwordSecret: { name: orders.web-b.account }
+      - name: app
+        login: false # its members can set its password, so it must not log in

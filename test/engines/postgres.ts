@@ -18,6 +18,8 @@ export interface Postgres extends Engine {
   readonly psql: string
   readonly address: string
   readonly port: number
+  /** Runs SQL as the superuser, and returns what it prints. */
+  readonly asAdmin: (sql: string) => Promise<string>
   /** Enables TLS with this certificate for new connections. */
   readonly serveTls: (pair: KeyPair) => Promise<void>
 }
@@ -43,11 +45,12 @@ export async function startPostgres(): Promise<Postgres> {
       psql,
       address: `-h 127.0.0.1 -p ${port} -d postgres`,
       port,
+      asAdmin,
       serveTls: async (pair) => void (await asAdmin(tlsStatements(await place.giveCopy(pair)))),
       version: await asAdmin('SHOW server_version'),
       apply: async (username, stored) => void (await asAdmin(roleStatements(username, stored))),
       async login(username, password) {
-        const answer = await query(username, password, 'SELECT current_user')
+        const answer = await query(username, password, 'SELECT session_user')
         if (answer.code === 0) return answer.stdout.trim() === username
         if (REFUSED.test(answer.stderr)) return false
         throw new Error(`psql: ${answer.stderr}`)

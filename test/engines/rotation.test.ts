@@ -41,6 +41,10 @@ beforeAll(async () => {
   admin = adminOf(plane.adminFetch)
   await prepare()
   engine = await startPostgres()
+  // What CloudNativePG makes of `inRoles`.
+  await engine.asAdmin(
+    `CREATE ROLE app; ${USERS.map((name) => `CREATE ROLE "${name}" IN ROLE app;`).join(' ')}`,
+  )
   operator = operatorOf(engine, admin, USERS)
   // A folder, a kubeconfig and two addresses stand in for what a pod has.
   const mounted = join(plane.folder, 'serviceaccount')
@@ -109,14 +113,13 @@ async function prepare(): Promise<void> {
     await laptop.remove()
   }
   const { spec } = await read(plane, 'cluster/orders')
-  expect(spec.managed.roles).toEqual(
-    USERS.map((name) => ({
-      name,
-      login: true,
-      inRoles: ['app'],
-      passwordSecret: { name: `orders.${name}.account` },
-    })).map((role) => expect.objectContaining(role)),
-  )
+  const accounts = USERS.map((name) => ({
+    name,
+    login: true,
+    inRoles: ['app'],
+    passwordSecret: { name: `orders.${name}.account` },
+  }))
+  expect(spec.managed.roles).toMatchObject([...accounts, { name: 'app', login: false }])
   // CloudNativePG does not run here, so every call would wait 30 seconds for its report.
   await succeed(plane, ['delete', 'cluster/orders'])
 }
@@ -182,6 +185,9 @@ test('alternating between two accounts never causes a refused login', async () =
   const [, shown = ''] = (await readPage(PAGE)).text.split('```text\n')
   expect(printed[2]).toBe(shown.split('```')[0])
   expect(printed[0]).toContain(printed[2])
+
+  const actAsOwner = "SELECT rolname FROM pg_roles WHERE rolconfig = '{role=app}' ORDER BY 1"
+  expect(await engine.asAdmin(actAsOwner)).toBe('web-a\nweb-b')
 
   await engineHasWhatIsStored()
   expect(await engine.login('web-b', third.password)).toBe(true)

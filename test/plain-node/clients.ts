@@ -7,7 +7,7 @@ export const psql = (password: string): Promise<string> =>
     'exec orders-1 -c postgres -- psql',
     `host=orders-rw user=web dbname=app password=${password}`,
     '-Atc',
-    'select user',
+    'select session_user',
   ).catch(String)
 
 /** Returns the HTTP status. Needs the pod `wiki`. */

@@ -17,11 +17,17 @@ metadata:
   name: orders
 spec:
   instances: 1
-  imageName: ghcr.io/cloudnative-pg/postgresql:15
+  imageName: ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie
   storage: { size: 1Gi }
+  bootstrap:
+    initdb:
+      postInitSQL: # what web creates belongs to app (docs/postgresql-roles.md)
+        - CREATE ROLE web IN ROLE app; ALTER ROLE web SET role = app
   managed:
     roles:
       - name: web
         login: true
         inRoles: [app] # the owner of the database "app"
         passwordSecret: { name: orders.web.account }
+      - name: app
+        login: false # its members can set its password, so it must not log in

@@ -1,3 +1,4 @@
+# Follow "Moving an application" in docs/logins.md: it also sets this account's role, and locks app.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/basic-auth
@@ -31,4 +32,4 @@ spec:
   secret:
     name: reports-login
     data:
-      uri: postgresql://{username}:{password}@orders-rw.db/app?options=-c%20role%3Dapp
+      uri: postgresql://{username}:{password}@orders-rw.db/app

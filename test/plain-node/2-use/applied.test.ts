@@ -34,8 +34,13 @@ const post = async (spec: object) =>
 async function loginTo() {
   const host = (await get('pod orders-1')).status.podIP
   return async (password: string) =>
-    (await command('psql', [`host=${host} user=web dbname=app password=${password}`, '-Atc', 'select user']))
-      .stdout === 'web\n'
+    (
+      await command('psql', [
+        `host=${host} user=web dbname=app password=${password}`,
+        '-Atc',
+        'select session_user',
+      ])
+    ).stdout === 'web\n'
 }
 
 beforeAll(withReadmeCluster)

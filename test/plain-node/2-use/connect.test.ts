@@ -41,13 +41,13 @@ test('a person gets a prompt, and leaves neither a password nor a tunnel', async
   await type(`\\! echo $PGPASSWORD $PGPORT > ${file}; psql app -Atc 'select 6 * 7'\n`, /^42\r.*app=> $/ms)
   const [password, port] = (await readFile(file, 'utf8')).trim().split(' ')
   const psql = (address: string, query: string) =>
-    command('psql', [`${address} user=web dbname=app`, '-Atc', query], {
+    command('psql', [`${address} user=web dbname=app`, '-qAtc', query], {
       env: { PGPASSWORD: password ?? '' },
     })
   const direct = `host=${(await get('pod orders-1')).status.podIP}`
 
   terminal.stdin.write('select pg_sleep(600);\n')
-  const sleeping = "select count(*) from pg_stat_activity where wait_event = 'PgSleep'"
+  const sleeping = "set role none; select count(*) from pg_stat_activity where wait_event = 'PgSleep'"
   await expect.poll(async () => (await psql(direct, sleeping)).stdout, SOON).toBe('1\n')
   await type('\x03', /canceling statement due to user request.*app=> $/s)
   await type('select 6 * 8;\n', /48.*app=> $/s)

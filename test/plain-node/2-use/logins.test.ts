@@ -125,6 +125,13 @@ test(`applied in the reverse order, then rotated ${ROTATIONS} times: PostgreSQL 
 })
 
 test("an application moves from its role's Secret to a Login without a refused login", async () => {
+  // A Cluster as CloudNativePG makes it: it has no managed roles, and its owner can log in.
+  await patch('-n db cluster orders', { spec: { managed: null } })
+  onTestFinished(async () => {
+    await kubectl('-n db delete --ignore-not-found databaserole app')
+    await kubectl('apply -f examples/logins/database.yaml')
+  })
+  await kubectl('-n db exec orders-1 -c postgres -- psql -c', 'alter role app login')
   const env = [{ name: 'URI', valueFrom: { secretKeyRef: { name: 'orders-app', key: 'uri' } } }]
   await apply([
     slowToStop(

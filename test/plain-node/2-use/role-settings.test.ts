@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { apply, get, kubectl, patch, retry } from '../../support/node/cluster.ts'
+import { IMAGES } from '../../support/node/images.ts'
 import { command } from '../../support/processes/command.ts'
 import { withReadmeCluster } from '../states.ts'
 
@@ -66,7 +67,7 @@ const CLUSTER = {
   metadata: { name: 'settings', labels },
   spec: {
     instances: 1,
-    imageName: 'ghcr.io/cloudnative-pg/postgresql:15',
+    imageName: IMAGES.postgres,
     storage: { size: '1Gi' },
     bootstrap: { initdb: { secret: { name: 'app.account' } } },
     superuserSecret: { name: 'postgres.account' },

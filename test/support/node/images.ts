@@ -1,5 +1,17 @@
 import { existsSync } from 'node:fs'
-import { chmod, cp, glob, mkdir, mkdtemp, readdir, realpath, rm, stat, writeFile } from 'node:fs/promises'
+import {
+  chmod,
+  cp,
+  glob,
+  mkdir,
+  mkdtemp,
+  readdir,
+  realpath,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { getCACertificates } from 'node:tls'
 import { VERSION } from '../../../src/version.ts'
@@ -16,7 +28,11 @@ import { buildRelease, UPGRADED_RELEASE } from '../tools/releases.ts'
 /** The test node builds these images itself. They carry their public names, so that any other cluster can pull them instead. */
 export const IMAGES = {
   node: 'docker.io/library/node:24',
-  postgres: 'ghcr.io/cloudnative-pg/postgresql:15',
+  postgres: 'ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie',
+  /** The same image, under the tag that released manifests name. */
+  releasedPostgres: 'ghcr.io/cloudnative-pg/postgresql:15',
+  /** CloudNativePG's default for a Pooler. Holds Debian's 1.24. */
+  pgbouncer: 'ghcr.io/cloudnative-pg/pgbouncer:1.25.1',
   mariadb: 'docker.io/library/mariadb:10.11',
   nginx: 'docker.io/library/nginx:stable',
   traefik: 'docker.io/library/traefik:v3.7.1',
@@ -46,7 +62,7 @@ const SCRATCH = ['/dev/shm', 'mintonce-image.'] as const
 export async function buildImages(): Promise<readonly Archive[]> {
   const base = await debian()
   const archives = [base, await mintonce(base), await traefik(), await clickhouse(), await valkey()]
-  archives.push(await released(base))
+  archives.push(await pgbouncer(), await released(base))
   const knative = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
   const programs: readonly (readonly [image: string, module: string, tool: string, ...paths: string[]])[] = [
     [IMAGES.pause, 'small', 'pause'],
@@ -101,7 +117,8 @@ export function debian(): Promise<Archive> {
   const recipe = join(import.meta.dirname, 'debian.Containerfile')
   const entrypoint = join(import.meta.dirname, 'mariadb-entrypoint.sh')
   const inputs = [recipe, entrypoint, process.execPath]
-  return build([IMAGES.node, IMAGES.postgres, IMAGES.mariadb, IMAGES.nginx], inputs, async (scratch) => {
+  const names = [IMAGES.node, IMAGES.postgres, IMAGES.releasedPostgres, IMAGES.mariadb, IMAGES.nginx] as const
+  return build(names, inputs, async (scratch) => {
     const root = join(scratch, 'context/root')
     await contained('debootstrap', '--variant=minbase', 'bookworm', root)
     await rm(join(root, 'dev'), { recursive: true })
@@ -149,6 +166,25 @@ async function valkey(): Promise<Archive> {
   ]
   return withLibraries(IMAGES.valkey, programs, {}, ['WORKDIR /data'])
 }
+
+/** From Debian 13, because Debian 12's PgBouncer does not know `auth_dbname`, which CloudNativePG sets. */
+const pgbouncer = (): Promise<Archive> =>
+  build([IMAGES.pgbouncer], [], async (scratch) => {
+    const root = join(scratch, 'context/root')
+    await mkdir(join(root, 'etc'), { recursive: true })
+    const download = ['--download-only', '--variant=minbase', '--include=pgbouncer']
+    await contained('debootstrap', ...download, 'trixie', join(scratch, 'debian'))
+    for await (const file of glob(join(scratch, 'debian/var/cache/apt/archives/*.deb'))) {
+      const isNeeded = /^(pgbouncer|zlib|lib(?!perl))/.test(basename(file))
+      if (isNeeded) await succeed('dpkg-deb', ['--extract', file, root])
+    }
+    for (const folder of ['lib', 'lib64']) await symlink(`usr/${folder}`, join(root, folder))
+    // The operator starts it by this path, and as this user.
+    await cp(join(root, 'usr/sbin/pgbouncer'), join(root, 'usr/bin/pgbouncer'))
+    await writeFile(join(root, 'etc/passwd'), 'pgbouncer:x:998:996::/:/bin/false\n')
+    await writeFile(join(dirname(root), 'Containerfile'), 'FROM scratch\nCOPY root /')
+    return [dirname(root)]
+  })
 
 /** An image of this machine's programs and their libraries. It builds and loads much faster than one on Debian. */
 const withLibraries = (

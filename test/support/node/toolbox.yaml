@@ -26,7 +26,7 @@ spec:
       env: [{ name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }]
       volumeMounts: [{ name: files, mountPath: /toolbox }]
     - name: psql
-      image: ghcr.io/cloudnative-pg/postgresql:15
+      image: ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie
       command: [sleep, infinity]
   volumes: [{ name: files, configMap: { name: toolbox } }]
 ---

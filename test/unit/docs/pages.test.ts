@@ -6,7 +6,15 @@ import { LOG_EVENTS } from '../../../src/core/log-events.ts'
 import { REASONS } from '../../../src/logins/status.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { PAGES } from '../../support/pages/code.ts'
-import { anchorOf, codesIn, keysOf, readPage, readText, scriptsIn } from '../../support/pages/page.ts'
+import {
+  anchorOf,
+  codesIn,
+  keysOf,
+  readObjects,
+  readPage,
+  readText,
+  scriptsIn,
+} from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
 
 /** The anchors that a page has: its headings, as GitHub makes them. */
@@ -67,8 +75,10 @@ test("the GitOps example has the README's database", async () => {
 })
 
 test("the rotation example only adds to the README's Cluster", async () => {
-  const [, cluster = ''] = (await readText('examples/any-cluster/postgres.yaml')).split('---\n')
-  expect(await readText('examples/rotation/database.yaml')).toContain(`---\n${cluster}`)
+  const cluster = (await readObjects('examples/rotation/database.yaml')).at(-1)
+  const { managed } = cluster.spec
+  managed.roles = managed.roles.filter(({ name }: { name: string }) => !['web-a', 'web-b'].includes(name))
+  expect(cluster).toEqual((await readObjects('examples/any-cluster/postgres.yaml')).at(-1))
 })
 
 test('docs/logins.md explains every reason of a Login', async () => {
