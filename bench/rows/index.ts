@@ -1,5 +1,6 @@
 import type { Row } from '../measure.ts'
 import { admission } from './admission.ts'
+import { check } from './check.ts'
 import { convert, expiry, list, sweep } from './fleet.ts'
 import { formats } from './formats.ts'
 import { logins } from './logins.ts'
@@ -14,6 +15,7 @@ export const IN_PODS: Readonly<Record<string, Row>> = { standalone, wait, pods }
 export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   start,
   formats,
+  check,
   mint,
   memory,
   throughput,

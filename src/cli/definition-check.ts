@@ -12,16 +12,22 @@ import type { Webhooks } from '../definitions/webhook.ts'
 import { toStatus } from '../handlers/status.ts'
 import { isDnsSubdomain } from '../k8s/names.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
+import { type Entry, toEntry } from './check/entry.ts'
+import { indexInput } from './check/input.ts'
+import { findIntendedKind, NEIGHBORS } from './check/kinds.ts'
+import { checkLogin } from './check/login.ts'
+import { isLogin } from './check/login-manifest.ts'
+import { failed, type Outcome } from './check/outcome.ts'
+import { checkSecret, checkWriter, writesAccountSecret } from './check/secret.ts'
+import { isMeantAsAccount } from './check/secret-manifest.ts'
 import {
   type DefinitionFileOptions,
   definitionOf,
   type Found,
   metadataOf,
   readAll,
+  readFiles,
 } from './definition-files.ts'
-import { checkLogin, isLogin } from './login-check.ts'
-import { OPERATOR_KINDS } from './operator-check.ts'
-import { checkSecret, checkWriter, isMeantAsAccount, writesAccountSecret } from './secret-check.ts'
 import { formatColumns } from './table.ts'
 
 type Print = (text: string) => void
@@ -43,38 +49,71 @@ const NOT_ASKED = 'this check does not call webhooks'
  */
 export async function runDefinitionCheck(options: DefinitionCheckOptions): Promise<0 | 1 | 2> {
   const { files, release, hosts, print, complain } = options
-  const read = await readAll(
-    options,
-    files,
-    ['ApplicationDefinition', 'Secret'],
-    OPERATOR_KINDS,
-    (object) => writesAccountSecret(object) || isLogin(object),
-  )
-  const releases = release === undefined ? [] : await readAll(options, [release], ['HelmRelease'])
+  const read = await readInput(options, files)
+  const releases = release === undefined ? [] : await readAll(options, [release], 'HelmRelease')
   if (read === undefined || releases === undefined) return 2
+  const entries = read.map(({ entry }) => entry)
+  const input = indexInput(entries, {
+    isLive: false,
+    hasWorkloads: entries.some((entry) => entry.isWorkload),
+  })
   const found = read.filter(({ object }) => object.kind === 'ApplicationDefinition')
-  const logins = read.filter(({ object }) => isLogin(object))
-  const input = read.map(({ object }) => object)
   const webhooks: Webhooks = { hosts, ask: async () => ({ ok: false, why: NOT_ASKED }) }
   const definitions = indexDefinitions(
     found.map(({ object }) => definitionOf(object)),
     webhooks,
   )
+
   let code: 0 | 1 = 0
-  for (const { file, object } of [...found, ...secretsToCheck(read), ...logins, ...releases]) {
-    const where = `${file}: ${object.kind} ${JSON.stringify(textAt(object, 'metadata', 'name') ?? '')}`
-    const note = (text: string) => print(`${where}: ${text}`)
-    let problems: readonly string[]
-    if (object.kind === 'Secret') problems = checkSecret(object, input, note)
-    else if (isLogin(object)) problems = checkLogin(object, input, note)
-    else if (writesAccountSecret(object)) problems = checkWriter(object, input, note)
-    else if (object.kind === 'HelmRelease') problems = await checkRelease(object, definitions, print)
-    else problems = await checkDefinition(object, definitions, note)
+  const locate = ({ file, object }: Found) =>
+    `${file}: ${object.kind} ${JSON.stringify(textAt(object, 'metadata', 'name') ?? '')}`
+  function report(subject: Found, { problems, summary, warnings }: Outcome): void {
+    const where = locate(subject)
+    if (summary) print(`${where}: ok: ${summary}`)
+    for (const warning of warnings) print(`${where}: warning: ${warning}`)
     for (const problem of problems) complain(`${where}: ${problem}`)
     if (problems.length > 0) code = 1
   }
+
+  for (const each of read) {
+    const intended = findIntendedKind(each.object)
+    if (intended) report(each, failed([`kind: must be ${intended}`]))
+  }
+  for (const each of found) {
+    const note = (text: string) => print(`${locate(each)}: ${text}`)
+    report(each, failed(await checkDefinition(each.object, definitions, note)))
+  }
+  for (const each of secretsToCheck(read))
+    report(each, (each.object.kind === 'Secret' ? checkSecret : checkWriter)(each.object, input))
+  for (const each of read) if (each.entry.login) report(each, checkLogin(each.entry.login, input))
+  for (const each of releases) report(each, failed(await checkRelease(each.object, definitions, print)))
   return code
 }
+
+interface Read extends Found {
+  readonly entry: Entry
+}
+
+/** Complains and returns undefined if a file is unreadable, or has nothing that the check can use. */
+async function readInput(
+  options: DefinitionFileOptions,
+  files: readonly string[],
+): Promise<readonly Read[] | undefined> {
+  const { all, areAllUsed } = await readFiles(options, files)
+  const read = all.map((found) => ({ ...found, entry: toEntry(found.object) }))
+  const used = read.some(isSubject) ? read.filter((each) => isSubject(each) || isRelated(each)) : []
+  return areAllUsed(used, 'ApplicationDefinition or Secret') ? used : undefined
+}
+
+const isSubject = ({ object }: Read): boolean =>
+  object.kind === 'ApplicationDefinition' ||
+  object.kind === 'Secret' ||
+  isLogin(object) ||
+  writesAccountSecret(object) ||
+  findIntendedKind(object) !== undefined
+
+const isRelated = ({ entry: { kind, mentions, alteredRoles } }: Read): boolean =>
+  NEIGHBORS.some(({ kinds }) => kinds.includes(kind)) || mentions.size > 0 || alteredRoles.size > 0
 
 /** Ordinary Secrets are checked only when there is nothing else: the answer then says what they lack. */
 function secretsToCheck(read: readonly Found[]): readonly Found[] {

@@ -18,40 +18,48 @@ export const ENCRYPTED = 'is encrypted by SOPS: pass the output of "sops --decry
 export const isEncrypted = (value: unknown): boolean =>
   typeof value === 'string' && value.startsWith('ENC[AES256_GCM,')
 
-/**
- * Finds the objects of some kinds, including list items. Complains and returns undefined if a file is unreadable or has
- * none. An object that `standsAlone` counts like one of `kinds`. Objects of `relatedKinds` count only beside those.
- */
-export async function readAll(
+/** Reads the objects of the files, including list items. */
+export async function readFiles(
   { readDocuments, complain }: DefinitionFileOptions,
   files: readonly string[],
-  kinds: readonly string[],
-  relatedKinds: readonly string[] = [],
-  standsAlone: (object: Json) => boolean = () => false,
-): Promise<readonly Found[] | undefined> {
+) {
   const all: Found[] = []
   const errors = new Map<string, string>()
   for (const file of files) {
     try {
-      all.push(...(await readDocuments(file)).flatMap(itemsOf).map((object) => ({ file, object })))
+      for (const object of (await readDocuments(file)).flatMap(itemsOf)) all.push({ file, object })
     } catch (error) {
       errors.set(file, error instanceof Error ? error.message : 'cannot be read')
     }
   }
-  const isSubject = ({ object }: Found) => kinds.some((kind) => kind === object.kind) || standsAlone(object)
-  const isRelated = ({ object }: Found) => relatedKinds.some((kind) => kind === object.kind)
   for (const { file, object } of all) if (isEncrypted(object.kind)) errors.set(file, ENCRYPTED)
-  const found = all.some(isSubject) ? all.filter((each) => isSubject(each) || isRelated(each)) : []
-  const useless = files.filter((file) => !found.some((each) => each.file === file))
-  for (const file of useless) complain(`${file}: ${errors.get(file) ?? `holds no ${kinds.join(' or ')}`}`)
-  return useless.length === 0 ? found : undefined
+
+  /** Complains of each file that has added nothing to `used`. `wanted` names the kinds that it should have had. */
+  function areAllUsed(used: readonly Found[], wanted: string): boolean {
+    const usedFiles = new Set(used.map(({ file }) => file))
+    const useless = files.filter((file) => !usedFiles.has(file))
+    for (const file of useless) complain(`${file}: ${errors.get(file) ?? `holds no ${wanted}`}`)
+    return useless.length === 0
+  }
+  return { all, areAllUsed }
+}
+
+/** Finds the objects of one kind. Complains and returns undefined if a file is unreadable or has none. */
+export async function readAll(
+  options: DefinitionFileOptions,
+  files: readonly string[],
+  kind: string,
+): Promise<readonly Found[] | undefined> {
+  const { all, areAllUsed } = await readFiles(options, files)
+  const found = all.filter(({ object }) => object.kind === kind)
+  return areAllUsed(found, kind) ? found : undefined
 }
 
 export async function readDefinitions(
   options: DefinitionFileOptions,
   files: readonly string[],
 ): Promise<readonly FileDefinition[] | undefined> {
-  const found = await readAll(options, files, ['ApplicationDefinition'])
+  const found = await readAll(options, files, 'ApplicationDefinition')
   return found?.map(({ file, object }) => ({ file, definition: definitionOf(object) }))
 }
 

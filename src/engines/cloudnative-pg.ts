@@ -1,5 +1,15 @@
 /** CloudNativePG 1.30, and the block `password` that is proposed for the DatabaseRole of 1.31. */
-import { type Json, own, parseJson, textsOf } from '../core/json.ts'
+import { own, parseJson, textsOf } from '../core/json.ts'
+import {
+  type Cluster,
+  clusterSources,
+  databaseRoleSource,
+  FORMAT,
+  indexRoles,
+  type Placed,
+  readCluster,
+  type Source,
+} from './cloudnative-pg-roles.ts'
 import {
   applied,
   type Context,
@@ -14,68 +24,13 @@ import {
   type Stored,
   unknown,
 } from './engine.ts'
-import { NAMED, oncePerObject, read, SECRET_KEY, type Shaped } from './shape.ts'
+import { NAMED, read } from './shape.ts'
 
 const apiVersion = 'postgresql.cnpg.io/v1'
 const CLUSTERS = { apiVersion, kind: 'Cluster', plural: 'clusters' }
 const ROLES = { apiVersion, kind: 'DatabaseRole', plural: 'databaseroles' }
 const LABEL = 'cnpg.io/reload'
-const FORMAT = 'scram-sha-256'
-const PASSWORD = { key: 'password', takes: [FORMAT, 'plaintext'] }
-
-const ROLE = {
-  name: String,
-  ensure: String,
-  login: Boolean,
-  superuser: Boolean,
-  connectionLimit: Number,
-  validUntil: String,
-  disablePassword: Boolean,
-  passwordSecret: NAMED,
-  password: { mode: String, secret: String },
-}
-const BOOTSTRAP = { database: String, owner: String, secret: NAMED, import: { type: String } }
-const CLUSTER = {
-  metadata: {
-    name: String,
-    annotations: { 'cnpg.io/hibernation': String, 'cnpg.io/fencedInstances': String },
-  },
-  spec: {
-    managed: { roles: [ROLE] },
-    bootstrap: { initdb: BOOTSTRAP, recovery: BOOTSTRAP, pg_basebackup: BOOTSTRAP },
-    superuserSecret: NAMED,
-    enableSuperuserAccess: Boolean,
-    replica: { enabled: Boolean, self: String, primary: String },
-    externalClusters: [{ password: SECRET_KEY }],
-    postgresql: { pg_hba: [String], ldap: { server: String, bindSearchAuth: { bindPassword: SECRET_KEY } } },
-  },
-  status: { currentPrimary: String, managedRolesStatus: { passwordStatus: Object, cannotReconcile: Object } },
-}
-const DATABASE_ROLE = {
-  metadata: { name: String, generation: Number },
-  spec: { ...ROLE, cluster: NAMED },
-  status: { applied: Boolean, message: String, observedGeneration: Number, secretResourceVersion: String },
-}
 const POOLER = { spec: { pgbouncer: { authQuerySecret: NAMED } } }
-
-type Role = Shaped<typeof ROLE>
-type Cluster = Shaped<typeof CLUSTER>
-
-/** A field that sets the password of a role. */
-interface Source extends Reference {
-  readonly who: string
-  readonly username: string
-  readonly clusterName: string
-  readonly role?: Role
-  /** The version of the Secret that the operator applied last, and its complaint. Only roles have a report. */
-  readonly report?: { readonly version: string; readonly error: string }
-}
-
-/** A source with its Cluster, and with the other sources for the same role there. */
-interface Placed extends Source {
-  readonly cluster: Cluster
-  readonly others: readonly Source[]
-}
 
 export const cloudNativePg: Engine = {
   name: 'cloudnative-pg',
@@ -99,7 +54,7 @@ export const cloudNativePg: Engine = {
       `by default, CloudNativePG manages the password of "${username}" itself: name this Secret in ${username === 'app' ? 'bootstrap.initdb.secret' : 'superuserSecret'}`,
   ],
 
-  references(object, context) {
+  references(object) {
     if (object.kind === 'Pooler')
       return [
         client('pgbouncer.authQuerySecret', {
@@ -107,10 +62,10 @@ export const cloudNativePg: Engine = {
           key: 'password',
         }),
       ]
-    if (object.kind === 'DatabaseRole') return checkSource(databaseRoleSource(object), context)
+    if (object.kind === 'DatabaseRole') return [toReference(databaseRoleSource(object))]
     const { externalClusters, postgresql } = readCluster(object).spec
     return [
-      ...clusterSources(object).flatMap((source) => checkSource(source, context)),
+      ...clusterSources(object).map(toReference),
       ...externalClusters.map(({ password }) => client('externalClusters.password', password)),
       client('postgresql.ldap.bindSearchAuth.bindPassword', postgresql.ldap.bindSearchAuth.bindPassword),
     ]
@@ -118,8 +73,8 @@ export const cloudNativePg: Engine = {
 
   async judge(stored, { list, now }) {
     const [clusters, roles] = await Promise.all([list(CLUSTERS), list(ROLES)])
-    const sources = findSources(clusters, roles, ({ name }) => name === stored.secretName)
-      .map((source) => place(source, clusters, roles))
+    const sources = indexRoles(clusters, roles)
+      .findReaders(stored.secretName)
       // If the owner is also a role with this Secret, the role's report counts for both.
       .filter(
         ({ report, name, others }) => report || !others.some((other) => other.report && other.name === name),
@@ -130,92 +85,17 @@ export const cloudNativePg: Engine = {
   },
 }
 
-const readCluster = oncePerObject((object) => read(CLUSTER, object))
-
-const clusterSources = oncePerObject((object): readonly Source[] => {
-  const { metadata, spec, status } = readCluster(object)
-  const { passwordStatus, cannotReconcile } = status.managedRolesStatus
-  const common = { ...PASSWORD, who: `Cluster ${metadata.name}`, clusterName: metadata.name }
-  const [method, bootstrap] = Object.entries(spec.bootstrap).find(
-    ([, { owner, database, secret }]) => owner || database || secret.name,
-  ) ?? ['initdb', spec.bootstrap.initdb]
-  const owner = bootstrap.owner || bootstrap.database || (bootstrap.import.type === 'monolith' ? '' : 'app')
-  return [
-    ...spec.managed.roles.map((role) => ({
-      ...common,
-      ...roleReference(role),
-      report: {
-        version: read({ resourceVersion: String }, own(passwordStatus, role.name)).resourceVersion,
-        error: textsOf(own(cannotReconcile, role.name)).join('; '),
-      },
-    })),
-    {
-      ...common,
-      field: `bootstrap.${method}.secret`,
-      name: bootstrap.secret.name || `${metadata.name}-app`,
-      username: owner,
-    },
-    { ...common, field: 'superuserSecret', name: spec.superuserSecret.name, username: 'postgres' },
-  ]
+const toReference = (source: Source): Reference => ({
+  ...source,
+  examine: (context) => checkSource(source, context),
 })
 
-const databaseRoleSource = oncePerObject((object): Source => {
-  const { metadata, spec, status } = read(DATABASE_ROLE, object)
-  const isCurrent = status.applied && status.observedGeneration === metadata.generation
-  return {
-    ...PASSWORD,
-    ...roleReference(spec),
-    who: `DatabaseRole ${metadata.name}`,
-    clusterName: spec.cluster.name,
-    report: {
-      version: isCurrent ? status.secretResourceVersion : '',
-      error: status.applied === false ? status.message : '',
-    },
-  }
-})
-
-function roleReference(role: Role) {
-  const { name, password, passwordSecret, disablePassword } = role
-  return {
-    role,
-    field: password.secret ? 'password.secret' : 'passwordSecret',
-    name: password.secret || passwordSecret.name,
-    username: name,
-    problem:
-      (name === 'postgres' && 'cannot be for the role "postgres": use superuserSecret') ||
-      (disablePassword && 'conflicts with disablePassword: remove that field') ||
-      (password.secret && password.mode !== 'secret' && 'is read only with password.mode: secret'),
-  }
-}
-
-const findSources = (
-  clusters: readonly Json[],
-  roles: readonly Json[],
-  matches: (source: Source) => boolean,
-) => [
-  ...clusters.flatMap((cluster) => clusterSources(cluster).filter(matches)),
-  ...roles.map(databaseRoleSource).filter(matches),
-]
-
-function place(source: Source, clusters: readonly Json[], roles: readonly Json[]): Placed {
-  const { clusterName, username } = source
-  const cluster = clusters.find((each) => readCluster(each).metadata.name === clusterName) ?? {}
-  const others = findSources(
-    [cluster],
-    roles,
-    (other) => other !== source && other.clusterName === clusterName && other.username === username,
-  )
-  // The settings of a role also hold for the owner of the same name.
-  const role = source.role ?? others.find((other) => other.role)?.role
-  return { ...source, ...(role && { role }), cluster: readCluster(cluster), others }
-}
-
-function checkSource(source: Source, { account, neighbors, now }: Context): readonly Reference[] {
+function checkSource(source: Source, { account, list, now }: Context): readonly Reference[] {
   const { field, name, username, role } = source
   const isDropped = role?.ensure === 'absent'
-  if (name !== account.secret.metadata.name || username !== account.username) return isDropped ? [] : [source]
-  const { Cluster = [], DatabaseRole = [] } = Object.groupBy(neighbors(), ({ kind }) => String(kind))
-  const placed = place(source, Cluster, DatabaseRole)
+  if (username !== account.username) return isDropped ? [] : [source]
+  const roles = indexRoles(list('Cluster'), list('DatabaseRole'))
+  const placed = roles.place(source)
   const restriction = findRestriction(placed, now)
   if (isDropped || isReplica(placed.cluster)) return [{ field, name, warning: restriction }]
 
@@ -230,7 +110,21 @@ function checkSource(source: Source, { account, neighbors, now }: Context): read
     (twin && `is for a role that ${twin.who} declares too, and the operator applies only one of them`) ||
     (rival &&
       `is one of two Secrets that set this password, so "${rival.name}" can undo a mint or revoke: name the account Secret in ${rival.field} of ${rival.who} too`)
-  return [{ ...source, problem, warning }]
+  const login = roles.findLoginAbove(source)
+  return [
+    { ...source, problem, warning },
+    ...(login ? [{ field, name, warning: describeMembership(login) }] : []),
+  ]
+}
+
+/** A member can run SET ROLE, and every role can change its own password. */
+function describeMembership(login: string): string {
+  const role = JSON.stringify(login)
+  const advice =
+    login === 'postgres'
+      ? 'remove that membership'
+      : `give ${role} an entry with "login: false" in managed.roles once nothing logs in as it, or remove the membership`
+  return `is for a member of the role ${role}, which can log in, so the account can set that role's password and keep it after a revoke: ${advice} (docs/postgresql-roles.md)`
 }
 
 /** The Secret has a password by now, so these complaints date from before the first mint. */

@@ -12,16 +12,24 @@ export interface Operator {
   /** The API groups and kinds of the objects to pass to `references`. */
   readonly groups: RegExp
   readonly kinds: readonly string[]
-  /** Every field of the object that can name a Secret with a password. */
-  readonly references: (object: Json, context: Context) => readonly Reference[]
-  /** The label by which it notices a change, and the only hash that it takes. */
-  readonly watches?: { readonly operator: string; readonly label: string; readonly format: string }
+  /** Every field of the object that can name a Secret with a password. Each object is asked once. */
+  readonly references: (object: Json) => readonly Reference[]
+  readonly watches?: Watcher
   /** Who reserves this username, if the format or the label identifies the engine. */
   readonly reservedBy?: (username: string, format: string, hasLabel: boolean) => Sentence
   /** What a mint can tell from the Secret alone. `isWatched`: it has the label of some operator. */
   readonly warnings?: (account: DeclaredSecret, isWatched: boolean) => readonly Sentence[]
   /** What `definition check` adds if no operator's object in its input names the Secret. */
   readonly hints?: (account: DeclaredSecret) => readonly Sentence[]
+}
+
+/** The label by which an operator notices a change, and the only hash that it takes. */
+export interface Watcher {
+  readonly operator: string
+  readonly label: string
+  /** The label must be "true". Otherwise any value will do. */
+  readonly needsTrue?: boolean
+  readonly format: string
 }
 
 /** An operator that reports what it has applied. */
@@ -43,8 +51,8 @@ export interface DeclaredSecret {
 
 export interface Context {
   readonly account: DeclaredSecret
-  /** The operator's objects in the same namespace. */
-  readonly neighbors: () => readonly Json[]
+  /** The operator's objects of one kind, in all namespaces. Each call returns the same list. */
+  readonly list: (kind: string) => readonly Json[]
   readonly now: number
 }
 
@@ -69,6 +77,20 @@ export interface Reference {
   /** Why it certainly cannot work. */
   readonly problem?: Sentence
   readonly warning?: Sentence
+  /** The operator does not read the Secret, so a wrong name does no harm. */
+  readonly isUnused?: boolean
+  /** Set if the user is a role in PostgreSQL. */
+  readonly postgres?: PostgresRole
+  /** For remarks that depend on the account or on other objects. Its result replaces this reference for the account that it names. */
+  readonly examine?: (context: Context) => readonly Reference[]
+}
+
+interface PostgresRole {
+  /** The name of its Cluster in CloudNativePG. */
+  readonly cluster?: string
+  readonly memberOf?: readonly string[]
+  /** The operator runs ALTER ROLE … SET role. */
+  readonly hasDefaultRole?: boolean
 }
 
 export const client = (field: string, secret: Pick<Reference, 'name' | 'key'>): Reference => ({
@@ -136,7 +158,7 @@ export interface EngineVerdict {
 
 /** Reads the Secret's namespace. A read that fails finds nothing; `applied.ts` reports the failure. */
 export interface Objects {
-  /** A changed object must be a new one: what is read from an object is cached. */
+  /** A changed object or list must be a new one: what is read from them is cached. */
   readonly list: (kind: EngineKind) => Promise<readonly Json[]>
   readonly configMap: (name: string) => Promise<Json | undefined>
   readonly now?: () => number

@@ -13,13 +13,17 @@ import {
   type EngineVerdict,
   type Objects,
   type Operator,
+  type Sentence,
   type Stored,
   unknown,
+  type Watcher,
 } from './engine.ts'
 import { firstStart } from './first-start.ts'
 import { ingressNginx } from './ingress-nginx.ts'
 import { mariadb } from './mariadb.ts'
 import { percona } from './percona.ts'
+import { perconaPostgresql } from './percona-postgresql.ts'
+import { providerSql } from './provider-sql.ts'
 import { rabbitmq } from './rabbitmq.ts'
 import { traefik } from './traefik.ts'
 import { workloads } from './workloads.ts'
@@ -28,6 +32,8 @@ import { workloads } from './workloads.ts'
 export const ENGINES: readonly Engine[] = [cloudNativePg, mariadb, percona, clickhouse]
 export const OPERATORS: readonly Operator[] = [
   ...ENGINES,
+  perconaPostgresql,
+  providerSql,
   rabbitmq,
   traefik,
   ingressNginx,
@@ -105,8 +111,15 @@ export function engineWarnings(
   return OPERATORS.flatMap(({ warnings, watches }) => [
     ...(warnings?.(account, isWatched) ?? []),
     !isWatched && watches?.format === account.format && askForLabel(watches),
+    watches && findWrongLabel(secret, watches),
   ]).flatMap((remark) => remark || [])
 }
 
-export const askForLabel = ({ operator, label }: (typeof WATCHERS)[number]): string =>
+function findWrongLabel({ metadata }: Secret, { operator, label, needsTrue }: Watcher): Sentence {
+  const value = own(metadata.labels, label)
+  if (!needsTrue || value === undefined || value === 'true') return undefined
+  return `${operator} does not see this Secret, because its label has the value ${JSON.stringify(value ?? '')}: set the label ${label}: "true"`
+}
+
+export const askForLabel = ({ operator, label }: Watcher): string =>
   `if ${operator} reads this Secret, it notices a mint or revoke only with the label ${label}: "true"`

@@ -8,16 +8,17 @@ export const ingressNginx: Operator = {
   groups: /^networking\.k8s\.io$/,
   kinds: ['Ingress'],
 
-  references({ metadata }, { account }) {
+  references({ metadata }) {
     const { annotations } = read({ annotations: Object }, metadata)
     const setting = (name: string) => read(String, annotations[`${PREFIX}/${name}`])
     const [name = '', namespace] = setting('auth-secret').split('/').reverse()
-    const problem =
+    const reference = { field: `${PREFIX}/auth-secret`, name, namespace }
+    const findProblem = (key: string) =>
       (setting('auth-type') !== 'basic' && `needs the annotation ${PREFIX}/auth-type: basic`) ||
       (setting('auth-secret-type') === 'auth-map' &&
         `takes each key for a username: remove the annotation ${PREFIX}/auth-secret-type`) ||
-      (account.key !== 'auth' &&
+      (key !== 'auth' &&
         'reads the key auth: give the Secret the annotation credentials.cozystack.io/htpasswd-key: auth')
-    return [{ field: `${PREFIX}/auth-secret`, name, namespace, problem }]
+    return [{ ...reference, examine: ({ account }) => [{ ...reference, problem: findProblem(account.key) }] }]
   },
 }

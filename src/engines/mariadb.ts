@@ -1,6 +1,7 @@
 /** mariadb-operator 0.38 to 26.6. */
 import { client, type Engine, judgeSpec, pending, type Reference, reportsFailure, unknown } from './engine.ts'
-import { NAMED, oncePerObject, read, SECRET_KEY, type Shaped } from './shape.ts'
+import { indexBy } from './lookup.ts'
+import { NAMED, oncePerList, oncePerObject, read, SECRET_KEY, type Shaped } from './shape.ts'
 
 const USERS = { apiVersion: 'k8s.mariadb.com/v1alpha1', kind: 'User', plural: 'users' }
 const FORMAT = 'mysql-native'
@@ -13,7 +14,7 @@ const PASSWORDS = {
   passwordPlugin: { pluginArgSecretKeyRef: SECRET_KEY },
 }
 const USER = {
-  metadata: NAMED,
+  metadata: { ...NAMED, namespace: String },
   spec: { ...PASSWORDS, name: String, maxUserConnections: Number },
   status: { conditions: [{ type: String, status: String, message: String }] },
 }
@@ -48,7 +49,7 @@ export const mariadb: Engine = {
   // The operator does not say which value it applied, so only failures can be told. Their time says nothing: it stays the
   // same when one failure follows another.
   judge: async (stored, { list }) =>
-    (await list(USERS)).map(readUser).flatMap(({ who, references, error }) => {
+    indexUsers(await list(USERS))(stored.secretName, undefined).flatMap(({ who, references, error }) => {
       const reference = references.find(({ name }) => name === stored.secretName)
       if (!reference) return []
       const failure = judgeSpec(who, reference, stored)
@@ -57,6 +58,10 @@ export const mariadb: Engine = {
       return unknown('NotReported', `mariadb-operator does not report which password ${who} has`)
     }),
 }
+
+const indexUsers = oncePerList((users) =>
+  indexBy(users.map(readUser), ({ references }) => new Set(references.map(({ name }) => name))),
+)
 
 const readUser = oncePerObject((object) => {
   const { metadata, spec, status } = read(USER, object)
@@ -68,6 +73,7 @@ const readUser = oncePerObject((object) => {
       'is for a user with a negative maxUserConnections, which lets only administrators log in'
   return {
     who: `User ${metadata.name}`,
+    namespace: metadata.namespace,
     references: userReferences(spec, username).map((reference) => ({ ...reference, warning })),
     error: ready?.status === 'False' && (ready.message || 'not ready'),
   }

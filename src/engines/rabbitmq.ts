@@ -12,24 +12,22 @@ const ANNOTATION = 'the annotation credentials.cozystack.io/key'
 export const rabbitmq: Operator = {
   groups: /^rabbitmq\.com$/,
   kinds: ['User'],
-  watches: { operator: OPERATOR, label: LABEL, format: FORMAT },
+  watches: { operator: OPERATOR, label: LABEL, needsTrue: true, format: FORMAT },
 
   warnings(account) {
     const problem = own(account.secret.metadata.labels, LABEL) !== undefined && findKeyProblem(account)
     return [problem && `a User of ${OPERATOR} ${problem}`]
   },
 
-  references: ({ spec }, { account }) => [
-    {
-      field: 'importCredentialsSecret',
-      ...read({ importCredentialsSecret: NAMED }, spec).importCredentialsSecret,
-      takes: [FORMAT, 'plaintext'],
-      problem:
-        findKeyProblem(account) ||
-        (!own(account.secret.data, 'username') && 'needs the key username in the Secret'),
-    },
-  ],
+  references({ spec }) {
+    const { name } = read({ importCredentialsSecret: NAMED }, spec).importCredentialsSecret
+    const reference = { field: 'importCredentialsSecret', name, takes: [FORMAT, 'plaintext'] }
+    return [{ ...reference, examine: ({ account }) => [{ ...reference, problem: findProblem(account) }] }]
+  },
 }
+
+const findProblem = (account: DeclaredSecret): Sentence =>
+  findKeyProblem(account) || (!own(account.secret.data, 'username') && 'needs the key username in the Secret')
 
 /** The operator reads `passwordHash` if that key exists, even if it is empty. Otherwise it reads `password`. */
 function findKeyProblem({ secret, format, key }: DeclaredSecret): Sentence {

@@ -26,12 +26,20 @@ function conform(shape: Shape, value: unknown): unknown {
 }
 
 /** Every Credential of a namespace looks at the same objects, so each is read only once. */
-export function oncePerObject<T>(compute: (object: Json) => T): (object: Json) => T {
-  const known = new WeakMap<Json, T>()
+export function oncePerObject<T, Key extends object = Json>(compute: (object: Key) => T): (object: Key) => T {
+  const known = new WeakMap<Key, T>()
   return (object) => {
     if (!known.has(object)) known.set(object, compute(object))
     return known.get(object) as T
   }
+}
+
+const EMPTY: readonly Json[] = []
+
+/** Likewise, each list of objects is indexed only once. All empty lists count as one. */
+export function oncePerList<T>(compute: (objects: readonly Json[]) => T): (objects: readonly Json[]) => T {
+  const once = oncePerObject(compute)
+  return (objects) => once(objects.length > 0 ? objects : EMPTY)
 }
 
 export const NAMED = { name: String }

@@ -23,10 +23,11 @@ export const traefik: Operator = {
       `the Secret has keys other than ${account.key}, and Traefik accepts exactly one`,
   ],
 
-  references({ spec }, { account }) {
+  references({ spec }) {
     const { basicAuth, digestAuth } = read(MIDDLEWARE, spec)
+    const basic = { field: 'basicAuth.secret', name: basicAuth.secret }
     return [
-      { field: 'basicAuth.secret', name: basicAuth.secret, ...basicAuthNeeds(account) },
+      { ...basic, examine: ({ account }) => [{ ...basic, ...basicAuthNeeds(account) }] },
       { field: 'digestAuth.secret', name: digestAuth.secret, takes: [], advice: 'use basicAuth' },
     ]
   },

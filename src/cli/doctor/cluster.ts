@@ -91,20 +91,24 @@ export async function checkFrontProxy(reader: Reader, installation: Installation
 /** Before an installation: the settings that some managed clusters need. */
 export async function checkProvider(reader: Reader, { gitVersion }: VersionInfo): Promise<readonly Remark[]> {
   if (gitVersion.includes('-gke.')) {
-    const autopilot = 'add the component deploy/outside-kube-system (Helm: --set rbac.kubeSystem=false)'
-    return (await reader.path('/apis/auto.gke.io'))
-      ? [warning('GKE Autopilot', 'it may refuse a Role in kube-system', autopilot)]
-      : [
-          warning(
-            'GKE',
-            'with private nodes, the control plane may reach only the ports 443 and 10250 of a pod',
-            MOVE_PORT,
-          ),
-        ]
+    const ports = 'with private nodes, the control plane may reach only the ports 443 and 10250 of a pod'
+    const found = [warning('GKE', ports, MOVE_PORT)]
+    // Standard clusters serve this group too, so it does not tell the two apart.
+    if (await reader.path('/apis/auto.gke.io')) {
+      const remedy = 'add the component deploy/outside-kube-system (Helm: --set rbac.kubeSystem=false)'
+      found.push(
+        warning(
+          'GKE Autopilot',
+          'if this cluster uses Autopilot, it may refuse a Role in kube-system',
+          remedy,
+        ),
+      )
+    }
+    return found
   }
   if (!gitVersion.includes('-eks-')) return []
-  const running = (await reader.list('apps/v1/daemonsets', undefined)).flatMap(({ metadata, status }) =>
-    status?.desiredNumberScheduled ? (metadata?.name ?? []) : [],
+  const running = await reader.collect('apps/v1/daemonsets', undefined, {}, ({ metadata, status }) =>
+    status?.desiredNumberScheduled ? metadata?.name : undefined,
   )
   // Beside aws-node, these only enforce policies.
   const overlay =

@@ -1,12 +1,10 @@
 /** `mintonce doctor`: reads a cluster, and says what is wrong and how to mend it (docs/doctor.md). */
 import type { VersionInfo } from '@kubernetes/client-node'
 import { describeCrash } from '../../core/error-code.ts'
-import type { Json } from '../../core/json.ts'
 import type { Send } from '../../k8s/send.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
 import { type ClusterOptions, openCluster } from '../cluster.ts'
-import { readNamespace } from '../operator-check.ts'
-import { checkAccounts, checkLogins, readLogins, readNeighbors, readSecrets } from './accounts.ts'
+import { checkAccounts } from './accounts.ts'
 import {
   checkAggregation,
   checkAuthorization,
@@ -27,7 +25,11 @@ import {
   type Remark,
   skipped,
 } from './finding.ts'
+import { checkHelm } from './helm.ts'
 import { API_SERVICES, findInstallation, type Installation, NAMESPACE } from './installation.ts'
+import { namespacesOf, readLive, readLogins, readSecrets } from './live.ts'
+import { checkLogins } from './logins.ts'
+import { checkOrphans } from './orphans.ts'
 import { checkDeployment, checkFunction } from './pods.ts'
 import { createReader, type Reader, Unread } from './reader.ts'
 import { checkNamespaces, checkPolicies, checkRights } from './rights.ts'
@@ -122,6 +124,7 @@ export async function examine(send: Send, namespace: string | undefined): Promis
   if (installation) await examineFunction(reader, report, installation, namespace)
   else if (search) {
     await run('installation', () => checkLeftovers(reader))
+    await run('installation', () => checkHelm(reader, undefined))
     await run('installation', () => checkProvider(reader, version))
   } else await run('api', () => checkRequest(reader, AGGREGATED_GROUP, namespace))
   await examineAccounts(reader, report, installation, namespace)
@@ -167,6 +170,7 @@ async function examineFunction(
 ) {
   const { name, release, deployment, helper } = installation
   await run('installation', () => [fine(release ? `${name}, Helm release ${release}` : name)])
+  if (release) await run('installation', () => checkHelm(reader, release))
   await run('rights', () => checkRights(reader, installation))
   await run('policies', () => checkPolicies(reader, installation))
   await run('pods', () => checkFunction(reader, installation))
@@ -185,11 +189,8 @@ async function examineAccounts(
   namespace?: string,
 ) {
   const secrets = await attempt('accounts', () => readSecrets(reader, namespace))
-  const logins = (await attempt('logins', () => readLogins(reader, namespace))) ?? []
+  const logins = await attempt('logins', () => readLogins(reader, namespace))
   const { accounts = [], names = [] } = secrets ?? {}
-  const namespacesOf = (objects: readonly unknown[]) => [
-    ...new Set(objects.flatMap((each) => readNamespace(each) ?? [])),
-  ]
   if (namespace && accounts.length === 0) {
     const missing = error(`namespace/${namespace}`, 'does not exist', 'correct the name after -n')
     await run('namespaces', async () => ((await reader.get('v1/namespaces', namespace)) ? [] : [missing]))
@@ -199,11 +200,14 @@ async function examineAccounts(
     await run('expiry', () => checkExpiry(reader, installation, accounts))
   }
   await run('overdue', () => checkOverdue(accounts))
-  const neighbors = await attempt('accounts', () =>
-    readNeighbors(reader, namespacesOf([...accounts, ...logins]), (read) => attempt('accounts', read)),
+  const subjects = { accounts, names, logins: logins ?? [], isWholeCluster: !namespace }
+  const live = await attempt('accounts', () =>
+    readLive(reader, subjects, (read) => attempt('accounts', read)),
   )
-  const objects = Map.groupBy([...accounts, ...names, ...(neighbors ?? [])] as readonly Json[], readNamespace)
-  const live = { accounts, logins, objects }
+  if (!live) return
   if (secrets) await run('accounts', () => checkAccounts(reader, live))
   await run('logins', () => checkLogins(live, installation))
+  await run('logins', () =>
+    checkOrphans(reader, accounts, { namespace, logins }, (read) => attempt('logins', read)),
+  )
 }

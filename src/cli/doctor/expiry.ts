@@ -4,11 +4,12 @@ import { readDeadline, readMaxTtl } from '../../credentials/deadline.ts'
 import { credentialNamedBy } from '../../credentials/naming.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { findScheduleProblem, nextScheduled } from '../../logins/login.ts'
-import { error, fine, type Remark, warning } from './finding.ts'
+import { error, fine, quote, type Remark, warning } from './finding.ts'
 import {
   change,
   type Installation,
   KUBECTL,
+  mainContainer,
   NAMESPACE,
   restore,
   setting,
@@ -63,8 +64,25 @@ export async function checkExpiry(
         restore(installation),
       ),
     )
-  for (const job of [expiry, sweep]) if (job) found.push(...(await checkCronJob(reader, job)))
+  for (const job of [expiry, sweep]) {
+    if (job && knative) found.push(...checkImage(job, installation))
+    if (job) found.push(...(await checkCronJob(reader, job)))
+  }
   return found
+}
+
+/** `kn service update`, or a patch for the Service, leaves the CronJob with the old image. */
+function checkImage({ metadata, spec }: V1CronJob, installation: Installation): readonly Remark[] {
+  const job = toWorkload('cronjob', metadata, spec?.jobTemplate.spec?.template)
+  const [own, wanted] = [mainContainer(job), mainContainer(installation)]
+  if (!own || !wanted?.image || own.image === wanted.image) return []
+  return [
+    warning(
+      job.name,
+      `it has the image ${own.image}, but ${installation.name} has ${wanted.image}, so its runs may fail or follow another version`,
+      `${KUBECTL} set image ${job.name} ${quote(`${own.name}=${wanted.image}`)} # and in your overlay`,
+    ),
+  ]
 }
 
 async function checkCronJob(

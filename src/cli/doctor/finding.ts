@@ -36,6 +36,9 @@ export interface Finding extends Remark {
   readonly check: Check
 }
 
+/** An operator, a rollout or Helm may take this long. */
+export const PATIENCE_MS = 900_000
+
 export const fine = (object: string): Remark => ({ level: 'ok', object, problem: '', remedy: '' })
 
 const remark =
@@ -60,20 +63,22 @@ export const quote = (word: string): string =>
 /** Leaves only causes as errors, puts them first, and makes all text safe for a terminal. */
 export function arrange(all: readonly Finding[]): readonly Finding[] {
   const findCause = ({ follows }: Finding, among: readonly Finding[]): Finding | undefined => {
-    const cause = among.find(({ level, check }) => level === 'error' && follows?.includes(check))
+    const cause = among.find(({ check }) => follows?.includes(check))
     return cause && (findCause(cause, among) ?? cause)
   }
+  const errors = findFirstErrors(all)
   // Not every cluster enforces NetworkPolicies. One is an error only if nothing else explains a failure.
   const isBlocked = all.some(
-    (each) => each.level === 'error' && each.follows?.includes('network') && !findCause(each, all),
+    (each) => each.level === 'error' && each.follows?.includes('network') && !findCause(each, errors),
   )
   const findings = all.map(
     (each): Finding =>
       isBlocked && each.check === 'network' && each.level === 'warning' ? { ...each, level: 'error' } : each,
   )
+  const causes = findFirstErrors(findings)
   const clean = (text: string) => cutBytes(visible(text), 2000)
   const arranged = findings.map((finding): Finding => {
-    const cause = findCause(finding, findings)
+    const cause = findCause(finding, causes)
     return {
       check: finding.check,
       level: cause ? 'warning' : finding.level,
@@ -85,6 +90,12 @@ export function arrange(all: readonly Finding[]): readonly Finding[] {
   // Each replica of a pod has the same problem.
   const distinct = [...new Map(arranged.map((each) => [JSON.stringify(each), each])).values()]
   return LEVELS.flatMap((level) => distinct.filter((each) => each.level === level))
+}
+
+/** The first error of each check. Only these can be named as a cause. */
+function findFirstErrors(findings: readonly Finding[]): readonly Finding[] {
+  const errors = findings.filter(({ level }) => level === 'error')
+  return [...Map.groupBy(errors, ({ check }) => check).values()].flatMap(([first]) => first ?? [])
 }
 
 const LEVELS = ['error', 'warning', 'skipped', 'ok'] as const

@@ -2,7 +2,7 @@
 import type * as k8s from '@kubernetes/client-node'
 import { codeOf } from '../../core/error-code.ts'
 import { parseJson, textAt } from '../../core/json.ts'
-import { ok } from '../../core/result.ts'
+import { ok, type Result } from '../../core/result.ts'
 import { MAX_LIST_BYTES } from '../../k8s/call.ts'
 import { listAll, type PageOptions } from '../../k8s/list-all.ts'
 import { joinPath, toScopeSegments } from '../../k8s/names.ts'
@@ -47,7 +47,12 @@ export class Unread extends Error {
   }
 }
 
+class TooLarge extends Unread {}
+
 const TIMEOUT_MS = 15_000
+const PAGE_SIZE = 250
+/** Even with the largest objects that etcd takes, such a page fits into MAX_LIST_BYTES. */
+const SMALL_PAGE_SIZE = 10
 const METADATA_ONLY = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1'
 
 export const age = (time: Date | string | undefined): number => Date.now() - new Date(time ?? 0).getTime()
@@ -66,6 +71,7 @@ export function createReader(send: Send) {
     })
     const text = new TextDecoder().decode(bytes)
     if (status === 404) return undefined
+    if (status < 300 && !bytes) throw new TooLarge(`cannot ${right}: the answer is too large`)
     if (status < 300) return text
     const message = textAt(parseJson(text), 'message') ?? 'no message'
     throw new Unread(`cannot ${right}: ${status}, ${message}`, status, right)
@@ -92,6 +98,39 @@ export function createReader(send: Send) {
     }
   }
 
+  /** Lists a kind, and holds on only to what `keep` returns for each object. */
+  async function collect<K extends string, Kept>(
+    resource: K,
+    namespace: string | undefined,
+    { isMetadataOnly = false, ...selectors }: ListOptions,
+    keep: (item: Kind<K>) => Kept | undefined,
+  ): Promise<readonly Kept[]> {
+    const { path, right } = locate('list', resource, namespace)
+    const accept = isMetadataOnly ? METADATA_ONLY : undefined
+    let limit = PAGE_SIZE
+    async function readPage(options: PageOptions): Promise<Result<{ items: Kind<K>[]; continue?: string }>> {
+      const query = new URLSearchParams({
+        ...selectors,
+        limit: String(limit),
+        continue: options.continue ?? '',
+      })
+      try {
+        const page = await json<Page<Kind<K>>>(`${path}?${query}`, right, accept)
+        const next = page?.metadata?.continue
+        // The remaining objects may be smaller.
+        limit = Math.min(PAGE_SIZE, limit + 1)
+        return ok({ items: page?.items ?? [], ...(next && { continue: next }) })
+      } catch (cause) {
+        if (!(cause instanceof TooLarge) || limit === 1) throw cause
+        limit = limit > SMALL_PAGE_SIZE ? SMALL_PAGE_SIZE : 1
+        return readPage(options)
+      }
+    }
+    const listed = await listAll(readPage, {}, keep, { pageSize: SMALL_PAGE_SIZE })
+    if (!listed.ok) throw new Unread(`cannot ${right}: the pages never end`)
+    return listed.value
+  }
+
   return {
     path: <T>(path: string) => json<T>(path, `get ${path.split('?')[0]}`),
 
@@ -100,31 +139,10 @@ export function createReader(send: Send) {
       return json<Kind<K>>(path, right)
     },
 
-    async list<K extends string>(
-      resource: K,
-      namespace: string | undefined,
-      { isMetadataOnly = false, keep = () => true, ...selectors }: ListOptions<Kind<K>> = {},
-    ): Promise<readonly Kind<K>[]> {
-      const { path, right } = locate('list', resource, namespace)
-      const accept = isMetadataOnly ? METADATA_ONLY : undefined
-      const readPage = async ({ limit, ...options }: PageOptions) => {
-        const query = new URLSearchParams({
-          ...selectors,
-          limit: String(limit),
-          continue: options.continue ?? '',
-        })
-        const page = await json<{ metadata?: { continue?: string }; items?: Kind<K>[] }>(
-          `${path}?${query}`,
-          right,
-          accept,
-        )
-        const next = page?.metadata?.continue
-        return ok({ items: page?.items ?? [], ...(next && { continue: next }) })
-      }
-      const listed = await listAll(readPage, {}, (item) => (keep(item) ? item : undefined), { pageSize: 250 })
-      if (!listed.ok) throw new Unread(`cannot ${right}: the pages never end`)
-      return listed.value
-    },
+    collect,
+
+    list: <K extends string>(resource: K, namespace: string | undefined, options: ListOptions = {}) =>
+      collect(resource, namespace, options, (item) => item),
 
     async log(namespace: string, pod: string, container: string, isPrevious: boolean): Promise<string> {
       const { path } = locate('get', 'v1/pods', namespace, pod, 'log')
@@ -147,8 +165,12 @@ export function createReader(send: Send) {
   }
 }
 
-interface ListOptions<T> {
-  readonly keep?: (item: T) => boolean
+interface Page<T> {
+  readonly metadata?: { readonly continue?: string }
+  readonly items?: T[]
+}
+
+interface ListOptions {
   readonly labelSelector?: string
   readonly isMetadataOnly?: boolean
 }

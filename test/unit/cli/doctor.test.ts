@@ -7,22 +7,14 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { SHIPPED_PORTS } from '../../../src/cli/doctor/cluster.ts'
 import { runDoctor } from '../../../src/cli/doctor/doctor.ts'
 import { formatTable, quote } from '../../../src/cli/doctor/finding.ts'
-import { valueId } from '../../../src/credentials/places.ts'
-import { writeRecord } from '../../../src/credentials/record.ts'
 import type { Anything } from '../../support/kube.ts'
 import { runInShell } from '../../support/processes/cli.ts'
-import { ago, type Cluster, createCluster, DAY, EXAMPLES, issue, newCa, object } from './doctor-cluster.ts'
-
-const PREFIX = 'credentials.cozystack.io/'
-const VERIFIER =
-  'SCRAM-SHA-256$4096:c2FsdHNhbHRzYWx0c2FsdA==$c3RvcmVkc3RvcmVkc3RvcmVkc3RvcmVkc3RvcmVkc3Q=:c2VydmVyc2VydmVyc2VydmVyc2VydmVyc2VydmVyc2U='
+import { answerTo, type Case, check, follows, mint, PREFIX, set, setReady } from './doctor-cases.ts'
+import { ago, type Cluster, createCluster, DAY, issue, newCa, object } from './doctor-cluster.ts'
 
 const deployment = (cluster: Cluster) => cluster.find('Deployment', 'mintonce-apiserver')
-const account = (cluster: Cluster) => cluster.find('Secret', 'orders.web-a.account')
-const login = (cluster: Cluster) => cluster.find('Login', 'orders')
 const frontProxy = (cluster: Cluster) => cluster.find('ConfigMap', 'extension-apiserver-authentication').data
 const apiService = (cluster: Cluster) => cluster.find('APIService', `v1alpha1.${PREFIX.slice(0, -1)}`)
-const set = Object.assign
 
 const setEnv = (cluster: Cluster, name: string, value: string) =>
   deployment(cluster).spec.template.spec.containers[0].env.push({ name, value })
@@ -51,44 +43,6 @@ const crash = (cluster: Cluster, log: string) =>
 const refuse = (cluster: Cluster, message: string) =>
   set(deployment(cluster).status, { conditions: [{ type: 'ReplicaFailure', message }] })
 
-function mint(cluster: Cluster, expiresAt?: string) {
-  const wrote = { id: valueId(VERIFIER), format: 'scram-sha-256', key: 'password', username: 'web-a' }
-  const entry = {
-    operation: 'Mint',
-    at: ago(60_000),
-    by: 'ann',
-    wrote,
-    ...(expiresAt && { expiresAt }),
-  } as const
-  set(account(cluster).metadata.annotations, writeRecord({ origin: 'Minted', history: [entry] }))
-  account(cluster).data.password = btoa(VERIFIER)
-}
-
-const answerTo = (cluster: Cluster, path: RegExp, status: number, message = 'no') =>
-  set(cluster, {
-    intercept: ({ pathname }: URL) =>
-      path.test(pathname) ? Response.json({ message }, { status }) : undefined,
-  })
-
-async function complaints(cluster: Cluster): Promise<readonly string[]> {
-  const findings = await cluster.examine()
-  for (const value of [VERIFIER, btoa(VERIFIER), 'hunter2'])
-    expect(JSON.stringify(findings)).not.toContain(value)
-  return findings.flatMap(({ level, check, object, problem, remedy }) =>
-    level === 'ok' ? [] : `${level} ${check} ${object}: ${problem} => ${remedy}`,
-  )
-}
-
-/** A change, and everything that `doctor` then says. */
-type Case = readonly [string, (cluster: Cluster) => unknown, ...RegExp[]]
-
-const check = (way: Parameters<typeof createCluster>[0], cases: readonly Case[]) =>
-  test.for(cases)('%s', async ([, change, ...expected]) => {
-    const cluster = createCluster(way)
-    change(cluster)
-    expect(await complaints(cluster)).toEqual(expected.map((each) => expect.stringMatching(each)))
-  })
-
 const onEks = (cluster: Cluster, ...names: readonly string[]) => {
   cluster.version.gitVersion = 'v1.34.3-eks-1'
   cluster.add(
@@ -97,6 +51,20 @@ const onEks = (cluster: Cluster, ...names: readonly string[]) => {
     ),
   )
 }
+
+/** Helm's records of the release "mint", from the first revision on. */
+const addRevisions = (cluster: Cluster, statuses: readonly string[], createdAt = ago(DAY), name = 'mint') =>
+  cluster.add(
+    ...statuses.map((status, index) => ({
+      ...object('v1', 'Secret', ''),
+      metadata: {
+        name: `sh.helm.release.v1.${name}.v${index + 1}`,
+        namespace: 'mintonce',
+        creationTimestamp: createdAt,
+        labels: { owner: 'helm', name, status, version: String(index + 1) },
+      },
+    })),
+  )
 
 describe('before an installation', () =>
   check('none', [
@@ -126,6 +94,17 @@ describe('before an installation', () =>
     ],
     ['an unusual port', (c) => setPort(c, 7443), /^warning network .* => add port 7443/],
     ['GKE', (c) => set(c.version, { gitVersion: 'v1.34.3-gke.1' }), /^warning .* GKE: .* deploy\/port-10250/],
+    [
+      'GKE with auto.gke.io, which may be Standard or Autopilot',
+      (c) => [set(c.version, { gitVersion: 'v1.34.3-gke.1' }), answerTo(c, /auto.gke.io$/, 200)],
+      /^warning .* GKE: .* deploy\/port-10250/,
+      /^warning .* GKE Autopilot: if this cluster uses Autopilot/,
+    ],
+    [
+      'a first Helm release that failed',
+      (c) => addRevisions(c, ['failed']),
+      /^warning installation Helm release mint: revision 1 failed.* "helm upgrade --install" again/,
+    ],
     ['EKS with an overlay', (c) => onEks(c, 'calico-node'), /^warning .* EKS: .* deploy\/host-network/],
     ['EKS with Calico for policies', (c) => onEks(c, 'calico-node', 'aws-node')],
     [
@@ -151,8 +130,6 @@ test('the ports that it takes for shipped are those of the NetworkPolicy', () =>
   expect(egress[0].ports.map(({ port }: Anything) => port)).toEqual(SHIPPED_PORTS)
 })
 
-const follows = (check: string, cause: string) =>
-  new RegExp(`^warning ${check} .* => first mend the error under "${cause}"`)
 const TYPO = 'mintonce: bad configuration:\n  MINTONCE_TYPO: there is no such setting\n'
 const policy = (name: string, spec: object) =>
   object('networking.k8s.io/v1', 'NetworkPolicy', `mintonce/${name}`, { spec })
@@ -162,6 +139,25 @@ const limitEgress = (cluster: Cluster, ipBlock: object) =>
 describe('behind an APIService', () =>
   check('apiserver', [
     ['a healthy installation', (c) => mint(c, ago(-DAY))],
+    [
+      'a Helm upgrade that failed',
+      (c) => [useHelm(c), addRevisions(c, [...Array(8).fill('superseded'), 'deployed', 'failed'])],
+      /^warning installation Helm release mint: revision 10 failed.* => helm rollback mint 9 -n mintonce #/,
+    ],
+    [
+      'a Helm release that was rolled back',
+      (c) => [useHelm(c), addRevisions(c, ['superseded', 'failed', 'deployed'])],
+    ],
+    [
+      'a Helm upgrade under way',
+      (c) => [useHelm(c), addRevisions(c, ['deployed', 'pending-upgrade'], ago(0))],
+    ],
+    [
+      'a Helm upgrade that was killed',
+      (c) => [useHelm(c), addRevisions(c, ['deployed', 'pending-upgrade'])],
+      /is pending-upgrade since .* => helm rollback mint 1 /,
+    ],
+    ['another Helm release that failed', (c) => [useHelm(c), addRevisions(c, ['failed'], ago(DAY), 'other')]],
     [
       'a wrong setting from Helm',
       (c) => [useHelm(c), setEnv(c, 'MINTONCE_TYPO', 'hunter2'), crash(c, `password=hunter2\n${TYPO}`)],
@@ -355,9 +351,6 @@ describe('behind an APIService', () =>
   ]))
 
 const tick = (cluster: Cluster) => cluster.find('CronJob', 'mintonce-expiry')
-const setReady = (cluster: Cluster, reason: string, more = {}) =>
-  set(login(cluster).status.conditions[0], { reason, message: 'why', ...more })
-
 describe('on Knative', () =>
   check('knative', [
     ['a healthy installation', (c) => mint(c, ago(-DAY))],
@@ -371,6 +364,14 @@ describe('on Knative', () =>
       (c) => answerTo(c, /mintonce-apiserver$/, 403),
       /^skipped installation .* get deployments/,
       /^skipped api .* unless it runs on Knative/,
+    ],
+    [
+      'a tick with another image',
+      (c) =>
+        set(c.find('Service', 'mintonce').spec.template.spec.containers[0], {
+          image: 'example.org/mintonce:2',
+        }),
+      /^warning expiry .* => kubectl -n mintonce set image cronjob\/mintonce-expiry mintonce=example.org\/mintonce:2 #/,
     ],
     ['no tick', (c) => c.remove('CronJob', 'mintonce-expiry'), /^error expiry .* mintonce-expiry is missing/],
     [
@@ -393,102 +394,6 @@ describe('on Knative', () =>
       'an overdue password',
       (c) => mint(c, ago(DAY)),
       /^error overdue .* => kubectl revoke -n db orders.web-a$/,
-    ],
-  ]))
-
-describe('accounts and Logins', () =>
-  check('knative', [
-    ['every example', (c) => c.add(...EXAMPLES)],
-    [
-      "another program's Secret",
-      (c) => c.add(object('v1', 'Secret', 'db/acme.account', { stringData: { key: 'hunter2' } })),
-    ],
-    [
-      'no label',
-      (c) => delete account(c).metadata.labels[`${PREFIX}account`],
-      /^error accounts .* => kubectl -n db label secret orders.web-a.account \S+account=true/,
-    ],
-    [
-      'a password written by hand',
-      (c) => [mint(c), set(account(c).data, { password: btoa('hunter2') })],
-      /^warning accounts .* replaced from outside/,
-    ],
-    [
-      'a client that reads the hash',
-      (c) =>
-        c.add(
-          object('v1', 'Pod', 'db/app', {
-            spec: {
-              containers: [
-                {
-                  env: [
-                    {
-                      name: 'PASS',
-                      valueFrom: { secretKeyRef: { name: 'orders.web-a.account', key: 'password' } },
-                    },
-                  ],
-                },
-              ],
-            },
-          }),
-        ),
-      /^error accounts .* env PASS of Pod "app" reads the stored hash/,
-    ],
-    [
-      'an ExternalSecret that owns an account',
-      (c) => c.add(object('external-secrets.io/v1', 'ExternalSecret', 'db/orders.web-a.account')),
-      /^error accounts externalsecret.* overwrite every mint.* => declare that Secret/,
-    ],
-    [
-      'a password that the operator cannot apply',
-      (c) => [
-        mint(c),
-        set(c.find('Cluster', 'orders'), {
-          status: { managedRolesStatus: { cannotReconcile: { 'web-a': [`bad ${VERIFIER}`] } } },
-        }),
-      ],
-      /^error accounts credential\/orders.web-a in db: the password is not applied: .* reports: /,
-    ],
-    [
-      'no consent',
-      (c) => [
-        delete account(c).metadata.annotations[`${PREFIX}deliver-to`],
-        setReady(c, 'WaitingForAccount'),
-      ],
-      /^error logins .* does not name this Login => add the annotation/,
-    ],
-    [
-      'no helper',
-      (c) => [c.remove('Deployment', 'mintonce-logins'), delete login(c).status],
-      /^error logins .* is missing.* => kubectl apply -k knative\/logins/,
-    ],
-    [
-      'a helper for other namespaces',
-      (c) => [
-        c
-          .find('Deployment', 'mintonce-logins')
-          .spec.template.spec.containers[0].args.push('--namespace=other'),
-        delete login(c).status,
-      ],
-      /^error logins .* does not serve the Logins in namespace shop/,
-    ],
-    [
-      'a helper that does not run',
-      (c) => [set(c.find('Deployment', 'mintonce-logins').spec, { replicas: 0 }), delete login(c).status],
-      /^error helper .* --replicas=1$/,
-      follows('logins', 'helper'),
-    ],
-    ['a rotation', (c) => setReady(c, 'WaitingForPods', { lastTransitionTime: ago(0) })],
-    ['a stuck rotation', (c) => setReady(c, 'WaitingForPods'), /^warning logins .* WaitingForPods since/],
-    [
-      'a revoked Login',
-      (c) => setReady(c, 'Revoked'),
-      /^error logins .* => kubectl -n shop patch login orders/,
-    ],
-    [
-      'Secrets that are closed to the user',
-      (c) => answerTo(c, /^\/api\/v1\/secrets/, 403),
-      /^skipped accounts .* list secrets in the cluster => .* -n$/,
     ],
   ]))
 

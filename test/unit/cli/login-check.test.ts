@@ -25,7 +25,7 @@ const account = (name: string, deliverTo?: string, metadata: object = {}, format
     },
     ...metadata,
   },
-  stringData: { username: 'web' },
+  stringData: { username: name.replace('db.', '') },
 })
 const pair = (format?: string) => ['db.a', 'db.b'].map((name) => account(name, 'shop/orders', {}, format))
 const secret = (metadata: object = {}) => ({ kind: 'Secret', metadata: { name: 'orders', ...metadata } })
@@ -52,6 +52,7 @@ const volume = (key: string, subPath?: string) => ({
 })
 const ENV_FROM = { containers: [{ envFrom: [{ secretRef: { name: 'orders' } }] }] }
 const NO_RESTART = login({ restart: false })
+const ONE_WITHOUT_RESTART = login({ restart: false, credentials: { names: ['db.a'] } })
 const reloader = (value: string) => ({ annotations: { 'reloader.stakater.com/auto': value } })
 const withData = (data: object) => login({ secret: { data } })
 
@@ -128,11 +129,10 @@ test.each<Row>([
     'logins fail during each rotation',
     login({ credentials: { names: ['a'] }, rotation: { schedule: '@daily' } }),
   ],
-  ['data["URL"] sets no role', withData({ URL: URL_WITHOUT_ROLE }), ...pair()],
-  ['add options=-c%20role%3DOWNER', withData({ URL: 'jdbc:postgresql://db/app?user={username}' }), ...pair()],
-  ['env DB of Deployment "web" keeps the old password', NO_RESTART, workload(env('password'))],
-  ['envFrom of Deployment "web" keeps the old password', NO_RESTART, workload(ENV_FROM, reloader('false'))],
-  ['volume db of Deployment "web" keeps the old password', NO_RESTART, workload(volume('password', 'a'))],
+  ['run ALTER ROLE "a" SET role = OWNER; ALTER ROLE "b"', withData({ URL: URL_WITHOUT_ROLE }), ...pair()],
+  ['deployment/web keeps the old password', ONE_WITHOUT_RESTART, workload(env('password'))],
+  ['deployment/web keeps the old password', NO_RESTART, workload(ENV_FROM, reloader('false'))],
+  ['deployment/web keeps the old password', ONE_WITHOUT_RESTART, workload(volume('password', 'password'))],
 ])('it warns: %s', async (message, ...objects) => {
   const { code, stdout } = await checkAll(...objects)
   expect(code).toBe(0)
@@ -140,7 +140,7 @@ test.each<Row>([
 })
 
 test.each<Row>([
-  ['accounts that name a Login without a namespace', login({}, ANYWHERE), ...pair()],
+  ['accounts that name a Login without a namespace', login({}, ANYWHERE), ...pair('sha256')],
   ['an account of that name in another namespace', login(), account('db.a', undefined, { namespace: 'db' })],
   ['an account for a Login that is not in the input', login(), account('db.c', 'shop/other')],
   ['the same Login in two namespaces', login(), login({}, { namespace: 'test' })],
@@ -150,11 +150,16 @@ test.each<Row>([
   ['an ExternalSecret that adds keys', login(), external('Merge')],
   ['keys that it writes', withData({ URL: 'x' }), workload(env('URL')), workload(volume('username', 'a'))],
   ['the type of a binding', login({ secret: { type: 'servicebinding.io/mysql' } }), workload(env('type'))],
-  ['a workload in another namespace', NO_RESTART, workload(env('URL'), { namespace: 'test' })],
+  [
+    'a workload in another namespace',
+    login(),
+    workload(ENV_FROM),
+    workload(env('URL'), { namespace: 'test' }),
+  ],
   ['a role in the URL', withData({ URL: `${URL_WITHOUT_ROLE}?options=-c role=app` }), ...pair()],
   ['a role in PGOPTIONS', withData({ URL: URL_WITHOUT_ROLE, PGOPTIONS: '-c role=app' }), ...pair()],
   ['accounts of another engine', withData({ URL: URL_WITHOUT_ROLE }), ...pair('sha256')],
-  ['a file that changes in the pod', NO_RESTART, workload(volume('password'))],
+  ['a file that changes in the pod', ONE_WITHOUT_RESTART, workload(volume('password'))],
   ['Reloader', NO_RESTART, workload(ENV_FROM, reloader('true'))],
   ['a Job', NO_RESTART, workload(ENV_FROM, {}, 'Job')],
 ])('it accepts %s', async (_, ...objects) => {

@@ -60,7 +60,19 @@ const FROM = `valueFrom: {secretKeyRef: ${REF}}`
 const ENV = `containers: [{env: [{name: PASSWORD, ${FROM}}]}]`
 const VOLUME = `volumes: [{name: v, secret: {secretName: ${NAME}}}]`
 
+const sqlRole = (more: string, group = 'postgresql.sql', kind = 'Role') =>
+  inGroup(`${group}.crossplane.io/v1alpha1`)(kind, `forProvider: {passwordSecretRef: ${REF}}, ${more}`, 'web')
+const COPY = 'writeConnectionSecretToRef: {name: copy}'
+const PERCONA_PG = inGroup('pgv2.percona.com/v2')(
+  'PerconaPGCluster',
+  `users: [{name: web, secretName: ${NAME}}]`,
+)
+const KAFKA_USER = inGroup('kafka.strimzi.io/v1')('KafkaUser', `password: {${FROM}}`)
+
 const FINE = [
+  ['provider-sql', secret('scram-sha-256'), sqlRole(COPY)],
+  ['provider-sql for MySQL', PLAIN, sqlRole(COPY, 'mysql.sql.m', 'User')],
+  ["Percona's PostgreSQL", withKey('scram-sha-256', 'verifier'), PERCONA_PG],
   ['initdb.secret', postgres('app'), cluster(`bootstrap: {initdb: {secret: ${REF}}}`)],
   [
     'an owner that is a role',
@@ -86,6 +98,18 @@ const FINE = [
   ['a pod that expects a hash', PG, deployment(ENV.replace('PASSWORD', 'PASSWORD_HASH'))],
 ]
 const WARNINGS = [
+  [
+    `the value "": set the label ${TOPOLOGY}: "true"`,
+    RABBIT.replace(`${TOPOLOGY}: "true"`, `${TOPOLOGY}: ""`),
+    RABBIT_USER,
+  ],
+  ['the value "yes"', RABBIT.replace(`${TOPOLOGY}: "true"`, `${TOPOLOGY}: "yes"`)],
+  [
+    'not checked against KafkaUser "db" (kafka.strimzi.io/v1), whose kind mintonce does not know',
+    PLAIN,
+    KAFKA_USER,
+  ],
+  ['not checked against Cluster "db" (cnpg.io/v1)', PG, inGroup('cnpg.io/v1')('Cluster', roles())],
   [`only with the label ${TOPOLOGY}`, withKey('rabbitmq-sha512', 'passwordHash')],
   ['takes a hash under the key password for the password itself', secret('rabbitmq-sha512', TOPOLOGY)],
   [
@@ -134,6 +158,16 @@ const WARNINGS = [
   ],
 ]
 const ERRORS = [
+  ['set writeConnectionSecretToRef to another Secret', PG, sqlRole('')],
+  ['is read only once', PLAIN, sqlRole(COPY.replace('copy', NAME), 'mysql.sql', 'User')],
+  ['use the format plaintext', MARIA, sqlRole(COPY, 'mysql.sql', 'User')],
+  ['set the annotation credentials.cozystack.io/key: verifier', PG, PERCONA_PG],
+  ['use the format scram-sha-256, and the annotation', PLAIN, PERCONA_PG],
+  ['kind: must be Secret', PG.replace('kind: Secret', 'kind: secret')],
+  ['kind: must be Secret', PG, PLAIN.replace('kind: Secret', 'kind: Secrets')],
+  ['kind: must be Cluster', PG, cnpg('cluster', roles())],
+  ['kind: must be Login', PG, inGroup('delivery.credentials.cozystack.io/v1alpha1')('login', '')],
+  ['apiVersion: must be v1', `apiVersion: core/v1\n${PG}`],
   ['credentials.cozystack.io/key: passwordHash', secret('rabbitmq-sha512', TOPOLOGY), RABBIT_USER],
   ['use the format rabbitmq-sha512', withKey('rabbitmq-sha256', 'passwordHash', TOPOLOGY)],
   ['plaintext only from the key password', withKey('plaintext', 'passwordHash', TOPOLOGY), RABBIT_USER],
@@ -190,6 +224,16 @@ const ERRORS = [
 
 test.each(FINE)('accepts %s', async (_, ...files) => {
   expect(await check(files)).toEqual({ code: 0, stdout: expect.stringMatching(/^.*: ok: .*$/), stderr: '' })
+})
+
+test('RBAC, and a kind that names another Secret, leave a plain "ok"', async () => {
+  const rbac = inGroup('rbac.authorization.k8s.io/v1')('ClusterRole', `resourceNames: [${NAME}]`)
+  const { stdout } = await check([[PLAIN, rbac, KAFKA_USER.replace(NAME, `other.${NAME}`)].join('\n---\n')])
+  expect(stdout).toMatch(/^.*: ok: .*, key password$/)
+})
+
+test('an alias that makes a cycle does not hang it', async () => {
+  expect(await check([`${PLAIN}\n---\n&self {kind: Loop, again: *self}`])).toMatchObject({ stderr: '' })
 })
 
 test.each(WARNINGS)('warns: %s', async (words, ...files) => {

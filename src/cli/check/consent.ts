@@ -1,0 +1,50 @@
+/** An account's Secret and its Login must name each other. */
+import { textAt } from '../../core/json.ts'
+import { DELIVER_TO, isLoginName, readDeliverTo } from '../../credentials/consent.ts'
+import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
+import type { Sentence } from '../../engines/engine.ts'
+import type { Secret } from '../../k8s/objects.ts'
+import type { Input } from './input.ts'
+import { fullName, type LoginManifest } from './login-manifest.ts'
+import { mayBeSame, readNamespace } from './namespaces.ts'
+import { quote } from './outcome.ts'
+
+function isNamedBy(login: LoginManifest, deliverTo: string): boolean {
+  const [namespace, name] = deliverTo.split('/')
+  return name === login.name && mayBeSame(login.namespace, namespace)
+}
+
+/** The problem of one of a Login's accounts, if its Secret is in the input. */
+export function findConsentProblem(login: LoginManifest, account: string, input: Input): Sentence {
+  const named = input
+    .secrets(account + SECRET_SUFFIX, login.accountNamespace)
+    .map(({ object }) => textAt(object, 'metadata', 'annotations', DELIVER_TO) ?? '')
+  if (named.length === 0 || named.some((deliverTo) => isNamedBy(login, deliverTo))) return undefined
+  const secret = `Secret "${account}${SECRET_SUFFIX}"`
+  const annotation = `the annotation "${DELIVER_TO}: ${fullName(login, 'NAMESPACE')}"`
+  return named[0]
+    ? `${secret} names Login ${quote(named[0])}, not this one: use another account, or set ${annotation}`
+    : `${secret} does not name this Login: add ${annotation} to it`
+}
+
+/** The problem of an account Secret's annotation deliver-to, if it has one. */
+export function findDeliverToProblem(secret: Secret, input: Input): Sentence {
+  const deliverTo = readDeliverTo(secret)
+  if (deliverTo === undefined) return undefined
+  const annotation = `the annotation ${DELIVER_TO}`
+  if (!isLoginName(deliverTo))
+    return `${annotation} must be the NAMESPACE/NAME of a Login, not ${quote(deliverTo)}: correct or remove it`
+  const account = credentialNamedBy(secret.metadata.name) ?? ''
+  const [namespace, name = ''] = deliverTo.split('/')
+  const named = input.loginsByName(name, namespace)
+  const listing = named.filter(({ accounts }) => accounts.includes(account))
+  const isListed = listing.some(({ accountNamespace }) =>
+    mayBeSame(readNamespace(secret), accountNamespace ?? namespace),
+  )
+  if (named.length === 0 || isListed) return undefined
+  const advice =
+    listing.length > 0
+      ? `set its spec.credentials.namespace to ${readNamespace(secret)}`
+      : `add ${account} to its spec.credentials.names`
+  return `${annotation} names Login "${deliverTo}", which does not list this account: ${advice}, or remove the annotation`
+}

@@ -1,0 +1,69 @@
+/** Reads the manifest of a Login, and finds the problems that it has by itself. */
+import { type Json, textAt } from '../../core/json.ts'
+import type { Sentence } from '../../engines/engine.ts'
+import { read } from '../../engines/shape.ts'
+import { findScheduleProblem } from '../../logins/login.ts'
+import { findSchemaProblems } from '../../logins/schema.ts'
+import { isLabelKey, isLabelValue } from '../../sandbox/validation.ts'
+import { readNamespace } from './namespaces.ts'
+import { distinct, quote } from './outcome.ts'
+
+const METADATA = { name: String, labels: Object, annotations: Object }
+const SPEC = {
+  credentials: { namespace: String, names: [String] },
+  secret: { ...METADATA, type: String, data: Object },
+  rotation: { schedule: String, timeZone: String, suspend: Boolean, skipChecks: Boolean },
+  restart: Boolean,
+}
+
+/** Other projects have a kind Login, too. The APIService's group, or no group, is a mistake that the check names. */
+export const isLogin = (object: Json): boolean =>
+  object.kind === 'Login' &&
+  /^((delivery\.)?credentials\.cozystack\.io(\/|$)|$)/.test(textAt(object, 'apiVersion') ?? '')
+
+/** A manifest with its defaults filled in. An undefined namespace could be any. */
+export function readLogin(object: Json) {
+  const { metadata, spec } = read({ metadata: METADATA, spec: SPEC }, object)
+  const { schedule, timeZone } = spec.rotation
+  const namespace = readNamespace(object)
+  const refused = findSchemaProblems(object)
+  const findOthers = () => [
+    ...findLabelProblems('metadata', metadata),
+    ...findLabelProblems('spec.secret', spec.secret),
+    findScheduleProblem({ schedule, timeZone }),
+  ]
+  // The API server drops a key whose value is null.
+  const templates = Object.entries(spec.secret.data).filter(([, text]) => text !== null)
+  return {
+    object,
+    spec,
+    name: metadata.name,
+    namespace,
+    accounts: spec.credentials.names,
+    accountNamespace: spec.credentials.namespace || namespace,
+    secretName: spec.secret.name || metadata.name,
+    data: Object.fromEntries(templates.map(([key, text]) => [key, read(String, text)])),
+    problems: refused.length > 0 ? refused : distinct(findOthers()),
+  }
+}
+export type LoginManifest = ReturnType<typeof readLogin>
+
+export const fullName = ({ namespace, name }: LoginManifest, fallback?: string): string =>
+  [namespace ?? fallback, name].filter(Boolean).join('/')
+
+function findLabelProblems(
+  path: string,
+  { labels, annotations }: Record<'labels' | 'annotations', Json>,
+): readonly Sentence[] {
+  const form = 'at most 63 letters, digits, "-", "_" and ".", with a letter or digit at each end'
+  const badKey = `the key must be NAME or DOMAIN/NAME, where NAME has ${form}`
+  return [
+    ...Object.entries(labels).flatMap(([key, value]) => [
+      !isLabelKey(key) && `${path}.labels[${quote(key)}]: ${badKey}`,
+      !isLabelValue(read(String, value)) && `${path}.labels[${quote(key)}]: the value must have ${form}`,
+    ]),
+    ...Object.keys(annotations).map(
+      (key) => !isLabelKey(key.toLowerCase()) && `${path}.annotations[${quote(key)}]: ${badKey}`,
+    ),
+  ]
+}

@@ -1,0 +1,137 @@
+/** Checks a Login against the other objects in the input. */
+import { at } from '../../core/json.ts'
+import type { Sentence } from '../../engines/engine.ts'
+import { findTargets } from '../../engines/secret-writers.ts'
+import { findObstacles, type Obstacle } from '../../logins/obstacles.ts'
+import { findConsentProblem } from './consent.ts'
+import { type Entry, findHookWeight, type Located } from './entry.ts'
+import { FEW, type Input } from './input.ts'
+import { type Account, findAccounts } from './login-accounts.ts'
+import { fullName, type LoginManifest } from './login-manifest.ts'
+import { mayBeSame } from './namespaces.ts'
+import { distinct, failed, type Outcome, quote } from './outcome.ts'
+import { checkTableOwner } from './table-owner.ts'
+
+const OVERRIDE = 'To rotate anyway, set spec.rotation.skipChecks: true'
+
+export function checkLogin(login: LoginManifest, input: Input): Outcome {
+  if (login.problems.length > 0) return failed(login.problems)
+  const { accounts: names, secretName, namespace, spec } = login
+  const keys = findKeys(login)
+  const clients = input.references(secretName, namespace).filter(({ client }) => client)
+  const accounts = findAccounts(login, input)
+  const tableOwner = checkTableOwner(login, accounts, input)
+  const obstacles = findRotationObstacles(login, accounts, input)
+  const isScheduled = spec.rotation.schedule !== '' && !spec.rotation.suspend
+
+  const problems = distinct([
+    ...names.map((account) => findConsentProblem(login, account, input)),
+    ...findConflicts(login, input),
+    ...findOtherSources(login, input),
+    ...clients.map((client) => findMissingKey(client, keys)),
+    ...tableOwner.problems,
+    ...obstacles.map(({ blocks, message }) => blocks && isScheduled && `${message}. ${OVERRIDE}`),
+  ])
+  if (problems.length > 0) return failed(problems)
+
+  const credentials = `credential${names.length > 1 ? 's' : ''} ${names.join(' and ')}`
+  return {
+    problems: [],
+    summary: `${credentials}, Secret ${secretName}, keys ${keys.join(', ')}`,
+    warnings: distinct([
+      spec.rotation.schedule &&
+        names.length === 1 &&
+        'it has a schedule and only one account, so logins fail during each rotation: add a second account to spec.credentials.names',
+      ...tableOwner.warnings,
+      ...obstacles.map(({ message }) => message),
+      // In a cluster, the Login exists already.
+      ...(input.isLive ? [] : clients.map((client) => warnOfEarlyHook(client, findHookWeight(login.object)))),
+    ]),
+  }
+}
+
+/** The keys that `render` in `logins/secret.ts` writes. */
+function findKeys({ spec, data }: LoginManifest): readonly string[] {
+  const binding = spec.secret.type.startsWith('servicebinding.io/') ? ['type'] : []
+  return distinct(['username', 'password', ...binding, ...Object.keys(data)])
+}
+
+const findMissingKey = ({ where, key, optional }: Located, keys: readonly string[]): Sentence =>
+  key &&
+  !optional &&
+  !keys.includes(key) &&
+  `${where} reads the key ${quote(key)}, which this Login does not write: add it to spec.secret.data, or use one of ${keys.join(', ')}`
+
+function findConflicts(login: LoginManifest, input: Input): readonly string[] {
+  // The same Login, or a second copy of its manifest, is not a rival.
+  const isRival = ({ name, namespace }: LoginManifest) =>
+    name !== login.name || !mayBeSame(namespace, login.namespace)
+  const overSecret = input
+    .loginsBySecret(login.secretName, login.namespace, FEW)
+    .filter(isRival)
+    .map(
+      (other) =>
+        `Login "${fullName(other)}" also writes Secret "${login.secretName}": give each Login its own spec.secret.name`,
+    )
+  const overAccounts = login.accounts.flatMap((account) =>
+    input
+      .loginsByAccount(account, login.accountNamespace, FEW)
+      .map((listing) => listing.login)
+      .filter(isRival)
+      .map((other) => `Login "${fullName(other)}" also lists ${account}: give each Login its own accounts`),
+  )
+  return [...overSecret, ...overAccounts]
+}
+
+/** The other objects that would create the login Secret. */
+function findOtherSources({ namespace, secretName }: LoginManifest, input: Input): readonly Sentence[] {
+  const advice = 'remove that manifest, or choose another spec.secret.name'
+  // A Secret with a UID was read from a cluster.
+  const hasManifest = input
+    .secrets(secretName, namespace)
+    .some(({ object }) => at(object, 'metadata', 'uid') === undefined)
+  const isOwner = ({ object }: Entry) =>
+    findTargets(object).some(({ name, mergedKeys }) => name === secretName && !mergedKeys?.(undefined))
+  return [
+    hasManifest &&
+      `the input has a manifest of Secret "${secretName}", which the helper creates and which must not be in Git: ${advice}`,
+    ...input
+      .writers(secretName, namespace)
+      .filter(isOwner)
+      .map(
+        ({ kind, name }) =>
+          `${kind} ${quote(name)} would own Secret "${secretName}", and overwrite the password: ${advice}`,
+      ),
+  ]
+}
+
+/** Asks the helper's own question: can a rotation finish? */
+function findRotationObstacles(
+  { namespace, secretName, spec, data }: LoginManifest,
+  accounts: readonly Account[],
+  input: Input,
+): readonly Obstacle[] {
+  const readers = input
+    .workloads(secretName, namespace)
+    .flatMap((entry) => entry.readers.get(secretName) ?? [])
+  const obstacles = findObstacles({
+    namespace,
+    secretName,
+    spec: {
+      secret: { data },
+      restart: spec.restart ?? true,
+      rotation: { skipChecks: spec.rotation.skipChecks ?? false },
+    },
+    accounts,
+    readers,
+  })
+  return obstacles.filter(({ reason }) => reason !== 'NoReaders' || input.hasWorkloads)
+}
+
+/** Helm creates the ordinary objects of a release only after its pre-install hooks have finished. */
+function warnOfEarlyHook({ entry, optional }: Located, loginWeight: number | undefined): Sentence {
+  const { kind, name, hookWeight } = entry
+  if (hookWeight === undefined || optional) return undefined
+  if (loginWeight !== undefined && loginWeight < hookWeight) return undefined
+  return `${kind} ${quote(name)} is a pre-install hook and reads the Secret, so if this Login is in the same chart, Helm waits for the hook and never creates the Login: make the Login a pre-install hook with a helm.sh/hook-weight below ${hookWeight} ("With Helm" in docs/logins.md)`
+}

@@ -1,0 +1,7 @@
+import { filledAt } from '../../core/json.ts'
+
+export const readNamespace = (object: unknown) => filledAt(object, 'metadata', 'namespace')
+
+/** A manifest without a namespace could be applied to any. */
+export const mayBeSame = (one: string | undefined, other: string | undefined): boolean =>
+  !one || !other || one === other

@@ -1,0 +1,44 @@
+/** Crossplane's provider-sql: a PostgreSQL Role and a MySQL User. It does not report which password it applied. */
+import type { Operator } from './engine.ts'
+import { NAMED, read, SECRET_KEY } from './shape.ts'
+
+const EXTERNAL_NAME = 'crossplane.io/external-name'
+const RESOURCE = {
+  metadata: { name: String, annotations: { [EXTERNAL_NAME]: String } },
+  spec: {
+    forProvider: {
+      passwordSecretRef: { ...SECRET_KEY, namespace: String },
+      configurationParameters: [NAMED],
+    },
+    writeConnectionSecretToRef: NAMED,
+  },
+}
+
+export const providerSql: Operator = {
+  groups: /^(postgresql|mysql)\.sql\.(m\.)?crossplane\.io$/,
+  kinds: ['Role', 'User'],
+
+  references(object) {
+    const { metadata, spec } = read(RESOURCE, object)
+    const { passwordSecretRef, configurationParameters } = spec.forProvider
+    const { name, key, namespace } = passwordSecretRef
+    // The provider detects a new password by comparing it with the copy that it wrote there.
+    const copy = spec.writeConnectionSecretToRef.name
+    const hasDefaultRole = configurationParameters.some((parameter) => parameter.name === 'role')
+    return [
+      {
+        field: 'forProvider.passwordSecretRef',
+        name,
+        key,
+        namespace: namespace || undefined,
+        username: metadata.annotations[EXTERNAL_NAME] || metadata.name,
+        ...(object.kind === 'Role'
+          ? { takes: ['scram-sha-256', 'plaintext'], postgres: { hasDefaultRole } }
+          : { takes: ['plaintext'] }),
+        problem:
+          (copy === '' || copy === name) &&
+          'is read only once, so provider-sql ignores every later mint and revoke: set writeConnectionSecretToRef to another Secret',
+      },
+    ]
+  },
+}

@@ -1,0 +1,271 @@
+import { describe, expect, test } from 'vitest'
+import { FIXED_USERNAME, ON_DELETE, ownedBy, POOLER, READS_A_COPY } from './applications.ts'
+import {
+  account,
+  answerTo,
+  type Case,
+  check,
+  complaints,
+  follows,
+  login,
+  mint,
+  PREFIX,
+  set,
+  setReady,
+  VERIFIER,
+} from './doctor-cases.ts'
+import { ago, type Cluster, createCluster, EXAMPLES, object } from './doctor-cluster.ts'
+
+describe('accounts and Logins', () =>
+  check('knative', [
+    ['every example', (c) => c.add(...EXAMPLES)],
+    [
+      "another program's Secret",
+      (c) => c.add(object('v1', 'Secret', 'db/acme.account', { stringData: { key: 'hunter2' } })),
+    ],
+    [
+      'no label',
+      (c) => delete account(c).metadata.labels[`${PREFIX}account`],
+      /^error accounts .* => kubectl -n db label secret orders.web-a.account \S+account=true/,
+    ],
+    [
+      'a password written by hand',
+      (c) => [mint(c), set(account(c).data, { password: btoa('hunter2') })],
+      /^warning accounts .* replaced from outside/,
+    ],
+    [
+      'a client that reads the hash',
+      (c) =>
+        c.add(
+          object('v1', 'Pod', 'db/app', {
+            spec: {
+              containers: [
+                {
+                  env: [
+                    {
+                      name: 'PASS',
+                      valueFrom: { secretKeyRef: { name: 'orders.web-a.account', key: 'password' } },
+                    },
+                  ],
+                },
+              ],
+            },
+          }),
+        ),
+      /^error accounts .* env PASS of Pod "app" reads the stored hash/,
+    ],
+    [
+      'an ExternalSecret that owns an account',
+      (c) => c.add(object('external-secrets.io/v1', 'ExternalSecret', 'db/orders.web-a.account')),
+      /^error accounts externalsecret.* overwrite every mint.* => declare that Secret/,
+    ],
+    [
+      'a password that the operator cannot apply',
+      (c) => [
+        mint(c),
+        set(c.find('Cluster', 'orders'), {
+          status: { managedRolesStatus: { cannotReconcile: { 'web-a': [`bad ${VERIFIER}`] } } },
+        }),
+      ],
+      /^error accounts credential\/orders.web-a in db: the password is not applied: .* reports: /,
+    ],
+    [
+      'no consent',
+      (c) => [
+        delete account(c).metadata.annotations[`${PREFIX}deliver-to`],
+        setReady(c, 'WaitingForAccount'),
+      ],
+      /^error logins .* does not name this Login => add the annotation/,
+    ],
+    [
+      'no helper',
+      (c) => [c.remove('Deployment', 'mintonce-logins'), delete login(c).status],
+      /^error logins .* is missing.* => kubectl apply -k knative\/logins/,
+    ],
+    [
+      'a helper for other namespaces',
+      (c) => [
+        c
+          .find('Deployment', 'mintonce-logins')
+          .spec.template.spec.containers[0].args.push('--namespace=other'),
+        delete login(c).status,
+      ],
+      /^error logins .* does not serve the Logins in namespace shop/,
+    ],
+    [
+      'a helper that does not run',
+      (c) => [set(c.find('Deployment', 'mintonce-logins').spec, { replicas: 0 }), delete login(c).status],
+      /^error helper .* --replicas=1$/,
+      follows('logins', 'helper'),
+    ],
+    ['a rotation', (c) => setReady(c, 'WaitingForPods', { lastTransitionTime: ago(0) })],
+    ['a stuck rotation', (c) => setReady(c, 'WaitingForPods'), /^warning logins .* WaitingForPods since/],
+    [
+      'a revoked Login',
+      (c) => setReady(c, 'Revoked'),
+      /^error logins .* => kubectl -n shop patch login orders/,
+    ],
+    [
+      'Secrets that are closed to the user',
+      (c) => answerTo(c, /^\/api\/v1\/secrets/, 403),
+      /^skipped accounts .* list secrets in the cluster => .* -n$/,
+    ],
+  ]))
+
+const database = (cluster: Cluster) => cluster.find('Cluster', 'orders').spec
+const run = (cluster: Cluster, ...workloads: readonly object[]) => [
+  cluster.remove('Deployment', 'orders'),
+  cluster.add(...workloads),
+]
+const addCondition = (
+  cluster: Cluster,
+  type: string,
+  status: string,
+  message: string,
+  observedGeneration = 1,
+) => login(cluster).status.conditions.push({ type, status, reason: 'Why', message, observedGeneration })
+
+describe('PostgreSQL roles', () =>
+  check('knative', [
+    [
+      'an owner that can log in',
+      (c) => database(c).managed.roles.pop(),
+      ...Array(2).fill(
+        /^warning accounts .* member of the role "app", which can log in.* => give "app" an entry/,
+      ),
+    ],
+    [
+      'no sign of the role',
+      (c) => delete database(c).bootstrap,
+      /^warning logins .* no object in the cluster shows .* Unless the database has that setting.* => run ALTER ROLE "web-a"/,
+    ],
+    [
+      'the statement in the comments of the roles',
+      (c) => {
+        delete database(c).bootstrap
+        for (const role of database(c).managed.roles)
+          role.comment = `ALTER ROLE "${role.name}" SET role = app`
+      },
+    ],
+    [
+      'options through a Pooler',
+      (c) => {
+        delete database(c).bootstrap
+        c.add(POOLER)
+        login(c).spec.secret.data.DATABASE_URL =
+          'postgresql://{username}:{password}@orders-pool.db/app?options=-crole=app'
+      },
+      /^error logins .* Pooler "orders-pool" silently drops.* => remove that option/,
+    ],
+    [
+      'a role of that name in another namespace, whose Secret is missing',
+      (c) => {
+        const other = structuredClone(c.find('Cluster', 'orders'))
+        c.add({ ...other, metadata: { name: 'orders', namespace: 'shop' } })
+      },
+    ],
+  ]))
+
+const BLOCK =
+  "deployment/web takes the password from the Secret but not the user name, so after a rotation it tries one account with the other's password: use one account"
+
+describe('whether a rotation can finish', () =>
+  check('knative', [
+    [
+      'a fixed user name',
+      (c) => run(c, FIXED_USERNAME),
+      /^error logins .* not the user name.* => use one account/,
+    ],
+    [
+      'the helper says so too',
+      (c) => [run(c, FIXED_USERNAME), addCondition(c, 'Rotatable', 'False', BLOCK)],
+      /^error logins .* Rotatable is False \(Why\): deployment\/web takes/,
+    ],
+    [
+      'and Ready as well, beside a second obstacle',
+      (c) => [
+        run(c, FIXED_USERNAME, { ...FIXED_USERNAME, metadata: { name: 'worker', namespace: 'shop' } }),
+        addCondition(c, 'Rotatable', 'False', `${BLOCK}. And more`),
+        setReady(c, 'RotationBlocked', { message: BLOCK }),
+      ],
+      /^error logins .* RotationBlocked since .*: deployment\/web takes/,
+      /^error logins .*: deployment\/worker takes/,
+    ],
+    [
+      'a fixed user name in a rotation that is stuck',
+      (c) => [run(c, FIXED_USERNAME), setReady(c, 'WaitingForPods')],
+      /^error logins .* not the user name/,
+      /^warning logins .* WaitingForPods since/,
+    ],
+    [
+      'a copy of the Secret',
+      (c) => run(c, READS_A_COPY),
+      /^warning logins .* no pod, workload or CronJob reads/,
+    ],
+    [
+      'Deployments that are closed to the user',
+      (c) => answerTo(c, /shop\/deployments$/, 403),
+      /^skipped accounts .* list deployments.apps in namespace shop/,
+    ],
+    [
+      'OnDelete',
+      (c) => run(c, ON_DELETE),
+      /^warning logins .* statefulset\/web has the update strategy OnDelete/,
+    ],
+    [
+      "Knative's Deployment and its ReplicaSet",
+      (c) =>
+        run(c, ownedBy('Revision', 'Deployment', 'web-1'), ownedBy('Deployment', 'ReplicaSet', 'web-1-a')),
+      /^warning logins .* deployment\/web-1 belongs to Knative/,
+    ],
+    ['no obstacle', (c) => addCondition(c, 'Rotatable', 'True', 'fine')],
+    [
+      'an obstacle that only the helper sees',
+      (c) => addCondition(c, 'Rotatable', 'Unknown', 'a webhook refuses'),
+      /^warning logins .* Rotatable is Unknown \(Why\): a webhook refuses/,
+    ],
+    ['an obstacle to an earlier spec', (c) => addCondition(c, 'Rotatable', 'False', BLOCK, 0)],
+    [
+      'an application that broke after a rotation',
+      (c) => addCondition(c, 'Degraded', 'True', 'no ready pod'),
+      /^warning logins .* Degraded is True \(Why\): no ready pod/,
+    ],
+    ['a long overlap', (c) => setReady(c, 'Overlapping')],
+    [
+      'a long wait for standbys',
+      (c) => [
+        set(login(c).spec, { standbyLagSeconds: 3600 }),
+        setReady(c, 'WaitingForEngine', { lastTransitionTime: ago(1_800_000) }),
+      ],
+    ],
+  ]))
+
+describe('an account whose Login is gone', () => {
+  const ORPHAN =
+    /^warning logins credential\/orders.web-a in db: it has a password, minted by ann, but this cluster has no Login shop\/orders\. Unless .* => kubectl revoke -n db orders.web-a && kubectl -n db annotate secret orders.web-a.account \S+deliver-to- #/
+  const orphan = (cluster: Cluster) => [mint(cluster), cluster.remove('Login', 'orders')]
+
+  check('knative', [
+    ['it is listed, unlike the account that has no password', orphan, ORPHAN],
+    ['after a revoke', (c) => [orphan(c), mint(c, undefined, 'Revoke')]],
+    [
+      'without the right to list Logins',
+      (c) => [mint(c), answerTo(c, /\/logins$/, 403)],
+      /^skipped logins .* list logins/,
+    ],
+  ])
+
+  test.for<Case>([
+    ['the Login is in its own namespace', (c) => mint(c)],
+    ['the Login is gone', orphan, ORPHAN],
+    [
+      "the Login's namespace is closed to the user",
+      (c) => [mint(c), answerTo(c, /shop\/logins$/, 403)],
+      /^skipped logins .* list logins\S+ in namespace shop/,
+    ],
+  ])('with -n: %s', async ([, change, ...expected]) => {
+    const cluster = createCluster('knative')
+    change(cluster)
+    expect(await complaints(cluster, 'db')).toEqual(expected.map((each) => expect.stringMatching(each)))
+  })
+})
