@@ -3,6 +3,7 @@ import { at } from '../../core/json.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { findTargets } from '../../engines/secret-writers.ts'
 import { findObstacles, type Obstacle } from '../../logins/obstacles.ts'
+import { describeBlock } from '../../logins/review.ts'
 import { findConsentProblem } from './consent.ts'
 import { type Entry, findHookWeight, type Located } from './entry.ts'
 import { FEW, type Input } from './input.ts'
@@ -11,8 +12,6 @@ import { fullName, type LoginManifest } from './login-manifest.ts'
 import { mayBeSame } from './namespaces.ts'
 import { distinct, failed, type Outcome, quote } from './outcome.ts'
 import { checkTableOwner } from './table-owner.ts'
-
-const OVERRIDE = 'To rotate anyway, set spec.rotation.skipChecks: true'
 
 export function checkLogin(login: LoginManifest, input: Input): Outcome {
   if (login.problems.length > 0) return failed(login.problems)
@@ -30,7 +29,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
     ...findOtherSources(login, input),
     ...clients.map((client) => findMissingKey(client, keys)),
     ...tableOwner.problems,
-    ...obstacles.map(({ blocks, message }) => blocks && isScheduled && `${message}. ${OVERRIDE}`),
+    ...obstacles.map((obstacle) => obstacle.blocks && isScheduled && describeBlock(obstacle)),
   ])
   if (problems.length > 0) return failed(problems)
 
