@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
 import { readObjects } from '../../support/pages/page.ts'
+import { checkObjects } from '../../support/processes/check.ts'
 import {
   CRON_JOB,
   FIXED_USERNAME,
@@ -14,7 +15,6 @@ import {
   READS_A_COPY,
   workload,
 } from './applications.ts'
-import { checkObjects } from './check-objects.ts'
 
 const EXAMPLE = (
   await Promise.all(['database', 'shop'].map((name) => readObjects(`examples/logins/${name}.yaml`)))

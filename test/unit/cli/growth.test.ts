@@ -6,8 +6,8 @@ import { readLive } from '../../../src/cli/doctor/live.ts'
 import { createReader } from '../../../src/cli/doctor/reader.ts'
 import { serveLists } from '../../support/in-memory/listed-cluster.ts'
 import type { Anything } from '../../support/kube.ts'
+import { checkObjects } from '../../support/processes/check.ts'
 import { asLive, bystanders, deployment, LAYOUTS } from '../../support/samples/applications.ts'
-import { checkObjects } from './check-objects.ts'
 
 /** The calls of each function in `src`, as V8 counts them. A scan of a list calls its callback for each item. */
 async function countCalls(work: () => Promise<unknown>): Promise<ReadonlyMap<string, number>> {
