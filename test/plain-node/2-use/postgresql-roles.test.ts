@@ -10,7 +10,8 @@ import { command } from '../../support/processes/command.ts'
 import { hostOf, type Login, openPsql, openSession, query, uriOf } from '../session.ts'
 import { openAfterReadme, withLogins, withMariadb, withReadmeCluster } from '../states.ts'
 
-const REFUSED = /authentication failed|not permitted to log in/
+/** PgBouncer says "no such user" about a role that cannot log in. */
+const REFUSED = /authentication failed|not permitted to log in|no such user/
 const ENDED = /terminating connection|closed (the connection )?unexpectedly|connection to server was lost/
 const POOLER = '-n db pods -l cnpg.io/poolerName=orders-pool'
 const RELEASED_OPTIONS = '?options=-c%20role%3Dapp'
@@ -165,6 +166,11 @@ describe("the README's Login", () => {
       open(standby),
       open(await hostOf(POOLER)),
     ])
+    // This session has logged in, but pg_stat_activity does not show it while it waits.
+    const starting = query(`${uriOf(primary, stolen)}?options=-c%20post_auth_delay%3D120`)
+    const unlisted =
+      'select count(distinct pid) from pg_locks where classid > 0 and pid not in (select pid from pg_stat_activity)'
+    await retry(async () => expect(await asAdmin(unlisted)).toBe('1'))
     expect(await quiet.run(choose)).toBe('')
     expect(await blocking.run(`begin; ${choose}`)).toBe('')
 
@@ -191,11 +197,8 @@ describe("the README's Login", () => {
     leaked = `namespace=db cluster=orders account=${username} owner=app`
     await operations.run('#operations-end-postgresql-sessions')
     for (const session of [quiet, blocking, reading, pooled]) expect(await session.run(choose)).toMatch(ENDED)
+    expect(await starting).toMatch(ENDED)
 
-    const isOut = async () => {
-      for (const host of [primary, standby, await hostOf(POOLER)])
-        for (const login of logins) expect(await query(uriOf(host, login))).toMatch(REFUSED)
-    }
     await kubectl('-n db rollout status deployment/orders-pool --timeout=5m')
     await operations.run('#operations-leak-of-login')
     expect(await kubectl('-n shop logs deployment/orders --tail=1')).toBe(`${(await delivered()).username}\n`)
@@ -203,7 +206,8 @@ describe("the README's Login", () => {
     await retry(async () =>
       expect(await asAdmin(`select rolcanlogin from pg_roles where rolname = '${username}'`)).toBe('t'),
     )
-    await isOut()
+    for (const host of [primary, standby, await hostOf(POOLER)])
+      for (const login of logins) expect(await query(uriOf(host, login))).toMatch(REFUSED)
     expect(
       await asAdmin(
         `select count(*) from pg_stat_activity where query ~ 'pg_sleep' and usename ~ '^(web|app)'`,
@@ -258,6 +262,8 @@ describe("the README's account for a person", () => {
 
 test('on MariaDB, a session outlasts a revoke and sets a password, but does not outlast the recipe', async () => {
   await withMariadb()
+  // A failed test must not leave the account locked.
+  onTestFinished(async () => void (await operations.run('#operations-unlock-mariadb')))
   const client = (password: string) => `exec -i shop-0 -c mariadb -- mariadb -h shop -u web -p${password} -N`
   const logIn = (password: string) => kubectl(client(password), '-e', 'select current_user').catch(String)
   const answers = (password: string, expected: RegExp) =>
@@ -278,9 +284,10 @@ test('on MariaDB, a session outlasts a revoke and sets a password, but does not 
   })
 
   await operations.run('#operations-end-mariadb-sessions')
-  expect(await session.run(choose)).toMatch(/Lost connection|gone away|Connection was killed/)
+  expect(await session.run(choose)).toMatch(/Lost connection|gone away|Connection was killed|unexpected eof/)
   // This message needs the right password, so the operator has applied the mint and kept the lock.
   await answers(await newPassword(), /account is locked/)
+  expect(await logIn('chosen')).toContain('Access denied for user')
 
   await operations.run('#operations-unlock-mariadb')
   for (const password of ['chosen', stolen]) expect(await logIn(password)).toContain('Access denied')
