@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import { valueId } from '../../../src/credentials/places.ts'
+import { writeRecord } from '../../../src/credentials/record.ts'
 import { FIXED_USERNAME, ON_DELETE, ownedBy, POOLER, READS_A_COPY } from './applications.ts'
 import {
   account,
@@ -14,7 +16,7 @@ import {
   setReady,
   VERIFIER,
 } from './doctor-cases.ts'
-import { ago, type Cluster, createCluster, EXAMPLES, object } from './doctor-cluster.ts'
+import { ago, type Cluster, createCluster, DAY, EXAMPLES, object } from './doctor-cluster.ts'
 
 describe('accounts and Logins', () =>
   check('knative', [
@@ -109,6 +111,54 @@ describe('accounts and Logins', () =>
       'Secrets that are closed to the user',
       (c) => answerTo(c, /^\/api\/v1\/secrets/, 403),
       /^skipped accounts .* list secrets in the cluster => .* -n$/,
+    ],
+  ]))
+
+/** A Role of provider-sql that has no namespace, and would read the account's password only once. */
+function addSqlRole(cluster: Cluster): void {
+  const apiVersion = 'postgresql.sql.crossplane.io/v1alpha1'
+  const passwordSecretRef = { namespace: 'db', name: 'orders.web-a.account', key: 'password' }
+  cluster.objects.push(object(apiVersion, 'Role', 'web-a', { spec: { forProvider: { passwordSecretRef } } }))
+  const resources = [{ kind: 'Role', name: 'roles', namespaced: false }]
+  cluster.intercept = ({ pathname }) =>
+    pathname === `/apis/${apiVersion}` ? Response.json({ resources }) : undefined
+}
+
+/** An account that was minted a day ago, while Altinity's operator still has an earlier hash. */
+function addClickHouse(cluster: Cluster): void {
+  const [hash, earlier] = ['a'.repeat(64), 'b'.repeat(64)]
+  const wrote = { id: valueId(hash), format: 'sha256', key: 'password', username: 'web' }
+  const record = writeRecord({
+    origin: 'Minted',
+    history: [{ operation: 'Mint', at: ago(DAY), by: 'ann', wrote }],
+  })
+  const secret = object('v1', 'Secret', 'db/events.web.account', {
+    stringData: { username: 'web', password: hash },
+  })
+  set(secret.metadata, {
+    labels: { [`${PREFIX}account`]: 'true', 'reconcile.fluxcd.io/watch': 'Enabled' },
+    annotations: { [`${PREFIX}format`]: 'sha256', ...record },
+  })
+  const completed = JSON.stringify({
+    spec: { configuration: { users: { 'web/password_sha256_hex': earlier } } },
+  })
+  cluster.add(
+    secret,
+    object('v1', 'ConfigMap', 'db/chi-storage-events', { data: { 'status-normalizedCompleted': completed } }),
+  )
+}
+
+describe('other operators', () =>
+  check('knative', [
+    [
+      'provider-sql',
+      addSqlRole,
+      /^error accounts .* of Role "web-a" is read only once.* => set writeConnectionSecretToRef/,
+    ],
+    [
+      'ClickHouse',
+      addClickHouse,
+      /^warning accounts credential\/events.web .* has not applied the password yet/,
     ],
   ]))
 
