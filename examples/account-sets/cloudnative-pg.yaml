@@ -6,7 +6,7 @@ metadata:
   namespace: db
 spec:
   instances: 1 # with more, list the standbys in the AccountSet's server.replicas
-  imageName: ghcr.io/cloudnative-pg/postgresql:15
+  imageName: ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie
   storage: { size: 1Gi }
   bootstrap:
     initdb:

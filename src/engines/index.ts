@@ -5,6 +5,7 @@ import { cutBytes, visible } from '../core/text.ts'
 import type { Format, NamedFormat } from '../formats/format.ts'
 import { formats } from '../formats/index.ts'
 import type { Secret } from '../k8s/objects.ts'
+import { ACCOUNT_SET_LABEL, accountSet } from './account-set.ts'
 import { clickhouse } from './clickhouse.ts'
 import { cloudNativePg } from './cloudnative-pg.ts'
 import {
@@ -13,21 +14,27 @@ import {
   type EngineVerdict,
   type Objects,
   type Operator,
+  type Sentence,
   type Stored,
   unknown,
+  type Watcher,
 } from './engine.ts'
 import { firstStart } from './first-start.ts'
 import { ingressNginx } from './ingress-nginx.ts'
 import { mariadb } from './mariadb.ts'
 import { percona } from './percona.ts'
+import { perconaPostgresql } from './percona-postgresql.ts'
+import { providerSql } from './provider-sql.ts'
 import { rabbitmq } from './rabbitmq.ts'
 import { traefik } from './traefik.ts'
 import { workloads } from './workloads.ts'
 
 /** A new operator is a file, an entry here and, if `judge` lists objects, a rule in deploy/base/rbac/engines.yaml. */
-export const ENGINES: readonly Engine[] = [cloudNativePg, mariadb, percona, clickhouse]
+export const ENGINES: readonly Engine[] = [cloudNativePg, mariadb, percona, clickhouse, accountSet]
 export const OPERATORS: readonly Operator[] = [
   ...ENGINES,
+  perconaPostgresql,
+  providerSql,
   rabbitmq,
   traefik,
   ingressNginx,
@@ -47,9 +54,11 @@ export async function judge(
   stored: Stored,
   objects: Objects & { readonly failures: readonly Failure[] },
 ): Promise<EngineVerdict & { readonly engine?: string }> {
-  if (stored.value === '') return unknown('NoPassword', 'no password has been minted yet')
+  // An AccountSet is the only reader of its Secrets, and it also reports on a user without a password.
+  const isOfAccountSet = stored.accountSet !== undefined
+  if (stored.value === '' && !isOfAccountSet) return unknown('NoPassword', 'no password has been minted yet')
   const verdicts = await Promise.all(
-    ENGINES.map(async ({ name, judge }) =>
+    (isOfAccountSet ? [accountSet] : ENGINES).map(async ({ name, judge }) =>
       (await judge(stored, objects)).map((verdict) => ({ ...verdict, engine: name })),
     ),
   )
@@ -101,12 +110,21 @@ export function engineWarnings(
   declared: Omit<DeclaredSecret, 'secret' | 'format'> & { readonly format: Format },
 ): readonly string[] {
   const account = { ...declared, secret, format: declared.format.name }
-  const isWatched = (findWatcher(secret) ?? own(secret.metadata.labels, FLUX_LABEL)) !== undefined
+  const isWatched =
+    findWatcher(secret) !== undefined ||
+    [FLUX_LABEL, ACCOUNT_SET_LABEL].some((label) => own(secret.metadata.labels, label) !== undefined)
   return OPERATORS.flatMap(({ warnings, watches }) => [
     ...(warnings?.(account, isWatched) ?? []),
     !isWatched && watches?.format === account.format && askForLabel(watches),
+    watches && findWrongLabel(secret, watches),
   ]).flatMap((remark) => remark || [])
 }
 
-export const askForLabel = ({ operator, label }: (typeof WATCHERS)[number]): string =>
+function findWrongLabel({ metadata }: Secret, { operator, label, needsTrue }: Watcher): Sentence {
+  const value = own(metadata.labels, label)
+  if (!needsTrue || value === undefined || value === 'true') return undefined
+  return `${operator} does not see this Secret, because its label has the value ${JSON.stringify(value ?? '')}: set the label ${label}: "true"`
+}
+
+export const askForLabel = ({ operator, label }: Watcher): string =>
   `if ${operator} reads this Secret, it notices a mint or revoke only with the label ${label}: "true"`

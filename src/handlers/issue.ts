@@ -1,10 +1,13 @@
 import type { Context, Handler, MiddlewareHandler } from 'hono'
+import { textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import type { Account, Target } from '../credentials/account.ts'
+import { readAddress } from '../credentials/address.ts'
 import { chooseLifetime } from '../credentials/deadline.ts'
 import { readAccount } from '../credentials/find-account.ts'
 import { type IssueResult, issue, type Order } from '../credentials/issue.ts'
+import { ACCOUNT_SET_LABEL } from '../engines/account-set.ts'
 import type { Applied } from '../engines/applied.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { json, refuse, warningHeaders } from './answer.ts'
@@ -33,7 +36,7 @@ const issueHandler =
     const issued = await attempt(services, c, operation, target.value)
     if (!issued.ok) return refuse(c, issued.failure)
 
-    const { username, password, id, issuedAt, expiresAt, applied } = issued.value
+    const { username, password, id, issuedAt, expiresAt, applied, secret } = issued.value
     const isApplied = applied?.status === 'True'
     const warnings = [
       ...issued.value.warnings,
@@ -49,6 +52,8 @@ const issueHandler =
         issuedAt,
         expiresAt,
         id,
+        address: readAddress(secret),
+        accountSet: textAt(secret.metadata.labels, ACCOUNT_SET_LABEL),
         ...(applied && { applied: isApplied, conditions: [applied] }),
       },
     }

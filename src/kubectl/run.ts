@@ -1,9 +1,12 @@
 import { isName } from '../client/address.ts'
 import type { Issued } from '../client/client.ts'
 import { codeOf } from '../core/error-code.ts'
+import { uriTemplate } from '../core/server-address.ts'
+import { fillTemplate } from '../core/template.ts'
 import { visible } from '../core/text.ts'
 import { VERSION } from '../version.ts'
-import { createCalls } from './calls.ts'
+import { askForAddress } from './address.ts'
+import { type Calls, createCalls } from './calls.ts'
 import { type Issue, parsePluginArguments } from './command-line.ts'
 import { type Attempt, EXIT, type Exit, KubectlError, retryAdvice } from './exit-codes.ts'
 import { AGGREGATED_GROUP, type PluginVerb } from './flags.ts'
@@ -65,16 +68,31 @@ const isPrinted = ({ toFile, toSecret, run }: Issue): boolean => !(toFile || toS
 const showsPassword = (command: Issue): boolean =>
   command.verb === 'mint' && !command.dryRun && isPrinted(command)
 
-async function issue(command: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<number> {
+/** It asks before the mint, because without an address the password could not be printed. */
+async function withAddress(command: Issue & Attempt, calls: Calls): Promise<Issue & Attempt> {
+  const address = await askForAddress(command, calls)
+  if (address) return { ...command, render: ({ status }) => fillTemplate(uriTemplate(address), status) }
+  const example = "'postgresql://{username}:{password}@host:5432/db'"
+  const why = `${command.name} has no annotation credentials.cozystack.io/address`
+  throw new KubectlError(
+    EXIT.usage,
+    `error: -o uri needs --template ${example}, because ${why}. Nothing was minted`,
+  )
+}
+
+async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<number> {
+  const calls = createCalls(given, kubectl, io.say)
+  const command = given.needsAddress ? await withAddress(given, calls) : given
   const { verb, preconditions, dryRun, force, expirationSeconds, timeoutMs, waitMs } = command
-  const calls = createCalls(command, kubectl, io.say)
   const store = await prepareStore(command, kubectl)
   const session: Session | undefined =
     command.run &&
-    (await (await import('./session.ts')).prepareSession(command.run, { command, calls, say: io.say }))
+    (await (
+      await import('./session.ts')
+    ).prepareSession(command.run, { command, kubectl, calls, say: io.say }))
   // An interruption can lose the password until it has been delivered.
   const cancelWarning = dryRun ? undefined : io.whenInterrupted(`interrupted. ${retryAdvice(command)}`)
-  const read = waitMs ? await calls.get(timeoutMs ?? waitMs) : undefined
+  const read = waitMs || session ? await calls.get(timeoutMs ?? waitMs) : undefined
   const before = read?.ok ? read.value : undefined
   const answer = await calls.issue(verb, { preconditions, dryRun, force, expirationSeconds }, timeoutMs)
   if (answer.ok && session && !dryRun) {
@@ -119,12 +137,24 @@ const SCROLL_BACK =
   'warning: the password stays in the scroll-back of your terminal: clear it, or pipe with -o password'
 const WHAT_NEXT = {
   mint: 'Shown this once. It works once the engine has applied the change; until then any old one does.',
-  revoke: 'Logins stop once the engine has applied the change; open sessions stay open.',
+  revoke: 'Logins stop once the engine has applied the change.',
+}
+const NOT_ENDED = [
+  'A revoke does not end open sessions. On PostgreSQL, they can even set a new password for their account.',
+  'After a leak, follow "Open sessions" in mintonce\'s docs/operations.md.',
+]
+
+/** For standard error, after a change that was printed. */
+function adviceAfter({ verb, dryRun, waitMs }: Issue, hasFormat: boolean, issued: Issued): readonly string[] {
+  if (dryRun) return []
+  const next = hasFormat || waitMs ? [] : [WHAT_NEXT[verb]]
+  const leavesSessions = verb === 'revoke' && issued.status.accountSet === undefined
+  return leavesSessions ? [...next, ...NOT_ENDED] : next
 }
 
 /** The change is stored by now, so a password that cannot be written is lost. */
 async function deliver(command: Issue, issued: Issued, store: Store | undefined, io: Io): Promise<Exit> {
-  const { verb, name, dryRun, waitMs } = command
+  const { verb, name, dryRun } = command
   if (showsPassword(command) && io.isTerminal) io.say(SCROLL_BACK)
   try {
     if (store) {
@@ -136,7 +166,7 @@ async function deliver(command: Issue, issued: Issued, store: Store | undefined,
     await io.print(`${render ? render(issued) : renderText(issued, verb, name, dryRun)}\n`)
     const { expiresAt } = issued.status
     if (render && expiresAt && !dryRun) io.say(`The password expires at ${visible(expiresAt)}.`)
-    return { code: EXIT.done, lines: render || dryRun || waitMs ? [] : [WHAT_NEXT[verb]] }
+    return { code: EXIT.done, lines: adviceAfter(command, render !== undefined, issued) }
   } catch (error) {
     const line = `error: the request succeeded, but ${visible(store?.name ?? 'the output')} could not be written (${codeOf(error) ?? 'no reason'})`
     if (dryRun) return { code: EXIT.failed, lines: [line] }

@@ -3,6 +3,7 @@ import type { V1Secret } from '@kubernetes/client-node'
 import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from './accounts.ts'
 import { unless } from './cluster.ts'
 import { accountNames, fullName, type Login, type Name, secretName } from './login.ts'
+import { LOOKS_NEEDED } from './plan-sessions.ts'
 import { findClaim, findUnrecorded, lastDelivery } from './record.ts'
 import { type MintClaim, readDelivery, recordedPasswords } from './secret.ts'
 import { type LoginServices, type Memory, unwrap, within } from './services.ts'
@@ -52,6 +53,7 @@ export async function observe(
     helper,
     now,
     quietMs,
+    looks: noteLooks(memory, secret, accounts),
     mayMintAt: findNextMint(memory, now),
   }
 }
@@ -70,6 +72,18 @@ function findQuietSince(
   const fingerprint = JSON.stringify([claim, passwords])
   if (memory.quiet?.fingerprint !== fingerprint) memory.quiet = { fingerprint, since: now }
   return memory.quiet.since
+}
+
+/** Counting needs no clock, so the operator's may differ from the helper's. */
+function noteLooks(memory: Memory, secret: V1Secret | undefined, accounts: Accounts): Seen['looks'] {
+  if (memory.sessions?.id !== readDelivery(secret)?.id) memory.sessions = undefined
+  const looks = memory.sessions?.looks
+  for (const [name, { sessions }] of accounts) {
+    if (!looks || !sessions) continue
+    const latest = [...new Set([...(looks.get(name) ?? []), sessions.checkedAt])].slice(-LOOKS_NEEDED)
+    looks.set(name, new Set(latest))
+  }
+  return looks
 }
 
 function findNextMint(memory: Memory, now: number): number {

@@ -9,6 +9,7 @@ import { type Known, observe } from './pass-observe.ts'
 import { createReaders, type Readers } from './pass-readers.ts'
 import { report, reportFailure, reportRest } from './pass-report.ts'
 import { plan } from './plan.ts'
+import { readDelivery } from './secret.ts'
 import type { LoginServices, Memory } from './services.ts'
 import type { State } from './status.ts'
 import type { LoginStep, Seen } from './step.ts'
@@ -58,11 +59,21 @@ async function takeSteps(services: LoginServices, known: Known, memory: Memory):
     // Anything else needs the accounts as they are now.
     if (remembered && !isDelivered) continue
     if (isDelivered) Object.assign(memory, { held: undefined, accountsAtRest: seen.accounts })
-    if (step.do === 'rest') return reportRest(services, seen, step.state, readers)
+    if (step.do === 'rest') {
+      startCountingLooks(memory, seen, step.state)
+      return reportRest(services, seen, step.state, readers)
+    }
     if (step.do === 'render') renderedFor = generation
     await carryOut({ services, seen, known, memory, readers }, step)
   }
   throw new CallError('something else keeps changing the Secret or a workload')
+}
+
+/** The planner waits for sessions only when the old pods are gone. */
+function startCountingLooks(memory: Memory, { secret }: Seen, { reason }: State): void {
+  const id = readDelivery(secret)?.id
+  if (reason === 'WaitingForSessions' && id) memory.sessions ??= { id, looks: new Map() }
+  else if (reason === 'WaitingForPods') memory.sessions = undefined
 }
 
 async function decide(seen: Seen, readers: Readers): Promise<LoginStep> {
