@@ -9,9 +9,12 @@ import type { Called, Calls } from './calls.ts'
 import type { Issue, Run } from './command-line.ts'
 import { type Attempt, EXIT, type ExitCode, KubectlError, SIGNALS, signalExitCode } from './exit-codes.ts'
 import { AGGREGATED_GROUP } from './flags.ts'
+import type { Kubectl } from './kubectl.ts'
 import { shellQuote } from './output.ts'
 import { prepareProgram } from './programs.ts'
-import type { Tunnel } from './tunnel.ts'
+import type { Tunnel } from './tunnel/tunnel.ts'
+import { parseServerAddress } from '../core/server-address.ts'
+import { askForAddress, findService } from './address.ts'
 
 export interface Session {
   /** Takes over the signals at once. Returns the exit code. */
@@ -21,6 +24,7 @@ export interface Session {
 
 interface Context {
   readonly command: Issue & Attempt
+  readonly kubectl: Kubectl
   readonly calls: Calls
   readonly say: (line: string) => void
 }
@@ -34,14 +38,16 @@ export async function prepareSession(
   { argv, prefix, forward, keep }: Run,
   context: Context,
 ): Promise<Session> {
-  const { command, calls, say } = context
+  const { command, kubectl, calls, say } = context
   const { waitMs, namespace, target } = command
   const withLogin = prepareProgram(argv, prefix)
-  const revokes = !keep && (await mayRevoke(context))
+  const read = keep && forward ? undefined : await calls.get(command.timeoutMs)
+  const revokes = !keep && read !== undefined && (await mayRevoke(read, context))
+  const route = forward ? { forward, namespace } : findService(await findAddress(read, context))
   let tunnel: Tunnel | undefined
-  if (forward) {
-    const { openTunnel } = await import('./tunnel.ts')
-    tunnel = await openTunnel(forward, [`--namespace=${namespace}`, ...target.flags], say)
+  if (route) {
+    const { openTunnel } = await import('./tunnel/tunnel.ts')
+    tunnel = await openTunnel(route.forward, { kubectl, namespace: route.namespace, flags: target.flags }, say)
   }
 
   let child: ChildProcess | undefined
@@ -64,11 +70,15 @@ export async function prepareSession(
     return code
   }
 
-  async function runCommand({ status: { username, password = '' } }: Issued): Promise<number> {
+  async function runCommand({ status }: Issued): Promise<number> {
+    const { username, password = '' } = status
+    const address = parseServerAddress(status.address)
+    const direct = address?.port ? { host: address.host, port: address.port } : undefined
     try {
-      const { name, args, env, files } = withLogin({ username, password, at: tunnel })
+      const { name, args, env, files } = withLogin({ username, password, at: tunnel ?? direct, database: address?.database })
       child = spawn(name, args, { env, stdio: ['inherit', 'inherit', 'inherit', ...files] })
       const [code, signal] = await once(child, 'exit')
+      if (tunnel && !tunnel.wasUsed()) say(unusedTunnelWarning(name, tunnel))
       return code ?? signalExitCode(signal)
     } catch (error) {
       say(`error: cannot run ${visible(argv[0] ?? '')} (${codeOf(error) ?? 'no reason'})`)
@@ -80,6 +90,7 @@ export async function prepareSession(
     close: () => tunnel?.close(),
     async run(minted, before) {
       for (const signal of SIGNALS) process.on(signal, onSignal)
+      if (before && isInUse(before)) say(replacedPasswordWarning(command.name, before))
       const { expiresAt } = minted.status
       if (expiresAt) say(`The password expires at ${visible(expiresAt)}.`)
       const code = (await awaitPassword(minted, before)) ?? (await runCommand(minted))
@@ -97,10 +108,28 @@ export async function prepareSession(
   }
 }
 
+async function findAddress(read: Called<Credential> | undefined, { command, calls }: Context) {
+  if (read?.ok) return parseServerAddress(read.value.spec.address)
+  return read?.code === EXIT.forbidden ? askForAddress(command, calls) : undefined
+}
+
+const unusedTunnelWarning = (program: string, { host, port }: Tunnel): string =>
+  `warning: nothing connected to the tunnel at ${host}:${port}. If ${visible(program)} reached a database, it took another address from its arguments or settings`
+
+/** A command ends with a revoke. So a password that still works belongs to another terminal, person or program. */
+const isInUse = ({ status: { password } }: Credential): boolean =>
+  !['NotIssued', 'Revoked'].includes(password.origin) && !password.overdue
+
+function replacedPasswordWarning(name: string, { status: { password } }: Credential): string {
+  const source = password.by && password.at ? `, which ${password.by} set at ${password.at}` : ''
+  return visible(
+    `warning: this replaced the password of ${name}${source}. A terminal or program that still uses it cannot connect again: use one account for each`,
+  )
+}
+
 /** Without the rights to read and to revoke, only a password with a deadline is minted. */
-async function mayRevoke({ command, calls, say }: Context): Promise<boolean> {
+async function mayRevoke(read: Called<Credential>, { command, calls, say }: Context): Promise<boolean> {
   const { timeoutMs, force, expirationSeconds } = command
-  const read = await calls.get(timeoutMs)
   // An application's account may have no Credential before its first mint.
   const mayRead = read.ok || read.code === EXIT.notFound
   const trial = mayRead ? await calls.issue('revoke', { dryRun: true }, timeoutMs) : read

@@ -113,7 +113,6 @@ describe('usage errors', () => {
     ['an unknown output', [NAME, '-o', 'yaml'], /--output is json, env, password or uri, not "yaml"/],
     ['another dry run', [NAME, '--dry-run=client'], /--dry-run is none or server, not "client"/],
     ['nothing to print', [NAME, '--dry-run=server', '-o', 'password'], /dry run shows no password/],
-    ['a URI without a template', [NAME, '-o', 'uri'], /-o uri needs --template 'postgresql:\/\/\{username\}/],
     ['a template without a URI', [NAME, '--template', '{password}'], /--template requires -o uri/],
     ['a prefix without -o env', [NAME, '--prefix', 'X'], /--prefix requires -o env/],
     ['a prefix that would be a command', [NAME, '-o', 'env', '--prefix', 'X;rm '], /not a valid start/],
@@ -127,7 +126,9 @@ describe('usage errors', () => {
     ['output with a Secret', [NAME, '-o', 'env', '--to-secret=a'], /leave out -o/],
     ['a tunnel alone', [NAME, '--forward=svc/a:1'], /--forward requires a command/],
     ['--keep alone', [NAME, '--keep'], /--keep requires a command/],
-    ['a local port', [NAME, '--forward=svc/a:1:2', '--', 'psql'], /must be TYPE\/NAME:PORT/],
+    ['a tunnel without a port', [NAME, '--forward=svc/a', '--', 'psql'], /must be TYPE\/NAME:PORT/],
+    ['a named local port', [NAME, '--forward=svc/a:sql:2', '--', 'psql'], /A local port, up to 65535/],
+    ['a local port that is too high', [NAME, '--forward=svc/a:65536:2', '--', 'psql'], /up to 65535/],
     ['a bad prefix for a command', [NAME, '--prefix=A=', '--', 'psql'], /not a valid start/],
     ["an account's Secret", [NAME, '--to-secret=a.account'], /must never hold a password/],
     ['a path for a Secret', [NAME, '--to-secret=../a'], /not a valid name/],
@@ -151,5 +152,15 @@ describe('usage errors', () => {
     ['--prefix', 'X'],
   ])('a revoke has no password: %s %s', (...args) => {
     expect(mistake('revoke', NAME, ...args)).toMatch(/--output is json, not "password"|Unknown option/)
+  })
+})
+
+test.each([
+  ['svc/a:5432', 'svc/a', 0, '5432'],
+  ['svc/a:15432:sql', 'svc/a', 15432, 'sql'],
+  ['a-1::5432', 'a-1', 0, '5432'],
+])('--forward %s', (text, resource, localPort, port) => {
+  expect(parsePluginArguments('mint', [NAME, '--forward', text, '--', 'psql'])).toMatchObject({
+    run: { forward: { resource, localPort, port } },
   })
 })
