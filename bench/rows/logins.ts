@@ -1,32 +1,38 @@
-/** How soon the helper delivers a password that the engine has applied. The benchmark plays CloudNativePG. */
-import { join } from 'node:path'
+/** The helper for Logins, as its manifest starts it: how soon it delivers, and how it bears large namespaces. */
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 import { KUBE_ORIGIN } from '../../src/k8s/send.ts'
 import { readyCondition } from '../../src/logins/login.ts'
-import { openShop, startPlace } from '../../test/support/control-plane/logins-place.ts'
+import { openShop, type Place, startPlace } from '../../test/support/control-plane/logins-place.ts'
 import { type Anything, decode } from '../../test/support/kube.ts'
-import { startProgram } from '../../test/support/processes/program.ts'
-import { inPairs, type Row, until } from '../measure.ts'
-import { workFolder } from '../servers.ts'
+import type { Figure } from '../figures.ts'
+import { type Bench, inPairs, type Row, until } from '../measure.ts'
+import { startLimitedHelper } from './logins-helper.ts'
+import { deliverLargeLogins, measureCrowd, measureNeighbour } from './logins-scale.ts'
 
 export const logins: Row = async (bench) => {
   const place = await startPlace({ MINTONCE_LOG_LEVEL: 'info' })
   bench.atEnd(place.stop)
+  const helper = await startLimitedHelper(bench, place.kubeconfig)
+  const measureAll = async () => {
+    const figures = [
+      await measureDelivery(bench, place),
+      ...(await measureNeighbour(bench, place)),
+      await measureCrowd(bench, place),
+    ]
+    await deliverLargeLogins(bench, place)
+    return [...figures, await helper.measureMemory()]
+  }
+  return Promise.race([measureAll(), helper.death])
+}
+
+/** From the engine's report to the Secret. The benchmark plays CloudNativePG. */
+async function measureDelivery(bench: Bench, place: Place): Promise<Figure> {
   const { admin } = place
   const shop = await openShop(place)
   shop.controls.isRolloutOn = false
-  const cli = join(await workFolder(bench), 'dist/cli.js')
-  const helper = await startProgram(
-    [process.execPath, cli, 'deliver', `--kubeconfig=${place.kubeconfig}`, '--port=0'],
-    {
-      env: { MINTONCE_LISTEN_ADDRESS: '127.0.0.1' },
-      ready: /"started"/,
-    },
-  )
-  bench.atEnd(helper.stop)
 
   const secrets = `/api/v1/namespaces/${shop.namespace}/secrets`
   await admin.create(secrets, { metadata: { name: 'baseline' } })
@@ -72,5 +78,5 @@ export const logins: Row = async (bench) => {
     timeWrite(`${secrets}/baseline`, { stringData: { password: `${performance.now()}` } })
   await finish()
   const pairs = await inPairs(bench, { rounds: 15 }, { ours, baseline })
-  return [{ what: "from the operator's report to a Login's Secret", against: 'writing a Secret', ...pairs }]
+  return { what: "from the operator's report to a Login's Secret", against: 'writing a Secret', ...pairs }
 }

@@ -14,8 +14,7 @@ import { readText } from '../k8s/node-files.ts'
 import { createHttpsClient } from '../k8s/node-https.ts'
 import { parseTokenFile } from '../k8s/node-in-cluster.ts'
 import { KUBE_ORIGIN } from '../k8s/send.ts'
-import { createCluster } from '../logins/cluster.ts'
-import { type HelperOptions, runOnce, startHelper } from '../logins/helper.ts'
+import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../logins/helper.ts'
 import { createMonitor } from '../logins/monitor.ts'
 import { VERSION } from '../version.ts'
 import { type ClusterOptions, openCluster } from './cluster.ts'
@@ -61,7 +60,6 @@ export async function runDeliver(
     now,
     log,
     fetch,
-    cluster: createCluster(fetch),
     mintonce: createClient({
       group,
       ...(server ? await reachServer(server) : { baseUrl: KUBE_ORIGIN, fetch }),
@@ -92,7 +90,7 @@ async function deliverOnce(options: HelperOptions, timeoutMs: number, print: (te
   const rows = states.map(([login, state]) => [login, state?.reason ?? 'NotStarted', state?.message ?? ''])
   print(rows.length > 0 ? formatColumns([['LOGIN', 'REASON', 'MESSAGE'], ...rows]) : 'no Logins found')
   // A mistyped namespace must not leave a pipeline green.
-  return states.length > 0 && states.every(([, state]) => state?.reason === 'Delivered') ? 0 : 1
+  return states.length > 0 && states.every(([, state]) => isLoginReady(state)) ? 0 : 1
 }
 
 /** The token is read for each call, because the kubelet renews it. */

@@ -8,45 +8,28 @@ import {
   ResponseContext,
   ServerConfiguration,
   setHeaderOptions,
-  type V1ListMeta,
   type V1Secret,
   wrapHttpLibrary,
 } from '@kubernetes/client-node'
 import type { Fetch } from '../core/deps.ts'
-import { codeOf } from '../core/error-code.ts'
-import { type Json, parseJson, textAt } from '../core/json.ts'
-import { ok } from '../core/result.ts'
+import { parseJson, textAt } from '../core/json.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import { toEventObject } from '../k8s/event.ts'
-import { listAll, type PageOptions } from '../k8s/list-all.ts'
+import { joinPath, toScopeSegments } from '../k8s/names.ts'
 import type { KubeEvent } from '../k8s/objects.ts'
 import { redactedReason } from '../k8s/redact.ts'
 import { KUBE_ORIGIN } from '../k8s/send.ts'
-import { VERSION } from '../version.ts'
+import { CallError, describeError, unless } from './call-error.ts'
 import { GROUP, LOGINS, type Login, type LoginStatus, type Name } from './login.ts'
+import { summarize } from './login-summary.ts'
 import { PASSWORD_MANAGER } from './old-pods.ts'
-import { type Consumer, toReaders } from './readers.ts'
+import { createReaderLists, type ReaderOptions } from './reader-lists.ts'
+import type { Consumer } from './readers.ts'
+import { discard, readList, readObject, TIMEOUT_MS, USER_AGENT } from './responses.ts'
 
-export const USER_AGENT = `mintonce-logins/${VERSION}`
-const TIMEOUT_MS = 30_000
-const PAGE_SIZE = 100
+export { CallError, describeError, unless }
+
 const MANAGER = 'mintonce-logins'
-
-export class CallError extends Error {
-  /** The HTTP status, if there was a response. */
-  readonly status: number | undefined
-
-  constructor(message: string, status?: number) {
-    super(message)
-    this.status = status
-  }
-}
-
-/** The library's exceptions quote the response, and a parser's may too. Of any other error, only the name is shown. */
-export const describeError = (error: unknown): string =>
-  error instanceof CallError
-    ? error.message
-    : (codeOf(error) ?? (error instanceof Error ? error.name : 'Error'))
 
 /** `secrets` are the objects that a refusal could quote. */
 async function call<T>(what: string, work: Promise<T>, secrets?: readonly V1Secret[]): Promise<T> {
@@ -58,12 +41,6 @@ async function call<T>(what: string, work: Promise<T>, secrets?: readonly V1Secr
     const why = secrets ? redactedReason(status, secrets) : textAt(status, 'message')
     throw new CallError(`could not ${what} (${error.code})${why ? `: ${why}` : ''}`, error.code)
   }
-}
-
-/** For `catch`: turns a failure with this HTTP status into undefined. */
-export const unless = (status: number) => (error: unknown) => {
-  if (error instanceof CallError && error.status === status) return undefined
-  throw error
 }
 
 /** By itself, the library opens a TLS connection for each call. `fetch` keeps them open. */
@@ -79,7 +56,9 @@ const configure = (fetch: Fetch) =>
           const response = await fetch(
             new Request(request.getUrl(), { method: request.getHttpMethod(), headers, body, signal }),
           )
-          const text = await response.text()
+          // The response to a write repeats the whole object, and no caller needs it.
+          const isEcho = response.ok && request.getHttpMethod() !== 'GET'
+          const text = isEcho ? await discard(response).then(() => '{}') : await readObject(response)
           const content = {
             text: async () => text,
             binary: async () => Buffer.from(text),
@@ -93,75 +72,27 @@ const configure = (fetch: Fetch) =>
     }),
   })
 
-interface Page<T> {
-  readonly items: readonly T[]
-  readonly metadata?: V1ListMeta
-}
-
-/** Keeps only what `pick` returns, so that a large namespace needs little memory. */
-async function collect<T, Kept>(
-  what: string,
-  list: (page: { limit: number; _continue?: string }) => Promise<Page<T>>,
-  pick: (item: T) => Kept | false,
-): Promise<readonly Kept[]> {
-  const readPage = async ({ limit, continue: _continue }: PageOptions) => {
-    const { items, metadata } = await call(`list ${what}`, list({ limit, ...(_continue && { _continue }) }))
-    // The typed API renames this field, and the untyped one does not.
-    const next = metadata?._continue ?? textAt(metadata, 'continue')
-    return ok({ items, ...(next && { continue: next }) })
-  }
-  const listed = await listAll(readPage, {}, (item) => pick(item) || undefined, { pageSize: PAGE_SIZE })
-  if (!listed.ok) throw new CallError(`could not list ${what}: the pages never end`)
-  return listed.value
-}
-
 const apps = (kind: Consumer['kind']) => ({ group: 'apps', version: 'v1', plural: `${kind}s` })
 
-const READER_KINDS = [
-  { kind: 'Pod', group: '', fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' },
-  { kind: 'Deployment', group: 'apps', fieldSelector: '' },
-  { kind: 'StatefulSet', group: 'apps', fieldSelector: '' },
-  { kind: 'DaemonSet', group: 'apps', fieldSelector: '' },
-  { kind: 'CronJob', group: 'batch', fieldSelector: '' },
-]
-type ReaderKind = (typeof READER_KINDS)[number]
+/** Undefined stands for all namespaces. */
+export const loginsPath = (namespace: string | undefined): string =>
+  joinPath('apis', LOGINS.group, LOGINS.version, ...toScopeSegments(namespace), LOGINS.plural)
 
 export type Cluster = ReturnType<typeof createCluster>
 
-export function createCluster(fetch: Fetch) {
+export function createCluster(fetch: Fetch, readerOptions: ReaderOptions = {}) {
   const configuration = configure(fetch)
   const core = new CoreV1Api(configuration)
   const objects = new CustomObjectsApi(configuration)
 
-  const findReadersOfKind = ({ kind, group, fieldSelector }: ReaderKind, { namespace, name }: Name) => {
-    const plural = `${kind.toLowerCase()}s`
-    const root = group ? `/apis/${group}/v1` : '/api/v1'
-    async function list({ limit, _continue = '' }: { limit: number; _continue?: string }) {
-      const query = new URLSearchParams({ limit: String(limit), continue: _continue, fieldSelector })
-      const url = `${KUBE_ORIGIN}${root}/namespaces/${namespace}/${plural}?${query}`
-      const { signal, release } = timeLimit(TIMEOUT_MS)
-      try {
-        const response = await fetch(new Request(url, { headers: { 'User-Agent': USER_AGENT }, signal }))
-        const body = await response.json()
-        if (!response.ok) throw new ApiException(response.status, 'refused', body, {})
-        return body as Page<Json>
-      } finally {
-        release()
-      }
-    }
-    return collect(plural, list, (object) => toReaders(kind, object).get(name) ?? false)
-  }
-
   return {
-    listLogins: (namespace: string | undefined) =>
-      collect<Login, Login>(
-        'Logins',
-        (page) =>
-          namespace === undefined
-            ? objects.listCustomObjectForAllNamespaces({ ...page, ...LOGINS, resourcePlural: LOGINS.plural })
-            : objects.listNamespacedCustomObject({ ...page, ...LOGINS, namespace }),
-        (login) => login,
-      ),
+    /** Returns their summaries. */
+    async listLogins(namespace: string | undefined): Promise<readonly Login[]> {
+      const logins: Login[] = []
+      const onItem = (login: Login) => void logins.push(summarize(login))
+      await readList(fetch, { what: 'Logins', path: loginsPath(namespace), onItem })
+      return logins
+    },
 
     getLogin: ({ namespace, name }: Name) =>
       call<Login>('read the Login', objects.getNamespacedCustomObject({ ...LOGINS, namespace, name })).catch(
@@ -197,18 +128,7 @@ export function createCluster(fetch: Fetch) {
       await call(`write Secret ${name}`, write, [secret, before ?? {}])
     },
 
-    /**
-     * The unfinished pods, the workloads and the CronJobs that name the Secret. The lists are begun after this call, or
-     * at most `maxAgeMs` before it.
-     */
-    async findReaders(secret: Name, _maxAgeMs = 0): Promise<readonly Consumer[]> {
-      const lists = READER_KINDS.map((kind) => {
-        const list = findReadersOfKind(kind, secret)
-        // The roles of earlier versions do not have this right, and CronJobs only matter for the checks.
-        return kind.kind === 'CronJob' ? list.catch(unless(403)) : list
-      })
-      return (await Promise.all(lists)).flatMap((readers) => readers ?? [])
-    },
+    findReaders: createReaderLists(fetch, readerOptions),
 
     async annotatePods(
       namespace: string,

@@ -1,17 +1,21 @@
 /** The helper, `mintonce deliver`: decides when each Login gets a pass. */
+import { hash } from 'node:crypto'
 import type { KubernetesObject } from '@kubernetes/client-node'
 import type { Credential } from '../client/client.ts'
 import type { Fetch } from '../core/deps.ts'
-import { whenAborted } from '../core/time-limit.ts'
+import { isFresh, whenAborted } from '../core/time-limit.ts'
 import { joinPath, toScopeSegments } from '../k8s/names.ts'
+import { createCluster, loginsPath } from './cluster.ts'
 import { startInformer } from './informer.ts'
-import { accountNames, fullName, LOGINS, type Login, secretName } from './login.ts'
+import { createLargePasses } from './large-passes.ts'
+import { accountNames, fullName, type Login, secretName } from './login.ts'
+import { summarize } from './login-summary.ts'
 import { type LoginServices, type Memory, runPass } from './pass.ts'
 import { createQueue } from './queue.ts'
 import { LOGIN_LABEL } from './secret.ts'
 import { REASONS, type State } from './status.ts'
 
-export interface HelperOptions extends LoginServices {
+export interface HelperOptions extends Omit<LoginServices, 'cluster'> {
   /** Calls the Kubernetes API. */
   readonly fetch: Fetch
   /** Empty means all. */
@@ -34,6 +38,28 @@ interface Entry extends Memory {
 const POLL_MS = { shortest: 100, blocked: 1000, longest: 30_000 }
 const RETRY_MS = { first: 200, longest: 60_000 }
 
+/** The helper keeps a summary of each Login in memory, so it serves only this many in one namespace. */
+const MAX_LOGINS = 2000
+
+export const isLoginReady = (state: State | undefined): boolean =>
+  state?.reason === 'Delivered' || state?.isReady === true
+
+/** What the helper and `--once` share: the Logins that they serve, and passes within the limits on memory. */
+function createPasses(options: HelperOptions) {
+  const entries = new Map<string, Entry>()
+  const secretsIn = (namespace: string) =>
+    [...entries.values()]
+      .filter(({ login }) => login.metadata.namespace === namespace)
+      .map(({ login }) => secretName(login))
+  const cluster = createCluster(options.fetch, { secretsIn })
+  const inTurn = createLargePasses(cluster)
+  const pass = (entry: Entry) =>
+    inTurn(entry.login.metadata.namespace, (limited) =>
+      runPass({ ...options, cluster: limited }, entry.login, entry),
+    )
+  return { entries, cluster, pass }
+}
+
 const scopes = (namespaces: readonly string[]) => (namespaces.length > 0 ? namespaces : [undefined])
 
 /** How long until the next pass. The longer a wait has lasted, the less often it is checked. */
@@ -54,14 +80,14 @@ function nextDelay(
 
 /** Serves Logins until `signal` fires. */
 export function startHelper(options: HelperOptions) {
-  const { namespaces, watchedGroup, resyncMs, now, signal } = options
-  const entries = new Map<string, Entry>()
+  const { namespaces, watchedGroup, resyncMs, now, log, signal } = options
+  const { entries, pass } = createPasses(options)
   const queue = createQueue(async (key) => {
     const entry = entries.get(key)
     if (!entry) return undefined
     if (entry.retryAt && now() < entry.retryAt) return entry.retryAt - now()
     const { generation } = entry.login.metadata
-    const state = await runPass(options, entry.login, entry)
+    const state = await pass(entry)
     watchAccounts(entry, state)
     const delay = state && nextDelay(entry, state, now(), watchedGroup ? POLL_MS.longest : resyncMs)
     const isBackingOff = state?.reason === 'CallFailed' && generation === entry.login.metadata.generation
@@ -78,15 +104,16 @@ export function startHelper(options: HelperOptions) {
   function watchAccounts({ held, login }: Entry, state: State | undefined): void {
     const isChosen = namespaces.length > 0
     // A wrong Login could name any namespace, so only an account that has consented starts a watch there.
-    if (isChosen && !held && state?.reason !== 'Delivered') return
+    if (isChosen && !held && !isLoginReady(state)) return
     const namespace = isChosen ? (held ?? accountNames(login)[0])?.namespace : undefined
     if (!watchedGroup || watchedAccounts.has(namespace)) return
     watchedAccounts.add(namespace)
-    startInformer<KubernetesObject & Pick<Credential, 'spec'>>(options, {
+    startInformer(options, {
       path: joinPath('apis', watchedGroup, 'v1alpha1', ...toScopeSegments(namespace), 'credentials'),
-      pageSize: 500,
-      keep: (credential) => ({ ...identity(credential), spec: credential.spec }),
-      onChange: ({ spec }) => wake(spec.deliverTo),
+      keep: summarizeCredential,
+      maxPerNamespace: 2 * MAX_LOGINS,
+      onChange: ({ deliverTo }) => wake(deliverTo),
+      onExcess: ({ deliverTo }) => wake(deliverTo),
     })
   }
 
@@ -102,18 +129,30 @@ export function startHelper(options: HelperOptions) {
     wake(key)
   }
 
+  const warnedAt = new Map<string, number>()
+  function onExcessLogin({ metadata }: Login): void {
+    if (isFresh(warnedAt.get(metadata.namespace), resyncMs, now())) return
+    warnedAt.set(metadata.namespace, now())
+    const error = `the helper serves only ${MAX_LOGINS} Logins in one namespace: delete some, or move them to another namespace`
+    log('warn', 'pass_failed', { login: fullName(metadata), error })
+  }
+
   const informers = scopes(namespaces).flatMap((namespace) => [
-    startInformer<Login>(options, {
-      path: joinPath('apis', LOGINS.group, LOGINS.version, ...toScopeSegments(namespace), LOGINS.plural),
-      keep: withoutBulk,
+    startInformer(options, {
+      path: loginsPath(namespace),
+      keep: summarize,
+      maxPerNamespace: MAX_LOGINS,
       onChange: onLogin,
+      onExcess: onExcessLogin,
     }),
     startInformer(options, {
       path: joinPath('api', 'v1', ...toScopeSegments(namespace), 'secrets'),
       labelSelector: LOGIN_LABEL,
       isMetadataOnly: true,
-      keep: identity,
-      onChange: ({ metadata }) => wake(`${metadata?.namespace}/${metadata?.labels?.[LOGIN_LABEL]}`),
+      keep: summarizeSecret,
+      maxPerNamespace: MAX_LOGINS,
+      onChange: ({ login }) => wake(login),
+      onExcess: ({ login }) => wake(login),
     }),
   ])
 
@@ -127,17 +166,20 @@ export function startHelper(options: HelperOptions) {
   }
 }
 
-/** Leaves out what can be large. A pass reads the Login again. */
-function withoutBulk(login: Login): Login {
-  const { namespace, name, uid, generation, resourceVersion } = login.metadata
-  const spec = { ...login.spec, secret: { name: secretName(login) } }
-  return { ...login, metadata: { namespace, name, uid, generation, resourceVersion }, spec }
-}
+const summarizeSecret = ({ metadata }: KubernetesObject) => ({
+  version: metadata?.resourceVersion,
+  login: `${metadata?.namespace}/${metadata?.labels?.[LOGIN_LABEL]}`,
+})
 
-function identity({ metadata = {} }: KubernetesObject): KubernetesObject {
-  const { namespace = '', name = '', resourceVersion = '', labels = {} } = metadata
-  return { metadata: { namespace, name, resourceVersion, labels } }
-}
+/** A namespace, a slash and a Login's name. */
+const MAX_KEY_LENGTH = 127
+
+/** The engine's report changes a condition, but not the version. */
+const summarizeCredential = ({ metadata, spec: { deliverTo = '' }, status }: Credential) => ({
+  version: metadata.resourceVersion,
+  deliverTo: deliverTo.length <= MAX_KEY_LENGTH ? deliverTo : '',
+  conditions: hash('sha256', JSON.stringify(status.conditions ?? [])),
+})
 
 /** A call gets this many tries before `--once` gives up on its Login. */
 const TRIES = 5
@@ -150,18 +192,19 @@ const isWorthWaiting = ({ held, failures = 0 }: Entry, { reason }: State): boole
 
 /** `--once`: follows each Login until it is ready or needs help, or `signal` fires. Returns where each one stands. */
 export async function runOnce(options: HelperOptions): Promise<ReadonlyMap<string, State | undefined>> {
-  const { cluster, namespaces, now, signal } = options
+  const { namespaces, now, signal } = options
+  const { entries, cluster, pass } = createPasses(options)
   const logins = (await Promise.all(scopes(namespaces).map(cluster.listLogins))).flat()
-  const entries = new Map(logins.map((login): [string, Entry] => [fullName(login.metadata), { login }]))
+  for (const login of logins) entries.set(fullName(login.metadata), { login })
   const states = new Map<string, State | undefined>([...entries.keys()].map((key) => [key, undefined]))
   const { promise: allDone, resolve } = Promise.withResolvers<void>()
 
   const queue = createQueue(async (key) => {
     const entry = entries.get(key)
-    const state = entry && (await runPass(options, entry.login, entry))
+    const state = entry && (await pass(entry))
     if (!state) states.delete(key)
     else states.set(key, state)
-    if (entry && state && isWorthWaiting(entry, state))
+    if (entry && state && !isLoginReady(state) && isWorthWaiting(entry, state))
       return Math.min(nextDelay(entry, state, now(), POLL_MS.blocked) ?? POLL_MS.longest, POLL_MS.longest)
     entries.delete(key)
     if (entries.size === 0) resolve()

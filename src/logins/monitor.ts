@@ -2,11 +2,13 @@
 import { Hono } from 'hono'
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { secondsBetween } from '../core/deps.ts'
-import { type Login, readyCondition } from './login.ts'
+import { findCondition, type Login, readyCondition } from './login.ts'
 import type { MintCause } from './step.ts'
 
 /** Longer than a rollout may take by default, which is ten minutes. */
 const STUCK_SECONDS = 900
+/** The default of `spec.overlapSeconds`. */
+const OVERLAP_SECONDS = 300
 
 interface Source {
   readonly logins: () => readonly Login[]
@@ -38,18 +40,60 @@ export function createMonitor(now: () => number) {
     registers,
   })
 
+  const blocked = new Gauge({
+    name: 'mintonce_login_rotation_blocked',
+    help: '1 if a rotation would lock the application out, and 0 otherwise. The reason is that of the condition Rotatable.',
+    labelNames: ['namespace', 'login', 'reason'],
+    registers,
+  })
+  const degraded = new Gauge({
+    name: 'mintonce_login_degraded',
+    help: '1 if a workload has had no ready pod since its old password ended, and 0 otherwise.',
+    labelNames: ['namespace', 'login'],
+    registers,
+  })
+  const watching = new Gauge({
+    name: 'mintonce_login_helper_ready',
+    help: '1 while the helper can watch Logins and their Secrets, and 0 otherwise.',
+    registers,
+  })
+
+  /** When a scrape last saw each Login in its overlap, by uid. */
+  const overlapSeenAt = new Map<string, number>()
+
+  /** An overlap is planned, and may last for days. So the time counts from its end, or from when a fault interrupted it. */
+  function isStuck(login: Login): boolean {
+    const ready = readyCondition(login)
+    if (ready?.status !== 'False' || ready.reason === 'Overlapping') return false
+    if (findCondition(login, 'Stalled')) return true
+    const overlapEnd = findOverlapEnd(login)
+    const overlappedAt = overlapEnd <= now() ? overlapEnd : (overlapSeenAt.get(login.metadata.uid) ?? 0)
+    const since = Math.max(Date.parse(ready.lastTransitionTime), overlappedAt)
+    return secondsBetween(since, now()) > STUCK_SECONDS
+  }
+
   function measure(login: Login): void {
     const labels = { namespace: login.metadata.namespace, login: login.metadata.name }
-    const secondsSince = (time: string) => secondsBetween(Date.parse(time), now())
-    const { lastRotationTime, conditions = [] } = login.status ?? {}
-    if (lastRotationTime) age.set(labels, secondsSince(lastRotationTime))
-    const ready = readyCondition(login)
-    if (ready?.status !== 'False') return
-    if (
-      conditions.some(({ type }) => type === 'Stalled') ||
-      secondsSince(ready.lastTransitionTime) > STUCK_SECONDS
+    const { lastRotationTime } = login.status ?? {}
+    if (lastRotationTime) age.set(labels, secondsBetween(Date.parse(lastRotationTime), now()))
+
+    const reason = readyCondition(login)?.reason ?? ''
+    if (reason === 'Overlapping') overlapSeenAt.set(login.metadata.uid, now())
+    if (isStuck(login)) stuck.set({ ...labels, reason }, 1)
+
+    const rotatable = findCondition(login, 'Rotatable')
+    blocked.set(
+      { ...labels, reason: rotatable?.reason ?? 'NotChecked' },
+      Number(rotatable?.status === 'False'),
     )
-      stuck.set({ ...labels, reason: ready.reason }, 1)
+    degraded.set(labels, Number(findCondition(login, 'Degraded')?.status === 'True'))
+  }
+
+  function measureAll(logins: readonly Login[]): void {
+    for (const gauge of [age, stuck, blocked, degraded]) gauge.reset()
+    const uids = new Set(logins.map(({ metadata }) => metadata.uid))
+    for (const uid of overlapSeenAt.keys()) if (!uids.has(uid)) overlapSeenAt.delete(uid)
+    for (const login of logins) measure(login)
   }
 
   function createApp({ logins, isReady }: Source): Hono {
@@ -60,11 +104,17 @@ export function createMonitor(now: () => number) {
         isReady() ? c.text('ok') : c.text('cannot watch Logins or Secrets: see the log', 503),
       )
       .get('/metrics', async (c) => {
-        for (const gauge of [age, stuck]) gauge.reset()
-        for (const login of logins()) measure(login)
+        measureAll(logins())
+        watching.set(Number(isReady()))
         return c.body(await registry.metrics(), 200, { 'Content-Type': registry.contentType })
       })
   }
 
   return { createApp, onDelivery: (cause: MintCause) => deliveries.inc({ cause }) }
+}
+
+/** The end of the overlap after the last delivery. 0 for a Login that has none. */
+function findOverlapEnd({ spec, status }: Login): number {
+  if (spec.restart !== false || !status?.lastRotationTime) return 0
+  return Date.parse(status.lastRotationTime) + (spec.overlapSeconds ?? OVERLAP_SECONDS) * 1000
 }

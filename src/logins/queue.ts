@@ -1,48 +1,118 @@
-/** Runs work by key: never twice at once for one key, and only a few keys at a time. */
+/**
+ * Runs work by key, such as `namespace/name`: never twice at once for one key, and only a few keys at a time.
+ * Namespaces take turns, and none can take all places.
+ */
 
-const CONCURRENCY = 8
-/** Work that takes longer gives up its place, so that a Login whose calls hang holds up no other. */
+const PLACES = { all: 8, ofNamespace: 4, reserved: 2 }
+/** Work that takes longer gives up its place, so that work whose calls hang holds up no other. */
 const SLOW_MS = 2000
+/** Slow work still needs memory. Above `all`, a namespace runs one key at a time. */
+const MAX_RUNNING = { all: 64, ofNamespace: 32 }
+/** For each namespace, within `SLOW_MS`. This limits its calls and its share of the CPU. */
+const MAX_STARTS = 40
+
+interface Namespace {
+  readonly urgent: Set<string>
+  readonly waiting: Set<string>
+  running: number
+  placed: number
+  recentStarts: number
+}
 
 /** `work` must not reject. It returns the delay until it wants to run again, if it does. */
 export function createQueue(work: (key: string) => Promise<number | undefined>, signal: AbortSignal) {
-  const [urgent, waiting] = [new Set<string>(), new Set<string>()]
+  /** The one that has waited longest for a start comes first. */
+  const namespaces = new Map<string, Namespace>()
   const running = new Map<string, Promise<void>>()
   const placed = new Set<string>()
   const timers = new Map<string, NodeJS.Timeout>()
-  signal.addEventListener('abort', () => timers.forEach(clearTimeout))
+  const slowTimers = new Set<NodeJS.Timeout>()
+  signal.addEventListener('abort', () => [...timers.values(), ...slowTimers].forEach(clearTimeout))
 
   function add(key: string, isUrgent = false): void {
-    if (isUrgent) urgent.add(key)
-    else waiting.add(key)
+    const name = namespaceOf(key)
+    const namespace = namespaces.get(name) ?? createNamespace()
+    namespaces.set(name, namespace)
+    namespace[isUrgent ? 'urgent' : 'waiting'].add(key)
     startNext()
   }
 
+  function hasRoom(namespace: Namespace): boolean {
+    if (namespace.recentStarts >= MAX_STARTS) return false
+    // The reserved places are for namespaces in which nothing runs.
+    if (namespace.running === 0) return true
+    return (
+      placed.size < PLACES.all - PLACES.reserved &&
+      namespace.placed < PLACES.ofNamespace &&
+      namespace.running < MAX_RUNNING.ofNamespace &&
+      running.size < MAX_RUNNING.all
+    )
+  }
+
+  function findNext(kind: 'urgent' | 'waiting') {
+    for (const namespace of namespaces.values()) {
+      if (!hasRoom(namespace)) continue
+      for (const key of namespace[kind]) if (!running.has(key)) return { key, namespace }
+    }
+    return undefined
+  }
+
   function startNext(): void {
-    for (const keys of [urgent, waiting]) {
-      for (const key of keys) {
-        if (signal.aborted || placed.size >= CONCURRENCY) return
-        if (!running.has(key)) running.set(key, run(key))
-      }
+    while (!signal.aborted && placed.size < PLACES.all) {
+      const next = findNext('urgent') ?? findNext('waiting')
+      if (!next) return
+      running.set(next.key, run(next.key, next.namespace))
     }
   }
 
-  async function run(key: string): Promise<void> {
-    for (const keys of [urgent, waiting]) keys.delete(key)
+  async function run(key: string, namespace: Namespace): Promise<void> {
+    const name = namespaceOf(key)
+    namespaces.delete(name)
+    namespaces.set(name, namespace)
+    for (const keys of [namespace.urgent, namespace.waiting]) keys.delete(key)
     clearTimeout(timers.get(key))
     timers.delete(key)
-    const leave = () => {
-      placed.delete(key)
+    placed.add(key)
+    namespace.placed += 1
+    namespace.running += 1
+    namespace.recentStarts += 1
+
+    let hasPlace = true
+    function leavePlace(): void {
+      if (hasPlace) {
+        placed.delete(key)
+        namespace.placed -= 1
+      }
+      hasPlace = false
+      if (isIdle(namespace)) namespaces.delete(name)
       startNext()
     }
-    placed.add(key)
-    const slow = setTimeout(leave, SLOW_MS)
+    const slow = setTimeout(() => {
+      slowTimers.delete(slow)
+      namespace.recentStarts -= 1
+      leavePlace()
+    }, SLOW_MS)
+    slowTimers.add(slow)
+
     const delay = await work(key)
-    clearTimeout(slow)
     running.delete(key)
+    namespace.running -= 1
     if (delay !== undefined && !signal.aborted) timers.set(key, setTimeout(add, delay, key))
-    leave()
+    leavePlace()
   }
 
   return { add, finishRunning: () => Promise.all(running.values()) }
 }
+
+const namespaceOf = (key: string): string => key.split('/', 1)[0] ?? ''
+
+const createNamespace = (): Namespace => ({
+  urgent: new Set(),
+  waiting: new Set(),
+  running: 0,
+  placed: 0,
+  recentStarts: 0,
+})
+
+const isIdle = ({ urgent, waiting, running, recentStarts }: Namespace): boolean =>
+  urgent.size + waiting.size + running + recentStarts === 0

@@ -29,6 +29,8 @@ export interface State {
   readonly waitingFor?: string
   /** When time alone changes this state. */
   readonly until?: number | undefined
+  /** The Login is ready, although the reason is not `Delivered`. */
+  readonly isReady?: boolean
 }
 
 export const state = (

@@ -1,0 +1,42 @@
+/** Ways to take turns, so that large objects are neither in memory all at once nor read without a pause. */
+import { sleep } from '../core/time-limit.ts'
+
+/** Lets `places` callers in at a time, in the order of their arrival. Each must call `leave` once. */
+export function createGate(places: number) {
+  const waiting: (() => void)[] = []
+  let inside = 0
+  return {
+    async enter(): Promise<void> {
+      if (inside < places) inside += 1
+      else await new Promise<void>((resolve) => waiting.push(resolve))
+    },
+    leave(): void {
+      const next = waiting.shift()
+      if (next) next()
+      else inside -= 1
+    },
+  }
+}
+
+/** Parsing this much takes about a tenth of a core. */
+const BYTES_PER_SECOND = 5_000_000
+
+/**
+ * Gives each namespace one turn at a time. A turn ends with the number of bytes that it has read, and the namespace
+ * then pauses in proportion to them.
+ */
+export function createTurns() {
+  const lastTurns = new Map<string, Promise<void>>()
+  return async function takeTurn(namespace: string): Promise<(bytes: number) => void> {
+    const previous = lastTurns.get(namespace)
+    const { promise: bytesRead, resolve: endTurn } = Promise.withResolvers<number>()
+    const turn = bytesRead.then(async (bytes) => {
+      const pauseMs = Math.floor((bytes / BYTES_PER_SECOND) * 1000)
+      if (pauseMs > 0) await sleep(pauseMs)
+      if (lastTurns.get(namespace) === turn) lastTurns.delete(namespace)
+    })
+    lastTurns.set(namespace, turn)
+    await previous
+    return endTurn
+  }
+}

@@ -1,0 +1,32 @@
+/** What the helper keeps of a Login between passes. A pass reads the whole Login again. */
+import { type Login, type LoginStatus, secretName } from './login.ts'
+
+/** The helper's own status is smaller, even with the longest messages. */
+const MAX_STATUS_LENGTH = 8192
+const MAX_CONDITIONS = 8
+/** Longer than any reason, type or time that the helper writes. */
+const MAX_WORD_LENGTH = 64
+
+/** Has at most 10 KiB. The schema limits the fields of the spec that it keeps. */
+export function summarize(login: Login): Login {
+  const { namespace, name, uid, generation, resourceVersion } = login.metadata
+  const metadata = { namespace, name, uid, generation, resourceVersion }
+  const spec = { ...login.spec, secret: { name: secretName(login) } }
+  const { status } = login
+  if (!status || JSON.stringify(status).length <= MAX_STATUS_LENGTH) return { ...login, metadata, spec }
+  // A pass that cannot read the Login reports its failure on this copy. Without a version, the API server refuses
+  // that write, which would lose the rest of the status.
+  return { ...login, metadata: { ...metadata, resourceVersion: '' }, spec, status: forMetrics(status) }
+}
+
+function forMetrics({ observedGeneration, lastRotationTime, conditions = [] }: LoginStatus): LoginStatus {
+  const isShort = (...words: readonly string[]) => words.every(({ length }) => length <= MAX_WORD_LENGTH)
+  return {
+    observedGeneration,
+    lastRotationTime: isShort(lastRotationTime ?? '') ? lastRotationTime : undefined,
+    conditions: conditions
+      .filter(({ type, reason, lastTransitionTime }) => isShort(type, reason, lastTransitionTime))
+      .slice(0, MAX_CONDITIONS)
+      .map((condition) => ({ ...condition, message: '' })),
+  }
+}

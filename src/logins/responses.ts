@@ -1,0 +1,119 @@
+/** Reads the API server's responses within a fixed number of bytes, however large the objects and the lists are. */
+import type { Fetch } from '../core/deps.ts'
+import { parseJson, textAt } from '../core/json.ts'
+import { timeLimit } from '../core/time-limit.ts'
+import { KUBE_ORIGIN } from '../k8s/send.ts'
+import { VERSION } from '../version.ts'
+import { CallError, describeError } from './call-error.ts'
+import { createGate } from './gate.ts'
+
+export const USER_AGENT = `mintonce-logins/${VERSION}`
+export const TIMEOUT_MS = 30_000
+
+const KIB = 1024
+const MIB = 1024 * KIB
+/** etcd stores at most 1.5 MiB by default, and JSON needs up to six bytes for one of them. */
+const MAX_OBJECT_BYTES = 10 * MIB
+const SMALL_BODY_BYTES = 64 * KIB
+/** For the whole process. The other large bodies wait in their connections. */
+const largeBodies = createGate(2)
+
+/** Undefined if the body has more than `maxBytes`. */
+async function readText({ body }: Response, maxBytes: number): Promise<string | undefined> {
+  const chunks: Uint8Array[] = []
+  let bytes = 0
+  let isLarge = false
+  try {
+    for await (const chunk of body ?? []) {
+      bytes += chunk.length
+      if (bytes > maxBytes) return undefined
+      chunks.push(chunk)
+      if (!isLarge && bytes > SMALL_BODY_BYTES) {
+        isLarge = true
+        await largeBodies.enter()
+      }
+    }
+    return Buffer.concat(chunks).toString()
+  } finally {
+    if (isLarge) largeBodies.leave()
+  }
+}
+
+const tooLarge = () => new CallError(`an object has more than ${MAX_OBJECT_BYTES / MIB} MiB: make it smaller`)
+
+/** The text of a response that holds one object. */
+export async function readObject(response: Response): Promise<string> {
+  const text = await readText(response, MAX_OBJECT_BYTES)
+  if (text === undefined) throw tooLarge()
+  return text
+}
+
+/** Reads a body to its end and keeps nothing. Cancelling it would close the connection. */
+export async function discard({ body }: Response): Promise<void> {
+  for await (const _chunk of body ?? []);
+}
+
+export interface ListRequest<T> {
+  /** What the objects are called in an error message. */
+  readonly what: string
+  readonly path: string
+  readonly query?: Readonly<Record<string, string>>
+  readonly accept?: string
+  readonly signal?: AbortSignal
+  readonly onItem: (item: T) => void
+  /** Hears how much each response has cost, also if the list fails later. */
+  readonly onBytes?: (bytes: number) => void
+}
+
+const PAGE = { firstItems: 50, maxItems: 500, growth: 4, wantedBytes: 512 * KIB, maxBytes: 2 * MIB }
+
+/**
+ * Reads a consistent list, and returns its resourceVersion. The API server limits a page only by the number of its
+ * objects, so this chooses that number from the size of the last page. It abandons a page that turns out too large,
+ * and goes on with a single object.
+ */
+export async function readList<T>(fetch: Fetch, request: ListRequest<T>): Promise<string> {
+  let limit = PAGE.firstItems
+  let next = ''
+  for (;;) {
+    const page = await readPage(fetch, request, limit, next).catch((error) => {
+      const status = error instanceof CallError ? error.status : undefined
+      const code = status ? ` (${status})` : ''
+      throw new CallError(`could not list ${request.what}${code}: ${describeError(error)}`, status)
+    })
+    if (!page) {
+      limit = 1
+      continue
+    }
+    if (!page.next) return page.resourceVersion
+    next = page.next
+    const fitting = Math.ceil((limit * PAGE.wantedBytes) / page.bytes)
+    limit = Math.min(fitting, limit * PAGE.growth, PAGE.maxItems)
+  }
+}
+
+/** Hands over the page's objects. Undefined if the page is too large. */
+async function readPage<T>(fetch: Fetch, request: ListRequest<T>, limit: number, next: string) {
+  const { path, query, accept = 'application/json', onItem, onBytes } = request
+  const search = new URLSearchParams({ ...query, limit: String(limit), ...(next && { continue: next }) })
+  const headers = { Accept: accept, 'User-Agent': USER_AGENT }
+  const { signal, release } = timeLimit(TIMEOUT_MS, request.signal)
+  try {
+    const response = await fetch(new Request(`${KUBE_ORIGIN}${path}?${search}`, { headers, signal }))
+    const maxBytes = limit === 1 ? MAX_OBJECT_BYTES : PAGE.maxBytes
+    const text = await readText(response, maxBytes)
+    onBytes?.(text?.length ?? maxBytes)
+    if (!response.ok)
+      throw new CallError(textAt(parseJson(text ?? ''), 'message') ?? 'refused', response.status)
+    if (text === undefined && limit === 1) throw tooLarge()
+    if (text === undefined) return undefined
+
+    const { items, metadata } = JSON.parse(text)
+    // An empty list of metadata has `items: null`.
+    for (const item of items ?? []) onItem(item)
+    const resourceVersion = textAt(metadata, 'resourceVersion') ?? ''
+    return { bytes: text.length, next: textAt(metadata, 'continue'), resourceVersion }
+  } finally {
+    release()
+  }
+}
