@@ -97,3 +97,34 @@ spec:
             description: >-
               Passwords may not be rotated, and stuck Logins go unnoticed. Run `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
+        # The helper still answers scrapes when it cannot watch. One helper that watches is enough.
+        - alert: MintonceLoginsNotWatched
+          expr: max(mintonce_login_helper_ready) == 0
+          for: 5m
+          labels: {severity: warning, namespace: mintonce}
+          annotations:
+            summary: The helper for Logins cannot list or watch Logins or their Secrets.
+            description: >-
+              Passwords may not be delivered or rotated. Run `mintonce doctor`, and search the helper's log for watch_failed.
+              See docs/operations.md#when-something-is-wrong.
+        # The wait covers a release whose Login and workloads change one after the other.
+        - alert: MintonceLoginRotationBlocked
+          expr: max by (namespace, login) (mintonce_login_rotation_blocked) == 1
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: "A rotation of Login {{ $labels.namespace }}/{{ $labels.login }} would lock its application out."
+            description: >-
+              The password keeps working, but the helper will not rotate it. Read the condition Rotatable in
+              `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, or run `mintonce doctor`.
+              See docs/operations.md#when-something-is-wrong.
+        - alert: MintonceLoginDegraded
+          expr: max by (namespace, login) (mintonce_login_degraded) == 1
+          for: 2m
+          labels: {severity: critical}
+          annotations:
+            summary: "A workload of Login {{ $labels.namespace }}/{{ $labels.login }} has had no ready pod since its old password ended."
+            description: >-
+              It may have saved the old password. Read the condition Degraded in
+              `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, then run `mintonce doctor`.
+              See docs/operations.md#when-something-is-wrong.

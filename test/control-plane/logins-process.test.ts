@@ -133,6 +133,7 @@ test('its watches notice a deleted Secret, a forced mint and a revoke; wrong Log
   const metrics = await scrape()
   expect(metrics).toMatch(new RegExp(`^mintonce_login_password_age_seconds{${labels}} \\d`, 'm'))
   expect(metrics).toContain('mintonce_login_rotations_total{cause="repair"} 2\n')
+  expect(metrics).toContain('\nmintonce_login_helper_ready 1\n')
   expect(metrics).not.toContain('reason="WaitingForAccount"')
   expect([...metrics.matchAll(/^# TYPE (mintonce\w+)/gm)].map(([, name]) => name).sort()).toEqual(
     keysOf(await readPage('docs/metrics.md'), 'metric of the helper', 'labels', 'what it is').toSorted(),
@@ -185,6 +186,7 @@ test('without the right to watch, it is not ready and says why', async () => {
   const helper = await start([], await place.kubeconfigOf('default', 'default'))
   await expect.poll(helper.output, SOON).toContain('logins (403): check its roles')
   expect((await helper.get('/readyz')).status).toBe(503)
+  expect(await (await helper.get('/metrics')).text()).toContain('\nmintonce_login_helper_ready 0\n')
 })
 
 const once = (shop: Shop, ...flags: readonly string[]) =>

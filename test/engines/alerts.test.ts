@@ -77,6 +77,8 @@ const API_SERVICE = 'aggregator_unavailable_apiservice{name="v1alpha1.credential
 const TIMER = { 'mintonce_expiry_info{mode="timer"}': '1x30' }
 const helper = (pod: string) => `up{job="mintonce-logins-metrics",pod="${pod}"}`
 const stuck = (reason: string) => `mintonce_login_stuck{namespace="shop",login="orders",reason="${reason}"}`
+const blocked = (reason: string) => stuck(reason).replace('stuck', 'rotation_blocked')
+const DEGRADED = 'mintonce_login_degraded{namespace="shop",login="orders"}'
 const pods = (name: string, ...values: readonly string[]) =>
   Object.fromEntries(values.map((each, pod) => [`mintonce_${name}{pod="${pod}"}`, each]))
 const looks = (...values: readonly string[]) => pods('expiry_last_look_timestamp_seconds', ...values)
@@ -126,6 +128,22 @@ const CASES: readonly (readonly [what: string, series: Record<string, string>, a
   ['the helper loses its pods', { [helper('a')]: '1x5 stale' }, 'LoginsDown'],
   ['the helper gets a new pod', { [helper('a')]: '1x5 stale', [helper('b')]: '_x8 1x22' }],
   ['one of two helpers answers', { [helper('a')]: '0x30', [helper('b')]: '1x30' }],
+  [
+    'the helper answers, and may not list Logins',
+    { [helper('a')]: '1x30', ...pods('login_helper_ready', '0x30') },
+    'LoginsNotWatched',
+  ],
+  ['the helper loses its watches for three minutes', pods('login_helper_ready', '1x26 0x3')],
+  ['one of two helpers watches', pods('login_helper_ready', '0x30', '1x30')],
+  [
+    'a blocked rotation changes its reason',
+    { [blocked('A')]: '1x20 stale', [blocked('B')]: '_x21 1x9' },
+    'LoginRotationBlocked',
+  ],
+  ['a rotation is blocked for ten minutes', { [blocked('A')]: '_x20 1x10' }],
+  ['a Login has only a warning', { [blocked('NoReaders')]: '0x30' }],
+  ['a workload stays unready after a rotation', { [DEGRADED]: '0x25 1x4' }, 'LoginDegraded'],
+  ['a workload recovers after a rotation', { [DEGRADED]: '1x25 0x4' }],
 ]
 
 test.for(CASES)('%s', async ([, series, alert]) => {

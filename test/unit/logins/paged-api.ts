@@ -1,0 +1,46 @@
+/** An API server that only lists. It pages as kube-apiserver does, and counts what the client reads. */
+import type { Fetch } from '../../../src/core/deps.ts'
+
+const CHUNK_BYTES = 64 * 1024
+
+/** Sends a chunk only when the client asks for it, as a connection does. */
+export function streamed(text: string, onChunk: (bytes: number) => void): Response {
+  const bytes = Buffer.from(text)
+  let sent = 0
+  function pull(controller: ReadableStreamDefaultController): void {
+    const chunk = bytes.subarray(sent, sent + CHUNK_BYTES)
+    sent += chunk.length
+    onChunk(chunk.length)
+    controller.enqueue(chunk)
+    if (sent === bytes.length) controller.close()
+  }
+  const headers = { 'Content-Type': 'application/json' }
+  return new Response(new ReadableStream({ pull }, { highWaterMark: 0 }), { headers })
+}
+
+/** `lists` has the objects, or an HTTP status, by the end of the path, such as `shop/pods`. */
+export function createPagedApi(lists: Record<string, readonly object[] | number>) {
+  const calls: { readonly list: string; readonly limit: number; bytes: number }[] = []
+  /** A response has its content at once, and arrives after this. */
+  const controls = { delay: Promise.resolve() }
+  const fetch: Fetch = async ({ url }) => {
+    const { pathname, searchParams } = new URL(url)
+    const list = pathname.split('/').slice(-2).join('/')
+    const call = { list, limit: Number(searchParams.get('limit')), bytes: 0 }
+    calls.push(call)
+    const all = lists[list] ?? []
+    if (typeof all === 'number') return Response.json({ message: 'not now' }, { status: all })
+    const from = Number(searchParams.get('continue'))
+    const to = from + call.limit
+    const metadata = { resourceVersion: '1', ...(to < all.length && { continue: String(to) }) }
+    const text = JSON.stringify({ metadata, items: all.slice(from, to) })
+    await controls.delay
+    return streamed(text, (bytes) => {
+      call.bytes += bytes
+    })
+  }
+  return { fetch, calls, controls, lists }
+}
+
+export const times = <T>(count: number, make: (index: number) => T): T[] =>
+  Array.from({ length: count }, (_, index) => make(index))
