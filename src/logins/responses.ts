@@ -1,4 +1,5 @@
 /** Reads the API server's responses within a fixed number of bytes, however large the objects and the lists are. */
+import { StringDecoder } from 'node:string_decoder'
 import type { Fetch } from '../core/deps.ts'
 import { parseJson, textAt } from '../core/json.ts'
 import { timeLimit } from '../core/time-limit.ts'
@@ -20,20 +21,22 @@ const largeBodies = createGate(2)
 
 /** Undefined if the body has more than `maxBytes`. */
 async function readText({ body }: Response, maxBytes: number): Promise<string | undefined> {
-  const chunks: Uint8Array[] = []
+  // Buffers that are kept until the end would be freed much later than strings, because they are outside the heap.
+  const decoder = new StringDecoder()
+  let text = ''
   let bytes = 0
   let isLarge = false
   try {
     for await (const chunk of body ?? []) {
       bytes += chunk.length
       if (bytes > maxBytes) return undefined
-      chunks.push(chunk)
+      text += decoder.write(chunk)
       if (!isLarge && bytes > SMALL_BODY_BYTES) {
         isLarge = true
         await largeBodies.enter()
       }
     }
-    return Buffer.concat(chunks).toString()
+    return text + decoder.end()
   } finally {
     if (isLarge) largeBodies.leave()
   }
