@@ -30,6 +30,7 @@ import { discard, readList, readObject, TIMEOUT_MS, USER_AGENT } from './respons
 export { CallError, describeError, unless }
 
 const MANAGER = 'mintonce-logins'
+const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json'
 
 /** `secrets` are the objects that a refusal could quote. */
 async function call<T>(what: string, work: Promise<T>, secrets?: readonly V1Secret[]): Promise<T> {
@@ -50,15 +51,19 @@ const configure = (fetch: Fetch) =>
     httpApi: wrapHttpLibrary({
       async send(request) {
         const { signal, release } = timeLimit(TIMEOUT_MS)
-        const headers = { ...request.getHeaders(), 'User-Agent': USER_AGENT }
+        // The response to a write repeats the whole object, and only `setStatus` returns it.
+        const needsObject = request.getHttpMethod() === 'GET' || request.getUrl().endsWith('/status')
+        const Accept = needsObject ? 'application/json' : METADATA_ONLY
+        const headers = { ...request.getHeaders(), Accept, 'User-Agent': USER_AGENT }
         const body = (request.getBody() as string | undefined) ?? null
         try {
           const response = await fetch(
             new Request(request.getUrl(), { method: request.getHttpMethod(), headers, body, signal }),
           )
-          // The response to a write repeats the whole object, and no caller needs it.
-          const isEcho = response.ok && request.getHttpMethod() !== 'GET'
-          const text = isEcho ? await discard(response).then(() => '{}') : await readObject(response)
+          const text =
+            response.ok && !needsObject
+              ? await discard(response).then(() => '{}')
+              : await readObject(response)
           const content = {
             text: async () => text,
             binary: async () => Buffer.from(text),
@@ -99,10 +104,10 @@ export function createCluster(fetch: Fetch, readerOptions: ReaderOptions = {}) {
         unless(404),
       ),
 
-    async setStatus(login: Login, status: LoginStatus): Promise<void> {
+    async setStatus(login: Login, status: LoginStatus): Promise<Login> {
       const { namespace, name } = login.metadata
       const request = { ...LOGINS, namespace, name, body: { ...login, status } }
-      await call('write the status', objects.replaceNamespacedCustomObjectStatus(request))
+      return call<Login>('write the status', objects.replaceNamespacedCustomObjectStatus(request))
     },
 
     getSecret: (name: Name) =>

@@ -40,6 +40,8 @@ const RETRY_MS = { first: 200, longest: 60_000 }
 
 /** The helper keeps a summary of each Login in memory, so it serves only this many in one namespace. */
 const MAX_LOGINS = 2000
+/** The successful dry runs of restarts that it remembers for one namespace. */
+const MAX_DRY_RUNS = 10_000
 
 export const isLoginReady = (state: State | undefined): boolean =>
   state?.reason === 'Delivered' || state?.isReady === true
@@ -47,16 +49,27 @@ export const isLoginReady = (state: State | undefined): boolean =>
 /** What the helper and `--once` share: the Logins that they serve, and passes within the limits on memory. */
 function createPasses(options: HelperOptions) {
   const entries = new Map<string, Entry>()
-  const secretsIn = (namespace: string) =>
-    [...entries.values()]
-      .filter(({ login }) => login.metadata.namespace === namespace)
-      .map(({ login }) => secretName(login))
+  const entriesIn = (namespace: string) =>
+    [...entries.values()].filter(({ login }) => login.metadata.namespace === namespace)
+  const secretsIn = (namespace: string) => entriesIn(namespace).map(({ login }) => secretName(login))
   const cluster = createCluster(options.fetch, { secretsIn })
   const inTurn = createLargePasses(cluster)
-  const pass = (entry: Entry) =>
-    inTurn(entry.login.metadata.namespace, (limited) =>
+
+  /** Passes remember workloads by name. Forgetting a dry run only means that the next pass repeats it. */
+  function trim(entry: Entry, state: State | undefined): void {
+    if (state?.reason === 'Delivered') delete entry.restarted
+    const sizes = entriesIn(entry.login.metadata.namespace).map(({ restartable }) => restartable?.size ?? 0)
+    if (sizes.reduce((sum, size) => sum + size, 0) > MAX_DRY_RUNS) delete entry.restartable
+  }
+
+  async function pass(entry: Entry): Promise<State | undefined> {
+    const state = await inTurn(entry.login.metadata.namespace, (limited) =>
       runPass({ ...options, cluster: limited }, entry.login, entry),
     )
+    trim(entry, state)
+    return state
+  }
+
   return { entries, cluster, pass }
 }
 

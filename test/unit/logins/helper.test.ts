@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { sleep } from '../../../src/core/time-limit.ts'
 import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../../../src/logins/helper.ts'
-import { runPass } from '../../../src/logins/pass.ts'
+import { type Memory, runPass } from '../../../src/logins/pass.ts'
 import type { State } from '../../../src/logins/status.ts'
 import { createPagedApi, times } from './paged-api.ts'
 
@@ -107,4 +107,18 @@ test.each(['SecretUnusable', 'RotationBlocked'])('a Login with the reason %s is 
   startHelper(options)
   await vi.advanceTimersByTimeAsync(3500)
   expect(runPass).toHaveBeenCalledTimes(4)
+})
+
+test('between passes, a namespace keeps a limited number of workloads in memory', async () => {
+  const memories: Memory[] = []
+  const { options } = setUp(times(5, login), async (_services, { metadata }, memory) => {
+    await sleep(10 * Number(metadata.uid))
+    const names = new Set(times(4000, String))
+    memories.push(Object.assign(memory, { restartable: names, restarted: { id: 'id', names } }))
+    return DELIVERED
+  })
+  startHelper(options)
+  await vi.advanceTimersByTimeAsync(1000)
+  expect(memories.filter(({ restartable }) => restartable)).toHaveLength(2)
+  expect(memories.filter(({ restarted }) => restarted)).toEqual([])
 })

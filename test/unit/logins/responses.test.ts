@@ -81,3 +81,11 @@ test('the response to a restart is read to its end, and neither kept nor parsed'
   )
   expect(read).toBe(11 * MB)
 })
+
+test('a write of the status returns the new version of the Login', async () => {
+  const metadata = { namespace: 'shop', name: 'orders', uid: 'uid', generation: 1, resourceVersion: '1' }
+  const login = { metadata, spec: { credentials: { names: ['a'] } } }
+  const written = { ...login, metadata: { ...metadata, resourceVersion: '2' } }
+  const cluster = createCluster(async () => Response.json(written))
+  expect(await cluster.setStatus(login, { observedGeneration: 1 })).toEqual(written)
+})
