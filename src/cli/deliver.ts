@@ -1,23 +1,19 @@
 /** `mintonce deliver`: connects the helper of `src/logins` to a cluster, to mintonce and to this process. */
-import { randomUUID } from 'node:crypto'
-import { once } from 'node:events'
-import type { AddressInfo } from 'node:net'
-import { hostname } from 'node:os'
-import { serve } from '@hono/node-server'
 import { createClient } from '../client/client.ts'
 import type { Config } from '../config/config.ts'
+import { withUserAgent } from '../controller/client.ts'
 import type { Fetch } from '../core/deps.ts'
 import { codeOf } from '../core/error-code.ts'
 import { createLog } from '../core/log.ts'
-import { sleep, timeLimit } from '../core/time-limit.ts'
+import { timeLimit } from '../core/time-limit.ts'
 import { readText } from '../k8s/node-files.ts'
 import { createHttpsClient } from '../k8s/node-https.ts'
 import { parseTokenFile } from '../k8s/node-in-cluster.ts'
 import { KUBE_ORIGIN } from '../k8s/send.ts'
 import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../logins/helper.ts'
 import { createMonitor } from '../logins/monitor.ts'
-import { VERSION } from '../version.ts'
 import { type ClusterOptions, openCluster } from './cluster.ts'
+import { listenForStop, nameInstance, serveUntilStopped } from './run-controller.ts'
 import { formatColumns } from './table.ts'
 
 export interface DeliverCommand {
@@ -36,9 +32,6 @@ export interface DeliverCommand {
   readonly port: number | undefined
 }
 
-/** Less than a pod's default grace period. */
-const STOP_MS = 20_000
-
 /** Returns the exit code. */
 export async function runDeliver(
   { logLevel, listenAddress }: Config,
@@ -50,8 +43,7 @@ export async function runDeliver(
   // With --once, standard output is for the result.
   const output = timeoutMs === undefined ? process.stdout : process.stderr
   const log = createLog(logLevel, now, (line) => output.write(`${line}\n`))
-  const stop = new AbortController()
-  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => stop.abort())
+  const signal = listenForStop()
 
   const access = await openCluster(command.cluster)
   const fetch: Fetch = (request) => access.fetch(request)
@@ -59,28 +51,25 @@ export async function runDeliver(
   const options: HelperOptions = {
     now,
     log,
-    fetch,
+    fetch: withUserAgent(fetch, 'mintonce-logins'),
     mintonce: createClient({
       group,
       ...(server ? await reachServer(server) : { baseUrl: KUBE_ORIGIN, fetch }),
     }),
     consent,
-    helper: `${hostname()}-${randomUUID().slice(0, 8)}`,
+    helper: nameInstance(),
     onDelivery: monitor.onDelivery,
     namespaces,
     watchedGroup: server ? undefined : group,
     resyncMs,
-    signal: stop.signal,
+    signal,
   }
   if (timeoutMs !== undefined) return deliverOnce(options, timeoutMs, print)
 
   const helper = startHelper(options)
-  const listening =
-    port === undefined ? undefined : await listen(monitor.createApp(helper).fetch, port, listenAddress)
-  log('info', 'started', { version: VERSION, namespaces, port: listening })
-  if (!stop.signal.aborted) await once(stop.signal, 'abort')
-  await Promise.race([helper.finishRunning(), sleep(STOP_MS)])
-  log('info', 'stopped', {})
+  const probes =
+    port === undefined ? undefined : { app: monitor.createApp(helper), port, address: listenAddress }
+  await serveUntilStopped({ log, signal, namespaces, probes, finish: helper.finishRunning })
   return 0
 }
 
@@ -104,16 +93,4 @@ async function reachServer({ url, tokenFile, caFile }: NonNullable<DeliverComman
   const tls = caFile === undefined ? {} : { ca: await readFile('ca-file', caFile) }
   const client = createHttpsClient(undefined, tls)
   return { baseUrl: url, token, fetch: (request: Request) => client.fetch(request) }
-}
-
-async function listen(
-  fetch: Parameters<typeof serve>[0]['fetch'],
-  port: number,
-  address: string | undefined,
-) {
-  const server = serve({ fetch, port, overrideGlobalObjects: false, ...(address && { hostname: address }) })
-  await once(server, 'listening').catch((error) => {
-    throw new Error(`cannot listen on --port ${port} (${codeOf(error)})`)
-  })
-  return (server.address() as AddressInfo).port
 }

@@ -1,81 +1,19 @@
 /** The helper's calls to the Kubernetes API. Every failure becomes a `CallError`, whose message is safe to show. */
-import {
-  ApiException,
-  CoreV1Api,
-  CustomObjectsApi,
-  createConfiguration,
-  PatchStrategy,
-  ResponseContext,
-  ServerConfiguration,
-  setHeaderOptions,
-  type V1Secret,
-  wrapHttpLibrary,
-} from '@kubernetes/client-node'
+import { PatchStrategy, setHeaderOptions, type V1Secret } from '@kubernetes/client-node'
+import { CallError, describeError, unless } from '../controller/call-error.ts'
+import { call, createApis } from '../controller/client.ts'
+import { readList } from '../controller/responses.ts'
 import type { Fetch } from '../core/deps.ts'
-import { parseJson, textAt } from '../core/json.ts'
-import { timeLimit } from '../core/time-limit.ts'
-import { toEventObject } from '../k8s/event.ts'
 import { joinPath, toScopeSegments } from '../k8s/names.ts'
-import type { KubeEvent } from '../k8s/objects.ts'
-import { redactedReason } from '../k8s/redact.ts'
-import { KUBE_ORIGIN } from '../k8s/send.ts'
-import { CallError, describeError, unless } from './call-error.ts'
-import { GROUP, LOGINS, type Login, type LoginStatus, type Name } from './login.ts'
+import { LOGINS, type Login, type LoginStatus, type Name } from './login.ts'
 import { summarize } from './login-summary.ts'
 import { PASSWORD_MANAGER } from './old-pods.ts'
 import { createReaderLists, type ReaderOptions } from './reader-lists.ts'
 import type { Consumer } from './readers.ts'
-import { discard, readList, readObject, TIMEOUT_MS, USER_AGENT } from './responses.ts'
 
 export { CallError, describeError, unless }
 
 const MANAGER = 'mintonce-logins'
-const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json'
-
-/** `secrets` are the objects that a refusal could quote. */
-async function call<T>(what: string, work: Promise<T>, secrets?: readonly V1Secret[]): Promise<T> {
-  try {
-    return await work
-  } catch (error) {
-    if (!(error instanceof ApiException)) throw new CallError(`could not ${what}: ${describeError(error)}`)
-    const status = typeof error.body === 'string' ? parseJson(error.body) : error.body
-    const why = secrets ? redactedReason(status, secrets) : textAt(status, 'message')
-    throw new CallError(`could not ${what} (${error.code})${why ? `: ${why}` : ''}`, error.code)
-  }
-}
-
-/** By itself, the library opens a TLS connection for each call. `fetch` keeps them open. */
-const configure = (fetch: Fetch) =>
-  createConfiguration({
-    baseServer: new ServerConfiguration(KUBE_ORIGIN, {}),
-    httpApi: wrapHttpLibrary({
-      async send(request) {
-        const { signal, release } = timeLimit(TIMEOUT_MS)
-        // The response to a write repeats the whole object, and only `setStatus` returns it.
-        const needsObject = request.getHttpMethod() === 'GET' || request.getUrl().endsWith('/status')
-        const Accept = needsObject ? 'application/json' : METADATA_ONLY
-        const headers = { ...request.getHeaders(), Accept, 'User-Agent': USER_AGENT }
-        const body = (request.getBody() as string | undefined) ?? null
-        try {
-          const response = await fetch(
-            new Request(request.getUrl(), { method: request.getHttpMethod(), headers, body, signal }),
-          )
-          const text =
-            response.ok && !needsObject
-              ? await discard(response).then(() => '{}')
-              : await readObject(response)
-          const content = {
-            text: async () => text,
-            binary: async () => Buffer.from(text),
-            stream: () => null,
-          }
-          return new ResponseContext(response.status, Object.fromEntries(response.headers), content)
-        } finally {
-          release()
-        }
-      },
-    }),
-  })
 
 const apps = (kind: Consumer['kind']) => ({ group: 'apps', version: 'v1', plural: `${kind}s` })
 
@@ -86,9 +24,7 @@ export const loginsPath = (namespace: string | undefined): string =>
 export type Cluster = ReturnType<typeof createCluster>
 
 export function createCluster(fetch: Fetch, readerOptions: ReaderOptions = {}) {
-  const configuration = configure(fetch)
-  const core = new CoreV1Api(configuration)
-  const objects = new CustomObjectsApi(configuration)
+  const { core, objects, createEvent } = createApis(fetch)
 
   return {
     /** Returns their summaries. */
@@ -149,13 +85,6 @@ export function createCluster(fetch: Fetch, readerOptions: ReaderOptions = {}) {
       await call(`restart ${kind}/${name}`, patch).catch(unless(404))
     },
 
-    async createEvent(event: KubeEvent, now: number, instance: string): Promise<void> {
-      const body = { ...toEventObject(event, now, instance), reportingController: `${GROUP}/mintonce` }
-      const events = { group: 'events.k8s.io', version: 'v1', plural: 'events' }
-      await call(
-        'create an Event',
-        objects.createNamespacedCustomObject({ ...events, namespace: event.regarding.namespace, body }),
-      )
-    },
+    createEvent,
   }
 }

@@ -2,8 +2,9 @@
  * A pass holds several copies of its Login and its Secret, and each can have a megabyte. So only a few passes hold
  * large objects at a time, and only one for each namespace. Ordinary passes never wait here.
  */
+
+import { createGate, createTurns } from '../controller/gate.ts'
 import type { Cluster } from './cluster.ts'
-import { createGate, createTurns } from './gate.ts'
 import type { Name } from './login.ts'
 
 const LARGE_PASSES = 2

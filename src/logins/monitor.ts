@@ -1,6 +1,7 @@
 /** The helper's probes and metrics. docs/metrics.md lists the metrics. */
-import { Hono } from 'hono'
-import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
+import type { Hono } from 'hono'
+import { Counter, Gauge, Registry } from 'prom-client'
+import { createProbes } from '../controller/probes.ts'
 import { secondsBetween } from '../core/deps.ts'
 import { findCondition, type Login, readyCondition } from './login.ts'
 import type { MintCause } from './step.ts'
@@ -97,17 +98,11 @@ export function createMonitor(now: () => number) {
   }
 
   function createApp({ logins, isReady }: Source): Hono {
-    collectDefaultMetrics({ register: registry })
-    return new Hono()
-      .get('/livez', (c) => c.text('ok'))
-      .get('/readyz', (c) =>
-        isReady() ? c.text('ok') : c.text('cannot watch Logins or Secrets: see the log', 503),
-      )
-      .get('/metrics', async (c) => {
-        measureAll(logins())
-        watching.set(Number(isReady()))
-        return c.body(await registry.metrics(), 200, { 'Content-Type': registry.contentType })
-      })
+    function measureNow(): void {
+      measureAll(logins())
+      watching.set(Number(isReady()))
+    }
+    return createProbes({ registry, measure: measureNow, isReady, kinds: 'Logins' })
   }
 
   return { createApp, onDelivery: (cause: MintCause) => deliveries.inc({ cause }) }

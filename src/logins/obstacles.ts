@@ -2,11 +2,12 @@
  * Can a rotation of this Login finish, without locking the application out? The helper asks this before it mints, and
  * `check` and `doctor` ask it too. It is pure, and knows only what the manifests show.
  */
+
+import { addressTemplates } from '../core/server-address.ts'
 import type { LoginSpec } from './login.ts'
 import { type Consumer, isBatch, isPod, kubectlName } from './readers.ts'
 import { describeHindrance, findRestartCommand } from './remedies.ts'
 import { ALL_KEYS, allKeys, keysAtStart } from './uses.ts'
-import { addressTemplates } from '../core/server-address.ts'
 
 export const OBSTACLE_REASONS = [
   'FixedUsername',
@@ -34,7 +35,11 @@ export interface Situation {
   readonly secretName: string
   readonly spec: Pick<LoginSpec, 'secret' | 'restart' | 'rotation'>
   /** The accounts in the spec. An unknown format counts as one whose engine checks the user name. */
-  readonly accounts: readonly { readonly username: string; readonly format?: string | undefined; readonly address?: string | undefined }[]
+  readonly accounts: readonly {
+    readonly username: string
+    readonly format?: string | undefined
+    readonly address?: string | undefined
+  }[]
   readonly readers: readonly Consumer[]
   /** Keys that others have put into the Secret, and that contain the current password. */
   readonly staleKeys?: readonly string[]

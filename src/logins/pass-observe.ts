@@ -3,11 +3,11 @@ import type { V1Secret } from '@kubernetes/client-node'
 import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from './accounts.ts'
 import { unless } from './cluster.ts'
 import { accountNames, fullName, type Login, type Name, secretName } from './login.ts'
+import { LOOKS_NEEDED } from './plan-sessions.ts'
 import { findClaim, findUnrecorded, lastDelivery } from './record.ts'
 import { type MintClaim, readDelivery, recordedPasswords } from './secret.ts'
 import { type LoginServices, type Memory, unwrap, within } from './services.ts'
 import type { Seen } from './step.ts'
-import { LOOKS_NEEDED } from './plan-sessions.ts'
 
 /** As far as the pass has got with its reads. */
 export interface Known {

@@ -9,10 +9,10 @@ import { type Known, observe } from './pass-observe.ts'
 import { createReaders, type Readers } from './pass-readers.ts'
 import { report, reportFailure, reportRest } from './pass-report.ts'
 import { plan } from './plan.ts'
+import { readDelivery } from './secret.ts'
 import type { LoginServices, Memory } from './services.ts'
 import type { State } from './status.ts'
 import type { LoginStep, Seen } from './step.ts'
-import { readDelivery } from './secret.ts'
 
 export type { LoginServices, Memory }
 

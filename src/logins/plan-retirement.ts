@@ -3,12 +3,12 @@ import { toTimestamp } from '../core/text.ts'
 import { holds, type LoginAccount, toPasswordRef } from './accounts.ts'
 import { fullName, type Login, rotationRequest } from './login.ts'
 import { describeOldPods, findOldReaders } from './old-pods.ts'
+import { awaitSessions } from './plan-sessions.ts'
 import { awaitAccounts, awaitReport } from './plan-waits.ts'
 import { isPod, isRestartable } from './readers.ts'
 import { findUnrecorded } from './record.ts'
 import { type Delivery, isUnfinished, readClaim, render } from './secret.ts'
 import { type IntactDelivery, type LoginStep, rest, type Seen } from './step.ts'
-import { awaitSessions } from './plan-sessions.ts'
 
 const OVERLAP_SECONDS = 300
 
@@ -82,7 +82,10 @@ function revokeOldPassword(seen: Seen, intact: IntactDelivery): LoginStep | unde
   const unrevoked = findUnrevoked(seen, intact)
   const account = unrevoked.find(({ consents }) => consents)
   // The old password stays while the engine has a problem with the new one.
-  if (account) return awaitReport(intact.active) ?? awaitSessions(seen, account, intact.active) ?? { do: 'revoke', account }
+  if (account)
+    return (
+      awaitReport(intact.active) ?? awaitSessions(seen, account, intact.active) ?? { do: 'revoke', account }
+    )
   // The remaining accounts do not name this Login. The helper waits for those in the spec, and spares the others.
   return unrevoked.some(({ isListed }) => isListed) ? awaitAccounts(seen) : undefined
 }

@@ -10,7 +10,11 @@ import { type LoginStep, rest, type Seen } from './step.ts'
 export const LOOKS_NEEDED = 3
 
 /** Waits until a look that began after the last old pod had ended finds no session of the old account. */
-export function awaitSessions({ looks }: Seen, old: LoginAccount, active: LoginAccount): LoginStep | undefined {
+export function awaitSessions(
+  { looks }: Seen,
+  old: LoginAccount,
+  active: LoginAccount,
+): LoginStep | undefined {
   // The operator counts sessions only between the accounts of one Login in one AccountSet.
   const isSameSet = old.accountSet === active.accountSet && old.namespace === active.namespace
   if (old.accountSet === undefined || !isSameSet || old.deliverTo === '') return undefined

@@ -2,12 +2,12 @@
 import { hash } from 'node:crypto'
 import type { V1Secret } from '@kubernetes/client-node'
 import { parseJson } from '../core/json.ts'
+import { addressTemplates } from '../core/server-address.ts'
 import { fillTemplate } from '../core/template.ts'
 import { decodeData, encodeData, parseTimestamp } from '../core/text.ts'
 import { read } from '../engines/shape.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 import { GROUP, type Login, type Name, secretName } from './login.ts'
-import { addressTemplates } from '../core/server-address.ts'
 
 /** Names the Login that may write the Secret. */
 export const LOGIN_LABEL = `${GROUP}/login`

@@ -177,10 +177,17 @@ const handedOver = (username: string) => ({
   data: { username: encodeData(username) },
 })
 const IN_SET = { accountSet: 'orders' }
-const seenTimes = (count: number) => ({ looks: new Map([['db/a', new Set(['1', '2', '3'].slice(0, count))]]) })
+const seenTimes = (count: number) => ({
+  looks: new Map([['db/a', new Set(['1', '2', '3'].slice(0, count))]]),
+})
 const withSessions = (count: number | undefined): Given => {
-  const sessions = count === undefined ? undefined : { count, addresses: count ? ['10.0.0.7'] : [], checkedAt: '3' }
-  return { ...ROLLED, ...seenTimes(3), accounts: [minted('a1', { ...IN_SET, sessions }), minted('b1', IN_SET)] }
+  const sessions =
+    count === undefined ? undefined : { count, addresses: count ? ['10.0.0.7'] : [], checkedAt: '3' }
+  return {
+    ...ROLLED,
+    ...seenTimes(3),
+    accounts: [minted('a1', { ...IN_SET, sessions }), minted('b1', IN_SET)],
+  }
 }
 const ADDRESS = { address: 'postgresql://orders.db.svc/app' }
 const CLAIMS_A = 'note that me claims a'
@@ -408,7 +415,9 @@ test.each([
 test("an address adds keys to the Secret, and the Login's own data wins", () => {
   const spec = { secret: { data: { host: 'pooler' } } }
   const { secret } = planFor({ spec, accounts: [minted('a1', ADDRESS), unused('b')] }) as { secret: V1Secret }
-  expect(Object.fromEntries(Object.entries(secret.data ?? {}).map(([key, value]) => [key, atob(value)]))).toEqual({
+  expect(
+    Object.fromEntries(Object.entries(secret.data ?? {}).map(([key, value]) => [key, atob(value)])),
+  ).toEqual({
     ...pair('a1'),
     host: 'pooler',
     port: '5432',

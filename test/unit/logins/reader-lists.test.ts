@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { CallError } from '../../../src/logins/call-error.ts'
+import { CallError } from '../../../src/controller/call-error.ts'
 import { createReaderLists } from '../../../src/logins/reader-lists.ts'
 import { toReaders } from '../../../src/logins/readers.ts'
 import { createPagedApi, times } from './paged-api.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
+import { readList, readObject } from '../../../src/controller/responses.ts'
 import { nextTurn } from '../../../src/core/time-limit.ts'
 import { createCluster } from '../../../src/logins/cluster.ts'
-import { readList, readObject } from '../../../src/logins/responses.ts'
 import { createPagedApi, streamed, times } from './paged-api.ts'
 
 const MB = 1_000_000

@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { startInformer } from '../../../src/controller/informer.ts'
 import { createHttpsClient } from '../../../src/k8s/node-https.ts'
-import { startInformer } from '../../../src/logins/informer.ts'
 
 const object = (name: string, resourceVersion = '1', namespace = 'shop') => ({
   metadata: { namespace, name, resourceVersion },

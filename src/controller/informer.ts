@@ -1,4 +1,4 @@
-/** Lists and watches one kind of object, and keeps a summary of each. It only says when to look: every pass reads afresh. */
+/** Lists and watches one kind of object, and keeps a summary of each. */
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { isDeepStrictEqual } from 'node:util'
@@ -7,7 +7,7 @@ import { textAt } from '../core/json.ts'
 import { sleep, timeLimit } from '../core/time-limit.ts'
 import { KUBE_ORIGIN } from '../k8s/send.ts'
 import { CallError, describeError } from './call-error.ts'
-import { discard, readList, USER_AGENT } from './responses.ts'
+import { discard, readList } from './responses.ts'
 
 interface Options<T, Kept> {
   readonly path: string
@@ -74,7 +74,7 @@ export function startInformer<T, Kept>(
       allowWatchBookmarks: 'true',
       timeoutSeconds: String(WATCH_SECONDS),
     })
-    const headers = { Accept: accept('PartialObjectMetadata'), 'User-Agent': USER_AGENT }
+    const headers = { Accept: accept('PartialObjectMetadata') }
     const response = await fetch(new Request(`${KUBE_ORIGIN}${path}?${search}`, { headers, signal: limit }))
     if (!response.ok) {
       await discard(response)

@@ -4,11 +4,9 @@ import type { Fetch } from '../core/deps.ts'
 import { parseJson, textAt } from '../core/json.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import { KUBE_ORIGIN } from '../k8s/send.ts'
-import { VERSION } from '../version.ts'
 import { CallError, describeError } from './call-error.ts'
 import { createGate } from './gate.ts'
 
-export const USER_AGENT = `mintonce-logins/${VERSION}`
 export const TIMEOUT_MS = 30_000
 
 const KIB = 1024
@@ -99,7 +97,7 @@ export async function readList<T>(fetch: Fetch, request: ListRequest<T>): Promis
 async function readPage<T>(fetch: Fetch, request: ListRequest<T>, limit: number, next: string) {
   const { path, query, accept = 'application/json', onItem, onBytes } = request
   const search = new URLSearchParams({ ...query, limit: String(limit), ...(next && { continue: next }) })
-  const headers = { Accept: accept, 'User-Agent': USER_AGENT }
+  const headers = { Accept: accept }
   const { signal, release } = timeLimit(TIMEOUT_MS, request.signal)
   try {
     const response = await fetch(new Request(`${KUBE_ORIGIN}${path}?${search}`, { headers, signal }))
