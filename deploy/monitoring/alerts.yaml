@@ -128,3 +128,28 @@ spec:
               It may have saved the old password. Read the condition Degraded in
               `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, then run `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
+    - name: mintonce-operator
+      rules:
+        # Without the reason, so that a new reason does not restart the alert.
+        - alert: MintonceAccountSetNotReady
+          expr: max by (namespace, accountset) (mintonce_accountset_ready) == 0
+          for: 10m
+          labels: {severity: warning}
+          annotations:
+            summary: "AccountSet {{ $labels.namespace }}/{{ $labels.accountset }} is not ready."
+            description: >-
+              Mints and revokes may not reach the database.
+              Run `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then `mintonce doctor`.
+              See docs/operations.md#when-something-is-wrong.
+        # Without pods, there is no series. A day after the last one, the operator counts as not installed.
+        - alert: MintonceOperatorDown
+          expr: |-
+            max(count_over_time(up{job="mintonce-operator-metrics"}[1d]))
+            unless max(mintonce_accountset_operator_ready) == 1
+          for: 10m
+          labels: {severity: warning, namespace: mintonce}
+          annotations:
+            summary: The operator for AccountSets is down, or cannot watch them.
+            description: >-
+              Mints and revokes do not reach the databases, so revoked passwords still work. Run `mintonce doctor`.
+              See docs/operations.md#when-something-is-wrong.

@@ -12,6 +12,8 @@ import type { Webhooks } from '../definitions/webhook.ts'
 import { toStatus } from '../handlers/status.ts'
 import { isDnsSubdomain } from '../k8s/names.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
+import { checkAccountSet } from './check/account-set.ts'
+import { isAccountSet } from './check/account-set-manifest.ts'
 import { type Entry, toEntry } from './check/entry.ts'
 import { indexInput } from './check/input.ts'
 import { findIntendedKind, NEIGHBORS } from './check/kinds.ts'
@@ -85,6 +87,7 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
   }
   for (const each of secretsToCheck(read))
     report(each, (each.object.kind === 'Secret' ? checkSecret : checkWriter)(each.object, input))
+  for (const each of read) if (each.entry.accountSet) report(each, checkAccountSet(each.entry.accountSet, input))
   for (const each of read) if (each.entry.login) report(each, checkLogin(each.entry.login, input))
   for (const each of releases) report(each, failed(await checkRelease(each.object, definitions, print)))
   return code
@@ -109,6 +112,7 @@ const isSubject = ({ object }: Read): boolean =>
   object.kind === 'ApplicationDefinition' ||
   object.kind === 'Secret' ||
   isLogin(object) ||
+  isAccountSet(object) ||
   writesAccountSecret(object) ||
   findIntendedKind(object) !== undefined
 
@@ -121,7 +125,7 @@ function secretsToCheck(read: readonly Found[]): readonly Found[] {
   const accounts = read.filter(({ object }) =>
     object.kind === 'Secret' ? isMeantAsAccount(object) : writesAccountSecret(object),
   )
-  const hasOther = read.some(({ object }) => object.kind === 'ApplicationDefinition' || isLogin(object))
+  const hasOther = read.some(({ object }) => object.kind === 'ApplicationDefinition' || isLogin(object) || isAccountSet(object))
   return accounts.length > 0 || hasOther ? accounts : secrets
 }
 

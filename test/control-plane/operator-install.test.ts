@@ -108,7 +108,7 @@ beforeAll(async () => {
 
   // A new definition and new policies take a moment.
   const answers = (expected: object, ask: () => Promise<object>) =>
-    expect.poll(ask, SOON).toMatchObject(expected)
+    vi.waitFor(async () => expect(await ask()).toMatchObject(expected), SOON)
   await answers({ code: 201 }, () => asAdmin('POST', SETS, accountSet('orders')))
   await answers({ code: 422 }, () => asOperator('POST', SECRETS + DRY, account('probe', FOREIGN)))
   await answers({ code: 422 }, () => withToken(tokens.function, 'POST', SECRETS + DRY, account('probe')))

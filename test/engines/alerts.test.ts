@@ -25,14 +25,14 @@ test.each([
   [{ alerts: true, labels: null }, ['PrometheusRule/mintonce']],
   [{ dashboard: true }, ['ConfigMap/mintonce-dashboard']],
   [null, []],
-])('without the helper, monitoring: %j adds %j', async (monitoring, added) => {
+])('without the helper and the operator, monitoring: %j adds %j', async (monitoring, added) => {
   const before = plain.map(nameOf)
   expect((await render({ monitoring })).map(nameOf).filter((name) => !before.includes(name))).toEqual(added)
 })
 
 test('the chart has the objects of install-monitoring.yaml, with the templates of Prometheus intact', async () => {
   const shipped = objectsIn(await readFile(join(scratch.path, 'install-monitoring.yaml'), 'utf8'))
-  expect(shipped).toHaveLength(5)
+  expect(shipped).toHaveLength(7)
   expect(objects).toEqual(expect.arrayContaining([...shipped]))
 })
 
@@ -45,6 +45,7 @@ test('labels go on the objects that Prometheus selects', async () => {
     'PrometheusRule',
     'ServiceMonitor',
     'ServiceMonitor',
+    'ServiceMonitor',
   ])
 })
 
@@ -52,6 +53,7 @@ test.each(['standalone', 'platform-cert-manager'])('%s: each Deployment is scrap
   expect(jobsIn(await render({ ...EVERYTHING, variant }))).toEqual([
     { job: 'mintonce-apiserver-metrics', deployment: 'mintonce-apiserver', honorLabels: false },
     { job: 'mintonce-logins-metrics', deployment: 'mintonce-logins', honorLabels: true },
+    { job: 'mintonce-operator-metrics', deployment: 'mintonce-operator', honorLabels: true },
   ])
 })
 
@@ -79,6 +81,9 @@ const helper = (pod: string) => `up{job="mintonce-logins-metrics",pod="${pod}"}`
 const stuck = (reason: string) => `mintonce_login_stuck{namespace="shop",login="orders",reason="${reason}"}`
 const blocked = (reason: string) => stuck(reason).replace('stuck', 'rotation_blocked')
 const DEGRADED = 'mintonce_login_degraded{namespace="shop",login="orders"}'
+const OPERATOR = 'up{job="mintonce-operator-metrics"}'
+const WATCHES = 'mintonce_accountset_operator_ready'
+const set = (reason: string) => `mintonce_accountset_ready{namespace="db",accountset="orders",reason="${reason}"}`
 const pods = (name: string, ...values: readonly string[]) =>
   Object.fromEntries(values.map((each, pod) => [`mintonce_${name}{pod="${pod}"}`, each]))
 const looks = (...values: readonly string[]) => pods('expiry_last_look_timestamp_seconds', ...values)

@@ -11,6 +11,7 @@ import { installed, program } from '../support/tools/programs.ts'
 export const EVERYTHING = {
   monitoring: { serviceMonitor: true, alerts: true, dashboard: true },
   logins: { enabled: true },
+  operator: { enabled: true },
 }
 
 /** From Debian, because conda-forge's package has no promtool. */

@@ -4,6 +4,7 @@ import { credentialNamedBy } from '../../credentials/naming.ts'
 import type { Operator, Reference } from '../../engines/engine.ts'
 import { workloads } from '../../engines/workloads.ts'
 import { type Consumer, toReaders } from '../../logins/readers.ts'
+import { type AccountSetManifest, isAccountSet, readAccountSet } from './account-set-manifest.ts'
 import { findOperator, groupOf, isKnown } from './kinds.ts'
 import { isLogin, type LoginManifest, readLogin } from './login-manifest.ts'
 import { readNamespace } from './namespaces.ts'
@@ -23,6 +24,7 @@ export interface Entry {
   /** For a workload: how it reads each Secret, by the Secret's name. */
   readonly readers: ReadonlyMap<string, Consumer>
   readonly login: LoginManifest | undefined
+  readonly accountSet: AccountSetManifest | undefined
   /** For an unknown kind: the account Secrets whose names occur in it. */
   readonly mentions: ReadonlySet<string>
   /** The PostgreSQL roles for which it has the statement ALTER ROLE … SET role. */
@@ -59,6 +61,7 @@ export function toEntry(object: Json): Entry {
     references,
     readers: isWorkload && !isSpokenFor(object) ? toReaders(kind, object) : new Map(),
     login: isLogin(object) ? readLogin(object) : undefined,
+    accountSet: isAccountSet(object) ? readAccountSet(object) : undefined,
     mentions: new Set(mayReadSecrets(object) ? texts.flatMap(findAccountSecret) : []),
     alteredRoles: new Set(texts.flatMap(findAlteredRoles)),
     hookWeight: findHookWeight(object),

@@ -28,6 +28,7 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
   const dangling = ofServers.filter(({ name, namespace }) => secrets(name, namespace, 1).length === 0)
   const logins = entries.flatMap(({ login }) => (login?.problems.length === 0 ? login : []))
   const listings = logins.map((login) => ({ login, namespace: login.accountNamespace }))
+  const declaredUsers = entries.flatMap(({ accountSet }) => accountSet?.users ?? [])
   const byOperator = Map.groupBy(entries, ({ operator }) => operator)
   const lists = new Map([...byOperator].map(([operator, own]) => [operator, groupByKind(own)]))
 
@@ -51,6 +52,9 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
     users: indexBy(ofServers, ({ username, takes }) => [keyOf(username, takes?.[0])]),
     /** The objects that have ALTER ROLE … SET role, by the role's name. */
     roleScripts: indexBy(entries, findScriptedRoles),
+
+    /** The users of AccountSets, by the name of their Credential. */
+    declaredUsers: indexBy(declaredUsers, ({ credential }) => [credential]),
 
     // The valid Logins:
     loginsByName: indexBy(logins, ({ name }) => [name]),

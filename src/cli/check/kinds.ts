@@ -17,7 +17,7 @@ export const NEIGHBORS: readonly Kinds[] = [...OPERATORS, WRITERS]
 const KNOWN: readonly Kinds[] = [
   ...NEIGHBORS,
   { groups: /^$/, kinds: ['Secret'] },
-  { groups: /^((delivery\.)?credentials\.cozystack\.io)?$/, kinds: ['Login'] },
+  { groups: /^((delivery\.)?credentials\.cozystack\.io)?$/, kinds: ['Login', 'AccountSet'] },
   { groups: /^(cozystack\.io)?$/, kinds: ['ApplicationDefinition'] },
 ]
 

@@ -4,6 +4,7 @@ import { describeCrash } from '../../core/error-code.ts'
 import type { Send } from '../../k8s/send.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
 import { type ClusterOptions, openCluster } from '../cluster.ts'
+import { checkAccountSets } from './account-sets.ts'
 import { checkAccounts } from './accounts.ts'
 import {
   checkAggregation,
@@ -27,12 +28,12 @@ import {
 } from './finding.ts'
 import { checkHelm } from './helm.ts'
 import { API_SERVICES, findInstallation, type Installation, NAMESPACE } from './installation.ts'
-import { namespacesOf, readLive, readLogins, readSecrets } from './live.ts'
+import { namespacesOf, readAccountSets, readLive, readLogins, readSecrets } from './live.ts'
 import { checkLogins } from './logins.ts'
 import { checkOrphans } from './orphans.ts'
 import { checkDeployment, checkFunction } from './pods.ts'
 import { createReader, type Reader, Unread } from './reader.ts'
-import { checkNamespaces, checkPolicies, checkRights } from './rights.ts'
+import { checkNamespaces, checkPolicies, checkRights, checkRightToAccountSets } from './rights.ts'
 import { checkApi, checkCaBundles, checkCertificate, checkRequest } from './serving.ts'
 
 export interface DoctorCommand {
@@ -168,7 +169,7 @@ async function examineFunction(
   installation: Installation,
   namespace?: string,
 ) {
-  const { name, release, deployment, helper } = installation
+  const { name, release, deployment, helper, operator } = installation
   await run('installation', () => [fine(release ? `${name}, Helm release ${release}` : name)])
   if (release) await run('installation', () => checkHelm(reader, release))
   await run('rights', () => checkRights(reader, installation))
@@ -180,6 +181,7 @@ async function examineFunction(
     await run('api', () => checkApi(reader, installation, deployment, namespace))
   }
   if (helper) await run('helper', () => checkDeployment(reader, helper))
+  if (operator) await run('operator', () => checkDeployment(reader, operator))
 }
 
 async function examineAccounts(
@@ -190,6 +192,7 @@ async function examineAccounts(
 ) {
   const secrets = await attempt('accounts', () => readSecrets(reader, namespace))
   const logins = await attempt('logins', () => readLogins(reader, namespace))
+  const accountSets = await attempt('account-sets', () => readAccountSets(reader, namespace))
   const { accounts = [], names = [] } = secrets ?? {}
   if (namespace && accounts.length === 0) {
     const missing = error(`namespace/${namespace}`, 'does not exist', 'correct the name after -n')
@@ -198,14 +201,16 @@ async function examineAccounts(
   if (installation) {
     await run('namespaces', () => checkNamespaces(reader, installation, namespacesOf(accounts)))
     await run('expiry', () => checkExpiry(reader, installation, accounts))
+    await run('account-sets', () => checkRightToAccountSets(reader, installation, namespacesOf(accountSets ?? [])))
   }
   await run('overdue', () => checkOverdue(accounts))
-  const subjects = { accounts, names, logins: logins ?? [], isWholeCluster: !namespace }
+  const subjects = { accounts, names, logins: logins ?? [], accountSets: accountSets ?? [], isWholeCluster: !namespace }
   const live = await attempt('accounts', () =>
     readLive(reader, subjects, (read) => attempt('accounts', read)),
   )
   if (!live) return
   if (secrets) await run('accounts', () => checkAccounts(reader, live))
+  if (accountSets) await run('account-sets', () => checkAccountSets(live, installation))
   await run('logins', () => checkLogins(live, installation))
   await run('logins', () =>
     checkOrphans(reader, accounts, { namespace, logins }, (read) => attempt('logins', read)),

@@ -21,6 +21,8 @@ export type Check =
   | 'accounts'
   | 'helper'
   | 'logins'
+  | 'operator'
+  | 'account-sets'
 
 export interface Remark {
   readonly level: 'ok' | 'warning' | 'error' | 'skipped'

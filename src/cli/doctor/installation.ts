@@ -25,6 +25,7 @@ export interface Installation extends Workload {
   readonly knative: KnativeService | undefined
   readonly apiService: V1APIService | undefined
   readonly helper: V1Deployment | undefined
+  readonly operator: V1Deployment | undefined
   readonly group: string
 }
 
@@ -58,7 +59,14 @@ export async function findInstallation(reader: Reader): Promise<Installation | u
   const group = /^[\w-]+(\.[\w-]+)+$/.test(named) ? named : AGGREGATED_GROUP
   const apiService = deployment && (await reader.get(API_SERVICES, `v1alpha1.${group}`))
   const helper = await reader.get('apps/v1/deployments', 'mintonce-logins', NAMESPACE)
-  return { ...workload, deployment, knative, apiService, helper, group }
+  const operator = await reader.get('apps/v1/deployments', 'mintonce-operator', NAMESPACE)
+  return { ...workload, deployment, knative, apiService, helper, operator, group }
+}
+
+/** The namespaces in the arguments of the helper or the operator. Empty if it serves all. */
+export function servedNamespaces({ spec }: V1Deployment): readonly string[] {
+  const args = spec?.template.spec?.containers.flatMap(({ args }) => args ?? []).join(' ') ?? ''
+  return [...args.matchAll(/(?<!\S)(?:--namespace|-n)[= ](\S+)/g)].map(([, name = '']) => name)
 }
 
 /** A service mesh may put its own container first. */

@@ -12,6 +12,7 @@ import type { StoredSecret } from '../../k8s/objects.ts'
 import { LOGIN_API_VERSION, type Login, secretName } from '../../logins/login.ts'
 import { type Entry, isControlled, toEntry } from '../check/entry.ts'
 import { type Input, indexInput } from '../check/input.ts'
+import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS, type AccountSet } from '../../operator/account-set.ts'
 import { NEIGHBORS } from '../check/kinds.ts'
 import { readNamespace } from '../check/namespaces.ts'
 import { isMeantAsAccount } from '../check/secret-manifest.ts'
@@ -20,6 +21,7 @@ import type { Reader } from './reader.ts'
 export interface Live {
   readonly accounts: readonly StoredSecret[]
   readonly logins: readonly Login[]
+  readonly accountSets: readonly AccountSet[]
   /** The workloads that matter, and the objects of the operators. */
   readonly neighbors: readonly Entry[]
   readonly input: Input
@@ -68,6 +70,16 @@ export async function readLogins(reader: Reader, namespace: string | undefined):
   )
 }
 
+/** Logins have the same API group, so this looks for the kind itself. */
+export async function readAccountSets(
+  reader: Reader,
+  namespace: string | undefined,
+): Promise<readonly AccountSet[]> {
+  const served = await reader.path<V1APIResourceList>(`/apis/${ACCOUNT_SET_API_VERSION}`)
+  if (!served?.resources.some(({ name }) => name === ACCOUNT_SETS.plural)) return []
+  return reader.collect('delivery.credentials.cozystack.io/v1alpha1/accountsets', namespace, {}, withoutManagedFields)
+}
+
 const withoutManagedFields = <T extends { readonly metadata?: object }>(object: T): T => {
   const { managedFields: _, ...metadata } = (object.metadata ?? {}) as Json
   return { ...object, metadata }
@@ -77,7 +89,7 @@ export const namespacesOf = (objects: readonly unknown[]): readonly string[] => 
   ...new Set(objects.flatMap((each) => readNamespace(each) ?? [])),
 ]
 
-interface Subjects extends Pick<Live, 'accounts' | 'logins'> {
+interface Subjects extends Pick<Live, 'accounts' | 'logins' | 'accountSets'> {
   /** The other Secrets. */
   readonly names: readonly Json[]
   /** `doctor` runs without -n. */
@@ -85,7 +97,7 @@ interface Subjects extends Pick<Live, 'accounts' | 'logins'> {
 }
 
 export async function readLive(reader: Reader, subjects: Subjects, attempt: Attempt): Promise<Live> {
-  const { accounts, logins, names } = subjects
+  const { accounts, logins, accountSets, names } = subjects
   const namespaces = namespacesOf([...accounts, ...logins])
   const kinds = namespaces.length > 0 ? await attempt(() => findKinds(reader, attempt)) : []
   const keep = createFilter(subjects, new Set(namespaces))
@@ -106,10 +118,10 @@ export async function readLive(reader: Reader, subjects: Subjects, attempt: Atte
     results[index] = entries ?? []
     if (!entries && READER_KINDS.includes(kind)) hasWorkloads = false
   })
-  const neighbors = results.flat()
+  const neighbors = [...results.flat(), ...accountSets.map((set) => toEntry({ ...set }))]
   const own = [...accounts, ...names, ...logins].map((object) => toEntry({ ...object }))
   const input = indexInput([...own, ...neighbors], { isLive: true, hasWorkloads })
-  return { accounts, logins, neighbors, input }
+  return { accounts, logins, accountSets, neighbors, input }
 }
 
 /** The kinds that the cluster serves, and that can name a Secret. */

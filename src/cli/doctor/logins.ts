@@ -5,7 +5,7 @@ import type { Input } from '../check/input.ts'
 import { checkLogin } from '../check/login.ts'
 import { readLogin } from '../check/login-manifest.ts'
 import { error, orOk, PATIENCE_MS, quote, type Remark, warning } from './finding.ts'
-import { type Installation, KUBECTL, upgrade } from './installation.ts'
+import { type Installation, KUBECTL, servedNamespaces, upgrade } from './installation.ts'
 import type { Live } from './live.ts'
 import { age } from './reader.ts'
 import { toRemark } from './remarks.ts'
@@ -124,8 +124,7 @@ function explainNoHelper(namespace: string, { helper, release, knative }: Instal
       : `kubectl apply -k ${knative ? 'knative' : 'deploy'}/logins # with your image`
     return { object, problem: 'is missing, so no helper in this cluster serves the Logins', remedy }
   }
-  const args = helper.spec?.template.spec?.containers.flatMap(({ args }) => args ?? []).join(' ') ?? ''
-  const served = [...args.matchAll(/(?<!\S)(?:--namespace|-n)[= ](\S+)/g)].map(([, name]) => name)
+  const served = servedNamespaces(helper)
   if (served.length === 0 || served.includes(namespace)) return undefined
   const remedy = release
     ? upgrade(release, `logins.namespaces={${[...served, namespace]}}`)

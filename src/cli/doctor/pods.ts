@@ -37,7 +37,7 @@ export async function checkDeployment(reader: Reader, { metadata, spec, status }
       error(
         name,
         'is scaled to 0 replicas',
-        `${KUBECTL} scale ${name} --replicas=${isHelper(workload) ? 1 : 2}`,
+        `${KUBECTL} scale ${name} --replicas=${findAddition(workload) ? 1 : 2}`,
       ),
     ]
   const refusal = status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message
@@ -47,7 +47,8 @@ export async function checkDeployment(reader: Reader, { metadata, spec, status }
   return [error(name, 'has no ready pod', `${KUBECTL} describe ${name}`, NEEDS)]
 }
 
-const isHelper = ({ name }: Workload) => name.endsWith('-logins')
+/** For the helper or the operator, its key in the chart's values. */
+const findAddition = ({ name }: Workload) => /-(logins|operator)$/.exec(name)?.[1]
 
 function adviseOnRefusal(workload: Workload, message: string): string {
   const quota = /(?:exceeded|failed|unknown for) quota: ([\w.-]+)/.exec(message)?.[1]
@@ -125,7 +126,8 @@ function describeOom(workload: Workload, hasRecovered = false): Remark {
   const limit = mainContainer(workload)?.resources?.limits?.memory ?? ''
   const [, count = '0', unit] = /^(\d+)([MG])/.exec(limit) ?? []
   const more = `${Math.max(256, 2 * Number(count) * (unit === 'G' ? 1024 : 1))}Mi`
-  const value = `${isHelper(workload) ? 'logins.' : ''}resources.limits.memory=${more}`
+  const addition = findAddition(workload)
+  const value = `${addition ? `${addition}.` : ''}resources.limits.memory=${more}`
   // The chart has no value for the resources of a CronJob.
   const target = workload.name.startsWith('cronjob/') ? { ...workload, release: undefined } : workload
   const remedy = change(target, [value], 'set resources', `-c mintonce --limits=memory=${more}`)

@@ -9,6 +9,7 @@ import { joinPath, toScopeSegments } from '../../k8s/names.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import type { Send } from '../../k8s/send.ts'
 import type { Login } from '../../logins/login.ts'
+import type { AccountSet } from '../../operator/account-set.ts'
 
 export interface KnativeService {
   readonly metadata?: k8s.V1ObjectMeta
@@ -33,6 +34,7 @@ interface Kinds {
   'networking.k8s.io/v1/networkpolicies': k8s.V1NetworkPolicy
   'serving.knative.dev/v1/services': KnativeService
   'delivery.credentials.cozystack.io/v1alpha1/logins': Login
+  'delivery.credentials.cozystack.io/v1alpha1/accountsets': AccountSet
 }
 type Kind<K> = K extends keyof Kinds ? Kinds[K] : k8s.KubernetesObject
 

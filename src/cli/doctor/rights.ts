@@ -2,6 +2,7 @@
 import type { V1ResourceAttributes } from '@kubernetes/client-node'
 import { inTurns } from '../../core/concurrency.ts'
 import { BINDING } from '../../credentials/chosen-namespaces.ts'
+import { ACCOUNT_SETS } from '../../operator/account-set.ts'
 import { error, orOk, type Remark, warning } from './finding.ts'
 import { type Installation, NAMESPACE, restore, setting } from './installation.ts'
 import type { Reader } from './reader.ts'
@@ -164,12 +165,31 @@ export async function checkNamespaces(
   )
 }
 
+/** Without this right, no password of an AccountSet counts as applied, so no Login delivers one. */
+export async function checkRightToAccountSets(
+  reader: Reader,
+  installation: Installation,
+  namespaces: readonly string[],
+): Promise<readonly Remark[]> {
+  const rights = each('list', ACCOUNT_SETS.plural, { group: ACCOUNT_SETS.group })
+  const found: Remark[] = []
+  for (const namespace of namespaces) {
+    if (!(await findDenied(reader, installation, rights, namespace))) continue
+    const problem = 'mintonce may not list the AccountSets there, so their passwords never count as applied'
+    const remedy = `install the ClusterRole ${ENGINES} of this version, and bind it in that namespace or in all`
+    found.push(error(`namespace/${namespace}`, problem, remedy, ['namespaces']))
+  }
+  return found
+}
+
 export async function checkPolicies(reader: Reader, installation: Installation): Promise<readonly Remark[]> {
   const policies = [
     ['mintonce-secrets', 'base', true],
     ['mintonce-ca-bundle', 'self-signed', setting(installation, 'MINTONCE_TLS_CA_SECRET')],
     ['mintonce-logins-secrets', 'logins', installation.helper],
     ['mintonce-logins-workloads', 'logins', installation.helper],
+    ['mintonce-operator-secrets', 'operator', installation.operator],
+    ['mintonce-operator-authors', 'operator', installation.operator],
   ] as const
   const needed = policies.filter(([, , isNeeded]) => isNeeded)
   const found: Remark[] = []
@@ -180,7 +200,10 @@ export async function checkPolicies(reader: Reader, installation: Installation):
       name,
     )
     if (policy && binding?.spec?.validationActions?.includes('Deny')) continue
-    const problem = `${policy && binding ? 'does not deny' : 'is missing'}, so only RBAC limits what mintonce may write`
+    const risk = name.endsWith('-authors')
+      ? "an AccountSet's author can have any Secret in its namespace sent to any host"
+      : 'only RBAC limits what mintonce may write'
+    const problem = `${policy && binding ? 'does not deny' : 'is missing'}, so ${risk}`
     const remedy = restore(installation, `kubectl apply -f deploy/${folder}/admission-policy.yaml`)
     found.push(error(`validatingadmissionpolicy${policy ? 'binding' : ''}/${name}`, problem, remedy))
   }

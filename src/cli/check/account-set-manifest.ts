@@ -1,0 +1,143 @@
+/** Reads the manifest of an AccountSet, and finds its usual mistakes. `deploy/operator/crd.yaml` has all the rules. */
+import { at, isObject, type Json, textAt } from '../../core/json.ts'
+import { isLoginName } from '../../credentials/consent.ts'
+import type { Sentence } from '../../engines/engine.ts'
+import { read, type Shaped } from '../../engines/shape.ts'
+import { isDnsLabel } from '../../k8s/names.ts'
+import { ACCOUNT_SET_API_VERSION } from '../../operator/account-set.ts'
+import { SERVERS, type ServerKind } from '../../operator/servers/index.ts'
+import { readNamespace } from './namespaces.ts'
+import { distinct, quote } from './outcome.ts'
+
+const TLS = { mode: String, caSecret: String }
+const SERVER = {
+  engine: String,
+  adminSecret: String,
+  adminSecretKeys: Object,
+  adminUser: String,
+  host: String,
+  port: Number,
+  database: String,
+  adminDatabase: String,
+  clientHost: String,
+  replicas: [String],
+  clusterName: String,
+  tls: TLS,
+}
+const ACCOUNT = {
+  name: String,
+  username: String,
+  users: Number,
+  role: String,
+  memberOf: [String],
+  privileges: [String],
+  deliverTo: String,
+  maxTTL: String,
+  adopt: Boolean,
+}
+/** A test compares these fields with the CustomResourceDefinition's. */
+export const SPEC = { server: SERVER, accounts: [ACCOUNT] }
+
+type Account = Shaped<typeof ACCOUNT>
+
+/** The fields that give rights, and the engines that have them. */
+const RIGHTS = {
+  role: ['postgresql'],
+  memberOf: ['postgresql', 'mysql'],
+  privileges: ['mysql', 'mariadb'],
+}
+
+/** A user in the database, for which the operator creates an account Secret. */
+export interface DeclaredUser {
+  readonly namespace: string | undefined
+  readonly credential: string
+  readonly username: string
+  readonly accountSet: string
+  readonly account: Account
+  readonly server: ServerKind | undefined
+}
+
+/** The APIService's group, or no group, is a mistake that the check names. */
+export const isAccountSet = (object: Json): boolean =>
+  object.kind === 'AccountSet' &&
+  /^((delivery\.)?credentials\.cozystack\.io(\/|$)|$)/.test(textAt(object, 'apiVersion') ?? '')
+
+export function readAccountSet(object: Json) {
+  const name = textAt(object, 'metadata', 'name') ?? ''
+  const namespace = readNamespace(object)
+  const spec = read(SPEC, object.spec)
+  const server = new Map(Object.entries(SERVERS)).get(spec.server.engine)
+  const users = spec.accounts.flatMap((account) =>
+    findSuffixes(account).map(
+      (suffix): DeclaredUser => ({
+        namespace,
+        credential: `${name}.${account.name}${suffix}`,
+        username: `${account.username || account.name}${suffix}`,
+        accountSet: name,
+        account,
+        server,
+      }),
+    ),
+  )
+  const problems = distinct([
+    object.apiVersion !== ACCOUNT_SET_API_VERSION && `apiVersion: must be ${ACCOUNT_SET_API_VERSION}`,
+    name === '' && 'metadata.name: required',
+    ...findUnknownFields(SPEC, object.spec, 'spec'),
+    !server && `spec.server.engine: must be one of ${Object.keys(SERVERS).join(', ')}`,
+    spec.server.adminSecret === '' && 'spec.server.adminSecret: required',
+    ...spec.accounts.flatMap((account, index) =>
+      findAccountProblems(account, server && spec.server.engine).map(
+        (problem) => `spec.accounts[${index}].${problem}`,
+      ),
+    ),
+    ...findDuplicates(users, 'credential', 'choose another name'),
+    ...findDuplicates(users, 'username', 'choose another name or username'),
+  ])
+  return { name, namespace, spec, users, problems }
+}
+export type AccountSetManifest = ReturnType<typeof readAccountSet>
+
+export function findSuffixes({ users, deliverTo }: Account): readonly string[] {
+  const count = users ?? (deliverTo ? 2 : 1)
+  return count === 2 ? ['-a', '-b'] : ['']
+}
+
+/** The API server may drop an unknown field without an error, and a misspelt `maxTTL` would limit nothing. */
+function findUnknownFields(shape: unknown, value: unknown, path: string): readonly string[] {
+  if (Array.isArray(shape) && Array.isArray(value))
+    return value.flatMap((item, index) => findUnknownFields(shape[0], item, `${path}[${index}]`))
+  if (Array.isArray(shape)) return value === undefined || value === null ? [] : [`${path}: must be a list`]
+  if (!isObject(shape) || !isObject(value)) return []
+  return Object.entries(value).flatMap(([key, part]) =>
+    Object.hasOwn(shape, key)
+      ? findUnknownFields(at(shape, key), part, `${path}.${key}`)
+      : `${path}[${quote(key)}]: unknown field; use one of ${Object.keys(shape).join(', ')}`,
+  )
+}
+
+/** `engine` is undefined if it is not valid. */
+function findAccountProblems(account: Account, engine: string | undefined): readonly string[] {
+  const { name, users = 1, deliverTo, maxTTL } = account
+  const rights = Object.entries(RIGHTS)
+  const usable = rights.filter(([, engines]) => !engine || engines.includes(engine)).map(([field]) => field)
+  const given = (['role', 'memberOf', 'privileges'] as const).filter((field) => account[field].length > 0)
+  return distinct([
+    !isDnsLabel(name) && 'name: required, in lower-case letters, digits and "-"',
+    ![1, 2].includes(users) && 'users: must be 1 or 2',
+    deliverTo && !isLoginName(deliverTo) && 'deliverTo: must be the NAMESPACE/NAME of a Login',
+    deliverTo && maxTTL && 'maxTTL: expiry would lock the application out: remove it, or remove deliverTo',
+    ...given.map(
+      (field) => !usable.includes(field) && `${field}: ${engine} does not have this: use ${usable.join(' or ')}`,
+    ),
+  ])
+}
+
+function findDuplicates(
+  users: readonly DeclaredUser[],
+  field: 'credential' | 'username',
+  advice: string,
+): readonly Sentence[] {
+  return [...Map.groupBy(users, (user) => user[field])].map(
+    ([value, same]) => same.length > 1 && `spec.accounts: two accounts have the ${field} ${quote(value)}: ${advice}`,
+  )
+}

@@ -1,0 +1,83 @@
+/** Checks an AccountSet against the other objects in the input, and a Login against the AccountSets. */
+import { at } from '../../core/json.ts'
+import { SECRET_SUFFIX } from '../../credentials/naming.ts'
+import type { Sentence } from '../../engines/engine.ts'
+import { type AccountSetManifest, type DeclaredUser, findSuffixes } from './account-set-manifest.ts'
+import type { Input } from './input.ts'
+import { fullName, type LoginManifest } from './login-manifest.ts'
+import { mayBeSame } from './namespaces.ts'
+import { distinct, failed, type Outcome, quote } from './outcome.ts'
+
+export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome {
+  if (set.problems.length > 0) return failed(set.problems)
+  const { server, accounts } = set.spec
+  const problems = distinct([
+    server.adminSecret.endsWith(SECRET_SUFFIX) &&
+      "spec.server.adminSecret names an account Secret, whose verifier cannot log in: name a Login's Secret",
+    ...set.users.map((user) => findSecretManifest(user, input)),
+  ])
+  if (problems.length > 0) return failed(problems)
+
+  const withoutRole = accounts.filter(
+    (account) => server.engine === 'postgresql' && findSuffixes(account).length > 1 && !account.role,
+  )
+  return {
+    problems: [],
+    summary: `${server.engine}, credentials ${set.users.map(({ credential }) => credential).join(', ') || 'none'}`,
+    warnings: distinct([
+      ...withoutRole.map(
+        ({ name }) =>
+          `account ${name} has two users and no role, so PostgreSQL denies each the tables that the other creates: set role to the owner of the tables`,
+      ),
+      ...set.users.map((user) => findUnlisted(user, input)),
+    ]),
+  }
+}
+
+function findSecretManifest({ credential, namespace }: DeclaredUser, input: Input): Sentence {
+  const name = credential + SECRET_SUFFIX
+  // A Secret with a UID was read from a cluster.
+  const hasManifest = input.secrets(name, namespace).some(({ object }) => !at(object, 'metadata', 'uid'))
+  return (
+    hasManifest &&
+    `the input has a manifest of Secret "${name}", which the operator must create itself: remove that manifest, or choose another account name`
+  )
+}
+
+/** Only a warning: while an account is added or renamed, its Login does not list it yet. */
+function findUnlisted({ credential, namespace, account }: DeclaredUser, input: Input): Sentence {
+  const [loginNamespace, name = ''] = account.deliverTo.split('/')
+  const [login] = input.loginsByName(name, loginNamespace, 1)
+  if (!login) return undefined
+  const where = `account ${account.name} names Login "${account.deliverTo}"`
+  if (!login.accounts.includes(credential))
+    return `${where}, which does not list ${credential}: add it to spec.credentials.names`
+  return (
+    !mayBeSame(namespace, login.accountNamespace ?? loginNamespace) &&
+    `${where}, which looks in another namespace: set its spec.credentials.namespace to ${namespace}`
+  )
+}
+
+/** The problem of one of a Login's accounts, if an AccountSet in the input should have it. */
+export function findDeclarationProblem(login: LoginManifest, credential: string, input: Input): Sentence {
+  const namespace = login.accountNamespace
+  // The Secret itself says whether it consents.
+  if (input.secrets(credential + SECRET_SUFFIX, namespace, 1).length > 0) return undefined
+  const users = input.declaredUsers(credential, namespace)
+  const [user] = users
+  if (!user) {
+    const [first] = input.declaredUsers(`${credential}-a`, namespace, 1)
+    return (
+      first &&
+      `account ${first.account.name} of AccountSet ${quote(first.accountSet)} has two users: use ${credential}-a and ${credential}-b in spec.credentials.names`
+    )
+  }
+  const consents = ({ account }: DeclaredUser) => {
+    const [loginNamespace, name] = account.deliverTo.split('/')
+    return name === login.name && mayBeSame(login.namespace, loginNamespace)
+  }
+  return (
+    !users.some(consents) &&
+    `account ${user.account.name} of AccountSet ${quote(user.accountSet)} does not name this Login: set its deliverTo to ${fullName(login, 'NAMESPACE')}`
+  )
+}

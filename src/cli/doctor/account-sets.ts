@@ -1,0 +1,82 @@
+/** Runs the checks of `check` on the live AccountSets, and adds what their status says. */
+import { textAt } from '../../core/json.ts'
+import type { StoredSecret } from '../../k8s/objects.ts'
+import { ACCOUNT_SET_LABEL, type AccountSet } from '../../operator/account-set.ts'
+import { checkAccountSet } from '../check/account-set.ts'
+import { readAccountSet } from '../check/account-set-manifest.ts'
+import { error, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
+import { type Installation, KUBECTL, servedNamespaces, upgrade } from './installation.ts'
+import type { Live } from './live.ts'
+import { age } from './reader.ts'
+import { toRemarks } from './remarks.ts'
+
+/** `installation` is undefined if the user may not see it. */
+export function checkAccountSets(
+  { accountSets, accounts, input }: Live,
+  installation: Installation | undefined,
+): readonly Remark[] {
+  const found = [
+    ...accountSets.flatMap((set) => [
+      ...checkProgress(set, installation),
+      ...toRemarks('accountset', set.metadata, checkAccountSet(readAccountSet({ ...set }), input)),
+    ]),
+    ...findMissingSets(accounts, accountSets),
+  ]
+  return accountSets.length > 0 ? orOk(`AccountSets: ${accountSets.length}`, found) : found
+}
+
+function checkProgress({ metadata, status }: AccountSet, installation: Installation | undefined) {
+  const { name, namespace, generation } = metadata
+  const object = `accountset/${name} in ${namespace}`
+  const absence = installation && explainNoOperator(namespace, installation)
+  if (absence) return [absence]
+
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready')
+  if (ready?.observedGeneration !== generation) {
+    const remedy = `${KUBECTL} logs deployment/mintonce-operator`
+    return [(ready ? warning : error)(object, 'no operator has seen its spec yet', remedy, ['operator'])]
+  }
+  const remedy = 'follow the message, or see "The status" in docs/account-sets.md'
+  const warnings = (status?.users ?? []).flatMap(({ credential, warnings = [] }) =>
+    warnings.map((text) => warning(object, `${credential}: ${text}`, remedy)),
+  )
+  if (ready.status === 'True') return warnings
+  // A new server may still be starting.
+  const mayPass = ready.reason !== 'UserFailed' && age(ready.lastTransitionTime) < PATIENCE_MS
+  const problem = `${ready.reason} since ${ready.lastTransitionTime}: ${ready.message}`
+  return [(mayPass ? warning : error)(object, problem, remedy), ...warnings]
+}
+
+function explainNoOperator(namespace: string, { operator, release }: Installation): Remark | undefined {
+  const object = 'deployment/mintonce-operator'
+  if (!operator) {
+    const remedy = release
+      ? upgrade(release, 'operator.enabled=true')
+      : 'kubectl apply -k deploy/operator # with your image'
+    return error(object, 'is missing, so no mint or revoke reaches the databases of the AccountSets', remedy)
+  }
+  const served = servedNamespaces(operator)
+  if (served.length === 0 || served.includes(namespace)) return undefined
+  const remedy = release
+    ? upgrade(release, `operator.namespaces={${[...served, namespace]}}`)
+    : `add --namespace=${namespace} to its args, and bind its role there ("For chosen namespaces" in docs/account-sets.md)`
+  return error(object, `does not serve the AccountSets in namespace ${namespace}`, remedy)
+}
+
+/** Deleting an AccountSet leaves its users and their Secrets as they are. */
+function findMissingSets(accounts: readonly StoredSecret[], sets: readonly AccountSet[]): readonly Remark[] {
+  const existing = new Set(sets.map(({ metadata }) => `${metadata.name} in ${metadata.namespace}`))
+  const named = accounts.flatMap(({ metadata }) => {
+    const name = textAt(metadata.labels, ACCOUNT_SET_LABEL)
+    return name ? `${name} in ${metadata.namespace}` : []
+  })
+  return [...new Set(named)]
+    .filter((each) => !existing.has(each))
+    .map((each) =>
+      warning(
+        `accountset/${each}`,
+        'is gone, but its account Secrets remain. Their passwords may still work, and no mint or revoke reaches the database',
+        `create the AccountSet again. If its server is gone too, delete the Secrets with the label ${ACCOUNT_SET_LABEL}`,
+      ),
+    )
+}
