@@ -57,7 +57,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.engine == 'postgresql' || !has(self.adminDatabase)
                       message: adminDatabase is only for PostgreSQL
-                    - rule: self.?clusterName.orValue('') == oldSelf.?clusterName.orValue('')
+                    - rule: "(has(self.clusterName) ? self.clusterName : '') in [has(oldSelf.clusterName) ? oldSelf.clusterName : '']"
                       message: clusterName cannot change, because the database records it as part of each user's owner
                   properties:
                     engine:

@@ -8,6 +8,7 @@ import type { ClusterOptions } from './cluster.ts'
 import type { ConvertCommand } from './convert.ts'
 import type { DeliverCommand } from './deliver.ts'
 import type { DoctorCommand } from './doctor/doctor.ts'
+import type { OperatorCommand } from './operator.ts'
 
 export type Command =
   | { readonly is: 'demo' }
@@ -17,6 +18,7 @@ export type Command =
   | ({ readonly is: 'doctor' } & DoctorCommand)
   | ({ readonly is: 'convert' } & ConvertCommand)
   | ({ readonly is: 'deliver' } & DeliverCommand)
+  | ({ readonly is: 'operator' } & OperatorCommand)
   | {
       readonly is: 'definition-check'
       readonly files: readonly string[]
@@ -72,6 +74,7 @@ export function declareCommands(program: Parser, choose: Choose): void {
     choose,
   )
   declareDeliver(program, choose)
+  declareOperator(program, choose)
 
   for (const [is, about] of [
     [
@@ -162,13 +165,29 @@ function declareConvert(parent: Parser, part: keyof typeof PARTS, choose: Choose
   })
 }
 
+function namespacesOption(): Option {
+  const option = new Option('-n, --namespace <NAME>', 'may be repeated (default: all namespaces)')
+  option.variadic = true
+  return option.argParser((name, before: string[] = []) => [...before, label(name)])
+}
+
+function declareOperator(parent: Parser, choose: Choose): void {
+  const about = 'Keep the database users of AccountSets\nSee "AccountSet" in docs/api.md.'
+  onCluster(add(parent, 'operator', about, '-n db', '0 after a signal, 1 it cannot start'))
+    .addOption(namespacesOption())
+    .option('--resync <TIME>', 'how often to check every database and admin Secret (default: 30s)', duration)
+    .option('--port <PORT>', 'serve /livez, /readyz and /metrics', integer(0, 65_535))
+    .action(({ resync = 30_000, port, ...flags }) => {
+      const namespaces = [...new Set<string>(flags.namespace)]
+      choose({ is: 'operator', cluster: clusterOf(flags), namespaces, resyncMs: resync, port })
+    })
+}
+
 function declareDeliver(parent: Parser, choose: Choose): void {
   const about = 'Deliver and rotate the passwords of Logins\nSee docs/logins.md.'
   const exits = '0 success, 1 failure (with --once: not all delivered)'
-  const namespaces = new Option('-n, --namespace <NAME>', 'may be repeated (default: all namespaces)')
-  namespaces.variadic = true
   const parser = onCluster(add(parent, 'deliver', about, '-n shop --once', exits))
-    .addOption(namespaces.argParser((name, before: string[] = []) => [...before, label(name)]))
+    .addOption(namespacesOption())
     .addOption(
       new Option('--once', 'exit when each Login is ready or needs help').conflicts(['port', 'resync']),
     )

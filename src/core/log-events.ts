@@ -2,6 +2,7 @@
 export const LOG_EVENTS = {
   'docs/operations.md': [
     'access_review_error',
+    'account_set',
     'ca_created',
     'ca_injected',
     'ca_renewed',

@@ -12,7 +12,7 @@ import { readRecord } from './record.ts'
 
 /** In seconds since the epoch, which a label selector can compare. */
 export const EXPIRES_LABEL = 'credentials.cozystack.io/expires'
-const MAX_TTL = 'credentials.cozystack.io/max-ttl'
+export const MAX_TTL = 'credentials.cozystack.io/max-ttl'
 
 export const MIN_SECONDS = 10
 /** The limit of a TokenRequest. */

@@ -121,7 +121,7 @@ test.each(['--version', 'sweep --version', 'dmeo --version'])('"mintonce %s" sho
 
 test.each([
   ...['demo', 'dev', 'doctor', 'check', 'definition check', 'deliver', 'sweep', 'expire', 'adopt', 'seed'],
-  ...['definition', 'convert', 'convert hook', 'convert job'],
+  ...['operator', 'definition', 'convert', 'convert hook', 'convert job'],
 ])('%s has its own help, with exit codes and an example that is understood', (name) => {
   const { text } = Object(parse(`${name} --help`))
   expect(text).toMatch(new RegExp(`^Usage: mintonce ${name} .*Exit codes:`, 's'))

@@ -46,3 +46,14 @@ test.each([
 ])('%s is a mistake', (line, message) => {
   expect(parse(line)).toEqual({ is: 'mistake', message: expect.stringContaining(message) })
 })
+
+test('operator takes the same flags for its cluster, and checks every 30 seconds', () => {
+  expect(parseCommandLine(['operator'])).toMatchObject({ is: 'operator', namespaces: [], resyncMs: 30_000 })
+  const flags = 'operator -n a -n b -n a --kubeconfig file --resync 5s --port 0'
+  expect(parseCommandLine(flags.split(' '))).toMatchObject({
+    namespaces: ['a', 'b'],
+    cluster: { path: 'file' },
+    resyncMs: 5000,
+    port: 0,
+  })
+})

@@ -4,6 +4,7 @@ import { keysOf, readObjects, readPage, readText } from '../../support/pages/pag
 
 const { schemas } = JSON.parse(await readText('src/handlers/openapi.json')).components
 const [crd] = await readObjects('deploy/logins/crd.yaml')
+const [setCrd] = await readObjects('deploy/operator/crd.yaml')
 
 /** The paths of the fields that have no fields themselves, such as `status.history[].at`. */
 function leavesOf(schema: Anything, path: string): readonly string[] {
@@ -28,6 +29,7 @@ test.each([
   ['credential', schemas['io.cozystack.core.v1alpha1.Credential']],
   ['credentialrequest', schemas['io.cozystack.core.v1alpha1.CredentialRequest']],
   ['login', crd.spec.versions[0].schema.openAPIV3Schema],
+  ['accountset', setCrd.spec.versions[0].schema.openAPIV3Schema],
 ])('docs/api.md#%s has every field of the schema, and no other', async (anchor, { properties }) => {
   const { apiVersion: _version, kind: _kind, metadata: _metadata, ...own } = properties
   const fields = Object.entries(own).flatMap(([name, schema]) => leavesOf(schema, name))

@@ -1,0 +1,133 @@
+/** What the operator reads from an account Secret, and what it writes to one. It never writes a password. */
+import { textAt } from '../core/json.ts'
+import { cutBytes, encodeData } from '../core/text.ts'
+import { ACCOUNT_LABEL, BASIC_AUTH, hasAccountLabel, readUsername } from '../credentials/account-secret.ts'
+import { ADDRESS } from '../credentials/address.ts'
+import { DELIVER_TO } from '../credentials/consent.ts'
+import { MAX_TTL, readDeadline } from '../credentials/deadline.ts'
+import { credentialNamedBy, SECRET_SUFFIX } from '../credentials/naming.ts'
+import { examineSecret } from '../credentials/origin.ts'
+import { FORMAT } from '../credentials/ownership.ts'
+import { shortDigest, valueId } from '../credentials/places.ts'
+import { type HistoryEntry, readRecord } from '../credentials/record.ts'
+import type { Secret, StoredSecret } from '../k8s/objects.ts'
+import { ACCOUNT_SET_LABEL, type AccountSet, type AccountSpec } from './account-set.ts'
+import type { WantedPassword } from './database.ts'
+import { SERVERS } from './servers/index.ts'
+
+/** The annotations that follow the AccountSet. */
+const MANAGED = [FORMAT, DELIVER_TO, MAX_TTL, ADDRESS] as const
+type Annotations = { readonly [key in (typeof MANAGED)[number]]?: string | undefined }
+
+/** Longer than any valid name, annotation or verifier, so that cutting never makes a malformed one valid. */
+const MAX_BYTES = 1024
+
+/** A summary of limited size. Never log or show it: it has the verifier. */
+export interface AccountSecret {
+  readonly namespace: string
+  readonly credential: string
+  readonly uid: string
+  readonly version: string
+  /** The name of the AccountSet in its label. Undefined if the Secret is not the operator's. */
+  readonly set: string | undefined
+  readonly username: string | undefined
+  readonly hasAccountLabel: boolean
+  readonly annotations: Annotations
+  readonly password: WantedPassword
+  /** Only a finalizer still keeps it. */
+  readonly isDeleted: boolean
+}
+
+export function summarizeSecret(secret: StoredSecret): AccountSecret {
+  const {
+    namespace = '',
+    name,
+    uid,
+    resourceVersion,
+    labels,
+    annotations,
+    deletionTimestamp,
+  } = secret.metadata
+  const cut = (text: string | undefined) => (text ? cutBytes(text, MAX_BYTES) : undefined)
+  const credential = credentialNamedBy(name)
+  return {
+    namespace,
+    credential: credential ?? name,
+    uid,
+    version: resourceVersion,
+    set: credential && textAt(labels, ACCOUNT_SET_LABEL),
+    username: cut(readUsername(secret)),
+    hasAccountLabel: hasAccountLabel(secret),
+    annotations: Object.fromEntries(MANAGED.map((key) => [key, cut(textAt(annotations, key))])),
+    password: readPassword(secret),
+    isDeleted: deletionTimestamp !== undefined,
+  }
+}
+
+/** The Login that gets this account's password. */
+export const loginOf = ({ annotations }: AccountSecret): string | undefined => annotations[DELIVER_TO]
+
+function readPassword(secret: Secret): WantedPassword {
+  const record = readRecord(secret.metadata.annotations)
+  const { origin, value } = examineSecret(secret, record)
+  if (origin === 'NotIssued') return { is: 'notIssued' }
+  const lastRevoke = record?.history.find(({ operation }) => operation === 'Revoke')
+  const lastRevokeId = lastRevoke && revokeId(lastRevoke)
+  if (origin === 'Revoked') return { is: 'revoked', id: lastRevokeId ?? valueId(value) }
+  const expiresAt = readDeadline(secret, record)
+  return { is: 'live', id: valueId(value), verifier: cutBytes(value, MAX_BYTES), expiresAt, lastRevokeId }
+}
+
+const revokeId = ({ wrote, at }: HistoryEntry): string => wrote?.id ?? shortDigest('revoke', at)
+
+/** The part of an account Secret that the AccountSet decides. */
+export interface Declaration {
+  readonly username: string
+  /** An undefined value removes the annotation. An absent one leaves it alone. */
+  readonly annotations: Annotations
+}
+
+/** `address` is undefined while the admin Secret cannot be read. */
+export const declare = (
+  set: AccountSet,
+  account: AccountSpec,
+  username: string,
+  address: string | undefined,
+): Declaration => ({
+  username,
+  annotations: {
+    [FORMAT]: SERVERS[set.spec.server.engine].format,
+    [DELIVER_TO]: account.deliverTo,
+    [MAX_TTL]: account.maxTTL,
+    ...(address && { [ADDRESS]: address }),
+  },
+})
+
+export const fitsDeclaration = (secret: AccountSecret, { username, annotations }: Declaration): boolean =>
+  secret.hasAccountLabel &&
+  secret.username === username &&
+  MANAGED.every((key) => !(key in annotations) || secret.annotations[key] === annotations[key])
+
+/** It has no owner, so it outlives the AccountSet. */
+export const emptySecret = ({ metadata: { namespace, name } }: AccountSet, credential: string): Secret => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  type: BASIC_AUTH,
+  metadata: { namespace, name: `${credential}${SECRET_SUFFIX}`, labels: { [ACCOUNT_SET_LABEL]: name } },
+})
+
+/** Keeps everything else that the Secret has. */
+export function withDeclaration(secret: Secret, { username, annotations }: Declaration): Secret {
+  const merged = Object.entries({ ...secret.metadata.annotations, ...annotations })
+  return {
+    ...secret,
+    metadata: {
+      ...secret.metadata,
+      labels: { ...secret.metadata.labels, [ACCOUNT_LABEL]: 'true' },
+      annotations: Object.fromEntries(
+        merged.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
+      ),
+    },
+    data: { ...secret.data, username: encodeData(username) },
+  }
+}

@@ -1,0 +1,49 @@
+/** The operator's probes and metrics. docs/metrics.md lists the metrics. */
+import type { Hono } from 'hono'
+import { Gauge, Registry } from 'prom-client'
+import { createProbes } from '../controller/probes.ts'
+import type { AccountSet } from './account-set.ts'
+import { readyCondition } from './status.ts'
+
+interface Source {
+  readonly sets: () => readonly AccountSet[]
+  readonly isReady: () => boolean
+}
+
+export function createMonitor({ sets, isReady }: Source): Hono {
+  const registry = new Registry()
+  const registers = [registry]
+  const ready = new Gauge({
+    name: 'mintonce_accountset_ready',
+    help: '1 if an AccountSet is ready, and 0 otherwise. The reason is that of the condition Ready.',
+    labelNames: ['namespace', 'accountset', 'reason'],
+    registers,
+  })
+  const users = new Gauge({
+    name: 'mintonce_accountset_users',
+    help: 'The users of an AccountSet that are Applied, Pending or Failed.',
+    labelNames: ['namespace', 'accountset', 'state'],
+    registers,
+  })
+  const watching = new Gauge({
+    name: 'mintonce_accountset_operator_ready',
+    help: '1 while the operator can watch AccountSets and their Secrets, and 0 otherwise.',
+    registers,
+  })
+
+  function measureSet({ metadata, status }: AccountSet): void {
+    const labels = { namespace: metadata.namespace, accountset: metadata.name }
+    const condition = readyCondition(status)
+    ready.set({ ...labels, reason: condition?.reason ?? 'NotStarted' }, Number(condition?.status === 'True'))
+    for (const state of ['Applied', 'Pending', 'Failed'] as const)
+      users.set({ ...labels, state }, status?.users?.filter((user) => user.state === state).length ?? 0)
+  }
+
+  function measure(): void {
+    for (const gauge of [ready, users]) gauge.reset()
+    for (const set of sets()) measureSet(set)
+    watching.set(Number(isReady()))
+  }
+
+  return createProbes({ registry, measure, isReady, kinds: 'AccountSets' })
+}

@@ -1,0 +1,154 @@
+/** The operator, `mintonce operator`: watches AccountSets and their Secrets, and decides when each one gets a pass. */
+import { startInformer } from '../controller/informer.ts'
+import { createQueue } from '../controller/queue.ts'
+import type { Fetch } from '../core/deps.ts'
+import { isFresh } from '../core/time-limit.ts'
+import { type AccountSecret, summarizeSecret } from './account-secret.ts'
+import { ACCOUNT_SET_LABEL, type AccountSet } from './account-set.ts'
+import { secretsPath, setsPath, summarizeSet } from './cluster.ts'
+import { createConnection } from './connection.ts'
+import { type Memory, runPass } from './pass.ts'
+import type { OperatorServices } from './services.ts'
+
+export interface OperatorOptions extends OperatorServices {
+  /** Calls the Kubernetes API, for the watches. */
+  readonly fetch: Fetch
+  /** Empty means all. */
+  readonly namespaces: readonly string[]
+  readonly signal: AbortSignal
+}
+
+/** The operator keeps a summary of each object in memory, so it serves only this many in one namespace. */
+const MAX_SETS = 500
+/** An AccountSet whose Secrets are not kept lists them in each pass. */
+const MAX_SECRETS = 5000
+
+const RETRY_MS = { first: 200, longest: 10_000 }
+const FIRST_LOOK_MS = 2000
+
+interface Entry extends Memory {
+  /** The passwords whose sessions a Login waits for, and since when. */
+  overlap: { readonly name: string; readonly since: number }
+}
+
+/** How long until the next pass. The longer an overlap has lasted, the less often its sessions are counted. */
+function nextDelay({ retries, overlap }: Entry, now: number, resyncMs: number): number {
+  const delays = [resyncMs]
+  if (retries > 0) delays.push(RETRY_MS.first * 2 ** (retries - 1), RETRY_MS.longest)
+  if (overlap.name) delays.push(Math.max((now - overlap.since) / 10, FIRST_LOOK_MS))
+  return Math.min(...delays)
+}
+
+const keyOf = ({ metadata }: AccountSet): string => `${metadata.namespace}/${metadata.name}`
+const setKeyOf = ({ namespace, set }: AccountSecret): string => `${namespace}/${set ?? ''}`
+
+/** Serves AccountSets until `signal` fires. */
+export function startOperator(options: OperatorOptions) {
+  const { namespaces, resyncMs, now, log, signal } = options
+  const sets = new Map<string, AccountSet>()
+  const secrets = createSecretIndex()
+  const entries = new Map<string, Entry>()
+
+  async function serve(key: string): Promise<number | undefined> {
+    const set = sets.get(key)
+    const entry = entries.get(key) ?? {
+      connection: createConnection(options),
+      retries: 0,
+      overlap: { name: '', since: 0 },
+    }
+    if (!set) {
+      entries.delete(key)
+      await entry.connection.close()
+      return undefined
+    }
+    entries.set(key, entry)
+    const outcome = await runPass(options, { set, secrets: isReady() ? secrets.of(key) : undefined }, entry)
+    // The next pass may begin before the watch reports this one's status.
+    if (outcome.set && sets.get(key) === set) sets.set(key, outcome.set)
+    if (outcome.overlap !== entry.overlap.name) entry.overlap = { name: outcome.overlap, since: now() }
+    return nextDelay(entry, now(), resyncMs)
+  }
+  const queue = createQueue(serve, signal)
+
+  function onSet(set: AccountSet, isDeleted: boolean): void {
+    const key = keyOf(set)
+    const before = sets.get(key)?.metadata
+    if (isDeleted) sets.delete(key)
+    else sets.set(key, set)
+    // A change of the status is no news. Two operators would otherwise keep waking each other.
+    const isSame = before?.uid === set.metadata.uid && before.generation === set.metadata.generation
+    if (isDeleted || !isSame) wake(key, false)
+  }
+
+  function onSecret(secret: AccountSecret, isDeleted: boolean): void {
+    secrets.update(secret, isDeleted)
+    if (sets.has(setKeyOf(secret))) wake(setKeyOf(secret), true)
+  }
+
+  /** The informer reports the old object just before the new one. The pass must start after both. */
+  const wake = (key: string, isUrgent: boolean) => queueMicrotask(() => queue.add(key, isUrgent))
+
+  let warnedAt: number | undefined
+  function onExcessSet(set: AccountSet): void {
+    if (isFresh(warnedAt, resyncMs, now())) return
+    warnedAt = now()
+    const error = `the operator serves only ${MAX_SETS} AccountSets in one namespace: delete some, or move them to another namespace`
+    log('warn', 'pass_failed', { accountSet: keyOf(set), error })
+  }
+
+  const informers = (namespaces.length > 0 ? namespaces : [undefined]).flatMap((namespace) => [
+    startInformer(options, {
+      path: setsPath(namespace),
+      keep: summarizeSet,
+      maxPerNamespace: MAX_SETS,
+      onChange: onSet,
+      onExcess: onExcessSet,
+    }),
+    startInformer(options, {
+      path: secretsPath(namespace),
+      labelSelector: ACCOUNT_SET_LABEL,
+      keep: summarizeSecret,
+      maxPerNamespace: MAX_SECRETS,
+      onChange: onSecret,
+      onExcess: (secret) => onSecret(secret, true),
+    }),
+  ])
+  const isReady = (): boolean => informers.every(({ isConnected }) => isConnected())
+
+  return {
+    sets: (): readonly AccountSet[] => [...sets.values()],
+    isReady,
+    async finish(): Promise<void> {
+      await queue.finishRunning()
+      await Promise.all([...entries.values()].map(({ connection }) => connection.close()))
+    },
+  }
+}
+
+/** The watched Secrets, by the key of their AccountSet. */
+function createSecretIndex() {
+  /** By NAMESPACE/CREDENTIAL. */
+  const all = new Map<string, AccountSecret>()
+  const bySet = new Map<string, Set<AccountSecret>>()
+
+  function remove(secret: AccountSecret): void {
+    const ofSet = bySet.get(setKeyOf(secret))
+    ofSet?.delete(secret)
+    if (ofSet?.size === 0) bySet.delete(setKeyOf(secret))
+  }
+
+  return {
+    of: (key: string): readonly AccountSecret[] => [...(bySet.get(key) ?? [])],
+    update(secret: AccountSecret, isDeleted: boolean): void {
+      // Its name does not end with .account.
+      if (!secret.set) return
+      const name = `${secret.namespace}/${secret.credential}`
+      const before = all.get(name)
+      if (before) remove(before)
+      all.delete(name)
+      if (isDeleted) return
+      all.set(name, secret)
+      bySet.set(setKeyOf(secret), (bySet.get(setKeyOf(secret)) ?? new Set()).add(secret))
+    },
+  }
+}

@@ -1,0 +1,81 @@
+/** How a pass ends: the status, Events and log lines. */
+import { isDeepStrictEqual } from 'node:util'
+import { describeError } from '../controller/call-error.ts'
+import {
+  ACCOUNT_SET_API_VERSION,
+  type AccountSet,
+  type AccountSetStatus,
+  type UserStatus,
+} from './account-set.ts'
+import type { OperatorServices } from './services.ts'
+import { readyCondition } from './status.ts'
+import { byCredential } from './wanted.ts'
+
+export interface News {
+  readonly reason: string
+  readonly note: string
+  readonly isWarning: boolean
+}
+
+/** One mistake can fail every user of an AccountSet. The status lists them all. */
+const MAX_EVENTS = 10
+
+/** Writes the status, if it has changed. Returns the AccountSet as it is then. */
+export async function report(
+  services: OperatorServices,
+  set: AccountSet,
+  status: AccountSetStatus,
+): Promise<AccountSet> {
+  if (isDeepStrictEqual(JSON.parse(JSON.stringify(status)), set.status)) return set
+  const written = await services.cluster.setStatus(set, status)
+  for (const news of findNews(set.status, status).slice(0, MAX_EVENTS)) await announce(services, set, news)
+  return written
+}
+
+/** A reason, a failure or a warning gets an Event when it appears. */
+function findNews(before: AccountSetStatus | undefined, status: AccountSetStatus): readonly News[] {
+  const known = byCredential(before?.users)
+  const ofUsers = (status.users ?? []).flatMap((user) => findUserNews(known.get(user.credential), user))
+  const ready = readyCondition(status)
+  // A failed user has its own Event, and a pending one needs nobody's attention.
+  const isAboutUsers = ready?.reason === 'UserFailed' || ready?.reason === 'UserPending'
+  if (!ready || isAboutUsers || ready.reason === readyCondition(before)?.reason) return ofUsers
+  return [{ reason: ready.reason, note: ready.message, isWarning: ready.status === 'False' }, ...ofUsers]
+}
+
+function findUserNews(before: UserStatus | undefined, user: UserStatus): readonly News[] {
+  const warn = (reason: string, text = ''): News => ({
+    reason,
+    note: `${user.credential}: ${text}`,
+    isWarning: true,
+  })
+  const hasNewFailure =
+    user.state === 'Failed' && (before?.state !== 'Failed' || before.message !== user.message)
+  const newWarnings = (user.warnings ?? []).filter((warning) => !before?.warnings?.includes(warning))
+  return [
+    ...(hasNewFailure ? [warn('UserFailed', user.message)] : []),
+    ...newWarnings.map((warning) => warn('UserWarning', warning)),
+  ]
+}
+
+/** Logs the news, and makes its Event. An Event that fails stops nothing. */
+export async function announce(
+  { cluster, log, now, instance }: OperatorServices,
+  set: AccountSet,
+  { reason, note, isWarning }: News,
+): Promise<void> {
+  const { namespace, name, uid } = set.metadata
+  log(isWarning ? 'warn' : 'info', 'account_set', {
+    accountSet: `${namespace}/${name}`,
+    reason,
+    message: note,
+  })
+  const regarding = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', namespace, name, uid }
+  await cluster
+    .createEvent(
+      { type: isWarning ? 'Warning' : 'Normal', action: 'Apply', reason, note, regarding },
+      now(),
+      instance,
+    )
+    .catch((error) => log('warn', 'event_failed', { error: describeError(error) }))
+}

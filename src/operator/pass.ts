@@ -1,0 +1,178 @@
+/** One pass over one AccountSet: read, write the Secrets, converge the database, delete what has left, and report. */
+import { CallError, describeError } from '../controller/call-error.ts'
+import { type AccountSecret, loginOf } from './account-secret.ts'
+import type { AccountSet, UserStatus } from './account-set.ts'
+import type { Connection, Server } from './connection.ts'
+import { announce, report } from './pass-report.ts'
+import { deleteSecret, writeSecrets } from './pass-secrets.ts'
+import { type Item, isSettled, plan } from './plan.ts'
+import type { OperatorServices } from './services.ts'
+import { nextStatus, type Problem, statusOfRefused, statusOfResult, statusWithoutServer } from './status.ts'
+import {
+  byCredential,
+  findOverlapping,
+  isInUse,
+  isServed,
+  ownerOf,
+  type Served,
+  toWantedUsers,
+} from './wanted.ts'
+
+/** What the watches have seen. It may be out of date. */
+export interface Watched {
+  readonly set: AccountSet
+  /** Undefined while the watches do not work. */
+  readonly secrets: readonly AccountSecret[] | undefined
+}
+
+/** What a process remembers about an AccountSet between passes. Losing it costs only time. */
+export interface Memory {
+  readonly connection: Connection
+  /** Passes in a row that have left something to try again. */
+  retries: number
+}
+
+export interface Outcome {
+  /** The AccountSet after the pass. Undefined if it is gone. */
+  readonly set: AccountSet | undefined
+  /** Names the passwords whose sessions a Login waits for. Empty if there are none. */
+  readonly overlap: string
+}
+
+/** After this many retries, the status shows even a conflict, or a failed call in an AccountSet that was ready. */
+const QUIET_RETRIES = 5
+
+const isConflict = (error: unknown): boolean => error instanceof CallError && error.status === 409
+
+/** Never rejects. */
+export async function runPass(
+  services: OperatorServices,
+  watched: Watched,
+  memory: Memory,
+): Promise<Outcome> {
+  try {
+    const seen = await observe(services, watched, memory)
+    return seen ? await apply(services, seen, memory) : { set: undefined, overlap: '' }
+  } catch (error) {
+    memory.retries += 1
+    return { set: await reportFailure(services, watched.set, memory, error), overlap: '' }
+  }
+}
+
+interface Seen {
+  readonly set: AccountSet
+  readonly server: Server
+  readonly items: readonly Item[]
+}
+
+/**
+ * The watches are enough for a mint or a revoke, because the database reads the Secret again before it writes. They are
+ * not enough to write a Secret or to remove an account: another operator may have seen a newer AccountSet.
+ */
+async function observe(
+  services: OperatorServices,
+  watched: Watched,
+  memory: Memory,
+): Promise<Seen | undefined> {
+  const isRetry = memory.retries > 0
+  async function look(set: AccountSet, secrets: readonly AccountSecret[]): Promise<Seen> {
+    const server = await memory.connection.reach(set, isRetry)
+    const findUsernameProblem = (name: string) => services.findUsernameProblem(set.spec.server.engine, name)
+    return { set, server, items: plan({ set, secrets, address: server.address, findUsernameProblem }) }
+  }
+
+  if (watched.secrets && !isRetry) {
+    const seen = await look(watched.set, watched.secrets)
+    if (isSettled(seen.items)) return seen
+  }
+  // The Secrets come first. Otherwise the Secret of an account that was added in between would look removed.
+  const secrets = await services.cluster.listSecrets(watched.set.metadata)
+  const set = await services.cluster.getSet(watched.set.metadata)
+  return set && look(set, secrets)
+}
+
+async function apply(services: OperatorServices, seen: Seen, memory: Memory): Promise<Outcome> {
+  const { set } = seen
+  const { items, failures } = await writeSecrets(services.cluster, set, seen.items)
+  const served = items.filter(isServed)
+  const converged = await converge(services, seen, served)
+
+  const users: UserStatus[] = []
+  const results = byCredential(converged.users)
+  for (const item of items) {
+    const result = item.is === 'refused' ? statusOfRefused(item) : results.get(item.credential)
+    const user = result && item.is === 'removed' ? await finishRemoval(services, set, item, result) : result
+    if (user) users.push(user)
+  }
+
+  const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
+  const problem = converged.problem ?? (failure && toProblem(failure))
+  const written = await report(services, set, nextStatus(set, users, problem, services.now()))
+  const mustRetry = problem || failures.length > 0 || users.some(({ state }) => state === 'Pending')
+  memory.retries = mustRetry ? memory.retries + 1 : 0
+  return { set: written, overlap: nameOverlap(findOverlapping(served, results)) }
+}
+
+async function converge(
+  { cluster }: OperatorServices,
+  { set, server }: Seen,
+  served: readonly Served[],
+): Promise<{ readonly users: readonly UserStatus[]; readonly problem?: Problem }> {
+  const known = byCredential(set.status?.users)
+  const answer =
+    'problem' in server
+      ? server
+      : await server.database.converge(ownerOf(set), toWantedUsers(cluster, served, known))
+  if ('problem' in answer) {
+    const { problem } = answer
+    return {
+      problem,
+      users: served.map((item) => statusWithoutServer(item, known.get(item.credential), problem)),
+    }
+  }
+  const users = served.flatMap((item, index) => {
+    const result = answer.results[index]
+    return result ? [statusOfResult(item, known.get(item.credential), result)] : []
+  })
+  return { users }
+}
+
+/** Returns the status of a removed account, or undefined if its Secret is gone now. */
+async function finishRemoval(
+  services: OperatorServices,
+  set: AccountSet,
+  item: Served,
+  user: UserStatus,
+): Promise<UserStatus | undefined> {
+  if (isInUse(item.secret, byCredential(set.status?.users))) {
+    const warning = `the account has left the list, but Login "${loginOf(item.secret)}" may still use its password: it stays until the Login or kubectl revoke ends that password`
+    return { ...user, warnings: [warning, ...(user.warnings ?? [])] }
+  }
+  if (user.state !== 'Applied') return user
+  const remaining = await deleteSecret(services.cluster, item, user)
+  if (remaining) return remaining
+  const outcome = user.warnings?.[0] ?? 'The user is locked, and has no session.'
+  const note = `${item.credential} has left the list, and its Secret is deleted. ${outcome}`
+  await announce(services, set, { reason: 'AccountRemoved', note, isWarning: false })
+  return undefined
+}
+
+const nameOverlap = (items: readonly Served[]): string =>
+  items.map(({ credential, secret }) => `${credential}@${secret.version}`).join()
+
+const toProblem = (error: unknown): Problem => ({ reason: 'CallFailed', message: describeError(error) })
+
+/** A single failure of the API server is not worth a change of the status. */
+async function reportFailure(
+  services: OperatorServices,
+  set: AccountSet,
+  { retries }: Memory,
+  error: unknown,
+): Promise<AccountSet> {
+  const problem = toProblem(error)
+  const accountSet = `${set.metadata.namespace}/${set.metadata.name}`
+  services.log(isConflict(error) ? 'debug' : 'warn', 'pass_failed', { accountSet, error: problem.message })
+  if (retries < QUIET_RETRIES || isConflict(error)) return set
+  const users = (set.status?.users ?? []).map(({ sessions: _sessions, ...user }) => user)
+  return report(services, set, nextStatus(set, users, problem, services.now())).catch(() => set)
+}

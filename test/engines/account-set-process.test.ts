@@ -1,0 +1,209 @@
+/** `mintonce operator` as a process, between a real API server and a real PostgreSQL. The tests build on each other. */
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { type Anything, decode } from '../support/kube.ts'
+import { keysOf, readPage } from '../support/pages/page.ts'
+import { type Running, startProgram } from '../support/processes/program.ts'
+import { ROOT } from '../support/root.ts'
+import { type AccountSetPlace, startAccountSetPlace } from './account-set-place.ts'
+
+const SOON = { timeout: 60_000, interval: 100 }
+const SECRETS = '/api/v1/namespaces/db/secrets'
+const JANE = { namespace: 'db', name: 'orders.jane' }
+
+let place: AccountSetPlace
+const operators: Running[] = []
+/** Passwords and verifiers. */
+const secrets: string[] = []
+
+beforeAll(async () => {
+  place = await startAccountSetPlace()
+  await place.createNamespace('db')
+  secrets.push(place.adminPassword)
+})
+afterAll(async () => {
+  await Promise.all(operators.map((operator) => operator.stop()))
+  await place?.stop()
+})
+
+async function start(resync: string): Promise<Running> {
+  const flags = [`--kubeconfig=${place.kubeconfig}`, '--port=0', '--namespace=db', `--resync=${resync}`]
+  const operator = await startProgram([process.execPath, join(ROOT, 'src/cli.ts'), 'operator', ...flags], {
+    ready: /"event":"started".*"port":(\d+)/,
+    env: { MINTONCE_LISTEN_ADDRESS: '127.0.0.1', MINTONCE_LOG_LEVEL: 'debug' },
+  })
+  operators.push(operator)
+  return operator
+}
+
+const orders = () => `${place.setsIn('db')}/orders`
+const ask = (path: string) => fetch(`http://127.0.0.1:${operators.at(-1)?.found[1]}${path}`)
+const isLocked = async (user: string) =>
+  (await place.postgres.asAdmin(`SELECT rolcanlogin FROM pg_roles WHERE rolname = '${user}'`)) === 'f'
+const sessionsOf = (user: string) =>
+  place.postgres.asAdmin(`SELECT count(*) FROM pg_stat_activity WHERE usename = '${user}'`)
+
+async function readReady(): Promise<Anything> {
+  const { metadata, status } = await place.admin.get(orders())
+  return status.observedGeneration === metadata.generation && status.conditions[0]
+}
+const reaches = (reason: string) => expect.poll(readReady, SOON).toMatchObject({ reason })
+
+async function issue(verb: 'mint' | 'revoke', name: string, more = {}): Promise<string> {
+  const address = { namespace: 'db', name }
+  const answer: Anything = await place.mintonce[verb](address, more)
+  expect(answer).toMatchObject({ ok: true })
+  const { password = '' } = answer.value.status
+  secrets.push(password, decode((await place.admin.get(`${SECRETS}/${name}.account`)).data.password))
+  const readApplied = async () => Object(await place.mintonce.get(address)).value.status.conditions[0]
+  await expect.poll(readApplied, SOON).toMatchObject({ status: 'True' })
+  return password
+}
+
+test('only the watches are needed: a minted password logs in, and a revoke ends its session', async () => {
+  const accounts = [
+    { name: 'jane', role: 'app', maxTTL: '1h' },
+    { name: 'web', role: 'app', deliverTo: 'shop/orders' },
+  ]
+  expect((await place.createSet('db', 'orders', accounts)).status).toEqual({ observedGeneration: -1 })
+  await start('24h')
+  await reaches('Applied')
+  expect(await isLocked('jane')).toBe(true)
+  expect(Object(await place.mintonce.get(JANE)).value.spec.address).toBe(
+    `postgresql://127.0.0.1:${place.postgres.port}/postgres`,
+  )
+
+  const password = await issue('mint', JANE.name)
+  const session = await place.connect('jane', password)
+  expect((await session.query('SELECT current_user')).rows).toEqual([{ current_user: 'app' }])
+  await issue('revoke', JANE.name)
+  expect(await sessionsOf('jane')).toBe('0')
+  await expect(place.connect('jane', password)).rejects.toThrow()
+})
+
+test("while both users of a Login are live, the status follows the old one's sessions", async () => {
+  const deliverTo = 'shop/orders'
+  const session = await place.connect('web-a', await issue('mint', 'orders.web-a', { deliverTo }))
+  await issue('mint', 'orders.web-b', { deliverTo })
+  const readSessions = async () => (await place.admin.get(orders())).status.users[1].sessions
+  await expect.poll(readSessions, SOON).toMatchObject({ count: 1, addresses: ['127.0.0.1'] })
+  await session.end()
+  await expect.poll(readSessions, SOON).toMatchObject({ count: 0 })
+  await issue('revoke', 'orders.web-a')
+  expect(await readSessions()).toBeUndefined()
+})
+
+test('a change of an account keeps its password, and a removed account is locked and loses its Secret', async () => {
+  const password = await issue('mint', JANE.name)
+  await place.admin.change(orders(), ({ spec }) => Object.assign(spec.accounts[0], { maxTTL: '2h' }))
+  await reaches('Applied')
+  const { annotations } = (await place.admin.get(`${SECRETS}/orders.jane.account`)).metadata
+  expect(annotations).toMatchObject({
+    'credentials.cozystack.io/max-ttl': '2h',
+    'credentials.cozystack.io/origin': 'Minted',
+  })
+  await place.connect('jane', password)
+
+  await place.admin.change(orders(), ({ spec }) => spec.accounts.shift())
+  await reaches('Applied')
+  expect(await place.admin.find(`${SECRETS}/orders.jane.account`)).toBeUndefined()
+  expect([await isLocked('jane'), await sessionsOf('jane')]).toEqual([true, '0'])
+})
+
+test('a new operator puts drift right, and writes nothing to Kubernetes while it is idle', async () => {
+  expect(await operators[0]?.stop()).toBe(0)
+  async function countWrites(): Promise<number> {
+    const text = await (
+      await place.plane.adminFetch(new Request('https://kubernetes.default.svc/metrics'))
+    ).text()
+    const lines =
+      text.match(
+        /^apiserver_request_total\{.*resource="(accountsets|secrets)".*verb="(POST|PUT|PATCH|DELETE)".*/gm,
+      ) ?? []
+    return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0)
+  }
+  const before = await countWrites()
+  expect(before).toBeGreaterThan(0)
+  await start('1s')
+  for (let round = 0; round < 3; round += 1) {
+    await place.postgres.asAdmin('ALTER ROLE "web-a" LOGIN')
+    await expect.poll(() => isLocked('web-a'), SOON).toBe(true)
+  }
+  expect(await countWrites()).toBe(before)
+})
+
+test('a changed admin Secret takes effect without a restart', async () => {
+  const setPassword = (password: string) =>
+    place.admin.change(`${SECRETS}/admin`, (secret) => Object.assign(secret, { stringData: { password } }))
+  secrets.push('not-the-password')
+  await setPassword('not-the-password')
+  await reaches('LoginRefused')
+  await expect
+    .poll(async () => (await ask('/metrics')).text(), SOON)
+    .toContain('mintonce_accountset_ready{namespace="db",accountset="orders",reason="LoginRefused"} 0')
+  await setPassword(place.adminPassword)
+  await reaches('Applied')
+})
+
+test('the probes answer, and the manual lists the metrics', async () => {
+  expect([(await ask('/livez')).status, (await ask('/readyz')).status]).toEqual([200, 200])
+  const metrics = await (await ask('/metrics')).text()
+  expect([...metrics.matchAll(/^# TYPE (mintonce\w+)/gm)].map(([, name]) => name).sort()).toEqual(
+    keysOf(await readPage('docs/metrics.md'), 'metric of the operator', 'labels', 'what it is').toSorted(),
+  )
+})
+
+test('no password or verifier is in the log, the Events or the status', async () => {
+  const events = await place.admin.get('/apis/events.k8s.io/v1/namespaces/db/events')
+  expect(events.items.map(({ reason }: Anything) => reason)).toEqual(
+    expect.arrayContaining(['Applied', 'AccountRemoved', 'LoginRefused']),
+  )
+  const shown = [
+    JSON.stringify([events, await place.admin.get(orders())]),
+    ...operators.map(({ output }) => output()),
+  ].join()
+  const forms = secrets.filter(Boolean).flatMap((secret) => [secret, btoa(secret)])
+  expect(forms.filter((form) => shown.includes(form))).toEqual([])
+})
+
+describe('the schema', () => {
+  beforeAll(() => place.createNamespace('unserved'))
+  const account = (fields: object) => [{ name: 'web', ...fields }]
+
+  test.each<[string, readonly object[], object?]>([
+    ['role is only for PostgreSQL', account({ role: 'app' }), { engine: 'mysql' }],
+    ['memberOf is not for MariaDB', account({ memberOf: ['app'] }), { engine: 'mariadb' }],
+    ['privileges is not for PostgreSQL', account({ privileges: ['ALL'] })],
+    ['adminDatabase is only for PostgreSQL', [], { engine: 'mysql', adminDatabase: 'x' }],
+    ['spec.accounts[0].name', [{ name: 'Web_1' }]],
+    ['Duplicate value', [{ name: 'web' }, { name: 'web' }]],
+    ['takes the names NAME-a and NAME-b', [{ name: 'web', deliverTo: 'a/b' }, { name: 'web-a' }]],
+    ['the same user name', [{ name: 'web' }, { name: 'api', username: 'web' }]],
+    ['do not combine', account({ deliverTo: 'a/b', maxTTL: '1h' })],
+    ['at least 10s', account({ maxTTL: '5s' })],
+    ['at least 10s', account({ maxTTL: '7d' })],
+    ['NAMESPACE/NAME', account({ deliverTo: 'orders' })],
+    ['The port belongs in spec.server.port', [], { host: 'pg.test:5432' }],
+    ['caSecret needs the mode verify-full', [], { tls: { mode: 'require', caSecret: 'ca' } }],
+  ])('refuses with "%s"', async (message, accounts, server?) => {
+    await expect(place.createSet('unserved', 'wrong', accounts, server)).rejects.toThrow(message)
+  })
+
+  test('accepts 100 accounts with long names, and refuses changes that would orphan a user', async () => {
+    const names = Array.from({ length: 100 }, (_, index) => `${'a'.repeat(58)}${index}`)
+    const accounts = names.map((name) => ({ name, username: name.toUpperCase(), users: 2 }))
+    await place.createSet('unserved', 'large', accounts, { host: 'fd00::1' })
+    const change = (edit: (spec: Anything) => unknown) =>
+      place.admin.change(`${place.setsIn('unserved')}/large`, ({ spec }) => edit(spec))
+    await expect(change(({ accounts }) => delete accounts[0].username)).rejects.toThrow(
+      'username cannot change',
+    )
+    await expect(change(({ server }) => Object.assign(server, { engine: 'mysql' }))).rejects.toThrow(
+      'fit only one engine',
+    )
+    await expect(change(({ server }) => Object.assign(server, { clusterName: 'x' }))).rejects.toThrow(
+      'clusterName cannot change',
+    )
+    await change(({ accounts }) => accounts.shift())
+  })
+})

@@ -1,0 +1,252 @@
+/** One AccountSet, with a Kubernetes API and a database in memory. */
+import { isDeepStrictEqual } from 'node:util'
+import { CallError } from '../../../src/controller/call-error.ts'
+import { encodeData } from '../../../src/core/text.ts'
+import { valueId } from '../../../src/credentials/places.ts'
+import { addEntry, readRecord, writeRecord } from '../../../src/credentials/record.ts'
+import type { KubeEvent } from '../../../src/k8s/objects.ts'
+import { summarizeSecret } from '../../../src/operator/account-secret.ts'
+import type { AccountSet, AccountSpec } from '../../../src/operator/account-set.ts'
+import type { Cluster } from '../../../src/operator/cluster.ts'
+import { createConnection } from '../../../src/operator/connection.ts'
+import type {
+  Database,
+  Endpoint,
+  ServerProblem,
+  UserResult,
+  WantedPassword,
+  WantedUser,
+} from '../../../src/operator/database.ts'
+import { runPass, type Watched } from '../../../src/operator/pass.ts'
+import type { OperatorServices } from '../../../src/operator/services.ts'
+import { type Anything, decode } from '../../support/kube.ts'
+
+export const WEB = { name: 'web', role: 'app', deliverTo: 'shop/orders' }
+export const JANE = { name: 'jane', memberOf: ['readers'], maxTTL: '1h' }
+export const RESYNC_MS = 30_000
+
+export const secretWith = (name: string, values: Readonly<Record<string, string>>): Anything => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { namespace: 'db', name },
+  data: Object.fromEntries(Object.entries(values).map(([key, value]) => [key, encodeData(value)])),
+})
+
+function createServer(now: () => number) {
+  const server = {
+    passwords: new Map<string, WantedPassword>(),
+    /** What the results say besides the state, by user. */
+    remarks: new Map<string, Partial<UserResult>>(),
+    problem: undefined as ServerProblem | undefined,
+    opened: [] as Endpoint[],
+    closed: 0,
+    asked: [] as readonly WantedUser[],
+    owner: '',
+    beforeConverge: async (_endpoint: Endpoint): Promise<unknown> => undefined,
+  }
+
+  async function convergeUser(user: WantedUser): Promise<UserResult> {
+    const { username } = user
+    const isHeld = isDeepStrictEqual(server.passwords.get(username), user.password)
+    const current = isHeld ? user : await user.reread().catch(() => undefined)
+    if (!current)
+      return {
+        username,
+        secretVersion: user.secretVersion,
+        state: 'Pending',
+        message: 'cannot read its Secret',
+      }
+    const remark = server.remarks.get(username)
+    const leavesAlone =
+      remark?.state || (current.password.is === 'notIssued' && server.passwords.has(username))
+    if (!leavesAlone) server.passwords.set(username, current.password)
+    const sessions = { count: 0, addresses: [], checkedAt: new Date(now()).toISOString() }
+    return {
+      username,
+      secretVersion: current.secretVersion,
+      state: 'Applied',
+      ...(user.countsSessions && { sessions }),
+      ...remark,
+    }
+  }
+
+  function openDatabase(endpoint: Endpoint): Database {
+    server.opened.push(endpoint)
+    return {
+      async converge(owner, users) {
+        Object.assign(server, { owner, asked: users })
+        await server.beforeConverge(endpoint)
+        if (server.problem) return { problem: server.problem }
+        return { results: await Promise.all(users.map(convergeUser)) }
+      },
+      close: async () => void server.closed++,
+    }
+  }
+  return { server, openDatabase }
+}
+
+export type World = ReturnType<typeof createWorld>
+
+export function createWorld(accounts: readonly AccountSpec[], name = 'orders') {
+  const clock = { aheadMs: 0 }
+  const now = () => Date.now() + clock.aheadMs
+  const { server, openDatabase } = createServer(now)
+  const secrets = new Map<string, Anything>()
+  const calls: string[] = []
+  const events: KubeEvent[] = []
+  const logged: unknown[] = []
+  const hooks = {
+    /** Runs before each call. It may throw. */
+    beforeCall: (_call: string): unknown => undefined,
+    onChange: (_type: string, _object: Anything): unknown => undefined,
+  }
+  let version = 0
+  let set: Anything = {
+    metadata: {
+      namespace: 'db',
+      name,
+      uid: 'uid',
+      generation: 1,
+      resourceVersion: '0',
+      labels: { team: 'shop' },
+    },
+    spec: {
+      server: { engine: 'postgresql', adminSecret: 'admin', host: 'pg.db.svc', database: 'app' },
+      accounts,
+    },
+  }
+
+  function store(secret: Anything): Anything {
+    const metadata = { uid: `uid-${version}`, ...secret.metadata, resourceVersion: `${++version}` }
+    secrets.set(metadata.name, { ...secret, metadata })
+    hooks.onChange('MODIFIED', secrets.get(metadata.name))
+    return secrets.get(metadata.name)
+  }
+  function storeSet(changes: object, generation: number): AccountSet {
+    set = { ...set, ...changes, metadata: { ...set.metadata, generation, resourceVersion: `${++version}` } }
+    hooks.onChange('MODIFIED', set)
+    return set
+  }
+  function note(call: string): void {
+    calls.push(call)
+    hooks.beforeCall(call)
+  }
+  function expectVersion(object: Anything, expected: string | undefined): void {
+    if (object?.metadata.resourceVersion !== expected) throw new CallError('conflict', 409)
+  }
+  const labelled = () => [...secrets.values()].map(summarizeSecret).filter((secret) => secret.set === name)
+
+  const cluster: Cluster = {
+    async getSet() {
+      note('get set')
+      return set
+    },
+    async setStatus({ metadata }, status) {
+      note('write status')
+      expectVersion(set, metadata.resourceVersion)
+      return storeSet({ status: JSON.parse(JSON.stringify(status)) }, metadata.generation)
+    },
+    async getSecret({ name }) {
+      note(`get ${name}`)
+      return secrets.get(name)
+    },
+    async listSecrets() {
+      note('list')
+      return labelled()
+    },
+    async writeSecret(secret) {
+      note(`write ${secret.metadata.name}`)
+      expectVersion(secrets.get(secret.metadata.name), secret.metadata.resourceVersion)
+      return store(secret)
+    },
+    async deleteSecret({ credential, version }) {
+      note(`delete ${credential}.account`)
+      const secret = secrets.get(`${credential}.account`)
+      expectVersion(secret, version)
+      secrets.delete(`${credential}.account`)
+      hooks.onChange('DELETED', secret)
+    },
+    async createEvent(event) {
+      note('write event')
+      events.push(event)
+    },
+  }
+  store(secretWith('admin', { username: 'admin', password: 'admin-password' }))
+
+  const services: OperatorServices = {
+    now,
+    log: (...line) => void logged.push(line),
+    cluster,
+    openDatabase,
+    findUsernameProblem: (_engine, username) => (username.startsWith('pg_') ? 'is reserved' : undefined),
+    instance: 'test',
+    resyncMs: RESYNC_MS,
+  }
+  const watched = (): Watched => ({ set, secrets: labelled() })
+
+  /** Each one is another process. A pass returns its calls to Kubernetes. */
+  function startProcess() {
+    const memory = { connection: createConnection(services), retries: 0 }
+    return async (seen = watched()): Promise<readonly string[]> => {
+      calls.length = 0
+      await runPass(services, seen, memory)
+      return [...calls]
+    }
+  }
+
+  const secret = (account: string): Anything => secrets.get(`${name}.${account}.account`)
+
+  /** Writes as the function does. Returns the stored value. */
+  function issue(operation: 'Mint' | 'Revoke', account: string, more = {}): string {
+    const { metadata, data, ...rest } = secret(account)
+    const value = `verifier-${version}`
+    const wrote = {
+      id: valueId(value),
+      format: 'scram-sha-256',
+      key: 'password',
+      username: decode(data.username),
+    }
+    const entry: Anything = { operation, at: '2030-01-01T00:00:00Z', by: 'jane', wrote, ...more }
+    const history = addEntry(readRecord(metadata.annotations)?.history ?? [], entry)
+    const record = writeRecord({ origin: operation === 'Mint' ? 'Minted' : 'Revoked', history })
+    store({
+      ...rest,
+      metadata: { ...metadata, annotations: { ...metadata.annotations, ...record } },
+      data: { ...data, password: encodeData(value) },
+    })
+    return value
+  }
+
+  return {
+    clock,
+    server,
+    secrets,
+    events,
+    logged,
+    hooks,
+    calls,
+    services,
+    store,
+    secret,
+    watched,
+    startProcess,
+    pass: startProcess(),
+    set: (): AccountSet => set,
+    mint: (account: string, more?: object) => issue('Mint', account, more),
+    revoke: (account: string) => issue('Revoke', account),
+    edit: (changes: object) => storeSet({ spec: { ...set.spec, ...changes } }, set.metadata.generation + 1),
+    ready: () => set.status?.conditions[0],
+    user: (account: string) =>
+      set.status?.users.find(({ credential }: Anything) => credential === `${name}.${account}`),
+    /** Whether each user is notIssued, live or revoked in the database. */
+    held: () => Object.fromEntries([...server.passwords].map(([user, { is }]) => [user, is])),
+  }
+}
+
+/** After the first pass. */
+export async function readyWorld(accounts: readonly AccountSpec[]): Promise<World> {
+  const world = createWorld(accounts)
+  await world.pass()
+  world.events.length = 0
+  return world
+}
