@@ -50,6 +50,8 @@ function decodeDatabase(path: string): string | undefined {
 export const uriTemplate = ({ scheme, rest }: ServerAddress): string =>
   `${scheme}://{username}:{password}@${rest}`
 
+export const ADDRESS_KEYS: readonly string[] = ['host', 'port', 'dbname', 'uri', 'jdbc-uri']
+
 /** The keys that a Login adds for an account with this address. CloudNativePG's Secrets have the same ones. */
 export function addressTemplates(text: string | undefined): Readonly<Record<string, string>> {
   const address = parseServerAddress(text)

@@ -20,9 +20,9 @@ const SERVICE_HOST = /^([a-z0-9][-a-z0-9]*)\.([a-z0-9][-a-z0-9]*)\.svc(\.|$)/
 /** The tunnel to an address that only the cluster can reach. A pod needs none. */
 export function findService(
   address: ServerAddress | undefined,
-  isInPod = process.env.KUBERNETES_SERVICE_HOST !== undefined,
 ): { readonly forward: Forward; readonly namespace: string } | undefined {
   const [, name, namespace] = SERVICE_HOST.exec(address?.host ?? '') ?? []
+  const isInPod = process.env.KUBERNETES_SERVICE_HOST !== undefined
   if (!name || !namespace || !address?.port || isInPod) return undefined
   const [resource, port] = [`svc/${name}`, String(address.port)]
   return { forward: { text: `${resource}:${port}`, resource, localPort: 0, port }, namespace }

@@ -66,6 +66,7 @@ With a command:
   The clients of MariaDB and MySQL, clickhouse-client, redis-cli and valkey-cli get the login in their own
   ways. PostgreSQL's clients and all other programs get PGUSER, PGPASSWORD, DB_USERNAME and DB_PASSWORD;
   with --forward also PGHOST, PGPORT, DB_HOST and DB_PORT.
+  If the account has an address, the command gets its host and database, through a tunnel if it is a Service.
   An account has one password. A second command for the same account replaces the first one's, and warns.
 `
 

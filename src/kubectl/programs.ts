@@ -86,7 +86,7 @@ const PROGRAMS: readonly Program[] = [
         `[client]\nuser=${optionValue(username)}\npassword=${optionValue(password)}`,
         at ? `host=${at.host}\nport=${at.port}\nprotocol=TCP\n` : '',
         // Only the interactive client has this option.
-        database ? `[mysql]\ndatabase=${optionValue(database)}\n` : '',
+        ...(database ? [`[mysql]\ndatabase=${optionValue(database)}\n`] : []),
       ].join('\n'),
     refuses: /^--(no-defaults|defaults-(extra-)?file)/,
   },

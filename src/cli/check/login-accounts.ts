@@ -1,5 +1,6 @@
 /** What the input says about the accounts of a Login. */
 import { textAt } from '../../core/json.ts'
+import { ADDRESS } from '../../credentials/address.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { declaredPlace } from '../../credentials/origin.ts'
 import { FORMAT } from '../../credentials/ownership.ts'
@@ -12,6 +13,7 @@ export interface Account {
   /** If the Secret is not in the input, the Credential's name stands in: two accounts seldom share a user. */
   readonly username: string
   readonly format: string | undefined
+  readonly address?: string | undefined
   /** The fields that give its password to a role in PostgreSQL. */
   readonly roles: readonly Located[]
 }
@@ -27,6 +29,7 @@ export const findAccounts = (
     return {
       username: (secret && declaredPlace(toSecret(secret)).username) || roles[0]?.username || name,
       format: textAt(secret, 'metadata', 'annotations', FORMAT),
+      address: textAt(secret, 'metadata', 'annotations', ADDRESS),
       roles,
     }
   })

@@ -1,5 +1,6 @@
 /** Checks a Login against the other objects in the input. */
 import { at } from '../../core/json.ts'
+import { ADDRESS_KEYS, addressTemplates } from '../../core/server-address.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { findTargets } from '../../engines/secret-writers.ts'
 import { findObstacles, type Obstacle } from '../../logins/obstacles.ts'
@@ -16,9 +17,9 @@ import { checkTableOwner } from './table-owner.ts'
 export function checkLogin(login: LoginManifest, input: Input): Outcome {
   if (login.problems.length > 0) return failed(login.problems)
   const { accounts: names, secretName, namespace, spec } = login
-  const keys = findKeys(login)
   const clients = input.references(secretName, namespace).filter(({ client }) => client)
   const accounts = findAccounts(login, input)
+  const keys = findKeys(login, accounts)
   const tableOwner = checkTableOwner(login, accounts, input)
   const obstacles = findRotationObstacles(login, accounts, input)
   const isScheduled = spec.rotation.schedule !== '' && !spec.rotation.suspend
@@ -27,7 +28,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
     ...names.map((account) => findConsentProblem(login, account, input)),
     ...findConflicts(login, input),
     ...findOtherSources(login, input),
-    ...clients.map((client) => findMissingKey(client, keys)),
+    ...clients.map((client) => findMissingKey(client, keys, accounts)),
     ...tableOwner.problems,
     ...obstacles.map((obstacle) => obstacle.blocks && isScheduled && describeBlock(obstacle)),
   ])
@@ -50,16 +51,22 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
 }
 
 /** The keys that `render` in `logins/secret.ts` writes. */
-function findKeys({ spec, data }: LoginManifest): readonly string[] {
+function findKeys({ spec, data }: LoginManifest, [account]: readonly Account[]): readonly string[] {
+  const ofAddress = Object.keys(addressTemplates(account?.address))
   const binding = spec.secret.type.startsWith('servicebinding.io/') ? ['type'] : []
-  return distinct(['username', 'password', ...binding, ...Object.keys(data)])
+  return distinct(['username', 'password', ...binding, ...ofAddress, ...Object.keys(data)])
 }
 
-const findMissingKey = ({ where, key, optional }: Located, keys: readonly string[]): Sentence =>
-  key &&
-  !optional &&
-  !keys.includes(key) &&
-  `${where} reads the key ${quote(key)}, which this Login does not write: add it to spec.secret.data, or use one of ${keys.join(', ')}`
+function findMissingKey(
+  { where, key, optional }: Located,
+  keys: readonly string[],
+  [account]: readonly Account[],
+): Sentence {
+  if (!key || optional || keys.includes(key)) return undefined
+  // An account that is not in the input may have an address.
+  if (account?.format === undefined && ADDRESS_KEYS.includes(key)) return undefined
+  return `${where} reads the key ${quote(key)}, which this Login does not write: add it to spec.secret.data, or use one of ${keys.join(', ')}`
+}
 
 function findConflicts(login: LoginManifest, input: Input): readonly string[] {
   // The same Login, or a second copy of its manifest, is not a rival.

@@ -1,5 +1,6 @@
 /** Checks Secrets that declare themselves, and the objects that write them. */
 import { type Json, own } from '../../core/json.ts'
+import { findAddressProblem } from '../../credentials/address.ts'
 import { readMaxTtl } from '../../credentials/deadline.ts'
 import { readDeclaration, warningsAbout } from '../../credentials/declared-by-secret.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
@@ -33,6 +34,7 @@ export function checkSecret(object: Json, input: Input): Outcome {
     (obstacle && `${obstacle.why}: ${obstacle.advice}`) ||
     (undoing && `${undoing}: applying the manifest again would undo every mint`) ||
     readMaxTtl(secret).problem ||
+    findAddressProblem(secret) ||
     findDeliverToProblem(secret, input)
   if (problem) return failed([problem])
 
@@ -51,7 +53,16 @@ export function checkSecret(object: Json, input: Input): Outcome {
 }
 
 const PREFIX = 'credentials.cozystack.io/'
-const DECLARING = ['format', 'username', 'key', 'template', 'htpasswd-key', 'max-ttl', 'deliver-to']
+const DECLARING = [
+  'format',
+  'username',
+  'key',
+  'template',
+  'htpasswd-key',
+  'max-ttl',
+  'deliver-to',
+  'address',
+]
 const RECORDING = ['origin', 'history', 'at', 'by']
 
 /** A misspelt `template` would write the bare value, and a misspelt `max-ttl` would limit nothing. */

@@ -274,3 +274,39 @@ describe('--forward', () => {
     },
   )
 })
+
+describe('an account with an address', () => {
+  const at = (address: string, api = account()) => Object.assign(api, { address })
+  const SHOW = sh('echo $PGHOST $PGPORT $PGDATABASE $DB_NAME')
+
+  test('gives the command its host and database', async () => {
+    expect(await session(SHOW, at('postgresql://db.example.org/app'))).toMatchObject({
+      stdout: 'db.example.org 5432 app app\n',
+      writes: BOTH,
+    })
+    expect((await session(['--', 'mariadb'], at('mariadb://db.example.org/app'))).stdout).toMatch(
+      /host=db.example.org\nport=3306\n.*\[mysql\]\ndatabase="app"/s,
+    )
+  })
+
+  test.for([undefined, 403])('opens a tunnel to its Service, when a read gets %s', async (refusal) => {
+    const api = account((call) => (call === 'get' ? refusal : undefined))
+    const { result, read } = await start(
+      ['--ttl=1h', '--wait=0', ...SHOW],
+      at('postgresql://orders.db.svc/app', api),
+    )
+    expect((await result).stdout).toMatch(/^127\.0\.0\.1 \d+ app app\n$/)
+    expect(await read('forwarded')).toMatch(/^(?=.*svc\/orders)(?=.*[= ]db\b)(?=.*:5432)/)
+  })
+
+  test('needs no template for -o uri; without an address, nothing is minted', async () => {
+    expect((await session(['-o', 'uri'], at('postgresql://orders.db.svc/app'))).stdout).toBe(
+      'postgresql://web:hunter2@orders.db.svc/app\n',
+    )
+    expect(await session(['-o', 'uri'])).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('-o uri needs --template'),
+      writes: [],
+    })
+  })
+})

@@ -6,7 +6,14 @@ const metadata = { name: 'web', namespace: 'default', uid: 'u' }
 
 /** `refuse` sees each call before it is served, and may return a status code. */
 export function account(refuse: (call: string) => number | undefined = () => undefined) {
-  const state = { origin: 'NotIssued', id: '', version: 1, applied: 'True', writes: [] as string[] }
+  const state = {
+    origin: 'NotIssued',
+    id: '',
+    version: 1,
+    applied: 'True',
+    address: undefined as string | undefined,
+    writes: [] as string[],
+  }
   function respond(url: string, spec: Anything): [number, object] {
     const call = /\/((?:mint|revoke)(?:\?dryRun)?)/.exec(url)?.[1] ?? 'get'
     const refusal = refuse(call)
@@ -19,7 +26,13 @@ export function account(refuse: (call: string) => number | undefined = () => und
       const status = { password: { origin, id, at: 'now', by: 'jane' }, history: [{ at: 'now' }], conditions }
       return [
         200,
-        { apiVersion, kind: 'Credential', metadata: { ...metadata, resourceVersion: `${version}` }, status },
+        {
+          apiVersion,
+          kind: 'Credential',
+          metadata: { ...metadata, resourceVersion: `${version}` },
+          spec: { user: 'web', address: state.address },
+          status,
+        },
       ]
     }
     if (!call.endsWith('dryRun')) {
@@ -31,7 +44,14 @@ export function account(refuse: (call: string) => number | undefined = () => und
       })
     }
     const expiresAt = spec.expirationSeconds && 'later'
-    const status = { username: 'web', password: 'hunter2', issuedAt: 'now', id: state.id, expiresAt }
+    const status = {
+      username: 'web',
+      password: 'hunter2',
+      issuedAt: 'now',
+      id: state.id,
+      expiresAt,
+      address: state.address,
+    }
     return [201, { apiVersion, kind: 'CredentialRequest', metadata, status }]
   }
   return Object.assign(state, { respond })

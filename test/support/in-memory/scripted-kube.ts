@@ -46,7 +46,8 @@ export function scriptedKube(script: Partial<Kube>): ScriptedKube {
   return {
     kube: {
       getCredentialTemplate: script.getCredentialTemplate ?? (async () => ({ ok: true, value: undefined })),
-      listEngineObjects: async () => ({ ok: true, value: { items: [], resourceVersion: '1' } }),
+      listEngineObjects:
+        script.listEngineObjects ?? (async () => ({ ok: true, value: { items: [], resourceVersion: '1' } })),
       watchSecrets: async () => ({ ok: false, failure: { reason: 'kube_expired' } }),
       serverNow: script.serverNow ?? Date.now,
       ...Object.fromEntries(METHODS.map((method) => [method, record(method)])),

@@ -138,15 +138,16 @@ const inFile = {
   data: { username: btoa('web') },
 }
 const inAccountSet = {
-  ...inFile,
+  ...secret,
   metadata: {
-    ...inFile.metadata,
-    labels: { ...inFile.metadata.labels, 'delivery.credentials.cozystack.io/account-set': 'orders' },
+    ...secret.metadata,
+    labels: { ...secret.metadata.labels, 'delivery.credentials.cozystack.io/account-set': 'orders' },
     annotations: {
-      'credentials.cozystack.io/format': 'scram-sha-256',
-      'credentials.cozystack.io/address': 'postgresql://orders.db.svc/app',
+      ...secret.metadata.annotations,
+      'credentials.cozystack.io/address': 'postgresql://orders/app',
     },
   },
+  data: { username: btoa('web') },
 }
 const adopted = {
   credential: secret.metadata.name.replace(/\.account$/, ''),
