@@ -11,7 +11,7 @@ import { program } from './programs.ts'
 /** Each has a folder in `programs`. */
 export const RELEASES = ['0fe9416', 'd68a1e7', 'bccfe7f'] as const
 /** The test node upgrades from this release's image and manifests. */
-export const UPGRADED_RELEASE: Release = 'd68a1e7'
+export const UPGRADED_RELEASE: Release = 'bccfe7f'
 
 export type Release = (typeof RELEASES)[number]
 export type Version = Release | 'today'
