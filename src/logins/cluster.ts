@@ -4,10 +4,8 @@ import {
   CoreV1Api,
   CustomObjectsApi,
   createConfiguration,
-  PatchStrategy,
   ResponseContext,
   ServerConfiguration,
-  setHeaderOptions,
   type V1Secret,
   wrapHttpLibrary,
 } from '@kubernetes/client-node'
@@ -20,6 +18,7 @@ import type { KubeEvent } from '../k8s/objects.ts'
 import { redactedReason } from '../k8s/redact.ts'
 import { KUBE_ORIGIN } from '../k8s/send.ts'
 import { CallError, describeError, unless } from './call-error.ts'
+import { createTurns } from './gate.ts'
 import { GROUP, LOGINS, type Login, type LoginStatus, type Name } from './login.ts'
 import { summarize } from './login-summary.ts'
 import { PASSWORD_MANAGER } from './old-pods.ts'
@@ -77,7 +76,23 @@ const configure = (fetch: Fetch) =>
     }),
   })
 
-const apps = (kind: Consumer['kind']) => ({ group: 'apps', version: 'v1', plural: `${kind}s` })
+/** Returns the size of the patched object. */
+async function mergePatch(fetch: Fetch, path: string, patch: object): Promise<number> {
+  const { signal, release } = timeLimit(TIMEOUT_MS)
+  const headers = { 'Content-Type': 'application/merge-patch+json', 'User-Agent': USER_AGENT }
+  try {
+    const request = { method: 'PATCH', headers, body: JSON.stringify(patch), signal }
+    const response = await fetch(new Request(`${KUBE_ORIGIN}${path}`, request))
+    if (response.ok) return await discard(response)
+    throw new ApiException(response.status, 'refused', await readObject(response), {})
+  } finally {
+    release()
+  }
+}
+
+const LARGE_WORKLOAD_BYTES = 64 * 1024
+/** For a patch, the API server decodes, compares and encodes the whole object several times. */
+const PATCH_COST = 5
 
 /** Undefined stands for all namespaces. */
 export const loginsPath = (namespace: string | undefined): string =>
@@ -89,6 +104,13 @@ export function createCluster(fetch: Fetch, readerOptions: ReaderOptions = {}) {
   const configuration = configure(fetch)
   const core = new CoreV1Api(configuration)
   const objects = new CustomObjectsApi(configuration)
+  const takeTurn = createTurns()
+
+  /** Patches of large workloads would otherwise keep the API server busy, and so slow down every other namespace. */
+  async function pauseRestarts(namespace: string, bytes: number): Promise<void> {
+    const endTurn = await takeTurn(namespace)
+    endTurn(bytes * PATCH_COST)
+  }
 
   return {
     /** Returns their summaries. */
@@ -142,11 +164,11 @@ export function createCluster(fetch: Fetch, readerOptions: ReaderOptions = {}) {
       { isDryRun = false } = {},
     ) {
       const body = { spec: { template: { metadata: { annotations } } } }
-      const patch = objects.patchNamespacedCustomObject(
-        { ...apps(kind), namespace, name, body, fieldManager: MANAGER, ...(isDryRun && { dryRun: 'All' }) },
-        setHeaderOptions('Content-Type', PatchStrategy.MergePatch),
-      )
-      await call(`restart ${kind}/${name}`, patch).catch(unless(404))
+      const path = joinPath('apis', 'apps', 'v1', 'namespaces', namespace, `${kind}s`, name)
+      const query = new URLSearchParams({ fieldManager: MANAGER, ...(isDryRun && { dryRun: 'All' }) })
+      const patch = mergePatch(fetch, `${path}?${query}`, body)
+      const bytes = (await call(`restart ${kind}/${name}`, patch).catch(unless(404))) ?? 0
+      if (bytes > LARGE_WORKLOAD_BYTES) await pauseRestarts(namespace, bytes)
     },
 
     async createEvent(event: KubeEvent, now: number, instance: string): Promise<void> {

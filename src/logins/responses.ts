@@ -51,9 +51,11 @@ export async function readObject(response: Response): Promise<string> {
   return text
 }
 
-/** Reads a body to its end and keeps nothing. Cancelling it would close the connection. */
-export async function discard({ body }: Response): Promise<void> {
-  for await (const _chunk of body ?? []);
+/** Reads a body to its end and returns only its size. Cancelling it would close the connection. */
+export async function discard({ body }: Response): Promise<number> {
+  let bytes = 0
+  for await (const chunk of body ?? []) bytes += chunk.length
+  return bytes
 }
 
 export interface ListRequest<T> {

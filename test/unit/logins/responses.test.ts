@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { nextTurn } from '../../../src/core/time-limit.ts'
 import { createCluster } from '../../../src/logins/cluster.ts'
 import { readList, readObject } from '../../../src/logins/responses.ts'
@@ -88,4 +88,24 @@ test('a write of the status returns the new version of the Login', async () => {
   const written = { ...login, metadata: { ...metadata, resourceVersion: '2' } }
   const cluster = createCluster(async () => Response.json(written))
   expect(await cluster.setStatus(login, { observedGeneration: 1 })).toEqual(written)
+})
+
+test('restarts of large workloads are spread over time, and those of ordinary ones are not', async () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const patched: string[] = []
+  const cluster = createCluster(async ({ url }) => {
+    const [, name = ''] = /daemonsets\/(\w+)/.exec(url) ?? []
+    patched.push(name)
+    return new Response('x'.repeat(name === 'large' ? MB : 10_000))
+  })
+  const uses = { variables: [], files: [], fixedFiles: [] }
+  async function restartOften(name: string): Promise<void> {
+    const workload = { kind: 'daemonset', name, createdAt: 0, annotations: {}, uses }
+    for (const _ of times(20, String)) await cluster.annotatePods('shop', workload, {})
+  }
+  for (const name of ['large', 'large', 'small']) void restartOften(name)
+  await vi.advanceTimersByTimeAsync(3500)
+  const count = (wanted: string) => patched.filter((name) => name === wanted).length
+  expect([count('large'), count('small')]).toEqual([6, 20])
 })
