@@ -116,7 +116,7 @@ export async function measureCrowd({ isQuick, doing }: Bench, place: Place): Pro
   return { what, against: 'without them', ours: [await rotateAll()], baseline }
 }
 
-/** One Login rotates again and again: while a namespace with huge workloads has a rotation, and as often afterwards. */
+/** One Login rotates again and again: while a namespace with huge workloads has a rotation, and alone before and after. */
 export async function measureNeighbour({ isQuick, doing }: Bench, place: Place): Promise<readonly Figure[]> {
   const count = isQuick ? 3 : 60
   const [heavy, light] = [await openNamespace(place, 'heavy'), await openNamespace(place, 'light')]
@@ -129,29 +129,40 @@ export async function measureNeighbour({ isQuick, doing }: Bench, place: Place):
     await sleep(300)
     return timed(() => light.rotate('app', 20))
   }
-  await sample()
+  async function sampleAlone(rounds: number): Promise<readonly number[]> {
+    doing('rotating alone')
+    const samples = []
+    while (samples.length < rounds) samples.push(await sample())
+    return samples
+  }
+  // A warm-up.
+  await sampleAlone(isQuick ? 0 : 10)
 
   doing(`creating ${count} DaemonSets of 1 MB`)
   for (const name of numbered('large-', count))
     await heavy.addWorkload('daemonsets', name, podSpec('app', 'x'.repeat(1_000_000)))
+  const before = await sampleAlone(isQuick ? 1 : 20)
   doing('rotating beside them')
-  const [ours, baseline]: [number[], number[]] = [[], []]
+  const beside: number[] = []
   let isRotating = true
   const rotation = heavy.rotate('app', 500).finally(() => {
     isRotating = false
   })
-  while (isRotating) ours.push(await sample())
+  while (isRotating) beside.push(await sample())
   await rotation
   // Otherwise the helper would go on checking that Login during the baseline.
   await place.admin.remove(`/apis/${API_VERSION}/namespaces/heavy/logins/app`)
-  doing('rotating alone')
-  while (baseline.length < (isQuick ? 1 : ours.length)) baseline.push(await sample())
+  const baseline = [...before, ...(await sampleAlone(isQuick ? 0 : 20))]
+  // As many as the baseline has, spread evenly over the other namespace's rotation.
+  const ours = baseline.map((_, index) =>
+    Number(beside[Math.floor((index * beside.length) / baseline.length)]),
+  )
 
   const what = `a rotation, while another namespace restarts ${count} DaemonSets of 1 MB`
-  const slowest = { ours: [Math.max(...ours)], baseline: [Math.max(...baseline)] }
+  const slowest = { ours: [Math.max(...beside)], baseline: [Math.max(...baseline)] }
   return [
-    { what, against: 'alone', goal: 1.5, ours: ours.slice(0, baseline.length), baseline },
-    { what: `the slowest of those ${ours.length}`, against: 'the slowest alone', ...slowest },
+    { what, against: 'alone', goal: 1.5, ours, baseline },
+    { what: `the slowest of ${beside.length} such rotations`, against: 'the slowest alone', ...slowest },
   ]
 }
 
