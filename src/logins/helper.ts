@@ -33,6 +33,8 @@ interface Entry extends Memory {
   rest?: { readonly reason: State['reason']; readonly since: number }
   /** After a failure, only a change of the Login itself brings the next pass forward. */
   retryAt?: number
+  /** A watch or the resync has asked for the next pass, and not only a timer. */
+  isWoken?: boolean
 }
 
 const POLL_MS = { shortest: 100, blocked: 1000, longest: 30_000 }
@@ -63,8 +65,10 @@ function createPasses(options: HelperOptions) {
   }
 
   async function pass(entry: Entry): Promise<State | undefined> {
+    const isOnlyTimer = !entry.isWoken
+    entry.isWoken = false
     const state = await inTurn(entry.login.metadata.namespace, (limited) =>
-      runPass({ ...options, cluster: limited }, entry.login, entry),
+      runPass({ ...options, cluster: limited }, entry.login, entry, { isOnlyTimer }),
     )
     trim(entry, state)
     return state
@@ -110,7 +114,9 @@ export function startHelper(options: HelperOptions) {
   }, signal)
   const wake = (key: string | undefined) => {
     const entry = entries.get(key ?? '')
-    if (key && entry) queue.add(key, entry.held !== undefined)
+    if (!key || !entry) return
+    entry.isWoken = true
+    queue.add(key, entry.held !== undefined)
   }
 
   const watchedAccounts = new Set<string | undefined>()
