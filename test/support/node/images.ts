@@ -31,6 +31,8 @@ export const IMAGES = {
   postgres: 'ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie',
   /** The same image, under the tag that released manifests name. */
   releasedPostgres: 'ghcr.io/cloudnative-pg/postgresql:15',
+  /** Lacks the public image's entry point, so a pod must bring its own command. */
+  plainPostgres: 'docker.io/library/postgres:15',
   /** CloudNativePG's default for a Pooler. Holds Debian's 1.24. */
   pgbouncer: 'ghcr.io/cloudnative-pg/pgbouncer:1.25.1',
   mariadb: 'docker.io/library/mariadb:10.11',
@@ -117,7 +119,8 @@ export function debian(): Promise<Archive> {
   const recipe = join(import.meta.dirname, 'debian.Containerfile')
   const entrypoint = join(import.meta.dirname, 'mariadb-entrypoint.sh')
   const inputs = [recipe, entrypoint, process.execPath]
-  const names = [IMAGES.node, IMAGES.postgres, IMAGES.releasedPostgres, IMAGES.mariadb, IMAGES.nginx] as const
+  const postgres = [IMAGES.postgres, IMAGES.releasedPostgres, IMAGES.plainPostgres]
+  const names = [IMAGES.node, ...postgres, IMAGES.mariadb, IMAGES.nginx] as const
   return build(names, inputs, async (scratch) => {
     const root = join(scratch, 'context/root')
     await contained('debootstrap', '--variant=minbase', 'bookworm', root)
