@@ -86,6 +86,20 @@ export function createApis(fetch: Fetch, { returnsWrites = false } = {}) {
   return { core: new CoreV1Api(configuration), objects, createEvent }
 }
 
+/** Returns the size of the patched object. Pass it through `call`. */
+export async function mergePatch(fetch: Fetch, path: string, patch: object): Promise<number> {
+  const { signal, release } = timeLimit(TIMEOUT_MS)
+  const headers = { 'Content-Type': 'application/merge-patch+json' }
+  try {
+    const request = { method: 'PATCH', headers, body: JSON.stringify(patch), signal }
+    const response = await fetch(new Request(`${KUBE_ORIGIN}${path}`, request))
+    if (response.ok) return await discard(response)
+    throw new ApiException(response.status, 'refused', await readObject(response), {})
+  } finally {
+    release()
+  }
+}
+
 /** Names the program in the API server's audit log. */
 export const withUserAgent =
   (fetch: Fetch, program: string): Fetch =>

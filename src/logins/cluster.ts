@@ -1,7 +1,8 @@
 /** The helper's calls to the Kubernetes API. Every failure becomes a `CallError`, whose message is safe to show. */
-import { PatchStrategy, setHeaderOptions, type V1Secret } from '@kubernetes/client-node'
+import type { V1Secret } from '@kubernetes/client-node'
 import { CallError, describeError, unless } from '../controller/call-error.ts'
-import { call, createApis } from '../controller/client.ts'
+import { call, createApis, mergePatch } from '../controller/client.ts'
+import { createTurns } from '../controller/gate.ts'
 import { readList } from '../controller/responses.ts'
 import type { Fetch } from '../core/deps.ts'
 import { joinPath, toScopeSegments } from '../k8s/names.ts'
@@ -15,7 +16,9 @@ export { CallError, describeError, unless }
 
 const MANAGER = 'mintonce-logins'
 
-const apps = (kind: Consumer['kind']) => ({ group: 'apps', version: 'v1', plural: `${kind}s` })
+const LARGE_WORKLOAD_BYTES = 64 * 1024
+/** For a patch, the API server decodes, compares and encodes the whole object several times. */
+const PATCH_COST = 5
 
 /** Undefined stands for all namespaces. */
 export const loginsPath = (namespace: string | undefined): string =>
@@ -25,6 +28,13 @@ export type Cluster = ReturnType<typeof createCluster>
 
 export function createCluster(fetch: Fetch, readerOptions: ReaderOptions = {}) {
   const { core, objects, createEvent } = createApis(fetch)
+  const takeTurn = createTurns()
+
+  /** Patches of large workloads would otherwise keep the API server busy, and so slow down every other namespace. */
+  async function pauseRestarts(namespace: string, bytes: number): Promise<void> {
+    const endTurn = await takeTurn(namespace)
+    endTurn(bytes * PATCH_COST)
+  }
 
   return {
     /** Returns their summaries. */
@@ -78,11 +88,11 @@ export function createCluster(fetch: Fetch, readerOptions: ReaderOptions = {}) {
       { isDryRun = false } = {},
     ) {
       const body = { spec: { template: { metadata: { annotations } } } }
-      const patch = objects.patchNamespacedCustomObject(
-        { ...apps(kind), namespace, name, body, fieldManager: MANAGER, ...(isDryRun && { dryRun: 'All' }) },
-        setHeaderOptions('Content-Type', PatchStrategy.MergePatch),
-      )
-      await call(`restart ${kind}/${name}`, patch).catch(unless(404))
+      const path = joinPath('apis', 'apps', 'v1', 'namespaces', namespace, `${kind}s`, name)
+      const query = new URLSearchParams({ fieldManager: MANAGER, ...(isDryRun && { dryRun: 'All' }) })
+      const patch = mergePatch(fetch, `${path}?${query}`, body)
+      const bytes = (await call(`restart ${kind}/${name}`, patch).catch(unless(404))) ?? 0
+      if (bytes > LARGE_WORKLOAD_BYTES) await pauseRestarts(namespace, bytes)
     },
 
     createEvent,
