@@ -87,7 +87,8 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
   }
   for (const each of secretsToCheck(read))
     report(each, (each.object.kind === 'Secret' ? checkSecret : checkWriter)(each.object, input))
-  for (const each of read) if (each.entry.accountSet) report(each, checkAccountSet(each.entry.accountSet, input))
+  for (const each of read)
+    if (each.entry.accountSet) report(each, checkAccountSet(each.entry.accountSet, input))
   for (const each of read) if (each.entry.login) report(each, checkLogin(each.entry.login, input))
   for (const each of releases) report(each, failed(await checkRelease(each.object, definitions, print)))
   return code
@@ -125,7 +126,9 @@ function secretsToCheck(read: readonly Found[]): readonly Found[] {
   const accounts = read.filter(({ object }) =>
     object.kind === 'Secret' ? isMeantAsAccount(object) : writesAccountSecret(object),
   )
-  const hasOther = read.some(({ object }) => object.kind === 'ApplicationDefinition' || isLogin(object) || isAccountSet(object))
+  const hasOther = read.some(
+    ({ object }) => object.kind === 'ApplicationDefinition' || isLogin(object) || isAccountSet(object),
+  )
   return accounts.length > 0 || hasOther ? accounts : secrets
 }
 

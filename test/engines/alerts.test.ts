@@ -83,7 +83,8 @@ const blocked = (reason: string) => stuck(reason).replace('stuck', 'rotation_blo
 const DEGRADED = 'mintonce_login_degraded{namespace="shop",login="orders"}'
 const OPERATOR = 'up{job="mintonce-operator-metrics"}'
 const WATCHES = 'mintonce_accountset_operator_ready'
-const set = (reason: string) => `mintonce_accountset_ready{namespace="db",accountset="orders",reason="${reason}"}`
+const set = (reason: string) =>
+  `mintonce_accountset_ready{namespace="db",accountset="orders",reason="${reason}"}`
 const pods = (name: string, ...values: readonly string[]) =>
   Object.fromEntries(values.map((each, pod) => [`mintonce_${name}{pod="${pod}"}`, each]))
 const looks = (...values: readonly string[]) => pods('expiry_last_look_timestamp_seconds', ...values)
@@ -149,6 +150,16 @@ const CASES: readonly (readonly [what: string, series: Record<string, string>, a
   ['a Login has only a warning', { [blocked('NoReaders')]: '0x30' }],
   ['a workload stays unready after a rotation', { [DEGRADED]: '0x25 1x4' }, 'LoginDegraded'],
   ['a workload recovers after a rotation', { [DEGRADED]: '1x25 0x4' }],
+  [
+    'an AccountSet fails for changing reasons',
+    { [set('A')]: '0x25 stale', [set('B')]: '_x26 0x4' },
+    'AccountSetNotReady',
+  ],
+  ['a database restarts', { [set('Applied')]: '1x25 stale', [set('A')]: '_x26 0x4' }],
+  ['an AccountSet is repaired', { [set('A')]: '0x25 stale', [set('Applied')]: '_x26 1x4' }],
+  ['the operator works', { [OPERATOR]: '1x30', [WATCHES]: '1x30' }],
+  ['the operator cannot watch', { [OPERATOR]: '1x30', [WATCHES]: '0x30' }, 'OperatorDown'],
+  ['the operator loses its pods', { [OPERATOR]: '1x5 stale', [WATCHES]: '1x5 stale' }, 'OperatorDown'],
 ]
 
 test.for(CASES)('%s', async ([, series, alert]) => {

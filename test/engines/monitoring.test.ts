@@ -1,4 +1,4 @@
-/** A real Prometheus scrapes two replicas, the helper and kube-apiserver, and answers the chart's queries. */
+/** A real Prometheus scrapes two replicas, the helper, the operator and kube-apiserver, and answers the chart's queries. */
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -6,7 +6,9 @@ import { join } from 'node:path'
 import { connect } from 'node:tls'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { KUBE_ORIGIN } from '../../src/k8s/send.ts'
+import { ACCOUNT_SET_API_VERSION } from '../../src/operator/account-set.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
+import { definitionsAreServed } from '../support/control-plane/established.ts'
 import {
   accountSecret,
   type Place,
@@ -16,6 +18,7 @@ import {
 } from '../support/control-plane/logins-place.ts'
 import { succeed } from '../support/control-plane/stand-ins.ts'
 import type { Anything } from '../support/kube.ts'
+import { readText } from '../support/pages/page.ts'
 import { type RunningEntry, startEntry } from '../support/processes/entry.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { startProgram } from '../support/processes/program.ts'
@@ -60,6 +63,19 @@ async function startSelfSigned(tokenFile: string): Promise<RunningEntry> {
     },
   )
 }
+
+/** Starts the helper or the operator, and returns the port of its metrics. */
+async function startController(command: string, kubeconfig: string) {
+  const program = await startProgram(
+    [process.execPath, join(ROOT, 'src/cli.ts'), command, `--kubeconfig=${kubeconfig}`, '--port=0'],
+    { ready: /"event":"started".*"port":(\d+)/, env: { MINTONCE_LISTEN_ADDRESS: '127.0.0.1' } },
+  )
+  running.adopt(program, async () => void (await program.stop()))
+  return program.found[1]
+}
+
+const startedAlerts = async () =>
+  (await ask('alerts')).alerts.map(({ annotations }: Anything) => annotations.summary)
 
 async function startPrometheus(ports: Anything, tokenFile: string) {
   const jobs = jobsIn(objects).map(({ job, deployment, honorLabels }) => ({
@@ -110,14 +126,15 @@ beforeAll(async () => {
   )
   const second = await startSelfSigned(tokenFile)
   running.defer(second.stop)
-  const helper = await startProgram(
-    [process.execPath, join(ROOT, 'src/cli.ts'), 'deliver', `--kubeconfig=${place.kubeconfig}`, '--port=0'],
-    { ready: /"event":"started".*"port":(\d+)/, env: { MINTONCE_LISTEN_ADDRESS: '127.0.0.1' } },
-  )
-  running.adopt(helper, async () => void (await helper.stop()))
-  const replicas = [place.entry, second].map(metricsPort)
-  await startPrometheus({ 'mintonce-apiserver': replicas, 'mintonce-logins': [helper.found[1]] }, tokenFile)
-  await vi.waitFor(async () => expect(await values('sum(up)')).toEqual([4]), SOON)
+  await plane.apply(await readText('deploy/operator/crd.yaml'))
+  await definitionsAreServed(plane)
+  const ports = {
+    'mintonce-apiserver': [place.entry, second].map(metricsPort),
+    'mintonce-logins': [await startController('deliver', place.kubeconfig)],
+    'mintonce-operator': [await startController('operator', plane.kubeconfig)],
+  }
+  await startPrometheus(ports, tokenFile)
+  await vi.waitFor(async () => expect(await values('sum(up)')).toEqual([5]), SOON)
 })
 afterAll(() => running.disposeAsync())
 
@@ -172,9 +189,14 @@ test('the certificates have their real ends and lifetimes', async () => {
 
 test('only the alert for a revoked Login starts, and it names the namespace of the Login', async () => {
   await place.mintonce.revoke({ namespace: shop.db, name: 'a' })
-  const started = async () =>
-    (await ask('alerts')).alerts.map(({ annotations }: Anything) => annotations.summary)
-  await expect.poll(started, SOON).toEqual([`Login ${shop.namespace}/orders is stuck.`])
+  await expect.poll(startedAlerts, SOON).toEqual([`Login ${shop.namespace}/orders is stuck.`])
+})
+
+test('the alert for an AccountSet without its admin Secret starts, and names its namespace', async () => {
+  const metadata = { name: 'orders', namespace: shop.db }
+  const spec = { server: { engine: 'postgresql', adminSecret: 'missing' } }
+  await place.plane.apply([{ apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', metadata, spec }])
+  await expect.poll(startedAlerts, SOON).toContain(`AccountSet ${shop.db}/orders is not ready.`)
 })
 
 test('every metric of the alerts exists, and every query of the dashboard returns numbers', async () => {

@@ -15,7 +15,7 @@ metadata:
   labels:
     credentials.cozystack.io/account: "true"
   annotations:
-    credentials.cozystack.io/format: scram-sha-256
+    credentials.cozystack.io/format: sha256 # nothing reads this hash
     credentials.cozystack.io/deliver-to: db/orders-admin
     credentials.cozystack.io/address: postgresql://orders.db.svc:5432/app
 stringData:
@@ -82,6 +82,7 @@ metadata:
   namespace: db
 spec:
   serviceName: orders
+  podManagementPolicy: Parallel # so that a new admin password also replaces an unready pod
   selector:
     matchLabels: { app: orders }
   template:

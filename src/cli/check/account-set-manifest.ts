@@ -127,7 +127,8 @@ function findAccountProblems(account: Account, engine: string | undefined): read
     deliverTo && !isLoginName(deliverTo) && 'deliverTo: must be the NAMESPACE/NAME of a Login',
     deliverTo && maxTTL && 'maxTTL: expiry would lock the application out: remove it, or remove deliverTo',
     ...given.map(
-      (field) => !usable.includes(field) && `${field}: ${engine} does not have this: use ${usable.join(' or ')}`,
+      (field) =>
+        !usable.includes(field) && `${field}: ${engine} does not have this: use ${usable.join(' or ')}`,
     ),
   ])
 }
@@ -138,6 +139,7 @@ function findDuplicates(
   advice: string,
 ): readonly Sentence[] {
   return [...Map.groupBy(users, (user) => user[field])].map(
-    ([value, same]) => same.length > 1 && `spec.accounts: two accounts have the ${field} ${quote(value)}: ${advice}`,
+    ([value, same]) =>
+      same.length > 1 && `spec.accounts: two accounts have the ${field} ${quote(value)}: ${advice}`,
   )
 }

@@ -4,6 +4,8 @@ import { ADDRESS } from '../../credentials/address.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { declaredPlace } from '../../credentials/origin.ts'
 import { FORMAT } from '../../credentials/ownership.ts'
+import { ACCOUNT_SET_LABEL } from '../../operator/account-set.ts'
+import type { DeclaredUser } from './account-set-manifest.ts'
 import type { Located } from './entry.ts'
 import type { Input } from './input.ts'
 import type { LoginManifest } from './login-manifest.ts'
@@ -14,6 +16,8 @@ export interface Account {
   readonly username: string
   readonly format: string | undefined
   readonly address?: string | undefined
+  /** An AccountSet keeps this user, and decides its role. */
+  readonly isOfAccountSet: boolean
   /** The fields that give its password to a role in PostgreSQL. */
   readonly roles: readonly Located[]
 }
@@ -24,12 +28,24 @@ export const findAccounts = (
 ): readonly Account[] =>
   accounts.map((name) => {
     const secret = input.secrets(name + SECRET_SUFFIX, accountNamespace, 1)[0]?.object
+    const [declared] = input.declaredUsers(name, accountNamespace, 1)
+    if (declared && !secret) return fromAccountSet(declared)
     const references = input.references(name + SECRET_SUFFIX, accountNamespace)
     const roles = references.filter(({ postgres }) => postgres)
     return {
       username: (secret && declaredPlace(toSecret(secret)).username) || roles[0]?.username || name,
       format: textAt(secret, 'metadata', 'annotations', FORMAT),
       address: textAt(secret, 'metadata', 'annotations', ADDRESS),
+      isOfAccountSet: textAt(secret, 'metadata', 'labels', ACCOUNT_SET_LABEL) !== undefined,
       roles,
     }
   })
+
+/** The real address may be in the admin Secret. Any address shows which keys the Login adds. */
+const fromAccountSet = ({ username, server }: DeclaredUser): Account => ({
+  username,
+  format: server?.format,
+  address: server && `${server.scheme}://host/database`,
+  isOfAccountSet: true,
+  roles: [],
+})

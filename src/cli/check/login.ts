@@ -5,6 +5,7 @@ import type { Sentence } from '../../engines/engine.ts'
 import { findTargets } from '../../engines/secret-writers.ts'
 import { findObstacles, type Obstacle } from '../../logins/obstacles.ts'
 import { describeBlock } from '../../logins/review.ts'
+import { findDeclarationProblem } from './account-set.ts'
 import { findConsentProblem } from './consent.ts'
 import { type Entry, findHookWeight, type Located } from './entry.ts'
 import { FEW, type Input } from './input.ts'
@@ -26,6 +27,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
 
   const problems = distinct([
     ...names.map((account) => findConsentProblem(login, account, input)),
+    ...names.map((account) => findDeclarationProblem(login, account, input)),
     ...findConflicts(login, input),
     ...findOtherSources(login, input),
     ...clients.map((client) => findMissingKey(client, keys, accounts)),

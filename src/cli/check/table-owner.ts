@@ -14,7 +14,9 @@ import { ANY, SELF } from './role-statements.ts'
 const PAGE = '(docs/postgresql-roles.md)'
 
 export function checkTableOwner(login: LoginManifest, accounts: readonly Account[], input: Input): Outcome {
-  const unset = accounts.filter((account) => !hasDefaultRole(account, login, input))
+  const unset = accounts.filter(
+    (account) => !account.isOfAccountSet && !hasDefaultRole(account, login, input),
+  )
   const statements = unset.map(
     ({ username }) => `ALTER ROLE ${identifier(username)} SET role = ${findOwner(accounts)}`,
   )

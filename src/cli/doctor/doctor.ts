@@ -201,10 +201,18 @@ async function examineAccounts(
   if (installation) {
     await run('namespaces', () => checkNamespaces(reader, installation, namespacesOf(accounts)))
     await run('expiry', () => checkExpiry(reader, installation, accounts))
-    await run('account-sets', () => checkRightToAccountSets(reader, installation, namespacesOf(accountSets ?? [])))
+    await run('account-sets', () =>
+      checkRightToAccountSets(reader, installation, namespacesOf(accountSets ?? [])),
+    )
   }
   await run('overdue', () => checkOverdue(accounts))
-  const subjects = { accounts, names, logins: logins ?? [], accountSets: accountSets ?? [], isWholeCluster: !namespace }
+  const subjects = {
+    accounts,
+    names,
+    logins: logins ?? [],
+    accountSets: accountSets ?? [],
+    isWholeCluster: !namespace,
+  }
   const live = await attempt('accounts', () =>
     readLive(reader, subjects, (read) => attempt('accounts', read)),
   )

@@ -10,9 +10,9 @@ import { WRITER_KINDS } from '../../engines/secret-writers.ts'
 import { workloads } from '../../engines/workloads.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { LOGIN_API_VERSION, type Login, secretName } from '../../logins/login.ts'
+import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS, type AccountSet } from '../../operator/account-set.ts'
 import { type Entry, isControlled, toEntry } from '../check/entry.ts'
 import { type Input, indexInput } from '../check/input.ts'
-import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS, type AccountSet } from '../../operator/account-set.ts'
 import { NEIGHBORS } from '../check/kinds.ts'
 import { readNamespace } from '../check/namespaces.ts'
 import { isMeantAsAccount } from '../check/secret-manifest.ts'
@@ -77,7 +77,12 @@ export async function readAccountSets(
 ): Promise<readonly AccountSet[]> {
   const served = await reader.path<V1APIResourceList>(`/apis/${ACCOUNT_SET_API_VERSION}`)
   if (!served?.resources.some(({ name }) => name === ACCOUNT_SETS.plural)) return []
-  return reader.collect('delivery.credentials.cozystack.io/v1alpha1/accountsets', namespace, {}, withoutManagedFields)
+  return reader.collect(
+    'delivery.credentials.cozystack.io/v1alpha1/accountsets',
+    namespace,
+    {},
+    withoutManagedFields,
+  )
 }
 
 const withoutManagedFields = <T extends { readonly metadata?: object }>(object: T): T => {

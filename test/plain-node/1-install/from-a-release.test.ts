@@ -29,7 +29,7 @@ async function upgradeAndRollBack(): Promise<void> {
     )
   const before = await images()
   await page.run('#release-upgrading-with-helm')
-  expect(await images()).toEqual(Array(2).fill(expect.stringMatching(/^ghcr\.io\//)))
+  expect(await images()).toEqual(Array(3).fill(expect.stringMatching(/^ghcr\.io\//)))
   await page.run('#release-rolling-back')
   expect(await images()).toEqual(before)
   // After `kubectl rollout undo`, Helm would refuse this.
@@ -37,11 +37,21 @@ async function upgradeAndRollBack(): Promise<void> {
 }
 
 test.each([
-  ['#release-with-kubectl', '#release-helper-from-file', ['#release-helper-file', '#release-install-file']],
-  ['#release-with-helm', '#release-helper-from-chart', ['#release-chart', '#release-logins-too']],
+  [
+    '#release-with-kubectl',
+    '#release-helper-from-file',
+    '#release-operator-from-file',
+    ['#release-helper-file', '#release-operator-file', '#release-install-file'],
+  ],
+  [
+    '#release-with-helm',
+    '#release-helper-from-chart',
+    '#release-operator-from-chart',
+    ['#release-chart', '#release-logins-too'],
+  ],
 ] as const)(
   '%s: it installs, mints, and leaves the account Secret until asked',
-  async (install, helper, uninstall) => {
+  async (install, helper, operator, uninstall) => {
     onTestFinished(async () => void (await kubectl('delete namespace trial --ignore-not-found')))
     const start = performance.now()
     await page.run(install)
@@ -54,6 +64,7 @@ test.each([
     expect(await ca()).toBe(before)
 
     expect(await page.run(helper)).toContain('deployment.apps/mintonce-logins condition met')
+    expect(await page.run(operator)).toContain('deployment.apps/mintonce-operator condition met')
     if (install === '#release-with-helm') await upgradeAndRollBack()
 
     for (const id of uninstall) await page.run(id)

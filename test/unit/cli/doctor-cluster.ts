@@ -30,6 +30,7 @@ const [base, rbac, apiserver, knative, logins, loginExamples] = await Promise.al
     'examples/logins',
   ].map(readFolder),
 )
+export const OPERATOR = await readFolder('deploy/operator')
 export const EXAMPLES = await readFolder('examples/any-cluster')
 
 export const object = (apiVersion: string, kind: string, path: string, more: object = {}): Anything => {

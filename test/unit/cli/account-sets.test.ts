@@ -1,0 +1,245 @@
+/** What `check` and `doctor` say about AccountSets, and that the examples agree with the manual. */
+import { describe, expect, test } from 'vitest'
+import { SPEC } from '../../../src/cli/check/account-set-manifest.ts'
+import { ACCOUNT_SET_LABEL } from '../../../src/operator/account-set.ts'
+import type { Anything } from '../../support/kube.ts'
+import { readObjects, readText } from '../../support/pages/page.ts'
+import { checkObjects } from '../../support/processes/check.ts'
+import { answerTo, type Case, check, follows, mint, PREFIX, set } from './doctor-cases.ts'
+import { ago, type Cluster, DAY, OPERATOR } from './doctor-cluster.ts'
+
+const FOLDER = 'examples/account-sets'
+const readExamples = async (...names: readonly string[]) =>
+  (await Promise.all(names.map((name) => readObjects(`${FOLDER}/${name}.yaml`)))).flat()
+
+const EXAMPLE = await readExamples('postgresql/database', 'postgresql/orders', 'postgresql/shop')
+
+describe('the examples', () => {
+  test.each([
+    [['postgresql/database', 'postgresql/orders', 'postgresql/shop'], 4],
+    [['postgresql/shop'], 1],
+    [['cloudnative-pg'], 4],
+    [['mysql'], 2],
+    [['mariadb'], 2],
+  ])('%j pass the check without a warning', async (names, count) => {
+    const { code, stdout, stderr } = await checkObjects(await readExamples(...names))
+    expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
+    expect(stdout.split('\n')).toEqual(Array(count).fill(expect.stringContaining(': ok: ')))
+  })
+
+  test('the page shows the AccountSet and the Login, which take at most 25 lines for an application', async () => {
+    const accountSet = await readText(`${FOLDER}/postgresql/orders.yaml`)
+    const [, login = ''] = (await readText(`${FOLDER}/postgresql/shop.yaml`)).split('---\n')
+    const page = await readText('docs/account-sets.md')
+    for (const manifest of [accountSet, login]) expect(page).toContain(manifest)
+    const [withoutPerson = ''] = accountSet.split('    - name: jane')
+    expect(`${withoutPerson}${login}`.trim().split('\n').length).toBeLessThanOrEqual(25)
+  })
+})
+
+describe('check', () => {
+  test('knows the fields of the CustomResourceDefinition', async () => {
+    const [crd] = await readObjects('deploy/operator/crd.yaml')
+    const { server, accounts } = crd.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties
+    const fieldsOf = (...objects: readonly object[]) => objects.map((each) => Object.keys(each).sort())
+    expect(fieldsOf(SPEC.server, SPEC.server.tls, ...SPEC.accounts)).toEqual(
+      fieldsOf(server.properties, server.properties.tls.properties, accounts.items.properties),
+    )
+  })
+
+  /** The parts of the example that a row can change. */
+  function copyExample() {
+    const objects: Anything[] = structuredClone([...EXAMPLE])
+    const find = (kind: string) => objects.findLast((each) => each.kind === kind)
+    const accountSet = find('AccountSet')
+    const { server, accounts } = accountSet.spec
+    const { credentials } = find('Login').spec
+    const [{ valueFrom }] = find('Deployment').spec.template.spec.containers[0].env
+    return {
+      objects,
+      accountSet,
+      server,
+      accounts,
+      web: accounts[0],
+      credentials,
+      key: valueFrom.secretKeyRef,
+    }
+  }
+  type Row = [text: string, change: (example: ReturnType<typeof copyExample>) => unknown]
+
+  function checkChanged(change: Row[1]) {
+    const example = copyExample()
+    change(example)
+    return checkObjects(example.objects)
+  }
+
+  const secret = { kind: 'Secret', metadata: { name: 'orders.jane.account', namespace: 'db' } }
+  test.each<Row>([
+    ['kind: must be AccountSet', ({ accountSet }) => set(accountSet, { kind: 'Accountset' })],
+    [
+      'apiVersion: must be delivery.',
+      ({ accountSet }) => set(accountSet, { apiVersion: `${PREFIX}v1alpha1` }),
+    ],
+    ['spec.server.engine: must be one of', ({ server }) => set(server, { engine: 'postgres' })],
+    ['spec.server.adminSecret: required', ({ server }) => set(server, { adminSecret: null })],
+    ['names an account Secret', ({ server }) => set(server, { adminSecret: 'orders-admin.account' })],
+    ['spec.server.tls["ca"]: unknown field', ({ server }) => set(server.tls, { ca: 'a' })],
+    ['spec.accounts[0]["maxTtl"]: unknown field', ({ web }) => set(web, { maxTtl: '1h' })],
+    ['spec.accounts[0].memberOf: must be a list', ({ web }) => set(web, { memberOf: 'app' })],
+    ['spec.accounts[0].name: required', ({ web }) => set(web, { name: 'Web' })],
+    ['spec.accounts[0].users: must be 1 or 2', ({ web }) => set(web, { users: 3 })],
+    ['deliverTo: must be the NAMESPACE/NAME', ({ web }) => set(web, { deliverTo: 'orders' })],
+    ['maxTTL: expiry would lock the application out', ({ web }) => set(web, { maxTTL: '1h' })],
+    [
+      'privileges: postgresql does not have this: use role or memberOf',
+      ({ web }) => set(web, { privileges: ['ALL'] }),
+    ],
+    ['role: mariadb does not have this: use privileges', ({ server }) => set(server, { engine: 'mariadb' })],
+    ['two accounts have the credential "orders.web-a"', ({ accounts }) => accounts.push({ name: 'web-a' })],
+    [
+      'two accounts have the username "jane"',
+      ({ accounts }) => accounts.push({ name: 'b', username: 'jane' }),
+    ],
+    ['which the operator must create itself', ({ objects }) => objects.push(secret)],
+    [
+      'does not name this Login: set its deliverTo to shop/orders',
+      ({ web }) => set(web, { deliverTo: 'blog/orders' }),
+    ],
+    [
+      'has two users: use orders.web-a and orders.web-b',
+      ({ credentials }) => set(credentials, { names: ['orders.web'] }),
+    ],
+    ['reads the key "url", which this Login does not write', ({ key }) => set(key, { key: 'url' })],
+  ])('refuses: %s', async (text, change) => {
+    expect(await checkChanged(change)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) })
+  })
+
+  test.each<Row>([
+    ['account web has two users and no role', ({ web }) => set(web, { role: undefined })],
+    [
+      'account web names Login "shop/orders", which does not list orders.web-b',
+      ({ credentials }) => credentials.names.pop(),
+    ],
+    [
+      'account web names Login "shop/orders", which looks in another',
+      ({ credentials }) => delete credentials.namespace,
+    ],
+  ])('warns: %s', async (text, change) => {
+    expect(await checkChanged(change)).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(`warning: ${text}`),
+    })
+  })
+})
+
+describe('doctor', () => {
+  const accountSet = (cluster: Cluster) => cluster.find('AccountSet', 'orders')
+  const operator = (cluster: Cluster) => cluster.find('Deployment', 'mintonce-operator')
+  const setReady = (cluster: Cluster, reason: string, since: number) =>
+    set(accountSet(cluster).status.conditions[0], {
+      status: 'False',
+      reason,
+      message: 'why',
+      lastTransitionTime: ago(since),
+    })
+
+  /** The accounts of examples/logins come from the example's AccountSet instead, and one has a password. */
+  function useAccountSet(cluster: Cluster): void {
+    const users = ['web-a', 'web-b'].map((name) => ({
+      credential: `orders.${name}`,
+      secretVersion: '7',
+      state: 'Applied',
+    }))
+    const status = { users, conditions: [{ type: 'Ready', status: 'True', observedGeneration: 1 }] }
+    cluster.remove('Cluster', 'orders')
+    cluster.add(...OPERATOR, { ...EXAMPLE.find(({ kind }) => kind === 'AccountSet'), status })
+    for (const { credential } of users) {
+      const { metadata } = cluster.find('Secret', `${credential}.account`)
+      set(metadata, {
+        resourceVersion: '7',
+        labels: { [`${PREFIX}account`]: 'true', [ACCOUNT_SET_LABEL]: 'orders' },
+      })
+    }
+    mint(cluster)
+  }
+
+  const cases: readonly Case[] = [
+    ['all is well', () => undefined],
+    [
+      'the operator is missing',
+      (cluster) => cluster.remove('Deployment', 'mintonce-operator'),
+      /^error account-sets deployment\/mintonce-operator: is missing.* => kubectl apply -k deploy\/operator/,
+    ],
+    [
+      'the operator serves another namespace',
+      (cluster) => operator(cluster).spec.template.spec.containers[0].args.push('--namespace=other'),
+      /^error account-sets .* does not serve the AccountSets in namespace db => add --namespace=db/,
+    ],
+    [
+      'the operator has never run',
+      (cluster) => [set(operator(cluster).spec, { replicas: 0 }), delete accountSet(cluster).status],
+      /^error operator deployment\/mintonce-operator: is scaled to 0 .*--replicas=1/,
+      follows('account-sets', 'operator'),
+    ],
+    [
+      'a policy is missing',
+      (cluster) => cluster.remove('ValidatingAdmissionPolicy', 'mintonce-operator-authors'),
+      /^error policies .*authors: is missing, so an AccountSet's author .* => kubectl apply -f deploy\/operator\//,
+    ],
+    [
+      'mintonce may not read AccountSets',
+      (cluster) =>
+        set(cluster, { allows: (name: string, { resource }: Anything) => name !== 'nobody' && resource !== 'accountsets' }),
+      /^error account-sets namespace\/db: mintonce may not list the AccountSets/,
+    ],
+    [
+      'a server is starting',
+      (cluster) => setReady(cluster, 'Unreachable', 60_000),
+      /^warning account-sets accountset\/orders in db: Unreachable since .*: why/,
+    ],
+    [
+      'a server stays down',
+      (cluster) => setReady(cluster, 'Unreachable', DAY),
+      /^error account-sets .*: why/,
+    ],
+    [
+      'a password is refused',
+      (cluster) => {
+        setReady(cluster, 'UserFailed', 0)
+        set(accountSet(cluster).status.users[0], { state: 'Failed', message: 'run GRANT' })
+      },
+      /^error accounts credential\/orders.web-a in db: .*AccountSet orders reports: run GRANT/,
+      /^error account-sets .*UserFailed/,
+    ],
+    [
+      'a user has a warning',
+      (cluster) => set(accountSet(cluster).status.users[0], { warnings: ['app can log in'] }),
+      /^warning account-sets accountset\/orders in db: orders.web-a: app can log in/,
+    ],
+    [
+      'an account has no role',
+      (cluster) => delete accountSet(cluster).spec.accounts[0].role,
+      /^warning account-sets .* two users and no role.* => set role/,
+    ],
+    [
+      'the AccountSet is gone',
+      (cluster) => cluster.remove('AccountSet', 'orders'),
+      /^warning account-sets accountset\/orders in db: is gone/,
+    ],
+    [
+      'you may not list AccountSets',
+      (cluster) => answerTo(cluster, /\/accountsets$/, 403),
+      /^skipped account-sets your rights: you may not list accountsets/,
+    ],
+  ]
+  check(
+    'apiserver',
+    cases.map(
+      ([what, change, ...expected]): Case => [
+        what,
+        (cluster) => [useAccountSet(cluster), change(cluster)],
+        ...expected,
+      ],
+    ),
+  )
+})
