@@ -5,6 +5,7 @@ import { convert, expiry, list, sweep } from './fleet.ts'
 import { formats } from './formats.ts'
 import { logins } from './logins.ts'
 import { memory, mint, throughput, watch } from './mint.ts'
+import { operator } from './operator.ts'
 import { pods, standalone, wait } from './pods.ts'
 import { start } from './start.ts'
 
@@ -22,6 +23,7 @@ export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   watch,
   admission,
   logins,
+  operator,
   list,
   expiry,
   sweep,

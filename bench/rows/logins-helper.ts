@@ -1,4 +1,4 @@
-/** The bundled helper as a process, with the command and the memory limit of its manifest. Needs Linux. */
+/** The bundled helper or operator as a process, with the command and the memory limit of its manifest. Needs Linux. */
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rmdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -28,8 +28,15 @@ async function createCgroup(bench: Bench, mebibytes: number): Promise<string | u
   }
 }
 
-export async function startLimitedHelper(bench: Bench, kubeconfig: string) {
-  const [manifest] = parseAllDocuments(await readFile(join(ROOT, 'deploy/logins/deployment.yaml'), 'utf8'))
+export async function startLimitedHelper(
+  bench: Bench,
+  kubeconfig: string,
+  component: 'logins' | 'operator' = 'logins',
+) {
+  const program = component === 'logins' ? 'the helper' : 'the operator'
+  const [manifest] = parseAllDocuments(
+    await readFile(join(ROOT, `deploy/${component}/deployment.yaml`), 'utf8'),
+  )
   const [{ command, env = [], resources }] = manifest?.toJS().spec.template.spec.containers ?? []
   const limit = Number.parseInt(resources.limits.memory, 10)
   const cgroup = await createCgroup(bench, limit)
@@ -57,16 +64,16 @@ export async function startLimitedHelper(bench: Bench, kubeconfig: string) {
 
   async function awaitDeath(): Promise<never> {
     while (existsSync(status)) await sleep(500)
-    throw new Error(`the helper has ended, perhaps out of memory:\n${helper.output().slice(-2000)}`)
+    throw new Error(`${program} has ended, perhaps out of memory:\n${helper.output().slice(-2000)}`)
   }
 
   /** Throws above the limit. Resident memory also counts the shared pages of Node's binary, so it is the stricter test. */
   async function measureMemory(): Promise<Figure> {
     const peak = Number(/VmHWM:\s+(\d+)/.exec(await readFile(status, 'utf8'))?.[1]) / 1024
-    if (peak > limit) throw new Error(`the helper needed ${peak.toFixed(0)} MiB, and its limit is ${limit}`)
+    if (peak > limit) throw new Error(`${program} needed ${peak.toFixed(0)} MiB, and its limit is ${limit}`)
     const against = cgroup ? 'its limit, in a cgroup' : 'its limit, not enforced'
     return {
-      what: "the helper's peak memory in this row",
+      what: `${program}'s peak memory in this row`,
       against,
       unit: 'MiB',
       ours: [peak],

@@ -1,29 +1,37 @@
 /** `mintonce operator` as a process, between a real API server and a real PostgreSQL. The tests build on each other. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import {
+  type AccountSetPlace,
+  setsIn,
+  startAccountSetPlace,
+} from '../support/control-plane/account-set-place.ts'
+import { startPostgresql } from '../support/databases/postgresql.ts'
+import type { DatabaseServer } from '../support/databases/server.ts'
 import { type Anything, decode } from '../support/kube.ts'
 import { keysOf, readPage } from '../support/pages/page.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import { ROOT } from '../support/root.ts'
-import { type AccountSetPlace, startAccountSetPlace } from './account-set-place.ts'
 
 const SOON = { timeout: 60_000, interval: 100 }
 const SECRETS = '/api/v1/namespaces/db/secrets'
 const JANE = { namespace: 'db', name: 'orders.jane' }
 
 let place: AccountSetPlace
+let postgres: DatabaseServer
 const operators: Running[] = []
 /** Passwords and verifiers. */
 const secrets: string[] = []
 
 beforeAll(async () => {
   place = await startAccountSetPlace()
-  await place.createNamespace('db')
-  secrets.push(place.adminPassword)
+  postgres = await startPostgresql('debian')
+  await place.createNamespace('db', postgres.endpoint)
+  secrets.push(postgres.endpoint.password ?? '')
 })
 afterAll(async () => {
   await Promise.all(operators.map((operator) => operator.stop()))
-  await place?.stop()
+  await Promise.all([place?.stop(), postgres?.stop()])
 })
 
 async function start(resync: string): Promise<Running> {
@@ -36,12 +44,12 @@ async function start(resync: string): Promise<Running> {
   return operator
 }
 
-const orders = () => `${place.setsIn('db')}/orders`
+const orders = () => `${setsIn('db')}/orders`
 const ask = (path: string) => fetch(`http://127.0.0.1:${operators.at(-1)?.found[1]}${path}`)
-const isLocked = async (user: string) =>
-  (await place.postgres.asAdmin(`SELECT rolcanlogin FROM pg_roles WHERE rolname = '${user}'`)) === 'f'
-const sessionsOf = (user: string) =>
-  place.postgres.asAdmin(`SELECT count(*) FROM pg_stat_activity WHERE usename = '${user}'`)
+const hasRows = async (sql: string) => (await postgres.asAdmin(sql)).length > 0
+const isLocked = (user: string) =>
+  hasRows(`SELECT FROM pg_roles WHERE rolname = '${user}' AND NOT rolcanlogin`)
+const hasSession = (user: string) => hasRows(`SELECT FROM pg_stat_activity WHERE usename = '${user}'`)
 
 async function readReady(): Promise<Anything> {
   const { metadata, status } = await place.admin.get(orders())
@@ -70,24 +78,24 @@ test('only the watches are needed: a minted password logs in, and a revoke ends 
   await reaches('Applied')
   expect(await isLocked('jane')).toBe(true)
   expect(Object(await place.mintonce.get(JANE)).value.spec.address).toBe(
-    `postgresql://127.0.0.1:${place.postgres.port}/postgres`,
+    `postgresql://127.0.0.1:${postgres.endpoint.port}/my_app`,
   )
 
   const password = await issue('mint', JANE.name)
-  const session = await place.connect('jane', password)
-  expect((await session.query('SELECT current_user')).rows).toEqual([{ current_user: 'app' }])
+  const session = await postgres.connect('jane', password)
+  expect(await session.query('SELECT current_user')).toEqual([{ current_user: 'app' }])
   await issue('revoke', JANE.name)
-  expect(await sessionsOf('jane')).toBe('0')
-  await expect(place.connect('jane', password)).rejects.toThrow()
+  expect(await hasSession('jane')).toBe(false)
+  await expect(postgres.connect('jane', password)).rejects.toThrow()
 })
 
 test("while both users of a Login are live, the status follows the old one's sessions", async () => {
   const deliverTo = 'shop/orders'
-  const session = await place.connect('web-a', await issue('mint', 'orders.web-a', { deliverTo }))
+  const session = await postgres.connect('web-a', await issue('mint', 'orders.web-a', { deliverTo }))
   await issue('mint', 'orders.web-b', { deliverTo })
   const readSessions = async () => (await place.admin.get(orders())).status.users[1].sessions
   await expect.poll(readSessions, SOON).toMatchObject({ count: 1, addresses: ['127.0.0.1'] })
-  await session.end()
+  session.close()
   await expect.poll(readSessions, SOON).toMatchObject({ count: 0 })
   await issue('revoke', 'orders.web-a')
   expect(await readSessions()).toBeUndefined()
@@ -102,34 +110,24 @@ test('a change of an account keeps its password, and a removed account is locked
     'credentials.cozystack.io/max-ttl': '2h',
     'credentials.cozystack.io/origin': 'Minted',
   })
-  await place.connect('jane', password)
+  await postgres.connect('jane', password)
 
   await place.admin.change(orders(), ({ spec }) => spec.accounts.shift())
   await reaches('Applied')
   expect(await place.admin.find(`${SECRETS}/orders.jane.account`)).toBeUndefined()
-  expect([await isLocked('jane'), await sessionsOf('jane')]).toEqual([true, '0'])
+  expect([await isLocked('jane'), await hasSession('jane')]).toEqual([true, false])
 })
 
 test('a new operator puts drift right, and writes nothing to Kubernetes while it is idle', async () => {
   expect(await operators[0]?.stop()).toBe(0)
-  async function countWrites(): Promise<number> {
-    const text = await (
-      await place.plane.adminFetch(new Request('https://kubernetes.default.svc/metrics'))
-    ).text()
-    const lines =
-      text.match(
-        /^apiserver_request_total\{.*resource="(accountsets|secrets)".*verb="(POST|PUT|PATCH|DELETE)".*/gm,
-      ) ?? []
-    return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0)
-  }
-  const before = await countWrites()
+  const before = await place.countWrites()
   expect(before).toBeGreaterThan(0)
   await start('1s')
   for (let round = 0; round < 3; round += 1) {
-    await place.postgres.asAdmin('ALTER ROLE "web-a" LOGIN')
+    await postgres.asAdmin('ALTER ROLE "web-a" LOGIN')
     await expect.poll(() => isLocked('web-a'), SOON).toBe(true)
   }
-  expect(await countWrites()).toBe(before)
+  expect(await place.countWrites()).toBe(before)
 })
 
 test('a changed admin Secret takes effect without a restart', async () => {
@@ -141,7 +139,7 @@ test('a changed admin Secret takes effect without a restart', async () => {
   await expect
     .poll(async () => (await ask('/metrics')).text(), SOON)
     .toContain('mintonce_accountset_ready{namespace="db",accountset="orders",reason="LoginRefused"} 0')
-  await setPassword(place.adminPassword)
+  await setPassword(postgres.endpoint.password ?? '')
   await reaches('Applied')
 })
 
@@ -167,7 +165,7 @@ test('no password or verifier is in the log, the Events or the status', async ()
 })
 
 describe('the schema', () => {
-  beforeAll(() => place.createNamespace('unserved'))
+  beforeAll(() => place.createNamespace('unserved', postgres.endpoint))
   const account = (fields: object) => [{ name: 'web', ...fields }]
 
   test.each<[string, readonly object[], object?]>([
@@ -194,7 +192,7 @@ describe('the schema', () => {
     const accounts = names.map((name) => ({ name, username: name.toUpperCase(), users: 2 }))
     await place.createSet('unserved', 'large', accounts, { host: 'fd00::1' })
     const change = (edit: (spec: Anything) => unknown) =>
-      place.admin.change(`${place.setsIn('unserved')}/large`, ({ spec }) => edit(spec))
+      place.admin.change(`${setsIn('unserved')}/large`, ({ spec }) => edit(spec))
     await expect(change(({ accounts }) => delete accounts[0].username)).rejects.toThrow(
       'username cannot change',
     )
