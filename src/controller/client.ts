@@ -25,7 +25,11 @@ const EVENTS = { group: 'events.k8s.io', version: 'v1', plural: 'events' }
 const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json'
 
 /** `secrets` are the objects that a refusal could quote. */
-export async function call<T>(what: string, work: Promise<T>, secrets?: readonly V1Secret[]): Promise<T> {
+export async function call<T>(
+  what: string,
+  work: Promise<T>,
+  secrets?: readonly Pick<V1Secret, 'data'>[],
+): Promise<T> {
   try {
     return await work
   } catch (error) {

@@ -57,6 +57,9 @@ export function summarizeSet({ metadata, spec, status }: AccountSet): AccountSet
   return { metadata: { namespace, name, uid, generation, resourceVersion }, spec, ...(status && { status }) }
 }
 
+/** The library differs only in that it parses times, which the operator does not read. */
+const asStored = (secret: object) => secret as StoredSecret
+
 export function createCluster(fetch: Fetch): Cluster {
   const { core, objects, createEvent } = createApis(fetch, { returnsWrites: true })
 
@@ -82,7 +85,7 @@ export function createCluster(fetch: Fetch): Cluster {
 
     async getSecret({ namespace, name }) {
       const read = call(`read Secret ${name}`, core.readNamespacedSecret({ namespace, name }))
-      return (await read.catch(unless(404))) as StoredSecret | undefined
+      return read.then(asStored, unless(404))
     },
 
     async listSecrets({ namespace, name }) {
@@ -103,7 +106,7 @@ export function createCluster(fetch: Fetch): Cluster {
       const write = resourceVersion
         ? core.replaceNamespacedSecret({ namespace, name, body, fieldManager })
         : core.createNamespacedSecret({ namespace, body, fieldManager })
-      return (await call(`write Secret ${name}`, write, [secret])) as StoredSecret
+      return asStored(await call(`write Secret ${name}`, write, [secret]))
     },
 
     async deleteSecret({ namespace, credential, uid, version, password }) {
