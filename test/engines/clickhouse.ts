@@ -2,10 +2,10 @@ import { createHash, randomBytes } from 'node:crypto'
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { command, type Finished } from '../support/processes/command.ts'
+import { inPlace, type Place } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { installEngines } from '../support/tools/debian.ts'
 import type { Engine } from './engine.ts'
-import { inPlace, type Place } from './place.ts'
 
 const ADMIN = 'admin'
 

@@ -2,9 +2,9 @@ import { chmod, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type ExecEndpoint, startExecEndpoint } from '../support/network/exec-endpoint.ts'
 import { command, succeed } from '../support/processes/command.ts'
+import { inPlace } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { installEngines } from '../support/tools/debian.ts'
-import { inPlace } from './place.ts'
 
 /** A MariaDB as its operator makes one: root has a password, on the socket and from everywhere. */
 export interface MariadbRoot {

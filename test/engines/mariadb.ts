@@ -1,10 +1,10 @@
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { command, succeed } from '../support/processes/command.ts'
+import { inPlace, type Place } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { installEngines, type Programs } from '../support/tools/debian.ts'
 import type { Engine } from './engine.ts'
-import { inPlace, type Place } from './place.ts'
 
 /** MariaDB. The current user connects as root through the socket; every other user connects over TCP. */
 export async function startMariadb(): Promise<Engine> {

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
 import { type Auth, type Db, MongoClient, MongoServerError } from 'mongodb'
+import { inPlaceAsCurrentUser } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { fromCondaForge } from '../support/tools/conda.ts'
 import type { Engine } from './engine.ts'
-import { inPlaceAsCurrentUser } from './place.ts'
 
 const AUTHENTICATION_FAILED = 18
 

@@ -17,10 +17,10 @@ import {
 import { succeed } from '../support/control-plane/stand-ins.ts'
 import type { Anything } from '../support/kube.ts'
 import { type RunningEntry, startEntry } from '../support/processes/entry.ts'
+import { inPlaceAsCurrentUser } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { startProgram } from '../support/processes/program.ts'
 import { ROOT } from '../support/root.ts'
-import { inPlaceAsCurrentUser } from './place.ts'
 import { alertsIn, buildChart, EVERYTHING, installPrometheus, jobsIn, ofKind } from './prometheus.ts'
 
 const SOON = { timeout: 60_000, interval: 250 }

@@ -1,13 +1,11 @@
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
+import { installMysql } from '../support/databases/mysql.ts'
 import { succeed } from '../support/processes/command.ts'
+import { inPlaceAsCurrentUser } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
-import { fromCondaForge } from '../support/tools/conda.ts'
 import type { Engine } from './engine.ts'
 import { createLogin, literal, serverFlags } from './mariadb.ts'
-import { inPlaceAsCurrentUser } from './place.ts'
-
-export const installMysql = (): Promise<string> => fromCondaForge('mysql-server=9.6.0', 'mysql-client=9.6.0')
 
 /** MySQL. Its root user connects through the socket only; every other user connects over TCP. */
 export async function startMysql(): Promise<Engine> {

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { command } from '../support/processes/command.ts'
+import { inPlace } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { installEngines } from '../support/tools/debian.ts'
 import type { Engine } from './engine.ts'
-import { inPlace } from './place.ts'
 
 /** nats-server. Its users are in its configuration file, which it reloads on SIGHUP. */
 export async function startNats(): Promise<Engine> {

@@ -4,10 +4,10 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import type { KeyPair } from '../support/certificates.ts'
 import { command } from '../support/processes/command.ts'
+import { inPlace } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { installEngines } from '../support/tools/debian.ts'
 import type { Engine } from './engine.ts'
-import { inPlace } from './place.ts'
 
 /** nginx with basic authentication. It reads the htpasswd file on every request. */
 export async function startNginx(): Promise<Engine> {

@@ -3,10 +3,10 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { KeyPair } from '../support/certificates.ts'
 import { command, type Finished } from '../support/processes/command.ts'
+import { inPlace } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { installEngines } from '../support/tools/debian.ts'
 import type { Engine } from './engine.ts'
-import { inPlace } from './place.ts'
 
 const ADMIN = 'postgres'
 

@@ -8,10 +8,10 @@ import { expect, onTestFinished, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { renderTemplate } from '../../src/credentials/template.ts'
 import { redisAcl } from '../../src/formats/redis-acl.ts'
+import { inPlaceAsCurrentUser } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { fromCondaForge } from '../support/tools/conda.ts'
 import { installEngines } from '../support/tools/debian.ts'
-import { inPlaceAsCurrentUser } from './place.ts'
 
 const example = await readFile('examples/any-cluster/valkey.yaml', 'utf8')
 const [secret, pod] = parseAllDocuments(example).map((document) => document.toJS())

@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { command, type Finished } from '../support/processes/command.ts'
+import { inPlace } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { installEngines } from '../support/tools/debian.ts'
 import type { Engine } from './engine.ts'
-import { inPlace } from './place.ts'
 
 const ADMIN = 'admin'
 

@@ -1,8 +1,12 @@
 /** The kinds of server. A new one is a file and a line. */
 import type { ServerSpec } from '../account-set.ts'
+import type { Driver } from './connection.ts'
+import { mariadb } from './mariadb.ts'
+import { mysql } from './mysql.ts'
+import { postgresql } from './postgresql.ts'
 
 /** What is known about a kind of server without its driver. */
-export interface ServerKind {
+export interface ServerKind extends Driver {
   /** The format of its verifiers. */
   readonly format: string
   readonly defaultPort: number
@@ -11,7 +15,29 @@ export interface ServerKind {
 }
 
 export const SERVERS: Readonly<Record<ServerSpec['engine'], ServerKind>> = {
-  postgresql: { format: 'scram-sha-256', defaultPort: 5432, scheme: 'postgresql' },
-  mysql: { format: 'caching_sha2_password', defaultPort: 3306, scheme: 'mysql' },
-  mariadb: { format: 'mysql-native', defaultPort: 3306, scheme: 'mariadb' },
+  postgresql: { format: 'scram-sha-256', defaultPort: 5432, scheme: 'postgresql', ...postgresql },
+  mysql: { format: 'caching_sha2_password', defaultPort: 3306, scheme: 'mysql', ...mysql },
+  mariadb: { format: 'mysql-native', defaultPort: 3306, scheme: 'mariadb', ...mariadb },
+}
+
+/** Why the server would refuse or cut this name of a user. The text follows the name, as in `"x" is reserved`. */
+export function findUsernameProblem(engine: ServerSpec['engine'], username: string): string | undefined {
+  if (username === '') return 'is empty'
+  if (/\p{Cc}/u.test(username) || !username.isWellFormed())
+    return 'contains a character that is not printable'
+  return SERVERS[engine].findNameProblem(username)
+}
+
+/** Why the operator cannot grant this privilege. The text follows the privilege. */
+export function findPrivilegeProblem(engine: ServerSpec['engine'], privilege: string): string | undefined {
+  const { privileges } = SERVERS[engine]
+  if (privileges.length === 0) return `cannot be granted on ${engine}: use role or memberOf`
+  if (expandPrivilege(privileges, privilege).length > 0) return undefined
+  return `is not a privilege on a database: use ALL, ${privileges.join(', ')}`
+}
+
+/** The privileges that a word of the spec stands for. */
+export function expandPrivilege(known: readonly string[], privilege: string): readonly string[] {
+  const name = privilege.toUpperCase()
+  return name === 'ALL' || name === 'ALL PRIVILEGES' ? known : known.filter((each) => each === name)
 }

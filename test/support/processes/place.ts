@@ -3,10 +3,10 @@ import { chown, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { KeyPair } from '../support/certificates.ts'
-import { succeed } from '../support/processes/command.ts'
-import { type Daemon, onProcessEnd, startDaemon } from '../support/processes/daemon.ts'
-import { removeAbandoned } from '../support/tools/cache.ts'
+import type { KeyPair } from '../certificates.ts'
+import { removeAbandoned } from '../tools/cache.ts'
+import { succeed } from './command.ts'
+import { type Daemon, onProcessEnd, startDaemon } from './daemon.ts'
 
 /** A temporary folder and the server that runs in it. */
 export interface Place {

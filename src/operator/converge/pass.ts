@@ -1,0 +1,77 @@
+/** One pass over the users of an AccountSet. It reads all of them together, and visits only those that need a write. */
+import type { UserResult, WantedUser } from '../database.ts'
+import type { Session } from '../servers/connection.ts'
+import { findUsernameProblem } from '../servers/index.ts'
+import { plan } from './plan.ts'
+import { rolesOf } from './rights.ts'
+import { lookAtSessions } from './sessions.ts'
+import { convergeUser, type Outcome, type Pass } from './user.ts'
+
+const MAX_ADDRESSES = 5
+
+const isRevoked = (user: WantedUser): boolean => user.password.is === 'revoked'
+const namesOf = (users: readonly WantedUser[]) => users.map((user) => user.username)
+
+export async function runPass(pass: Pass, users: readonly WantedUser[]): Promise<readonly UserResult[]> {
+  const { server, owner, hosts } = pass
+  // The plan refuses the other names, and the server might refuse a whole query for one of them.
+  const valid = users.filter((user) => findUsernameProblem(server.engine, user.username) === undefined)
+  const roles = [...new Set(valid.flatMap(rolesOf))]
+  const found = valid.length > 0 ? await hosts.primary.findUsers(namesOf(valid)) : undefined
+  const loginRoles = roles.length > 0 ? await hosts.primary.findLoginRoles(roles) : []
+  // biome-ignore lint/style/noRestrictedGlobals: the time is only reported, and nothing here depends on it
+  const checkedAt = new Date().toISOString()
+  const look = await lookAtSessions(
+    hosts,
+    namesOf(valid.filter((user) => isRevoked(user) || user.countsSessions)),
+  )
+  const sessions = Map.groupBy(look.sessions, (session) => session.username)
+
+  const results: UserResult[] = []
+  const revokesFirst = [...users.entries()].sort(
+    ([, a], [, b]) => Number(isRevoked(b)) - Number(isRevoked(a)),
+  )
+  for (const [index, user] of revokesFirst) {
+    const own = sessions.get(user.username) ?? []
+    const first = plan({
+      server,
+      owner,
+      wanted: user,
+      found: found?.get(user.username),
+      hasSessions: own.length > 0,
+    })
+    const outcome = first.steps.length === 0 ? { wanted: user, plan: first } : await convergeUser(pass, user)
+
+    const warnings = rolesOf(user)
+      .filter((role) => loginRoles.includes(role))
+      .map(warnOfLoginRole)
+    const needsLook = user.countsSessions || isRevoked(user)
+    if (needsLook && look.gap !== undefined && outcome.refusal === undefined) warnings.push(look.gap)
+    const isCounted = user.countsSessions && look.gap === undefined
+    results[index] = {
+      ...toResult(outcome, warnings),
+      ...(isCounted && { sessions: summarize(own, checkedAt) }),
+    }
+  }
+  return results
+}
+
+const warnOfLoginRole = (role: string): string =>
+  `The role ${JSON.stringify(role)} can log in. A member may be able to set its password, and to use that after a revoke. Use a role that cannot log in.`
+
+function toResult({ wanted, plan, refusal }: Outcome, more: readonly string[]): UserResult {
+  const failure = plan?.refusal === undefined ? refusal : { state: 'Failed' as const, message: plan.refusal }
+  const warnings = [...(plan?.warnings ?? []), ...more]
+  return {
+    username: wanted.username,
+    secretVersion: wanted.secretVersion,
+    ...(failure === undefined ? { state: 'Applied' } : { state: failure.state, message: failure.message }),
+    ...(warnings.length > 0 && { warnings }),
+    ...(plan?.hasOtherPassword && { hasOtherPassword: true }),
+  }
+}
+
+function summarize(sessions: readonly Session[], checkedAt: string): NonNullable<UserResult['sessions']> {
+  const addresses = [...new Set(sessions.map((session) => session.address))].sort()
+  return { count: sessions.length, addresses: addresses.slice(0, MAX_ADDRESSES), checkedAt }
+}

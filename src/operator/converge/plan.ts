@@ -1,0 +1,152 @@
+/**
+ * Decides what to do next for one user, on every kind of server. The caller runs the steps, reads the user again, and
+ * asks again, until no step is left. The phases, in order: own the user, finish a revoke, set rights, set the password.
+ */
+import { parseTimestamp } from '../../core/text.ts'
+import type { WantedPassword, WantedUser } from '../database.ts'
+import type { Change, FoundUser, Note } from '../servers/connection.ts'
+import { findUsernameProblem, SERVERS } from '../servers/index.ts'
+import { findRightsProblem, planRights, type Server } from './rights.ts'
+
+export type Step = Change | { readonly do: 'endSessions' }
+
+export interface Situation {
+  readonly server: Server
+  readonly owner: string
+  readonly wanted: Omit<WantedUser, 'reread' | 'secretVersion' | 'countsSessions'>
+  readonly found: FoundUser | undefined
+  readonly hasSessions: boolean
+  /** The server has refused the rights. The password must not wait for them: the old one may have leaked. */
+  readonly skipsRights?: boolean
+}
+
+export interface Plan {
+  readonly steps: readonly Step[]
+  /** The steps change only rights. */
+  readonly isForRights?: true
+  /** Why the user is `Failed` when no step is left. */
+  readonly refusal?: string | undefined
+  readonly warnings?: readonly string[]
+  readonly hasOtherPassword?: true
+}
+
+type Live = Extract<WantedPassword, { is: 'live' }>
+
+const refuse = (refusal: string): Plan => ({ steps: [], refusal })
+
+export function plan(situation: Situation): Plan {
+  const { server, owner, wanted, found } = situation
+  const isLeaving = wanted.isRemoved === true && wanted.password.is !== 'live'
+
+  const refusal = findRefusal(situation)
+  // An account that was refused must be able to leave the list.
+  if (refusal !== undefined && isLeaving && found?.note?.owner !== owner) {
+    return {
+      steps: [],
+      warnings: ['This AccountSet does not own the user, so the operator left it as it is.'],
+    }
+  }
+  if (refusal !== undefined) return refuse(refusal)
+
+  if (found === undefined) return { steps: isLeaving ? [] : [{ do: 'create', note: { owner } }] }
+  const { note } = found
+  if (note?.owner !== owner)
+    return { steps: [{ do: 'note', note: { ...note, owner, formerOwner: note?.owner } }] }
+
+  const revoke = planRevoke(situation, found, note)
+  // The rights of a revoked user wait for the next mint, so they can never hold up a revoke.
+  if (revoke.length > 0 || wanted.password.is === 'revoked') return { steps: revoke }
+
+  const rightsProblem = wanted.isRemoved ? undefined : findRightsProblem(server, wanted)
+  const keepsRights = wanted.isRemoved || situation.skipsRights || rightsProblem !== undefined
+  const rights = keepsRights ? { steps: [], warnings: [] } : planRights(server, wanted, found, note)
+  if (rights.steps.length > 0) return { steps: rights.steps, isForRights: true }
+
+  const password =
+    wanted.password.is === 'live' ? planPassword(server, wanted.password, found, note) : keepPassword(found)
+  return {
+    ...password,
+    refusal: password.refusal ?? rightsProblem,
+    warnings: [...(password.warnings ?? []), ...rights.warnings],
+  }
+}
+
+const UNTOUCHABLE: Readonly<Record<NonNullable<FoundUser['untouchable']>, string>> = {
+  superuser:
+    'can administer the server, and the operator never changes such a user. Choose another username.',
+  ownLogin: "is the operator's own login. Choose another username.",
+  otherHost:
+    "also exists at another host than '%', where a revoke would not reach it. Drop or rename that user.",
+}
+
+function findRefusal({ server, owner, wanted, found }: Situation): string | undefined {
+  const user = `The user ${JSON.stringify(wanted.username)}`
+  const nameProblem = findUsernameProblem(server.engine, wanted.username)
+  if (nameProblem !== undefined)
+    return `The name ${JSON.stringify(wanted.username)} ${nameProblem}. Set username.`
+  if (found === undefined) return undefined
+  if (found.untouchable !== undefined) return `${user} ${UNTOUCHABLE[found.untouchable]}`
+
+  const { note } = found
+  if (note?.owner === owner) return undefined
+  // Otherwise two AccountSets with `adopt` would take the user from each other for ever.
+  if (note?.formerOwner === owner) {
+    return `${user} was adopted by the AccountSet ${note.owner}. Remove the account here, or see "Who owns a user" in docs/account-sets-login.md.`
+  }
+  if (wanted.adopt && !wanted.isRemoved) return undefined
+  const whose = note
+    ? `belongs to the AccountSet ${note.owner}`
+    : 'exists, and this AccountSet did not create it'
+  return `${user} ${whose}. Choose another username, or set adopt: true to take it over.`
+}
+
+function revokeIdOf(password: WantedPassword): string | undefined {
+  if (password.is === 'notIssued') return undefined
+  return password.is === 'revoked' ? password.id : password.lastRevokeId
+}
+
+/** The note names the revoke only after the last session has ended, so an interrupted revoke starts again. */
+function planRevoke(
+  { wanted: { password }, hasSessions }: Situation,
+  found: FoundUser,
+  note: Note,
+): readonly Step[] {
+  const revokeId = revokeIdOf(password)
+  if (revokeId === undefined) return []
+  const wasSeen = note.revokeId === revokeId
+  const isDone =
+    password.is === 'live'
+      ? wasSeen || note.passwordId === password.id
+      : wasSeen && found.isLocked && !hasSessions
+  if (isDone) return []
+  const locked = { ...note, passwordId: undefined, revokeId: undefined }
+  return [{ do: 'lock', note: locked }, { do: 'endSessions' }, { do: 'note', note: { ...locked, revokeId } }]
+}
+
+function keepPassword(found: FoundUser): Plan {
+  if (found.isLocked) return { steps: [] }
+  const warning =
+    'The user can log in with a password that its Secret does not have. A mint or a revoke ends that password.'
+  return { steps: [], warnings: [warning], hasOtherPassword: true }
+}
+
+function planPassword(server: Server, password: Live, found: FoundUser, note: Note): Plan {
+  const { verifier, format } = SERVERS[server.engine]
+  // PostgreSQL would take anything else as the password itself.
+  if (!verifier.test(password.verifier)) {
+    return refuse(`The Secret does not hold a well-formed ${format} verifier. Mint a new password.`)
+  }
+  const validUntil =
+    password.expiresAt === undefined
+      ? Number.POSITIVE_INFINITY
+      : parseTimestamp(password.expiresAt.replace(/\.\d+Z$/, 'Z'))
+  if (validUntil === undefined)
+    return refuse("The password's deadline is not a time in UTC. Mint a new password.")
+
+  const hasVerifier =
+    note.passwordId === password.id && (found.verifier ?? password.verifier) === password.verifier
+  const hasDeadline = (found.validUntil ?? validUntil) === validUntil
+  if (hasVerifier && hasDeadline && !found.isLocked) return { steps: [] }
+  const step = { verifier: password.verifier, validUntil, note: { ...note, passwordId: password.id } }
+  return { steps: [{ do: 'setPassword', ...step }] }
+}

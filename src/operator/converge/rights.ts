@@ -1,0 +1,85 @@
+/** The rights that a user should have, and the steps that lead there. */
+import type { Endpoint, WantedUser } from '../database.ts'
+import type { Change, FoundUser, Note, Right } from '../servers/connection.ts'
+import { expandPrivilege, findPrivilegeProblem, SERVERS } from '../servers/index.ts'
+
+export type Server = Pick<Endpoint, 'engine' | 'database'>
+type Spec = Pick<WantedUser, 'role' | 'memberOf' | 'privileges'>
+
+export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [
+  ...new Set(role === undefined ? memberOf : [role, ...memberOf]),
+]
+
+/** Why this server cannot give the rights of the spec. */
+export function findRightsProblem({ engine, database }: Server, spec: Spec): string | undefined {
+  const { roleFields } = SERVERS[engine]
+  if (spec.role !== undefined && !roleFields.includes('role')) return `${engine} has no role. Use privileges.`
+  if (spec.memberOf?.length && !roleFields.includes('memberOf'))
+    return `${engine} has no memberOf. Use privileges.`
+  for (const privilege of spec.privileges ?? []) {
+    const problem = findPrivilegeProblem(engine, privilege)
+    if (problem !== undefined) return `The privilege ${JSON.stringify(privilege)} ${problem}.`
+  }
+  if (spec.privileges?.length && !database) return 'Privileges need a database. Set server.database.'
+  return undefined
+}
+
+function wantedRights({ engine, database = '' }: Server, spec: Spec): readonly Right[] {
+  const privileges = (spec.privileges ?? []).flatMap((word) =>
+    expandPrivilege(SERVERS[engine].privileges, word),
+  )
+  return [
+    ...rolesOf(spec).map((memberOf) => ({ memberOf })),
+    ...[...new Set(privileges)].map((privilege) => ({ privilege, database })),
+  ]
+}
+
+const describe = (right: Right): string =>
+  'memberOf' in right
+    ? `the role ${JSON.stringify(right.memberOf)}`
+    : `${right.privilege} on ${right.database}`
+
+function without(rights: readonly Right[], others: readonly Right[]): readonly Right[] {
+  const known = new Set(others.map(describe))
+  return rights.filter((right) => !known.has(describe(right)))
+}
+
+interface RightsPlan {
+  readonly steps: readonly Change[]
+  readonly warnings: readonly string[]
+}
+
+/** The note lists a right before it is granted, and until it is taken away. So a crash never loses track of one. */
+export function planRights(server: Server, spec: Spec, found: FoundUser, note: Note): RightsPlan {
+  const wanted = wantedRights(server, spec)
+  const noted = note.rights ?? []
+  const unwanted = without(found.rights, wanted)
+  const foreign = without(unwanted, noted)
+  const obsolete = without(unwanted, foreign)
+  const missing = without(wanted, without(found.rights, found.inactiveRights ?? []))
+  const isNoted =
+    without(wanted, noted).length + without(noted, wanted).length === 0 && note.role === spec.role
+
+  const steps: Change[] = []
+  if (spec.role === undefined && note.role !== undefined && found.actsAs.length > 0) {
+    steps.push(actAs(undefined, found))
+  }
+  if (obsolete.length > 0) steps.push({ do: 'takeAway', rights: obsolete })
+  if (!isNoted) steps.push({ do: 'note', note: { ...note, role: spec.role, rights: wanted } })
+  if (missing.length > 0) steps.push({ do: 'grant', rights: missing })
+  if (spec.role !== undefined && !actsOnlyAs(spec.role, found)) steps.push(actAs(spec.role, found))
+
+  if (foreign.length === 0) return { steps, warnings: [] }
+  const list = foreign.map(describe).join(', ')
+  const warning = `The user also has ${list}, which the operator did not grant. List that in the account, or revoke it by hand.`
+  return { steps, warnings: [warning] }
+}
+
+const actsOnlyAs = (role: string, { actsAs }: FoundUser): boolean =>
+  actsAs.length === 1 && actsAs.every((each) => each.role === role && each.database === undefined)
+
+const actAs = (role: string | undefined, { actsAs }: FoundUser): Change => ({
+  do: 'actAs',
+  role,
+  databases: actsAs.flatMap(({ database }) => database ?? []),
+})

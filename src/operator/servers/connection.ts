@@ -1,0 +1,111 @@
+/** What each kind of server must be able to do, and the words that all kinds share. */
+import type { Endpoint, HostAndPort } from '../database.ts'
+
+/** A membership in a role, or a privilege on one database. */
+export type Right = { readonly memberOf: string } | { readonly privilege: string; readonly database: string }
+
+/** What the operator stores in the database beside each user. It holds no secret. */
+export interface Note {
+  /** The AccountSet that has created or adopted the user. */
+  readonly owner: string
+  /** The AccountSet that owned the user before. */
+  readonly formerOwner?: string | undefined
+  /** The password that the user has. Absent while the user is locked. */
+  readonly passwordId?: string | undefined
+  /** The last revoke whose sessions have all ended. */
+  readonly revokeId?: string | undefined
+  /** The role that the operator has made the user act as. */
+  readonly role?: string | undefined
+  /** The rights that the operator has granted. It takes away no others. */
+  readonly rights?: readonly Right[] | undefined
+}
+
+/** A user name as the server has it. Never log or show this: it may have the verifier. */
+export interface FoundUser {
+  /** Why the operator must never change this user. */
+  readonly untouchable?: 'superuser' | 'ownLogin' | 'otherHost' | undefined
+  readonly isLocked: boolean
+  readonly note?: Note | undefined
+  /** Absent if the server does not show it. Empty if the user has any other way to log in, or an expired password. */
+  readonly verifier?: string | undefined
+  /** In milliseconds, or infinite. Absent if the server has no deadlines. */
+  readonly validUntil?: number | undefined
+  /** The roles that its sessions start as. The one for all databases has no `database`. */
+  readonly actsAs: readonly { readonly role: string; readonly database?: string | undefined }[]
+  readonly rights: readonly Right[]
+  /** Those of `rights` that a new session does not get. */
+  readonly inactiveRights?: readonly Right[] | undefined
+}
+
+/** One change of a user. A step with a `note` stores that too. */
+export type Change =
+  /** The new user is locked, and has no usable password. */
+  | { readonly do: 'create'; readonly note: Note }
+  /** Also removes the password. */
+  | { readonly do: 'lock'; readonly note: Note }
+  | { readonly do: 'note'; readonly note: Note }
+  | { readonly do: 'grant' | 'takeAway'; readonly rights: readonly Right[] }
+  /** Also removes the user's roles in these `databases`. */
+  | { readonly do: 'actAs'; readonly role: string | undefined; readonly databases: readonly string[] }
+  /** One statement sets the verifier and the deadline, unlocks, and removes every other password. */
+  | {
+      readonly do: 'setPassword'
+      readonly verifier: string
+      readonly validUntil: number
+      readonly note: Note
+    }
+
+export interface Session {
+  readonly id: number
+  readonly username: string
+  readonly address: string
+}
+
+/** A connection to the server. The server does not always show its user. */
+export type Peer = { readonly id: number } & (
+  | { readonly is: 'known'; readonly username: string }
+  /** It is still logging in. */
+  | { readonly is: 'starting' }
+  /** It runs a stored program, and the server shows that program's definer in place of the user. */
+  | { readonly is: 'masked' }
+)
+
+/** One connection as the administrator. Its calls reject with a `Refusal` or an `Outage`. */
+export interface Connection {
+  /** Rejects if the server is read-only. */
+  readonly requireWritable: () => Promise<void>
+  /** Needs the same few queries for any number of names. */
+  readonly findUsers: (usernames: readonly string[]) => Promise<ReadonlyMap<string, FoundUser>>
+  /** Those of the roles that can log in. */
+  readonly findLoginRoles: (roles: readonly string[]) => Promise<readonly string[]>
+  readonly change: (username: string, change: Change) => Promise<void>
+  readonly findSessions: (usernames: readonly string[]) => Promise<readonly Session[]>
+  /** All connections to the server, of any user. */
+  readonly findPeers: () => Promise<readonly Peer[]>
+  /** Does not wait for their end. */
+  readonly endSessions: (ids: readonly number[]) => Promise<void>
+  /** Tries to take the named lock, which ends with the connection. Otherwise says which login holds it. */
+  readonly tryMutex: (name: string) => Promise<'taken' | 'heldByOperator' | 'heldByOther'>
+  readonly releaseMutex: (name: string) => Promise<void>
+  readonly close: () => void
+}
+
+/** One kind of server. Only `connect` loads its library. */
+export interface Driver {
+  /** Matches a well-formed verifier. */
+  readonly verifier: RegExp
+  /** Which of the fields for roles it supports. */
+  readonly roleFields: readonly ('role' | 'memberOf')[]
+  /** The privileges on a database that the operator can grant. */
+  readonly privileges: readonly string[]
+  readonly findNameProblem: (name: string) => string | undefined
+  /** Rejects with an `Outage`, also if the login lacks a right that every AccountSet needs. */
+  readonly connect: (endpoint: Endpoint, host: HostAndPort) => Promise<Connection>
+}
+
+export const CONNECT_MS = 15_000
+export const QUERY_MS = 20_000
+/** How long a statement waits for another transaction. */
+export const LOCK_WAIT_SECONDS = 2
+/** The server ends a silent connection, so that an operator that has vanished does not keep its lock. */
+export const IDLE_SECONDS = 120

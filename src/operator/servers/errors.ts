@@ -1,0 +1,97 @@
+/**
+ * The only two errors that leave a connection. A driver's exception carries the SQL, and so a verifier: it is never
+ * passed on, not even as a `cause`.
+ */
+import { codeOf, isUntrusted } from '../../core/error-code.ts'
+import { visible } from '../../core/text.ts'
+import { timeLimit, whenAborted } from '../../core/time-limit.ts'
+import type { HostAndPort, ServerProblem } from '../database.ts'
+
+/** One user cannot be put right. The connection still works, and the message is safe to show. */
+export class Refusal extends Error {
+  readonly state: 'Pending' | 'Failed'
+  constructor(state: Refusal['state'], message: string) {
+    super(message)
+    this.state = state
+  }
+}
+
+/** Another transaction is in the way of a statement. */
+export class Blocked extends Refusal {}
+
+/** The server cannot be used. The message is safe to show. */
+export class Outage extends Error {
+  readonly reason: ServerProblem['reason']
+  constructor(reason: Outage['reason'], message: string) {
+    super(message)
+    this.reason = reason
+  }
+}
+
+export const LOGIN_PAGE = 'docs/account-sets-login.md'
+
+export const nameOf = ({ host, port }: HostAndPort): string =>
+  host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+
+export const readOnly = (host: HostAndPort): Outage =>
+  new Outage('ReadOnly', `The server ${nameOf(host)} is read-only. Set server.host to the primary.`)
+
+export const loginRefused = (host: HostAndPort, said: string): Outage =>
+  new Outage(
+    'LoginRefused',
+    `The server ${nameOf(host)} refused the operator's login: ${said}. Check the Secret in server.adminSecret.`,
+  )
+
+export const notPrepared = (host: HostAndPort, what: string): Outage =>
+  new Outage('NotPrepared', `The server ${nameOf(host)} is not prepared (see ${LOGIN_PAGE}). ${what}`)
+
+export const hasNoTls = (host: HostAndPort): Outage =>
+  new Outage(
+    'CertificateRefused',
+    `The server ${nameOf(host)} does not offer TLS. Turn it on there, or set server.tls.mode to disable.`,
+  )
+
+/** Describes an error of the network or of TLS. `said` must be free of secrets. */
+export function connectionFailed(host: HostAndPort, error: unknown, said: string): Outage {
+  const server = nameOf(host)
+  const code = codeOf(error) ?? ''
+  if (isUntrusted(code) || /certificate|ssl|tls|pem/i.test(`${code} ${said}`)) {
+    const advice = 'Check server.tls.caSecret, the names in the certificate, and any client certificate.'
+    return new Outage('CertificateRefused', `TLS with the server ${server} failed: ${said}. ${advice}`)
+  }
+  const advice = 'Check that it runs, and that the operator may connect to it.'
+  return new Outage('Unreachable', `The server ${server} cannot be reached: ${said || code}. ${advice}`)
+}
+
+/** Rejects with an `Outage` when the time is over. The caller must then close the connection. */
+export async function inTime<T>(host: HostAndPort, milliseconds: number, work: Promise<T>): Promise<T> {
+  const limit = timeLimit(milliseconds)
+  try {
+    return await Promise.race([work, whenAborted(limit.signal)])
+  } catch (error) {
+    if (!limit.signal.aborted) throw error
+    const silence = `The server ${nameOf(host)} did not answer within ${milliseconds / 1000} seconds.`
+    throw new Outage('TimedOut', `${silence} Check its load, and the network policies on the way.`)
+  } finally {
+    limit.end()
+  }
+}
+
+const MAX_CHARACTERS = 400
+/** A server may quote only a part of a statement, so every piece of this length is hidden. */
+const PIECE = 6
+
+/** The message of a driver's exception, without any piece of the secrets. */
+export function safeMessage(error: unknown, secrets: readonly (string | undefined)[]): string {
+  const text = error instanceof Error ? error.message.slice(0, MAX_CHARACTERS * 4) : ''
+  const characters = text.split('')
+  for (const secret of secrets) {
+    if (!secret) continue
+    const length = Math.min(PIECE, secret.length)
+    for (let start = 0; start + length <= text.length; start++) {
+      if (secret.includes(text.slice(start, start + length))) characters.fill('\0', start, start + length)
+    }
+  }
+  const hidden = characters.join('').replace(/\0+/g, '***')
+  return visible(hidden).slice(0, MAX_CHARACTERS).replace(/\.$/, '')
+}

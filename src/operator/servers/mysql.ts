@@ -1,0 +1,42 @@
+/** MySQL 8.0.22 and newer. */
+import { toHex, utf8 } from '../../core/text.ts'
+import { cachingSha2Password } from '../../formats/caching-sha2-password.ts'
+import type { Driver } from './connection.ts'
+import { connectWith, type Dialect, findNameProblem, PRIVILEGES } from './mysql-base.ts'
+
+/** The users and roles that can administer the server. */
+const ADMINISTRATORS = `
+  SELECT User, Host FROM mysql.user WHERE Super_priv = 'Y' OR Create_user_priv = 'Y'
+  UNION SELECT USER, HOST FROM mysql.global_grants WHERE PRIV = 'SYSTEM_USER'`
+
+const DIALECT: Dialect = {
+  sqlMode: 'STRICT_ALL_TABLES',
+  connectionAdmin: 'CONNECTION_ADMIN',
+  users: `
+    WITH RECURSIVE administrators AS (${ADMINISTRATORS}
+      UNION SELECT TO_USER, TO_HOST FROM mysql.role_edges JOIN administrators ON FROM_USER = User AND FROM_HOST = Host)
+    SELECT User AS name, Host AS host, account_locked = 'Y' AS isLocked,
+      (User, Host) IN (SELECT User, Host FROM administrators) AS isSuperuser,
+      IF(plugin = 'caching_sha2_password' AND password_expired = 'N'
+          AND JSON_EXTRACT(User_attributes, '$.additional_password') IS NULL,
+        CONCAT('0x', HEX(authentication_string)), '') AS verifier
+    FROM mysql.user WHERE User IN (?)`,
+  roles: `
+    SELECT TO_USER AS name, FROM_USER AS role, defaults.USER IS NOT NULL AS isDefault FROM mysql.role_edges
+    LEFT JOIN mysql.default_roles defaults
+      ON (defaults.USER, defaults.HOST, DEFAULT_ROLE_USER, DEFAULT_ROLE_HOST) = (TO_USER, TO_HOST, FROM_USER, FROM_HOST)
+    WHERE FROM_HOST = '%' AND TO_HOST = '%' AND TO_USER IN (?)`,
+  // MySQL's own system users have this value.
+  noPassword: `0x${toHex(utf8('$A$005$THISISACOMBINATIONOFINVALIDSALTANDPASSWORDTHATMUSTNEVERBRBEUSED'))}`,
+  identified: (verifier) => `IDENTIFIED WITH caching_sha2_password AS ${verifier}`,
+  // The grammar allows only one of the two clauses for each mention of a user.
+  discardOthers: (account) => `, ${account} DISCARD OLD PASSWORD`,
+}
+
+export const mysql: Driver = {
+  verifier: cachingSha2Password.canonical,
+  roleFields: ['memberOf'],
+  privileges: PRIVILEGES,
+  findNameProblem: (name) => findNameProblem(name, 32),
+  connect: (endpoint, host) => connectWith(DIALECT, endpoint, host),
+}

@@ -1,0 +1,54 @@
+/** A real database server on loopback, prepared for the operator with the SQL of docs/account-sets-login.md. */
+import { randomBytes } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import type { Endpoint } from '../../../src/operator/database.ts'
+import { type Authority, createAuthority, type KeyPair } from '../certificates.ts'
+import type { Place } from '../processes/place.ts'
+
+export type Rows = readonly Readonly<Record<string, unknown>>[]
+
+export interface Client {
+  /** Runs one or more statements, and returns the rows of a single one. */
+  readonly query: (sql: string) => Promise<Rows>
+  readonly close: () => void
+}
+
+export interface ClientOptions {
+  /** Another port, such as a proxy's or a replica's. */
+  readonly port?: number
+  readonly database?: string
+  /** PostgreSQL's settings for this connection, such as `-c role=app`. */
+  readonly options?: string
+}
+
+/** It has the database `my_app`, and except on MariaDB the role `app`, which has all rights there. */
+export interface DatabaseServer {
+  /** The least login, with TLS verified. The certificate names only 127.0.0.1. */
+  readonly endpoint: Endpoint
+  /** Has signed the server's certificate. The server trusts its client certificates. */
+  readonly authority: Authority
+  /** Runs SQL as the superuser. */
+  readonly asAdmin: Client['query']
+  /** Logs in without TLS. */
+  readonly connect: (username: string, password: string, options?: ClientOptions) => Promise<Client>
+  readonly stop: () => Promise<void>
+}
+
+export const HOST = '127.0.0.1'
+export const newPassword = (): string => randomBytes(16).toString('hex')
+
+export async function createTls(place: Place): Promise<{ authority: Authority; pair: KeyPair }> {
+  const authority = await createAuthority(place.folder, 'ca')
+  await place.give(authority.certFile)
+  return { authority, pair: await place.giveCopy(await authority.serverFor([HOST])) }
+}
+
+export async function leastLogin(
+  engine: Endpoint['engine'],
+  port: number,
+  authority: Authority,
+): Promise<Endpoint & { readonly password: string }> {
+  const tls = { mode: 'verify-full', ca: await readFile(authority.certFile, 'utf8') } as const
+  const login = { username: 'mintonce', password: newPassword() }
+  return { engine, host: HOST, port, ...login, database: 'my_app', replicas: [], tls }
+}
