@@ -10,7 +10,7 @@ spec:
     engine: mariadb
     adminSecret: cart-admin
     host: cart.db.svc
-    database: app
+    database: my_app
     tls:
       caSecret: cart-ca
   accounts:

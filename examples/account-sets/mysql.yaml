@@ -10,7 +10,7 @@ spec:
     engine: mysql
     adminSecret: catalog-admin
     host: catalog.db.svc
-    database: app
+    database: my_app
     tls:
       caSecret: catalog-ca
   accounts:

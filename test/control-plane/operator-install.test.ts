@@ -9,6 +9,7 @@ import { SERVERS } from '../../src/operator/servers/index.ts'
 import { build, objectsIn } from '../support/control-plane/shipped.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import type { Anything } from '../support/kube.ts'
+import { readObjects } from '../support/pages/page.ts'
 import { succeed } from '../support/processes/command.ts'
 import { program } from '../support/tools/programs.ts'
 
@@ -128,6 +129,18 @@ test.each(['secrets', 'authors'])('the API server finds no type error in the pol
   await expect.poll(status, SOON).toHaveProperty('observedGeneration')
   expect((await status()).typeChecking).toEqual({})
 })
+
+test.each(['postgresql/orders', 'cloudnative-pg', 'mysql', 'mariadb'])(
+  'the API server accepts the AccountSet in the example %s',
+  async (name) => {
+    const objects = await readObjects(`examples/account-sets/${name}.yaml`)
+    const example = objects.find(({ kind }) => kind === 'AccountSet')
+    const renamed = { ...example, metadata: { name: 'example' } }
+    expect(await asAdmin('POST', `${SETS}${DRY}&fieldValidation=Strict`, renamed)).toMatchObject({
+      code: 201,
+    })
+  },
+)
 
 describe("the operator's token", () => {
   const LABEL = 'only Secrets with the label'

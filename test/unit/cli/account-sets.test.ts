@@ -189,7 +189,9 @@ describe('doctor', () => {
     [
       'mintonce may not read AccountSets',
       (cluster) =>
-        set(cluster, { allows: (name: string, { resource }: Anything) => name !== 'nobody' && resource !== 'accountsets' }),
+        set(cluster, {
+          allows: (name: string, { resource }: Anything) => name !== 'nobody' && resource !== 'accountsets',
+        }),
       /^error account-sets namespace\/db: mintonce may not list the AccountSets/,
     ],
     [

@@ -114,7 +114,7 @@ test('doctor reads workloads that overflow a page, and keeps a few facts about t
   )
   const { neighbors } = await readLive(
     createReader(serveLists([...large, ...bystanders(5, 'shop')])),
-    { accounts, logins, names: [], isWholeCluster: true },
+    { accounts, logins, accountSets: [], names: [], isWholeCluster: true },
     (read) => read(),
   )
   expect(neighbors.map(({ name }) => name)).toEqual(
