@@ -15,7 +15,7 @@ metadata:
   labels:
     credentials.cozystack.io/account: "true"
   annotations:
-    credentials.cozystack.io/format: sha256 # nothing reads this hash
+    credentials.cozystack.io/format: sha512-crypt # nothing reads this hash
     credentials.cozystack.io/deliver-to: db/orders-admin
     credentials.cozystack.io/address: postgresql://orders.db.svc:5432/app
 stringData:
