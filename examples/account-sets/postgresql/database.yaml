@@ -8,7 +8,7 @@ metadata:
 # the Secret orders-admin. The server and the operator both wait for it.
 apiVersion: v1
 kind: Secret
-type: kubernetes.io/basic-auth
+type: Opaque
 metadata:
   name: orders-admin.account
   namespace: db
