@@ -119,7 +119,7 @@ test('a change of an account keeps its password, and a removed account is locked
 })
 
 test('a new operator puts drift right, and writes nothing to Kubernetes while it is idle', async () => {
-  expect(await operators[0]?.stop()).toBe(0)
+  expect(await operators[0]?.stop('SIGTERM')).toBe(0)
   const before = await place.countWrites()
   expect(before).toBeGreaterThan(0)
   await start('1s')
