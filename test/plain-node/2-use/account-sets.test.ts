@@ -67,6 +67,8 @@ test('one apply in the reverse order comes up', async () => {
     expect(withoutAge(await page.run('#sets-status'))).toBe(withoutAge(codeOf('#sets-status-output'))),
   )
   expect(await asSuperuser("select rolsuper from pg_roles where rolname = 'mintonce'")).toBe('f')
+  // This server starts while the next tests run.
+  await kubectl('apply -f examples/account-sets/cloudnative-pg.yaml')
 })
 
 test('a person gets psql without flags', async () => {
@@ -137,6 +139,13 @@ test('an existing user moves to a Login, and its password works until the revoke
   await page.run('#sets-adopt-revoke')
   expect(await psql(old)).toContain('FATAL')
   expect(await psql(uri, count)).toBe('reporting-a|0')
+})
+
+test("the example for CloudNativePG comes up, and the operator verifies the server's certificate", async () => {
+  await kubectl('-n shop wait --for=condition=Ready --timeout=5m login/billing')
+  expect(await psql(await deliveredUri('billing'), 'select session_user, user')).toBe('web-a|app')
+  const { status } = await get('-n db accountset billing')
+  expect(status.users).toMatchObject(Array(3).fill({ state: 'Applied' }))
 })
 
 test('no password or verifier is in a log, an Event or a status', async () => {
