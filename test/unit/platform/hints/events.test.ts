@@ -175,7 +175,7 @@ function holding(options: Parameters<typeof scriptedApp>[1] = {}) {
 }
 
 test('a slow sync is answered with 202, and continues', async () => {
-  const { app, letGo } = holding({ deadlineMs: 30 })
+  const { app, letGo } = holding({ deadlineMs: 1000 })
   const answer = await post(app, { ...key, ...binary({}).headers })
   expect([answer.status, await answer.text(), app.writes()]).toEqual([202, '', 0])
   letGo()
