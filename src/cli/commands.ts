@@ -172,7 +172,7 @@ function namespacesOption(): Option {
 }
 
 function declareOperator(parent: Parser, choose: Choose): void {
-  const about = 'Keep the database users of AccountSets\nSee "AccountSet" in docs/api.md.'
+  const about = 'Keep the database users of AccountSets\nSee docs/account-sets.md.'
   onCluster(add(parent, 'operator', about, '-n db', '0 after a signal, 1 it cannot start'))
     .addOption(namespacesOption())
     .option('--resync <TIME>', 'how often to check every database and admin Secret (default: 30s)', duration)

@@ -16,7 +16,7 @@ import {
   type AccountSetStatus,
 } from './account-set.ts'
 
-export interface Name {
+interface Name {
   readonly namespace: string
   readonly name: string
 }
