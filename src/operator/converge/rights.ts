@@ -13,9 +13,9 @@ export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [
 /** Why this server cannot give the rights of the spec. */
 export function findRightsProblem({ engine, database }: Server, spec: Spec): string | undefined {
   const { roleFields } = SERVERS[engine]
-  if (spec.role !== undefined && !roleFields.includes('role')) return `${engine} has no role. Use privileges.`
+  if (spec.role !== undefined && !roleFields.includes('role')) return `${engine} does not support role. Use privileges.`
   if (spec.memberOf?.length && !roleFields.includes('memberOf'))
-    return `${engine} has no memberOf. Use privileges.`
+    return `${engine} does not support memberOf. Use privileges.`
   for (const privilege of spec.privileges ?? []) {
     const problem = findPrivilegeProblem(engine, privilege)
     if (problem !== undefined) return `The privilege ${JSON.stringify(privilege)} ${problem}.`

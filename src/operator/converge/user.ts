@@ -36,21 +36,15 @@ export async function convergeUser(pass: Pass, user: WantedUser): Promise<Outcom
   }
 }
 
-async function runRounds({ server, owner, hosts }: Pass, latest: { wanted: WantedUser }): Promise<Outcome> {
+async function runRounds(pass: Pass, latest: { wanted: WantedUser }): Promise<Outcome> {
   const { username } = latest.wanted
   let rightsRefusal: Refusal | undefined
   let rightsRounds = 0
   for (let round = 0; round < MAX_ROUNDS; round++) {
-    // The first round always writes, unless another operator was faster. A later one is often only a last check.
-    if (round === 0) latest.wanted = await reread(latest.wanted)
-    const found = (await hosts.primary.findUsers([username])).get(username)
-    const { sessions } = await lookAtSessions(
-      hosts,
-      latest.wanted.password.is === 'revoked' ? [username] : [],
-    )
-    const facts = { server, owner, found, hasSessions: sessions.length > 0, skipsRights: !!rightsRefusal }
+    const facts = { ...(await readFacts(pass, latest.wanted)), skipsRights: rightsRefusal !== undefined }
     let next = plan({ ...facts, wanted: latest.wanted })
-    if (round > 0 && next.steps.length > 0) {
+    // The last round only checks the writes, and needs no call to Kubernetes.
+    if (round === 0 || next.steps.length > 0) {
       latest.wanted = await reread(latest.wanted)
       next = plan({ ...facts, wanted: latest.wanted })
     }
@@ -58,13 +52,20 @@ async function runRounds({ server, owner, hosts }: Pass, latest: { wanted: Wante
 
     try {
       if (next.isForRights && ++rightsRounds > 2) throw new Refusal('Failed', RIGHTS_DO_NOT_STAY)
-      for (const step of next.steps) await runStep(hosts, username, step)
+      for (const step of next.steps) await runStep(pass.hosts, username, step)
     } catch (error) {
       if (!(next.isForRights && error instanceof Refusal)) throw error
       rightsRefusal = error
     }
   }
   throw new Refusal('Pending', 'The user changes again after each write. Check what else manages it.')
+}
+
+async function readFacts({ server, owner, hosts }: Pass, { username }: WantedUser) {
+  const found = (await hosts.primary.findUsers([username])).get(username)
+  // The sessions of a user that can log in do not change the plan.
+  const { sessions } = await lookAtSessions(hosts, found?.isLocked ? [username] : [])
+  return { server, owner, found, hasSessions: sessions.length > 0 }
 }
 
 const RIGHTS_DO_NOT_STAY =

@@ -55,7 +55,10 @@ export const hasNoTls = (host: HostAndPort): Outage =>
 export function connectionFailed(host: HostAndPort, error: unknown, said: string): Outage {
   const server = nameOf(host)
   const code = codeOf(error) ?? ''
-  if (isUntrusted(code) || /certificate|ssl|tls|pem/i.test(`${code} ${said}`)) {
+  // mysql2 gives every failure during the TLS handshake the same code, also a lost connection.
+  const isLost = (error instanceof Error && 'syscall' in error) || said.includes('socket disconnected')
+  const isAboutTls = isUntrusted(code) || /SSL|TLS/.test(code) || said.includes('certificate')
+  if (isAboutTls && !isLost) {
     const advice = 'Check server.tls.caSecret, the names in the certificate, and any client certificate.'
     return new Outage('CertificateRefused', `TLS with the server ${server} failed: ${said}. ${advice}`)
   }

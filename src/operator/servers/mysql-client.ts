@@ -102,7 +102,7 @@ export async function openMysql(
         // Without values, a question mark in a quoted name stays text.
         const running = values.length === 0 ? client.query(sql) : client.query(sql, [...values])
         const [rows] = await inTime(host, QUERY_MS, running)
-        return rows as readonly Row[]
+        return rows as unknown as readonly Row[]
       } catch (error) {
         if (error instanceof Outage) throw error
         throw translate(error, host, safeMessage(error, [endpoint.password, verifier, asText(verifier)]))

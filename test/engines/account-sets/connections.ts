@@ -1,0 +1,106 @@
+/** The way to the server, on every kind of server. */
+import { readFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import type { Endpoint } from '../../../src/operator/database.ts'
+import { createAuthority } from '../../support/certificates.ts'
+import { newPassword } from '../../support/databases/server.ts'
+import { eventually } from '../../support/eventually.ts'
+import { type Kit, OWNER } from './kit.ts'
+import { startProxy } from './proxy.ts'
+
+const problemOf = async (kit: Kit, changes: Partial<Endpoint> = {}) => {
+  const answer = await kit.open(changes).converge(OWNER, [])
+  return 'problem' in answer ? answer.problem : undefined
+}
+
+export function testConnections(kit: Kit): void {
+  testTls(kit)
+  testOutages(kit)
+}
+
+function testTls(kit: Kit): void {
+  const { asAdmin, isPostgresql, server } = kit
+  const ENCRYPTED = isPostgresql
+    ? "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE usename = 'mintonce'"
+    : undefined
+
+  test('verify-full checks the authority and the name, and require checks neither', async () => {
+    const stranger = await createAuthority(dirname(server().authority.certFile), 'stranger')
+    const ca = await readFile(stranger.certFile, 'utf8')
+    const refused = { reason: 'CertificateRefused' }
+    expect(await problemOf(kit)).toBeUndefined()
+    expect(await problemOf(kit, { tls: { mode: 'verify-full', ca } })).toMatchObject(refused)
+    expect(await problemOf(kit, { tls: { mode: 'verify-full' } })).toMatchObject(refused)
+    expect(await problemOf(kit, { host: 'localhost' })).toMatchObject(refused)
+    expect(await problemOf(kit, { host: 'localhost', tls: { mode: 'require', ca } })).toBeUndefined()
+  })
+
+  test('require encrypts, and disable does not', async () => {
+    if (ENCRYPTED === undefined) {
+      await asAdmin("ALTER USER mintonce@'%' REQUIRE SSL")
+      onTestFinished(async () => void (await asAdmin("ALTER USER mintonce@'%' REQUIRE NONE")))
+      expect(await problemOf(kit, { tls: { mode: 'require' } })).toBeUndefined()
+      expect(await problemOf(kit, { tls: { mode: 'disable' } })).toMatchObject({ reason: 'LoginRefused' })
+      return
+    }
+    await eventually('earlier connections have ended', async () => (await asAdmin(ENCRYPTED)).length === 0)
+    await problemOf(kit, { tls: { mode: 'require' } })
+    expect(await asAdmin(ENCRYPTED)).toEqual([{ ssl: true }])
+    await problemOf(kit, { tls: { mode: 'disable' } })
+    expect(await asAdmin(ENCRYPTED)).toContainEqual({ ssl: false })
+  })
+
+  test('a client certificate replaces the password, and the status prints each missing GRANT', async () => {
+    const username = 'by-certificate'
+    await asAdmin(isPostgresql ? `CREATE USER "${username}"` : `CREATE USER '${username}'@'%' REQUIRE X509`)
+    const pair = await server().authority.clientFor(username)
+    const [cert, key] = [await readFile(pair.certFile, 'utf8'), await readFile(pair.keyFile, 'utf8')]
+    const login = { username, password: undefined, tls: { ...server().endpoint.tls, cert, key } }
+    expect(await problemOf(kit, { username, password: undefined })).toMatchObject({ reason: 'LoginRefused' })
+
+    for (let missing = isPostgresql ? 1 : 3; missing > 0; missing--) {
+      const problem = await problemOf(kit, login)
+      expect(problem?.reason).toBe('NotPrepared')
+      await asAdmin(/GRANT .*;/.exec(problem?.message ?? '')?.[0] ?? '')
+    }
+    const user = kit.account({}, kit.open(login))
+    expect(await user.admits(await user.live())).toBe(true)
+  })
+}
+
+function testOutages(kit: Kit): void {
+  const { account, asAdmin, isPostgresql, open, server } = kit
+
+  test('a wrong password is reported, and not shown', async () => {
+    expect(await problemOf(kit, { password: newPassword() })).toMatchObject({ reason: 'LoginRefused' })
+  })
+
+  test('a lost connection is replaced within the pass, and a server that is down is reported', async () => {
+    const proxy = await startProxy(server().endpoint.port)
+    const database = open({ port: proxy.port })
+    const user = account({}, database)
+    await user.apply()
+    proxy.disconnect()
+    expect(await user.admits(await user.live())).toBe(true)
+
+    proxy.cutsFrom = 0
+    expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({ problem: { reason: 'Unreachable' } })
+    proxy.cutsFrom = Number.POSITIVE_INFINITY
+    await user.apply()
+  })
+
+  test('a read-only server gets no write', async () => {
+    const setReadOnly = (is: boolean) =>
+      asAdmin(isPostgresql ? `ALTER ROLE mintonce SET default_transaction_read_only = ${is}` : `SET GLOBAL read_only = ${is}`)
+    const database = open()
+    const user = account({}, database)
+    const password = await user.mint()
+    await setReadOnly(true)
+    onTestFinished(async () => void (await setReadOnly(false)))
+    expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({ problem: { reason: 'ReadOnly' } })
+    expect(await user.admits(password)).toBe(false)
+    await setReadOnly(false)
+    await user.apply()
+  })
+}

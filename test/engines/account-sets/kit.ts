@@ -1,0 +1,159 @@
+/** What the tests of this folder share. It also checks every answer of `converge` for secrets. */
+import { randomBytes } from 'node:crypto'
+import { expect, onTestFinished } from 'vitest'
+import { formats } from '../../../src/formats/index.ts'
+import type { Database, Endpoint, UserResult, WantedPassword, WantedUser } from '../../../src/operator/database.ts'
+import { openDatabase } from '../../../src/operator/open-database.ts'
+import { SERVERS } from '../../../src/operator/servers/index.ts'
+import { type Client, type ClientOptions, type DatabaseServer, newPassword } from '../../support/databases/server.ts'
+import { eventually } from '../../support/eventually.ts'
+
+export const OWNER = 'db/orders'
+export type Kit = ReturnType<typeof createKit>
+export type Account = ReturnType<Kit['account']>
+type Spec = Partial<Omit<WantedUser, 'password' | 'secretVersion'>>
+
+const REFUSED = /authentication failed|not permitted to log in|Access denied/
+
+export const isAlive = (client: Client): Promise<boolean> =>
+  client.query('SELECT 1').then(
+    () => true,
+    () => false,
+  )
+
+export function createKit(engine: Endpoint['engine'], server: () => DatabaseServer) {
+  const isPostgresql = engine === 'postgresql'
+  const verifiers: string[] = []
+  let accounts = 0
+
+  function open(changes: Partial<Endpoint> = {}): Database {
+    const endpoint = { ...server().endpoint, ...changes }
+    const { converge, close } = openDatabase(endpoint)
+    onTestFinished(close)
+    return {
+      close,
+      async converge(owner, users) {
+        const answer = await converge(owner, users)
+        const secrets = [...verifiers.map((verifier) => verifier.slice(-24)), endpoint.password || 'no password']
+        expect(secrets.filter((secret) => JSON.stringify(answer).includes(secret))).toEqual([])
+        return answer
+      },
+    }
+  }
+
+  async function connect(username: string, password: string, options?: ClientOptions): Promise<Client> {
+    const client = await server().connect(username, password, options)
+    onTestFinished(client.close)
+    return client
+  }
+
+  async function verifierOf(password: string): Promise<string> {
+    const verifier = await formats.get(SERVERS[engine].format)?.derive({ username: '', password }, { randomBytes })
+    verifiers.push(verifier ?? '')
+    return verifier ?? ''
+  }
+
+  const sqlName = (name: string) =>
+    isPostgresql ? `"${name.replaceAll('"', '""')}"` : `\`${name.replaceAll('`', '``')}\`@'%'`
+
+  /** An account and its Secret. `mint` and `revoke` change only the Secret. */
+  function account(first: Spec = {}, database: Database = open()) {
+    const username = first.username ?? `user-${++accounts}`
+    const secret = createSecret()
+    const self = {
+      username,
+      sql: sqlName(username),
+      spec: first,
+      secret,
+      revoke: secret.revoke,
+      async mint(expiresAt?: string): Promise<string> {
+        const password = newPassword()
+        secret.mint(await verifierOf(password), expiresAt)
+        return password
+      },
+      wanted: (): WantedUser => ({
+        username,
+        countsSessions: false,
+        ...secret.read(),
+        reread: async () => secret.read(),
+        ...self.spec,
+      }),
+      /** One pass. */
+      pass: (other = database, owner = OWNER) => resultOf(other, owner, self.wanted()),
+      /** Repeats the pass while it is `Pending`, as the operator does. */
+      async settle(other = database, owner = OWNER): Promise<UserResult> {
+        let result: UserResult | undefined
+        await eventually(`${username} is not Pending`, async () => {
+          result = await self.pass(other, owner)
+          return result.state !== 'Pending'
+        })
+        return result as UserResult
+      },
+      async apply(other = database): Promise<UserResult> {
+        const result = await self.settle(other)
+        expect(result.message).toBeUndefined()
+        expect(result).toMatchObject({ state: 'Applied', secretVersion: secret.read().secretVersion })
+        return result
+      },
+      /** Mints, and applies that. */
+      async live(): Promise<string> {
+        const password = await self.mint()
+        await self.apply()
+        return password
+      },
+      connect: (password: string, options?: ClientOptions) => connect(username, password, options),
+      admits: (password: string, options?: ClientOptions) => admits(server(), username, password, options),
+    }
+    return self
+  }
+
+  return {
+    ...{ engine, isPostgresql, server, open, account, connect, verifierOf },
+    asAdmin: (sql: string) => server().asAdmin(sql),
+    ...statementsFor(isPostgresql),
+  }
+}
+
+/** `user` is a name in SQL. */
+const statementsFor = (isPostgresql: boolean) => ({
+  createUser: (user: string, password: string) =>
+    `CREATE USER ${user} ${isPostgresql ? 'PASSWORD' : 'IDENTIFIED BY'} '${password}'`,
+  unlock: (user: string) => `ALTER USER ${user} ${isPostgresql ? 'LOGIN' : 'ACCOUNT UNLOCK'}`,
+  lock: (user: string) => `ALTER USER ${user} ${isPostgresql ? 'NOLOGIN' : 'ACCOUNT LOCK'}`,
+})
+
+async function resultOf(database: Database, owner: string, user: WantedUser): Promise<UserResult> {
+  const answer = await database.converge(owner, [user])
+  if ('problem' in answer) throw new Error(answer.problem.message)
+  return answer.results[0] as UserResult
+}
+
+async function admits(server: DatabaseServer, ...login: Parameters<DatabaseServer['connect']>): Promise<boolean> {
+  try {
+    ;(await server.connect(...login)).close()
+    return true
+  } catch (error) {
+    if (REFUSED.test(String(error))) return false
+    throw error
+  }
+}
+
+function createSecret() {
+  let password: WantedPassword = { is: 'notIssued' }
+  let version = 1
+  let lastRevokeId: string | undefined
+  const write = (next: WantedPassword) => {
+    password = next
+    version++
+  }
+  return {
+    read: () => ({ password, secretVersion: String(version) }),
+    write,
+    mint: (verifier: string, expiresAt?: string) =>
+      write({ is: 'live', id: `mint-${version}`, verifier, expiresAt, lastRevokeId }),
+    revoke() {
+      lastRevokeId = `revoke-${version}`
+      write({ is: 'revoked', id: lastRevokeId })
+    },
+  }
+}

@@ -1,0 +1,183 @@
+/** What only PostgreSQL has. */
+import { expect, onTestFinished, test } from 'vitest'
+import { toTimestamp } from '../../../src/core/text.ts'
+import type { PostgresqlServer } from '../../support/databases/postgresql.ts'
+import type { Client } from '../../support/databases/server.ts'
+import { eventually } from '../../support/eventually.ts'
+import { type Account, isAlive, type Kit, OWNER } from './kit.ts'
+
+export function testPostgresql(kit: Kit): void {
+  testRoles(kit)
+  testDeadlinesAndSettings(kit)
+  testBlockedRevokes(kit)
+}
+
+const roleOf = async (session: Client) => (await session.query('SELECT current_user AS name'))[0]?.name
+
+function testRoles({ account, asAdmin }: Kit): void {
+  const rolesOf = async (user: Account) => {
+    const sql = `SELECT roleid::regrole::text FROM pg_auth_members WHERE member = '${user.sql}'::regrole ORDER BY 1`
+    return (await asAdmin(sql)).map((row) => row.roleid)
+  }
+  const createRole = (name: string, options = '') =>
+    asAdmin(`CREATE ROLE ${name} ${options}; GRANT ${name} TO mintonce WITH ADMIN OPTION`)
+
+  test('a user acts as its role, also after RESET ROLE and DISCARD ALL, until the role leaves the spec', async () => {
+    const user = account({ role: 'app' })
+    const password = await user.live()
+    const session = await user.connect(password)
+    for (const sql of ['SELECT', 'RESET ROLE', 'DISCARD ALL']) {
+      await session.query(sql)
+      expect(await roleOf(session)).toBe('app')
+    }
+    await asAdmin(`ALTER ROLE ${user.sql} IN DATABASE my_app SET role = none; REVOKE app FROM ${user.sql}`)
+    await user.apply()
+    expect(await roleOf(await user.connect(password))).toBe('app')
+
+    user.spec = {}
+    await user.apply()
+    expect(await roleOf(await user.connect(password))).toBe(user.username)
+    expect(await rolesOf(user)).toEqual([])
+  })
+
+  test('memberOf is granted and taken away, and a role from elsewhere stays with a warning', async () => {
+    for (const name of ['readers', '"wri""ters"', 'by_hand']) await createRole(name)
+    const user = account({ memberOf: ['readers', 'wri"ters'] })
+    await user.apply()
+    expect(await rolesOf(user)).toEqual(['"wri""ters"', 'readers'])
+    await asAdmin(`GRANT by_hand TO ${user.sql}`)
+    user.spec = { memberOf: ['readers'] }
+    expect((await user.apply()).warnings).toEqual([expect.stringContaining('by_hand')])
+    expect(await rolesOf(user)).toEqual(['by_hand', 'readers'])
+  })
+
+  test('a role that does not exist holds up neither a mint nor a revoke', async () => {
+    const user = account({ memberOf: ['missing'] })
+    const password = await user.mint()
+    expect(await user.settle()).toMatchObject({ state: 'Failed', message: expect.stringContaining('"missing"') })
+    expect(await user.admits(password)).toBe(true)
+    user.revoke()
+    await user.apply()
+  })
+
+  test('from version 16 on, the login needs ADMIN on a role, and the status prints the GRANT', async () => {
+    const isOld = (await asAdmin("SELECT WHERE current_setting('server_version_num')::int < 160000")).length > 0
+    const user = account({ memberOf: ['pg_execute_server_program'] })
+    const { state, message = '' } = await user.settle()
+    expect(state).toBe(isOld ? 'Applied' : 'Failed')
+    if (!isOld) await asAdmin(/GRANT "pg_execute_server_program" TO "mintonce" .*;/.exec(message)?.[0] ?? '')
+    await user.apply()
+    expect(await rolesOf(user)).toEqual(['pg_execute_server_program'])
+  })
+
+  test('a role that can log in gets a warning, because a member can set its password', async () => {
+    await createRole('owner', 'LOGIN')
+    const user = account({ role: 'owner' })
+    const session = await user.connect(await user.live())
+    expect((await user.apply()).warnings).toEqual([expect.stringContaining('"owner" can log in')])
+    await session.query("ALTER ROLE owner PASSWORD 'own'")
+  })
+}
+
+function testDeadlinesAndSettings({ account, asAdmin, open }: Kit): void {
+  test('a password ends at its deadline without the operator, and the next mint has no deadline', async () => {
+    const user = account()
+    const lasting = await user.mint('2100-01-01T00:00:00Z')
+    await user.apply()
+    await asAdmin(`ALTER ROLE ${user.sql} VALID UNTIL '2000-01-01'`)
+    await user.apply()
+    expect(await user.admits(lasting)).toBe(true)
+
+    const database = open()
+    const password = await user.mint(toTimestamp(Date.now() + 2000))
+    await user.apply(database)
+    await database.close()
+    await eventually('the password has ended', async () => !(await user.admits(password)))
+    expect(await user.admits(await user.live())).toBe(true)
+  })
+
+  test("the owner of the application's database cannot shut the operator out", async () => {
+    await asAdmin('ALTER DATABASE my_app CONNECTION LIMIT 0')
+    onTestFinished(async () => void (await asAdmin('ALTER DATABASE my_app CONNECTION LIMIT -1')))
+    await account().live()
+    const answer = await open({ adminDatabase: 'my_app' }).converge(OWNER, [])
+    expect(answer).toMatchObject({ problem: { message: expect.stringContaining('my_app') } })
+  })
+
+  test("the settings of adminDatabase do not change the operator's role or functions", async () => {
+    await asAdmin('CREATE DATABASE settings')
+    await asAdmin(`CREATE ROLE weak; GRANT weak TO mintonce; ALTER DATABASE settings SET role = weak;
+      ALTER DATABASE settings SET search_path = public, pg_catalog; ALTER DATABASE settings SET statement_timeout = 1`)
+    const owner = account()
+    await owner.apply()
+    await asAdmin(`ALTER DATABASE settings OWNER TO ${owner.sql}`)
+    const options = '-c statement_timeout=0'
+    const session = await owner.connect(await owner.live(), { database: 'settings', options })
+    await session.query(`CREATE FUNCTION public.shobj_description(oid, name) RETURNS text LANGUAGE plpgsql
+      AS $$ BEGIN RAISE 'the wrong function'; END $$`)
+    await account({}, open({ adminDatabase: 'settings' })).live()
+  })
+}
+
+function testBlockedRevokes({ account, asAdmin, open, server }: Kit): void {
+  test('a session cannot block its revoke with an uncommitted ALTER ROLE', async () => {
+    const user = account()
+    const session = await user.connect(await user.live())
+    await session.query("BEGIN; ALTER ROLE SESSION_USER PASSWORD 'own'")
+    await user.mint()
+    expect(await user.pass(), 'a mint ends no session').toMatchObject({ state: 'Pending' })
+    user.revoke()
+    await user.apply()
+    expect([await isAlive(session), await user.admits('own')]).toEqual([false, false])
+  })
+
+  test('a prepared transaction that blocks a revoke is named', async () => {
+    const user = account()
+    const password = await user.live()
+    const session = await user.connect(password)
+    await session.query("BEGIN; ALTER ROLE SESSION_USER PASSWORD 'own'; PREPARE TRANSACTION 'it''s mine'")
+    user.revoke()
+    const { state, message = '' } = await user.settle()
+    expect([state, await isAlive(session)]).toEqual(['Failed', false])
+    expect(message).toContain('in the database "my_app"')
+    await (await user.connect(password)).query(/ROLLBACK PREPARED .*;/.exec(message)?.[0] ?? '')
+    await user.apply()
+  })
+
+  test('a session that has passed the login, but is not yet listed, is ended too', async () => {
+    const user = account()
+    const login = user.connect(await user.live(), { options: '-c post_auth_delay=900' }).catch(() => undefined)
+    const HIDDEN = `SELECT FROM pg_locks WHERE classid = 'pg_database'::regclass
+      AND pid NOT IN (SELECT pid FROM pg_stat_activity WHERE usename IS NOT NULL)`
+    const LISTED = `SELECT FROM pg_stat_activity WHERE usename = '${user.username}'`
+    const isIn = async () => (await asAdmin(`${HIDDEN} UNION ALL ${LISTED}`)).length > 0
+    await eventually('the password was accepted', isIn)
+    user.revoke()
+    await user.apply()
+    expect(await isIn()).toBe(false)
+    const session = await login
+    expect(session !== undefined && (await isAlive(session))).toBe(false)
+  })
+
+  test("a replica's sessions count and end, and a revoke waits until the replica has the lock", async () => {
+    const replica = await (server() as PostgresqlServer).startReplica()
+    onTestFinished(replica.stop)
+    const { port } = replica
+    expect(await open({ port }).converge(OWNER, [])).toMatchObject({ problem: { reason: 'ReadOnly' } })
+    const user = account({ countsSessions: true }, open({ replicas: [{ host: server().endpoint.host, port }] }))
+    const password = await user.live()
+    await eventually('the replica has the user', () => user.admits(password, { port }))
+    await user.connect(password, { port })
+    await eventually('the session is counted', async () => (await user.apply()).sessions?.count === 1)
+
+    await replica.asAdmin('SELECT pg_wal_replay_pause()')
+    const PAUSED = "SELECT WHERE pg_get_wal_replay_pause_state() = 'paused'"
+    await eventually('the replica has paused', async () => (await replica.asAdmin(PAUSED)).length > 0)
+    user.revoke()
+    expect((await user.pass()).message).toContain('still lets the user in')
+    const late = await user.connect(password, { port })
+    await replica.asAdmin('SELECT pg_wal_replay_resume()')
+    await user.apply()
+    expect([await isAlive(late), await user.admits(password, { port })]).toEqual([false, false])
+  })
+}

@@ -1,0 +1,138 @@
+/** What a revoke promises, on every kind of server. */
+import { expect, test } from 'vitest'
+import { fingerprint } from '../../../src/core/text.ts'
+import { eventually } from '../../support/eventually.ts'
+import { isAlive, type Kit, OWNER } from './kit.ts'
+import { startProxy } from './proxy.ts'
+
+export function testRevokes(kit: Kit): void {
+  testSessions(kit)
+  testObstacles(kit)
+}
+
+function testSessions({ account, isPostgresql, engine }: Kit): void {
+  const SET_OWN_PASSWORD = {
+    postgresql: "ALTER ROLE SESSION_USER PASSWORD 'own'",
+    mysql: "SET PASSWORD = 'own'",
+    mariadb: "SET PASSWORD = PASSWORD('own')",
+  }[engine]
+
+  test("a revoke ends idle and busy sessions, and no other user's", async () => {
+    const [user, other] = [account({ username: 'revoked' }), account({ username: 'REVOKED' })]
+    const password = await user.live()
+    const [idle, busy] = [await user.connect(password), await user.connect(password)]
+    const bystander = await other.connect(await other.live())
+    const sleeping = busy.query(isPostgresql ? 'SELECT pg_sleep(900)' : 'SELECT SLEEP(900)').catch(() => undefined)
+    user.revoke()
+    await user.apply()
+    await sleeping
+    expect([await isAlive(idle), await isAlive(busy), await isAlive(bystander)]).toEqual([false, false, true])
+    expect(await user.admits(password)).toBe(false)
+  })
+
+  test('a password that a session has set does not work after the revoke or after the next mint', async () => {
+    const user = account()
+    await (await user.connect(await user.live())).query(SET_OWN_PASSWORD)
+    expect(await user.admits('own')).toBe(true)
+    user.revoke()
+    await user.apply()
+    expect(await user.admits('own')).toBe(false)
+    await user.live()
+    expect(await user.admits('own')).toBe(false)
+  })
+
+  test('a revoke and a mint together end the earlier sessions, also one that keeps setting its password', async () => {
+    const user = account()
+    const session = await user.connect(await user.live())
+    const insisting = (async () => {
+      while (await isAlive(session)) await session.query(SET_OWN_PASSWORD).catch(() => undefined)
+    })()
+    user.revoke()
+    const password = await user.live()
+    expect(await isAlive(session)).toBe(false)
+    await insisting
+    expect(await user.admits('own')).toBe(false)
+
+    const later = await user.connect(password)
+    await user.live()
+    expect(await isAlive(later), 'the same revoke ends no later session').toBe(true)
+  })
+}
+
+function testObstacles({ account, isPostgresql, open, server }: Kit): void {
+  test('a login that stalls halfway cannot finish after the revoke', async () => {
+    const user = account()
+    const password = await user.live()
+    const proxy = await startProxy(server().endpoint.port)
+    // PostgreSQL has read the old verifier by the client's third message.
+    proxy.holdsFrom = isPostgresql ? 3 : 1
+    const login = user.connect(password, { port: proxy.port }).catch(() => undefined)
+    await eventually('the login stalls', async () => proxy.isHolding())
+    user.revoke()
+    await user.mint()
+
+    if (isPostgresql) {
+      expect((await user.pass()).message).toContain('is still logging in')
+    } else {
+      await user.apply()
+      await eventually('the server has ended the login', async () => !proxy.isConnected())
+    }
+    proxy.release()
+    expect(await login).toBeUndefined()
+    await user.apply()
+  })
+
+  test("a session that takes the operator's lock does not hold up its revoke", async () => {
+    const user = account()
+    const session = await user.connect(await user.live(), isPostgresql ? { database: 'postgres' } : {})
+    const key = fingerprint(user.username)
+    await session.query(
+      isPostgresql
+        ? `SELECT pg_advisory_lock(${0x6d696e74}, ${Number.parseInt(key.slice(-7), 16)})`
+        : `SELECT GET_LOCK('mintonce.${key}', 0)`,
+    )
+    user.revoke()
+    await user.apply()
+    expect(await isAlive(session)).toBe(false)
+  })
+
+  test('a revoke waits for a replica that is down, but ends the sessions on the primary', async () => {
+    const user = account({ countsSessions: true })
+    const session = await user.connect(await user.live())
+    const replica = await startProxy(server().endpoint.port)
+    replica.cutsFrom = 1
+    const database = open({ replicas: [{ host: server().endpoint.host, port: replica.port }] })
+    expect(await user.apply(database)).not.toHaveProperty('sessions')
+
+    user.revoke()
+    await eventually('the replica is named', async () => {
+      const { state, message } = await user.pass(database)
+      expect(state).toBe('Pending')
+      return message?.includes(`:${replica.port}`) === true
+    })
+    expect(await isAlive(session)).toBe(false)
+    replica.cutsFrom = Number.POSITIVE_INFINITY
+    expect((await user.apply(database)).sessions).toMatchObject({ count: 0 })
+  })
+
+  test('an operator that is killed after any statement leaves a state that the next one finishes', async () => {
+    const user = account()
+    const proxy = await startProxy(server().endpoint.port)
+    let password = await user.live()
+    for (let sent = 0, hasFinished = false; !hasFinished; sent++) {
+      proxy.cutsFrom = Number.POSITIVE_INFINITY
+      const killed = open({ port: proxy.port, tls: { mode: 'disable' } })
+      await killed.converge(OWNER, [])
+      const session = await user.connect(password)
+      user.revoke()
+      password = await user.mint()
+      proxy.cutsFrom = proxy.messages + 1 + sent
+      hasFinished = 'results' in (await killed.converge(OWNER, [user.wanted()]))
+      await killed.close()
+
+      await user.apply()
+      expect(await isAlive(session), `killed after ${sent} statements`).toBe(false)
+    }
+    expect(await user.admits(password)).toBe(true)
+  })
+}
