@@ -9,6 +9,7 @@ import { SERVERS } from '../../src/operator/servers/index.ts'
 import { build, objectsIn } from '../support/control-plane/shipped.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import type { Anything } from '../support/kube.ts'
+import { readObjects } from '../support/pages/page.ts'
 import { succeed } from '../support/processes/command.ts'
 import { program } from '../support/tools/programs.ts'
 
@@ -108,7 +109,7 @@ beforeAll(async () => {
 
   // A new definition and new policies take a moment.
   const answers = (expected: object, ask: () => Promise<object>) =>
-    expect.poll(ask, SOON).toMatchObject(expected)
+    vi.waitFor(async () => expect(await ask()).toMatchObject(expected), SOON)
   await answers({ code: 201 }, () => asAdmin('POST', SETS, accountSet('orders')))
   await answers({ code: 422 }, () => asOperator('POST', SECRETS + DRY, account('probe', FOREIGN)))
   await answers({ code: 422 }, () => withToken(tokens.function, 'POST', SECRETS + DRY, account('probe')))
@@ -128,6 +129,18 @@ test.each(['secrets', 'authors'])('the API server finds no type error in the pol
   await expect.poll(status, SOON).toHaveProperty('observedGeneration')
   expect((await status()).typeChecking).toEqual({})
 })
+
+test.each(['postgresql/orders', 'cloudnative-pg', 'mysql', 'mariadb'])(
+  'the API server accepts the AccountSet in the example %s',
+  async (name) => {
+    const objects = await readObjects(`examples/account-sets/${name}.yaml`)
+    const example = objects.find(({ kind }) => kind === 'AccountSet')
+    const renamed = { ...example, metadata: { name: 'example' } }
+    expect(await asAdmin('POST', `${SETS}${DRY}&fieldValidation=Strict`, renamed)).toMatchObject({
+      code: 201,
+    })
+  },
+)
 
 describe("the operator's token", () => {
   const LABEL = 'only Secrets with the label'

@@ -8,14 +8,14 @@ metadata:
 # the Secret orders-admin. The server and the operator both wait for it.
 apiVersion: v1
 kind: Secret
-type: kubernetes.io/basic-auth
+type: Opaque
 metadata:
   name: orders-admin.account
   namespace: db
   labels:
     credentials.cozystack.io/account: "true"
   annotations:
-    credentials.cozystack.io/format: scram-sha-256
+    credentials.cozystack.io/format: sha512-crypt # nothing reads this hash
     credentials.cozystack.io/deliver-to: db/orders-admin
     credentials.cozystack.io/address: postgresql://orders.db.svc:5432/app
 stringData:
@@ -82,6 +82,7 @@ metadata:
   namespace: db
 spec:
   serviceName: orders
+  podManagementPolicy: Parallel # so that a new admin password also replaces an unready pod
   selector:
     matchLabels: { app: orders }
   template:
