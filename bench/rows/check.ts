@@ -28,9 +28,9 @@ function prepareYaml(objects: readonly Anything[]): Work {
 }
 
 function prepareDoctor(objects: readonly Anything[]): Work {
-  const send = serveLists(objects.map(asLive))
+  const fetch = serveLists(objects.map(asLive))
   return async () => {
-    const findings = await examine(send, undefined)
+    const findings = await examine(fetch, undefined)
     const ours = findings.filter(({ check }) => check === 'accounts' || check === 'logins')
     if (ours.length !== 2 || ours.some(({ level }) => level !== 'ok'))
       throw new Error(JSON.stringify(ours[0]))

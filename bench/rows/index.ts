@@ -1,4 +1,5 @@
 import type { Row } from '../measure.ts'
+import { sets } from './account-sets.ts'
 import { admission } from './admission.ts'
 import { check } from './check.ts'
 import { convert, expiry, list, sweep } from './fleet.ts'
@@ -10,7 +11,7 @@ import { pods, standalone, wait } from './pods.ts'
 import { start } from './start.ts'
 
 /** These run on the test node, in this order: `pods` replaces the installation of the others. */
-export const IN_PODS: Readonly<Record<string, Row>> = { standalone, wait, pods }
+export const IN_PODS: Readonly<Record<string, Row>> = { standalone, wait, sets, pods }
 
 /** These run in this order. The later ones fill the control plane that they share. */
 export const IN_PROCESSES: Readonly<Record<string, Row>> = {

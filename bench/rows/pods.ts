@@ -1,10 +1,7 @@
 /** mintonce in real pods, with CloudNativePG. These rows run on the test node. */
 
 import { spawn } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
-import { mkdtemp, readFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { readFile } from 'node:fs/promises'
 import { createInterface } from 'node:readline'
 import { KubeConfig } from '@kubernetes/client-node'
 import type { Anything } from '../../test/support/kube.ts'
@@ -15,29 +12,14 @@ import {
   installKnativeServing,
   installPlatform,
 } from '../../test/support/node/platform.ts'
-import { succeed } from '../../test/support/processes/command.ts'
-import { startDaemon } from '../../test/support/processes/daemon.ts'
-import { installEngines } from '../../test/support/tools/debian.ts'
-import { program } from '../../test/support/tools/programs.ts'
 import { createBareClient } from '../bare-client.ts'
 import { mintBare } from '../bare-mint.ts'
 import type { Figure, Pairs } from '../figures.ts'
-import { type Bench, field, inPairs, type Row, shared, timed, until } from '../measure.ts'
+import { field, inPairs, type Row, shared, timed, until } from '../measure.ts'
+import { addressOf, compareWithVault, type Login, type Sample } from './vault.ts'
 
 const EXAMPLE = 'examples/any-cluster/postgres.yaml'
-const GROUP = '/apis/credentials.cozystack.io/v1alpha1'
-
-interface Login {
-  readonly username: string
-  readonly password: string
-  /** The milliseconds that a bare mint spent on its empty request. */
-  readonly hop?: number
-}
-
-type Sample = Record<'hop' | 'answer' | 'login', number>
-
-const addressOf = async (namespace: string, service: string): Promise<string> =>
-  (await retry(() => get(`-n ${namespace} service ${service}`))).spec.clusterIP
+export const GROUP = '/apis/credentials.cozystack.io/v1alpha1'
 
 /** A client of kube-apiserver, with the token that this kubectl command prints. */
 async function clientAs(createToken: string) {
@@ -49,7 +31,7 @@ async function clientAs(createToken: string) {
 }
 
 /** Installs what the README installs. Returns a mint through kube-apiserver, by a ServiceAccount with `mintonce:mint`. */
-const readmeInstallation = shared(async ({ doing }) => {
+export const readmeInstallation = shared(async ({ doing }) => {
   doing('installing CloudNativePG, a database and mintonce')
   await installCloudNativePg()
   await kubectl('apply -k deploy/standalone')
@@ -71,7 +53,11 @@ const readmeInstallation = shared(async ({ doing }) => {
 
 export const standalone: Row = async (bench) => {
   const { mint, send } = await readmeInstallation(bench)
-  const besideVault = await compareWithVault(bench, { namespace: 'default', cluster: 'orders' }, 'https')
+  const { compare: besideVault } = await compareWithVault(
+    bench,
+    { namespace: 'default', cluster: 'orders' },
+    'https',
+  )
   const pairs = await besideVault(mint)
   const inside = await loggedDurations('-l app.kubernetes.io/component=apiserver', pairs.ours.length)
   const hop = () => send('GET', GROUP)
@@ -185,7 +171,11 @@ export const pods: Row = async (bench) => {
       baseline: async () => timed(await smallest()),
     },
   )
-  const besideVault = await compareWithVault(bench, { namespace: TENANT, cluster: 'postgres-orders' }, 'http')
+  const { compare: besideVault } = await compareWithVault(
+    bench,
+    { namespace: TENANT, cluster: 'postgres-orders' },
+    'http',
+  )
   const warm = await besideVault(await mintonce())
   const inside = await loggedDurations('-l serving.knative.dev/service=mintonce', warm.ours.length)
   const order = { namespace: TENANT, credential: 'postgres-orders.web', token }
@@ -206,58 +196,4 @@ async function requireNoPods(): Promise<void> {
       await kubectl(`-n ${metadata.namespace} delete pod ${metadata.name} --grace-period=1 --wait=false`)
   }
   if (items.length > 0) throw new Error('Knative has not scaled to zero')
-}
-
-interface Database {
-  readonly namespace: string
-  readonly cluster: string
-}
-
-/** Times a mint and Vault to the answer, and to the end of the first psql that logs in to the same PostgreSQL. */
-async function compareWithVault(bench: Bench, database: Database, scheme: 'http' | 'https') {
-  const host = await addressOf(database.namespace, `${database.cluster}-rw`)
-  const { psql } = await installEngines()
-  const measure = (issue: () => Promise<Login>) => async (): Promise<Sample> => {
-    const start = performance.now()
-    const { username, password, hop = 0 } = await issue()
-    const answer = performance.now() - start
-    const args = ['-h', host, '-U', username, 'app', '-c', 'select 1']
-    await retry(() => succeed(psql, args, { env: { PGPASSWORD: password } }), 10)
-    return { hop, answer, login: performance.now() - start }
-  }
-  const baseline = measure(await startVault(bench, { ...database, host }, scheme))
-  return (mint: () => Promise<Login>) =>
-    inPairs(bench, { rounds: 27, warmUp: 9, pauseMs: 300 }, { ours: measure(mint), baseline })
-}
-
-/** Vault's database engine in dev mode: a process on the node, with its storage in memory. Each call creates a role. */
-async function startVault(
-  bench: Bench,
-  { namespace, cluster, host }: Database & { host: string },
-  scheme: string,
-) {
-  const [token, folder] = [randomUUID(), await mkdtemp(join(tmpdir(), 'vault.'))]
-  const mode = scheme === 'https' ? ['-dev-tls', `-dev-tls-cert-dir=${folder}`] : ['-dev']
-  const flags = ['server', ...mode, '-dev-no-store-token', `-dev-root-token-id=${token}`]
-  bench.atEnd((await startDaemon('vault', await program('vault'), flags, join(folder, 'log'))).end)
-  await kubectl(
-    `-n ${namespace} exec ${cluster}-1 -c postgres -- psql -c`,
-    `create user vault createrole password '${token}'`,
-  )
-  const vault = await retry(async () => {
-    const tls = scheme === 'https' ? { ca: await readFile(join(folder, 'vault-ca.pem'), 'utf8') } : {}
-    const send = createBareClient({ url: `${scheme}://127.0.0.1:8200`, token, ...tls })
-    await send('POST', '/v1/sys/mounts/database', { type: 'database' })
-    return send
-  })
-  await vault('POST', '/v1/database/config/orders', {
-    plugin_name: 'postgresql-database-plugin',
-    connection_url: `postgresql://vault:${token}@${host}/app`,
-    allowed_roles: 'web',
-  })
-  await vault('POST', '/v1/database/roles/web', {
-    db_name: 'orders',
-    creation_statements: `create user "{{name}}" password '{{password}}' in role app`,
-  })
-  return async (): Promise<Login> => (await vault('GET', '/v1/database/creds/web')).data
 }

@@ -75,15 +75,11 @@ const PAGE = { firstItems: 50, maxItems: 500, growth: 4, wantedBytes: 512 * KIB,
  * objects, so this chooses that number from the size of the last page. It abandons a page that turns out too large,
  * and goes on with a single object.
  */
-export async function readList<T>(fetch: Fetch, request: ListRequest<T>): Promise<string> {
+export async function readPages<T>(fetch: Fetch, request: Omit<ListRequest<T>, 'what'>): Promise<string> {
   let limit = PAGE.firstItems
   let next = ''
   for (;;) {
-    const page = await readPage(fetch, request, limit, next).catch((error) => {
-      const status = error instanceof CallError ? error.status : undefined
-      const code = status ? ` (${status})` : ''
-      throw new CallError(`could not list ${request.what}${code}: ${describeError(error)}`, status)
-    })
+    const page = await readPage(fetch, request, limit, next)
     if (!page) {
       limit = 1
       continue
@@ -95,8 +91,34 @@ export async function readList<T>(fetch: Fetch, request: ListRequest<T>): Promis
   }
 }
 
+/** Like `readPages`, but every failure is a `CallError` that names the objects. */
+export const readList = <T>(fetch: Fetch, request: ListRequest<T>): Promise<string> =>
+  readPages(fetch, request).catch((error) => {
+    const status = error instanceof CallError ? error.status : undefined
+    const code = status ? ` (${status})` : ''
+    throw new CallError(`could not list ${request.what}${code}: ${describeError(error)}`, status)
+  })
+
+/** The text of the response to one call. With a body, the call is a POST. A refusal is a `CallError`. */
+export async function readPath(fetch: Fetch, path: string, accept: string, body?: object): Promise<string> {
+  const { signal, release } = timeLimit(TIMEOUT_MS)
+  const headers = { Accept: accept, ...(body && { 'Content-Type': 'application/json' }) }
+  const post = body && { method: 'POST', body: JSON.stringify(body) }
+  try {
+    const response = await fetch(new Request(`${KUBE_ORIGIN}${path}`, { headers, signal, ...post }))
+    const text = await readObject(response)
+    if (!response.ok) throw refusal(response, text)
+    return text
+  } finally {
+    release()
+  }
+}
+
+const refusal = ({ status }: Response, text = '') =>
+  new CallError(textAt(parseJson(text), 'message') ?? 'refused', status)
+
 /** Hands over the page's objects. Undefined if the page is too large. */
-async function readPage<T>(fetch: Fetch, request: ListRequest<T>, limit: number, next: string) {
+async function readPage<T>(fetch: Fetch, request: Omit<ListRequest<T>, 'what'>, limit: number, next: string) {
   const { path, query, accept = 'application/json', onItem, onBytes } = request
   const search = new URLSearchParams({ ...query, limit: String(limit), ...(next && { continue: next }) })
   const headers = { Accept: accept }
@@ -106,8 +128,7 @@ async function readPage<T>(fetch: Fetch, request: ListRequest<T>, limit: number,
     const maxBytes = limit === 1 ? MAX_OBJECT_BYTES : PAGE.maxBytes
     const text = await readText(response, maxBytes)
     onBytes?.(text?.length ?? maxBytes)
-    if (!response.ok)
-      throw new CallError(textAt(parseJson(text ?? ''), 'message') ?? 'refused', response.status)
+    if (!response.ok) throw refusal(response, text)
     if (text === undefined && limit === 1) throw tooLarge()
     if (text === undefined) return undefined
 

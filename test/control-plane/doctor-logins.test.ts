@@ -15,7 +15,7 @@ afterAll(() => place?.stop())
 
 /** What `doctor -n` says about Logins. Nothing runs the helper's Deployment here, and its findings are left out. */
 async function complaints(namespace: string) {
-  const findings = await examine((await openKubeconfig({ path: place.plane.kubeconfig })).send, namespace)
+  const findings = await examine((await openKubeconfig({ path: place.plane.kubeconfig })).fetch, namespace)
   return findings.filter(
     ({ level, check, object }) =>
       level !== 'ok' && ['accounts', 'logins'].includes(check) && object !== 'deployment/mintonce-logins',

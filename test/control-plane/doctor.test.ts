@@ -17,7 +17,7 @@ afterAll(() => plane?.stop())
 
 /** The checks that are not ok. The API server has a random port, which no shipped NetworkPolicy allows. */
 async function complaints() {
-  const findings = await examine((await openKubeconfig({ path: plane.kubeconfig })).send, undefined)
+  const findings = await examine((await openKubeconfig({ path: plane.kubeconfig })).fetch, undefined)
   expect(findings).toContainEqual(expect.objectContaining({ level: 'ok', object: 'accounts: 1' }))
   return findings.filter(({ level, check }) => level !== 'ok' && check !== 'network')
 }

@@ -10,10 +10,10 @@ export function startDoctor() {
 
   /** The findings that are not ok. */
   async function complaints(namespace?: string, as?: string): Promise<readonly Finding[]> {
-    const { send } = await openKubeconfig({ path, impersonate: { as } })
+    const { fetch } = await openKubeconfig({ path, impersonate: { as } })
     const findings = await examine((request) => {
-      requests.add(request.method === 'GET' ? 'GET' : `${request.method} ${request.path}`)
-      return send(request)
+      requests.add(request.method === 'GET' ? 'GET' : `${request.method} ${new URL(request.url).pathname}`)
+      return fetch(request)
     }, namespace)
     reports.push(...findings)
     return findings.filter(({ level }) => level !== 'ok')

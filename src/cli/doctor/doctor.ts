@@ -1,7 +1,7 @@
 /** `mintonce doctor`: reads a cluster, and says what is wrong and how to mend it (docs/doctor.md). */
 import type { VersionInfo } from '@kubernetes/client-node'
+import type { Fetch } from '../../core/deps.ts'
 import { describeCrash } from '../../core/error-code.ts'
-import type { Send } from '../../k8s/send.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
 import { type ClusterOptions, openCluster } from '../cluster.ts'
 import { checkAccountSets } from './account-sets.ts'
@@ -47,7 +47,8 @@ export async function runDoctor(
   { cluster, namespace, output }: DoctorCommand,
   print: (text: string) => void,
 ): Promise<number> {
-  const found = await examine((await openCluster(cluster)).send, namespace)
+  const access = await openCluster(cluster)
+  const found = await examine((request) => access.fetch(request), namespace)
   const findings = found.map((finding) => ({ ...finding, remedy: aimAt(cluster, finding.remedy) }))
   print(output === 'json' ? JSON.stringify({ findings }, undefined, 2) : formatTable(findings))
   return findings.some(({ level }) => level === 'error') ? 1 : 0
@@ -105,8 +106,8 @@ function createReport() {
 }
 type Report = ReturnType<typeof createReport>
 
-export async function examine(send: Send, namespace: string | undefined): Promise<readonly Finding[]> {
-  const [reader, report] = [createReader(send), createReport()]
+export async function examine(fetch: Fetch, namespace: string | undefined): Promise<readonly Finding[]> {
+  const [reader, report] = [createReader(fetch), createReport()]
   const { findings, attempt, run } = report
   const version = await attempt('kubernetes', async () => {
     const answer = await reader.path<VersionInfo>('/version').catch((cause: Error) => {

@@ -1,13 +1,11 @@
 /** All calls that `doctor` makes: GETs and access reviews. */
 import type * as k8s from '@kubernetes/client-node'
-import { codeOf } from '../../core/error-code.ts'
-import { parseJson, textAt } from '../../core/json.ts'
-import { ok, type Result } from '../../core/result.ts'
-import { MAX_LIST_BYTES } from '../../k8s/call.ts'
-import { listAll, type PageOptions } from '../../k8s/list-all.ts'
+import { CallError, describeError } from '../../controller/call-error.ts'
+import { readPages, readPath } from '../../controller/responses.ts'
+import type { Fetch } from '../../core/deps.ts'
+import { parseJson } from '../../core/json.ts'
 import { joinPath, toScopeSegments } from '../../k8s/names.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
-import type { Send } from '../../k8s/send.ts'
 import type { Login } from '../../logins/login.ts'
 import type { AccountSet } from '../../operator/account-set.ts'
 
@@ -49,35 +47,29 @@ export class Unread extends Error {
   }
 }
 
-class TooLarge extends Unread {}
-
-const TIMEOUT_MS = 15_000
-const PAGE_SIZE = 250
-/** Even with the largest objects that etcd takes, such a page fits into MAX_LIST_BYTES. */
-const SMALL_PAGE_SIZE = 10
 const METADATA_ONLY = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1'
 
 export const age = (time: Date | string | undefined): number => Date.now() - new Date(time ?? 0).getTime()
 
+/** Undefined for what does not exist. `right` says what the call does. */
+async function orUnread<T>(right: string, work: Promise<T>): Promise<T | undefined> {
+  try {
+    return await work
+  } catch (error) {
+    if (!(error instanceof CallError))
+      throw new Unread(`cannot ${right}: no answer (${describeError(error)})`)
+    const { status, message } = error
+    if (status === 404) return undefined
+    throw new Unread(`cannot ${right}: ${status ? `${status}, ` : ''}${message}`, status, right)
+  }
+}
+
 export type Reader = ReturnType<typeof createReader>
 
 /** A `resource` is GROUP/VERSION/PLURAL. What does not exist is undefined, or an empty list. Other failures throw. */
-export function createReader(send: Send) {
-  async function call(path: string, right: string, accept = 'application/json', body?: string) {
-    const signal = AbortSignal.timeout(TIMEOUT_MS)
-    const headers = { accept, ...(body && { 'content-type': 'application/json' }) }
-    const request = { path, headers, body, signal, maxBytes: MAX_LIST_BYTES }
-    const { status, bytes } = await send({ ...request, method: body ? 'POST' : 'GET' }).catch((cause) => {
-      const why = signal.aborted ? `within ${TIMEOUT_MS / 1000} seconds` : `(${codeOf(cause) ?? 'no code'})`
-      throw new Unread(`cannot ${right}: no answer ${why}`)
-    })
-    const text = new TextDecoder().decode(bytes)
-    if (status === 404) return undefined
-    if (status < 300 && !bytes) throw new TooLarge(`cannot ${right}: the answer is too large`)
-    if (status < 300) return text
-    const message = textAt(parseJson(text), 'message') ?? 'no message'
-    throw new Unread(`cannot ${right}: ${status}, ${message}`, status, right)
-  }
+export function createReader(fetch: Fetch) {
+  const call = (path: string, right: string, accept = 'application/json', body?: object) =>
+    orUnread(right, readPath(fetch, path, accept, body))
 
   async function json<T>(...request: Parameters<typeof call>): Promise<T | undefined> {
     const text = await call(...request)
@@ -108,29 +100,14 @@ export function createReader(send: Send) {
     keep: (item: Kind<K>) => Kept | undefined,
   ): Promise<readonly Kept[]> {
     const { path, right } = locate('list', resource, namespace)
-    const accept = isMetadataOnly ? METADATA_ONLY : undefined
-    let limit = PAGE_SIZE
-    async function readPage(options: PageOptions): Promise<Result<{ items: Kind<K>[]; continue?: string }>> {
-      const query = new URLSearchParams({
-        ...selectors,
-        limit: String(limit),
-        continue: options.continue ?? '',
-      })
-      try {
-        const page = await json<Page<Kind<K>>>(`${path}?${query}`, right, accept)
-        const next = page?.metadata?.continue
-        // The remaining objects may be smaller.
-        limit = Math.min(PAGE_SIZE, limit + 1)
-        return ok({ items: page?.items ?? [], ...(next && { continue: next }) })
-      } catch (cause) {
-        if (!(cause instanceof TooLarge) || limit === 1) throw cause
-        limit = limit > SMALL_PAGE_SIZE ? SMALL_PAGE_SIZE : 1
-        return readPage(options)
-      }
+    const kept: Kept[] = []
+    const onItem = (item: Kind<K>) => {
+      const value = keep(item)
+      if (value !== undefined) kept.push(value)
     }
-    const listed = await listAll(readPage, {}, keep, { pageSize: SMALL_PAGE_SIZE })
-    if (!listed.ok) throw new Unread(`cannot ${right}: the pages never end`)
-    return listed.value
+    const request = { path, query: selectors, onItem, ...(isMetadataOnly && { accept: METADATA_ONLY }) }
+    await orUnread(right, readPages(fetch, request))
+    return kept
   }
 
   return {
@@ -157,19 +134,10 @@ export function createReader(send: Send) {
       const groups = ['system:authenticated', 'system:serviceaccounts', `system:serviceaccounts:${namespace}`]
       const spec = { user: `system:serviceaccount:${namespace}:${name}`, groups, resourceAttributes }
       const { path, right } = locate('create', 'authorization.k8s.io/v1/subjectaccessreviews', undefined)
-      const body = JSON.stringify({
-        apiVersion: 'authorization.k8s.io/v1',
-        kind: 'SubjectAccessReview',
-        spec,
-      })
+      const body = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', spec }
       return (await json<k8s.V1SubjectAccessReview>(path, right, undefined, body))?.status?.allowed === true
     },
   }
-}
-
-interface Page<T> {
-  readonly metadata?: { readonly continue?: string }
-  readonly items?: T[]
 }
 
 interface ListOptions {

@@ -1,11 +1,11 @@
 /** A read-only Kubernetes API without mintonce, whose pages cost the same however many objects it has. */
-import type { Send } from '../../../src/k8s/send.ts'
+import type { Fetch } from '../../../src/core/deps.ts'
 import type { Anything } from '../kube.ts'
 
 const rootOf = (apiVersion: string) => (apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`)
 const pluralOf = (kind: string) => `${kind.toLowerCase()}s`
 
-export function serveLists(objects: readonly Anything[]): Send {
+export function serveLists(objects: readonly Anything[]): Fetch {
   const documents = new Map<string, object>([['/version', { gitVersion: 'v1.34.3', minor: '34' }]])
   const groups: object[] = []
   for (const [apiVersion, served] of Map.groupBy(objects, (object) => String(object.apiVersion))) {
@@ -41,9 +41,8 @@ export function serveLists(objects: readonly Anything[]): Send {
     return `{"metadata": ${metadata}, "items": [${list.slice(from, to).join(',')}]}`
   }
 
-  return async ({ path, maxBytes }) => {
-    const text = answer(new URL(path, 'http://cluster'))
-    const bytes = text !== undefined && text.length > maxBytes ? undefined : new TextEncoder().encode(text)
-    return { status: text === undefined ? 404 : 200, header: () => null, bytes }
+  return async ({ url }) => {
+    const text = answer(new URL(url))
+    return new Response(text, { status: text === undefined ? 404 : 200 })
   }
 }

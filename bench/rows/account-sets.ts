@@ -1,0 +1,92 @@
+/** An AccountSet beside Vault, on the README's database. This row runs on the test node. */
+import { spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { apply, kubectl, retry, rolledOut } from '../../test/support/node/cluster.ts'
+import { installEngines } from '../../test/support/tools/debian.ts'
+import { type Bench, field, inPairs, type Row, timed } from '../measure.ts'
+import { GROUP, readmeInstallation } from './pods.ts'
+import { compareWithVault, type Login } from './vault.ts'
+
+async function installAccountSet(bench: Bench): Promise<void> {
+  bench.doing('installing the operator')
+  const password = randomUUID()
+  await kubectl('apply -k deploy/operator')
+  await kubectl(
+    'exec orders-1 -c postgres -- psql -c',
+    `create user bench_operator createrole password '${password}' in role pg_signal_backend, pg_read_all_stats`,
+  )
+  const stringData = { username: 'bench_operator', password }
+  const server = {
+    engine: 'postgresql',
+    adminSecret: 'bench-admin',
+    host: 'orders-rw',
+    database: 'app',
+    tls: { caSecret: 'orders-ca' },
+  }
+  await retry(() =>
+    apply([
+      { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'bench-admin' }, stringData },
+      {
+        apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
+        kind: 'AccountSet',
+        metadata: { name: 'bench' },
+        spec: { server, accounts: [{ name: 'client', role: 'app' }] },
+      },
+    ]),
+  )
+  await rolledOut('mintonce')
+  await kubectl('wait --for=condition=Ready --timeout=3m accountset/bench')
+}
+
+export const sets: Row = async (bench) => {
+  const { send } = await readmeInstallation(bench)
+  bench.atEnd(() => kubectl('delete --ignore-not-found -k deploy/operator'))
+  await installAccountSet(bench)
+  const post = async (verb: string, spec = {}) =>
+    (await send('POST', `${GROUP}/namespaces/default/credentials/bench.client/${verb}`, { spec })).status
+  const { compare, vault, host } = await compareWithVault(
+    bench,
+    { namespace: 'default', cluster: 'orders' },
+    'https',
+  )
+  const logins = await compare(() => post('mint'))
+
+  const { psql } = await installEngines()
+  /** From the request until a client that is waiting for a query loses its connection. */
+  async function timeRevoke({ username, password }: Login, revoke: () => Promise<unknown>): Promise<number> {
+    const args = ['-h', host, '-U', username, 'app', '-c', '\\warn connected', '-c', 'select pg_sleep(120)']
+    const client = spawn(psql, args, { env: { PGPASSWORD: password } })
+    const ended = once(client, 'exit')
+    const [said] = await once(client.stderr, 'data')
+    if (!String(said).startsWith('connected')) throw new Error(`psql said: ${said}`)
+    let revoked: Promise<unknown> | undefined
+    const time = await timed(() => {
+      revoked = revoke()
+      return Promise.race([ended, revoked.then(() => ended)])
+    })
+    await revoked
+    if (client.exitCode === 0) throw new Error('the revoke did not end the session')
+    return time
+  }
+  const revokes = await inPairs(
+    bench,
+    { rounds: 27, warmUp: 3, pauseMs: 300 },
+    {
+      ours: async () => timeRevoke(await post('mint', { waitSeconds: 30 }), () => post('revoke')),
+      async baseline() {
+        const login = await vault.issue()
+        return timeRevoke(login, login.revoke)
+      },
+    },
+  )
+  return [
+    {
+      what: 'with an AccountSet, to the first login',
+      against: 'Vault',
+      goal: 1.5,
+      ...field(logins, 'login'),
+    },
+    { what: 'from a revoke to the end of the last session', against: 'Vault', ...revokes },
+  ]
+}

@@ -1,0 +1,89 @@
+/** Vault's database engine, as the baseline of the rows on the test node. */
+import { randomUUID } from 'node:crypto'
+import { mkdtemp, readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { get, kubectl, retry } from '../../test/support/node/cluster.ts'
+import { succeed } from '../../test/support/processes/command.ts'
+import { startDaemon } from '../../test/support/processes/daemon.ts'
+import { installEngines } from '../../test/support/tools/debian.ts'
+import { program } from '../../test/support/tools/programs.ts'
+import { createBareClient } from '../bare-client.ts'
+import { type Bench, inPairs } from '../measure.ts'
+
+export interface Login {
+  readonly username: string
+  readonly password: string
+  /** The milliseconds that a bare mint spent on its empty request. */
+  readonly hop?: number
+}
+
+export type Sample = Record<'hop' | 'answer' | 'login', number>
+
+export const addressOf = async (namespace: string, service: string): Promise<string> =>
+  (await retry(() => get(`-n ${namespace} service ${service}`))).spec.clusterIP
+
+interface Database {
+  readonly namespace: string
+  readonly cluster: string
+}
+
+/** Times a mint and Vault to the answer, and to the end of the first psql that logs in to the same PostgreSQL. */
+export async function compareWithVault(bench: Bench, database: Database, scheme: 'http' | 'https') {
+  const host = await addressOf(database.namespace, `${database.cluster}-rw`)
+  const { psql } = await installEngines()
+  const measure = (issue: () => Promise<Login>) => async (): Promise<Sample> => {
+    const start = performance.now()
+    const { username, password, hop = 0 } = await issue()
+    const answer = performance.now() - start
+    const args = ['-h', host, '-U', username, 'app', '-c', 'select 1']
+    await retry(() => succeed(psql, args, { env: { PGPASSWORD: password } }), 10)
+    return { hop, answer, login: performance.now() - start }
+  }
+  const vault = await startVault(bench, { ...database, host }, scheme)
+  const baseline = measure(vault.issue)
+  const compare = (mint: () => Promise<Login>) =>
+    inPairs(bench, { rounds: 27, warmUp: 9, pauseMs: 300 }, { ours: measure(mint), baseline })
+  return { compare, vault, host }
+}
+
+/** Vault's database engine in dev mode: a process on the node, with its storage in memory. Each call creates a role. */
+async function startVault(
+  bench: Bench,
+  { namespace, cluster, host }: Database & { host: string },
+  scheme: string,
+) {
+  const [token, folder] = [randomUUID(), await mkdtemp(join(tmpdir(), 'vault.'))]
+  // Several rows use the same database.
+  const admin = `vault_${token.slice(0, 8)}`
+  const mode = scheme === 'https' ? ['-dev-tls', `-dev-tls-cert-dir=${folder}`] : ['-dev']
+  const flags = ['server', ...mode, '-dev-no-store-token', `-dev-root-token-id=${token}`]
+  bench.atEnd((await startDaemon('vault', await program('vault'), flags, join(folder, 'log'))).end)
+  await kubectl(
+    `-n ${namespace} exec ${cluster}-1 -c postgres -- psql -c`,
+    `create user ${admin} createrole password '${token}' in role pg_signal_backend`,
+  )
+  const vault = await retry(async () => {
+    const tls = scheme === 'https' ? { ca: await readFile(join(folder, 'vault-ca.pem'), 'utf8') } : {}
+    const send = createBareClient({ url: `${scheme}://127.0.0.1:8200`, token, ...tls })
+    await send('POST', '/v1/sys/mounts/database', { type: 'database' })
+    return send
+  })
+  await vault('POST', '/v1/database/config/orders', {
+    plugin_name: 'postgresql-database-plugin',
+    connection_url: `postgresql://${admin}:${token}@${host}/app`,
+    allowed_roles: 'web',
+  })
+  await vault('POST', '/v1/database/roles/web', {
+    db_name: 'orders',
+    creation_statements: `create user "{{name}}" password '{{password}}' in role app`,
+    // By default, Vault leaves sessions open. These statements do what an AccountSet does.
+    revocation_statements: `alter user "{{name}}" nologin; select pg_terminate_backend(pid) from pg_stat_activity where usename = '{{name}}'`,
+  })
+  return {
+    async issue(): Promise<Login & { readonly revoke: () => Promise<unknown> }> {
+      const { data, lease_id } = await vault('GET', '/v1/database/creds/web')
+      return { ...data, revoke: () => vault('PUT', '/v1/sys/leases/revoke', { lease_id, sync: true }) }
+    },
+  }
+}
