@@ -53,6 +53,23 @@ const poolerIsUp = () =>
     expect(await query(uriOf(await hostOf(POOLER), login))).toBe(login.username)
   })
 
+/** Logs in with each URI and runs the statements, again and again. Returns a function that stops it. */
+function keepTrying(uris: readonly string[], statements: readonly string[]): () => Promise<void> {
+  let isTrying = true
+  const loops = uris.map(async (uri) => {
+    while (isTrying) {
+      await command('psql', [uri, '-X', ...statements.flatMap((sql) => ['-c', sql])])
+      await sleep(100)
+    }
+  })
+  const stop = async () => {
+    isTrying = false
+    await Promise.all(loops)
+  }
+  onTestFinished(stop)
+  return stop
+}
+
 let roles: Followed
 let operations: Followed
 /** Replaces the first line of the recipe for a leak. */
@@ -60,32 +77,35 @@ let leaked: string | undefined
 
 beforeAll(async () => {
   await withReadmeCluster()
-  await withLogins()
   roles = await openAfterReadme('docs/postgresql-roles.md')
   operations = await openAfterReadme('docs/operations.md', (block) =>
     block.replace(/^namespace=.*/, (line) => leaked ?? line),
   )
-  await patch('-n db cluster orders', { spec: { instances: 2 } })
-  await apply([
-    {
-      apiVersion: 'postgresql.cnpg.io/v1',
-      kind: 'Pooler',
-      metadata: { name: 'orders-pool', namespace: 'db' },
-      spec: { cluster: { name: 'orders' }, instances: 1, type: 'rw', pgbouncer: { poolMode: 'session' } },
-    },
-  ])
-  await poolerIsUp()
 })
-afterAll(async () => {
-  await connectTo('orders-rw')
-  await patch('-n db cluster orders', { spec: { instances: 1 } })
-  await kubectl('-n db delete --ignore-not-found pooler orders-pool')
-  await Promise.all([roles?.remove(), operations?.remove()])
-  await kubectl('-n shop rollout restart deployment/orders')
-  await kubectl('-n shop rollout status deployment/orders --timeout=5m')
-})
+afterAll(() => Promise.all([roles?.remove(), operations?.remove()]))
 
 describe("the README's Login", () => {
+  beforeAll(async () => {
+    await withLogins()
+    await patch('-n db cluster orders', { spec: { instances: 2 } })
+    await apply([
+      {
+        apiVersion: 'postgresql.cnpg.io/v1',
+        kind: 'Pooler',
+        metadata: { name: 'orders-pool', namespace: 'db' },
+        spec: { cluster: { name: 'orders' }, instances: 1, type: 'rw', pgbouncer: { poolMode: 'session' } },
+      },
+    ])
+    await poolerIsUp()
+  })
+  afterAll(async () => {
+    await connectTo('orders-rw')
+    await patch('-n db cluster orders', { spec: { instances: 1 } })
+    await kubectl('-n db delete --ignore-not-found pooler orders-pool')
+    await kubectl('-n shop rollout restart deployment/orders')
+    await kubectl('-n shop rollout status deployment/orders --timeout=5m')
+  })
+
   test("three rotations through PgBouncer refuse no login, and each account alters the other's table", async () => {
     const pooler = await hostOf(POOLER)
     const refusals = async () => {
@@ -183,17 +203,10 @@ describe("the README's Login", () => {
     expect(answers).toContain(username)
 
     // During the recipe, the holder keeps logging in, choosing passwords, and blocking the role again.
-    let isResisting = true
-    const resisting = logins.map(async (login) => {
-      const statements = [choose, `begin; ${choose}; select pg_sleep(60)`].flatMap((sql) => ['-c', sql])
-      while (isResisting) {
-        await command('psql', [uriOf(primary, login), '-X', ...statements])
-        await sleep(100)
-      }
-    })
-    onTestFinished(() => {
-      isResisting = false
-    })
+    const giveUp = keepTrying(
+      logins.map((login) => uriOf(primary, login)),
+      [choose, `begin; ${choose}; select pg_sleep(60)`],
+    )
     leaked = `namespace=db cluster=orders account=${username} owner=app`
     await operations.run('#operations-end-postgresql-sessions')
     for (const session of [quiet, blocking, reading, pooled]) expect(await session.run(choose)).toMatch(ENDED)
@@ -213,8 +226,7 @@ describe("the README's Login", () => {
         `select count(*) from pg_stat_activity where query ~ 'pg_sleep' and usename ~ '^(web|app)'`,
       ),
     ).toBe('0')
-    isResisting = false
-    await Promise.all(resisting)
+    await giveUp()
   })
 })
 
@@ -249,6 +261,14 @@ describe("the README's account for a person", () => {
     await retry(async () => {
       await session.run(`reset role; ${choose}`)
       expect(await Promise.all(chosen.map((uri) => query(uri)))).toEqual(['web', 'app'])
+    })
+    // This undoes each revoke and mint at once, and comes back when its session is ended. Only a lock stops it.
+    const again = "alter role session_user password 'chosen'; commit; perform pg_sleep(0.05)"
+    keepTrying(chosen, ['set role none', `do $$ begin for i in 1..1200 loop ${again}; end loop; end $$`])
+    const sleeping = "select count(*) from pg_stat_activity where wait_event = 'PgSleep'"
+    await retry(async () => {
+      await session.run(`reset role; ${choose}`)
+      expect(await asAdmin(sleeping, 'default')).toBe('2')
     })
     const asOwner = await openPsql(chosen[1] ?? '')
 
