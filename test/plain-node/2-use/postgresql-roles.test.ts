@@ -262,7 +262,7 @@ describe("the README's account for a person", () => {
       await session.run(`reset role; ${choose}`)
       expect(await Promise.all(chosen.map((uri) => query(uri)))).toEqual(['web', 'app'])
     })
-    // This undoes each revoke and mint at once, and comes back when its session is ended. Only a lock stops it.
+    // This undoes each revoke and mint at once, and tries to come back when its session is ended.
     const again = "alter role session_user password 'chosen'; commit; perform pg_sleep(0.05)"
     keepTrying(chosen, ['set role none', `do $$ begin for i in 1..1200 loop ${again}; end loop; end $$`])
     const sleeping = "select count(*) from pg_stat_activity where wait_event = 'PgSleep'"

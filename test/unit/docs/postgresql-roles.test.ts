@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
-import { fencesOf, PAGES } from '../../support/pages/code.ts'
+import { codeOf, fencesOf, PAGES } from '../../support/pages/code.ts'
 import { readObjects, readText } from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
 
@@ -35,4 +35,11 @@ test('no example sets the role in a URI or in PGOPTIONS, or names a discontinued
     expect(text).not.toMatch(/options=-c|PGOPTIONS/)
     expect(text).not.toMatch(/cloudnative-pg\/postgresql:[\d.]+\s/)
   }
+})
+
+// The lock closes a race, which the holder in the node's test does not always win without it.
+test('the recipe for a leak revokes, locks both roles, and then ends their sessions', () => {
+  expect(codeOf('#operations-end-postgresql-sessions')).toMatch(
+    /kubectl revoke.*"\$account" NOLOGIN.*"\$owner" NOLOGIN.*\$starting;.*\$sessions;.*PASSWORD NULL/s,
+  )
 })
