@@ -137,6 +137,7 @@ export async function measureNeighbour({ isQuick, doing }: Bench, place: Place):
   }
   // A warm-up.
   await sampleAlone(isQuick ? 0 : 10)
+  const without = await sampleAlone(isQuick ? 1 : 20)
 
   doing(`creating ${count} DaemonSets of 1 MB`)
   for (const name of numbered('large-', count))
@@ -161,6 +162,13 @@ export async function measureNeighbour({ isQuick, doing }: Bench, place: Place):
   const what = `a rotation, while another namespace restarts ${count} DaemonSets of 1 MB`
   const slowest = { ours: [Math.max(...beside)], baseline: [Math.max(...baseline)] }
   return [
+    {
+      what: `a rotation, beside a namespace with ${count} DaemonSets of 1 MB`,
+      against: 'without them',
+      goal: 1.5,
+      ours: before,
+      baseline: without,
+    },
     { what, against: 'alone', goal: 1.5, ours, baseline },
     { what: `the slowest of ${beside.length} such rotations`, against: 'the slowest alone', ...slowest },
   ]

@@ -3,12 +3,11 @@ import { Hono } from 'hono'
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { secondsBetween } from '../core/deps.ts'
 import { findCondition, type Login, readyCondition } from './login.ts'
+import { overlapEnd } from './plan-retirement.ts'
 import type { MintCause } from './step.ts'
 
 /** Longer than a rollout may take by default, which is ten minutes. */
 const STUCK_SECONDS = 900
-/** The default of `spec.overlapSeconds`. */
-const OVERLAP_SECONDS = 300
 
 interface Source {
   readonly logins: () => readonly Login[]
@@ -114,7 +113,7 @@ export function createMonitor(now: () => number) {
 }
 
 /** The end of the overlap after the last delivery. 0 for a Login that has none. */
-function findOverlapEnd({ spec, status }: Login): number {
-  if (spec.restart !== false || !status?.lastRotationTime) return 0
-  return Date.parse(status.lastRotationTime) + (spec.overlapSeconds ?? OVERLAP_SECONDS) * 1000
+function findOverlapEnd(login: Login): number {
+  const at = login.status?.lastRotationTime
+  return login.spec.restart === false && at ? overlapEnd(login, { at }) : 0
 }

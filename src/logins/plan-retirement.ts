@@ -74,7 +74,7 @@ function awaitOverlap({ login, now }: Seen, { last }: IntactDelivery): LoginStep
 }
 
 /** The record's time is rounded down, so this adds a second. */
-export const overlapEnd = ({ spec }: Login, last: Delivery): number =>
+export const overlapEnd = ({ spec }: Login, last: Pick<Delivery, 'at'>): number =>
   Date.parse(last.at) + ((spec.overlapSeconds ?? OVERLAP_SECONDS) + 1) * 1000
 
 function revokeOldPassword(seen: Seen, intact: IntactDelivery): LoginStep | undefined {
