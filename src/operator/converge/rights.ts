@@ -13,7 +13,8 @@ export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [
 /** Why this server cannot give the rights of the spec. */
 export function findRightsProblem({ engine, database }: Server, spec: Spec): string | undefined {
   const { roleFields } = SERVERS[engine]
-  if (spec.role !== undefined && !roleFields.includes('role')) return `${engine} does not support role. Use privileges.`
+  if (spec.role !== undefined && !roleFields.includes('role'))
+    return `${engine} does not support role. Use privileges.`
   if (spec.memberOf?.length && !roleFields.includes('memberOf'))
     return `${engine} does not support memberOf. Use privileges.`
   for (const privilege of spec.privileges ?? []) {

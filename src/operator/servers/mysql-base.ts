@@ -13,6 +13,8 @@ export interface Dialect {
   readonly sqlMode: string
   /** The name of the privilege to end the sessions of other users. */
   readonly connectionAdmin: string
+  /** What else a login without SUPER must do before it can end sessions safely. */
+  readonly findMissingSetup?: (query: Query, account: string) => Promise<string | undefined>
   /** A query for the `UserRow`s of the names in `?`. */
   readonly users: string
   /** A query for the `RoleRow`s of the names in `?`. */
@@ -121,6 +123,8 @@ async function checkLogin({ query, dialect, host, loginAccount }: Server): Promi
   if (missing.length > 0 && !held.includes('ALL PRIVILEGES')) {
     throw notPrepared(host, `Run as an administrator: GRANT ${missing.join(', ')} ON *.* TO ${loginAccount};`)
   }
+  const setup = held.includes('SUPER') ? undefined : await dialect.findMissingSetup?.(query, loginAccount)
+  if (setup !== undefined) throw notPrepared(host, setup)
   const probe = (sql: string, advice: string) =>
     query(sql).catch((error: unknown) => {
       throw error instanceof Refusal ? notPrepared(host, `${error.message} ${advice}`) : error

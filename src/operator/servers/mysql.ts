@@ -12,6 +12,13 @@ const ADMINISTRATORS = `
 const DIALECT: Dialect = {
   sqlMode: 'STRICT_ALL_TABLES',
   connectionAdmin: 'CONNECTION_ADMIN',
+  // Without an active role, KILL reads the login's rights under a lock that the session's SET PASSWORD may hold.
+  // The two then deadlock, and nobody can log in.
+  async findMissingSetup(query, account) {
+    if ((await query("SELECT 1 WHERE CURRENT_ROLE() <> 'NONE'")).length > 0) return undefined
+    const sql = `CREATE ROLE IF NOT EXISTS mintonce_role; GRANT mintonce_role TO ${account}; SET DEFAULT ROLE mintonce_role TO ${account};`
+    return `The login needs an active role, or ending a session can deadlock MySQL. Run as an administrator: ${sql}`
+  },
   users: `
     WITH RECURSIVE administrators AS (${ADMINISTRATORS}
       UNION SELECT TO_USER, TO_HOST FROM mysql.role_edges JOIN administrators ON FROM_USER = User AND FROM_HOST = Host)

@@ -59,10 +59,10 @@ function testTls(kit: Kit): void {
     const login = { username, password: undefined, tls: { ...server().endpoint.tls, cert, key } }
     expect(await problemOf(kit, { username, password: undefined })).toMatchObject({ reason: 'LoginRefused' })
 
-    for (let missing = isPostgresql ? 1 : 3; missing > 0; missing--) {
+    for (let missing = { postgresql: 1, mysql: 4, mariadb: 3 }[kit.engine]; missing > 0; missing--) {
       const problem = await problemOf(kit, login)
       expect(problem?.reason).toBe('NotPrepared')
-      await asAdmin(/GRANT .*;/.exec(problem?.message ?? '')?.[0] ?? '')
+      await asAdmin(/(CREATE ROLE|GRANT) .*;/.exec(problem?.message ?? '')?.[0] ?? '')
     }
     const user = kit.account({}, kit.open(login))
     expect(await user.admits(await user.live())).toBe(true)
@@ -85,14 +85,20 @@ function testOutages(kit: Kit): void {
     expect(await user.admits(await user.live())).toBe(true)
 
     proxy.cutsFrom = 0
-    expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({ problem: { reason: 'Unreachable' } })
+    expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({
+      problem: { reason: 'Unreachable' },
+    })
     proxy.cutsFrom = Number.POSITIVE_INFINITY
     await user.apply()
   })
 
   test('a read-only server gets no write', async () => {
     const setReadOnly = (is: boolean) =>
-      asAdmin(isPostgresql ? `ALTER ROLE mintonce SET default_transaction_read_only = ${is}` : `SET GLOBAL read_only = ${is}`)
+      asAdmin(
+        isPostgresql
+          ? `ALTER ROLE mintonce SET default_transaction_read_only = ${is}`
+          : `SET GLOBAL read_only = ${is}`,
+      )
     const database = open()
     const user = account({}, database)
     const password = await user.mint()

@@ -2,10 +2,21 @@
 import { randomBytes } from 'node:crypto'
 import { expect, onTestFinished } from 'vitest'
 import { formats } from '../../../src/formats/index.ts'
-import type { Database, Endpoint, UserResult, WantedPassword, WantedUser } from '../../../src/operator/database.ts'
+import type {
+  Database,
+  Endpoint,
+  UserResult,
+  WantedPassword,
+  WantedUser,
+} from '../../../src/operator/database.ts'
 import { openDatabase } from '../../../src/operator/open-database.ts'
 import { SERVERS } from '../../../src/operator/servers/index.ts'
-import { type Client, type ClientOptions, type DatabaseServer, newPassword } from '../../support/databases/server.ts'
+import {
+  type Client,
+  type ClientOptions,
+  type DatabaseServer,
+  newPassword,
+} from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 
 export const OWNER = 'db/orders'
@@ -34,7 +45,10 @@ export function createKit(engine: Endpoint['engine'], server: () => DatabaseServ
       close,
       async converge(owner, users) {
         const answer = await converge(owner, users)
-        const secrets = [...verifiers.map((verifier) => verifier.slice(-24)), endpoint.password || 'no password']
+        const secrets = [
+          ...verifiers.map((verifier) => verifier.slice(-24)),
+          endpoint.password || 'no password',
+        ]
         expect(secrets.filter((secret) => JSON.stringify(answer).includes(secret))).toEqual([])
         return answer
       },
@@ -48,7 +62,9 @@ export function createKit(engine: Endpoint['engine'], server: () => DatabaseServ
   }
 
   async function verifierOf(password: string): Promise<string> {
-    const verifier = await formats.get(SERVERS[engine].format)?.derive({ username: '', password }, { randomBytes })
+    const verifier = await formats
+      .get(SERVERS[engine].format)
+      ?.derive({ username: '', password }, { randomBytes })
     verifiers.push(verifier ?? '')
     return verifier ?? ''
   }
@@ -128,7 +144,10 @@ async function resultOf(database: Database, owner: string, user: WantedUser): Pr
   return answer.results[0] as UserResult
 }
 
-async function admits(server: DatabaseServer, ...login: Parameters<DatabaseServer['connect']>): Promise<boolean> {
+async function admits(
+  server: DatabaseServer,
+  ...login: Parameters<DatabaseServer['connect']>
+): Promise<boolean> {
   try {
     ;(await server.connect(...login)).close()
     return true

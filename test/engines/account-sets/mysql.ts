@@ -42,7 +42,10 @@ function testPrivileges({ account, asAdmin, open }: Kit): void {
     expect(state).toBe('Failed')
     await asAdmin(/GRANT SELECT .*;/.exec(message)?.[0] ?? '')
     await user.apply()
-    expect([await may(user, password, 'USE `a%``?`'), await may(user, password, 'USE `ab``?`')]).toEqual([true, false])
+    expect([await may(user, password, 'USE `a%``?`'), await may(user, password, 'USE `ab``?`')]).toEqual([
+      true,
+      false,
+    ])
   })
 
   test('a view still works after its definer is revoked', async () => {
@@ -59,7 +62,10 @@ function testWaysIn({ account, asAdmin, engine }: Kit): void {
   test('a name that also exists at another host is refused', async () => {
     const user = account({ adopt: true })
     await asAdmin(`CREATE USER '${user.username}'@'10.%' IDENTIFIED BY 'earlier'`)
-    expect(await user.settle()).toMatchObject({ state: 'Failed', message: expect.stringContaining('another host') })
+    expect(await user.settle()).toMatchObject({
+      state: 'Failed',
+      message: expect.stringContaining('another host'),
+    })
   })
 
   test('a changed, expired or second password is put right', async () => {
@@ -81,14 +87,17 @@ function testWaysIn({ account, asAdmin, engine }: Kit): void {
   test('an event of a revoked user may change its password, but the user stays locked', async () => {
     const user = account({ privileges: ['EVENT'] })
     const session = await user.connect(await user.live())
-    const change = engine === 'mysql' ? `ALTER USER CURRENT_USER IDENTIFIED BY 'own'` : "SET PASSWORD = PASSWORD('own')"
+    const change =
+      engine === 'mysql' ? `ALTER USER CURRENT_USER IDENTIFIED BY 'own'` : "SET PASSWORD = PASSWORD('own')"
     await session.query(`CREATE EVENT my_app.again ON SCHEDULE EVERY 1 SECOND DO ${change}`)
     await asAdmin('SET GLOBAL event_scheduler = ON')
     onTestFinished(async () => void (await asAdmin('DROP EVENT my_app.again')))
     user.revoke()
     await user.apply()
     const stored = async () =>
-      JSON.stringify(await asAdmin(`SELECT HEX(authentication_string) FROM mysql.user WHERE User = '${user.username}'`))
+      JSON.stringify(
+        await asAdmin(`SELECT HEX(authentication_string) FROM mysql.user WHERE User = '${user.username}'`),
+      )
     await asAdmin(`ALTER USER ${user.sql} IDENTIFIED BY 'other'`)
     const before = await stored()
     await eventually('the event has run', async () => (await stored()) !== before)

@@ -54,14 +54,18 @@ function testRoles({ account, asAdmin }: Kit): void {
   test('a role that does not exist holds up neither a mint nor a revoke', async () => {
     const user = account({ memberOf: ['missing'] })
     const password = await user.mint()
-    expect(await user.settle()).toMatchObject({ state: 'Failed', message: expect.stringContaining('"missing"') })
+    expect(await user.settle()).toMatchObject({
+      state: 'Failed',
+      message: expect.stringContaining('"missing"'),
+    })
     expect(await user.admits(password)).toBe(true)
     user.revoke()
     await user.apply()
   })
 
   test('from version 16 on, the login needs ADMIN on a role, and the status prints the GRANT', async () => {
-    const isOld = (await asAdmin("SELECT WHERE current_setting('server_version_num')::int < 160000")).length > 0
+    const isOld =
+      (await asAdmin("SELECT WHERE current_setting('server_version_num')::int < 160000")).length > 0
     const user = account({ memberOf: ['pg_execute_server_program'] })
     const { state, message = '' } = await user.settle()
     expect(state).toBe(isOld ? 'Applied' : 'Failed')
@@ -146,7 +150,9 @@ function testBlockedRevokes({ account, asAdmin, open, server }: Kit): void {
 
   test('a session that has passed the login, but is not yet listed, is ended too', async () => {
     const user = account()
-    const login = user.connect(await user.live(), { options: '-c post_auth_delay=900' }).catch(() => undefined)
+    const login = user
+      .connect(await user.live(), { options: '-c post_auth_delay=900' })
+      .catch(() => undefined)
     const HIDDEN = `SELECT FROM pg_locks WHERE classid = 'pg_database'::regclass
       AND pid NOT IN (SELECT pid FROM pg_stat_activity WHERE usename IS NOT NULL)`
     const LISTED = `SELECT FROM pg_stat_activity WHERE usename = '${user.username}'`
@@ -164,7 +170,10 @@ function testBlockedRevokes({ account, asAdmin, open, server }: Kit): void {
     onTestFinished(replica.stop)
     const { port } = replica
     expect(await open({ port }).converge(OWNER, [])).toMatchObject({ problem: { reason: 'ReadOnly' } })
-    const user = account({ countsSessions: true }, open({ replicas: [{ host: server().endpoint.host, port }] }))
+    const user = account(
+      { countsSessions: true },
+      open({ replicas: [{ host: server().endpoint.host, port }] }),
+    )
     const password = await user.live()
     await eventually('the replica has the user', () => user.admits(password, { port }))
     await user.connect(password, { port })

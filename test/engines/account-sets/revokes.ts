@@ -22,7 +22,9 @@ function testSessions({ account, isPostgresql, engine }: Kit): void {
     const password = await user.live()
     const [idle, busy] = [await user.connect(password), await user.connect(password)]
     const bystander = await other.connect(await other.live())
-    const sleeping = busy.query(isPostgresql ? 'SELECT pg_sleep(900)' : 'SELECT SLEEP(900)').catch(() => undefined)
+    const sleeping = busy
+      .query(isPostgresql ? 'SELECT pg_sleep(900)' : 'SELECT SLEEP(900)')
+      .catch(() => undefined)
     user.revoke()
     await user.apply()
     await sleeping
@@ -43,15 +45,19 @@ function testSessions({ account, isPostgresql, engine }: Kit): void {
 
   test('a revoke and a mint together end the earlier sessions, also one that keeps setting its password', async () => {
     const user = account()
-    const session = await user.connect(await user.live())
-    const insisting = (async () => {
-      while (await isAlive(session)) await session.query(SET_OWN_PASSWORD).catch(() => undefined)
-    })()
-    user.revoke()
-    const password = await user.live()
-    expect(await isAlive(session)).toBe(false)
-    await insisting
-    expect(await user.admits('own')).toBe(false)
+    let password = await user.live()
+    // Without the login's role, MySQL deadlocks in about every second round.
+    for (let round = 0; round < 8; round++) {
+      const session = await user.connect(password)
+      const insisting = (async () => {
+        while (await isAlive(session)) await session.query(SET_OWN_PASSWORD).catch(() => undefined)
+      })()
+      user.revoke()
+      password = await user.live()
+      expect(await isAlive(session)).toBe(false)
+      await insisting
+      expect(await user.admits('own')).toBe(false)
+    }
 
     const later = await user.connect(password)
     await user.live()

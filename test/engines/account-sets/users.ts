@@ -47,14 +47,19 @@ function testPasswords({ account, asAdmin, unlock, isPostgresql, engine }: Kit):
     expect([await user.admits('not-a-verifier'), await user.admits(password)]).toEqual([false, true])
   })
 
-  const longest = { postgresql: `${'é'.repeat(31)}x`, mysql: 'é'.repeat(32), mariadb: 'é'.repeat(128) }[engine]
-  test.each([`o'b"r\`i\\e?n; -- $1`, 'a%_@b', 'Jürgen 名', longest])('the name %s stays text', async (username) => {
-    const user = account({ username, ...(isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }) })
-    const session = await user.connect(await user.live(), { database: 'my_app' })
-    user.revoke()
-    await user.apply()
-    expect(await isAlive(session)).toBe(false)
-  })
+  const longest = { postgresql: `${'é'.repeat(31)}x`, mysql: 'é'.repeat(32), mariadb: 'é'.repeat(128) }[
+    engine
+  ]
+  test.each([`o'b"r\`i\\e?n; -- $1`, 'a%_@b', 'Jürgen 名', longest])(
+    'the name %s stays text',
+    async (username) => {
+      const user = account({ username, ...(isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }) })
+      const session = await user.connect(await user.live(), { database: 'my_app' })
+      user.revoke()
+      await user.apply()
+      expect(await isAlive(session)).toBe(false)
+    },
+  )
 
   test('a name that is too long is refused', async () => {
     const result = await account({ username: `${longest}x` }).settle()
@@ -81,7 +86,10 @@ function testOwners({ account, asAdmin, createUser, isPostgresql, open, server }
     const user = account()
     await asAdmin(createUser(user.sql, 'earlier'))
     user.secret.write({ is: 'revoked', id: 'refused' })
-    expect(await user.settle()).toMatchObject({ state: 'Failed', message: expect.stringContaining('adopt: true') })
+    expect(await user.settle()).toMatchObject({
+      state: 'Failed',
+      message: expect.stringContaining('adopt: true'),
+    })
 
     user.secret.write({ is: 'notIssued' })
     user.spec = { adopt: true }
@@ -110,7 +118,9 @@ function testOwners({ account, asAdmin, createUser, isPostgresql, open, server }
 
   test("a superuser and the operator's login are never adopted", async () => {
     const [superuser, member] = [account({ adopt: true }), account({ adopt: true })]
-    await asAdmin(`${createUser(superuser.sql, 'earlier')}; ${createUser(member.sql, 'earlier')}; CREATE ROLE boss`)
+    await asAdmin(
+      `${createUser(superuser.sql, 'earlier')}; ${createUser(member.sql, 'earlier')}; CREATE ROLE boss`,
+    )
     for (const name of [superuser.sql, 'boss']) {
       await asAdmin(isPostgresql ? `ALTER ROLE ${name} SUPERUSER` : `GRANT SUPER ON *.* TO ${name}`)
     }
@@ -227,7 +237,10 @@ function testPasses({ account, asAdmin, open, server, isPostgresql, verifierOf }
   })
 
   test('sessions are counted, with their addresses', async () => {
-    const [user, other] = [account({ username: 'counted', countsSessions: true }), account({ username: 'COUNTED' })]
+    const [user, other] = [
+      account({ username: 'counted', countsSessions: true }),
+      account({ username: 'COUNTED' }),
+    ]
     await other.connect(await other.live())
     const password = await user.live()
     await Promise.all([user.connect(password), user.connect(password)])

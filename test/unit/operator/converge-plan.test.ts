@@ -18,7 +18,8 @@ const user = (note: Partial<Note> | undefined, more: Partial<FoundUser> = {}): F
   note: note && { owner, ...note },
 })
 const locked = (note: Partial<Note> = {}) => user(note, { isLocked: true })
-const serving = (note: Partial<Note> = {}, more: Partial<FoundUser> = {}) => user({ passwordId: 'p1', ...note }, more)
+const serving = (note: Partial<Note> = {}, more: Partial<FoundUser> = {}) =>
+  user({ passwordId: 'p1', ...note }, more)
 const foreign = user(undefined)
 const app = { memberOf: 'app' }
 const select = { privilege: 'SELECT', database: 'shop' }
@@ -33,7 +34,13 @@ const planFor = (wanted: Wanted, found: FoundUser | undefined, more: Partial<Sit
   })
 
 const REVOKE = 'lock endSessions note'
-type Row = [name: string, wanted: Wanted, found: FoundUser | undefined, expected: string, more?: Partial<Situation>]
+type Row = [
+  name: string,
+  wanted: Wanted,
+  found: FoundUser | undefined,
+  expected: string,
+  more?: Partial<Situation>,
+]
 
 // biome-ignore format: a table
 const STEPS: readonly Row[] = [
@@ -117,7 +124,10 @@ describe('the plan for a user', () => {
   })
 
   test.each(REFUSALS)('refuses %s', (...[, wanted, found, expected, more]) => {
-    expect(planFor(wanted, found, more)).toMatchObject({ steps: [], refusal: expect.stringContaining(expected) })
+    expect(planFor(wanted, found, more)).toMatchObject({
+      steps: [],
+      refusal: expect.stringContaining(expected),
+    })
   })
 
   test('names a revoke in the note only after the sessions have ended', () => {

@@ -17,7 +17,17 @@ function answer(sql: string, fields: object): readonly object[] {
     throw Object.assign(new Error(message), { sql, ...fields })
   }
   if (sql === 'SHOW GRANTS') return [{ grant: 'GRANT ALL PRIVILEGES ON *.* TO mintonce' }]
-  return [{ name: 'mintonce', login: 'mintonce@%', createsRoles: true, lacks: [], rolname: 'jane', gid: 'g', database: 'd' }]
+  return [
+    {
+      name: 'mintonce',
+      login: 'mintonce@%',
+      createsRoles: true,
+      lacks: [],
+      rolname: 'jane',
+      gid: 'g',
+      database: 'd',
+    },
+  ]
 }
 
 function fakeDrivers(fields: object): void {
@@ -46,12 +56,21 @@ test.each([
   fakeDrivers(fields)
   const { port } = await serve(() => undefined)
   const login = { username: 'mintonce', password: PASSWORD }
-  const endpoint: Endpoint = { engine, host: '127.0.0.1', port, ...login, replicas: [], tls: { mode: 'disable' } }
+  const endpoint: Endpoint = {
+    engine,
+    host: '127.0.0.1',
+    port,
+    ...login,
+    replicas: [],
+    tls: { mode: 'disable' },
+  }
   const connection = await SERVERS[engine].connect(endpoint, endpoint)
   onTestFinished(connection.close)
 
   const change = { do: 'setPassword', verifier: VERIFIER, validUntil: 0, note: { owner: 'o' } } as const
-  const error = inspect(await connection.change('jane', change).catch((caught: unknown) => caught), { depth: 9 })
+  const error = inspect(await connection.change('jane', change).catch((caught: unknown) => caught), {
+    depth: 9,
+  })
   expect(error).toContain('refused near ALTER')
   expect(error).not.toContain(VERIFIER.slice(0, 6))
   expect(error).not.toContain(PASSWORD.slice(0, 6))

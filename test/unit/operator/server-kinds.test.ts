@@ -45,8 +45,18 @@ test.each([
 })
 
 test('a note is read back, and other comments are not notes', () => {
-  const note = { owner: 'db/orders', passwordId: 'p', revokeId: 'r', role: 'app', rights: [{ memberOf: 'app' }] }
+  const note = {
+    owner: 'db/orders',
+    passwordId: 'p',
+    revokeId: 'r',
+    role: 'app',
+    rights: [{ memberOf: 'app' }],
+  }
   expect(readNote(writeNote(note))).toEqual(note)
-  for (const text of [null, 'for Jane', '[]', '{"mintonce":{"owner":1}}']) expect(readNote(text)).toBeUndefined()
-  expect(readNote('{"mintonce":{"owner":"o","rights":[1,{"memberOf":2}]}}')).toEqual({ owner: 'o', rights: [] })
+  for (const text of [null, 'for Jane', '[]', '{"mintonce":{"owner":1}}'])
+    expect(readNote(text)).toBeUndefined()
+  expect(readNote('{"mintonce":{"owner":"o","rights":[1,{"memberOf":2}]}}')).toEqual({
+    owner: 'o',
+    rights: [],
+  })
 })
