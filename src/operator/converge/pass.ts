@@ -15,8 +15,9 @@ const namesOf = (users: readonly WantedUser[]) => users.map((user) => user.usern
 export async function runPass(pass: Pass, users: readonly WantedUser[]): Promise<readonly UserResult[]> {
   const { server, owner, hosts } = pass
   // The plan refuses the other names, and the server might refuse a whole query for one of them.
-  const valid = users.filter((user) => findUsernameProblem(server.engine, user.username) === undefined)
-  const roles = [...new Set(valid.flatMap(rolesOf))]
+  const isValid = (name: string) => findUsernameProblem(server.engine, name) === undefined
+  const valid = users.filter((user) => isValid(user.username))
+  const roles = [...new Set(valid.flatMap(rolesOf))].filter(isValid)
   const found = valid.length > 0 ? await hosts.primary.findUsers(namesOf(valid)) : undefined
   const loginRoles = roles.length > 0 ? await hosts.primary.findLoginRoles(roles) : []
   // biome-ignore lint/style/noRestrictedGlobals: the time is only reported, and nothing here depends on it

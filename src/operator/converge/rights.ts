@@ -1,7 +1,7 @@
 /** The rights that a user should have, and the steps that lead there. */
 import type { Endpoint, WantedUser } from '../database.ts'
 import type { Change, FoundUser, Note, Right } from '../servers/connection.ts'
-import { expandPrivilege, findPrivilegeProblem, SERVERS } from '../servers/index.ts'
+import { expandPrivilege, findPrivilegeProblem, findUsernameProblem, SERVERS } from '../servers/index.ts'
 
 export type Server = Pick<Endpoint, 'engine' | 'database'>
 type Spec = Pick<WantedUser, 'role' | 'memberOf' | 'privileges'>
@@ -12,11 +12,15 @@ export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [
 
 /** Why this server cannot give the rights of the spec. */
 export function findRightsProblem({ engine, database }: Server, spec: Spec): string | undefined {
-  const { roleFields } = SERVERS[engine]
+  const { roleFields, builtInRoles } = SERVERS[engine]
   if (spec.role !== undefined && !roleFields.includes('role'))
     return `${engine} does not support role. Use privileges.`
   if (spec.memberOf?.length && !roleFields.includes('memberOf'))
     return `${engine} does not support memberOf. Use privileges.`
+  for (const role of rolesOf(spec)) {
+    const problem = builtInRoles?.test(role) ? undefined : findUsernameProblem(engine, role)
+    if (problem !== undefined) return `The role ${JSON.stringify(role)} ${problem}. Correct the account.`
+  }
   for (const privilege of spec.privileges ?? []) {
     const problem = findPrivilegeProblem(engine, privilege)
     if (problem !== undefined) return `The privilege ${JSON.stringify(privilege)} ${problem}.`

@@ -96,6 +96,8 @@ export interface Driver {
   readonly verifier: RegExp
   /** Which of the fields for roles it supports. */
   readonly roleFields: readonly ('role' | 'memberOf')[]
+  /** Matches the server's own roles, whose names are reserved. */
+  readonly builtInRoles?: RegExp
   /** The privileges on a database that the operator can grant. */
   readonly privileges: readonly string[]
   readonly findNameProblem: (name: string) => string | undefined

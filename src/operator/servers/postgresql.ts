@@ -35,6 +35,7 @@ const MAX_NAME_BYTES = 63
 export const postgresql: Driver = {
   verifier: scramSha256.canonical,
   roleFields: ['role', 'memberOf'],
+  builtInRoles: /^pg_\w{1,60}$/,
   privileges: [],
   findNameProblem(name) {
     if (utf8(name).length > MAX_NAME_BYTES) return `is longer than ${MAX_NAME_BYTES} bytes`

@@ -11,7 +11,7 @@ export function testUsers(kit: Kit): void {
   testPasses(kit)
 }
 
-function testPasswords({ account, asAdmin, unlock, isPostgresql, engine }: Kit): void {
+function testPasswords({ account, asAdmin, unlock, isPostgresql, engine, open }: Kit): void {
   test('a new user is locked, and admits nobody even if it is unlocked by hand', async () => {
     const user = account()
     expect(await user.apply()).toEqual({ username: user.username, secretVersion: '1', state: 'Applied' })
@@ -64,6 +64,13 @@ function testPasswords({ account, asAdmin, unlock, isPostgresql, engine }: Kit):
   test('a name that is too long is refused', async () => {
     const result = await account({ username: `${longest}x` }).settle()
     expect(result).toMatchObject({ state: 'Failed', message: expect.stringContaining('is longer than') })
+  })
+
+  test('a name that the server cannot read holds up no other user', async () => {
+    const users = [account({ username: 'a\0😀' }), account({ memberOf: ['a\0😀'] }), account()]
+    const wanted = users.map((user) => user.wanted())
+    const results = [{ state: 'Failed' }, { state: 'Failed' }, { state: 'Applied' }]
+    expect(await open().converge(OWNER, wanted)).toMatchObject({ results })
   })
 
   test('a removed account is locked and keeps its user, and is not created', async () => {

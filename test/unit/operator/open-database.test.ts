@@ -94,6 +94,16 @@ describe('with a connection in memory', () => {
     expect(await open().database.converge('o', [user])).toMatchObject({ results: [{ state: 'Pending' }] })
   })
 
+  test('a grant that has no effect is reported', async () => {
+    const note = { owner: 'o', rights: [{ memberOf: 'app' }] }
+    const found = { isLocked: true, note, actsAs: [], rights: [] }
+    const { database } = open({ findUsers: async () => new Map([['jane', found]]) })
+    const user: WantedUser = { ...wanted(async () => user), memberOf: ['app'] }
+    expect(await database.converge('o', [user])).toMatchObject({
+      results: [{ state: 'Failed', message: expect.stringContaining('does not show them') }],
+    })
+  })
+
   test('an unexpected error does not reject, and its message is not shown', async () => {
     const { database } = open({ requireWritable: () => Promise.reject(new TypeError(PASSWORD)) })
     const answer = JSON.stringify(await database.converge('o', []))
