@@ -25,14 +25,14 @@ test.each([
   [{ alerts: true, labels: null }, ['PrometheusRule/mintonce']],
   [{ dashboard: true }, ['ConfigMap/mintonce-dashboard']],
   [null, []],
-])('without the helper, monitoring: %j adds %j', async (monitoring, added) => {
+])('without the helper and the operator, monitoring: %j adds %j', async (monitoring, added) => {
   const before = plain.map(nameOf)
   expect((await render({ monitoring })).map(nameOf).filter((name) => !before.includes(name))).toEqual(added)
 })
 
 test('the chart has the objects of install-monitoring.yaml, with the templates of Prometheus intact', async () => {
   const shipped = objectsIn(await readFile(join(scratch.path, 'install-monitoring.yaml'), 'utf8'))
-  expect(shipped).toHaveLength(5)
+  expect(shipped).toHaveLength(7)
   expect(objects).toEqual(expect.arrayContaining([...shipped]))
 })
 
@@ -45,6 +45,7 @@ test('labels go on the objects that Prometheus selects', async () => {
     'PrometheusRule',
     'ServiceMonitor',
     'ServiceMonitor',
+    'ServiceMonitor',
   ])
 })
 
@@ -52,6 +53,7 @@ test.each(['standalone', 'platform-cert-manager'])('%s: each Deployment is scrap
   expect(jobsIn(await render({ ...EVERYTHING, variant }))).toEqual([
     { job: 'mintonce-apiserver-metrics', deployment: 'mintonce-apiserver', honorLabels: false },
     { job: 'mintonce-logins-metrics', deployment: 'mintonce-logins', honorLabels: true },
+    { job: 'mintonce-operator-metrics', deployment: 'mintonce-operator', honorLabels: true },
   ])
 })
 
@@ -77,6 +79,12 @@ const API_SERVICE = 'aggregator_unavailable_apiservice{name="v1alpha1.credential
 const TIMER = { 'mintonce_expiry_info{mode="timer"}': '1x30' }
 const helper = (pod: string) => `up{job="mintonce-logins-metrics",pod="${pod}"}`
 const stuck = (reason: string) => `mintonce_login_stuck{namespace="shop",login="orders",reason="${reason}"}`
+const blocked = (reason: string) => stuck(reason).replace('stuck', 'rotation_blocked')
+const DEGRADED = 'mintonce_login_degraded{namespace="shop",login="orders"}'
+const OPERATOR = 'up{job="mintonce-operator-metrics"}'
+const WATCHES = 'mintonce_accountset_operator_ready'
+const set = (reason: string) =>
+  `mintonce_accountset_ready{namespace="db",accountset="orders",reason="${reason}"}`
 const pods = (name: string, ...values: readonly string[]) =>
   Object.fromEntries(values.map((each, pod) => [`mintonce_${name}{pod="${pod}"}`, each]))
 const looks = (...values: readonly string[]) => pods('expiry_last_look_timestamp_seconds', ...values)
@@ -126,6 +134,32 @@ const CASES: readonly (readonly [what: string, series: Record<string, string>, a
   ['the helper loses its pods', { [helper('a')]: '1x5 stale' }, 'LoginsDown'],
   ['the helper gets a new pod', { [helper('a')]: '1x5 stale', [helper('b')]: '_x8 1x22' }],
   ['one of two helpers answers', { [helper('a')]: '0x30', [helper('b')]: '1x30' }],
+  [
+    'the helper answers, and may not list Logins',
+    { [helper('a')]: '1x30', ...pods('login_helper_ready', '0x30') },
+    'LoginsNotWatched',
+  ],
+  ['the helper loses its watches for three minutes', pods('login_helper_ready', '1x26 0x3')],
+  ['one of two helpers watches', pods('login_helper_ready', '0x30', '1x30')],
+  [
+    'a blocked rotation changes its reason',
+    { [blocked('A')]: '1x20 stale', [blocked('B')]: '_x21 1x9' },
+    'LoginRotationBlocked',
+  ],
+  ['a rotation is blocked for ten minutes', { [blocked('A')]: '_x20 1x10' }],
+  ['a Login has only a warning', { [blocked('NoReaders')]: '0x30' }],
+  ['a workload stays unready after a rotation', { [DEGRADED]: '0x25 1x4' }, 'LoginDegraded'],
+  ['a workload recovers after a rotation', { [DEGRADED]: '1x25 0x4' }],
+  [
+    'an AccountSet fails for changing reasons',
+    { [set('A')]: '0x25 stale', [set('B')]: '_x26 0x4' },
+    'AccountSetNotReady',
+  ],
+  ['a database restarts', { [set('Applied')]: '1x25 stale', [set('A')]: '_x26 0x4' }],
+  ['an AccountSet is repaired', { [set('A')]: '0x25 stale', [set('Applied')]: '_x26 1x4' }],
+  ['the operator works', { [OPERATOR]: '1x30', [WATCHES]: '1x30' }],
+  ['the operator cannot watch', { [OPERATOR]: '1x30', [WATCHES]: '0x30' }, 'OperatorDown'],
+  ['the operator loses its pods', { [OPERATOR]: '1x5 stale', [WATCHES]: '1x5 stale' }, 'OperatorDown'],
 ]
 
 test.for(CASES)('%s', async ([, series, alert]) => {
