@@ -20,7 +20,6 @@ export async function runPass(pass: Pass, users: readonly WantedUser[]): Promise
   const roles = [...new Set(valid.flatMap(rolesOf))].filter(isValid)
   const found = valid.length > 0 ? await hosts.primary.findUsers(namesOf(valid)) : undefined
   const loginRoles = roles.length > 0 ? await hosts.primary.findLoginRoles(roles) : []
-  // biome-ignore lint/style/noRestrictedGlobals: the time is only reported, and nothing here depends on it
   const checkedAt = new Date().toISOString()
   const look = await lookAtSessions(
     hosts,
