@@ -11,7 +11,7 @@ export function testUsers(kit: Kit): void {
   testPasses(kit)
 }
 
-function testPasswords({ account, asAdmin, unlock, isPostgresql, engine }: Kit): void {
+function testPasswords({ account, asAdmin, unlock, isPostgresql, engine, open }: Kit): void {
   test('a new user is locked, and admits nobody even if it is unlocked by hand', async () => {
     const user = account()
     expect(await user.apply()).toEqual({ username: user.username, secretVersion: '1', state: 'Applied' })
@@ -47,18 +47,30 @@ function testPasswords({ account, asAdmin, unlock, isPostgresql, engine }: Kit):
     expect([await user.admits('not-a-verifier'), await user.admits(password)]).toEqual([false, true])
   })
 
-  const longest = { postgresql: `${'é'.repeat(31)}x`, mysql: 'é'.repeat(32), mariadb: 'é'.repeat(128) }[engine]
-  test.each([`o'b"r\`i\\e?n; -- $1`, 'a%_@b', 'Jürgen 名', longest])('the name %s stays text', async (username) => {
-    const user = account({ username, ...(isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }) })
-    const session = await user.connect(await user.live(), { database: 'my_app' })
-    user.revoke()
-    await user.apply()
-    expect(await isAlive(session)).toBe(false)
-  })
+  const longest = { postgresql: `${'é'.repeat(31)}x`, mysql: 'é'.repeat(32), mariadb: 'é'.repeat(128) }[
+    engine
+  ]
+  test.each([`o'b"r\`i\\e?n; -- $1`, 'a%_@b', 'Jürgen 名', longest])(
+    'the name %s stays text',
+    async (username) => {
+      const user = account({ username, ...(isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }) })
+      const session = await user.connect(await user.live(), { database: 'my_app' })
+      user.revoke()
+      await user.apply()
+      expect(await isAlive(session)).toBe(false)
+    },
+  )
 
   test('a name that is too long is refused', async () => {
     const result = await account({ username: `${longest}x` }).settle()
     expect(result).toMatchObject({ state: 'Failed', message: expect.stringContaining('is longer than') })
+  })
+
+  test('a name that the server cannot read holds up no other user', async () => {
+    const users = [account({ username: 'a\0😀' }), account({ memberOf: ['a\0😀'] }), account()]
+    const wanted = users.map((user) => user.wanted())
+    const results = [{ state: 'Failed' }, { state: 'Failed' }, { state: 'Applied' }]
+    expect(await open().converge(OWNER, wanted)).toMatchObject({ results })
   })
 
   test('a removed account is locked and keeps its user, and is not created', async () => {
@@ -81,7 +93,10 @@ function testOwners({ account, asAdmin, createUser, isPostgresql, open, server }
     const user = account()
     await asAdmin(createUser(user.sql, 'earlier'))
     user.secret.write({ is: 'revoked', id: 'refused' })
-    expect(await user.settle()).toMatchObject({ state: 'Failed', message: expect.stringContaining('adopt: true') })
+    expect(await user.settle()).toMatchObject({
+      state: 'Failed',
+      message: expect.stringContaining('adopt: true'),
+    })
 
     user.secret.write({ is: 'notIssued' })
     user.spec = { adopt: true }
@@ -110,7 +125,9 @@ function testOwners({ account, asAdmin, createUser, isPostgresql, open, server }
 
   test("a superuser and the operator's login are never adopted", async () => {
     const [superuser, member] = [account({ adopt: true }), account({ adopt: true })]
-    await asAdmin(`${createUser(superuser.sql, 'earlier')}; ${createUser(member.sql, 'earlier')}; CREATE ROLE boss`)
+    await asAdmin(
+      `${createUser(superuser.sql, 'earlier')}; ${createUser(member.sql, 'earlier')}; CREATE ROLE boss`,
+    )
     for (const name of [superuser.sql, 'boss']) {
       await asAdmin(isPostgresql ? `ALTER ROLE ${name} SUPERUSER` : `GRANT SUPER ON *.* TO ${name}`)
     }
@@ -227,7 +244,10 @@ function testPasses({ account, asAdmin, open, server, isPostgresql, verifierOf }
   })
 
   test('sessions are counted, with their addresses', async () => {
-    const [user, other] = [account({ username: 'counted', countsSessions: true }), account({ username: 'COUNTED' })]
+    const [user, other] = [
+      account({ username: 'counted', countsSessions: true }),
+      account({ username: 'COUNTED' }),
+    ]
     await other.connect(await other.live())
     const password = await user.live()
     await Promise.all([user.connect(password), user.connect(password)])

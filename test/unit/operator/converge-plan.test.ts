@@ -18,7 +18,8 @@ const user = (note: Partial<Note> | undefined, more: Partial<FoundUser> = {}): F
   note: note && { owner, ...note },
 })
 const locked = (note: Partial<Note> = {}) => user(note, { isLocked: true })
-const serving = (note: Partial<Note> = {}, more: Partial<FoundUser> = {}) => user({ passwordId: 'p1', ...note }, more)
+const serving = (note: Partial<Note> = {}, more: Partial<FoundUser> = {}) =>
+  user({ passwordId: 'p1', ...note }, more)
 const foreign = user(undefined)
 const app = { memberOf: 'app' }
 const select = { privilege: 'SELECT', database: 'shop' }
@@ -33,7 +34,13 @@ const planFor = (wanted: Wanted, found: FoundUser | undefined, more: Partial<Sit
   })
 
 const REVOKE = 'lock endSessions note'
-type Row = [name: string, wanted: Wanted, found: FoundUser | undefined, expected: string, more?: Partial<Situation>]
+type Row = [
+  name: string,
+  wanted: Wanted,
+  found: FoundUser | undefined,
+  expected: string,
+  more?: Partial<Situation>,
+]
 
 // biome-ignore format: a table
 const STEPS: readonly Row[] = [
@@ -103,6 +110,7 @@ const REFUSALS: readonly Row[] = [
   ['a malformed verifier', { password: { ...live, verifier: `${SCRAM}'` } }, locked(), 'well-formed'],
   ["another server's verifier", { password: onMariadb }, locked(), 'well-formed'],
   ['a malformed deadline', { password: { ...live, expiresAt: 'soon' } }, locked(), 'deadline'],
+  ['a role whose name would be cut', { role: 'x'.repeat(64) }, serving(), '63 bytes'],
   ['privileges on PostgreSQL', { privileges: ['SELECT'] }, serving(), 'use role or memberOf'],
   ['role on MariaDB', { password: onMariadb, role: 'app' }, serving(), 'does not support role', { server: MARIADB }],
   ['memberOf on MariaDB', { password: onMariadb, memberOf: ['app'] }, serving(), 'does not support memberOf', { server: MARIADB }],
@@ -117,7 +125,10 @@ describe('the plan for a user', () => {
   })
 
   test.each(REFUSALS)('refuses %s', (...[, wanted, found, expected, more]) => {
-    expect(planFor(wanted, found, more)).toMatchObject({ steps: [], refusal: expect.stringContaining(expected) })
+    expect(planFor(wanted, found, more)).toMatchObject({
+      steps: [],
+      refusal: expect.stringContaining(expected),
+    })
   })
 
   test('names a revoke in the note only after the sessions have ended', () => {
