@@ -85,6 +85,7 @@ export async function readPages<T>(fetch: Fetch, request: Omit<ListRequest<T>, '
       continue
     }
     if (!page.next) return page.resourceVersion
+    if (page.next === next) throw new CallError('the pages never end')
     next = page.next
     const fitting = Math.ceil((limit * PAGE.wantedBytes) / page.bytes)
     limit = Math.min(fitting, limit * PAGE.growth, PAGE.maxItems)
