@@ -35,7 +35,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
     flag: {
       name: 'template',
       value: 'TEXT',
-      help: "text with {username} and {password} (default: the address)",
+      help: 'text with {username} and {password} (default: the address)',
     },
     check: checkTemplate,
     render: ({ status }, template = '') => fillTemplate(template, status),

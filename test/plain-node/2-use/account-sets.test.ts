@@ -108,7 +108,10 @@ test(`${ROTATIONS} rotations refuse no login, and the last waits for a client wi
   })
 
   await requestRotation(ROTATIONS)
-  const message = codeOf('#sets-waiting-output').trim().replace('10.244.0.17', podIP).replaceAll('web-b', user)
+  const message = codeOf('#sets-waiting-output')
+    .trim()
+    .replace('10.244.0.17', podIP)
+    .replaceAll('web-b', user)
   await retry(async () => expect(await page.run('#sets-waiting')).toBe(message))
   expect(await psql(copied, 'alter table made add column more int; select session_user')).toBe(user)
   expect((await get('-n shop pod copy')).status.phase).toBe('Running')
