@@ -2,7 +2,7 @@ import { fail, ok, type Result } from '../core/result.ts'
 import { nextTurn } from '../core/time-limit.ts'
 import type { KubeListOptions, Page } from './kube.ts'
 
-export type PageOptions = KubeListOptions & { readonly limit: number }
+type PageOptions = KubeListOptions & { readonly limit: number }
 type ListPage<T> = (options: PageOptions) => Promise<Result<Omit<Page<T>, 'resourceVersion'>>>
 
 /** Stops a list whose pages never end. */

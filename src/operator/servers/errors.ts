@@ -28,7 +28,7 @@ export class Outage extends Error {
   }
 }
 
-export const LOGIN_PAGE = 'docs/account-sets-login.md'
+const LOGIN_PAGE = 'docs/account-sets-login.md'
 
 export const nameOf = ({ host, port }: HostAndPort): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
