@@ -142,7 +142,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.trim().matches('^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[-0-9*?,/]+( +[-0-9*?,/]+){2}( +[-0-9A-Za-z*?,/]+){2})$')
-                          message: must have five fields, such as "0 3 1 * *", or be a macro such as @monthly
+                          message: must have five fields, such as "0 3 1 * *", or be a macro such as @monthly. L, W, @every and CRON_TZ are not supported; a time zone belongs in timeZone
                     timeZone:
                       description: The time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
                       type: string

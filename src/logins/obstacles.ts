@@ -12,6 +12,7 @@ export const OBSTACLE_REASONS = [
   'StaleKey',
   'RestartRefused',
   'ManualRestart',
+  'FailedRollout',
   'OrderedRollout',
   'NoRestart',
   'NoReaders',
@@ -49,6 +50,8 @@ interface Context extends Situation {
   readonly changesUsername: boolean
   /** The workloads that have pods. */
   readonly controllers: ReadonlySet<string | undefined>
+  /** Those that have a ready pod. */
+  readonly readyWorkloads: ReadonlySet<string | undefined>
 }
 
 /** Those that block come first. Empty with `spec.rotation.skipChecks`. */
@@ -62,6 +65,7 @@ export function findObstacles(situation: Situation): readonly Obstacle[] {
     usernameKeys: findKeysWith('username', situation),
     changesUsername: new Set(situation.accounts.map(({ username }) => username)).size > 1,
     controllers: new Set(situation.readers.map(({ controller }) => controller)),
+    readyWorkloads: new Set(situation.readers.filter(isReadyPod).map(({ controller }) => controller)),
   }
   const ofReaders = withoutControlledPods(situation.readers).flatMap((reader) =>
     RULES.flatMap((rule) => {
@@ -77,6 +81,9 @@ export function findObstacles(situation: Situation): readonly Obstacle[] {
 /** A workload that is scaled to zero at night starts again. A bare pod does not, and Knative keeps old revisions. */
 const willStartAgain = (reader: Consumer): boolean =>
   !isPod(reader) && !(reader.hindrance === 'Knative' && reader.isScaledToZero)
+
+const isReadyPod = ({ hasStarted, unreadySince }: Consumer): boolean =>
+  hasStarted === true && unreadySince === undefined
 
 function findKeysWith(field: 'username' | 'password', { spec }: Situation): ReadonlySet<string> {
   const templates = Object.entries(spec.secret?.data ?? {})
@@ -108,11 +115,21 @@ const describeNoReaders = ({ secretName }: Situation): Obstacle => ({
   message: `no pod, workload or CronJob reads Secret ${secretName}, so a rotation restarts nothing, and a copy of the password stops working: make the application read this Secret. If it uses the API or a copy that is kept up to date, set spec.restart: false, a long spec.overlapSeconds and spec.rotation.skipChecks: true`,
 })
 
-const ONE_ACCOUNT_OR_USERNAME =
-  'use one account in spec.credentials.names, or pass the user name too, from the key username'
+function adviseOnUsername(reader: Consumer, { spec }: Context): string {
+  const keys = allKeys(reader.uses)
+  const [key] =
+    Object.entries(spec.secret?.data ?? {}).find(
+      ([key, text]) => keys.includes(key) && text.includes('{password}') && text !== '{password}',
+    ) ?? []
+  const pass = key
+    ? `put {username} into spec.secret.data[${JSON.stringify(key)}]`
+    : 'pass the user name too, from the key username'
+  return `use one account in spec.credentials.names, or ${pass}. Keep the account with the user name that it has; each rotation then refuses logins for a few seconds`
+}
 
 /** As in the charts of Harbor, Authelia and Temporal. */
-const findFixedUsername: Rule = (reader, { changesUsername, passwordKeys, usernameKeys, accounts }) => {
+const findFixedUsername: Rule = (reader, context) => {
+  const { changesUsername, passwordKeys, usernameKeys, accounts } = context
   if (!changesUsername) return undefined
   const { variables, files, fixedFiles } = reader.uses
   const lacksUsername = (keys: readonly string[]) =>
@@ -128,7 +145,7 @@ const findFixedUsername: Rule = (reader, { changesUsername, passwordKeys, userna
   return {
     reason: 'FixedUsername',
     blocks: isWholePod && needsUsername,
-    message: `${who} takes the password from the Secret but not the user name, so after a rotation it tries one account with the other's password: ${ONE_ACCOUNT_OR_USERNAME}`,
+    message: `${who} takes the password from the Secret but not the user name, so after a rotation it tries one account with the other's password: ${adviseOnUsername(reader, context)}`,
   }
 }
 
@@ -180,7 +197,28 @@ const findHinderedRestart: Rule = (reader, { spec, accounts, passwordKeys, names
   return {
     reason,
     blocks: keepsOldPassword && !mayEndByItself,
-    message: `${cause}, so after a rotation of the only account its pods keep a password that no longer works: ${ADD_ACCOUNT}, or ${replace} after each rotation`,
+    message: `${cause}, so after a rotation of the only account its pods keep a password that no longer works: ${ADD_ACCOUNT}, or ${adviseOnHindrance(reader, replace)}`,
+  }
+}
+
+/** What a person can do before the rotation, so that it is not blocked. */
+function adviseOnHindrance({ hindrance }: Consumer, replace: string): string {
+  if (hindrance === undefined) return 'let the helper restart it'
+  if (hindrance === 'paused') return `${replace} now`
+  const isStrategy = hindrance === 'OnDelete' || hindrance === 'partition'
+  return isStrategy ? 'let a rolling update replace all its pods' : `${replace} after each rotation`
+}
+
+/** Its old pods are the only ones that run, and no restart can replace them. */
+const findFailedRollout: Rule = (reader, { spec, accounts, passwordKeys, readyWorkloads }) => {
+  if (spec.restart === false || !reader.hasFailedRollout) return undefined
+  const name = kubectlName(reader)
+  const hasOneAccount = accounts.length === 1
+  const effect = hasOneAccount ? 'of the only account ends the password of its working pods' : 'cannot finish'
+  return {
+    reason: 'FailedRollout',
+    blocks: hasOneAccount && readyWorkloads.has(name) && takesAny(keysAtStart(reader.uses), passwordKeys),
+    message: `the rollout of ${name} has passed its deadline, so a rotation ${effect}: make its new pods start, or roll it back`,
   }
 }
 
@@ -199,7 +237,7 @@ const findMissingRestart: Rule = (reader, { spec, passwordKeys }) => {
   return {
     reason: 'NoRestart',
     blocks: false,
-    message: `${kubectlName(reader)} keeps the old password after a rotation, because restart is false: remove spec.restart, mount the Secret without subPath, or add a Reloader annotation`,
+    message: `${kubectlName(reader)} keeps the old password after a rotation, because restart is false, and cannot log in unless something else restarts it: remove spec.restart and spec.overlapSeconds, mount the Secret without subPath, or add a Reloader annotation`,
   }
 }
 
@@ -207,6 +245,7 @@ const RULES: readonly Rule[] = [
   findFixedUsername,
   findStaleKey,
   findHinderedRestart,
+  findFailedRollout,
   findOrderedRollout,
   findMissingRestart,
 ]

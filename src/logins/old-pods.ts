@@ -51,7 +51,7 @@ interface Advice {
 
 const NAMED_PODS = 3
 
-/** Names the pods, why one of them stays, and what ends the wait. `wayBack` is the account to remove to abandon the rotation. */
+/** Names the pods, why one of them stays, and what ends the wait. `wayBack` says how to abandon the rotation. */
 export function describeOldPods(
   namespace: string,
   pods: readonly Consumer[],
@@ -86,6 +86,12 @@ function advise(
   const name = kubectlName(pod)
   const deletePod = `${kubectl} delete ${name}`
 
+  // While the new pods cannot log in, the old ones are all that works.
+  const caution = wayBack
+    ? `If its new pods cannot log in, do not delete the old ones. To go back, ${wayBack}`
+    : ''
+  const otherwise = caution ? `${caution}. Otherwise, delete` : 'Delete'
+
   if (pod.isTerminating)
     return wait(`Wait until ${name} has stopped. If it stays, check its node and its finalizers`)
   if (!pod.controller) return act(`Nothing replaces ${name}. Wait until it ends, or run: ${deletePod}`)
@@ -99,12 +105,17 @@ function advise(
   const cause = describeHindrance(workload)
   if (cause) {
     const command = findRestartCommand(namespace, workload)
-    const remedy = command ? `Run: ${command}` : `Delete its pods one at a time. Run: ${deletePod}`
+    const remedy = command ? `Run: ${command}` : `${otherwise} its pods one at a time. Run: ${deletePod}`
     return act(`They stay because ${cause}. ${remedy}`)
   }
   if (workload.waitsForReadyPods && pod.unreadySince !== undefined)
     return act(`They stay because ${pod.controller} replaces no pod while one is unready. Run: ${deletePod}`)
 
-  const abandon = `. If its new pods cannot log in, do not delete the old ones. To go back, remove ${wayBack} from spec.credentials.names`
-  return wait(`Wait for the rollout of ${pod.controller}${wayBack ? abandon : ''}`)
+  const state = workload.hasFailedRollout
+    ? `The rollout of ${pod.controller} has passed its deadline: find out why its new pods are not ready`
+    : `Wait for the rollout of ${pod.controller}`
+  return {
+    needsPerson: workload.hasFailedRollout === true,
+    text: [state, caution].filter(Boolean).join('. '),
+  }
 }

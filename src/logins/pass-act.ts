@@ -57,7 +57,7 @@ const say = ({ services, seen }: Context, reason: string, note: string) =>
 const warn = ({ services, seen }: Context, reason: string, note: string) =>
   announce(services, seen.login, { reason, note, isWarning: true })
 
-async function mint(context: Context, { account, trial }: Step<'mint'>): Promise<void> {
+async function mint(context: Context, { account, trial, cause }: Step<'mint'>): Promise<void> {
   const { services, seen, memory } = context
   if (isBeforeFirstSecret(seen.login, seen.secret)) {
     const claim = { namespace: account.namespace, name: account.name, helper: services.helper }
@@ -70,7 +70,7 @@ async function mint(context: Context, { account, trial }: Step<'mint'>): Promise
   if (answer.ok || answer.failure.outcome === 'unknown')
     memory.mints = { count: (memory.mints?.count ?? 0) + 1, at: services.now() }
   const { username, password, id = '' } = unwrap(`mint ${fullName(account)}`, answer).status
-  memory.held = { namespace: account.namespace, name: account.name, id, username, password }
+  memory.held = { namespace: account.namespace, name: account.name, id, username, password, cause }
   for (const warning of answer.warnings)
     await warn(context, 'MintWarning', `${fullName(account)}: ${warning}`)
   await say(context, 'Minted', `minted a password for ${fullName(account)}`)

@@ -36,7 +36,8 @@ export function deliverNewPassword(seen: Seen, cause: MintCause, last: Delivery 
   const { accounts, held, readers } = seen
   const minted = held && accounts.get(fullName(held))
   if (held && holds(minted, held) && minted.isListed) {
-    const next = { account: minted, cause, last }
+    // With one account, the mint has ended the Secret's password, so by now every delivery looks like a repair.
+    const next = { account: minted, cause: held.cause ?? cause, last }
     return primeFile(seen, last) ?? awaitNewPassword(seen, next) ?? writePassword(seen, next, held)
   }
 
@@ -127,8 +128,13 @@ function claimSecret({ secret, helper }: Seen, { account }: NextDelivery): Login
 }
 
 function mint(seen: Seen, next: NextDelivery): LoginStep {
-  const { account } = next
-  return { do: 'mint', account, trial: secretWith(seen, next, { username: account.username, ...DUMMY }) }
+  const { account, cause } = next
+  return {
+    do: 'mint',
+    account,
+    cause,
+    trial: secretWith(seen, next, { username: account.username, ...DUMMY }),
+  }
 }
 
 function writePassword(seen: Seen, next: NextDelivery, password: NewPassword): LoginStep {

@@ -57,10 +57,18 @@ function replaceOldPods(seen: Seen, intact: IntactDelivery): LoginStep | undefin
 
   const pods = oldReaders.filter(isPod)
   if (pods.length === 0) return undefined
-  const canGoBack = findUnrevoked(seen, intact).some(({ isListed }) => isListed)
-  const wayBack = canGoBack ? last.name : undefined
+  const wayBack = describeWayBack(seen, intact)
   const { message, waitingFor } = describeOldPods(login.metadata.namespace, pods, readers, wayBack)
   return rest('WaitingForPods', message, { waitingFor })
+}
+
+/** How to give up the rotation. Undefined if no earlier password still works. */
+function describeWayBack(seen: Seen, intact: IntactDelivery): string | undefined {
+  const { last } = intact
+  const old = findUnrevoked(seen, intact).find(({ consents }) => consents)
+  if (!old) return undefined
+  if (old.isListed) return `remove ${last.name} from spec.credentials.names`
+  return `name ${old.name} in spec.credentials again, in place of ${last.name}`
 }
 
 /** With `restart: false`, the application gets a fixed time to read the new password. */

@@ -29,6 +29,8 @@ export interface Consumer {
   readonly isScaledToZero?: boolean
   /** It still has pods from an earlier template. */
   readonly isRollingOut?: boolean
+  /** A Deployment whose new pods have not become ready within its deadline. */
+  readonly hasFailedRollout?: boolean
   readonly hindrance?: Hindrance | undefined
   /** Why the API server refuses the helper's restart. */
   readonly refusal?: string | undefined
@@ -80,6 +82,7 @@ const WORKLOAD_SPEC = {
   updateStrategy: { type: String, rollingUpdate: { partition: Number } },
   template: { spec: { containers: [{ readinessProbe: Object }] } },
 }
+const WORKLOAD_STATUS = { replicas: Number, updatedReplicas: Number, conditions: [{ reason: String }] }
 const CONTAINER_STATUSES = [{ restartCount: Number, state: Object }]
 const POD_STATUS = {
   conditions: [{ type: String, status: String, lastTransitionTime: String }],
@@ -136,9 +139,10 @@ const findOwner = (object: Json) =>
 function describeWorkload(kind: string, object: Json) {
   const { replicas, podManagementPolicy, template } = read(WORKLOAD_SPEC, object.spec)
   const hasProbe = template.spec.containers.some(({ readinessProbe }) => hasFields(readinessProbe))
-  const pods = read({ replicas: Number, updatedReplicas: Number }, object.status)
+  const status = read(WORKLOAD_STATUS, object.status)
   return {
-    isRollingOut: (pods.replicas ?? 0) > (pods.updatedReplicas ?? 0),
+    isRollingOut: (status.replicas ?? 0) > (status.updatedReplicas ?? 0),
+    hasFailedRollout: status.conditions.some(({ reason }) => reason === 'ProgressDeadlineExceeded'),
     isScaledToZero: replicas === 0,
     hindrance: findHindrance(kind, object),
     waitsForReadyPods: kind === 'statefulset' && podManagementPolicy !== 'Parallel' && hasProbe,

@@ -7,7 +7,7 @@ const HINDRANCES: Readonly<Record<Hindrance, string>> = {
   OnDelete: 'has the update strategy OnDelete',
   partition: 'has a partition in its update strategy',
   Knative: 'belongs to Knative, which undoes a restart',
-  undone: 'has a controller that undid the restart',
+  undone: 'has lost its restart, through a rollback or a controller',
   foreign: 'is not a kind that the helper restarts',
 }
 

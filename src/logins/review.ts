@@ -77,7 +77,7 @@ function judgeLastRotation(seen: Seen, last: Delivery, readers: readonly Consume
     type: 'Degraded',
     status: 'True',
     reason: 'UnreadyAfterRotation',
-    message: `${workload}${more} has had no ready pod since the rotation: see "${logs}". If it has saved the old user name or password, replace them with those in Secret ${secretName(seen.login)}, and restart it`,
+    message: `${workload}${more} has had no ready pod since the rotation: see "${logs}". If it cannot log in, restart it. If it has saved the old user name or password, first replace them with those in Secret ${secretName(seen.login)}`,
   }
 }
 

@@ -125,7 +125,7 @@ const ROTATION = fields(
       256,
       (schedule) =>
         !SCHEDULE.test(schedule.trim()) &&
-        'must have five fields, such as "0 3 1 * *", or be a macro such as @monthly',
+        'must have five fields, such as "0 3 1 * *", or be a macro such as @monthly. L, W, @every and CRON_TZ are not supported; a time zone belongs in timeZone',
     ),
     timeZone: text(64),
     suspend: flag,

@@ -14,7 +14,7 @@ export interface Seen {
   /** Read only when a step asks for them. */
   readonly readers?: readonly Consumer[]
   /** A password that this helper has minted and not delivered yet. Its account still has it. */
-  readonly held: (PasswordRef & Pair) | undefined
+  readonly held: (PasswordRef & Pair & { readonly cause?: MintCause }) | undefined
   /** Identifies this process. */
   readonly helper: string
   readonly now: number
@@ -44,7 +44,12 @@ export type LoginStep =
   /** Writes the Secret with the same password. `note` and `abandon` change only the record or the claim. */
   | { readonly do: 'note' | 'render' | 'abandon'; readonly secret: V1Secret }
   /** Writes `trial`, which has a dummy password, as a dry run. Mints if that succeeds. */
-  | { readonly do: 'mint'; readonly account: LoginAccount; readonly trial: V1Secret }
+  | {
+      readonly do: 'mint'
+      readonly account: LoginAccount
+      readonly trial: V1Secret
+      readonly cause: MintCause
+    }
   /** Writes the Secret with a new password. */
   | {
       readonly do: 'deliver'

@@ -185,7 +185,7 @@ describe.concurrent('an old pod is left', () => {
     await helper.until('WaitingForPods')
     await place.admin.change(shop.paths.deployment, ({ spec }) => delete spec.template.metadata.annotations)
     expect([await helper.idle(), await shop.restartId()]).toEqual([['WaitingForPods'], undefined])
-    expect((await ready(shop)).message).toContain('deployment/orders has a controller that undid the restart')
+    expect((await ready(shop)).message).toContain('deployment/orders has lost its restart')
   })
 
   test('a pod that is slow to stop holds it up', async () => {

@@ -38,9 +38,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
     problems: [],
     summary: `${credentials}, Secret ${secretName}, keys ${keys.join(', ')}`,
     warnings: distinct([
-      spec.rotation.schedule &&
-        names.length === 1 &&
-        'it has a schedule and only one account, so logins fail during each rotation: add a second account to spec.credentials.names',
+      spec.rotation.schedule && names.length === 1 && warnOfOneAccount(login, accounts, input),
       ...tableOwner.warnings,
       ...obstacles.map(({ message }) => message),
       // In a cluster, the Login exists already.
@@ -102,6 +100,16 @@ function findOtherSources({ namespace, secretName }: LoginManifest, input: Input
           `${kind} ${quote(name)} would own Secret "${secretName}", and overwrite the password: ${advice}`,
       ),
   ]
+}
+
+/** A second account is no remedy for an application with a fixed user name. */
+function warnOfOneAccount(login: LoginManifest, accounts: readonly Account[], input: Input): string {
+  const second = accounts.map((account) => ({ ...account, username: `${account.username}-b` }))
+  const obstacles = findRotationObstacles(login, [...accounts, ...second], input)
+  const advice = obstacles.some(({ reason }) => reason === 'FixedUsername')
+    ? 'choose a quiet time for it, because an application with a fixed user name cannot use two accounts'
+    : 'add a second account to spec.credentials.names'
+  return `it has a schedule and only one account, so logins fail during each rotation: ${advice}`
 }
 
 /** Asks the helper's own question: can a rotation finish? */

@@ -81,7 +81,7 @@ const fromCondition = (level: typeof error, { metadata }: Login, condition: Logi
   level(
     `login/${metadata.name} in ${metadata.namespace}`,
     `${condition.type} is ${condition.status} (${condition.reason}): ${condition.message}`,
-    'follow the message, or see "The status" in docs/logins.md',
+    'follow the message, or see docs/rotation-problems.md',
   )
 
 function checkProgress(login: Login, installation: Installation | undefined): readonly Remark[] {

@@ -206,6 +206,16 @@ describe('whether a rotation can finish', () =>
       fixedWith({ schedule: '@daily', suspend: true }),
       new RegExp(`warning: ${FIXED}`),
     ],
+    [
+      'with the one account that the message asks for',
+      (e) => [
+        e.run(FIXED_USERNAME),
+        e.login.spec.credentials.names.pop(),
+        e.roles.splice(1, 1),
+        e.objects.splice(2, 1),
+      ],
+      /warning: .* only one account, .*: choose a quiet time/,
+    ],
     ['with skipChecks', fixedWith({ schedule: '@daily', skipChecks: true })],
     [
       'a copy of the Secret',

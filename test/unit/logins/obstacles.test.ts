@@ -35,8 +35,16 @@ const mounted = (secret: object, ...volumeMounts: object[]) => ({
 const ON_DELETE = { spec: { updateStrategy: { type: 'OnDelete' } } }
 const PROBED = { containers: [{ ...TAKES_ALL.containers[0], readinessProbe: { exec: {} } }] }
 const REFUSING = { readers: [{ ...reader('Deployment', TAKES_ALL), refusal: '422: no' }] }
+const FAILED = reader('Deployment', TAKES_ALL, {
+  status: { conditions: [{ reason: 'ProgressDeadlineExceeded' }] },
+})
 const NO_RESTART = { spec: { restart: false } }
 const OF_DEPLOYMENT = { ...ownedBy('ReplicaSet', 'web-5d4'), labels: { 'pod-template-hash': '5d4' } }
+
+const RUNNING = reader('Pod', TAKES_ALL, {
+  metadata: OF_DEPLOYMENT,
+  status: { containerStatuses: [{ state: { running: {} } }] },
+})
 
 /** The situation, what is found in it, and a part of the message. */
 type Row = readonly [string, Partial<Situation>, string, string?]
@@ -63,6 +71,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['is fixed in a bare pod', a('Pod', takes('password')), 'FixedUsername warns'],
     ['is fixed in one container only', deployment({ initContainers: [{ env: [variable('URL')] }], ...takes('password') }), 'FixedUsername warns', 'a container of'],
     ['is fixed in a template', { ...deployment(TAKES_ALL), spec: { secret: { data: { URL: 'x://web-a:{password}@db' } } } }, 'FixedUsername warns', 'use {username}'],
+    ['is fixed in the URI that it takes', { ...deployment(takes('URL')), spec: { secret: { data: { URL: 'x://web:{password}@db' } } } }, 'FixedUsername blocks', 'put {username} into spec.secret.data["URL"]'],
     ['was fixed in the pods that a rollout is replacing', { readers: [reader('Deployment', TAKES_ALL), reader('Pod', takes('password'), { metadata: OF_DEPLOYMENT })] }, ''],
     ['is the same for both accounts', { ...FIXED, ...accountsOf('redis-acl', 'web', 'web') }, ''],
     ['never changes with one account', { ...FIXED, ...ONE }, ''],
@@ -81,6 +90,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['are paused', deployment(TAKES_ALL, { paused: true }), 'ManualRestart warns', 'kubectl -n shop rollout resume deployment/web'],
     ["belong to Knative's Service", a('Service', TAKES_ALL), 'ManualRestart warns', 'ksvc/web belongs to Knative'],
     ["belong to Knative's Deployment", a('Deployment', TAKES_ALL, { metadata: ownedBy('Revision', 'web-1') }), 'ManualRestart warns', 'Knative'],
+    ['outlast a failed rollout', { readers: [FAILED, RUNNING] }, 'FailedRollout warns'],
     ['belong to a Rollout', a('Rollout', TAKES_ALL), 'ManualRestart warns'],
     ['cannot be restarted', REFUSING, 'RestartRefused warns', 'rollout restart deployment/web'],
     ['are replaced in order', a('StatefulSet', PROBED), ''],
@@ -89,6 +99,9 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['are restarted', { ...deployment(TAKES_ALL), ...ONE }, ''],
     ['wait for OnDelete', { ...a('DaemonSet', TAKES_ALL, ON_DELETE), ...ONE }, 'ManualRestart blocks', 'add a second account'],
     ['wait for OnDelete, and may reread their file', { ...a('DaemonSet', mounted({}, {}), ON_DELETE), ...ONE }, 'ManualRestart warns'],
+    ['are paused', { ...deployment(TAKES_ALL, { paused: true }), ...ONE }, 'ManualRestart blocks', 'rollout resume deployment/web" now'],
+    ['are all that works after a failed rollout', { readers: [FAILED, RUNNING], ...ONE }, 'FailedRollout blocks'],
+    ['are down too after a failed rollout', { readers: [FAILED, { ...RUNNING, unreadySince: 1 }], ...ONE }, 'FailedRollout warns'],
     ['do not exist', { ...deployment(TAKES_ALL, { paused: true, replicas: 0 }), ...ONE }, 'ManualRestart warns'],
     ['cannot be restarted', { ...REFUSING, ...ONE }, 'RestartRefused blocks'],
     ['may be ended by Knative', { ...a('Service', TAKES_ALL), ...ONE }, 'ManualRestart warns'],

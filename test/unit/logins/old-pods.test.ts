@@ -23,12 +23,12 @@ test.for<[string, Consumer, Consumer | undefined, string]>([
   ['a pause', pod(OF_DEPLOYMENT), deployment({ hindrance: 'paused' }), 'Run: kubectl -n shop rollout resume deployment/web'],
   ['a refused restart', pod(OF_DEPLOYMENT), deployment({ refusal: '422' }), 'Run: kubectl -n shop rollout restart deployment/web'],
   ['both', pod(OF_DEPLOYMENT), deployment({ hindrance: 'paused', refusal: '422' }), 'resume deployment/web && kubectl -n shop rollout restart deployment/web'],
-  ['an undone restart', pod(OF_DEPLOYMENT), deployment({ hindrance: 'undone' }), DELETE],
+  ['an undone restart', pod(OF_DEPLOYMENT), deployment({ hindrance: 'undone' }), `do not delete the old ones. To go back, remove b from spec.credentials.names. Otherwise, delete its pods one at a time. Run: ${DELETE}`],
   ['OnDelete and a refused restart', pod(OF_STATEFUL_SET), { ...ordered, hindrance: 'OnDelete', refusal: '422' }, DELETE],
   ['an unready pod of a StatefulSet', pod(OF_STATEFUL_SET, UNREADY), ordered, DELETE],
   ['a ready pod of a StatefulSet', pod(OF_STATEFUL_SET), ordered, 'remove b from spec.credentials.names'],
 ])('%s', ([, old, workload, ending]) => {
-  const { message } = describeOldPods('shop', [old], workload ? [old, workload] : [old], 'b')
+  const { message } = describeOldPods('shop', [old], workload ? [old, workload] : [old], 'remove b from spec.credentials.names')
   expect(message.slice(-ending.length)).toBe(ending)
 })
 
