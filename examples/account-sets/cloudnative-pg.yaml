@@ -8,6 +8,7 @@ spec:
   instances: 1 # with more, list the standbys in the AccountSet's server.replicas
   imageName: ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie
   storage: { size: 1Gi }
+  smartShutdownTimeout: 10 # the operator stays connected, and would delay each shutdown by three minutes
   bootstrap:
     initdb:
       database: app

@@ -71,6 +71,7 @@ metadata:
   name: orders
   namespace: db
 spec:
+  clusterIP: None # clients connect to the pod itself, so the server sees their addresses
   selector: { app: orders }
   ports:
     - port: 5432
