@@ -38,7 +38,7 @@ export const operator: Row = async (bench) => {
     const size = `${many * ACCOUNTS_PER_SET} accounts in ${many} AccountSets`
     const against = `${few * ACCOUNTS_PER_SET} accounts`
     return [
-      { what: `creating ${size}`, against, goal: 12, ours: [large.creation], baseline: [small.creation] },
+      { what: `creating ${size}`, against, goal: 10, ours: [large.creation], baseline: [small.creation] },
       {
         what: `from a mint to the first login, among ${size}`,
         against,

@@ -86,7 +86,9 @@ async function observe(
     if (isSettled(seen.items)) return seen
   }
   // The Secrets come first. Otherwise the Secret of an account that was added in between would look removed.
-  const secrets = await services.cluster.listSecrets(watched.set.metadata)
+  // A list scans every Secret in the namespace. A new AccountSet needs none, because each write reads its Secret first.
+  const isNew = watched.secrets?.length === 0 && watched.set.status?.users === undefined && !isRetry
+  const secrets = isNew ? [] : await services.cluster.listSecrets(watched.set.metadata)
   const set = await services.cluster.getSet(watched.set.metadata)
   return set && look(set, secrets)
 }
