@@ -21,6 +21,9 @@ const FREE = /\/(description|summary|message|messageExpression|expression|rule|i
  * holds only for whole objects and files: an item inside an object must keep its index.
  */
 function flatten(value: Anything, byIndex: boolean, path = '', isInObject = false): string[] {
+  // A ConfigMap holds the dashboard as text. It may get more panels.
+  if (typeof value === 'string' && path.endsWith('.json'))
+    return flatten(JSON.parse(value), byIndex, path, isInObject)
   if (typeof value !== 'object' || value === null)
     return [FREE.test(path) ? path : `${path}=${value}`.replace(/(ghcr\.io\/mintonce\/mintonce):.*/, '$1')]
   return Object.entries<Anything>(value).flatMap(([key, item]) => {

@@ -62,7 +62,8 @@ async function loadSample(sample: Anything): Promise<void> {
   const load = loaderOf(admin)
   for (const stored of sample.objects) {
     const object = structuredClone(stored)
-    if (object.kind !== 'Login') delete object.status
+    // Only a pod that has started can hold a password.
+    if (object.kind !== 'Login' && object.kind !== 'Pod') delete object.status
     // A new message shows that the helper has finished a pass, even if it found nothing to do.
     for (const condition of object.status?.conditions ?? []) condition.message = UNSEEN
     await load(object)
