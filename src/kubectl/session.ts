@@ -15,6 +15,7 @@ import type { Kubectl } from './kubectl.ts'
 import { shellQuote } from './output.ts'
 import { prepareProgram } from './programs.ts'
 import type { Tunnel } from './tunnel/tunnel.ts'
+import { hasLeft } from './wait.ts'
 
 export interface Session {
   /** Takes over the signals at once. Returns the exit code. */
@@ -195,6 +196,11 @@ async function revokeOnce(
 ): Promise<Called<Revoked | undefined>> {
   const limitMs = command.timeoutMs ?? REVOKE_TIMEOUT_MS
   const read = await calls.get(limitMs)
+  const { accountSet } = minted.status
+  if (!read.ok && read.code === EXIT.notFound && accountSet) {
+    say(visible(`Nothing was revoked: ${hasLeft(accountSet)}.`))
+    return { ok: true, value: undefined }
+  }
   if (!read.ok) return read
   const before = read.value
   const { origin, id, at = '', by = 'somebody' } = before.status.password

@@ -62,7 +62,13 @@ export async function waitUntilApplied(
       const read = await get(metadata, { signal })
       if (read.ok) hear(outcomeOf(read.value, before, status))
       else if (read.failure.kind === 'status' && [401, 403, 404].includes(read.failure.code))
-        hear(cannotTell(read.failure.message))
+        hear(
+          cannotTell(
+            read.failure.code === 404 && status.accountSet
+              ? hasLeft(status.accountSet)
+              : read.failure.message,
+          ),
+        )
       await alarm.sleep(isWatched ? WATCHED_PAUSE_MS : pause)
     }
     return result
@@ -70,6 +76,9 @@ export async function waitUntilApplied(
     release()
   }
 }
+
+export const hasLeft = (accountSet: string): string =>
+  `the Credential is gone. If its account was removed from AccountSet ${accountSet}, the operator has locked the user and ended its sessions`
 
 const notYet = (why: string): Waited => ({
   code: EXIT.notApplied,

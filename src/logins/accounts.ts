@@ -103,7 +103,7 @@ export function findAccountProblem(login: Login, accounts: Accounts): State | un
   const wrong = accountNames(login).find((name) => !accounts.get(fullName(name))?.consents)
   if (!wrong) return undefined
   const annotation = `credentials.cozystack.io/deliver-to: ${fullName(login.metadata)}`
-  const message = `Credential ${fullName(wrong)} does not exist, or does not name this Login: check the names and the namespace in spec.credentials. The Secret ${wrong.name}.account must declare an account, and have the annotation "${annotation}"`
+  const message = `Credential ${fullName(wrong)} does not exist, or does not name this Login: check the names and the namespace in spec.credentials. The Secret ${wrong.name}.account must declare an account, and have the annotation "${annotation}". In an AccountSet, list the account with deliverTo`
   return state('WaitingForAccount', message, { waitingFor: `credential/${wrong.name}` })
 }
 

@@ -220,7 +220,7 @@ test('a credential plug-in that fails without a terminal is left to ordinary kub
     login: '[ $VERB != proxy ] || exit 1',
   })
   expect(await result).toEqual({ code: 0, stdout: '', stderr: 'Warning: suspended\n' })
-  expect((await lines('started')).slice(-3)).toEqual(['get', 'proxy', 'create'])
+  expect((await lines('started')).slice(-4)).toEqual(['get', 'proxy', 'get', 'create'])
 })
 
 const LEFT_TO_KUBECTL = {

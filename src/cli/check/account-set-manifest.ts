@@ -5,11 +5,12 @@ import type { Sentence } from '../../engines/engine.ts'
 import { read, type Shaped } from '../../engines/shape.ts'
 import { isDnsLabel } from '../../k8s/names.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../operator/account-set.ts'
-import { SERVERS, type ServerKind } from '../../operator/servers/index.ts'
+import { findPrivilegeProblem, SERVERS, type ServerKind } from '../../operator/servers/index.ts'
 import { readNamespace } from './namespaces.ts'
 import { distinct, quote } from './outcome.ts'
 
 const TLS = { mode: String, caSecret: String }
+const TLS_MODES = ['verify-full', 'require', 'disable']
 const SERVER = {
   engine: String,
   adminSecret: String,
@@ -84,6 +85,8 @@ export function readAccountSet(object: Json) {
     name === '' && 'metadata.name: required',
     ...findUnknownFields(SPEC, object.spec, 'spec'),
     !server && `spec.server.engine: must be one of ${Object.keys(SERVERS).join(', ')}`,
+    !TLS_MODES.includes(spec.server.tls.mode || 'require') &&
+      `spec.server.tls.mode: must be one of ${TLS_MODES.join(', ')}`,
     spec.server.adminSecret === '' && 'spec.server.adminSecret: required',
     ...spec.accounts.flatMap((account, index) =>
       findAccountProblems(account, server && spec.server.engine).map(
@@ -122,7 +125,8 @@ function findAccountProblems(account: Account, engine: string | undefined): read
   const usable = rights.filter(([, engines]) => !engine || engines.includes(engine)).map(([field]) => field)
   const given = (['role', 'memberOf', 'privileges'] as const).filter((field) => account[field].length > 0)
   return distinct([
-    !isDnsLabel(name) && 'name: required, in lower-case letters, digits and "-"',
+    !isDnsLabel(name) &&
+      'name: required, in lower-case letters, digits and "-". For another user name, add username',
     ![1, 2].includes(users) && 'users: must be 1 or 2',
     deliverTo && !isLoginName(deliverTo) && 'deliverTo: must be the NAMESPACE/NAME of a Login',
     deliverTo && maxTTL && 'maxTTL: expiry would lock the application out: remove it, or remove deliverTo',
@@ -130,7 +134,15 @@ function findAccountProblems(account: Account, engine: string | undefined): read
       (field) =>
         !usable.includes(field) && `${field}: ${engine} does not have this: use ${usable.join(' or ')}`,
     ),
+    ...(engine === 'mysql' || engine === 'mariadb'
+      ? account.privileges.map((each) => describePrivilegeProblem(engine, each))
+      : []),
   ])
+}
+
+function describePrivilegeProblem(engine: 'mysql' | 'mariadb', privilege: string): Sentence {
+  const problem = findPrivilegeProblem(engine, privilege)
+  return problem && `privileges: ${quote(privilege)} ${problem}`
 }
 
 function findDuplicates(

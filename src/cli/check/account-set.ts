@@ -29,9 +29,19 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
         ({ name }) =>
           `account ${name} has two users and no role, so PostgreSQL denies each the tables that the other creates: set role to the owner of the tables`,
       ),
+      ...accounts.map(warnOfAdoptedPair),
       ...set.users.map((user) => findUnlisted(user, input)),
     ]),
   }
+}
+
+function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {
+  const user = account.username || account.name
+  return (
+    account.adopt &&
+    findSuffixes(account).length > 1 &&
+    `account ${account.name} adopts the users ${user}-a and ${user}-b, and not ${user}: see "Moving an existing user" in docs/account-sets.md`
+  )
 }
 
 function findSecretManifest({ credential, namespace }: DeclaredUser, input: Input): Sentence {

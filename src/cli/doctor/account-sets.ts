@@ -76,7 +76,7 @@ function findMissingSets(accounts: readonly StoredSecret[], sets: readonly Accou
       warning(
         `accountset/${each}`,
         'is gone, but its account Secrets remain. Their passwords may still work, and no mint or revoke reaches the database',
-        `create the AccountSet again. If its server is gone too, delete the Secrets with the label ${ACCOUNT_SET_LABEL}`,
+        `create the AccountSet again. If its server is gone too, delete that namespace's Secrets with the label ${ACCOUNT_SET_LABEL}=${each.split(' ')[0]}`,
       ),
     )
 }

@@ -73,8 +73,8 @@ export function plan(situation: Situation): Plan {
 
 const UNTOUCHABLE: Readonly<Record<NonNullable<FoundUser['untouchable']>, string>> = {
   superuser:
-    'can administer the server, and the operator never changes such a user. Choose another username.',
-  ownLogin: "is the operator's own login. Choose another username.",
+    'can administer the server, and the operator never changes such a user. Give this account another name.',
+  ownLogin: "is the operator's own login. Give this account another name.",
   otherHost:
     "also exists at another host than '%', where a revoke would not reach it. Drop or rename that user.",
 }
@@ -94,11 +94,17 @@ function findRefusal({ server, owner, wanted, found }: Situation): string | unde
     return `${user} was adopted by the AccountSet ${note.owner}. Remove the account here, or see "Who owns a user" in docs/account-sets-login.md.`
   }
   if (wanted.adopt && !wanted.isRemoved) return undefined
-  const whose = note
-    ? `belongs to the AccountSet ${note.owner}`
-    : 'exists, and this AccountSet did not create it'
-  return `${user} ${whose}. Choose another username, or set adopt: true to take it over.`
+  const rename = 'User names are shared by the whole server, so give this account another name'
+  if (note)
+    return `${user} belongs to the AccountSet ${note.owner}. ${rename}. With adopt: true, whatever uses that user now would lose its login.`
+  return `${user} exists, and this AccountSet did not create it. ${rename}, or ${adviseOnAdoption(wanted)}`
 }
+
+/** A mint or revoke that was refused is still in the Secret, and an adoption would apply it. */
+const adviseOnAdoption = ({ password }: Situation['wanted']): string =>
+  password.is === 'notIssued'
+    ? 'set adopt: true to take the user over.'
+    : "delete this account's Secret and then set adopt: true. The Secret holds a mint or revoke, which would end the user's present password at once."
 
 function revokeIdOf(password: WantedPassword): string | undefined {
   if (password.is === 'notIssued') return undefined

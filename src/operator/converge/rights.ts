@@ -54,6 +54,8 @@ interface RightsPlan {
   readonly warnings: readonly string[]
 }
 
+const NAMED_RIGHTS = 3
+
 /** The note lists a right before it is granted, and until it is taken away. So a crash never loses track of one. */
 export function planRights(server: Server, spec: Spec, found: FoundUser, note: Note): RightsPlan {
   const wanted = wantedRights(server, spec)
@@ -75,7 +77,8 @@ export function planRights(server: Server, spec: Spec, found: FoundUser, note: N
   if (spec.role !== undefined && !actsOnlyAs(spec.role, found)) steps.push(actAs(spec.role, found))
 
   if (foreign.length === 0) return { steps, warnings: [] }
-  const list = foreign.map(describe).join(', ')
+  const more = foreign.length > NAMED_RIGHTS ? ` and ${foreign.length - NAMED_RIGHTS} more rights` : ''
+  const list = foreign.slice(0, NAMED_RIGHTS).map(describe).join(', ') + more
   const warning = `The user also has ${list}, which the operator did not grant. List that in the account, or revoke it by hand.`
   return { steps, warnings: [warning] }
 }

@@ -36,11 +36,16 @@ export const nameOf = ({ host, port }: HostAndPort): string =>
 export const readOnly = (host: HostAndPort): Outage =>
   new Outage('ReadOnly', `The server ${nameOf(host)} is read-only. Set server.host to the primary.`)
 
-export const loginRefused = (host: HostAndPort, said: string): Outage =>
-  new Outage(
+export function loginRefused(host: HostAndPort, said: string): Outage {
+  const needsTls = /no encryption|insecure transport/.test(said)
+  const advice = needsTls
+    ? 'If the server requires TLS, change server.tls.mode.'
+    : 'Check the Secret in server.adminSecret.'
+  return new Outage(
     'LoginRefused',
-    `The server ${nameOf(host)} refused the operator's login: ${said}. Check the Secret in server.adminSecret.`,
+    `The server ${nameOf(host)} refused the operator's login: ${said}. ${advice}`,
   )
+}
 
 export const notPrepared = (host: HostAndPort, what: string): Outage =>
   new Outage('NotPrepared', `The server ${nameOf(host)} is not prepared (see ${LOGIN_PAGE}). ${what}`)
@@ -59,10 +64,13 @@ export function connectionFailed(host: HostAndPort, error: unknown, said: string
   const isLost = (error instanceof Error && 'syscall' in error) || said.includes('socket disconnected')
   const isAboutTls = isUntrusted(code) || /SSL|TLS/.test(code) || said.includes('certificate')
   if (isAboutTls && !isLost) {
-    const advice = 'Check server.tls.caSecret, the names in the certificate, and any client certificate.'
-    return new Outage('CertificateRefused', `TLS with the server ${server} failed: ${said}. ${advice}`)
+    const advice =
+      'Check server.tls.caSecret, the names in the certificate, and any client certificate. To encrypt without verifying the server, set server.tls.mode to require.'
+    // Node adds advice about its own flags.
+    const why = said.replace(/; if the root CA is installed locally.*/, '')
+    return new Outage('CertificateRefused', `TLS with the server ${server} failed: ${why}. ${advice}`)
   }
-  const advice = 'Check that it runs, and that the operator may connect to it.'
+  const advice = 'Check server.host, that the server runs, and that the operator may connect to it.'
   return new Outage('Unreachable', `The server ${server} cannot be reached: ${said || code}. ${advice}`)
 }
 

@@ -4,6 +4,7 @@ import type { Driver } from './connection.ts'
 import { connectWith, type Dialect, findNameProblem, PRIVILEGES } from './mysql-base.ts'
 
 const DIALECT: Dialect = {
+  engine: 'mariadb',
   // Otherwise a GRANT to a user that was just dropped would create it without a password.
   sqlMode: 'STRICT_ALL_TABLES,NO_AUTO_CREATE_USER',
   connectionAdmin: 'CONNECTION ADMIN',

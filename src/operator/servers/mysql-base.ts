@@ -3,12 +3,13 @@ import { fingerprint } from '../../core/text.ts'
 import type { Endpoint, HostAndPort } from '../database.ts'
 import type { Change, Connection, FoundUser, Peer, Right, Session } from './connection.ts'
 import { IDLE_SECONDS, LOCK_WAIT_SECONDS } from './connection.ts'
-import { notPrepared, Refusal, readOnly } from './errors.ts'
+import { nameOf, notPrepared, Outage, Refusal, readOnly } from './errors.ts'
 import { Denied, isMissing, openMysql, type Query } from './mysql-client.ts'
 import { readNote, writeNote } from './note.ts'
 
 /** What differs between the two. */
 export interface Dialect {
+  readonly engine: 'mysql' | 'mariadb'
   /** It must not contain NO_BACKSLASH_ESCAPES or ANSI_QUOTES. */
   readonly sqlMode: string
   /** The name of the privilege to end the sessions of other users. */
@@ -106,12 +107,22 @@ export async function connectWith(
       "SHOW VARIABLES WHERE Variable_name = 'partial_revokes' AND Value = 'ON'",
     )
     const server = { query, dialect, host, loginName, loginAccount, hasWildcards: literalNames.length === 0 }
+    await checkEngine(server)
     await checkLogin(server)
     return { ...operations(server), close }
   } catch (error) {
     close()
     throw error instanceof Refusal ? notPrepared(host, error.message) : error
   }
+}
+
+/** Both kinds speak one protocol, so the wrong one would connect, and then get advice that it cannot run. */
+async function checkEngine({ query, dialect, host }: Server): Promise<void> {
+  const [{ version = '' } = {}] = await query<{ version?: string }>('SELECT VERSION() AS version')
+  const engine = version.includes('MariaDB') ? 'mariadb' : 'mysql'
+  if (engine === dialect.engine) return
+  const advice = `create the AccountSet again with the engine ${engine}`
+  throw new Outage('NotPrepared', `The server ${nameOf(host)} is not ${dialect.engine}: ${advice}.`)
 }
 
 /** Without PROCESS, the server would hide all sessions, and a revoke would look finished. */

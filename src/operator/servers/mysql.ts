@@ -10,6 +10,7 @@ const ADMINISTRATORS = `
   UNION SELECT USER, HOST FROM mysql.global_grants WHERE PRIV = 'SYSTEM_USER'`
 
 const DIALECT: Dialect = {
+  engine: 'mysql',
   sqlMode: 'STRICT_ALL_TABLES',
   connectionAdmin: 'CONNECTION_ADMIN',
   // Without an active role, KILL reads the login's rights under a lock that the session's SET PASSWORD may hold.

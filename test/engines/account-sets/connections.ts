@@ -17,6 +17,12 @@ const problemOf = async (kit: Kit, changes: Partial<Endpoint> = {}) => {
 export function testConnections(kit: Kit): void {
   testTls(kit)
   testOutages(kit)
+  if (kit.isPostgresql) return
+  test('a server of the other kind is named', async () => {
+    const { engine } = kit.server().endpoint
+    const problem = await problemOf(kit, { engine: engine === 'mysql' ? 'mariadb' : 'mysql' })
+    expect(problem?.message).toContain(`with the engine ${engine}`)
+  })
 }
 
 function testTls(kit: Kit): void {

@@ -310,3 +310,14 @@ describe('an account with an address', () => {
     })
   })
 })
+
+test('an account that leaves its AccountSet during the command is not a failed revoke', async () => {
+  const api: ReturnType<typeof account> = account((call) =>
+    call === 'get' && api.writes.length > 0 ? 404 : undefined,
+  )
+  const { code, stderr } = await session(
+    ['--wait=0', '--', 'true'],
+    Object.assign(api, { accountSet: 'orders' }),
+  )
+  expect([code, stderr]).toEqual([0, expect.stringMatching(/^Nothing was revoked: .* AccountSet orders/)])
+})

@@ -12,6 +12,7 @@ export function account(refuse: (call: string) => number | undefined = () => und
     version: 1,
     applied: 'True',
     address: undefined as string | undefined,
+    accountSet: undefined as string | undefined,
     writes: [] as string[],
   }
   function respond(url: string, spec: Anything): [number, object] {
@@ -51,6 +52,7 @@ export function account(refuse: (call: string) => number | undefined = () => und
       id: state.id,
       expiresAt,
       address: state.address,
+      accountSet: state.accountSet,
     }
     return [201, { apiVersion, kind: 'CredentialRequest', metadata, status }]
   }

@@ -82,6 +82,11 @@ describe('check', () => {
     ],
     ['spec.server.engine: must be one of', ({ server }) => set(server, { engine: 'postgres' })],
     ['spec.server.adminSecret: required', ({ server }) => set(server, { adminSecret: null })],
+    ['spec.server.tls.mode: must be one of', ({ server }) => set(server.tls, { mode: 'verify-ca' })],
+    [
+      'privileges: "SELCT" is not a privilege',
+      ({ server, web }) => [set(server, { engine: 'mysql' }), set(web, { privileges: ['SELCT'] })],
+    ],
     ['names an account Secret', ({ server }) => set(server, { adminSecret: 'orders-admin.account' })],
     ['spec.server.tls["ca"]: unknown field', ({ server }) => set(server.tls, { ca: 'a' })],
     ['spec.accounts[0]["maxTtl"]: unknown field', ({ web }) => set(web, { maxTtl: '1h' })],

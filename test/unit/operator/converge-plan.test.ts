@@ -100,6 +100,7 @@ const STEPS: readonly Row[] = [
 const REFUSALS: readonly Row[] = [
   ['an existing user', {}, foreign, 'adopt: true'],
   ['a revoke of an existing user', { password: revoked }, foreign, 'adopt: true'],
+  ["another AccountSet's user is not offered for adoption", {}, user({ owner: 'db/other' }), 'would lose its login'],
   ["another AccountSet's user", {}, user({ owner: 'db/other' }), 'belongs to the AccountSet db/other'],
   ['adopting back', { adopt: true }, user({ owner: 'db/other', formerOwner: owner }), 'was adopted by'],
   ['a superuser', { adopt: true }, user(undefined, { untouchable: 'superuser' }), 'can administer'],
