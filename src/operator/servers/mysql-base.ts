@@ -95,6 +95,7 @@ export async function connectWith(
 ): Promise<Connection> {
   const { query, close } = await openMysql(endpoint, host)
   try {
+    await checkEngine(query, dialect, host)
     await query(
       `SET SESSION sql_mode = '${dialect.sqlMode}', autocommit = 1, wait_timeout = ${IDLE_SECONDS},
         lock_wait_timeout = ${LOCK_WAIT_SECONDS}, innodb_lock_wait_timeout = ${LOCK_WAIT_SECONDS}`,
@@ -107,7 +108,6 @@ export async function connectWith(
       "SHOW VARIABLES WHERE Variable_name = 'partial_revokes' AND Value = 'ON'",
     )
     const server = { query, dialect, host, loginName, loginAccount, hasWildcards: literalNames.length === 0 }
-    await checkEngine(server)
     await checkLogin(server)
     return { ...operations(server), close }
   } catch (error) {
@@ -117,10 +117,10 @@ export async function connectWith(
 }
 
 /** Both kinds speak one protocol, so the wrong one would connect, and then get advice that it cannot run. */
-async function checkEngine({ query, dialect, host }: Server): Promise<void> {
+async function checkEngine(query: Server['query'], dialect: Dialect, host: Server['host']): Promise<void> {
   const [{ version = '' } = {}] = await query<{ version?: string }>('SELECT VERSION() AS version')
   const engine = version.includes('MariaDB') ? 'mariadb' : 'mysql'
-  if (engine === dialect.engine) return
+  if (version === '' || engine === dialect.engine) return
   const advice = `create the AccountSet again with the engine ${engine}`
   throw new Outage('NotPrepared', `The server ${nameOf(host)} is not ${dialect.engine}: ${advice}.`)
 }
