@@ -75,7 +75,7 @@ export function startOperator(options: OperatorOptions) {
     const before = sets.get(key)?.metadata
     if (isDeleted) sets.delete(key)
     else sets.set(key, set)
-    // A change of the status is no news. Two operators would otherwise keep waking each other.
+    // A change of the status needs no pass. Two operators would otherwise keep waking each other.
     const isSame = before?.uid === set.metadata.uid && before.generation === set.metadata.generation
     if (isDeleted || !isSame) wake(key, false)
   }

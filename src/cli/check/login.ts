@@ -111,7 +111,7 @@ function findOtherSources({ namespace, secretName }: LoginManifest, input: Input
   ]
 }
 
-/** A second account is no remedy for an application with a fixed user name. */
+/** A second account does not help an application with a fixed user name. */
 function warnOfOneAccount(login: LoginManifest, accounts: readonly Account[], input: Input): string {
   const second = accounts.map((account) => ({ ...account, username: `${account.username}-b` }))
   const obstacles = findRotationObstacles(login, [...accounts, ...second], input)
