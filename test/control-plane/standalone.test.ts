@@ -31,6 +31,7 @@ async function rights(): Promise<readonly string[]> {
 }
 
 const COMMON = [
+  'accountsets.delivery.credentials.cozystack.io [list watch]',
   'clusters.postgresql.cnpg.io [list watch]',
   'configmaps [get]',
   'databaseroles.postgresql.cnpg.io [list watch]',

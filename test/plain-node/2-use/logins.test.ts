@@ -141,7 +141,8 @@ test("an application moves from its role's Secret to a Login without a refused l
       { env },
     ),
   ])
-  onTestFinished(async () => void (await kubectl('-n db delete deployment reports')))
+  // Without its Deployment, the Login would have a warning in the later tests of doctor.
+  onTestFinished(async () => void (await kubectl('-n db scale --replicas=0 deployment reports')))
   await kubectl('-n db rollout status deployment/reports --timeout=3m')
   await page.run('#logins-move')
   expect(await kubectl('-n db logs deployment/reports')).toMatch(/^(reports\|app\n)+$/)
@@ -166,7 +167,7 @@ test('MariaDB, which does not report, is rotated without a refused login', async
       envFrom: [{ secretRef: { name: 'cart' } }],
     }),
   ])
-  onTestFinished(async () => void (await kubectl('-n shop delete deployment cart')))
+  onTestFinished(async () => void (await kubectl('-n shop scale --replicas=0 deployment cart')))
   await kubectl('-n shop rollout status deployment/cart --timeout=3m')
   const old = await delivered('-n shop secret cart')
   await rotate('-n shop login/cart', 1)
