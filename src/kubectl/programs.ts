@@ -54,6 +54,24 @@ const ANY: Omit<Program, 'names'> = {
   }),
 }
 
+const MYSQL: Omit<Program, 'names'> = {
+  // MySQL reads ~/.mylogin.cnf last, even with --defaults-file.
+  env: () => ({ MYSQL_TEST_LOGIN_FILE: '/dev/null' }),
+  // ~/.my.cnf would override a --defaults-extra-file. So this file includes the usual ones, and has the last word.
+  args: () => ['--defaults-file=/dev/fd/3'],
+  file: ({ username, password, at, database }) =>
+    [
+      ...['/etc/my.cnf', '/etc/mysql/my.cnf', join(homedir(), '.my.cnf')]
+        .filter(existsSync)
+        .map((file) => `!include ${file}`),
+      `[client]\nuser=${optionValue(username)}\npassword=${optionValue(password)}`,
+      at ? `host=${at.host}\nport=${at.port}\nprotocol=TCP\n` : '',
+      // Only the interactive client has this option.
+      ...(database ? [`[mysql]\ndatabase=${optionValue(database)}\n`] : []),
+    ].join('\n'),
+}
+const CHOOSES_OPTION_FILE = /^--(no-defaults|defaults-(extra-)?file)/
+
 /** The file replaces the user's own, which would override the variables that newer clients read. */
 const CLICKHOUSE: Omit<Program, 'names'> = {
   env: ANY.env,
@@ -70,25 +88,13 @@ const CLICKHOUSE: Omit<Program, 'names'> = {
 const redisAddress = ({ at }: Login): readonly string[] => (at ? ['-h', at.host, '-p', `${at.port}`] : [])
 
 const PROGRAMS: readonly Program[] = [
+  { names: /^(mariadb|mariadb-dump|mysql|mysqldump)$/, ...MYSQL, refuses: CHOOSES_OPTION_FILE },
   {
     // Each tool has two names, such as mariadb-admin and mysqladmin.
     names:
-      /^(mariadb|mysql)([-_]?(admin|analyze|binlog|check|dump|import|optimize|pump|repair|show|slap|upgrade))?$/,
-    // MySQL reads ~/.mylogin.cnf last, even with --defaults-file.
-    env: () => ({ MYSQL_TEST_LOGIN_FILE: '/dev/null' }),
-    // ~/.my.cnf would override a --defaults-extra-file. So this file includes the usual ones, and has the last word.
-    args: () => ['--defaults-file=/dev/fd/3'],
-    file: ({ username, password, at, database }) =>
-      [
-        ...['/etc/my.cnf', '/etc/mysql/my.cnf', join(homedir(), '.my.cnf')]
-          .filter(existsSync)
-          .map((file) => `!include ${file}`),
-        `[client]\nuser=${optionValue(username)}\npassword=${optionValue(password)}`,
-        at ? `host=${at.host}\nport=${at.port}\nprotocol=TCP\n` : '',
-        // Only the interactive client has this option.
-        ...(database ? [`[mysql]\ndatabase=${optionValue(database)}\n`] : []),
-      ].join('\n'),
-    refuses: /^--(no-defaults|defaults-(extra-)?file)/,
+      /^(mariadb|mysql)[-_]?(admin|analyze|binlog|check|dump|import|optimize|pump|repair|show|slap|upgrade)$/,
+    ...MYSQL,
+    unless: CHOOSES_OPTION_FILE,
   },
   {
     names: /^(redis|valkey)-cli$/,

@@ -31,6 +31,9 @@ test.each([
   'pg_dump app',
   'mysqldumpslow a.log',
   'mariadb-backup.sh now',
+  'mariadb-admin --no-defaults ping',
+  'mysqlcheck --defaults-file=mine.cnf shop',
+  'mariadb-import --defaults-extra-file=mine.cnf shop a.txt',
   'clickhouse local',
   'clickhouse-client clickhouse://db/events',
   'clickhouse-client --config-file=mine.xml',
@@ -42,3 +45,10 @@ test.each([
     files: [],
   })
 })
+
+test.each(['mariadb', 'mariadb-dump', 'mysql', 'mysqldump'])(
+  '%s refuses another option file',
+  async (name) => {
+    await expect(prepared(`${name} --defaults-file=mine.cnf`)).rejects.toThrow('would hide the login')
+  },
+)
