@@ -17,6 +17,8 @@ export const describeError = (error: unknown): string =>
     ? error.message
     : (codeOf(error) ?? (error instanceof Error ? error.name : 'Error'))
 
+export const isConflict = (error: unknown): boolean => error instanceof CallError && error.status === 409
+
 /** For `catch`: turns a failure with this HTTP status into undefined. */
 export const unless = (status: number) => (error: unknown) => {
   if (error instanceof CallError && error.status === status) return undefined

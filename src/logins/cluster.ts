@@ -1,6 +1,6 @@
 /** The helper's calls to the Kubernetes API. Every failure becomes a `CallError`, whose message is safe to show. */
 import type { V1Secret } from '@kubernetes/client-node'
-import { CallError, describeError, unless } from '../controller/call-error.ts'
+import { unless } from '../controller/call-error.ts'
 import { call, createApis, mergePatch } from '../controller/client.ts'
 import { createTurns } from '../controller/gate.ts'
 import { readList } from '../controller/responses.ts'
@@ -11,8 +11,6 @@ import { summarize } from './login-summary.ts'
 import { PASSWORD_MANAGER } from './old-pods.ts'
 import { createReaderLists, type ReaderOptions } from './reader-lists.ts'
 import type { Consumer } from './readers.ts'
-
-export { CallError, describeError, unless }
 
 const MANAGER = 'mintonce-logins'
 

@@ -66,8 +66,8 @@ export function createMonitor(now: () => number) {
     const ready = readyCondition(login)
     if (ready?.status !== 'False' || ready.reason === 'Overlapping') return false
     if (findCondition(login, 'Stalled')) return true
-    const overlapEnd = findOverlapEnd(login)
-    const overlappedAt = overlapEnd <= now() ? overlapEnd : (overlapSeenAt.get(login.metadata.uid) ?? 0)
+    const endsAt = findOverlapEnd(login)
+    const overlappedAt = endsAt <= now() ? endsAt : (overlapSeenAt.get(login.metadata.uid) ?? 0)
     const since = Math.max(Date.parse(ready.lastTransitionTime), overlappedAt)
     return secondsBetween(since, now()) > STUCK_SECONDS
   }

@@ -1,8 +1,8 @@
 /** Carries out one step of the planner. */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
+import { CallError } from '../controller/call-error.ts'
 import { type LoginAccount, toPasswordRef } from './accounts.ts'
-import { CallError } from './cluster.ts'
 import { fullName, type LoginStatus, secretName } from './login.ts'
 import type { Known } from './pass-observe.ts'
 import type { Readers } from './pass-readers.ts'

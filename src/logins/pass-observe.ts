@@ -1,7 +1,7 @@
 /** The reads that come before each step of a pass. */
 import type { V1Secret } from '@kubernetes/client-node'
+import { unless } from '../controller/call-error.ts'
 import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from './accounts.ts'
-import { unless } from './cluster.ts'
 import { accountNames, fullName, type Login, type Name, secretName } from './login.ts'
 import { LOOKS_NEEDED } from './plan-sessions.ts'
 import { findClaim, findUnrecorded, lastDelivery } from './record.ts'

@@ -1,6 +1,7 @@
 /** A pass's view of the pods and workloads that read the Secret: it lists them, tries their restarts, and restarts them. */
+
+import { CallError, unless } from '../controller/call-error.ts'
 import { inTurns } from '../core/concurrency.ts'
-import { CallError, unless } from './cluster.ts'
 import { type Login, secretName } from './login.ts'
 import { type Consumer, isRestartable, kubectlName, restartAnnotation } from './readers.ts'
 import { lastDelivery } from './record.ts'

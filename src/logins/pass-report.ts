@@ -1,6 +1,7 @@
 /** How a pass ends: the status, Events and log lines. */
 import { isDeepStrictEqual } from 'node:util'
-import { CallError, describeError } from './cluster.ts'
+import { describeError, isConflict } from '../controller/call-error.ts'
+import { type News, sendEvent } from '../controller/report.ts'
 import {
   findCondition,
   fullName,
@@ -89,12 +90,6 @@ export async function report(
   return status
 }
 
-interface News {
-  readonly reason: string
-  readonly note: string
-  readonly isWarning: boolean
-}
-
 /** A reason gets an Event when it appears, unless it needs nobody's attention. */
 function findNews(
   before: Login,
@@ -132,35 +127,25 @@ export async function reportFailure(
 ): Promise<State> {
   const { login } = known
   const failed = state('CallFailed', describeError(error))
-  const isConflict = error instanceof CallError && error.status === 409
-  services.log(isConflict ? 'debug' : 'warn', 'pass_failed', {
+  services.log(isConflict(error) ? 'debug' : 'warn', 'pass_failed', {
     login: fullName(login.metadata),
     error: failed.message,
   })
   const ready = readyCondition(login)
   const isReady = ready?.status === 'True' && ready.observedGeneration === login.metadata.generation
-  if (failures >= QUIET_FAILURES || !(isReady || isConflict))
+  if (failures >= QUIET_FAILURES || !(isReady || isConflict(error)))
     await report(services, known, failed).catch(() => undefined)
   return failed
 }
 
-/** Logs a step, and makes its Event. An Event that fails stops nothing. */
-export async function announce(
-  { cluster, log, now, helper }: LoginServices,
-  login: Login,
-  { reason, note, isWarning }: News,
-): Promise<void> {
+/** Logs a step, and makes its Event. */
+export async function announce(services: LoginServices, login: Login, news: News): Promise<void> {
   const { namespace, name, uid } = login.metadata
-  log(isWarning ? 'warn' : 'info', 'login', { login: fullName(login.metadata), reason, message: note })
+  services.log(news.isWarning ? 'warn' : 'info', 'login', {
+    login: fullName(login.metadata),
+    reason: news.reason,
+    message: news.note,
+  })
   const regarding = { apiVersion: LOGIN_API_VERSION, kind: 'Login', namespace, name, uid }
-  const event = {
-    type: isWarning ? 'Warning' : 'Normal',
-    action: 'Deliver',
-    reason,
-    note,
-    regarding,
-  } as const
-  await cluster
-    .createEvent(event, now(), helper)
-    .catch((error) => log('warn', 'event_failed', { error: describeError(error) }))
+  await sendEvent(services, services.helper, { action: 'Deliver', regarding }, news)
 }

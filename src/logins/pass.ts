@@ -2,7 +2,8 @@
  * One pass over one Login: read, plan, carry the step out, and repeat until there is nothing to do for now. Then write
  * the status.
  */
-import { CallError } from './cluster.ts'
+
+import { CallError } from '../controller/call-error.ts'
 import type { Login } from './login.ts'
 import { carryOut, SecretRefused } from './pass-act.ts'
 import { type Known, observe } from './pass-observe.ts'

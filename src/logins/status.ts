@@ -1,5 +1,7 @@
 /** Where a Login stands when the helper has nothing to do for now, and how its status says so. */
-import { cutBytes, toTimestamp, visible } from '../core/text.ts'
+
+import { tidy } from '../controller/report.ts'
+import { toTimestamp } from '../core/text.ts'
 import {
   findCondition,
   findScheduleProblem,
@@ -50,8 +52,6 @@ export const state = (
   message: string,
   more: Pick<State, 'waitingFor' | 'until' | 'isReady'> = {},
 ): State => ({ reason, message: tidy(message), ...more })
-
-const tidy = (message: string): string => cutBytes(visible(message), 1024)
 
 /** It counts from the last delivery, so several missed times cause one rotation. */
 export function nextRotationTime({ spec: { rotation } }: Login, last: Delivery): number | undefined {

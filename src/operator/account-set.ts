@@ -59,6 +59,15 @@ export interface AccountSpec {
   readonly adopt?: boolean
 }
 
+/** What follows the account's name in the name of each of its users. */
+export function findSuffixes(account: {
+  readonly users?: number | undefined
+  readonly deliverTo?: string | undefined
+}): readonly string[] {
+  const count = account.users ?? (account.deliverTo ? 2 : 1)
+  return count === 2 ? ['-a', '-b'] : ['']
+}
+
 export interface AccountSetStatus {
   readonly observedGeneration: number
   readonly users?: readonly UserStatus[]

@@ -1,6 +1,6 @@
 /** How a pass ends: the status, Events and log lines. */
 import { isDeepStrictEqual } from 'node:util'
-import { describeError } from '../controller/call-error.ts'
+import { type News, sendEvent } from '../controller/report.ts'
 import {
   ACCOUNT_SET_API_VERSION,
   type AccountSet,
@@ -10,12 +10,6 @@ import {
 import type { OperatorServices } from './services.ts'
 import { readyCondition } from './status.ts'
 import { byCredential } from './wanted.ts'
-
-export interface News {
-  readonly reason: string
-  readonly note: string
-  readonly isWarning: boolean
-}
 
 /** One mistake can fail every user of an AccountSet. The status lists them all. */
 const MAX_EVENTS = 10
@@ -58,24 +52,14 @@ function findUserNews(before: UserStatus | undefined, user: UserStatus): readonl
   ]
 }
 
-/** Logs the news, and makes its Event. An Event that fails stops nothing. */
-export async function announce(
-  { cluster, log, now, instance }: OperatorServices,
-  set: AccountSet,
-  { reason, note, isWarning }: News,
-): Promise<void> {
+/** Logs the news, and makes its Event. */
+export async function announce(services: OperatorServices, set: AccountSet, news: News): Promise<void> {
   const { namespace, name, uid } = set.metadata
-  log(isWarning ? 'warn' : 'info', 'account_set', {
+  services.log(news.isWarning ? 'warn' : 'info', 'account_set', {
     accountSet: `${namespace}/${name}`,
-    reason,
-    message: note,
+    reason: news.reason,
+    message: news.note,
   })
   const regarding = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', namespace, name, uid }
-  await cluster
-    .createEvent(
-      { type: isWarning ? 'Warning' : 'Normal', action: 'Apply', reason, note, regarding },
-      now(),
-      instance,
-    )
-    .catch((error) => log('warn', 'event_failed', { error: describeError(error) }))
+  await sendEvent(services, services.instance, { action: 'Apply', regarding }, news)
 }

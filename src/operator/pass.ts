@@ -1,5 +1,5 @@
 /** One pass over one AccountSet: read, write the Secrets, converge the database, delete what has left, and report. */
-import { CallError, describeError } from '../controller/call-error.ts'
+import { describeError, isConflict } from '../controller/call-error.ts'
 import { type AccountSecret, loginOf } from './account-secret.ts'
 import type { AccountSet, UserStatus } from './account-set.ts'
 import type { Connection, Server } from './connection.ts'
@@ -41,8 +41,6 @@ export interface Outcome {
 
 /** After this many retries, the status shows even a conflict, or a failed call in an AccountSet that was ready. */
 const QUIET_RETRIES = 5
-
-const isConflict = (error: unknown): boolean => error instanceof CallError && error.status === 409
 
 /** Never rejects. */
 export async function runPass(

@@ -1,7 +1,7 @@
 /** Matches an AccountSet's accounts with its Secrets. The result has one item for each Credential. */
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { type AccountSecret, type Declaration, declare, fitsDeclaration } from './account-secret.ts'
-import type { AccountSet, AccountSpec, UserStatus } from './account-set.ts'
+import { type AccountSet, type AccountSpec, findSuffixes, type UserStatus } from './account-set.ts'
 
 interface Names {
   readonly credential: string
@@ -77,14 +77,13 @@ export function plan({ set, secrets, address, findUsernameProblem }: PlanInput):
 }
 
 function listUsers({ metadata, spec }: AccountSet) {
-  return (spec.accounts ?? []).flatMap((account) => {
-    const users = account.users ?? (account.deliverTo ? 2 : 1)
-    return (users === 2 ? ['-a', '-b'] : ['']).map((suffix) => ({
+  return (spec.accounts ?? []).flatMap((account) =>
+    findSuffixes(account).map((suffix) => ({
       account,
       credential: `${metadata.name}.${account.name}${suffix}`,
       username: `${account.username ?? account.name}${suffix}`,
-    }))
-  })
+    })),
+  )
 }
 
 function toRemoved(secret: AccountSecret): Item {

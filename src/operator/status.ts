@@ -1,5 +1,7 @@
 /** How an AccountSet's status says what a pass has found. */
-import { cutBytes, toTimestamp, visible } from '../core/text.ts'
+
+import { tidy } from '../controller/report.ts'
+import { toTimestamp } from '../core/text.ts'
 import type { AccountSet, AccountSetStatus, UserStatus } from './account-set.ts'
 import type { ServerProblem, UserResult } from './database.ts'
 import type { Refused } from './plan.ts'
@@ -82,8 +84,6 @@ function quoteFirst([first, ...others]: readonly UserStatus[], text = 'not appli
   const more = others.length > 0 ? ` (and ${others.length} more in status.users)` : ''
   return `${first?.credential}${more}: ${text}`
 }
-
-const tidy = (message: string): string => cutBytes(visible(message), 1024)
 
 const tidyUser = ({ message, warnings = [], ...user }: UserStatus): UserStatus => ({
   ...user,

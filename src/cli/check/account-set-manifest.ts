@@ -4,7 +4,7 @@ import { isLoginName } from '../../credentials/consent.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { read, type Shaped } from '../../engines/shape.ts'
 import { isDnsLabel } from '../../k8s/names.ts'
-import { ACCOUNT_SET_API_VERSION } from '../../operator/account-set.ts'
+import { ACCOUNT_SET_API_VERSION, findSuffixes } from '../../operator/account-set.ts'
 import { findPrivilegeProblem, SERVERS, type ServerKind } from '../../operator/servers/index.ts'
 import { readNamespace } from './namespaces.ts'
 import { distinct, quote } from './outcome.ts'
@@ -99,11 +99,6 @@ export function readAccountSet(object: Json) {
   return { name, namespace, spec, users, problems }
 }
 export type AccountSetManifest = ReturnType<typeof readAccountSet>
-
-export function findSuffixes({ users, deliverTo }: Account): readonly string[] {
-  const count = users ?? (deliverTo ? 2 : 1)
-  return count === 2 ? ['-a', '-b'] : ['']
-}
 
 /** The API server may drop an unknown field without an error, and a misspelt `maxTTL` would limit nothing. */
 function findUnknownFields(shape: unknown, value: unknown, path: string): readonly string[] {

@@ -66,7 +66,7 @@ async function signalSessions(connection: Connection, username: string): Promise
   if (sessions.length > 0) await connection.endSessions(sessions.map((session) => session.id))
 }
 
-/** A session can block the lock with an uncommitted change of its own user, so the sessions end before each try. */
+/** A session that has altered its user and not committed would block the lock. So each try first ends the sessions. */
 export async function lockUser(connection: Connection, username: string, lock: Change): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     await signalSessions(connection, username)

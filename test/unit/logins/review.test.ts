@@ -1,6 +1,6 @@
 /** The conditions Rotatable and Degraded, through the real pass. */
 import { expect, test } from 'vitest'
-import { CallError } from '../../../src/logins/cluster.ts'
+import { CallError } from '../../../src/controller/call-error.ts'
 import { findCondition, readyCondition } from '../../../src/logins/login.ts'
 import type { Consumer } from '../../../src/logins/readers.ts'
 import { Helper } from './simulation/helper.ts'

@@ -1,7 +1,7 @@
 /** A helper process that runs the real pass. Each of its calls waits until the test lets it through. */
 import { setImmediate } from 'node:timers/promises'
 import type { Answer, Minted } from '../../../../src/client/client.ts'
-import { CallError } from '../../../../src/logins/cluster.ts'
+import { CallError } from '../../../../src/controller/call-error.ts'
 import { type LoginServices, type Memory, runPass } from '../../../../src/logins/pass.ts'
 import type { State } from '../../../../src/logins/status.ts'
 import type { Anything } from '../../../support/kube.ts'

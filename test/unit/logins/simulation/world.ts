@@ -1,9 +1,10 @@
 /** A model of the application's namespace: a Login, its Secret, a Deployment and pods, on a clock that the test moves. */
 import type { V1Secret } from '@kubernetes/client-node'
 import type { Minted } from '../../../../src/client/client.ts'
+import { CallError } from '../../../../src/controller/call-error.ts'
 import type { Log } from '../../../../src/core/deps.ts'
 import { decodeData } from '../../../../src/core/text.ts'
-import { CallError, type Cluster } from '../../../../src/logins/cluster.ts'
+import type { Cluster } from '../../../../src/logins/cluster.ts'
 import type { Login, LoginSpec } from '../../../../src/logins/login.ts'
 import { PASSWORD_MANAGER } from '../../../../src/logins/old-pods.ts'
 import type { Consumer } from '../../../../src/logins/readers.ts'

@@ -1,0 +1,35 @@
+/** How the helper and the operator tell people about an object: in its status, and in Events. */
+import type { Log } from '../core/deps.ts'
+import { cutBytes, visible } from '../core/text.ts'
+import type { KubeEvent } from '../k8s/objects.ts'
+import { describeError } from './call-error.ts'
+
+export interface News {
+  readonly reason: string
+  readonly note: string
+  readonly isWarning: boolean
+}
+
+interface EventServices {
+  readonly cluster: {
+    readonly createEvent: (event: KubeEvent, now: number, instance: string) => Promise<void>
+  }
+  readonly log: Log
+  readonly now: () => number
+}
+
+/** Makes a message fit for a status. It may quote a user's text. */
+export const tidy = (message: string): string => cutBytes(visible(message), 1024)
+
+/** An Event that fails stops nothing. */
+export async function sendEvent(
+  { cluster, log, now }: EventServices,
+  instance: string,
+  about: Pick<KubeEvent, 'action' | 'regarding'>,
+  { reason, note, isWarning }: News,
+): Promise<void> {
+  const event: KubeEvent = { ...about, type: isWarning ? 'Warning' : 'Normal', reason, note }
+  await cluster
+    .createEvent(event, now(), instance)
+    .catch((error) => log('warn', 'event_failed', { error: describeError(error) }))
+}
