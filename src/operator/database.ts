@@ -11,6 +11,8 @@ export interface Endpoint extends HostAndPort {
   readonly engine: ServerSpec['engine']
   readonly username: string
   readonly password?: string | undefined
+  /** A likely cause if the server refuses the password. It is safe to show, starts with a capital and has no full stop. */
+  readonly passwordHint?: string | undefined
   /** The application's database. */
   readonly database?: string | undefined
   readonly adminDatabase?: string | undefined

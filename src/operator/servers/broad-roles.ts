@@ -1,0 +1,16 @@
+/** PostgreSQL's predefined roles that give more than one database. The operator and `mintonce check` warn about them. */
+
+const WHAT_MEMBERS_CAN_DO = new Map([
+  ['pg_read_all_data', "read every database of the server, and every user's verifier in pg_authid"],
+  ['pg_write_all_data', 'change the tables in every database of the server'],
+  ['pg_read_server_files', "read the server's files, which hold every database and every user's verifier"],
+  ['pg_write_server_files', "overwrite the server's files, and so become a superuser"],
+  ['pg_execute_server_program', 'run any program on the server, and so become a superuser'],
+])
+
+/** A sentence for an account that has `role` in `memberOf` or as its `role`. Undefined for any other role. */
+export function warnOfBroadRole(role: string): string | undefined {
+  const power = WHAT_MEMBERS_CAN_DO.get(role)
+  if (!power) return undefined
+  return `a member of ${role} can ${power}: use a role that has rights only on the application's database`
+}
