@@ -71,6 +71,7 @@ const MYSQL: Omit<Program, 'names'> = {
     ].join('\n'),
 }
 const CHOOSES_OPTION_FILE = /^--(no-defaults|defaults-(extra-)?file)/
+const MYSQL_TOOL: Omit<Program, 'names'> = { ...MYSQL, unless: CHOOSES_OPTION_FILE }
 
 /** The file replaces the user's own, which would override the variables that newer clients read. */
 const CLICKHOUSE: Omit<Program, 'names'> = {
@@ -89,13 +90,9 @@ const redisAddress = ({ at }: Login): readonly string[] => (at ? ['-h', at.host,
 
 const PROGRAMS: readonly Program[] = [
   { names: /^(mariadb|mariadb-dump|mysql|mysqldump)$/, ...MYSQL, refuses: CHOOSES_OPTION_FILE },
-  {
-    // Each tool has two names, such as mariadb-admin and mysqladmin.
-    names:
-      /^(mariadb|mysql)[-_]?(admin|analyze|binlog|check|dump|import|optimize|pump|repair|show|slap|upgrade)$/,
-    ...MYSQL,
-    unless: CHOOSES_OPTION_FILE,
-  },
+  // Only the names that the servers' packages install: mysql-dump is somebody's own script.
+  { names: /^(mariadb-|mysql)(admin|analyze|binlog|check|import|optimize|repair|show|slap)$/, ...MYSQL_TOOL },
+  { names: /^(mariadb-upgrade|mariadbcheck|mysql_upgrade|mysqlpump)$/, ...MYSQL_TOOL },
   {
     names: /^(redis|valkey)-cli$/,
     env: ({ password }) => ({ REDISCLI_AUTH: password, VALKEYCLI_AUTH: undefined }),

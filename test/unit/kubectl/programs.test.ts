@@ -28,9 +28,24 @@ test.each([
 })
 
 test.each([
+  ...['admin', 'analyze', 'binlog', 'check', 'dump', 'import', 'optimize', 'repair', 'show', 'slap'].flatMap(
+    (tool) => [`mariadb-${tool}`, `mysql${tool}`],
+  ),
+  'mariadb-upgrade',
+  'mysqlpump',
+])('%s is the real name of a tool', async (name) => {
+  expect((await prepared(name)).args).toEqual(['--defaults-file=/dev/fd/3'])
+})
+
+test.each([
   'pg_dump app',
   'mysqldumpslow a.log',
   'mariadb-backup.sh now',
+  'mysql-dump shop',
+  'mysql_import a.txt',
+  'mysql-upgrade',
+  'mariadb_check shop',
+  'mariadbdump shop',
   'mariadb-admin --no-defaults ping',
   'mysqlcheck --defaults-file=mine.cnf shop',
   'mariadb-import --defaults-extra-file=mine.cnf shop a.txt',
