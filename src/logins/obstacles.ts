@@ -5,8 +5,9 @@
 
 import { addressTemplates } from '../core/server-address.ts'
 import type { LoginSpec } from './login.ts'
-import { type Consumer, isBatch, isPod, kubectlName } from './readers.ts'
+import { type Consumer, isBatch, isPod, isReadyPod, kubectlName } from './readers.ts'
 import { describeHindrance, findRestartCommand } from './remedies.ts'
+import type { TrackRecord } from './track-record.ts'
 import { ALL_KEYS, allKeys, keysAtStart } from './uses.ts'
 
 export const OBSTACLE_REASONS = [
@@ -40,10 +41,13 @@ export interface Situation {
     readonly username: string
     readonly format?: string | undefined
     readonly address?: string | undefined
+    /** Nothing is known about it, so the two accounts may share a user name, or need none. */
+    readonly isUnknown?: boolean
   }[]
   readonly readers: readonly Consumer[]
   /** Keys that others have put into the Secret, and that contain the current password. */
   readonly staleKeys?: readonly string[]
+  readonly trackRecord?: TrackRecord | undefined
 }
 
 type Rule = (reader: Consumer, context: Context) => Omit<Obstacle, 'object'> | undefined
@@ -77,7 +81,8 @@ export function findObstacles(situation: Situation): readonly Obstacle[] {
     RULES.flatMap((rule) => {
       const found = rule(reader, context)
       if (!found) return []
-      return { ...found, blocks: found.blocks && willStartAgain(reader), object: kubectlName(reader) }
+      const blocks = found.blocks && willStartAgain(reader) && !hasOvercome(reader, found.reason, situation)
+      return { ...found, blocks, object: kubectlName(reader) }
     }),
   )
   const all = [...ofReaders, ...findFixedTemplates(context)]
@@ -88,8 +93,13 @@ export function findObstacles(situation: Situation): readonly Obstacle[] {
 const willStartAgain = (reader: Consumer): boolean =>
   !isPod(reader) && !(reader.hindrance === 'Knative' && reader.isScaledToZero)
 
-const isReadyPod = ({ hasStarted, unreadySince }: Consumer): boolean =>
-  hasStarted === true && unreadySince === undefined
+/** A pause, a refusal and a failed rollout can begin at any time, so the last rotation says nothing about them. */
+function hasOvercome(reader: Consumer, reason: Obstacle['reason'], { trackRecord }: Situation): boolean {
+  if (!trackRecord?.workloads.has(kubectlName(reader))) return false
+  if (reason === 'FixedUsername') return trackRecord.hasChangedUsername
+  if (reason === 'ManualRestart') return reader.hindrance !== 'paused'
+  return reason === 'StaleKey'
+}
 
 function findKeysWith(field: 'username' | 'password', { spec, accounts }: Situation): ReadonlySet<string> {
   const templates = Object.entries({ ...addressTemplates(accounts[0]?.address), ...spec.secret?.data })
@@ -146,7 +156,7 @@ const findFixedUsername: Rule = (reader, context) => {
   if (!isWholePod && !isOneContainer) return undefined
 
   // A plaintext value may be an API key, which needs no user name.
-  const needsUsername = accounts.every(({ format }) => format !== 'plaintext')
+  const needsUsername = accounts.every(({ format, isUnknown }) => !isUnknown && format !== 'plaintext')
   const who = isWholePod ? kubectlName(reader) : `a container of ${kubectlName(reader)}`
   return {
     reason: 'FixedUsername',

@@ -36,6 +36,8 @@ export interface Consumer {
   readonly refusal?: string | undefined
   /** A StatefulSet with a readiness probe, which replaces no pod while one is unready. */
   readonly waitsForReadyPods?: boolean
+  /** When a CronJob last ran with success. */
+  readonly succeededAt?: number | undefined
 
   // Only for a pod:
   /** The workload that controls it, as kubectl names it. */
@@ -51,6 +53,9 @@ export interface Consumer {
 export const kubectlName = ({ kind, name }: Pick<Consumer, 'kind' | 'name'>): string => `${kind}/${name}`
 
 export const isPod = ({ kind }: Consumer): boolean => kind === 'pod'
+
+export const isReadyPod = ({ hasStarted, unreadySince }: Consumer): boolean =>
+  hasStarted === true && unreadySince === undefined
 
 /** Each run of a Job starts with the current password, and ends by itself. */
 export const isBatch = ({ kind, controller }: Consumer): boolean =>
@@ -82,7 +87,12 @@ const WORKLOAD_SPEC = {
   updateStrategy: { type: String, rollingUpdate: { partition: Number } },
   template: { spec: { containers: [{ readinessProbe: Object }] } },
 }
-const WORKLOAD_STATUS = { replicas: Number, updatedReplicas: Number, conditions: [{ reason: String }] }
+const WORKLOAD_STATUS = {
+  replicas: Number,
+  updatedReplicas: Number,
+  lastSuccessfulTime: String,
+  conditions: [{ reason: String }],
+}
 const CONTAINER_STATUSES = [{ restartCount: Number, state: Object }]
 const POD_STATUS = {
   conditions: [{ type: String, status: String, lastTransitionTime: String }],
@@ -146,6 +156,7 @@ function describeWorkload(kind: string, object: Json) {
     isScaledToZero: replicas === 0,
     hindrance: findHindrance(kind, object),
     waitsForReadyPods: kind === 'statefulset' && podManagementPolicy !== 'Parallel' && hasProbe,
+    succeededAt: Date.parse(status.lastSuccessfulTime) || undefined,
   }
 }
 

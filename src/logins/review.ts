@@ -1,17 +1,16 @@
 /** The conditions Rotatable and Degraded: what the readers say about the next rotation, and about the last one. */
 import { listedAccounts } from './accounts.ts'
-import { accountNames, fullName, secretName } from './login.ts'
+import { accountNames, findCondition, fullName, secretName } from './login.ts'
 import { findObstacles, type Obstacle } from './obstacles.ts'
 import { type Consumer, isBatch, isPod } from './readers.ts'
 import { kubectlIn } from './remedies.ts'
-import { type Delivery, findStaleKeys } from './secret.ts'
+import { type Delivery, findStaleKeys, isUnfinished } from './secret.ts'
 import type { Finding } from './status.ts'
 import type { Seen } from './step.ts'
+import { findTrackRecord } from './track-record.ts'
 
-export function findLoginObstacles(
-  { login, secret, accounts }: Seen,
-  readers: readonly Consumer[],
-): readonly Obstacle[] {
+export function findLoginObstacles(seen: Seen, readers: readonly Consumer[]): readonly Obstacle[] {
+  const { login, secret, accounts } = seen
   return findObstacles({
     namespace: login.metadata.namespace,
     secretName: secretName(login),
@@ -22,6 +21,7 @@ export function findLoginObstacles(
     }),
     readers,
     staleKeys: findStaleKeys(secret),
+    trackRecord: findTrackRecord(seen, readers),
   })
 }
 
@@ -29,11 +29,11 @@ export const describeBlock = ({ message }: Obstacle): string =>
   `${message}. To rotate anyway, set spec.rotation.skipChecks: true`
 
 export function review(seen: Seen, last: Delivery, readers: readonly Consumer[]): readonly Finding[] {
-  const findings = [judgeNextRotation(seen, readers), judgeLastRotation(seen, last, readers)]
+  const findings = [judgeNextRotation(seen, last, readers), judgeLastRotation(seen, last, readers)]
   return findings.filter((finding) => finding !== undefined)
 }
 
-function judgeNextRotation(seen: Seen, readers: readonly Consumer[]): Finding | undefined {
+function judgeNextRotation(seen: Seen, last: Delivery, readers: readonly Consumer[]): Finding | undefined {
   if (seen.login.spec.rotation?.skipChecks) return undefined
   const type = 'Rotatable'
   const [worst, ...others] = findLoginObstacles(seen, readers)
@@ -46,7 +46,10 @@ function judgeNextRotation(seen: Seen, readers: readonly Consumer[]): Finding | 
     }
   const more = others.length > 0 ? `. "mintonce doctor" lists ${others.length} more` : ''
   const { reason, blocks, message } = worst
-  return blocks
+  // No workload has come through a rotation that is still under way. The warning that let it start stays until it ends.
+  const earlier = findCondition(seen.login, type)
+  const staysWarning = isUnfinished(last) && earlier?.status === 'Unknown' && earlier.reason === reason
+  return blocks && !staysWarning
     ? { type, status: 'False', reason, message: `${describeBlock(worst)}${more}` }
     : { type, status: 'Unknown', reason, message: `${message}${more}` }
 }

@@ -14,6 +14,8 @@ import { toSecret } from './secret-manifest.ts'
 export interface Account {
   /** If the Secret is not in the input, the Credential's name stands in: two accounts seldom share a user. */
   readonly username: string
+  /** The input has neither its Secret, nor its AccountSet, nor its role. */
+  readonly isUnknown: boolean
   readonly format: string | undefined
   readonly address?: string | undefined
   /** An AccountSet keeps this user, and decides its role. */
@@ -34,6 +36,7 @@ export const findAccounts = (
     const roles = references.filter(({ postgres }) => postgres)
     return {
       username: (secret && declaredLocation(toSecret(secret)).username) || roles[0]?.username || name,
+      isUnknown: !secret && roles.length === 0,
       format: textAt(secret, 'metadata', 'annotations', FORMAT),
       address: textAt(secret, 'metadata', 'annotations', ADDRESS),
       isOfAccountSet: textAt(secret, 'metadata', 'labels', ACCOUNT_SET_LABEL) !== undefined,
@@ -44,6 +47,7 @@ export const findAccounts = (
 /** The real address may be in the admin Secret. Any address shows which keys the Login adds. */
 const fromAccountSet = ({ username, server }: DeclaredUser): Account => ({
   username,
+  isUnknown: false,
   format: server?.format,
   address: server && `${server.scheme}://host/database`,
   isOfAccountSet: true,

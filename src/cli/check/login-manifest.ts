@@ -16,6 +16,11 @@ const SPEC = {
   restart: Boolean,
 }
 
+const STATUS = {
+  active: { revision: Number },
+  conditions: [{ type: String, status: String, reason: String, observedGeneration: Number }],
+}
+
 /** Other projects have a kind Login, too. The APIService's group, or no group, is a mistake that the check names. */
 export const isLogin = (object: Json): boolean =>
   object.kind === 'Login' &&
@@ -66,4 +71,13 @@ function findLabelProblems(
       (key) => !isLabelKey(key.toLowerCase()) && `${path}.annotations[${quote(key)}]: ${badKey}`,
     ),
   ]
+}
+
+/** For a Login that was read from a cluster: it has rotated, and the helper only warns about the next rotation. */
+export function isClearedByHelper({ object }: LoginManifest): boolean {
+  const { metadata, status } = read({ metadata: { generation: Number }, status: STATUS }, object)
+  const rotatable = status.conditions.find(({ type }) => type === 'Rotatable')
+  const hasRotated = (status.active.revision ?? 0) > 1
+  const isWarning = rotatable?.status === 'Unknown' && rotatable.reason !== 'NotChecked'
+  return hasRotated && isWarning && rotatable.observedGeneration === metadata.generation
 }

@@ -10,7 +10,7 @@ import { findConsentProblem } from './consent.ts'
 import { type Entry, findHookWeight, type Located } from './entry.ts'
 import { FEW, type Input } from './input.ts'
 import { type Account, findAccounts } from './login-accounts.ts'
-import { fullName, type LoginManifest } from './login-manifest.ts'
+import { fullName, isClearedByHelper, type LoginManifest } from './login-manifest.ts'
 import { mayBeSame } from './namespaces.ts'
 import { distinct, failed, type Outcome, quote } from './outcome.ts'
 import { checkTableOwner } from './table-owner.ts'
@@ -24,6 +24,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
   const tableOwner = checkTableOwner(login, accounts, input)
   const obstacles = findRotationObstacles(login, accounts, input)
   const isScheduled = spec.rotation.schedule !== '' && !spec.rotation.suspend
+  const blocksFail = isScheduled && !isClearedByHelper(login)
 
   const problems = distinct([
     ...names.map((account) => findConsentProblem(login, account, input)),
@@ -32,7 +33,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
     ...findOtherSources(login, input),
     ...clients.map((client) => findMissingKey(client, keys, accounts)),
     ...tableOwner.problems,
-    ...obstacles.map((obstacle) => obstacle.blocks && isScheduled && describeBlock(obstacle)),
+    ...obstacles.map((obstacle) => obstacle.blocks && blocksFail && describeBlock(obstacle)),
   ])
   if (problems.length > 0) return failed(problems)
 

@@ -120,6 +120,27 @@ test.each<Row>([
   expect(await checkAll(...objects)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) })
 })
 
+const SCHEDULED = login({ rotation: { schedule: '@daily' } }, { generation: 2 })
+const judged = (status: string, reason: string, revision = 2, observedGeneration = 2) => ({
+  ...SCHEDULED,
+  status: { active: { revision }, conditions: [{ type: 'Rotatable', status, reason, observedGeneration }] },
+})
+
+test.each<[string, number, ...object[]]>([
+  ['the accounts are in the input', 1, SCHEDULED, ...pair('sha256')],
+  ['they are not', 0, SCHEDULED],
+  ['only one is', 0, SCHEDULED, account('db.a', 'shop/orders', {}, 'sha256')],
+  ['the helper has seen it rotate', 0, judged('Unknown', 'FixedUsername'), ...pair('sha256')],
+  ['the helper blocks it too', 1, judged('False', 'FixedUsername'), ...pair('sha256')],
+  ['the helper could not look', 1, judged('Unknown', 'NotChecked'), ...pair('sha256')],
+  ['it has never rotated', 1, judged('Unknown', 'NoReaders', 1), ...pair('sha256')],
+  ['the helper has judged an earlier spec', 1, judged('Unknown', 'FixedUsername', 2, 1), ...pair('sha256')],
+])('a scheduled Login with a fixed user name, if %s: exit code %i', async (_, expected, ...objects) => {
+  const { code, stdout, stderr } = await checkAll(...objects, workload(env('password')))
+  expect(code).toBe(expected)
+  expect(code === 0 ? stdout : stderr).toContain('but not the user name')
+})
+
 test('an optional key may be missing', async () => {
   expect(await checkAll(login(), workload(env('URL', true)))).toMatchObject({ code: 0 })
 })

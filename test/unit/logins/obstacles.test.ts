@@ -133,6 +133,13 @@ test('the table has every reason', () => {
   expect(new Set(found.map(({ reason }) => reason))).toEqual(new Set(OBSTACLE_REASONS))
 })
 
+test("a CronJob's last success is read from its status", () => {
+  const lastSuccessfulTime = '2030-01-10T12:00:00Z'
+  expect(reader('CronJob', TAKES_ALL, { status: { lastSuccessfulTime } }).succeededAt).toBe(
+    Date.parse(lastSuccessfulTime),
+  )
+})
+
 test('an obstacle that blocks comes before the warnings', () => {
   const readers = [reader('StatefulSet', TAKES_ALL, ON_DELETE), ...FIXED.readers]
   expect(find({ readers }).map(({ object }) => object)).toEqual(['deployment/web', 'statefulset/web'])

@@ -190,6 +190,32 @@ const withSessions = (count: number | undefined): Given => {
   }
 }
 const ADDRESS = { address: 'postgresql://orders.db.svc/app' }
+/** Takes the operations with their hours, newest first, such as "Revoke 11". */
+const history = (...entries: string[]) => ({
+  history: entries.map((text) => {
+    const [operation = '', hour] = text.split(' ')
+    return { ...entry(operation, 'helper'), at: `2030-01-10T${hour}:00:00Z` }
+  }),
+})
+const RETIRED = revoked('a', 'helper', history('Revoke 11', 'Mint 09'))
+/** An hour ago, the Login went from a1 to b1. Now the next rotation is due. */
+const AGAIN: Given = {
+  ...REQUESTED,
+  secret: secretOf('b1', { revision: 2 }),
+  accounts: [RETIRED, minted('b1')],
+}
+const ONE_AGAIN: Given = { ...ONE_REQUESTED, secret: secretOf('a1', { revision: 2 }) }
+const running = (kind: string, id: string, more: Partial<Consumer>, ofPod: Partial<Consumer> = {}) => ({
+  readers: [reader(kind, id, more), reader('pod', id, { controller: `${kind}/web`, ...ofPod })],
+})
+const TOKEN = running('deployment', 'b1', takes('password'))
+const cronJob = (succeededAt: number) => ({
+  readers: [reader('cronjob', '', { ...takes('password'), succeededAt })],
+})
+const withCopy = (secret: V1Secret) => ({
+  ...secret,
+  data: { ...secret.data, URL: encodeData('x://b:password-b1@db') },
+})
 const CLAIMS_A = 'note that me claims a'
 const CLAIMS_B = 'note that me claims b'
 
@@ -264,6 +290,25 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the restart is refused, with one account', { ...ONE_REQUESTED, readers: [REFUSING] }, 'RotationBlocked', '422: no'],
     ['nothing replaces the pods, and the Login moves to another account', { ...ON_DELETE, spec: only('b'), accounts: [minted('a1', { isListed: false }), unused('b')] }, CLAIMS_B],
     ['the application reads a copy under another key', { ...REQUESTED, secret: { ...SECRET, data: { ...SECRET.data, URL: encodeData('x://a:password-a1@db') } }, readers: [reader('deployment', 'a1', takes('URL'))] }, 'RotationBlocked', 'the key URL'],
+  ],
+  'a workload with an obstacle has come through the last rotation': [
+    ['it takes no user name', { ...AGAIN, ...TOKEN }, CLAIMS_A],
+    ['the helper has minted, and then crashed', { ...AGAIN, ...TOKEN, accounts: [minted('a2', history('Mint 12', 'Revoke 11', 'Mint 09')), minted('b1')], quietMs: 3000, secret: withClaim(secretOf('b1', { revision: 2 }), { namespace: 'db', name: 'a', helper: 'me' }) }, 'mint a'],
+    ['it has OnDelete, with one account', { ...ONE_AGAIN, ...running('statefulset', 'a1', { hindrance: 'OnDelete' }) }, CLAIMS_A],
+    ['something keeps its copy of the password up to date', { ...AGAIN, secret: withCopy(secretOf('b1', { revision: 2 })), ...running('deployment', 'b1', takes('URL')) }, CLAIMS_A],
+    ['restarts are off', { ...AGAIN, spec: { ...REQUESTED.spec, restart: false }, ...running('deployment', '', takes('password')) }, CLAIMS_A],
+    ['it has another controller', { ...AGAIN, readers: [reader('pod', '', { ...takes('password'), controller: 'cloneset/web' })] }, CLAIMS_A],
+    ['it is a CronJob that has succeeded since', { ...AGAIN, ...cronJob(NOW) }, CLAIMS_A],
+    ['but the CronJob has not succeeded since', { ...AGAIN, ...cronJob(NOW - 2 * HOUR_MS) }, 'RotationBlocked'],
+    ['but it is not ready', { ...AGAIN, ...running('deployment', 'b1', takes('password'), { unreadySince: NOW }) }, 'RotationBlocked'],
+    ['but another workload has not', { ...AGAIN, readers: [...TOKEN.readers, reader('statefulset', '', takes('password')), reader('pod', '', { controller: 'statefulset/web' })] }, 'RotationBlocked', 'statefulset/web'],
+    ['but restarts are off, and it is newer', { ...AGAIN, spec: { ...REQUESTED.spec, restart: false }, ...running('deployment', '', { ...takes('password'), createdAt: NOW }) }, 'RotationBlocked'],
+    ['but that was the first delivery', { ...ONE_REQUESTED, ...running('statefulset', 'a1', { hindrance: 'OnDelete' }) }, 'RotationBlocked'],
+    ['but the Login had one account then', { ...AGAIN, ...TOKEN, accounts: [unused('a'), minted('b1')] }, 'RotationBlocked'],
+    ['but the other account was revoked long before', { ...AGAIN, ...TOKEN, accounts: [revoked('a', 'helper', history('Revoke 10', 'Mint 09')), minted('b1')] }, 'RotationBlocked'],
+    ['but that was the way back from a stuck rotation', { ...AGAIN, ...TOKEN, accounts: [RETIRED, minted('b1', history('Mint 11', 'Mint 08'))] }, 'RotationBlocked'],
+    ['but it is paused now', { ...ONE_AGAIN, ...running('deployment', 'a1', { hindrance: 'paused' }) }, 'RotationBlocked', 'paused'],
+    ['but its rollout has failed since', { ...ONE_AGAIN, ...running('deployment', 'a1', { hasFailedRollout: true }) }, 'RotationBlocked', 'deadline'],
   ],
   'the new account leaves the spec': [
     ['before the delivery', { ...ONE_REQUESTED, secret: claimed('b') }, 'abandon a1'],

@@ -119,3 +119,25 @@ test('a password is revoked even if its only record was lost, and its account ha
   expect([orphan?.username, world.database.isStored(orphan)]).toEqual(['b', false])
   expect(world.login.status?.delivering).toBeUndefined()
 })
+
+test('an application that has rotated without a user name goes on rotating, with one warning', async () => {
+  const { world, helper } = await afterRotations(1)
+  const { findReaders } = world.cluster
+  const uses = { variables: [['password']], files: [], fixedFiles: [] }
+  world.cluster.findReaders = async (...args) =>
+    (await findReaders(...args)).map((each) => ({ ...each, uses }))
+  const upgraded = new Helper(world)
+  helper.kill()
+  await upgraded.pass()
+  for (const _ of [1, 2]) {
+    world.wait(MINUTE_MS)
+    world.requestRotation()
+    await upgraded.until('Delivered')
+  }
+  expect(world.delivered.map(({ username }) => username)).toEqual(['a', 'b', 'a', 'b'])
+  expect(findCondition(world.login, 'Rotatable')).toMatchObject({
+    status: 'Unknown',
+    reason: 'FixedUsername',
+  })
+  expect(world.published.filter((text) => /"Warning".*FixedUsername/.test(text))).toHaveLength(1)
+})

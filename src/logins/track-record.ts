@@ -1,0 +1,56 @@
+/** What the last rotation has shown about the workloads. The checks see only manifests, so experience overrules them. */
+import { holds, type LoginAccount } from './accounts.ts'
+import { fullName, type Login } from './login.ts'
+import { type Consumer, isReadyPod, isRestartable, kubectlName, restartAnnotation } from './readers.ts'
+import { lastDelivery } from './record.ts'
+import { type Delivery, isUnfinished } from './secret.ts'
+import type { Seen } from './step.ts'
+
+export interface TrackRecord {
+  /** The workloads that have come through the last rotation and are ready, as kubectl names them. */
+  readonly workloads: ReadonlySet<string>
+  /** Otherwise that rotation says nothing about a fixed user name. */
+  readonly hasChangedUsername: boolean
+}
+
+/** Undefined unless the Login has finished a rotation, and that password still works. */
+export function findTrackRecord(
+  { login, secret, accounts }: Seen,
+  readers: readonly Consumer[],
+): TrackRecord | undefined {
+  const last = lastDelivery(login, secret)
+  if (!last || last.revision < 2 || isUnfinished(last)) return undefined
+  const active = accounts.get(fullName(last))
+  if (!holds(active, last)) return undefined
+
+  const listed = new Map(readers.map((reader) => [kubectlName(reader), reader]))
+  const withReadyPod = readers.filter(isReadyPod).flatMap(({ controller }) => controller ?? [])
+  const withGoodRun = readers.filter(({ succeededAt = 0 }) => succeededAt > Date.parse(last.at))
+  const workloads = [...withReadyPod, ...withGoodRun.map(kubectlName)].filter((name) => {
+    const workload = listed.get(name)
+    // The helper does not list other controllers, so their ready pods are all that it can go by.
+    return !workload || hasTakenPart(workload, login, last)
+  })
+  return {
+    workloads: new Set(workloads),
+    hasChangedUsername: [...accounts.values()].some((other) => hasTakenOverFrom(active, other)),
+  }
+}
+
+function hasTakenPart(workload: Consumer, login: Login, last: Delivery): boolean {
+  const getsRestarts = login.spec.restart !== false && isRestartable(workload)
+  if (getsRestarts) return workload.annotations[restartAnnotation(login)] === last.id
+  return workload.createdAt < Date.parse(last.at)
+}
+
+/** Whether only the other user had a password before the active one's mint, and has lost it since. */
+function hasTakenOverFrom(active: LoginAccount, other: LoginAccount): boolean {
+  const [mint, beforeMint] = active.history
+  // Two mints in a row are a repair, or a rotation that was given up.
+  if (!mint || beforeMint?.operation === 'Mint' || other.username === active.username) return false
+  return other.history.some((revoke, index) => {
+    const earlier = other.history[index + 1]
+    const endsPassword = revoke.operation === 'Revoke' && earlier?.operation === 'Mint'
+    return endsPassword && earlier.at <= mint.at && mint.at <= revoke.at
+  })
+}
