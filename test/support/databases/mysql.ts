@@ -1,141 +1,260 @@
+import { copyFile } from 'node:fs/promises'
 import { userInfo } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import mysql from 'mysql2/promise'
 import type { Authority } from '../certificates.ts'
 import { codeOf } from '../pages/code.ts'
 import { inPlace, inPlaceAsCurrentUser, type Place } from '../processes/place.ts'
 import { freePorts } from '../processes/ports.ts'
 import { fromCondaForge } from '../tools/conda.ts'
-import { installEngines } from '../tools/debian.ts'
+import { installEngines, unpackedFromDebian } from '../tools/debian.ts'
+import { forRds, imitateRdsForMysql } from './rds.ts'
 import {
   type Client,
   createCa,
   type DatabaseServer,
   HOST,
+  type Login,
   leastLogin,
   newPassword,
   type Replica,
   type Rows,
+  runOnce,
 } from './server.ts'
 
-export const installMysql = (): Promise<string> => fromCondaForge('mysql-server=9.6.0', 'mysql-client=9.6.0')
+type MysqlVersion = '8.0.22' | '8.4.2' | '9.6.0'
 
-type Engine = 'mysql' | 'mariadb'
+export const installMysql = (version: MysqlVersion = '9.6.0'): Promise<string> =>
+  fromCondaForge(`mysql-server=${version}`, `mysql-client=${version}`)
 
-interface Installation {
+interface Options {
+  /** More flags, also at the initialization and for a replica. */
+  readonly flags?: readonly string[]
+}
+
+interface MysqlOptions extends Options {
+  readonly version?: MysqlVersion
+  /** The master user of an imitation of RDS creates the least login, in place of root. */
+  readonly imitatesRds?: boolean
+  /** The server generates its CA, and a certificate that names no host. `endpoint` has that CA. */
+  readonly generatesCertificate?: boolean
+}
+
+interface MariadbOptions extends Options {
+  /** The configuration of Debian's package, in place of MariaDB's built-in defaults. */
+  readonly isPackaged?: boolean
+  /** Plug-ins of Debian's package to load, such as `simple_password_check`. They start after the least login exists. */
+  readonly plugins?: readonly string[]
+}
+
+export interface Installation {
+  readonly engine: 'mysql' | 'mariadb'
   readonly inPlace: typeof inPlace
   readonly program: string
-  readonly flags: readonly string[]
+  /** Puts what the server needs into its folder, and returns its flags. The first says which option file to read. */
+  readonly configure: (place: Place) => Promise<readonly string[]>
+  readonly generatesCertificate?: boolean | undefined
   /** Fills a new data directory. */
   readonly initialize: (place: Place, flags: readonly string[]) => Promise<unknown>
-  /** The SQL that prepares a new server for the operator. */
-  readonly setup: string
+  /** Creates `my_app` and the least login on a new server. Returns the master user, if there is one. */
+  readonly prepare: (server: Served, password: string) => Promise<Login | undefined>
   /** The SQL that makes a server follow the primary at this port, from the start of its binary log. */
   readonly follow: (port: number, password: string) => string
+  /** The folder of `mysql` and `mysqldump`. */
+  readonly clients: () => Promise<string>
+  /** What `mysql` needs to run its own command `source`. */
+  readonly sourceFlags: readonly string[]
 }
 
-async function install(engine: Engine): Promise<Installation> {
-  if (engine === 'mysql') {
-    const program = join(await installMysql(), 'mysqld')
-    return {
-      inPlace: inPlaceAsCurrentUser,
-      program,
+const followWithOldWords = (port: number, password: string, more = '') =>
+  `CHANGE MASTER TO MASTER_HOST = '${HOST}', MASTER_PORT = ${port}, MASTER_USER = 'replica',
+    MASTER_PASSWORD = '${password}'${more}; START REPLICA`
+
+async function mysqlInstallation(options: MysqlOptions): Promise<Installation> {
+  const { version = '9.6.0', flags = [], generatesCertificate } = options
+  const bin = await installMysql(version)
+  const program = join(bin, 'mysqld')
+  return {
+    engine: 'mysql',
+    inPlace: inPlaceAsCurrentUser,
+    program,
+    configure: async () => [
       // mysqld runs as root only if `--user` says so.
-      flags: [`--user=${userInfo().username}`, '--auto-generate-certs=OFF', '--loose-mysqlx=OFF'],
-      initialize: (place, flags) => place.run(program, [...flags, '--skip-log-bin', '--initialize-insecure']),
-      setup: `CREATE ROLE app; GRANT ALL ON \`my\\_app\`.* TO app; ${codeOf('#login-mysql', '#login-mysql-admin')}`,
-      follow: (
+      ...['--no-defaults', `--user=${userInfo().username}`, '--loose-mysqlx=OFF'],
+      ...[`--auto-generate-certs=${generatesCertificate ? 'ON' : 'OFF'}`, ...flags],
+    ],
+    generatesCertificate,
+    initialize: (place, all) => place.run(program, [...all, '--skip-log-bin', '--initialize-insecure']),
+    async prepare({ asAdmin, port }, password) {
+      const application = 'CREATE DATABASE my_app; CREATE ROLE app; GRANT ALL ON `my\\_app`.* TO app'
+      const login = codeOf('#login-mysql', '#login-mysql-admin').replace('CHANGE-ME', password)
+      if (!options.imitatesRds) return void (await asAdmin(`${application}; ${login}`))
+
+      const master = await imitateRdsForMysql(asAdmin)
+      const asMaster = await connectWith({
+        host: HOST,
         port,
-        password,
-      ) => `CHANGE REPLICATION SOURCE TO SOURCE_HOST = '${HOST}', SOURCE_PORT = ${port},
-        SOURCE_USER = 'replica', SOURCE_PASSWORD = '${password}', SOURCE_SSL = 1; START REPLICA`,
-    }
+        user: master.username,
+        password: master.password,
+      })
+      await runOnce(asMaster, application, forRds(login))
+      return master
+    },
+    follow: (port, password) =>
+      version === '8.0.22'
+        ? followWithOldWords(port, password, ', MASTER_SSL = 1')
+        : `CHANGE REPLICATION SOURCE TO SOURCE_HOST = '${HOST}', SOURCE_PORT = ${port},
+            SOURCE_USER = 'replica', SOURCE_PASSWORD = '${password}', SOURCE_SSL = 1; START REPLICA`,
+    clients: async () => bin,
+    sourceFlags: version === '9.6.0' ? ['--commands'] : [],
   }
+}
+
+/** Copies a file of a Debian package into the server's folder, because the server's user cannot read the cache. */
+export async function copyFromDebian(place: Place, debianPackage: string, file: string): Promise<string> {
+  const copy = join(place.folder, basename(file))
+  await copyFile(join(await unpackedFromDebian(debianPackage), file), copy)
+  return copy
+}
+
+export async function mariadbInstallation(options: MariadbOptions): Promise<Installation> {
+  const { flags = [], plugins = [] } = options
   const { mariadbd, mariadbInstallDb } = await installEngines()
   return {
+    engine: 'mariadb',
     inPlace,
     program: mariadbd,
-    flags: [],
-    initialize: (place, flags) =>
-      place.run(mariadbInstallDb, [...flags, '--auth-root-authentication-method=normal', '--skip-test-db']),
-    setup: codeOf('#login-mariadb'),
-    follow: (port, password) => `CHANGE MASTER TO MASTER_HOST = '${HOST}', MASTER_PORT = ${port},
-      MASTER_USER = 'replica', MASTER_PASSWORD = '${password}'; START REPLICA`,
+    async configure(place) {
+      const copy = (file: string) => copyFromDebian(place, 'mariadb-server', file)
+      for (const plugin of plugins) await copy(`usr/lib/mysql/plugin/${plugin}.so`)
+      const defaults = options.isPackaged
+        ? `--defaults-file=${await copy('etc/mysql/mariadb.conf.d/50-server.cnf')}`
+        : '--no-defaults'
+      return [defaults, `--plugin-dir=${place.folder}`, ...flags]
+    },
+    initialize: (place, all) =>
+      place.run(mariadbInstallDb, [...all, '--auth-root-authentication-method=normal', '--skip-test-db']),
+    async prepare({ asAdmin }, password) {
+      await asAdmin(`CREATE DATABASE my_app; ${codeOf('#login-mariadb').replace('CHANGE-ME', password)}`)
+      for (const plugin of plugins) await asAdmin(`INSTALL SONAME '${plugin}'`)
+      return undefined
+    },
+    follow: followWithOldWords,
+    clients: () => installMysql(),
+    sourceFlags: ['--commands'],
   }
 }
 
-export const startMysql = (): Promise<DatabaseServer> => start('mysql')
-export const startMariadb = (): Promise<DatabaseServer> => start('mariadb')
+export const startMysql = async (options: MysqlOptions = {}): Promise<DatabaseServer> =>
+  start(await mysqlInstallation(options))
 
-async function start(engine: Engine): Promise<DatabaseServer> {
-  const installation = await install(engine)
-  return installation.inPlace(engine, async (place) => {
+export const startMariadb = async (options: MariadbOptions = {}): Promise<DatabaseServer> =>
+  start(await mariadbInstallation(options))
+
+const BINARY_LOG = ['--server-id=1', '--log-bin=log', '--sync-binlog=0', '--log-bin-trust-function-creators']
+
+function start(installation: Installation): Promise<DatabaseServer> {
+  return installation.inPlace(installation.engine, async (place) => {
     const authority = await createCa(place)
-    const binaryLog = [
-      '--server-id=1',
-      '--log-bin=log',
-      '--sync-binlog=0',
-      '--log-bin-trust-function-creators',
-    ]
-    const { port, socketPath, asAdmin, stop } = await serve(installation, place, authority, binaryLog)
-    const endpoint = await leastLogin(engine, port, authority)
-    await asAdmin(`CREATE DATABASE my_app; ${installation.setup.replace('CHANGE-ME', endpoint.password)}`)
-
-    const connect: DatabaseServer['connect'] = (user, password, { options: _, usesSocket, ...more } = {}) => {
-      const way = usesSocket ? { socketPath } : { host: HOST, port }
-      return connectWith({ ...way, user, password, allowPublicKeyRetrieval: true, ...more })
-    }
-
-    const startReplica = (): Promise<Replica> =>
-      installation.inPlace(`${engine}-replica`, async (other) => {
-        const password = newPassword()
-        await asAdmin(
-          `CREATE USER replica IDENTIFIED BY '${password}'; GRANT REPLICATION SLAVE ON *.* TO replica`,
-        )
-        const replica = await serve(installation, other, authority, ['--server-id=2', '--read-only'])
-        await replica.asAdmin(installation.follow(port, password))
-        return {
-          ...replica,
-          pause: async () => void (await replica.asAdmin('STOP REPLICA SQL_THREAD')),
-          resume: async () => void (await replica.asAdmin('START REPLICA SQL_THREAD')),
-        }
-      })
-
-    const runClient = async (program: string, args: readonly string[]) =>
-      place.run(join(await installMysql(), program), ['--no-defaults', '-uroot', '-S', socketPath, ...args])
-    async function dump(): Promise<string> {
-      const file = join(place.folder, 'dump.sql')
-      await runClient('mysqldump', [
-        '--all-databases',
-        '--flush-privileges',
-        '--set-gtid-purged=OFF',
-        '-r',
-        file,
-      ])
-      return file
-    }
-    const restore = async (file: string) =>
-      void (await runClient('mysql', ['--commands', '-e', `source ${file}`]))
-    return { endpoint, authority, asAdmin, connect, startReplica, dump, restore, stop }
+    return prepare(installation, place, authority, await serve(installation, place, authority, BINARY_LOG))
   })
 }
 
+/** Prepares a new server for the operator. */
+export async function prepare(
+  installation: Installation,
+  place: Place,
+  authority: Authority,
+  served: Served,
+): Promise<DatabaseServer> {
+  const { engine } = installation
+  const { port, socketPath, asAdmin, stop } = served
+  const caFile = installation.generatesCertificate ? join(place.folder, 'data', 'ca.pem') : authority.certFile
+  const endpoint = await leastLogin(engine, port, caFile)
+  const master = await installation.prepare(served, endpoint.password)
+
+  const connect: DatabaseServer['connect'] = (user, password, { options: _, usesSocket, ...more } = {}) => {
+    const way = usesSocket ? { socketPath } : { host: HOST, port }
+    return connectWith({ ...way, user, password, ...more })
+  }
+
+  const startReplica = (): Promise<Replica> =>
+    installation.inPlace(`${engine}-replica`, async (other) => {
+      const password = newPassword()
+      await asAdmin(
+        `CREATE USER replica IDENTIFIED BY '${password}'; GRANT REPLICATION SLAVE ON *.* TO replica`,
+      )
+      const replica = await serve(installation, other, authority, ['--server-id=2', '--read-only'])
+      await replica.asAdmin(installation.follow(port, password))
+      return {
+        ...replica,
+        pause: async () => void (await replica.asAdmin('STOP REPLICA SQL_THREAD')),
+        resume: async () => void (await replica.asAdmin('START REPLICA SQL_THREAD')),
+      }
+    })
+
+  const runClient = async (program: string, args: readonly string[]) =>
+    place.run(join(await installation.clients(), program), [
+      '--no-defaults',
+      '-uroot',
+      '-S',
+      socketPath,
+      ...args,
+    ])
+  async function dump(): Promise<string> {
+    const file = join(place.folder, 'dump.sql')
+    await runClient('mysqldump', [
+      '--all-databases',
+      '--flush-privileges',
+      '--set-gtid-purged=OFF',
+      '-r',
+      file,
+    ])
+    return file
+  }
+  const restore = async (file: string) =>
+    void (await runClient('mysql', [...installation.sourceFlags, '-e', `source ${file}`]))
+  return {
+    endpoint,
+    ...(master && { master }),
+    authority,
+    asAdmin,
+    connect,
+    startReplica,
+    dump,
+    restore,
+    stop,
+  }
+}
+
 async function connectWith(options: mysql.ConnectionOptions): Promise<Client> {
-  const client = await mysql.createConnection({ multipleStatements: true, connectTimeout: 0, ...options })
+  const client = await mysql.createConnection({
+    multipleStatements: true,
+    connectTimeout: 0,
+    allowPublicKeyRetrieval: true,
+    ...options,
+  })
   client.on('error', () => undefined)
   return { query: async (sql) => (await client.query(sql))[0] as Rows, close: () => client.destroy() }
 }
 
+interface Served extends Pick<DatabaseServer, 'asAdmin' | 'stop'> {
+  readonly port: number
+  readonly socketPath: string
+}
+
 /** Starts a server that has no data yet. */
-async function serve(
+export async function serve(
   installation: Installation,
   place: Place,
   authority: Authority,
   more: readonly string[],
-) {
+): Promise<Served> {
   const flags = [
-    ...['--no-defaults', `--datadir=${join(place.folder, 'data')}`],
-    ...['--innodb-flush-log-at-trx-commit=0', '--skip-name-resolve', ...installation.flags],
+    ...(await installation.configure(place)),
+    ...[`--datadir=${join(place.folder, 'data')}`, '--innodb-flush-log-at-trx-commit=0'],
+    // Otherwise every client would come from `localhost`, as no pod does.
+    '--skip-name-resolve',
   ]
   await installation.initialize(place, flags)
 
@@ -148,10 +267,15 @@ async function serve(
     `--bind-address=${HOST}`,
   ]
   const pair = await place.giveCopy(await authority.serverFor([HOST]))
-  const tls = [`--ssl-ca=${authority.certFile}`, `--ssl-cert=${pair.certFile}`, `--ssl-key=${pair.keyFile}`]
+  const tls = installation.generatesCertificate
+    ? []
+    : [`--ssl-ca=${authority.certFile}`, `--ssl-cert=${pair.certFile}`, `--ssl-key=${pair.keyFile}`]
   const asRoot = () => connectWith({ socketPath, user: 'root' })
-  await place.serve(installation.program, [...flags, ...address, ...tls, '--connect-timeout=120', ...more], {
-    answers: async () => (await asRoot()).close(),
+  // Galera looks for its script on the PATH.
+  const command = [`PATH=${place.folder}:${process.env.PATH}`, installation.program]
+  await place.serve('env', [...command, ...flags, ...address, ...tls, '--connect-timeout=120', ...more], {
+    // A Galera node accepts connections before it can read tables.
+    answers: async () => runOnce(await asRoot(), 'SELECT 1 FROM mysql.db'),
   })
   const { query: asAdmin } = await asRoot()
   // MariaDB's root has no password, so it may use only the socket in the server's own folder.

@@ -1,5 +1,5 @@
 import { writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import pg from 'pg'
 import { eventually } from '../eventually.ts'
 import { codeOf } from '../pages/code.ts'
@@ -7,6 +7,7 @@ import { inPlace, inPlaceAsCurrentUser, type Place } from '../processes/place.ts
 import { freePorts } from '../processes/ports.ts'
 import { fromCondaForge } from '../tools/conda.ts'
 import { installEngines } from '../tools/debian.ts'
+import { imitateRdsForPostgresql } from './rds.ts'
 import {
   type Client,
   type ClientOptions,
@@ -15,6 +16,7 @@ import {
   HOST,
   leastLogin,
   newPassword,
+  runOnce,
 } from './server.ts'
 
 /** The login `by-certificate` needs a client certificate, and all others need a password. */
@@ -30,12 +32,25 @@ interface Installation {
   readonly commandOf: (program: string, args: readonly string[]) => [string, readonly string[]]
 }
 
-async function install(source: 'debian' | 'conda-forge'): Promise<Installation> {
+const VERSIONS = { 'conda-forge': '18.6', 'conda-forge-14': '14.23', 'conda-forge-13': '13.23' } as const
+type Source = 'debian' | keyof typeof VERSIONS
+
+interface Options {
+  /** Debian's version only: the cluster that its package creates, in place of a plain one. */
+  readonly isPackaged?: boolean
+  /** The master user of an imitation of RDS creates the least login, in place of the superuser. */
+  readonly imitatesRds?: boolean
+  /** More settings, also for a replica. */
+  readonly settings?: Readonly<Record<string, string | number>>
+  readonly initdbFlags?: readonly string[]
+}
+
+export async function installPostgresql(source: Source): Promise<Installation> {
   if (source === 'debian') {
     const bin = dirname((await installEngines()).postgres)
     return { inPlace, commandOf: (program, args) => [join(bin, program), args] }
   }
-  const bin = await fromCondaForge('postgresql=18.6')
+  const bin = await fromCondaForge(`postgresql=${VERSIONS[source]}`)
   // PostgreSQL refuses to run as root, and no other user can read root's cache. In a user namespace, root has another id.
   const asOther = process.getuid?.() === 0 ? ['unshare', '--map-user=65534', '--map-group=65534'] : []
   return {
@@ -70,15 +85,53 @@ const controlReplay = (asAdmin: Client['query']) => ({
   resume: async () => void (await asAdmin('SELECT pg_wal_replay_resume()')),
 })
 
-/** Debian's version, or 18 from conda-forge. */
-export async function startPostgresql(source: 'debian' | 'conda-forge'): Promise<DatabaseServer> {
-  const { inPlace, commandOf } = await install(source)
+/** Creates a cluster as Debian's package does, and copies its configuration to the data, where a replica gets it too. */
+async function createPackagedCluster(place: Place, initdbFlags: readonly string[]): Promise<void> {
+  const version = basename(dirname(dirname((await installEngines()).postgres)))
+  const [data, configuration] = [join(place.folder, 'data'), join(place.folder, 'etc')]
+  const paths = [`--datadir=${data}`, `--socketdir=${place.folder}`, `--logfile=${join(place.folder, 'log')}`]
+  // The package takes the machine's locale. This is the one that every Debian has.
+  const create = ['pg_createcluster', '--locale=C.UTF-8', ...paths, version, 'main', '--', ...initdbFlags]
+  await place.run('env', [`PG_CLUSTER_CONF_ROOT=${configuration}`, ...create])
+  await place.run('cp', ['-RT', join(configuration, version, 'main'), data])
+}
+
+/** Debian's configuration names these paths. */
+const pathsIn = (data: string) => ({
+  data_directory: data,
+  hba_file: join(data, 'pg_hba.conf'),
+  ident_file: join(data, 'pg_ident.conf'),
+  external_pid_file: join(data, 'external.pid'),
+})
+
+/** Creates `app`, `my_app` and the least login, with the manual's SQL. */
+async function prepare(administrator: Client, loginSql: string): Promise<void> {
+  const isRecent = "SELECT WHERE current_setting('server_version_num')::int >= 160000"
+  const needsAdminOption = (await administrator.query(isRecent)).length > 0
+  await runOnce(
+    administrator,
+    'CREATE ROLE app',
+    // A master user can give a database only to a role of which it is a member.
+    'GRANT app TO CURRENT_USER',
+    'CREATE DATABASE my_app OWNER app',
+    'REVOKE app FROM CURRENT_USER',
+    loginSql,
+    ...(needsAdminOption ? [codeOf('#login-postgresql-admin')] : []),
+  )
+}
+
+/** Debian's version, or one from conda-forge: 18, unless the source names another. */
+export async function startPostgresql(source: Source, options: Options = {}): Promise<DatabaseServer> {
+  const { inPlace, commandOf } = await installPostgresql(source)
 
   async function serve(place: Place, more: object = {}) {
     const [port = 0] = await freePorts(1)
     const settings = {
-      ...{ listen_addresses: HOST, port, unix_socket_directories: '', fsync: 'off', autovacuum: 'off' },
-      ...{ max_prepared_transactions: 2, shared_buffers: '16MB', ...more },
+      ...{ listen_addresses: HOST, port, unix_socket_directories: '', fsync: 'off' },
+      ...(options.isPackaged
+        ? pathsIn(join(place.folder, 'data'))
+        : { autovacuum: 'off', shared_buffers: '16MB' }),
+      ...{ max_prepared_transactions: 2, ...more, ...options.settings },
     }
     const flags = Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`])
     const connect = () => connectTo(port, 'postgres', password, { database: 'postgres' })
@@ -92,10 +145,14 @@ export async function startPostgresql(source: 'debian' | 'conda-forge'): Promise
 
   return inPlace('postgresql', async (place) => {
     await writeFile(join(place.folder, 'password'), password)
-    const access = ['--auth=scram-sha-256', '--username=postgres', '--pwfile=password']
-    await place.run(
-      ...commandOf('initdb', ['-D', 'data', ...access, '--locale=C', '-E', 'UTF8', '--no-sync']),
-    )
+    const access = [
+      '--auth=scram-sha-256',
+      '--username=postgres',
+      `--pwfile=${join(place.folder, 'password')}`,
+    ]
+    const flags = [...access, '--no-sync', ...(options.initdbFlags ?? [])]
+    if (options.isPackaged) await createPackagedCluster(place, flags)
+    else await place.run(...commandOf('initdb', ['-D', 'data', '--locale=C', '-E', 'UTF8', ...flags]))
     await writeFile(join(place.folder, 'data', 'pg_hba.conf'), ACCESS)
     const authority = await createCa(place)
     const pair = await place.giveCopy(await authority.serverFor([HOST]))
@@ -107,12 +164,14 @@ export async function startPostgresql(source: 'debian' | 'conda-forge'): Promise
     }
     const { port, asAdmin, stop } = await serve(place, tls)
 
-    const endpoint = await leastLogin('postgresql', port, authority)
-    await asAdmin('CREATE ROLE app')
-    await asAdmin('CREATE DATABASE my_app OWNER app')
-    await asAdmin(codeOf('#login-postgresql').replace('CHANGE-ME', endpoint.password))
-    const hasAdminOption = await asAdmin("SELECT WHERE current_setting('server_version_num')::int >= 160000")
-    if (hasAdminOption.length > 0) await asAdmin(codeOf('#login-postgresql-admin'))
+    const endpoint = await leastLogin('postgresql', port, authority.certFile)
+    const master = options.imitatesRds ? await imitateRdsForPostgresql(asAdmin) : undefined
+    const loginSql = codeOf('#login-postgresql').replace('CHANGE-ME', endpoint.password)
+    const creator = master ?? { username: 'postgres', password }
+    await prepare(
+      await connectTo(port, creator.username, creator.password, { database: 'postgres' }),
+      master ? loginSql.replace('pg_read_all_stats', 'pg_monitor') : loginSql,
+    )
 
     const startReplica = () =>
       inPlace('postgresql-replica', async (replica) => {
@@ -137,6 +196,7 @@ export async function startPostgresql(source: 'debian' | 'conda-forge'): Promise
     const restore = async (file: string) => void (await runClient('psql', ['-Xqf', file]))
     return {
       endpoint,
+      ...(master && { master }),
       authority,
       asAdmin,
       connect: (...login) => connectTo(port, ...login),

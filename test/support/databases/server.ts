@@ -13,6 +13,11 @@ export interface Client {
   readonly close: () => void
 }
 
+export interface Login {
+  readonly username: string
+  readonly password: string
+}
+
 export interface ClientOptions {
   /** Another port, such as a proxy's or a replica's. */
   readonly port?: number
@@ -27,6 +32,8 @@ export interface ClientOptions {
 export interface DatabaseServer {
   /** The least login, with TLS verified. The certificate names only 127.0.0.1. */
   readonly endpoint: Endpoint
+  /** Only in an imitation of a managed service: its master user, which has created the least login. */
+  readonly master?: Login
   /** Has signed the server's certificate. The server trusts its client certificates. */
   readonly authority: Authority
   /** Runs SQL as the superuser. */
@@ -57,12 +64,21 @@ export async function createCa(place: Place): Promise<Authority> {
   return authority
 }
 
+/** Runs SQL on a connection that is used for nothing else. */
+export async function runOnce(client: Client, ...statements: readonly string[]): Promise<void> {
+  try {
+    for (const sql of statements) await client.query(sql)
+  } finally {
+    client.close()
+  }
+}
+
 export async function leastLogin(
   engine: Endpoint['engine'],
   port: number,
-  authority: Authority,
-): Promise<Endpoint & { readonly password: string }> {
-  const tls = { mode: 'verify-full', ca: await readFile(authority.certFile, 'utf8') } as const
+  caFile: string,
+): Promise<Endpoint & Login> {
+  const tls = { mode: 'verify-full', ca: await readFile(caFile, 'utf8') } as const
   const login = { username: 'mintonce', password: newPassword() }
   return { engine, host: HOST, port, ...login, database: 'my_app', replicas: [], tls }
 }

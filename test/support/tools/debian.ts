@@ -3,7 +3,7 @@ import { readdir, rm, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { succeed } from '../processes/command.ts'
 import { onProcessEnd } from '../processes/daemon.ts'
-import { withLock } from './cache.ts'
+import { cachedFolder, withLock } from './cache.ts'
 
 /** Where the engines' programs are. */
 export interface Programs {
@@ -103,6 +103,20 @@ export async function fromDebian(packages: readonly string[]): Promise<void> {
   }
   await withLock('debian', () => withoutServices(install))
 }
+
+/** Unpacks a Debian package into the cache, once, and returns the folder. Installing it would change `/etc` and add a service. */
+export const unpackedFromDebian = (name: string): Promise<string> =>
+  cachedFolder(`debian-${name}`, [], async (folder) => {
+    const download = () => succeed('apt-get', ['-qq', 'download', name], { cwd: folder })
+    // A new machine has no package lists, or old ones.
+    await download().catch(async () => {
+      await withLock('debian', () => succeed('apt-get', ['-qq', 'update']))
+      await download()
+    })
+    const [file = ''] = await readdir(folder)
+    await succeed('dpkg-deb', ['--extract', file, '.'], { cwd: folder })
+    await rm(join(folder, file))
+  })
 
 const POLICY = '/usr/sbin/policy-rc.d'
 

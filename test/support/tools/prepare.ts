@@ -3,6 +3,7 @@
  * to cover it. A suite that runs alone builds what it needs by itself.
  */
 import { findChromium } from '../browser/chromium.ts'
+import { installFieldServers } from '../databases/field.ts'
 import { prepareNode } from '../node/prepare.ts'
 import { installEngines } from './debian.ts'
 import { fluxNotificationCrds } from './flux-notification.ts'
@@ -12,6 +13,7 @@ import { buildRelease, RELEASES } from './releases.ts'
 
 async function forNodeAndEngines(): Promise<void> {
   await installEngines()
+  await installFieldServers()
   await findChromium()
   await prepareNode()
 }

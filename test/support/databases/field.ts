@@ -1,0 +1,71 @@
+/** The servers on which the operator is tested. They differ as the servers of its users do. */
+import type { Endpoint } from '../../../src/operator/database.ts'
+import { IS_SOAK } from '../soak.ts'
+import { unpackedFromDebian } from '../tools/debian.ts'
+import { installMysql, startMariadb, startMysql } from './mysql.ts'
+import { installPostgresql, startPostgresql } from './postgresql.ts'
+import type { DatabaseServer } from './server.ts'
+
+interface FieldServer {
+  readonly name: string
+  readonly engine: Endpoint['engine']
+  /** It imitates RDS, and has a `master`. On MySQL, the least login then ends sessions only with `mysql.rds_kill`. */
+  readonly isImitation: boolean
+  readonly install: () => Promise<unknown>
+  readonly start: () => Promise<DatabaseServer>
+}
+
+const USUAL: readonly FieldServer[] = [
+  {
+    name: 'PostgreSQL as Debian packages it',
+    engine: 'postgresql',
+    isImitation: false,
+    install: () => installPostgresql('debian'),
+    start: () => startPostgresql('debian', { isPackaged: true }),
+  },
+  {
+    name: 'PostgreSQL 18 in an imitation of RDS',
+    engine: 'postgresql',
+    isImitation: true,
+    install: () => installPostgresql('conda-forge'),
+    start: () => startPostgresql('conda-forge', { imitatesRds: true }),
+  },
+  {
+    name: 'MySQL 8.4 in an imitation of RDS',
+    engine: 'mysql',
+    isImitation: true,
+    install: () => installMysql('8.4.2'),
+    start: () => startMysql({ version: '8.4.2', imitatesRds: true }),
+  },
+  {
+    name: 'MariaDB as Debian packages it',
+    engine: 'mariadb',
+    isImitation: false,
+    install: () => unpackedFromDebian('mariadb-server'),
+    start: () => startMariadb({ isPackaged: true }),
+  },
+]
+
+/** The lowest and newest versions that the usual servers lack. Debian has only one MariaDB. */
+const OTHER_VERSIONS: readonly FieldServer[] = [
+  {
+    name: 'PostgreSQL 14',
+    engine: 'postgresql',
+    isImitation: false,
+    install: () => installPostgresql('conda-forge-14'),
+    start: () => startPostgresql('conda-forge-14'),
+  },
+  ...(['8.0.22', '9.6.0'] as const).map((version) => ({
+    name: `MySQL ${version}`,
+    engine: 'mysql' as const,
+    isImitation: false,
+    install: () => installMysql(version),
+    start: () => startMysql({ version }),
+  })),
+]
+
+export const FIELD_SERVERS: readonly FieldServer[] = IS_SOAK ? [...USUAL, ...OTHER_VERSIONS] : USUAL
+
+export async function installFieldServers(): Promise<void> {
+  for (const { install } of FIELD_SERVERS) await install()
+}
