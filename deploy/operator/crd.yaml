@@ -115,7 +115,9 @@ spec:
                       maxLength: 260
                       pattern: &hostAndPort ^([-.\w]+|\[[0-9a-fA-F:.]+\])(:[1-9][0-9]{0,4})?$
                     replicas:
-                      description: Further servers, as HOST or HOST:PORT. Their sessions count, and a revoke ends them too.
+                      description: >-
+                        Further servers, as HOST or HOST:PORT. A name stands for all its addresses. Their sessions count,
+                        and a revoke ends them too.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: set
@@ -130,19 +132,24 @@ spec:
                       type: string
                       maxLength: 63
                       pattern: &label ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    allowOpenSessions:
+                      description: >-
+                        Lets the operator go on if its login has no way to end sessions. A revoke then locks the user,
+                        and its open sessions stay.
+                      type: boolean
                     tls:
                       type: object
                       x-kubernetes-validations:
-                        - rule: "!has(self.caSecret) || self.?mode.orValue('verify-full') == 'verify-full'"
-                          message: caSecret needs the mode verify-full. The other modes do not check the certificate
+                        - rule: "!has(self.caSecret) || self.?mode.orValue('verify-full') in ['verify-full', 'verify-ca']"
+                          message: caSecret needs the mode verify-full or verify-ca. The other modes do not check the certificate
                       properties:
                         mode:
                           description: >-
-                            verify-full (the default) checks the server's certificate and name. require encrypts without
-                            that check. disable does not encrypt.
+                            verify-full (the default) checks the server's certificate and name. verify-ca checks only its
+                            CA. require encrypts without a check. disable does not encrypt.
                           type: string
                           maxLength: 16
-                          enum: [verify-full, require, disable]
+                          enum: [verify-full, require, disable, verify-ca]
                         caSecret:
                           description: A Secret in this namespace whose key ca.crt has the server's CA.
                           type: string
@@ -249,6 +256,9 @@ spec:
                         items: {type: string}
                       hasOtherPassword:
                         description: The Secret has no password yet, but the user can log in with one from elsewhere.
+                        type: boolean
+                      keepsSessions:
+                        description: A revoke does not end the user's sessions, as allowOpenSessions permits.
                         type: boolean
                       sessions:
                         description: The user's sessions, while both users of a Login's account have a live password.

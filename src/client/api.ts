@@ -58,6 +58,8 @@ export interface Credential {
       readonly expiresAt?: string
     }[]
     readonly conditions?: readonly Condition[]
+    /** The account has an AccountSet, but its operator cannot end sessions at a revoke. */
+    readonly keepsSessions?: true
     /** The user's open sessions. An AccountSet reports them while a Login moves between its accounts. */
     readonly sessions?: {
       readonly count: number

@@ -25,10 +25,10 @@ interface Options<T, Kept> {
 
 /**
  * A dead connection looks like a quiet one, and bookmarks are optional. So the server must end each watch after this
- * time, and a watch that outlives its grace counts as broken.
+ * time, and a watch that outlives its grace counts as broken. Together they bound how long a revoke can go unseen.
  */
-const WATCH_SECONDS = 90
-const GRACE_SECONDS = 15
+const WATCH_SECONDS = 25
+const GRACE_SECONDS = 10
 /** A server that ends every watch at once must not be asked in a tight loop. */
 const SHORTEST_WATCH_MS = 1000
 const RETRY_MS = { first: 250, longest: 15_000 }

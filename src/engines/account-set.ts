@@ -25,6 +25,7 @@ const USER = {
   state: String,
   message: String,
   hasOtherPassword: Boolean,
+  keepsSessions: Boolean,
   sessions: { count: Number, addresses: [String], checkedAt: String },
 }
 const ACCOUNT_SET = {
@@ -76,15 +77,18 @@ export const accountSet: Engine = {
 }
 
 function judgeUser(who: string, user: Shaped<typeof USER>, { value, isRevoked }: Stored): EngineVerdict {
-  const { state, message, hasOtherPassword, sessions } = user
+  const { state, message, hasOtherPassword, keepsSessions, sessions } = user
   // This report is about the current value, and the operator calls a user Failed only if a person must act.
   if (state === 'Failed') return cannotWork(`${who} reports: ${message}`)
   if (state !== 'Applied') return pending(who, `reports: ${message}`)
 
   const { count, addresses, checkedAt } = sessions
-  const report = { ...(count !== undefined && { sessions: { count, addresses, checkedAt } }) }
-  if (value !== '')
-    return { ...applied(who, isRevoked ? 'has locked the user, and ended its sessions' : undefined), report }
+  const report = {
+    ...(count !== undefined && { sessions: { count, addresses, checkedAt } }),
+    ...(keepsSessions && { keepsSessions }),
+  }
+  const revoked = `has locked the user, ${keepsSessions ? 'but its open sessions stay' : 'and ended its sessions'}`
+  if (value !== '') return { ...applied(who, isRevoked ? revoked : undefined), report }
   return hasOtherPassword
     ? {
         ...unknown('NoPassword', 'the user still has a password from elsewhere'),

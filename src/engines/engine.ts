@@ -163,6 +163,8 @@ export interface EngineVerdict {
 export interface DatabaseReport {
   /** The user can log in with a password that the Secret does not have. */
   readonly hasOtherPassword?: true
+  /** A revoke does not end the user's sessions. */
+  readonly keepsSessions?: true
   readonly sessions?: {
     readonly count: number
     readonly addresses: readonly string[]

@@ -10,7 +10,7 @@ import { visible } from '../core/text.ts'
 import { type Attempt, chooseExit, EXIT, type Exit, KubectlError } from './exit-codes.ts'
 import type { PluginVerb } from './flags.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
-import { waitUntilApplied } from './wait.ts'
+import { type Waited, waitUntilApplied } from './wait.ts'
 
 export type Called<T> = { readonly ok: true; readonly value: T } | ({ readonly ok: false } & Exit)
 
@@ -52,7 +52,12 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
     },
     issue: (verb: PluginVerb, options: IssueOptions, limitMs: number | undefined): Promise<Called<Issued>> =>
       call({ verb, dryRun: options.dryRun ?? false }, limitMs, (client) => client[verb](address, options)),
-    wait(issued: Issued, waitMs: number, before: Credential | undefined, signal?: AbortSignal) {
+    wait(
+      issued: Issued,
+      waitMs: number,
+      before: Credential | undefined,
+      signal?: AbortSignal,
+    ): Promise<Waited> {
       const path = `/apis/${group}/v1alpha1/namespaces/${namespace}/credentials?watch=1&fieldSelector=metadata.name=${name}`
       const { get } = createClient({ baseUrl: BASE_URL, fetch: (request) => kubectl.fetch(request), group })
       const reader = { get, watch: kubectl.watch?.bind(kubectl, path) }

@@ -111,6 +111,7 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
 
   const waited = await calls.wait(answer.value, waitMs, before)
   if (waited.but) io.say(`error: the change is stored, but ${visible(waited.but)}`)
+  if (verb === 'revoke' && waited.keepsSessions) io.say(SESSIONS_STAY)
   return waited.code
 }
 
@@ -139,6 +140,8 @@ const WHAT_NEXT = {
   mint: 'Shown this once. It works once the engine has applied the change; until then any old one does.',
   revoke: 'Logins stop once the engine has applied the change.',
 }
+const SESSIONS_STAY =
+  'warning: the user is locked, but its open sessions stay: see allowOpenSessions in docs/account-sets-login.md'
 const NOT_ENDED = [
   'A revoke does not end open sessions. On PostgreSQL, they can even set a new password for their account.',
   'After a leak, follow "Open sessions" in mintonce\'s docs/operations.md.',

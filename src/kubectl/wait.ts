@@ -12,10 +12,12 @@ interface Reader extends Pick<Client, 'get'> {
   readonly watch?: ((onLine: (line: string) => void, signal: AbortSignal) => Promise<unknown>) | undefined
 }
 
-interface Waited {
+export interface Waited {
   readonly code: ExitCode
   /** Continues the sentence "the change is stored, but". */
   readonly but?: string
+  /** The change is applied, but the user's sessions stay. */
+  readonly keepsSessions?: true
 }
 
 const cannotTell = (why: string): Waited => ({
@@ -78,7 +80,7 @@ export async function waitUntilApplied(
 }
 
 export const hasLeft = (accountSet: string): string =>
-  `the Credential is gone. If its account was removed from AccountSet ${accountSet}, the operator has locked the user and ended its sessions`
+  `the Credential is gone. If its account was removed from AccountSet ${accountSet}, the operator has revoked the user`
 
 const notYet = (why: string): Waited => ({
   code: EXIT.notApplied,
@@ -97,7 +99,7 @@ function outcomeOf(
   before: Credential | undefined,
   { id, issuedAt, accountSet }: Issued['status'],
 ): Waited | string {
-  const { password, conditions } = now.status
+  const { password, conditions, keepsSessions } = now.status
   // An older server gives no id. Its times are to the second, so count the writes of that second.
   const writesIn = (credential?: Credential) =>
     credential?.status.history.filter(({ at, operation }) => at === issuedAt && operation !== 'Create')
@@ -109,7 +111,7 @@ function outcomeOf(
     return { code: EXIT.notApplied, but: 'another call in the same second may have replaced it' }
   const applied = conditions?.find(({ type }) => type === 'Applied')
   if (applied === undefined) return cannotTell('the server is older than this plug-in')
-  if (applied.status === 'True') return { code: EXIT.done }
+  if (applied.status === 'True') return { code: EXIT.done, ...(keepsSessions && { keepsSessions }) }
   // Other operators may report a failure of the previous password.
   if (accountSet && applied.reason === 'Failed') return { code: EXIT.notApplied, but: applied.message }
   return applied.status === 'Unknown' && applied.reason !== 'Unreadable'

@@ -37,11 +37,16 @@ export interface ServerSpec {
   readonly adminDatabase?: string
   /** HOST or HOST:PORT for the accounts' address, such as a pooler's. */
   readonly clientHost?: string
-  /** Further servers, as HOST or HOST:PORT, whose sessions count and are ended too. */
+  /** Further servers, as HOST or HOST:PORT, whose sessions count and are ended too. A name means all its addresses. */
   readonly replicas?: readonly string[]
   /** Tells this cluster's AccountSets from those of another cluster that uses the same server. */
   readonly clusterName?: string
-  readonly tls?: { readonly mode?: 'verify-full' | 'require' | 'disable'; readonly caSecret?: string }
+  readonly tls?: {
+    readonly mode?: 'verify-full' | 'verify-ca' | 'require' | 'disable'
+    readonly caSecret?: string
+  }
+  /** If the login has no way to end sessions, a revoke only locks the user. */
+  readonly allowOpenSessions?: boolean
 }
 
 export interface AccountSpec {
@@ -96,6 +101,8 @@ export interface UserStatus {
   readonly warnings?: readonly string[]
   /** The Secret has no password yet, but the user can log in with one from elsewhere, as after `adopt`. */
   readonly hasOtherPassword?: true
+  /** A revoke does not end this user's sessions: see `allowOpenSessions`. */
+  readonly keepsSessions?: true
   /** Only while both users of a Login's account have a live password. Absent if the last look has failed. */
   readonly sessions?: {
     readonly count: number

@@ -4,6 +4,8 @@ import type { AccountSpec, ServerSpec, UserStatus } from './account-set.ts'
 export interface HostAndPort {
   readonly host: string
   readonly port: number
+  /** One of the host's IP addresses, to connect to in its place. The certificate must still have the host's name. */
+  readonly address?: string | undefined
 }
 
 /** The administrator's way to a server. Never log or show this. */
@@ -17,9 +19,10 @@ export interface Endpoint extends HostAndPort {
   readonly database?: string | undefined
   readonly adminDatabase?: string | undefined
   readonly replicas: readonly HostAndPort[]
+  readonly allowOpenSessions?: boolean | undefined
   /** The texts are PEM. */
   readonly tls: {
-    readonly mode: 'verify-full' | 'require' | 'disable'
+    readonly mode: 'verify-full' | 'verify-ca' | 'require' | 'disable'
     readonly ca?: string | undefined
     readonly cert?: string | undefined
     readonly key?: string | undefined
@@ -67,14 +70,21 @@ export interface ServerProblem {
   readonly message: string
 }
 
+export interface Converged {
+  /** In the order of the users. */
+  readonly results: readonly UserResult[]
+  /** Every password may work, but the operator's login could not revoke one of them. It says what to do. */
+  readonly cannotRevoke?: string | undefined
+}
+
 export interface Database {
   /**
    * Makes the server hold these users, and writes nothing if it does already. Never rejects. `owner` identifies the
-   * AccountSet. The results have the order of `users`.
+   * AccountSet.
    */
   readonly converge: (
     owner: string,
     users: readonly WantedUser[],
-  ) => Promise<{ readonly results: readonly UserResult[] } | { readonly problem: ServerProblem }>
+  ) => Promise<Converged | { readonly problem: ServerProblem }>
   readonly close: () => Promise<void>
 }

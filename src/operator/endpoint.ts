@@ -67,6 +67,7 @@ export function readEndpoint(
     database,
     adminDatabase,
     replicas,
+    allowOpenSessions: server.allowOpenSessions,
     tls,
   }
 }

@@ -1,9 +1,10 @@
-/** The connections behind a `Database`: at most one to each host, opened when a pass needs it. */
+/** The connections behind a `Database`, and the rule that only a new one can confirm a revoke. */
 import { describeCrash } from '../core/error-code.ts'
-import { runPass } from './converge/pass.ts'
-import type { Replica } from './converge/sessions.ts'
-import type { Database, Endpoint, HostAndPort, ServerProblem } from './database.ts'
-import type { Connection, Driver } from './servers/connection.ts'
+import { type Passed, runPass } from './converge/pass.ts'
+import type { Converged, Database, Endpoint, HostAndPort, ServerProblem, WantedUser } from './database.ts'
+import { createLink } from './link.ts'
+import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
+import type { Driver } from './servers/connection.ts'
 import { nameOf, notPrepared, Outage, Refusal } from './servers/errors.ts'
 import { SERVERS } from './servers/index.ts'
 
@@ -11,24 +12,44 @@ import { SERVERS } from './servers/index.ts'
 export function openDatabase(
   endpoint: Endpoint,
   connect: Driver['connect'] = SERVERS[endpoint.engine].connect,
+  resolve: Resolve = resolveHost,
 ): Database {
-  const linkTo = (host: HostAndPort) => createLink(() => connect(endpoint, host))
-  const primary = linkTo(endpoint)
-  const replicas = endpoint.replicas.map((host) => ({ name: nameOf(host), link: linkTo(host) }))
-  const server = { engine: endpoint.engine, database: endpoint.database }
+  const primary = createLink(() => connect(endpoint, endpoint))
+  const replicas = createReplicas(endpoint.replicas, (host) => connect(endpoint, host), resolve)
+  /** The revokes that a pass on a new connection has found applied. */
+  let confirmed: ReadonlySet<string> = new Set()
   let isClosed = false
-  const closeAll = () => {
-    for (const link of [primary, ...replicas.map((replica) => replica.link)]) link.close()
+
+  function closeAll(): void {
+    primary.close()
+    replicas.close()
+  }
+
+  const pass = (owner: string, users: readonly WantedUser[]): Promise<Passed> =>
+    primary.use((connection) => {
+      const findReplicas = () => replicas.find(connection.serverId)
+      return runPass({ endpoint, owner, primary: connection, findReplicas }, users)
+    })
+
+  /**
+   * A kept connection stays with the old server when the host's name moves, as in a blue/green switch. So after a revoke,
+   * and from time to time, the pass runs again on a new connection. If that leads to the same server, it writes nothing.
+   */
+  async function passAndConfirm(owner: string, users: readonly WantedUser[]): Promise<Converged> {
+    const kept = primary.current()
+    let passed = await pass(owner, users)
+    const hasNewRevoke = appliedRevokes(passed).some((revoke) => !confirmed.has(revoke))
+    if (primary.current() === kept && (hasNewRevoke || primary.isOld())) {
+      await primary.renew()
+      passed = await pass(owner, passed.users)
+    }
+    confirmed = new Set(appliedRevokes(passed))
+    return { results: passed.results, ...(passed.cannotRevoke && { cannotRevoke: passed.cannotRevoke }) }
   }
 
   const converge: Database['converge'] = async (owner, users) => {
     try {
-      const results = await primary.use(async (connection) => {
-        await connection.requireWritable()
-        const hosts = { primary: connection, replicas: replicas.map(forOnePass) }
-        return runPass({ server, owner, hosts }, users)
-      })
-      return { results }
+      return await passAndConfirm(owner, users)
     } catch (error) {
       return { problem: toProblem(error, endpoint) }
     } finally {
@@ -51,46 +72,13 @@ export function openDatabase(
   }
 }
 
-interface Link {
-  readonly use: Replica['use']
-  readonly close: () => void
-}
-
-function createLink(connect: () => Promise<Connection>): Link {
-  let connection: Connection | undefined
-  const close = () => {
-    connection?.close()
-    connection = undefined
-  }
-  const use: Link['use'] = async (work) => {
-    const isReused = connection !== undefined
-    connection ??= await connect()
-    try {
-      return await work(connection)
-    } catch (error) {
-      // After a failover, only a new connection reaches the new primary.
-      close()
-      const mayBeStale = error instanceof Outage && error.reason !== 'TimedOut'
-      if (isReused && mayBeStale) return use(work)
-      throw error
-    }
-  }
-  return { use, close }
-}
-
-/** A replica that is down costs its time limit only once in a pass. */
-function forOnePass({ name, link }: { readonly name: string; readonly link: Link }): Replica {
-  let outage: Outage | undefined
-  return {
-    name,
-    async use(work) {
-      if (outage !== undefined) throw outage
-      return link.use(work).catch((error: unknown) => {
-        if (error instanceof Outage) outage = error
-        throw error
-      })
-    },
-  }
+/** Names each user's last revoke, also if a mint has followed it. */
+function appliedRevokes({ users, results }: Passed): readonly string[] {
+  return users.flatMap(({ username, password }, index) => {
+    if (results[index]?.state !== 'Applied' || password.is === 'notIssued') return []
+    const id = password.is === 'revoked' ? password.id : password.lastRevokeId
+    return id === undefined ? [] : [`${id} ${username}`]
+  })
 }
 
 function toProblem(error: unknown, host: HostAndPort): ServerProblem {

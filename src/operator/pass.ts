@@ -106,18 +106,30 @@ async function apply(services: OperatorServices, seen: Seen, memory: Memory): Pr
   }
 
   const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
-  const problem = converged.problem ?? (failure && toProblem(failure))
+  const problem = converged.problem ?? (failure && toProblem(failure)) ?? findLatentProblem(converged, users)
   const written = await report(services, set, nextStatus(set, users, problem, services.now()))
   const mustRetry = problem || failures.length > 0 || users.some(({ state }) => state === 'Pending')
   memory.retries = mustRetry ? memory.retries + 1 : 0
   return { set: written, overlap: nameOverlap(findOverlapping(served, results)) }
 }
 
+interface Statuses {
+  readonly users: readonly UserStatus[]
+  readonly problem?: Problem
+  readonly cannotRevoke?: string | undefined
+}
+
+/** A user that is not applied now is more urgent than a revoke that would fail. */
+function findLatentProblem({ cannotRevoke }: Statuses, users: readonly UserStatus[]): Problem | undefined {
+  const areApplied = users.every(({ state }) => state === 'Applied')
+  return areApplied && cannotRevoke ? { reason: 'NotPrepared', message: cannotRevoke } : undefined
+}
+
 async function converge(
   { cluster }: OperatorServices,
   { set, server }: Seen,
   served: readonly Served[],
-): Promise<{ readonly users: readonly UserStatus[]; readonly problem?: Problem }> {
+): Promise<Statuses> {
   const known = byCredential(set.status?.users)
   const answer =
     'problem' in server
@@ -134,7 +146,7 @@ async function converge(
     const result = answer.results[index]
     return result ? [statusOfResult(item, known.get(item.credential), result)] : []
   })
-  return { users }
+  return { users, cannotRevoke: answer.cannotRevoke }
 }
 
 /** Returns the status of a removed account, or undefined if its Secret is gone now. */

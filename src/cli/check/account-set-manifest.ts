@@ -10,7 +10,7 @@ import { readNamespace } from './namespaces.ts'
 import { distinct, quote } from './outcome.ts'
 
 const TLS = { mode: String, caSecret: String }
-const TLS_MODES = ['verify-full', 'require', 'disable']
+const TLS_MODES = ['verify-full', 'verify-ca', 'require', 'disable']
 const SERVER = {
   engine: String,
   adminSecret: String,
@@ -23,6 +23,7 @@ const SERVER = {
   clientHost: String,
   replicas: [String],
   clusterName: String,
+  allowOpenSessions: Boolean,
   tls: TLS,
 }
 const ACCOUNT = {

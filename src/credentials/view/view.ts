@@ -51,6 +51,7 @@ export interface CredentialView {
     }
     readonly history: readonly Omit<HistoryEntry, 'wrote'>[]
     readonly conditions?: readonly Applied[]
+    readonly keepsSessions?: true
     readonly sessions?: DatabaseReport['sessions']
   }
 }
@@ -159,7 +160,7 @@ export function completeView(
   }: StoredCredential & { readonly applied: Applied; readonly report?: DatabaseReport | undefined },
   now: number,
 ): CredentialView {
-  const { hasOtherPassword, sessions } = report
+  const { hasOtherPassword, keepsSessions, sessions } = report
   const password = { ...view.status.password, ...(hasOtherPassword && { setElsewhere: true as const }) }
   // The record knows better than an operator why there is no value.
   const message = (applied.reason === 'NoPassword' && password.message) || applied.message
@@ -168,6 +169,7 @@ export function completeView(
     password,
     conditions: [{ ...applied, message }],
     ...(sessions && { sessions }),
+    ...(keepsSessions && { keepsSessions }),
   }
   if (!hasPassed(password.expiresAt, now)) return { ...view, status }
   const overdue = { overdue: true, message: [OVERDUE, password.message ?? []].flat().join('; ') } as const

@@ -1,104 +1,116 @@
-/** One pass over the users of an AccountSet. It reads all of them together, and visits only those that need a write. */
-import type { UserResult, WantedUser } from '../database.ts'
-import type { FoundRole, Session } from '../servers/connection.ts'
+/**
+ * One pass over the users of an AccountSet. It reads all of them together, and visits only those that need a write.
+ * The most urgent work comes first: lock the revoked users, apply everything else, look at sessions, and find warnings.
+ */
+import type { Converged, UserResult, WantedUser } from '../database.ts'
+import type { FoundUser, Session } from '../servers/connection.ts'
+import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
+import { beginPass, type Pass, type PassInput } from './context.ts'
 import { plan } from './plan.ts'
-import { findRightsProblem, rolesOf } from './rights.ts'
-import { lookAtSessions } from './sessions.ts'
-import { convergeUser, type Outcome, type Pass } from './user.ts'
+import { lockAtOnce } from './revoke.ts'
+import { type Look, lookAtSessions } from './sessions.ts'
+import { convergeUser, type Outcome } from './user.ts'
+import { findRevokeProblem, findWarnings, readSurroundings, type Surroundings } from './warnings.ts'
+
+export interface Passed extends Converged {
+  /** With the passwords that the results are about. */
+  readonly users: readonly WantedUser[]
+}
 
 const MAX_ADDRESSES = 5
 
 const isRevoked = (user: WantedUser): boolean => user.password.is === 'revoked'
 const namesOf = (users: readonly WantedUser[]) => users.map((user) => user.username)
 
-export async function runPass(pass: Pass, users: readonly WantedUser[]): Promise<readonly UserResult[]> {
-  const { server, owner, hosts } = pass
+export async function runPass(input: PassInput, users: readonly WantedUser[]): Promise<Passed> {
+  const pass = beginPass(input)
+  const { server, owner } = pass
   // The plan refuses the other names, and the server might refuse a whole query for one of them.
-  const isValid = (name: string) => findUsernameProblem(server.engine, name) === undefined
-  const valid = users.filter((user) => isValid(user.username))
-  const found = valid.length > 0 ? await hosts.primary.findUsers(namesOf(valid)) : undefined
-  const checkedAt = new Date().toISOString()
-  const look = await lookAtSessions(
-    hosts,
-    namesOf(valid.filter((user) => isRevoked(user) || user.countsSessions)),
-  )
-  const sessions = Map.groupBy(look.sessions, (session) => session.username)
-  const sessionsOf = (user: WantedUser) => sessions.get(user.username) ?? []
+  const isValid = (user: WantedUser) => findUsernameProblem(server.engine, user.username) === undefined
 
-  const outcomes: Outcome[] = []
-  for (const [index, user] of revokesFirst(users)) {
-    const hasSessions = sessionsOf(user).length > 0
-    const first = plan({ server, owner, wanted: user, found: found?.get(user.username), hasSessions })
-    outcomes[index] =
-      first.steps.length === 0 ? { wanted: user, plan: first } : await convergeUser(pass, user)
+  await pass.primary.requireWritable()
+  const all = await findUsers(pass, namesOf(users.filter(isValid)))
+  const outcomes: Outcome[] = users.map((wanted) => {
+    const found = all.get(wanted.username)
+    return { wanted, found, plan: plan({ server, owner, wanted, found, hasSessions: false }) }
+  })
+  for (const outcome of outcomes) {
+    if (outcome.plan?.steps[0]?.do === 'lock') await lockAtOnce(pass, outcome.wanted)
   }
 
-  // These queries lead only to warnings, so no mint or revoke waits for them.
-  const withUsableRights = valid.filter((user) => findRightsProblem(server, user) === undefined)
-  const roleNames = [...new Set(withUsableRights.flatMap(rolesOf))]
-  const roles = roleNames.length > 0 ? await hosts.primary.findRoles(roleNames) : []
-  const databaseWarning = await checkDatabase(pass)
+  // No password is set that the login could not revoke.
+  const { endsSessions } = await pass.checkLogin()
+  for (const [index, outcome] of revokesFirst(outcomes)) {
+    if (outcome.plan?.steps.length) outcomes[index] = await convergeUser(pass, outcome)
+  }
 
-  return outcomes.map((outcome, index) => {
-    const user = users[index] ?? outcome.wanted
-    const warnings = warnOfRights(server, user, roles)
-    if (databaseWarning !== undefined && !user.isRemoved) warnings.push(databaseWarning)
-    const needsLook = user.countsSessions || isRevoked(user)
-    if (needsLook && look.gap !== undefined && outcome.refusal === undefined) warnings.push(look.gap)
-    const isCounted = user.countsSessions && look.gap === undefined
-    return {
-      ...toResult(outcome, warnings),
-      ...(isCounted && { sessions: summarize(sessionsOf(user), checkedAt) }),
-    }
-  })
+  const valid = outcomes.map((outcome) => outcome.wanted).filter(isValid)
+  const look = await lookAtSessions(
+    pass,
+    namesOf(valid.filter((user) => isRevoked(user) || user.countsSessions)),
+  )
+  for (const [index, outcome] of outcomes.entries()) {
+    const hasStraySessions = isRevoked(outcome.wanted) && sessionsOf(look, outcome.wanted).length > 0
+    if (endsSessions && hasStraySessions && !outcome.refusal)
+      outcomes[index] = await convergeUser(pass, outcome)
+  }
+
+  const around = await readSurroundings(pass, valid)
+  return {
+    users: outcomes.map((outcome) => outcome.wanted),
+    results: outcomes.map((outcome) => toResult(outcome, around, look)),
+    cannotRevoke: describeRevokeProblems(outcomes),
+  }
 }
 
-/** Each user with its index. */
-function revokesFirst(users: readonly WantedUser[]): readonly (readonly [number, WantedUser])[] {
-  const entries = [...users.entries()]
-  const revoked = entries.filter(([, user]) => isRevoked(user))
-  const others = entries.filter(([, user]) => !isRevoked(user))
+async function findUsers(pass: Pass, usernames: readonly string[]): Promise<ReadonlyMap<string, FoundUser>> {
+  if (usernames.length === 0) return new Map()
+  try {
+    return await pass.primary.findUsers(usernames)
+  } catch (error) {
+    // The check knows which GRANT is missing.
+    if (error instanceof Refusal) await pass.checkLogin()
+    throw error
+  }
+}
+
+/** Each outcome with its index. */
+function revokesFirst(outcomes: readonly Outcome[]): readonly (readonly [number, Outcome])[] {
+  const entries = [...outcomes.entries()]
+  const revoked = entries.filter(([, { wanted }]) => isRevoked(wanted))
+  const others = entries.filter(([, { wanted }]) => !isRevoked(wanted))
   return [...revoked, ...others]
 }
 
-/** Only a warning: the users belong to the whole server, and the database may still be on its way. */
-async function checkDatabase({ server: { database }, hosts }: Pass): Promise<string | undefined> {
-  if (!database || !(await hosts.primary.isDatabaseMissing(database))) return undefined
-  return `The database ${JSON.stringify(database)} does not exist. Create it, or correct server.database.`
-}
+const sessionsOf = (look: Look, user: WantedUser): readonly Session[] =>
+  look.sessions.filter((session) => session.username === user.username)
 
-function warnOfRights(server: Pass['server'], user: WantedUser, roles: readonly FoundRole[]): string[] {
-  const findRole = (name: string) => roles.find((role) => role.name === name)
-  const loginRoles = rolesOf(user).filter((name) => findRole(name)?.canLogIn)
-  const warnings = loginRoles.map(warnOfLoginRole)
-  if (!isRevoked(user) || user.isRemoved) return warnings
-
-  // A revoked user gets its rights only at the next mint, so until then nothing else would report a mistake in them.
-  const missing = rolesOf(user).find((name) => !findRole(name))
-  const problem = findRightsProblem(server, user) ?? (missing && warnOfMissingRole(missing))
-  return problem ? [problem, ...warnings] : warnings
-}
-
-const warnOfMissingRole = (role: string): string =>
-  `The role ${JSON.stringify(role)} does not exist, so the next mint will fail. Create it, or correct the account.`
-
-const warnOfLoginRole = (role: string): string =>
-  `The role ${JSON.stringify(role)} can log in. A member may be able to set its password, and to use that after a revoke. Use a role that cannot log in.`
-
-function toResult({ wanted, plan, refusal }: Outcome, more: readonly string[]): UserResult {
+function toResult(outcome: Outcome, around: Surroundings, look: Look): UserResult {
+  const { wanted, plan, refusal } = outcome
   const failure = plan?.refusal === undefined ? refusal : { state: 'Failed' as const, message: plan.refusal }
-  const warnings = [...(plan?.warnings ?? []), ...more]
+  const warnings = [...(plan?.warnings ?? []), ...findWarnings(around, outcome)]
   return {
     username: wanted.username,
     secretVersion: wanted.secretVersion,
     ...(failure === undefined ? { state: 'Applied' } : { state: failure.state, message: failure.message }),
     ...(warnings.length > 0 && { warnings }),
     ...(plan?.hasOtherPassword && { hasOtherPassword: true }),
+    ...(!around.endsSessions && { keepsSessions: true }),
+    ...(wanted.countsSessions && look.isComplete && { sessions: summarize(look, wanted) }),
   }
 }
 
-function summarize(sessions: readonly Session[], checkedAt: string): NonNullable<UserResult['sessions']> {
+function summarize(look: Look, user: WantedUser): NonNullable<UserResult['sessions']> {
+  const sessions = sessionsOf(look, user)
   const addresses = [...new Set(sessions.map((session) => session.address))].sort()
-  return { count: sessions.length, addresses: addresses.slice(0, MAX_ADDRESSES), checkedAt }
+  return { count: sessions.length, addresses: addresses.slice(0, MAX_ADDRESSES), checkedAt: look.checkedAt }
+}
+
+function describeRevokeProblems(outcomes: readonly Outcome[]): string | undefined {
+  const [first, ...others] = outcomes.filter((outcome) => findRevokeProblem(outcome) !== undefined)
+  if (first === undefined) return undefined
+  const more = others.length > 0 ? ` (and ${others.length} more in status.users)` : ''
+  const user = JSON.stringify(first.wanted.username)
+  return `The operator's login could not revoke the user ${user}${more}. ${findRevokeProblem(first)}`
 }

@@ -8,7 +8,14 @@ import type { Change, FoundUser, Note } from '../servers/connection.ts'
 import { findUsernameProblem, SERVERS } from '../servers/index.ts'
 import { findRightsProblem, planRights, type Server } from './rights.ts'
 
-export type Step = Change | { readonly do: 'endSessions' }
+/** All of a revoke that follows the lock. The note says `begun` until the last session has ended. */
+export interface Finish {
+  readonly do: 'finishRevoke'
+  readonly begun: Note
+  readonly finished: Note
+}
+
+export type Step = Change | Finish
 
 export interface Situation {
   readonly server: Server
@@ -54,8 +61,11 @@ export function plan(situation: Situation): Plan {
     return { steps: [{ do: 'note', note: { ...note, owner, formerOwner: note?.owner } }] }
 
   const revoke = planRevoke(situation, found, note)
+  if (revoke.length > 0) return { steps: revoke }
+  // Somebody has changed a user of this AccountSet. It still gets its revoke, but never a password.
+  if (found.unfit !== undefined) return refuse(describeUnfit(wanted, found.unfit, found.isLocked))
   // The rights of a revoked user wait for the next mint, so they can never hold up a revoke.
-  if (revoke.length > 0 || wanted.password.is === 'revoked') return { steps: revoke }
+  if (wanted.password.is === 'revoked') return { steps: [] }
 
   const rightsProblem = wanted.isRemoved ? undefined : findRightsProblem(server, wanted)
   const keepsRights = wanted.isRemoved || situation.skipsRights || rightsProblem !== undefined
@@ -71,12 +81,20 @@ export function plan(situation: Situation): Plan {
   }
 }
 
-const UNTOUCHABLE: Readonly<Record<NonNullable<FoundUser['untouchable']>, string>> = {
+type Unfit = NonNullable<FoundUser['unfit']>
+
+const NOT_ADOPTED: Readonly<Record<Unfit, string>> = {
   superuser:
-    'can administer the server, and the operator never changes such a user. Give this account another name.',
+    'can administer the server, and the operator never adopts such a user. Give this account another name.',
   ownLogin: "is the operator's own login. Give this account another name.",
   otherHost:
     "also exists at another host than '%', where a revoke would not reach it. Drop or rename that user.",
+}
+
+function describeUnfit({ username }: Situation['wanted'], unfit: Unfit, isLocked: boolean): string {
+  const user = `The user ${JSON.stringify(username)}${isLocked ? ' is locked, but it' : ''}`
+  if (unfit !== 'superuser') return `${user} ${NOT_ADOPTED[unfit]}`
+  return `${user} can administer the server, so the operator gives it no password. Take that right or role away from it.`
 }
 
 function findRefusal({ server, owner, wanted, found }: Situation): string | undefined {
@@ -85,10 +103,11 @@ function findRefusal({ server, owner, wanted, found }: Situation): string | unde
   if (nameProblem !== undefined)
     return `The name ${JSON.stringify(wanted.username)} ${nameProblem}. Set username.`
   if (found === undefined) return undefined
-  if (found.untouchable !== undefined) return `${user} ${UNTOUCHABLE[found.untouchable]}`
 
-  const { note } = found
-  if (note?.owner === owner) return undefined
+  const { note, unfit } = found
+  if (note?.owner === owner && unfit !== 'ownLogin') return undefined
+  if (unfit !== undefined) return `${user} ${NOT_ADOPTED[unfit]}`
+  if (found.managesUsers) return `${user} ${NOT_ADOPTED.superuser}`
   // Otherwise two AccountSets with `adopt` would take the user from each other for ever.
   if (note?.formerOwner === owner) {
     return `${user} was adopted by the AccountSet ${note.owner}. Remove the account here, or see "Who owns a user" in docs/account-sets-login.md.`
@@ -120,14 +139,17 @@ function planRevoke(
   const revokeId = revokeIdOf(password, note)
   if (revokeId === undefined) return []
   const wasSeen = note.revokeId === revokeId
+  // The sessions of the same name at another host would come back, and be ended again and again.
+  const hasOwnSessions = hasSessions && found.unfit !== 'otherHost'
   const isDone =
     password.is === 'live'
       ? wasSeen || note.passwordId === password.id
-      : wasSeen && found.isLocked && !hasSessions
+      : wasSeen && found.isLocked && !hasOwnSessions
   if (isDone) return []
   const begun = { ...note, passwordId: undefined, revokeId: undefined, unfinishedRevokeId: revokeId }
   const finished = { ...begun, revokeId, unfinishedRevokeId: undefined }
-  return [{ do: 'lock', note: begun }, { do: 'endSessions' }, { do: 'note', note: finished }]
+  const finish = { do: 'finishRevoke', begun, finished } as const
+  return found.isLocked ? [finish] : [{ do: 'lock' }, finish]
 }
 
 function keepPassword(found: FoundUser): Plan {
@@ -153,7 +175,8 @@ function planPassword(server: Server, password: Live, found: FoundUser, note: No
   const hasVerifier =
     note.passwordId === password.id && (found.verifier ?? password.verifier) === password.verifier
   const hasDeadline = (found.validUntil ?? validUntil) === validUntil
-  if (hasVerifier && hasDeadline && !found.isLocked) return { steps: [] }
+  if (hasVerifier && hasDeadline && !found.isLocked)
+    return { steps: found.hasLifetime ? [{ do: 'removeLifetime' }] : [] }
   const step = { verifier: password.verifier, validUntil, note: { ...note, passwordId: password.id } }
   return { steps: [{ do: 'setPassword', ...step }] }
 }

@@ -1,24 +1,27 @@
 /** Counts and ends sessions, on the primary and on the replicas. */
 import { sleep } from '../../core/time-limit.ts'
-import type { Change, Connection, Peer, Session } from '../servers/connection.ts'
-import { Blocked, Outage, Refusal } from '../servers/errors.ts'
+import type { Connection, Peer, Session } from '../servers/connection.ts'
+import { Outage, Refusal, refusalOf } from '../servers/errors.ts'
 
 /** The connections of one pass. */
 export interface Hosts {
   readonly primary: Connection
-  readonly replicas: readonly Replica[]
+  /** Connects to them when it is first called. */
+  readonly replicas: () => Promise<readonly Replica[]>
 }
 
 export interface Replica {
   readonly name: string
-  /** Connects if necessary. Rejects with an `Outage`. */
+  /** Absent if the replica could not be reached. */
+  readonly serverId?: string
+  readonly outage?: Outage
+  /** Rejects with an `Outage`. */
   readonly use: <T>(work: (connection: Connection) => Promise<T>) => Promise<T>
 }
 
 /** How long one pass waits for a session, a replica or another operator. Then the user is `Pending`. */
 const PATIENCE_MS = 4000
 const MAX_PAUSE_MS = 100
-const LOCK_ATTEMPTS = 3
 
 /** False if the answer was still no when the time was over. */
 export async function waitUntil(isDone: () => Promise<boolean>): Promise<boolean> {
@@ -32,64 +35,55 @@ export async function waitUntil(isDone: () => Promise<boolean>): Promise<boolean
 
 export interface Look {
   readonly sessions: readonly Session[]
-  /** Why the sessions of a replica are missing. */
-  readonly gap?: string | undefined
+  /** False if the sessions of a replica are missing. */
+  readonly isComplete: boolean
+  /** When the look began. */
+  readonly checkedAt: string
 }
 
 export async function lookAtSessions(hosts: Hosts, usernames: readonly string[]): Promise<Look> {
-  if (usernames.length === 0) return { sessions: [] }
-  const own = await hosts.primary.findSessions(usernames)
-  let gap: string | undefined
-  const ofReplicas = await Promise.all(
-    hosts.replicas.map((replica) =>
-      replica
-        .use((connection) => connection.findSessions(usernames))
-        .catch((error: unknown) => {
-          gap = onReplica(error).message
-          return []
-        }),
-    ),
-  )
-  return { sessions: [...own, ...ofReplicas.flat()], gap }
+  const checkedAt = new Date().toISOString()
+  if (usernames.length === 0) return { sessions: [], isComplete: true, checkedAt }
+  const sessions = [...(await hosts.primary.findSessions(usernames))]
+  let isComplete = true
+  async function lookAt({ use }: Replica): Promise<void> {
+    try {
+      sessions.push(...(await use((connection) => connection.findSessions(usernames))))
+    } catch (error) {
+      if (!(error instanceof Outage || error instanceof Refusal)) throw error
+      isComplete = false
+    }
+  }
+  await Promise.all((await hosts.replicas()).map(lookAt))
+  return { sessions, isComplete, checkedAt }
 }
 
-/** A replica's outage concerns only the users that need that replica. */
-function onReplica(error: unknown): Refusal {
-  if (error instanceof Refusal) return error
-  if (!(error instanceof Outage)) throw error
-  const advice = 'If the replica is gone, remove it from server.replicas.'
-  return new Refusal('Pending', `The sessions on a replica are unknown. ${error.message} ${advice}`)
-}
+export const describeGap = ({ message }: Outage): string =>
+  `The sessions on a replica are unknown. ${message} If the replica is gone, remove it from server.replicas.`
 
-async function signalSessions(connection: Connection, username: string): Promise<void> {
+/** Does not wait for their end. */
+export async function signalSessions(connection: Connection, username: string): Promise<void> {
   const sessions = await connection.findSessions([username])
   if (sessions.length > 0) await connection.endSessions(sessions.map((session) => session.id))
 }
 
-/** A session that has altered its user and not committed would block the lock. So each try first ends the sessions. */
-export async function lockUser(connection: Connection, username: string, lock: Change): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
-    await signalSessions(connection, username)
-    try {
-      return await connection.change(username, lock)
-    } catch (error) {
-      if (!(error instanceof Blocked)) throw error
-      if (error.state === 'Pending' && attempt < LOCK_ATTEMPTS) continue
-      await signalSessions(connection, username)
-      throw error
-    }
-  }
-}
-
 /** The user must be locked on the primary. Resolves when no host has a session of it, and none can appear. */
 export async function endAllSessions(hosts: Hosts, username: string): Promise<void> {
-  const onEachReplica = hosts.replicas.map(({ name, use }) =>
-    use((connection) => endOnReplica(connection, username, name)).catch((error: unknown) => {
-      throw onReplica(error)
-    }),
-  )
-  const outcomes = await Promise.allSettled([endOnHost(hosts.primary, username), ...onEachReplica])
-  const failure = outcomes.find((outcome) => outcome.status === 'rejected')
+  async function endOnEachReplica(): Promise<void> {
+    const ending = (await hosts.replicas()).map(({ name, use }) =>
+      use((connection) => endOnReplica(connection, username, name)).catch((error: unknown) => {
+        // A replica's outage concerns only the users that need that replica.
+        throw error instanceof Outage ? new Refusal('Pending', describeGap(error)) : error
+      }),
+    )
+    await allToTheEnd(ending)
+  }
+  await allToTheEnd([endOnHost(hosts.primary, username), endOnEachReplica()])
+}
+
+/** Unlike `Promise.all`, it leaves no query running. It rejects with the failure that comes first in the list. */
+export async function allToTheEnd(work: readonly Promise<void>[]): Promise<void> {
+  const failure = (await Promise.allSettled(work)).find((outcome) => outcome.status === 'rejected')
   if (failure !== undefined) throw failure.reason
 }
 
@@ -126,9 +120,7 @@ async function endOnHost(connection: Connection, username: string): Promise<void
   // A login that takes this long has stalled. A stored program may well run longer, so it is left alone.
   for (const { id } of suspects?.filter((peer) => peer.is === 'starting') ?? []) {
     // PostgreSQL lets only a superuser end a connection that has no user yet.
-    await connection.endSessions([id]).catch((error: unknown) => {
-      if (!(error instanceof Refusal)) throw error
-    })
+    await refusalOf(connection.endSessions([id]))
   }
   await sleep(MAX_PAUSE_MS)
   await areGone()

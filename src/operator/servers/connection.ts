@@ -22,19 +22,31 @@ export interface Note {
   readonly rights?: readonly Right[] | undefined
 }
 
-/** A user name as the server has it. Never log or show this: it may have the verifier. */
 export interface FoundRole {
   readonly name: string
   readonly canLogIn: boolean
+  /** PostgreSQL: it owns a database or a table. */
+  readonly isOwner?: boolean
+  /** PostgreSQL: those of the roles in the same answer whose rights it has. */
+  readonly includes?: readonly string[]
 }
 
+/** A user as the server has it. Never log or show this: it may have the verifier. */
 export interface FoundUser {
-  /** Why the operator must never change this user. */
-  readonly untouchable?: 'superuser' | 'ownLogin' | 'otherHost' | undefined
+  /** Why the operator must not adopt this user or give it a password. */
+  readonly unfit?: 'superuser' | 'ownLogin' | 'otherHost' | undefined
+  /** It can manage other users, so the operator must not adopt it. */
+  readonly managesUsers?: boolean | undefined
+  /** What an administrator must do before the operator's login can lock this user. */
+  readonly cannotBeLocked?: string | undefined
   readonly isLocked: boolean
   readonly note?: Note | undefined
   /** Absent if the server does not show it. Empty if the user has any other way to log in, or an expired password. */
   readonly verifier?: string | undefined
+  /** The user's authentication plug-in, if a mint would replace it. */
+  readonly otherPlugin?: string | undefined
+  /** The server would expire its password by age. */
+  readonly hasLifetime?: boolean | undefined
   /** In milliseconds, or infinite. Absent if the server has no deadlines. */
   readonly validUntil?: number | undefined
   /** The roles that its sessions start as. The one for all databases has no `database`. */
@@ -48,8 +60,11 @@ export interface FoundUser {
 export type Change =
   /** The new user is locked, and has no usable password. */
   | { readonly do: 'create'; readonly note: Note }
-  /** Also removes the password. */
-  | { readonly do: 'lock'; readonly note: Note }
+  /** The least statement that keeps the user out. No password policy can refuse it. */
+  | { readonly do: 'lock' }
+  /** The user stays locked. */
+  | { readonly do: 'removePassword'; readonly note: Note }
+  | { readonly do: 'removeLifetime' }
   | { readonly do: 'note'; readonly note: Note }
   | { readonly do: 'grant' | 'takeAway'; readonly rights: readonly Right[] }
   /** Also removes the user's roles in these `databases`. */
@@ -87,16 +102,40 @@ export interface StoredCode {
   readonly remedy: string
 }
 
+/** What the server says about itself. It leads only to warnings. */
+export interface Survey {
+  /** False also if the server does not tell the login. */
+  readonly isDatabaseMissing: boolean
+  /** The replicas, or the other nodes of its cluster, that are connected to it. */
+  readonly otherServers: number
+  /** These concern every user. */
+  readonly warnings: readonly string[]
+  /** The users that may not connect to the database, each with its warning. */
+  readonly shutOut?: ReadonlyMap<string, string>
+}
+
+export type MutexAnswer =
+  | { readonly is: 'taken' }
+  /** The server has no named locks, or a login other than the operator's holds this one. */
+  | { readonly is: 'unavailable' }
+  /** A connection of the operator's login holds it, or did a moment ago. */
+  | { readonly is: 'held'; readonly by?: { readonly id: number; readonly silentSeconds: number } | undefined }
+
 /** One connection as the administrator. Its calls reject with a `Refusal` or an `Outage`. */
 export interface Connection {
+  /** Equal for two connections to the same running server. */
+  readonly serverId: string
+  /** The server stores the names of databases in lower case. */
+  readonly lowersDatabaseNames: boolean
   /** Rejects if the server is read-only. */
   readonly requireWritable: () => Promise<void>
+  /** Rejects if the login lacks a right that a revoke needs. Only with `allowOpenSessions` can `endsSessions` be false. */
+  readonly checkLogin: () => Promise<{ readonly endsSessions: boolean }>
   /** Needs the same few queries for any number of names. */
   readonly findUsers: (usernames: readonly string[]) => Promise<ReadonlyMap<string, FoundUser>>
   /** Those of the roles that exist. */
   readonly findRoles: (names: readonly string[]) => Promise<readonly FoundRole[]>
-  /** False also if the server does not tell the login. */
-  readonly isDatabaseMissing: (database: string) => Promise<boolean>
+  readonly survey: (database: string | undefined, usernames: readonly string[]) => Promise<Survey>
   readonly findStoredCode: (username: string) => Promise<readonly StoredCode[]>
   readonly change: (username: string, change: Change) => Promise<void>
   readonly findSessions: (usernames: readonly string[]) => Promise<readonly Session[]>
@@ -104,8 +143,8 @@ export interface Connection {
   readonly findPeers: () => Promise<readonly Peer[]>
   /** Does not wait for their end. */
   readonly endSessions: (ids: readonly number[]) => Promise<void>
-  /** Tries to take the named lock, which ends with the connection. Otherwise says which login holds it. */
-  readonly tryMutex: (name: string) => Promise<'taken' | 'heldByOperator' | 'heldByOther'>
+  /** Tries to take the named lock, which ends with the connection. */
+  readonly tryMutex: (name: string) => Promise<MutexAnswer>
   readonly releaseMutex: (name: string) => Promise<void>
   readonly close: () => void
 }
@@ -121,7 +160,7 @@ export interface Driver {
   /** The privileges on a database that the operator can grant. */
   readonly privileges: readonly string[]
   readonly findNameProblem: (name: string) => string | undefined
-  /** Rejects with an `Outage`, also if the login lacks a right that every AccountSet needs. */
+  /** Rejects with an `Outage`. */
   readonly connect: (endpoint: Endpoint, host: HostAndPort) => Promise<Connection>
 }
 

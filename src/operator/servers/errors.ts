@@ -1,5 +1,5 @@
 /**
- * The only two errors that leave a connection. A driver's exception carries the SQL, and so a verifier: it is never
+ * The only two kinds of error that leave a connection. A driver's exception carries the SQL, and so a verifier: it is never
  * passed on, not even as a `cause`.
  */
 import { codeOf, isUntrusted } from '../../core/error-code.ts'
@@ -19,6 +19,12 @@ export class Refusal extends Error {
 /** Another transaction is in the way of a statement. */
 export class Blocked extends Refusal {}
 
+/** The login lacks a right for a statement. The code that sent the statement knows which, and adds the remedy. */
+export class Denied extends Refusal {}
+
+/** The session, the database or the procedure does not exist. */
+export class Missing extends Refusal {}
+
 /** The server cannot be used. The message is safe to show. */
 export class Outage extends Error {
   readonly reason: ServerProblem['reason']
@@ -28,27 +34,39 @@ export class Outage extends Error {
   }
 }
 
+/** The login may not have another connection. */
+export class LoginLimit extends Outage {}
+
+/** Waits for the work, and returns its refusal if there is one. Any other error passes. */
+export async function refusalOf(work: Promise<unknown>): Promise<Refusal | undefined> {
+  try {
+    await work
+    return undefined
+  } catch (error) {
+    if (error instanceof Refusal) return error
+    throw error
+  }
+}
+
 const LOGIN_PAGE = 'docs/account-sets-login.md'
 
-export const nameOf = ({ host, port }: HostAndPort): string =>
-  host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
-
-export const readOnly = (host: HostAndPort): Outage =>
-  new Outage('ReadOnly', `The server ${nameOf(host)} is read-only. Set server.host to the primary.`)
-
-export function loginRefused(host: HostAndPort, said: string): Outage {
-  const needsTls = /no encryption|insecure transport/.test(said)
-  const advice = needsTls
-    ? 'If the server requires TLS, change server.tls.mode.'
-    : 'Check the Secret in server.adminSecret.'
-  return new Outage(
-    'LoginRefused',
-    `The server ${nameOf(host)} refused the operator's login: ${said}. ${advice}`,
-  )
+export function nameOf({ host, port, address = host }: HostAndPort): string {
+  const name = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+  return address === host ? name : `${name} (${address})`
 }
+
+/** `why` names the setting, and says what to do. */
+export const readOnly = (host: HostAndPort, why: string): Outage =>
+  new Outage('ReadOnly', `The server ${nameOf(host)} is read-only. ${why}`)
 
 export const notPrepared = (host: HostAndPort, what: string): Outage =>
   new Outage('NotPrepared', `The server ${nameOf(host)} is not prepared (see ${LOGIN_PAGE}). ${what}`)
+
+export const cannotEndSessions = (host: HostAndPort, grant: string): Outage =>
+  notPrepared(
+    host,
+    `The login cannot end sessions. Run as an administrator: ${grant} If nobody may grant that, see server.allowOpenSessions on that page.`,
+  )
 
 export const hasNoTls = (host: HostAndPort): Outage =>
   new Outage(
@@ -64,8 +82,10 @@ export function connectionFailed(host: HostAndPort, error: unknown, said: string
   const isLost = (error instanceof Error && 'syscall' in error) || said.includes('socket disconnected')
   const isAboutTls = isUntrusted(code) || /SSL|TLS/.test(code) || said.includes('certificate')
   if (isAboutTls && !isLost) {
-    const advice =
-      'Check server.tls.caSecret, the names in the certificate, and any client certificate. To encrypt without verifying the server, set server.tls.mode to require.'
+    const hasOtherName = /does not match certificate|does not contain a DNS name/.test(said)
+    const advice = hasOtherName
+      ? 'Use a name that the certificate has. To check only its CA, set server.tls.mode to verify-ca.'
+      : 'Check server.tls.caSecret, and any client certificate. To encrypt without verifying the server, set server.tls.mode to require.'
     // Node adds advice about its own flags.
     const why = said.replace(/; if the root CA is installed locally.*/, '')
     return new Outage('CertificateRefused', `TLS with the server ${server} failed: ${why}. ${advice}`)

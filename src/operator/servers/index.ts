@@ -1,9 +1,9 @@
-/** The kinds of server. A new one is a file and a line here. Its name also goes into `ServerSpec` and the CRD's enum. */
+/** The kinds of server. A new one is a `Driver` and a line here. Its name also goes into `ServerSpec` and the CRD's enum. */
 import type { ServerSpec } from '../account-set.ts'
 import type { Driver } from './connection.ts'
-import { mariadb } from './mariadb.ts'
-import { mysql } from './mysql.ts'
-import { postgresql } from './postgresql.ts'
+import { mariadb } from './mysql/mariadb.ts'
+import { mysql } from './mysql/mysql.ts'
+import { postgresql } from './postgresql/postgresql.ts'
 
 /** What is known about a kind of server without its driver. */
 export interface ServerKind extends Driver {

@@ -21,6 +21,7 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
   const [chosen, setChosen] = useState(0)
   const isMint = verb === 'mint'
   const { deliverTo, accountSet } = shown.spec
+  const endsSessions = accountSet !== undefined && !shown.status.keepsSessions
   return (
     <div class="view">
       <h2 id="dialog-title" tabIndex={-1}>
@@ -43,7 +44,7 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
       {isMint && isPlaintext(shown) && (
         <p>This account’s engine takes no verifier, so its Secret will hold the password.</p>
       )}
-      {!isMint && <p>{accountSet ? 'The user’s open sessions end too.' : 'Open sessions stay open.'}</p>}
+      {!isMint && <p>{endsSessions ? 'The user’s open sessions end too.' : 'Open sessions stay open.'}</p>}
       {!isMint && deliverTo && hasPassword(shown) && (
         <p class="notice bad">
           The Login {visible(deliverTo)} gets this password. If its application uses it, the application is

@@ -2,17 +2,11 @@
 import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import type { Endpoint } from '../../../src/operator/database.ts'
 import { createAuthority } from '../../support/certificates.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { type Kit, OWNER } from './kit.ts'
 import { startProxy } from './proxy.ts'
-
-const problemOf = async (kit: Kit, changes: Partial<Endpoint> = {}) => {
-  const answer = await kit.open(changes).converge(OWNER, [])
-  return 'problem' in answer ? answer.problem : undefined
-}
 
 export function testConnections(kit: Kit): void {
   testTls(kit)
@@ -20,40 +14,44 @@ export function testConnections(kit: Kit): void {
   if (kit.isPostgresql) return
   test('a server of the other kind is named', async () => {
     const { engine } = kit.server().endpoint
-    const problem = await problemOf(kit, { engine: engine === 'mysql' ? 'mariadb' : 'mysql' })
+    const problem = await kit.problemOf({ engine: engine === 'mysql' ? 'mariadb' : 'mysql' })
     expect(problem?.message).toContain(`with the engine ${engine}`)
   })
 }
 
 function testTls(kit: Kit): void {
-  const { asAdmin, isPostgresql, server } = kit
+  const { asAdmin, isPostgresql, problemOf, server } = kit
   const ENCRYPTED = isPostgresql
     ? "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE usename = 'mintonce'"
     : undefined
 
-  test('verify-full checks the authority and the name, and require checks neither', async () => {
+  test('verify-full checks the authority and the name, verify-ca only the authority, and require neither', async () => {
     const stranger = await createAuthority(dirname(server().authority.certFile), 'stranger')
     const ca = await readFile(stranger.certFile, 'utf8')
     const refused = { reason: 'CertificateRefused' }
-    expect(await problemOf(kit)).toBeUndefined()
-    expect(await problemOf(kit, { tls: { mode: 'verify-full', ca } })).toMatchObject(refused)
-    expect(await problemOf(kit, { tls: { mode: 'verify-full' } })).toMatchObject(refused)
-    expect(await problemOf(kit, { host: 'localhost' })).toMatchObject(refused)
-    expect(await problemOf(kit, { host: 'localhost', tls: { mode: 'require', ca } })).toBeUndefined()
+    expect(await problemOf()).toBeUndefined()
+    expect(await problemOf({ tls: { mode: 'verify-full', ca } })).toMatchObject(refused)
+    expect(await problemOf({ tls: { mode: 'verify-full' } })).toMatchObject(refused)
+    const otherName = await problemOf({ host: 'localhost' })
+    expect(otherName).toMatchObject({ ...refused, message: expect.stringContaining('verify-ca') })
+    const onlyCa = { ...server().endpoint.tls, mode: 'verify-ca' } as const
+    expect(await problemOf({ host: 'localhost', tls: onlyCa })).toBeUndefined()
+    expect(await problemOf({ host: 'localhost', tls: { ...onlyCa, ca } })).toMatchObject(refused)
+    expect(await problemOf({ host: 'localhost', tls: { mode: 'require', ca } })).toBeUndefined()
   })
 
   test('require encrypts, and disable does not', async () => {
     if (ENCRYPTED === undefined) {
       await asAdmin("ALTER USER mintonce@'%' REQUIRE SSL")
       onTestFinished(async () => void (await asAdmin("ALTER USER mintonce@'%' REQUIRE NONE")))
-      expect(await problemOf(kit, { tls: { mode: 'require' } })).toBeUndefined()
-      expect(await problemOf(kit, { tls: { mode: 'disable' } })).toMatchObject({ reason: 'LoginRefused' })
+      expect(await problemOf({ tls: { mode: 'require' } })).toBeUndefined()
+      expect(await problemOf({ tls: { mode: 'disable' } })).toMatchObject({ reason: 'LoginRefused' })
       return
     }
     await eventually('earlier connections have ended', async () => (await asAdmin(ENCRYPTED)).length === 0)
-    await problemOf(kit, { tls: { mode: 'require' } })
+    await problemOf({ tls: { mode: 'require' } })
     expect(await asAdmin(ENCRYPTED)).toEqual([{ ssl: true }])
-    await problemOf(kit, { tls: { mode: 'disable' } })
+    await problemOf({ tls: { mode: 'disable' } })
     expect(await asAdmin(ENCRYPTED)).toContainEqual({ ssl: false })
   })
 
@@ -63,10 +61,10 @@ function testTls(kit: Kit): void {
     const pair = await server().authority.clientFor(username)
     const [cert, key] = [await readFile(pair.certFile, 'utf8'), await readFile(pair.keyFile, 'utf8')]
     const login = { username, password: undefined, tls: { ...server().endpoint.tls, cert, key } }
-    expect(await problemOf(kit, { username, password: undefined })).toMatchObject({ reason: 'LoginRefused' })
+    expect(await problemOf({ username, password: undefined })).toMatchObject({ reason: 'LoginRefused' })
 
-    for (let missing = { postgresql: 1, mysql: 4, mariadb: 3 }[kit.engine]; missing > 0; missing--) {
-      const problem = await problemOf(kit, login)
+    for (let missing = { postgresql: 1, mysql: 5, mariadb: 4 }[kit.engine]; missing > 0; missing--) {
+      const problem = await problemOf(login)
       expect(problem?.reason).toBe('NotPrepared')
       await asAdmin(/(CREATE ROLE|GRANT) .*;/.exec(problem?.message ?? '')?.[0] ?? '')
     }
@@ -76,10 +74,13 @@ function testTls(kit: Kit): void {
 }
 
 function testOutages(kit: Kit): void {
-  const { account, asAdmin, isPostgresql, open, server } = kit
+  const { account, asAdmin, isPostgresql, open, problemOf, server } = kit
 
   test('a wrong password is reported, and not shown', async () => {
-    expect(await problemOf(kit, { password: newPassword() })).toMatchObject({ reason: 'LoginRefused' })
+    expect(await problemOf({ password: newPassword() })).toMatchObject({
+      reason: 'LoginRefused',
+      message: expect.stringContaining('Check the Secret'),
+    })
   })
 
   test('a lost connection is replaced within the pass, and a server that is down is reported', async () => {
@@ -110,7 +111,12 @@ function testOutages(kit: Kit): void {
     const password = await user.mint()
     await setReadOnly(true)
     onTestFinished(async () => void (await setReadOnly(false)))
-    expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({ problem: { reason: 'ReadOnly' } })
+    expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({
+      problem: {
+        reason: 'ReadOnly',
+        message: expect.stringContaining(isPostgresql ? 'default_transaction_read_only' : 'read_only'),
+      },
+    })
     expect(await user.admits(password)).toBe(false)
     await setReadOnly(false)
     await user.apply()

@@ -4,6 +4,7 @@ import type { DatabaseServer } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { IS_SOAK } from '../../support/soak.ts'
 import { isAlive, type Kit, OWNER } from './kit.ts'
+import { startProxy } from './proxy.ts'
 
 /** Run these first: a replica repeats, and a dump holds, all that earlier tests have done. */
 export function testCopies(kit: Kit, startAnother: () => Promise<DatabaseServer>): void {
@@ -16,17 +17,23 @@ export function testCopies(kit: Kit, startAnother: () => Promise<DatabaseServer>
 function testReplica({ account, open, server }: Kit): void {
   test("a replica's sessions count and end, and a revoke waits until the replica has the lock", async () => {
     const replica = await server().startReplica()
-    onTestFinished(replica.stop)
+    onTestFinished(async () => {
+      await replica.stop()
+      // MySQL and MariaDB notice that a replica has gone only when they next write to it.
+      await eventually('the primary has lost its replica', async () => !(await account().apply()).warnings)
+    })
     const { port } = replica
-    const user = account(
-      { countsSessions: true },
-      open({ replicas: [{ host: server().endpoint.host, port }] }),
-    )
+    // As through a headless Service, the primary is among them.
+    const { host, port: primaryPort } = server().endpoint
+    const replicas = [port, primaryPort].map((each) => ({ host, port: each }))
+    const user = account({ countsSessions: true }, open({ replicas }))
     const password = await user.live()
     await eventually('the replica has the user', () => user.admits(password, { port }))
     expect(await open({ port }).converge(OWNER, [])).toMatchObject({ problem: { reason: 'ReadOnly' } })
     await user.connect(password, { port })
     await eventually('the session is counted', async () => (await user.apply()).sessions?.count === 1)
+    expect(await user.apply()).not.toHaveProperty('warnings')
+    expect((await user.apply(open())).warnings).toEqual([expect.stringContaining('knows of 1 replica')])
 
     await replica.pause()
     user.revoke()
@@ -45,7 +52,7 @@ function testRestore(
   { account, isPostgresql, open, server }: Kit,
   startAnother: () => Promise<DatabaseServer>,
 ): void {
-  test('a new server that was restored from a dump gets every later mint, revoke and account', async () => {
+  test('a new server that was restored from a dump gets every later mint, revoke and account, also when it takes over the name', async () => {
     const rights = isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }
     const [same, minted, revoked, added] = [
       account(rights),
@@ -54,6 +61,8 @@ function testRestore(
       account(rights),
     ]
     const old = { same: await same.live(), minted: await minted.live(), revoked: await revoked.live() }
+    const moved = account(rights)
+    const beforeMove = await moved.live()
     const dump = await server().dump()
     const later = { minted: await minted.live(), added: await added.live() }
     revoked.revoke()
@@ -76,5 +85,15 @@ function testRestore(
     expect(await revoked.admits(old.revoked, there)).toBe(false)
     expect(await isAlive(session)).toBe(false)
     expect(await added.admits(later.added, there)).toBe(true)
+
+    // A blue/green switch: the name leads to the new server, and the old one keeps its connections.
+    const name = await startProxy(server().endpoint.port)
+    const kept = open({ port: name.port, tls: { mode: 'require' } })
+    await moved.apply(kept)
+    name.target = there.port
+    const onGreen = await moved.connect(beforeMove, there)
+    moved.revoke()
+    await moved.apply(kept)
+    expect([await moved.admits(beforeMove, there), await isAlive(onGreen)]).toEqual([false, false])
   })
 }

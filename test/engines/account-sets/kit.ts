@@ -10,6 +10,8 @@ import type {
   WantedUser,
 } from '../../../src/operator/database.ts'
 import { openDatabase } from '../../../src/operator/open-database.ts'
+import type { Resolve } from '../../../src/operator/replicas.ts'
+import type { Driver } from '../../../src/operator/servers/connection.ts'
 import { SERVERS } from '../../../src/operator/servers/index.ts'
 import {
   type Client,
@@ -24,7 +26,12 @@ export type Kit = ReturnType<typeof createKit>
 export type Account = ReturnType<Kit['account']>
 type Spec = Partial<Omit<WantedUser, 'password' | 'secretVersion'>>
 
-const REFUSED = /authentication failed|not permitted to log in|Access denied/
+interface Ways {
+  readonly connect?: Driver['connect']
+  readonly resolve?: Resolve
+}
+
+const REFUSED = /authentication failed|not permitted to log in|Access denied|ccount is locked/
 
 export const isAlive = (client: Client): Promise<boolean> =>
   client.query('SELECT 1').then(
@@ -32,14 +39,21 @@ export const isAlive = (client: Client): Promise<boolean> =>
     () => false,
   )
 
+/** The SQL in a message, from the first of these words to the last semicolon. */
+export function sqlIn(message: string | undefined, firstWords: string): string {
+  const sql = new RegExp(`(${firstWords}) .*;`).exec(message ?? '')?.[0]
+  if (sql === undefined) throw new Error(`no ${firstWords} in: ${message}`)
+  return sql
+}
+
 export function createKit(engine: Endpoint['engine'], server: () => DatabaseServer) {
   const isPostgresql = engine === 'postgresql'
   const verifiers: string[] = []
   let accounts = 0
 
-  function open(changes: Partial<Endpoint> = {}): Database {
+  function open(changes: Partial<Endpoint> = {}, { connect, resolve }: Ways = {}): Database {
     const endpoint = { ...server().endpoint, ...changes }
-    const { converge, close } = openDatabase(endpoint)
+    const { converge, close } = openDatabase(endpoint, connect, resolve)
     onTestFinished(close)
     return {
       close,
@@ -126,6 +140,16 @@ export function createKit(engine: Endpoint['engine'], server: () => DatabaseServ
   return {
     ...{ engine, isPostgresql, server, open, account, connect, verifierOf },
     asAdmin: (sql: string) => server().asAdmin(sql),
+    /** Runs `sql` as the superuser now, and `undo` after the test. */
+    async forThisTest(sql: string, undo: string): Promise<void> {
+      await server().asAdmin(sql)
+      onTestFinished(async () => void (await server().asAdmin(undo)))
+    },
+    /** Why a new operator cannot use the server. */
+    async problemOf(changes: Partial<Endpoint> = {}) {
+      const answer = await open(changes).converge(OWNER, [])
+      return 'problem' in answer ? answer.problem : undefined
+    },
     ...statementsFor(isPostgresql),
   }
 }

@@ -63,8 +63,8 @@ function testRoles({ account, asAdmin }: Kit): void {
   })
 
   test.for([
-    ['pg_read_all_data', undefined],
-    ['pg_read_all_dta', [expect.stringContaining('"pg_read_all_dta" does not exist')]],
+    ['pg_read_all_settings', undefined],
+    ['pg_read_all_setings', [expect.stringContaining('"pg_read_all_setings" does not exist')]],
   ] as const)('a revoked member of %s has a warning only if that is misspelt', async ([role, warnings]) => {
     const user = account({ memberOf: [role] })
     user.revoke()

@@ -9,6 +9,10 @@ export async function startProxy(target: number) {
   const held: (() => void)[] = []
   const proxy = {
     port: 0,
+    /** The port that new connections lead to. */
+    target,
+    /** Changes what clients send. */
+    edit: (data: Buffer): Buffer => data,
     connections: 0,
     messages: 0,
     /** The number of the first message that is held back. */
@@ -27,14 +31,14 @@ export async function startProxy(target: number) {
   }
   const server = createServer({ noDelay: true }, (client) => {
     proxy.connections++
-    const upstream = connect({ host: HOST, port: target, noDelay: true })
+    const upstream = connect({ host: HOST, port: proxy.target, noDelay: true })
     sockets.add(upstream)
     upstream.pipe(client)
     client.on('data', (data) => {
       proxy.messages++
       if (proxy.messages >= proxy.cutsFrom) upstream.destroy()
       else if (proxy.messages >= proxy.holdsFrom) held.push(() => upstream.write(data))
-      else upstream.write(data)
+      else upstream.write(proxy.edit(data))
     })
     client.on('error', () => undefined).on('close', () => upstream.destroy())
     upstream

@@ -136,8 +136,10 @@ function testObstacles({ account, isPostgresql, open, server }: Kit): void {
       user.revoke()
       password = await user.mint()
       proxy.cutsFrom = proxy.messages + 1 + sent
-      hasFinished = 'results' in (await killed.converge(OWNER, [user.wanted()]))
+      await killed.converge(OWNER, [user.wanted()])
       await killed.close()
+      // The new password is the last write. All that follows only reads.
+      hasFinished = await user.admits(password)
 
       await user.apply()
       expect(await isAlive(session), `killed after ${sent} statements`).toBe(false)

@@ -111,16 +111,16 @@ test('a quiet watch goes on from its last version, without a list or a warning',
   const { server, logged, isConnected } = startInMemory([])
   await vi.advanceTimersByTimeAsync(10)
   server.send(event('BOOKMARK', object('', '5')))
-  await vi.advanceTimersByTimeAsync(200_000)
+  await vi.advanceTimersByTimeAsync(60_000)
   expect([server.lists, server.versions, logged, isConnected()]).toEqual([1, ['1', '5', '5'], [], true])
 })
 
-test('a watch that stays open and carries nothing is noticed within two minutes', async () => {
+test('a watch that stays open and carries nothing is noticed within 40 seconds', async () => {
   const { server, changes, logged, isConnected } = startInMemory([])
   await vi.advanceTimersByTimeAsync(10)
   expect(isConnected()).toBe(true)
   Object.assign(server, { isSilent: true, objects: [object('missed')] })
-  await vi.advanceTimersByTimeAsync(120_000)
+  await vi.advanceTimersByTimeAsync(40_000)
   expect([changes, isConnected()]).toEqual([['+missed'], false])
   expect(JSON.stringify(logged)).toContain('the watch has gone silent')
   server.isSilent = false

@@ -31,7 +31,7 @@ test.each([
   ['docs/credentials.md#the-credentials-fields', SCHEMAS.credential],
   ['docs/credentials.md#the-credentialrequest', SCHEMAS.request],
   ['docs/logins.md', SCHEMAS.login],
-  ['docs/api.md#accountset', SCHEMAS.accountSet],
+  ['docs/account-sets.md', SCHEMAS.accountSet],
 ])('%s has every field of the schema, and no other', async (path, schema) => {
   const listed = keysOf(await readPage(path), 'field', 'meaning')
   expect(listed.toSorted()).toEqual(fieldsOf(schema).toSorted())

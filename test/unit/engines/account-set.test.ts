@@ -89,3 +89,18 @@ test.each([
   const objects = { list: async () => sets, configMap: async () => undefined, failures: [] }
   expect((await judge(stored, objects)).isFinal).toBe(isFinal)
 })
+
+test('it says so if a revoke leaves the sessions open', async () => {
+  const { stored } = readCredential(ISSUED) as StoredCredential
+  const messageFor = async (user: object) => {
+    const objects = {
+      list: async (): Promise<Anything> => reporting(user),
+      configMap: async () => undefined,
+      failures: [],
+    }
+    return (await judge({ ...stored, isRevoked: true }, objects)).message
+  }
+  expect(await messageFor({})).toContain('and ended its sessions')
+  expect(await messageFor({ keepsSessions: true })).toContain('but its open sessions stay')
+  expect((await viewOf(ISSUED, reporting({ keepsSessions: true }))).status.keepsSessions).toBe(true)
+})

@@ -37,6 +37,19 @@ test.each<[string, object[], number, RegExp]>([
   ['--wait 10s', [], 2, /^error.*--wait=30s/],
   ['--wait=soon', [], 2, /^error.*must be a duration/],
 ])('kubectl mint %s (%#)', async (flags, reads, code, says) => {
+  expect(await runWith('mint', [...flags.split(' '), 'web', '-o', 'password'], reads)).toEqual([
+    code,
+    expect.stringMatching(says),
+  ])
+})
+
+test.each([true, false])('kubectl revoke --wait warns if the sessions stay: %s', async (keepsSessions) => {
+  const [code, output] = await runWith('revoke', ['--wait', 'web'], [credential('True', { keepsSessions })])
+  expect([code, output.includes('its open sessions stay')]).toEqual([0, keepsSessions])
+})
+
+/** Returns the exit code and the output. `reads` are the answers after the change. */
+async function runWith(verb: 'mint' | 'revoke', args: string[], reads: object[]): Promise<[number, string]> {
   let output = ''
   const say = (text: string) => {
     output += text
@@ -50,7 +63,7 @@ test.each<[string, object[], number, RegExp]>([
     const body = (reads.length > 1 ? reads.shift() : reads[0]) as { code?: number }
     return Response.json(body, { status: body.code ?? 200 })
   }
-  const ended = await run('mint', [...flags.split(' '), 'web', '-o', 'password'], {
+  const ended = await run(verb, args, {
     env: {},
     open: async () => ({ namespace: 'a', fetch }),
     print: async (text) => say(text),
@@ -59,8 +72,8 @@ test.each<[string, object[], number, RegExp]>([
     isTerminal: false,
     whenInterrupted: () => () => undefined,
   })
-  expect([ended, output]).toEqual([code, expect.stringMatching(says)])
-})
+  return [ended, output]
+}
 
 const withId = (id: string, status: string): Anything => ({
   status: {

@@ -33,7 +33,8 @@ const planFor = (wanted: Wanted, found: FoundUser | undefined, more: Partial<Sit
     wanted: { username: 'jane', password: live, ...wanted },
   })
 
-const REVOKE = 'lock endSessions note'
+const FINISH = 'finishRevoke'
+const REVOKE = `lock ${FINISH}`
 type Row = [
   name: string,
   wanted: Wanted,
@@ -63,10 +64,10 @@ const STEPS: readonly Row[] = [
 
   ['a revoke', { password: revoked }, serving(), REVOKE],
   ['a finished revoke', { password: revoked }, locked({ revokeId: 'r1' }), ''],
-  ['an interrupted revoke', { password: revoked }, locked(), REVOKE],
-  ['a second revoke', { password: revoked }, locked({ revokeId: 'r0' }), REVOKE],
+  ['an interrupted revoke', { password: revoked }, locked(), FINISH],
+  ['a second revoke', { password: revoked }, locked({ revokeId: 'r0' }), FINISH],
   ['revoked, but unlocked by hand', { password: revoked }, user({ revokeId: 'r1' }), REVOKE],
-  ['revoked, but with a session', { password: revoked }, locked({ revokeId: 'r1' }), REVOKE, { hasSessions: true }],
+  ['revoked, but with a session', { password: revoked }, locked({ revokeId: 'r1' }), FINISH, { hasSessions: true }],
   ['a revoke does not wait for rights', { password: revoked, role: 'app', privileges: ['X'] }, serving(), REVOKE],
   ['a revoked user gets no rights', { password: revoked, role: 'app' }, locked({ revokeId: 'r1' }), ''],
   ['a revoke and a mint together', { password: { ...live, lastRevokeId: 'r1' } }, serving({ passwordId: 'p0' }), REVOKE],
@@ -74,6 +75,14 @@ const STEPS: readonly Row[] = [
   ['a mint after a finished revoke', { password: { ...live, lastRevokeId: 'r1' } }, locked({ revokeId: 'r1' }), 'setPassword'],
   ['a revoke that is older than the applied password', { password: { ...live, lastRevokeId: 'r1' } }, serving(), ''],
   ['a history that has lost its revoke', {}, serving({ passwordId: 'p0', revokeId: 'r1' }), 'setPassword'],
+
+  ['a revoke of an own user that has become a superuser', { password: revoked }, serving({}, { unfit: 'superuser' }), REVOKE],
+  ['a revoke of an own user whose name is also at another host', { password: revoked }, serving({}, { unfit: 'otherHost' }), REVOKE],
+  ['a revoke and a mint of such a user', { password: { ...live, lastRevokeId: 'r1' } }, serving({ passwordId: 'p0' }, { unfit: 'superuser' }), REVOKE],
+  ['removed, but now a superuser', { isRemoved: true, password: revoked }, serving({}, { unfit: 'superuser' }), REVOKE],
+  ['an own user that manages users is still served', {}, serving({ passwordId: 'p0' }, { managesUsers: true }), 'setPassword'],
+  ['a password that the server would expire', {}, serving({}, { hasLifetime: true }), 'removeLifetime'],
+  ["an adopted user's own lifetime", { password: notIssued }, user({}, { hasLifetime: true }), ''],
 
   ['adopt', { adopt: true }, foreign, 'note'],
   ['adopt from another AccountSet', { adopt: true }, user({ owner: 'db/other' }), 'note'],
@@ -103,10 +112,14 @@ const REFUSALS: readonly Row[] = [
   ["another AccountSet's user is not offered for adoption", {}, user({ owner: 'db/other' }), 'would lose its login'],
   ["another AccountSet's user", {}, user({ owner: 'db/other' }), 'belongs to the AccountSet db/other'],
   ['adopting back', { adopt: true }, user({ owner: 'db/other', formerOwner: owner }), 'was adopted by'],
-  ['a superuser', { adopt: true }, user(undefined, { untouchable: 'superuser' }), 'can administer'],
-  ['the own login', { adopt: true }, user(undefined, { untouchable: 'ownLogin' }), 'own login'],
-  ['another host', {}, serving({}, { untouchable: 'otherHost' }), 'another host'],
-  ['removed, but now a superuser', { isRemoved: true, password: revoked }, serving({}, { untouchable: 'superuser' }), 'can administer'],
+  ['a superuser', { adopt: true }, user(undefined, { unfit: 'superuser' }), 'can administer'],
+  ['the own login', { adopt: true }, user(undefined, { unfit: 'ownLogin' }), 'own login'],
+  ['another host', {}, serving({}, { unfit: 'otherHost' }), 'another host'],
+  ['a user that manages users', { adopt: true }, user(undefined, { managesUsers: true }), 'never adopts'],
+  ['a revoke of the own login, also with a note', { password: revoked }, serving({}, { unfit: 'ownLogin' }), 'own login'],
+  ['a mint of an own user that has become a superuser', {}, user({}, { isLocked: true, unfit: 'superuser' }), 'gives it no password'],
+  ['a finished revoke of such a user', { password: revoked }, user({ revokeId: 'r1' }, { isLocked: true, unfit: 'superuser' }), 'is locked, but it can administer'],
+  ['to end the sessions of another host for ever', { password: revoked }, user({ revokeId: 'r1' }, { isLocked: true, unfit: 'otherHost' }), 'another host', { hasSessions: true }],
   ['a reserved name', { username: 'pg_jane' }, undefined, 'is reserved'],
   ['a malformed verifier', { password: { ...live, verifier: `${SCRAM}'` } }, locked(), 'well-formed'],
   ["another server's verifier", { password: onMariadb }, locked(), 'well-formed'],
@@ -134,9 +147,12 @@ describe('the plan for a user', () => {
 
   test('names a revoke in the note only after the sessions have ended', () => {
     expect(planFor({ password: revoked }, serving({ revokeId: 'r1', ...notedApp })).steps).toEqual([
-      { do: 'lock', note: { owner, unfinishedRevokeId: 'r1', ...notedApp } },
-      { do: 'endSessions' },
-      { do: 'note', note: { owner, revokeId: 'r1', ...notedApp } },
+      { do: 'lock' },
+      {
+        do: 'finishRevoke',
+        begun: { owner, unfinishedRevokeId: 'r1', ...notedApp },
+        finished: { owner, revokeId: 'r1', ...notedApp },
+      },
     ])
   })
 

@@ -16,18 +16,7 @@ function answer(sql: string, fields: object): readonly object[] {
     const message = `refused near ${sql.slice(0, sql.indexOf(VERIFIER) + 12)} for ${PASSWORD}`
     throw Object.assign(new Error(message), { sql, ...fields })
   }
-  if (sql === 'SHOW GRANTS') return [{ grant: 'GRANT ALL PRIVILEGES ON *.* TO mintonce' }]
-  return [
-    {
-      name: 'mintonce',
-      login: 'mintonce@%',
-      createsRoles: true,
-      lacks: [],
-      rolname: 'jane',
-      gid: 'g',
-      database: 'd',
-    },
-  ]
+  return [{ name: 'mintonce', login: 'mintonce@%', rolname: 'jane', gid: 'g', database: 'd' }]
 }
 
 function fakeDrivers(fields: object): void {

@@ -6,6 +6,7 @@ import type { Endpoint, WantedUser } from '../../../src/operator/database.ts'
 import { openDatabase } from '../../../src/operator/open-database.ts'
 import type { Change, Connection } from '../../../src/operator/servers/connection.ts'
 import { CONNECT_MS } from '../../../src/operator/servers/connection.ts'
+import { serverInMemory } from './server.ts'
 
 const PASSWORD = 'q7Zp2Lw9Xk4Vb8Nm'
 const endpointOf = (engine: Endpoint['engine'], port: number): Endpoint => ({
@@ -56,16 +57,10 @@ describe('with a connection in memory', () => {
     const calls: string[] = []
     const record = async (call: string) => void calls.push(call)
     const connection: Connection = {
-      requireWritable: async () => undefined,
+      ...serverInMemory().connect(),
       findUsers: async () => new Map(),
-      findRoles: async () => [],
-      isDatabaseMissing: async () => false,
-      findStoredCode: async () => [],
-      findSessions: async () => [],
-      findPeers: async () => [],
-      endSessions: () => record('end'),
       change: (_, change: Change) => record(change.do),
-      tryMutex: () => record('take').then(() => 'taken'),
+      tryMutex: () => record('take').then(() => ({ is: 'taken' })),
       releaseMutex: () => record('release'),
       close: () => void record('close'),
       ...more,

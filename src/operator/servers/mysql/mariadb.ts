@@ -1,8 +1,10 @@
 /** MariaDB 10.6 and newer. It has no `memberOf`: a view does not work if its definer has its rights from a role. */
-import { mysqlNative } from '../../formats/mysql-native.ts'
-import type { Driver, StoredCode } from './connection.ts'
-import { connectWith, type Dialect, findNameProblem, identifier, PRIVILEGES } from './mysql-base.ts'
-import type { Query } from './mysql-client.ts'
+import { mysqlNative } from '../../../formats/mysql-native.ts'
+import type { Driver, StoredCode } from '../connection.ts'
+import { identifier, type Query } from './client.ts'
+import { connectWith } from './connect.ts'
+import { findNameProblem, PRIVILEGES } from './names.ts'
+import type { Dialect } from './server.ts'
 
 /**
  * MariaDB cannot forbid a user to change its password. Only SET PASSWORD and GRANT … IDENTIFIED can do that, and not in
@@ -31,20 +33,25 @@ async function findStoredCode(query: Query, username: string): Promise<readonly 
 
 const DIALECT: Dialect = {
   engine: 'mariadb',
+  versions: { usable: '10.4.0', supported: 'MariaDB 10.6' },
   // Otherwise a GRANT to a user that was just dropped would create it without a password.
   sqlMode: 'STRICT_ALL_TABLES,NO_AUTO_CREATE_USER',
   connectionAdmin: 'CONNECTION ADMIN',
+  // The view mysql.user keeps the collation of the server's first start, which may not be this connection's.
   users: `
     WITH RECURSIVE administrators AS (
-      SELECT User, Host FROM mysql.user WHERE Super_priv = 'Y' OR Create_user_priv = 'Y'
+      SELECT User, Host FROM mysql.user WHERE 'Y' IN (CAST(Super_priv AS BINARY), CAST(Create_user_priv AS BINARY))
       UNION SELECT member.User, member.Host FROM mysql.roles_mapping member
         JOIN administrators ON member.Role = administrators.User AND administrators.Host = '')
     SELECT User AS name, Host AS host, JSON_CONTAINS(Priv, 'true', '$.account_locked') AS isLocked,
-      (User, Host) IN (SELECT User, Host FROM administrators) AS isSuperuser,
+      (User, Host) IN (SELECT User, Host FROM administrators) AS isSuperuser, JSON_VALUE(Priv, '$.plugin') AS plugin,
+      COALESCE(NULLIF(CAST(JSON_VALUE(Priv, '$.password_lifetime') AS SIGNED), -1), @@global.default_password_lifetime) > 0
+        AS hasLifetime,
       IF(JSON_VALUE(Priv, '$.plugin') = 'mysql_native_password' AND NOT JSON_EXISTS(Priv, '$.auth_or[1]')
           AND NOT JSON_VALUE(Priv, '$.password_last_changed') <=> '0',
         JSON_VALUE(Priv, '$.authentication_string'), '') AS verifier
     FROM mysql.global_priv WHERE User IN (?)`,
+  plugin: 'mysql_native_password',
   noPassword: `*${'0'.repeat(40)}`,
   identified: (verifier) => `IDENTIFIED VIA mysql_native_password USING '${verifier}'`,
   // That clause replaces all other ways to log in.

@@ -1,8 +1,10 @@
 /** MySQL 8.0.22 and newer. */
-import { toHex, utf8 } from '../../core/text.ts'
-import { cachingSha2Password } from '../../formats/caching-sha2-password.ts'
-import type { Driver } from './connection.ts'
-import { connectWith, type Dialect, findNameProblem, PRIVILEGES } from './mysql-base.ts'
+import { toHex, utf8 } from '../../../core/text.ts'
+import { cachingSha2Password } from '../../../formats/caching-sha2-password.ts'
+import type { Driver } from '../connection.ts'
+import { connectWith } from './connect.ts'
+import { findNameProblem, PRIVILEGES } from './names.ts'
+import type { Dialect } from './server.ts'
 
 /** The users and roles that can administer the server. */
 const ADMINISTRATORS = `
@@ -11,6 +13,7 @@ const ADMINISTRATORS = `
 
 const DIALECT: Dialect = {
   engine: 'mysql',
+  versions: { usable: '8.0.14', supported: 'MySQL 8.0.22' },
   sqlMode: 'STRICT_ALL_TABLES',
   connectionAdmin: 'CONNECTION_ADMIN',
   // Without an active role, KILL reads the login's rights under a lock that the session's SET PASSWORD may hold.
@@ -25,6 +28,7 @@ const DIALECT: Dialect = {
       UNION SELECT TO_USER, TO_HOST FROM mysql.role_edges JOIN administrators ON FROM_USER = User AND FROM_HOST = Host)
     SELECT User AS name, Host AS host, account_locked = 'Y' AS isLocked,
       (User, Host) IN (SELECT User, Host FROM administrators) AS isSuperuser,
+      plugin, COALESCE(password_lifetime, @@global.default_password_lifetime) > 0 AS hasLifetime,
       IF(plugin = 'caching_sha2_password' AND password_expired = 'N' AND Password_require_current = 'Y'
           AND JSON_EXTRACT(User_attributes, '$.additional_password') IS NULL,
         CONCAT('0x', HEX(authentication_string)), '') AS verifier
@@ -34,6 +38,7 @@ const DIALECT: Dialect = {
     LEFT JOIN mysql.default_roles defaults
       ON (defaults.USER, defaults.HOST, DEFAULT_ROLE_USER, DEFAULT_ROLE_HOST) = (TO_USER, TO_HOST, FROM_USER, FROM_HOST)
     WHERE FROM_HOST = '%' AND TO_HOST = '%' AND TO_USER IN (?)`,
+  plugin: 'caching_sha2_password',
   // MySQL's own system users have this value.
   noPassword: `0x${toHex(utf8('$A$005$THISISACOMBINATIONOFINVALIDSALTANDPASSWORDTHATMUSTNEVERBRBEUSED'))}`,
   identified: (verifier) => `IDENTIFIED WITH caching_sha2_password AS ${verifier}`,

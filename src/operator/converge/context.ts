@@ -1,0 +1,47 @@
+/** What the steps of one pass share. */
+import { timeLimit, whenAborted } from '../../core/time-limit.ts'
+import type { Endpoint, WantedUser } from '../database.ts'
+import type { Connection } from '../servers/connection.ts'
+import { Refusal } from '../servers/errors.ts'
+import type { Server } from './rights.ts'
+import type { Hosts } from './sessions.ts'
+
+export interface PassInput {
+  readonly endpoint: Endpoint
+  readonly owner: string
+  readonly primary: Connection
+  readonly findReplicas: Hosts['replicas']
+}
+
+export interface Pass extends Hosts {
+  readonly server: Server
+  readonly owner: string
+  /** Asks the primary at most once. */
+  readonly checkLogin: Connection['checkLogin']
+}
+
+export function beginPass({ endpoint: { engine, database }, owner, primary, findReplicas }: PassInput): Pass {
+  const server = { engine, database: primary.lowersDatabaseNames ? database?.toLowerCase() : database }
+  return { server, owner, primary, replicas: once(findReplicas), checkLogin: once(primary.checkLogin) }
+}
+
+function once<T>(call: () => Promise<T>): () => Promise<T> {
+  let answer: Promise<T> | undefined
+  return () => {
+    answer ??= call()
+    return answer
+  }
+}
+
+/** The user with what its Secret holds now. Rejects with a `Refusal`. */
+export async function reread(user: WantedUser, milliseconds: number): Promise<WantedUser> {
+  const limit = timeLimit(milliseconds)
+  const current = await Promise.race([user.reread(), whenAborted(limit.signal)])
+    .catch(() => {
+      throw new Refusal('Pending', 'The operator could not read the Secret again. Check the Kubernetes API.')
+    })
+    .finally(limit.end)
+  if (current === undefined)
+    throw new Refusal('Pending', 'The Secret is gone, so the operator left the user as it is.')
+  return { ...user, password: current.password, secretVersion: current.secretVersion }
+}

@@ -1,0 +1,54 @@
+/** The lock in the database that keeps two operators from changing one user at the same time. */
+import type { Connection, MutexAnswer } from '../servers/connection.ts'
+import { Refusal } from '../servers/errors.ts'
+import { waitUntil } from './sessions.ts'
+
+/** An operator that works on a user pauses for less than this. A holder that pauses longer has lost its connection. */
+export const ABANDONED_SECONDS = 15
+
+/** `work` hears whether it is the only one. */
+type Work<T> = (hasMutex: boolean) => Promise<T>
+
+/**
+ * Any session can take a named lock, so a user could hold up its own revoke with it. The operator therefore waits
+ * only for its own login. While another login has the lock, no other operator has it.
+ */
+export async function withMutex<T>(connection: Connection, username: string, work: Work<T>): Promise<T> {
+  let answer: MutexAnswer = { is: 'held' }
+  const isFree = await waitUntil(async () => {
+    answer = await connection.tryMutex(username)
+    if (answer.is !== 'held') return true
+    // This is safe even if the holder lives, because it writes only on the connection that has the lock.
+    if (answer.by && answer.by.silentSeconds >= ABANDONED_SECONDS)
+      await connection.endSessions([answer.by.id])
+    return false
+  })
+  if (!isFree)
+    throw new Refusal('Pending', 'Another operator is changing this user. This one will try again.')
+  return runAndRelease(connection, username, answer, work)
+}
+
+/** Does not wait. */
+export async function withMutexIfFree<T>(
+  connection: Connection,
+  username: string,
+  work: Work<T>,
+): Promise<T> {
+  return runAndRelease(connection, username, await connection.tryMutex(username), work)
+}
+
+async function runAndRelease<T>(
+  connection: Connection,
+  username: string,
+  answer: MutexAnswer,
+  work: Work<T>,
+) {
+  if (answer.is !== 'taken') return work(false)
+  // After any other error the connection is closed, which releases the lock.
+  const result = await work(true).catch(async (error: unknown) => {
+    if (error instanceof Refusal) await connection.releaseMutex(username)
+    throw error
+  })
+  await connection.releaseMutex(username)
+  return result
+}

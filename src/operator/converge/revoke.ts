@@ -1,0 +1,83 @@
+/** A revoke: lock the user first, with the least statement that can work, and then do the rest. */
+import type { WantedUser } from '../database.ts'
+import type { Change } from '../servers/connection.ts'
+import { Blocked, Outage, Refusal, refusalOf } from '../servers/errors.ts'
+import { type Pass, reread } from './context.ts'
+import { withMutexIfFree } from './mutex.ts'
+import { type Finish, plan } from './plan.ts'
+import { endAllSessions, signalSessions } from './sessions.ts'
+
+/** How long a lock waits for the Kubernetes API. After that, it trusts the watch. */
+const REREAD_MS = 1000
+const ATTEMPTS = 4
+
+/**
+ * Locks a revoked user and signals its sessions. It waits for no replica, no other operator and no other right, and it
+ * reports no refusal: the rest of the pass tries again.
+ */
+export async function lockAtOnce(pass: Pass, watched: WantedUser): Promise<void> {
+  const { server, owner, primary } = pass
+  const { username } = watched
+  const locking = withMutexIfFree(primary, username, async (hasMutex) => {
+    const [users, current] = await Promise.all([
+      primary.findUsers([username]),
+      reread(watched, REREAD_MS).catch(() => undefined),
+    ])
+    const found = users.get(username)
+    const wanted = current ?? watched
+    if (plan({ server, owner, wanted, found, hasSessions: false }).steps[0]?.do !== 'lock') return
+
+    // Without the mutex or the Secret, the user may already have the password of a later mint.
+    const isCertain = hasMutex && current !== undefined
+    const isNewRevoke = wanted.password.is === 'revoked' && found?.note?.revokeId !== wanted.password.id
+    if (!isCertain && !isNewRevoke) return
+    await changeDespiteSessions(pass, username, { do: 'lock' })
+    await trySignal(pass, username)
+  })
+  await refusalOf(locking)
+}
+
+/** A session that has altered its user and not committed blocks the change. So each further try first ends the sessions. */
+export async function changeDespiteSessions(pass: Pass, username: string, change: Change): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    const refusal = await refusalOf(pass.primary.change(username, change))
+    if (refusal === undefined) return
+    await trySignal(pass, username)
+    const mayPass = refusal instanceof Blocked && refusal.state === 'Pending'
+    if (!mayPass || attempt === ATTEMPTS) throw refusal
+  }
+}
+
+/** A missing right is reported later, when every revoked user is locked. */
+async function trySignal(pass: Pass, username: string): Promise<void> {
+  try {
+    if ((await pass.checkLogin()).endsSessions) await signalSessions(pass.primary, username)
+  } catch (error) {
+    const lacksRight = error instanceof Outage && error.reason === 'NotPrepared'
+    if (!lacksRight && !(error instanceof Refusal)) throw error
+  }
+}
+
+/** The user must be locked. Until this has succeeded, the revoke stays unfinished, and no mint unlocks the user. */
+export async function finishRevoke(pass: Pass, username: string, { begun, finished }: Finish): Promise<void> {
+  const { primary } = pass
+  const { endsSessions } = await pass.checkLogin()
+  const state = endsSessions ? 'The user is locked and has no session.' : 'The user is locked.'
+  const refusal = await refusalOf(
+    changeDespiteSessions(pass, username, { do: 'removePassword', note: begun }),
+  )
+
+  // An event can delete itself and keep running, and a session can store code until it ends. So look twice.
+  const before = await primary.findStoredCode(username)
+  if (endsSessions) await endAllSessions(pass, username)
+  const [code, ...others] = before.length > 0 ? before : await primary.findStoredCode(username)
+
+  if (refusal !== undefined)
+    throw new Refusal(refusal.state, `${state} Its password could not be removed. ${refusal.message}`)
+  if (code !== undefined) {
+    const more = others.length > 0 ? ` (and ${others.length} more)` : ''
+    const danger = `${code.name}${more} could set its password again`
+    throw new Refusal('Failed', `${state} No mint will unlock it, because ${danger}. ${code.remedy}`)
+  }
+  await primary.change(username, { do: 'note', note: finished })
+}

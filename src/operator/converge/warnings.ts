@@ -1,0 +1,128 @@
+/** What may go wrong for a user although the database holds what was asked for. */
+import type { WantedUser } from '../database.ts'
+import { warnOfBroadRole } from '../servers/broad-roles.ts'
+import type { FoundRole, Survey } from '../servers/connection.ts'
+import type { Pass } from './context.ts'
+import { findRightsProblem, rolesOf, type Server } from './rights.ts'
+import { describeGap, type Replica } from './sessions.ts'
+import type { Outcome } from './user.ts'
+
+export interface Surroundings {
+  readonly server: Server
+  readonly survey: Survey
+  readonly roles: readonly FoundRole[]
+  readonly replicas: readonly Replica[]
+  readonly endsSessions: boolean
+}
+
+/** The names of `users` must be valid. */
+export async function readSurroundings(pass: Pass, users: readonly WantedUser[]): Promise<Surroundings> {
+  const { server, primary } = pass
+  const withUsableRights = users.filter((user) => findRightsProblem(server, user) === undefined)
+  const roleNames = [...new Set(withUsableRights.flatMap(rolesOf))]
+  const usernames = users.map((user) => user.username)
+  return {
+    server,
+    roles: roleNames.length > 0 ? await primary.findRoles(roleNames) : [],
+    survey: await primary.survey(server.database, usernames),
+    replicas: await pass.replicas(),
+    endsSessions: (await pass.checkLogin()).endsSessions,
+  }
+}
+
+export function findWarnings(around: Surroundings, outcome: Outcome): readonly string[] {
+  const warnings = [...warnOfRevoke(around, outcome), ...warnOfRights(around, outcome.wanted)]
+  if (!outcome.wanted.isRemoved) warnings.push(...warnOfLogin(around, outcome))
+  return [...warnings, ...around.survey.warnings]
+}
+
+const quoted = (name: string): string => JSON.stringify(name)
+
+/** What to do, if the user is applied now but its revoke would fail. */
+export function findRevokeProblem({ found, plan, refusal }: Outcome): string | undefined {
+  const isApplied = refusal === undefined && plan?.refusal === undefined
+  return isApplied ? found?.cannotBeLocked : undefined
+}
+
+function warnOfRevoke({ survey, replicas, endsSessions }: Surroundings, outcome: Outcome): readonly string[] {
+  const warnings: string[] = []
+  const remedy = findRevokeProblem(outcome)
+  if (remedy !== undefined) warnings.push(`The operator's login could not revoke this user. ${remedy}`)
+
+  if (!endsSessions) {
+    const stay =
+      "The user is locked, but its open sessions stay, because the operator's login cannot end them."
+    const isLocked = outcome.wanted.password.is === 'revoked' && outcome.found?.isLocked
+    return isLocked ? [...warnings, `${stay} End them by other means, or restart the server.`] : warnings
+  }
+
+  const outage = replicas.find((replica) => replica.outage)?.outage
+  if (outage !== undefined && outcome.refusal === undefined) warnings.push(describeGap(outage))
+  if (survey.otherServers > replicas.length) {
+    const counts = `The server knows of ${survey.otherServers} replica or cluster node${survey.otherServers === 1 ? '' : 's'}, and server.replicas leads to ${replicas.length}.`
+    const advice = 'List each one, or a headless Service that has them all.'
+    warnings.push(`${counts} A revoke does not end sessions on the others. ${advice}`)
+  }
+  return warnings
+}
+
+function warnOfLogin({ server, survey }: Surroundings, { wanted, found }: Outcome): readonly string[] {
+  const warnings: string[] = []
+  // Only a warning: the users belong to the whole server, and the database may still be on its way.
+  if (survey.isDatabaseMissing)
+    warnings.push(
+      `The database ${quoted(server.database ?? '')} does not exist. Create it, or correct server.database.`,
+    )
+
+  // A revoked user gets its roles only at the next mint.
+  const shutOut = wanted.password.is === 'revoked' ? undefined : survey.shutOut?.get(wanted.username)
+  if (shutOut !== undefined) warnings.push(shutOut)
+
+  if (found?.otherPlugin !== undefined && wanted.password.is === 'notIssued') {
+    const replaced = `The user logs in with the plug-in ${quoted(found.otherPlugin)}, which its first mint replaces.`
+    const advice =
+      'Check that its clients can use the new one. On MySQL, they need TLS or the public key of the server.'
+    warnings.push(`${replaced} ${advice}`)
+  }
+  return warnings
+}
+
+function warnOfRights({ server, roles }: Surroundings, user: WantedUser): readonly string[] {
+  const findRole = (name: string | undefined) => roles.find((role) => role.name === name)
+  const warnings = rolesOf(user).flatMap((name) => {
+    const role = findRole(name)
+    return role ? warnOfRole(user, role, findRole(user.role)) : []
+  })
+  if (user.password.is !== 'revoked' || user.isRemoved) return warnings
+
+  // A revoked user gets its rights only at the next mint, so until then nothing else would report a mistake in them.
+  const missing = rolesOf(user).find((name) => !findRole(name))
+  const problem = findRightsProblem(server, user) ?? (missing && warnOfMissingRole(missing))
+  return problem ? [problem, ...warnings] : warnings
+}
+
+const warnOfMissingRole = (role: string): string =>
+  `The role ${quoted(role)} does not exist, so the next mint will fail. Create it, or correct the account.`
+
+/** `actsAs` is the account's `role`. */
+function warnOfRole(user: WantedUser, role: FoundRole, actsAs: FoundRole | undefined): readonly string[] {
+  const name = quoted(role.name)
+  const warnings: string[] = []
+  if (role.canLogIn) {
+    const danger = 'A member may be able to set its password, and to use that after a revoke.'
+    warnings.push(`The role ${name} can log in. ${danger} Use a role that cannot log in.`)
+  }
+  const broad = warnOfBroadRole(role.name)
+  if (broad !== undefined) warnings.push(broad)
+
+  if (actsAs?.includes !== undefined && !actsAs.includes.includes(role.name)) {
+    const other = quoted(actsAs.name)
+    const advice = `Grant ${name} to ${other}, or remove it from memberOf.`
+    warnings.push(`The user acts as ${other}, so its sessions lack the rights of ${name}. ${advice}`)
+  }
+  if (user.role === undefined && role.isOwner) {
+    const harm = `The user will own the tables that it creates, and the role ${name} cannot use them.`
+    warnings.push(`${harm} Set role: ${name} in place of memberOf.`)
+  }
+  return warnings
+}

@@ -1,0 +1,96 @@
+/** Turns a driver's exception into an error that is safe to show, by the table of that server's errors. */
+import type { Endpoint, HostAndPort } from '../database.ts'
+import {
+  Blocked,
+  connectionFailed,
+  Denied,
+  hasNoTls,
+  LoginLimit,
+  Missing,
+  nameOf,
+  notPrepared,
+  Outage,
+  Refusal,
+  readOnly,
+  safeMessage,
+} from './errors.ts'
+
+/** One row of such a table. The first row that fits an error wins. */
+export interface Cause {
+  /** The server's codes for the error. A row without any is for an error of the driver. */
+  readonly codes?: readonly (string | number)[]
+  /** Tells errors with the same code apart. */
+  readonly says?: RegExp
+  /** The row fits only while the operator logs in. */
+  readonly atLogin?: true
+  readonly is: keyof typeof ERRORS
+  /** What to do, in whole sentences. */
+  readonly remedy?: string
+}
+
+export interface ErrorTable {
+  readonly causes: readonly Cause[]
+  /** Undefined unless the server sent this error. */
+  readonly codeOf: (error: unknown) => string | number | undefined
+}
+
+export interface Occasion {
+  readonly endpoint: Endpoint
+  readonly host: HostAndPort
+  readonly isLogin: boolean
+  /** What the statement held that no message may show. */
+  readonly secrets?: readonly (string | undefined)[]
+}
+
+interface Parts extends Occasion {
+  readonly error: unknown
+  /** The server's message, without secrets. */
+  readonly said: string
+  readonly remedy: string
+}
+
+const quote = ({ said, remedy }: Parts): string => `The server said: ${said}. ${remedy}`.trim()
+
+const refusedLogin = ({ host, said, remedy }: Parts): string =>
+  `The server ${nameOf(host)} refused the operator's login: ${said}. ${remedy}`.trim()
+
+const ERRORS = {
+  wrongPassword(parts: Parts) {
+    const remedy = ['Check the Secret in server.adminSecret.', parts.endpoint.passwordHint, parts.remedy]
+    return new Outage('LoginRefused', refusedLogin({ ...parts, remedy: remedy.filter(Boolean).join(' ') }))
+  },
+  loginRefused: (parts: Parts) => new Outage('LoginRefused', refusedLogin(parts)),
+  loginLimit: (parts: Parts) => new LoginLimit('LoginRefused', refusedLogin(parts)),
+  full: (parts: Parts) => new Outage('Unreachable', refusedLogin(parts)),
+  lost: ({ host, error, said }: Parts) => connectionFailed(host, error, said),
+  noTls: ({ host }: Parts) => hasNoTls(host),
+  readOnly: (parts: Parts) => readOnly(parts.host, quote(parts)),
+  notPrepared: (parts: Parts) => notPrepared(parts.host, quote(parts)),
+  blocked: (parts: Parts) => new Blocked('Pending', `${parts.remedy} ${quote({ ...parts, remedy: '' })}`),
+  denied: (parts: Parts) => new Denied('Failed', quote(parts)),
+  missing: (parts: Parts) => new Missing('Pending', quote(parts)),
+  refused: (parts: Parts) => new Refusal('Failed', quote(parts)),
+}
+
+const UNKNOWN = {
+  ofDriver: { is: 'lost' },
+  atLogin: { is: 'loginRefused', remedy: "Look for the reason in the server's log." },
+  ofStatement: { is: 'refused', remedy: 'Correct the account or the server.' },
+} as const
+
+export function explain(table: ErrorTable, error: unknown, occasion: Occasion): Outage | Refusal {
+  if (error instanceof Outage) return error
+  const code = table.codeOf(error)
+  // The safe message will not do here, because a password can contain the words that a row looks for.
+  const message = error instanceof Error ? error.message : ''
+
+  function fits({ codes, says, atLogin }: Cause): boolean {
+    const hasCode = code === undefined ? codes === undefined : codes?.includes(code) === true
+    return hasCode && (says?.test(message) ?? true) && (occasion.isLogin || !atLogin)
+  }
+  const ofServer = occasion.isLogin ? UNKNOWN.atLogin : UNKNOWN.ofStatement
+  const cause: Cause = table.causes.find(fits) ?? (code === undefined ? UNKNOWN.ofDriver : ofServer)
+
+  const said = safeMessage(error, [occasion.endpoint.password, ...(occasion.secrets ?? [])])
+  return ERRORS[cause.is]({ ...occasion, error, said, remedy: cause.remedy ?? '' })
+}

@@ -1,0 +1,71 @@
+/** The SQL for each change of a user. */
+import type { Change, Right } from '../connection.ts'
+import { Denied, Refusal } from '../errors.ts'
+import { writeNote } from '../note.ts'
+import { identifier } from './client.ts'
+import { accountOf, PRIVILEGES, patternOf } from './names.ts'
+import type { Dialect, Server } from './server.ts'
+
+export const WRITE_NOTE =
+  'INSERT INTO mintonce.users (username, note) VALUES (?, ?) ON DUPLICATE KEY UPDATE note = ?'
+
+export async function applyChange(server: Server, username: string, change: Change): Promise<void> {
+  const account = accountOf(username)
+  if ('note' in change) {
+    // The note comes first, so a crash never leaves a user without its owner. The next pass sees what is missing.
+    const note = writeNote(change.note)
+    await server.query(WRITE_NOTE, [username, note, note])
+  }
+  if ('rights' in change) return changeRights(server, account, change.do === 'grant', change.rights)
+
+  const sql = statementOf(server.dialect, account, change)
+  if (sql === undefined) return
+  await server.query(sql, [], 'verifier' in change ? change.verifier : undefined).catch((error: unknown) => {
+    if (!(error instanceof Denied)) throw error
+    const grant = `GRANT CREATE USER ON *.* TO ${server.login.account};`
+    throw new Refusal(
+      'Failed',
+      `${error.message} If the user is an administrator, lock it by hand. Otherwise run: ${grant}`,
+    )
+  })
+}
+
+function statementOf(dialect: Dialect, account: string, change: Change): string | undefined {
+  const setVerifier = (verifier: string) =>
+    `ALTER USER ${account} ${dialect.identified(verifier)}${dialect.discardOthers(account)}`
+  switch (change.do) {
+    case 'create':
+      return `CREATE USER ${account} ${dialect.identified(dialect.noPassword)} ACCOUNT LOCK`
+    case 'lock':
+      return `ALTER USER ${account} ACCOUNT LOCK`
+    case 'removePassword':
+      return `${setVerifier(dialect.noPassword)} ACCOUNT LOCK`
+    case 'removeLifetime':
+      return `ALTER USER ${account} PASSWORD EXPIRE NEVER`
+    case 'setPassword':
+      return `${setVerifier(change.verifier)} PASSWORD EXPIRE NEVER ACCOUNT UNLOCK`
+    default:
+      return undefined
+  }
+}
+
+async function changeRights(server: Server, account: string, isGrant: boolean, rights: readonly Right[]) {
+  const change = (what: string, option: string) =>
+    server
+      .query(isGrant ? `GRANT ${what} TO ${account}` : `REVOKE ${what} FROM ${account}`)
+      .catch((error: unknown) => {
+        if (!(error instanceof Denied)) throw error
+        const grant = `GRANT ${what} TO ${server.login.account} WITH ${option} OPTION;`
+        throw new Refusal('Failed', `${error.message} Run as an administrator: ${grant}`)
+      })
+
+  const privileges = rights.filter((right) => 'privilege' in right)
+  for (const [database, group] of Map.groupBy(privileges, (right) => right.database)) {
+    const names = PRIVILEGES.filter((name) => group.some((right) => right.privilege === name))
+    await change(`${names.join(', ')} ON ${identifier(patternOf(server, database))}.*`, 'GRANT')
+  }
+  const roles = rights.filter((right) => 'memberOf' in right)
+  for (const role of roles) await change(accountOf(role.memberOf), 'ADMIN')
+  // A session gets only the default roles.
+  if (isGrant && roles.length > 0) await server.query(`ALTER USER ${account} DEFAULT ROLE ALL`)
+}

@@ -1,0 +1,90 @@
+/** What MySQL and MariaDB share. Each user is NAME@'%', and its note is a row of the table mintonce.users. */
+import type { Endpoint, HostAndPort } from '../../database.ts'
+import { type Connection, IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../connection.ts'
+import { nameOf, notPrepared, Outage, Refusal } from '../errors.ts'
+import { applyChange } from './changes.ts'
+import { identifier, openClient, type Query } from './client.ts'
+import { createLoginCheck, type Powers, requireWritable } from './login.ts'
+import type { Dialect, Server } from './server.ts'
+import { sessionCalls } from './sessions.ts'
+import { survey } from './survey.ts'
+import { findRoles, findUsers } from './users.ts'
+
+export async function connectWith(
+  dialect: Dialect,
+  endpoint: Endpoint,
+  host: HostAndPort,
+): Promise<Connection> {
+  const { query, close } = await openClient(endpoint, host)
+  try {
+    // The server's configuration can override the character set that a client asks for at its login.
+    await query(
+      `SET NAMES utf8mb4, SESSION autocommit = 1, wait_timeout = ${IDLE_SECONDS},
+        lock_wait_timeout = ${LOCK_WAIT_SECONDS}, innodb_lock_wait_timeout = ${LOCK_WAIT_SECONDS}`,
+    )
+    const settings = await readSettings(query)
+    checkVersion(dialect, host, settings.version)
+    await query(`SET SESSION sql_mode = '${dialect.sqlMode}'`)
+    const server: Server = {
+      ...{ query, dialect, endpoint, host },
+      login: await readLogin(query),
+      hasWildcards: settings.partial_revokes !== 'ON',
+      lowersDatabaseNames: Number(settings.lower_case_table_names) > 0,
+      isGalera: settings.wsrep_on === 'ON',
+    }
+    const serverId = JSON.stringify(IDENTITY.map((name) => settings[name]))
+    return { serverId, ...operations(server), close }
+  } catch (error) {
+    close()
+    throw error instanceof Refusal ? notPrepared(host, error.message) : error
+  }
+}
+
+/** MariaDB has no UUID, and the nodes of a Galera cluster may share their server_id. */
+const IDENTITY = ['server_uuid', 'server_id', 'hostname', 'port'] as const
+const SETTINGS = [...IDENTITY, 'version', 'partial_revokes', 'lower_case_table_names', 'wsrep_on'] as const
+type Settings = { readonly [name in (typeof SETTINGS)[number]]?: string }
+
+/** Unlike a SELECT, this leaves out the variables that a server does not have. */
+async function readSettings(query: Query): Promise<Settings> {
+  const sql = 'SHOW GLOBAL VARIABLES WHERE Variable_name IN (?)'
+  const rows = await query<{ Variable_name: string; Value: string }>(sql, [SETTINGS])
+  return Object.fromEntries(rows.map((row) => [row.Variable_name, row.Value]))
+}
+
+/** Both kinds speak one protocol, so the wrong one would connect, and then get advice that it cannot run. */
+function checkVersion({ engine, versions }: Dialect, host: HostAndPort, version: string | undefined): void {
+  if (version === undefined) return
+  const unfit = (why: string) => new Outage('NotPrepared', `The server ${nameOf(host)} ${why}.`)
+  const found = version.includes('MariaDB') ? 'mariadb' : 'mysql'
+  if (found !== engine) throw unfit(`is not ${engine}: create the AccountSet again with the engine ${found}`)
+  const isTooOld = version.localeCompare(versions.usable, 'en', { numeric: true }) < 0
+  if (isTooOld) throw unfit(`is too old. The operator needs ${versions.supported} or newer`)
+}
+
+async function readLogin(query: Query): Promise<Server['login']> {
+  const [{ login = '' } = {}] = await query<{ login?: string }>('SELECT CURRENT_USER() AS login')
+  const at = login.lastIndexOf('@')
+  const [name, host] = [login.slice(0, at), login.slice(at + 1)]
+  return { name, host, account: `${identifier(name)}@${identifier(host)}` }
+}
+
+function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
+  const { query, dialect, lowersDatabaseNames } = server
+  const checkLogin = createLoginCheck(server)
+  let powers: Powers | undefined
+  return {
+    lowersDatabaseNames,
+    requireWritable: () => requireWritable(server),
+    async checkLogin() {
+      powers = await checkLogin()
+      return powers
+    },
+    findUsers: (usernames) => findUsers(server, usernames),
+    findRoles: (names) => findRoles(server, names),
+    survey: (database) => survey(server, database),
+    findStoredCode: async (username) => (await dialect.findStoredCode?.(query, username)) ?? [],
+    change: (username, change) => applyChange(server, username, change),
+    ...sessionCalls(server, () => powers?.killProcedure),
+  }
+}

@@ -1,0 +1,37 @@
+/** The errors of MySQL and MariaDB, by number, each with its cause and its remedy. */
+import type { Cause, ErrorTable } from '../causes.ts'
+
+// biome-ignore format: a table
+const CAUSES: readonly Cause[] = [
+  { says: /does not support secure/, is: 'noTls' },
+  { says: /unknown plugin|mysql_clear_password/, is: 'loginRefused', remedy: 'Give the login the plug-in caching_sha2_password, or on MariaDB mysql_native_password.' },
+
+  { codes: [1045], atLogin: true, is: 'wrongPassword', remedy: 'The server says the same if the login is for another host, or requires TLS or a client certificate.' },
+  { codes: [1698], atLogin: true, is: 'loginRefused', remedy: 'This login works only on the Unix socket. Create one for the operator: see docs/account-sets-login.md.' },
+  { codes: [1251, 1524], atLogin: true, is: 'loginRefused', remedy: 'Give the login the plug-in caching_sha2_password, or on MariaDB mysql_native_password.' },
+  { codes: [3159], is: 'loginRefused', remedy: 'The server requires TLS. Change server.tls.mode.' },
+  { codes: [1130], is: 'loginRefused', remedy: "Create the login for the operator's address, or for the host '%'." },
+  { codes: [1129], is: 'loginRefused', remedy: "The server has blocked the operator's address. Run as an administrator: TRUNCATE performance_schema.host_cache; On MariaDB, run: FLUSH HOSTS;" },
+  { codes: [3118, 3955, 4150, 4151], atLogin: true, is: 'loginRefused', remedy: 'Unlock the login with ALTER USER … ACCOUNT UNLOCK.' },
+  { codes: [1820, 1862], is: 'loginRefused', remedy: 'The password of the login has expired, as default_password_lifetime can cause. Set it again with ALTER USER … IDENTIFIED BY … PASSWORD EXPIRE NEVER.' },
+
+  { codes: [1203, 1226], is: 'loginLimit', remedy: 'Raise that limit for the login.' },
+  { codes: [1040], is: 'full', remedy: 'End some sessions. To keep a connection free for the operator, see max_user_connections in docs/account-sets-login.md.' },
+  { codes: [1047, 1053, 1317, 1927, 4031], is: 'lost' },
+
+  { codes: [1290], says: /strict.password.validation/, is: 'refused', remedy: 'A password plug-in refuses verifiers, which are all that the operator sends. Set strict_password_validation = OFF on the server.' },
+  { codes: [1290], says: /read.only/, is: 'readOnly', remedy: 'Set server.host to the primary, or turn that option off.' },
+  { codes: [1290], is: 'refused', remedy: 'Turn that option off.' },
+  { codes: [1792, 1836], is: 'readOnly', remedy: 'Turn off transaction_read_only and innodb_read_only.' },
+  { codes: [1819], is: 'refused', remedy: 'The operator sends only verifiers. The server must accept them, so turn off any check that needs the password itself.' },
+  { codes: [1044, 1045, 1095, 1142, 1143, 1227, 1370, 1410], is: 'denied' },
+  { codes: [1049, 1094, 1305], is: 'missing' },
+  { codes: [1205, 1213], is: 'blocked', remedy: 'Another session holds a lock that this change needs.' },
+  { codes: [1021, 1114], is: 'refused', remedy: 'Give the server more disk space.' },
+]
+
+export const MYSQL_ERRORS: ErrorTable = {
+  causes: CAUSES,
+  codeOf: (error) =>
+    error instanceof Error && 'sqlState' in error && 'errno' in error ? Number(error.errno) : undefined,
+}

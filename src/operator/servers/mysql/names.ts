@@ -1,0 +1,42 @@
+/** The names of privileges, users and databases in MySQL and MariaDB. */
+import { identifier } from './client.ts'
+import type { Server } from './server.ts'
+
+/** The privileges on a database, and their columns in mysql.db. */
+export const COLUMNS: Readonly<Record<string, string>> = {
+  SELECT: 'Select_priv',
+  INSERT: 'Insert_priv',
+  UPDATE: 'Update_priv',
+  DELETE: 'Delete_priv',
+  CREATE: 'Create_priv',
+  DROP: 'Drop_priv',
+  REFERENCES: 'References_priv',
+  INDEX: 'Index_priv',
+  ALTER: 'Alter_priv',
+  'CREATE TEMPORARY TABLES': 'Create_tmp_table_priv',
+  'LOCK TABLES': 'Lock_tables_priv',
+  'CREATE VIEW': 'Create_view_priv',
+  'SHOW VIEW': 'Show_view_priv',
+  'CREATE ROUTINE': 'Create_routine_priv',
+  'ALTER ROUTINE': 'Alter_routine_priv',
+  EXECUTE: 'Execute_priv',
+  EVENT: 'Event_priv',
+  TRIGGER: 'Trigger_priv',
+}
+export const PRIVILEGES: readonly string[] = Object.keys(COLUMNS)
+
+/** The process list shows these names for threads that belong to no user. */
+const RESERVED = ['unauthenticated user', 'system user', 'event_scheduler']
+
+export function findNameProblem(name: string, maxCharacters: number): string | undefined {
+  if (/[\u{10000}-\u{10ffff}]/u.test(name)) return 'contains a character that needs four bytes in UTF-8'
+  if (name.length > maxCharacters) return `is longer than ${maxCharacters} characters`
+  if (name.trim() !== name) return 'starts or ends with a space'
+  return RESERVED.includes(name) ? 'is reserved by the server' : undefined
+}
+
+export const accountOf = (name: string): string => `${identifier(name)}@\`%\``
+
+/** How a GRANT names exactly this database. */
+export const patternOf = ({ hasWildcards }: Server, database: string): string =>
+  hasWildcards ? database.replace(/[\\_%]/g, '\\$&') : database

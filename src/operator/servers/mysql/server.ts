@@ -1,0 +1,45 @@
+/** What the files of this folder know about the server that they talk to. */
+import type { Endpoint, HostAndPort } from '../../database.ts'
+import type { StoredCode } from '../connection.ts'
+import type { Query } from './client.ts'
+
+/** What differs between the two. */
+export interface Dialect {
+  readonly engine: 'mysql' | 'mariadb'
+  /** The first version that has the statements and tables that the operator needs, and the first that it supports. */
+  readonly versions: { readonly usable: string; readonly supported: string }
+  /** It must not contain NO_BACKSLASH_ESCAPES or ANSI_QUOTES. */
+  readonly sqlMode: string
+  /** The name of the privilege to end the sessions of other users. */
+  readonly connectionAdmin: string
+  /** What else a login without SUPER must do before it can end sessions safely. */
+  readonly findMissingSetup?: (query: Query, account: string) => Promise<string | undefined>
+  /** A query for the `UserRow`s of the names in `?`, without their notes. */
+  readonly users: string
+  /** A query for the `RoleRow`s of the names in `?`. */
+  readonly roles?: string
+  /** The authentication plug-in that a mint gives a user. */
+  readonly plugin: string
+  /** A verifier that no password matches. A user without any would admit everybody once it is unlocked. */
+  readonly noPassword: string
+  /** The clause that gives a user this verifier. */
+  readonly identified: (verifier: string) => string
+  /** What must follow that clause in ALTER USER, so that the user has no other password. */
+  readonly discardOthers: (account: string) => string
+  /** A query for the `id` and the true `username` of sessions, also of those that run a stored program. */
+  readonly trueUsers?: string
+  /** Absent if stored code cannot change a user's password. */
+  readonly findStoredCode?: (query: Query, username: string) => Promise<readonly StoredCode[]>
+}
+
+export interface Server {
+  readonly query: Query
+  readonly dialect: Dialect
+  readonly endpoint: Endpoint
+  readonly host: HostAndPort
+  readonly login: { readonly name: string; readonly host: string; readonly account: string }
+  /** In a GRANT, `_` and `%` in a database's name match other names, unless MySQL's `partial_revokes` is on. */
+  readonly hasWildcards: boolean
+  readonly lowersDatabaseNames: boolean
+  readonly isGalera: boolean
+}

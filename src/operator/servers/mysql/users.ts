@@ -1,0 +1,91 @@
+/** Reads users, their notes and their rights from the server's own tables. */
+import type { FoundRole, FoundUser, Note, Right } from '../connection.ts'
+import { readNote } from '../note.ts'
+import { COLUMNS, patternOf } from './names.ts'
+import type { Server } from './server.ts'
+
+interface UserRow {
+  readonly name: string
+  readonly host: string
+  readonly isSuperuser: number
+  readonly isLocked: number
+  readonly hasLifetime: number
+  readonly plugin: string
+  readonly verifier: string
+  readonly note: string | null
+}
+
+interface RoleRow {
+  readonly name: string
+  readonly role: string
+  readonly isDefault: number
+}
+
+const withNotes = (users: string): string => `
+  SELECT found.*, note FROM (${users}) found
+  LEFT JOIN mintonce.users ON username = CAST(CONVERT(found.name USING utf8mb4) AS BINARY)`
+
+const GRANTS = "SELECT * FROM mysql.db WHERE Host = '%' AND User IN (?)"
+type GrantRow = Readonly<Record<string, string>> & { readonly User: string; readonly Db: string }
+
+export async function findUsers(
+  server: Server,
+  usernames: readonly string[],
+): Promise<Map<string, FoundUser>> {
+  const { query, dialect } = server
+  const byName = async <Row extends { name: string }>(sql: string | undefined) =>
+    Map.groupBy(sql === undefined ? [] : await query<Row>(sql, [usernames]), (row) => row.name)
+  const users = await byName<UserRow>(withNotes(dialect.users))
+  const roles = await byName<RoleRow>(dialect.roles)
+  const grants = Map.groupBy(await query<GrantRow>(GRANTS, [usernames]), (row) => row.User)
+
+  const found = new Map<string, FoundUser>()
+  for (const [name, rows] of users) {
+    const own = rows.find((row) => row.host === '%')
+    const memberships = roles.get(name) ?? []
+    const privileges = (grants.get(name) ?? []).flatMap((row) => rightsIn(server, row))
+    const toRight = (row: RoleRow): Right => ({ memberOf: row.role })
+    found.set(name, {
+      unfit: whyUnfit(server, rows),
+      isLocked: own === undefined || Boolean(own.isLocked),
+      verifier: own?.verifier ?? '',
+      otherPlugin: own?.plugin === dialect.plugin ? undefined : own?.plugin,
+      hasLifetime: Boolean(own?.hasLifetime),
+      note: withStoredNames(server, readNote(own?.note)),
+      actsAs: [],
+      rights: [...memberships.map(toRight), ...privileges],
+      inactiveRights: memberships.filter((row) => !row.isDefault).map(toRight),
+    })
+  }
+  return found
+}
+
+export async function findRoles(
+  { query, dialect }: Server,
+  names: readonly string[],
+): Promise<readonly FoundRole[]> {
+  const rows = await query<UserRow>(dialect.users, [names])
+  return rows.filter((row) => row.host === '%').map(({ name, isLocked }) => ({ name, canLogIn: !isLocked }))
+}
+
+function whyUnfit(server: Server, rows: readonly UserRow[]): FoundUser['unfit'] {
+  if (rows.some((row) => row.name === server.login.name)) return 'ownLogin'
+  if (rows.some((row) => row.isSuperuser)) return 'superuser'
+  return rows.some((row) => row.host !== '%') ? 'otherHost' : undefined
+}
+
+/** A note may spell a database as the AccountSet does, and not as the server stores it. */
+function withStoredNames({ lowersDatabaseNames }: Server, note: Note | undefined): Note | undefined {
+  if (note === undefined || !lowersDatabaseNames) return note
+  const lower = (right: Right) =>
+    'database' in right ? { ...right, database: right.database.toLowerCase() } : right
+  return { ...note, rights: note.rights?.map(lower) }
+}
+
+function rightsIn(server: Server, row: GrantRow): readonly Right[] {
+  const name = server.hasWildcards ? row.Db.replace(/\\(.)/g, '$1') : row.Db
+  // A grant with a wildcard is not the grant on the one database of that name.
+  const database = patternOf(server, name) === row.Db ? name : `every database like ${row.Db}`
+  const held = Object.entries(COLUMNS).filter(([, column]) => row[column] === 'Y')
+  return held.map(([privilege]) => ({ privilege, database }))
+}

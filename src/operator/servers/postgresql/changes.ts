@@ -1,0 +1,88 @@
+/** The SQL for each change of a user. */
+import { toTimestamp } from '../../../core/text.ts'
+import type { Change, Right } from '../connection.ts'
+import { Blocked, Denied, Refusal } from '../errors.ts'
+import { writeNote } from '../note.ts'
+import { identifier, literal, type Query } from './client.ts'
+import { adviseAdmin, type Login } from './login.ts'
+
+const rolesIn = (rights: readonly Right[]): readonly string[] =>
+  rights.flatMap((right) => ('memberOf' in right ? [right.memberOf] : []))
+
+function statementsOf(user: string, change: Change): readonly string[] {
+  switch (change.do) {
+    case 'create':
+      return [`CREATE ROLE ${user} NOLOGIN`]
+    case 'lock':
+      return [`ALTER ROLE ${user} NOLOGIN`]
+    case 'removePassword':
+      return [`ALTER ROLE ${user} NOLOGIN PASSWORD NULL`]
+    case 'note':
+    case 'removeLifetime':
+      return []
+    case 'grant':
+      return rolesIn(change.rights).map((role) => `GRANT ${identifier(role)} TO ${user}`)
+    case 'takeAway':
+      return rolesIn(change.rights).map((role) => `REVOKE ${identifier(role)} FROM ${user}`)
+    case 'actAs':
+      return [
+        `ALTER ROLE ${user} ${change.role === undefined ? 'RESET role' : `SET role = ${literal(change.role)}`}`,
+        ...change.databases.map((name) => `ALTER ROLE ${user} IN DATABASE ${identifier(name)} RESET role`),
+      ]
+    case 'setPassword': {
+      const until = Number.isFinite(change.validUntil) ? toTimestamp(change.validUntil) : 'infinity'
+      return [`ALTER ROLE ${user} LOGIN PASSWORD ${literal(change.verifier)} VALID UNTIL ${literal(until)}`]
+    }
+  }
+}
+
+export async function applyChange(
+  query: Query,
+  login: Login,
+  username: string,
+  change: Change,
+): Promise<void> {
+  const user = identifier(username)
+  const comment = 'note' in change ? [`COMMENT ON ROLE ${user} IS ${literal(writeNote(change.note))}`] : []
+  try {
+    // The statements of one query are one transaction.
+    const sql = [...statementsOf(user, change), ...comment].join('; ')
+    await query(sql, [], 'verifier' in change ? change.verifier : undefined)
+  } catch (error) {
+    if (error instanceof Blocked) throw (await findPreparedTransactions(query)) ?? error
+    if (!(error instanceof Denied)) throw error
+    const roles = 'rights' in change ? rolesIn(change.rights) : [username]
+    throw new Refusal('Failed', `${error.message} ${await adviseGrant(query, login, roles)}`)
+  }
+}
+
+const WITHOUT_ADMIN = `
+  SELECT rolname FROM pg_roles
+  WHERE rolname = ANY($1::text[]) AND NOT rolsuper AND NOT pg_has_role(oid, 'USAGE WITH ADMIN OPTION')`
+
+async function adviseGrant(query: Query, login: Login, roles: readonly string[]): Promise<string> {
+  const missing = await query<{ rolname: string }>(WITHOUT_ADMIN, [roles])
+  const names = missing.map((row) => row.rolname)
+  // Before version 16, CREATEROLE is enough for every role that a GRANT could help with.
+  const wouldHelp = login.needsAdmin && names.length > 0
+  return wouldHelp ? adviseAdmin(login, names) : 'Only a superuser may change or grant this role.'
+}
+
+/** The locks of a prepared transaction have no pid. One of them is on its own id. */
+const PREPARED = `
+  SELECT DISTINCT gid, prepared.database FROM pg_prepared_xacts prepared
+  JOIN pg_locks own ON own.transactionid = prepared.transaction AND own.pid IS NULL
+  JOIN pg_locks other ON other.virtualtransaction = own.virtualtransaction AND other.pid IS NULL
+  WHERE other.relation IN ('pg_authid'::regclass, 'pg_db_role_setting'::regclass, 'pg_auth_members'::regclass)
+    AND other.mode = 'RowExclusiveLock'
+  LIMIT 3`
+
+async function findPreparedTransactions(query: Query): Promise<Refusal | undefined> {
+  const rows = await query<{ gid: string; database: string }>(PREPARED)
+  if (rows.length === 0) return undefined
+  const commands = rows.map(
+    ({ gid, database }) => `in the database ${identifier(database)}: ROLLBACK PREPARED ${literal(gid)};`,
+  )
+  const what = 'A prepared transaction that changes a role blocks this user, and the operator may not end it.'
+  return new Blocked('Failed', `${what} Run as a superuser, ${commands.join(' ')}`)
+}

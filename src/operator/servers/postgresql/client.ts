@@ -1,0 +1,87 @@
+/** A connection through pg, with time limits and with errors that are safe to show. */
+import { isIP } from 'node:net'
+import type { ClientConfig } from 'pg'
+import type { Endpoint, HostAndPort } from '../../database.ts'
+import { explain } from '../causes.ts'
+import { CONNECT_MS, IDLE_SECONDS, LOCK_WAIT_SECONDS, QUERY_MS } from '../connection.ts'
+import { inTime } from '../errors.ts'
+import { POSTGRESQL_ERRORS } from './errors.ts'
+
+export const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
+export const literal = (text: string): string => `E'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`
+
+/** `verifier` is hidden in any error. */
+export type Query = <Row>(
+  sql: string,
+  values?: readonly unknown[],
+  verifier?: string,
+) => Promise<readonly Row[]>
+
+export interface Client {
+  readonly query: Query
+  readonly close: () => void
+}
+
+/** These win over `ALTER DATABASE … SET`, with which a database's owner could run code as this login or stop it. */
+const SETTINGS = {
+  search_path: 'pg_catalog,pg_temp',
+  role: 'none',
+  lock_timeout: `${LOCK_WAIT_SECONDS}s`,
+  statement_timeout: `${QUERY_MS}ms`,
+  idle_session_timeout: `${IDLE_SECONDS}s`,
+}
+
+function tlsOf({ tls: { mode, ...pem } }: Endpoint, { host }: HostAndPort): ClientConfig['ssl'] {
+  if (mode === 'disable') return false
+  return {
+    ...pem,
+    ...(isIP(host) === 0 && { servername: host }),
+    rejectUnauthorized: mode !== 'require',
+    ...(mode === 'verify-ca' && { checkServerIdentity: () => undefined }),
+  }
+}
+
+function configOf(endpoint: Endpoint, host: HostAndPort): ClientConfig {
+  return {
+    host: host.address ?? host.host,
+    port: host.port,
+    user: endpoint.username,
+    // With a function, the driver does not look for a password in the environment or in a file.
+    password: () => endpoint.password ?? '',
+    database: endpoint.adminDatabase ?? 'postgres',
+    application_name: 'mintonce-operator',
+    options: Object.entries(SETTINGS)
+      .map(([name, value]) => `-c ${name}=${value}`)
+      .join(' '),
+    ssl: tlsOf(endpoint, host),
+  }
+}
+
+export async function openClient(endpoint: Endpoint, host: HostAndPort): Promise<Client> {
+  const { default: pg } = await import('pg')
+  const client = new pg.Client(configOf(endpoint, host))
+  // The next query reports a broken connection.
+  client.on('error', () => undefined)
+
+  function close(): void {
+    // `end` says goodbye, but would then wait for a server that may never answer.
+    client.end().catch(() => undefined)
+    client.connection.stream.destroy()
+  }
+
+  const query: Query = async (sql, values = [], verifier = undefined) => {
+    try {
+      return (await inTime(host, QUERY_MS, client.query(sql, [...values]))).rows
+    } catch (error) {
+      throw explain(POSTGRESQL_ERRORS, error, { endpoint, host, isLogin: false, secrets: [verifier] })
+    }
+  }
+
+  try {
+    await inTime(host, CONNECT_MS, client.connect())
+    return { query, close }
+  } catch (error) {
+    close()
+    throw explain(POSTGRESQL_ERRORS, error, { endpoint, host, isLogin: true })
+  }
+}

@@ -1,0 +1,49 @@
+/** PostgreSQL 14 and newer. A user's note is the comment on its role. */
+import { utf8 } from '../../../core/text.ts'
+import { scramSha256 } from '../../../formats/scram-sha-256.ts'
+import type { Endpoint, HostAndPort } from '../../database.ts'
+import type { Connection, Driver } from '../connection.ts'
+import { applyChange } from './changes.ts'
+import { openClient } from './client.ts'
+import { checkLogin, readLogin, requireWritable } from './login.ts'
+import { sessionCalls } from './sessions.ts'
+import { findStoredCode } from './stored-code.ts'
+import { survey } from './survey.ts'
+import { findRoles, findUsers } from './users.ts'
+
+const MAX_NAME_BYTES = 63
+
+export const postgresql: Driver = {
+  verifier: scramSha256.canonical,
+  roleFields: ['role', 'memberOf'],
+  builtInRoles: /^pg_\w{1,60}$/,
+  privileges: [],
+  findNameProblem(name) {
+    if (utf8(name).length > MAX_NAME_BYTES) return `is longer than ${MAX_NAME_BYTES} bytes`
+    const isReserved = name.startsWith('pg_') || name === 'public' || name === 'none'
+    return isReserved ? 'is reserved by PostgreSQL' : undefined
+  },
+  connect,
+}
+
+async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connection> {
+  const { query, close } = await openClient(endpoint, host)
+  const login = await readLogin(query).catch((error: unknown) => {
+    close()
+    throw error
+  })
+  const enter = (adminDatabase: string) => openClient({ ...endpoint, adminDatabase }, host)
+  return {
+    serverId: login.serverId,
+    lowersDatabaseNames: false,
+    requireWritable: () => requireWritable(query, host),
+    checkLogin: () => checkLogin(query, login, endpoint, host),
+    findUsers: (usernames) => findUsers(query, login, usernames),
+    findRoles: (names) => findRoles(query, names),
+    survey: (database, usernames) => survey(query, login, database, usernames),
+    findStoredCode: (username) => findStoredCode(query, username, enter),
+    change: (username, change) => applyChange(query, login, username, change),
+    ...sessionCalls(query),
+    close,
+  }
+}

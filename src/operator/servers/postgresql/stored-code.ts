@@ -1,0 +1,41 @@
+/** Finds the functions that could set a user's password after its revoke. */
+import type { StoredCode } from '../connection.ts'
+import { Outage } from '../errors.ts'
+import { type Client, identifier, type Query } from './client.ts'
+
+/** All databases share pg_shdepend, but each has its own pg_proc. */
+const DATABASES_WITH_FUNCTIONS = `
+  SELECT DISTINCT datname AS database FROM pg_shdepend JOIN pg_database d ON d.oid = dbid JOIN pg_roles r ON r.oid = refobjid
+  WHERE rolname = $1 AND deptype = 'o' AND classid = 'pg_proc'::regclass ORDER BY 1`
+
+/** Such a function always runs as its owner. Every role may change its own password. */
+const DEFINER_FUNCTIONS = `
+  SELECT p.oid::regprocedure::text AS name FROM pg_proc p JOIN pg_roles r ON r.oid = proowner
+  WHERE rolname = $1 AND prosecdef ORDER BY 1`
+
+export async function findStoredCode(
+  query: Query,
+  username: string,
+  enter: (database: string) => Promise<Client>,
+): Promise<readonly StoredCode[]> {
+  const found: StoredCode[] = []
+  for (const { database } of await query<{ database: string }>(DATABASES_WITH_FUNCTIONS, [username])) {
+    const place = `in the database ${identifier(database)}`
+    let client: Client | undefined
+    try {
+      client = await enter(database)
+      for (const { name } of await client.query<{ name: string }>(DEFINER_FUNCTIONS, [username])) {
+        const remedy = `If you trust it, give it another owner. Otherwise run there: DROP ROUTINE ${name};`
+        found.push({ name: `the SECURITY DEFINER function ${name} ${place}`, remedy })
+      }
+    } catch (error) {
+      // The database's owner can shut the operator out, which must not look like an outage of the server.
+      if (!(error instanceof Outage)) throw error
+      const remedy = `Let the operator connect to that database, so that it can check. ${error.message}`
+      found.push({ name: `a function ${place}`, remedy })
+    } finally {
+      client?.close()
+    }
+  }
+  return found
+}

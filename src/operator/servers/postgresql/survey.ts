@@ -1,0 +1,45 @@
+/** Asks PostgreSQL, in one query, for everything that leads to a warning. */
+import { toTimestamp } from '../../../core/text.ts'
+import type { Survey } from '../connection.ts'
+import { identifier, type Query } from './client.ts'
+import type { Login } from './login.ts'
+
+interface Row {
+  readonly hasDatabase: boolean
+  readonly standbys: number
+  readonly loginEnds: number | null
+  readonly withoutConnect: readonly string[]
+}
+
+/** Of those that stream from the server, a backup replays nothing, and a logical subscriber has a database. */
+const SURVEY = `
+  SELECT EXISTS (SELECT FROM pg_database WHERE datname = $1) AS "hasDatabase",
+    (SELECT count(*)::int FROM pg_stat_replication JOIN pg_stat_activity USING (pid)
+      WHERE replay_lsn IS NOT NULL AND datid IS NULL) AS standbys,
+    (SELECT extract(epoch FROM rolvaliduntil)::float8 * 1000 FROM pg_roles
+      WHERE rolname = session_user AND isfinite(rolvaliduntil)) AS "loginEnds",
+    ARRAY(SELECT rolname::text FROM pg_roles r, pg_database d
+      WHERE rolname = ANY($2::text[]) AND datname = $1 AND NOT has_database_privilege(r.oid, d.oid, 'CONNECT')
+    ) AS "withoutConnect"`
+
+export async function survey(
+  query: Query,
+  login: Login,
+  database: string | undefined,
+  usernames: readonly string[],
+): Promise<Survey> {
+  const [row] = await query<Row>(SURVEY, [database ?? null, usernames])
+  const { hasDatabase, standbys, loginEnds, withoutConnect } = row as Row
+  return {
+    isDatabaseMissing: database !== undefined && !hasDatabase,
+    otherServers: standbys,
+    warnings: loginEnds === null ? [] : [warnOfDeadline(login, loginEnds)],
+    shutOut: new Map(withoutConnect.map((name) => [name, warnOfConnect(name, database ?? '')])),
+  }
+}
+
+const warnOfDeadline = ({ name }: Login, ends: number): string =>
+  `The password of the operator's login ends at ${toTimestamp(ends)}, and no revoke will work after that. Replace it in time, or run: ALTER ROLE ${identifier(name)} VALID UNTIL 'infinity';`
+
+const warnOfConnect = (username: string, database: string): string =>
+  `The user may not connect to its database. Give that right to one of its roles, or run as the database's owner: GRANT CONNECT ON DATABASE ${identifier(database)} TO ${identifier(username)};`

@@ -1,0 +1,124 @@
+/** Nothing that has gone wrong keeps a revoked user unlocked. */
+import { expect, test } from 'vitest'
+import { ABANDONED_SECONDS } from '../../../src/operator/converge/mutex.ts'
+import type { Driver } from '../../../src/operator/servers/connection.ts'
+import { SERVERS } from '../../../src/operator/servers/index.ts'
+import { eventually } from '../../support/eventually.ts'
+import { isAlive, type Kit, OWNER } from './kit.ts'
+import { startProxy } from './proxy.ts'
+
+export function testLockFirst(kit: Kit): void {
+  testChangedUsers(kit)
+  testSilence(kit)
+}
+
+const failed = (text: string) => ({ state: 'Failed', message: expect.stringContaining(text) })
+
+function testChangedUsers({ account, asAdmin, engine, isPostgresql }: Kit): void {
+  test('an own user that has become an administrator is locked, and gets no new password', async () => {
+    const user = account()
+    const password = await user.live()
+    const session = await user.connect(password)
+    if (isPostgresql) await asAdmin('CREATE ROLE chief SUPERUSER')
+    const right = isPostgresql ? 'chief' : 'CREATE USER ON *.*'
+    await asAdmin(`GRANT ${right} TO ${user.sql}`)
+    expect(await user.settle(), 'before it matters').toMatchObject(failed('can administer the server'))
+
+    user.revoke()
+    expect(await user.settle()).toMatchObject(failed('is locked, but it can administer the server'))
+    expect([await user.admits(password), await isAlive(session)]).toEqual([false, false])
+    const next = await user.mint()
+    await user.settle()
+    expect(await user.admits(next)).toBe(false)
+    await asAdmin(`REVOKE ${right} FROM ${user.sql}`)
+    await user.apply()
+    expect(await user.admits(next)).toBe(true)
+  })
+
+  test('an own user with all rights is locked if the login may do that, and is reported', async () => {
+    const user = account()
+    const password = await user.live()
+    await asAdmin(isPostgresql ? `ALTER ROLE ${user.sql} SUPERUSER` : `GRANT ALL ON *.* TO ${user.sql}`)
+    user.revoke()
+    const said = { postgresql: 'Only a superuser', mysql: 'lock it by hand', mariadb: 'is locked' }[engine]
+    expect(await user.settle()).toMatchObject(failed(said))
+    expect(await user.admits(password)).toBe(engine !== 'mariadb')
+  })
+
+  if (isPostgresql) return
+  test('an own user is locked although its name now exists at another host, and that one is left alone', async () => {
+    const user = account()
+    const password = await user.live()
+    const session = await user.connect(password)
+    await asAdmin(`CREATE USER '${user.username}'@localhost IDENTIFIED BY 'local'`)
+    user.revoke()
+    expect(await user.settle()).toMatchObject(failed('is locked, but it also exists at another host'))
+    expect([await user.admits(password), await isAlive(session)]).toEqual([false, false])
+    expect(await user.admits('local', { usesSocket: true })).toBe(true)
+  })
+}
+
+function testSilence({ account, engine, isPostgresql, open, server }: Kit): void {
+  test('a replica that never answers does not hold up the lock', async () => {
+    const user = account()
+    const password = await user.live()
+    const session = await user.connect(password)
+    const replica = await startProxy(server().endpoint.port)
+    replica.holdsFrom = 1
+    user.revoke()
+    const database = open({ replicas: [{ host: server().endpoint.host, port: replica.port }] })
+    const answer = database.converge(OWNER, [user.wanted()])
+
+    await eventually('the operator calls the replica', async () => replica.isHolding())
+    expect(await user.admits(password)).toBe(false)
+    await eventually('the session has ended', async () => !(await isAlive(session)))
+    replica.release()
+    await answer
+  })
+
+  /** To this driver, every holder of a lock seems to have been silent for longer. */
+  const later: Driver['connect'] = async (...way) => {
+    const connection = await SERVERS[engine].connect(...way)
+    const tryMutex: typeof connection.tryMutex = async (name) => {
+      const answer = await connection.tryMutex(name)
+      if (answer.is !== 'held' || !answer.by) return answer
+      return {
+        ...answer,
+        by: { ...answer.by, silentSeconds: answer.by.silentSeconds + ABANDONED_SECONDS - 1 },
+      }
+    }
+    return { ...connection, tryMutex }
+  }
+
+  test('the operator ends its own connection that went silent while it held the lock', async () => {
+    const user = account()
+    const password = await user.mint()
+    const proxy = await startProxy(server().endpoint.port)
+    const reread = async () => {
+      proxy.holdsFrom = 0
+      return user.secret.read()
+    }
+    const silent = open({ port: proxy.port }).converge(OWNER, [{ ...user.wanted(), reread }])
+    await eventually('the connection is silent', async () => proxy.isHolding())
+
+    await user.apply(open({}, { connect: later }))
+    expect(await user.admits(password)).toBe(true)
+    await eventually('the silent connection has ended', async () => !proxy.isConnected())
+    await silent
+  })
+
+  if (isPostgresql) return
+  test('a server that refuses GET_LOCK, as Percona XtraDB Cluster does, gets its mints and revokes', async () => {
+    const proxy = await startProxy(server().endpoint.port)
+    let refused = 0
+    proxy.edit = (data) => {
+      if (data.includes('GET_LOCK')) refused++
+      return Buffer.from(data.toString('latin1').replace('GET_LOCK', 'NO_LOCKS'), 'latin1')
+    }
+    const user = account({}, open({ port: proxy.port, tls: { mode: 'disable' } }))
+    const session = await user.connect(await user.live())
+    user.revoke()
+    await user.apply()
+    expect([await isAlive(session), refused > 0]).toEqual([false, true])
+  })
+}

@@ -1,0 +1,215 @@
+/** The operator's login: what a managed service gives it, and the rights that it can lose. */
+import { expect, onTestFinished, test } from 'vitest'
+import { newPassword } from '../../support/databases/server.ts'
+import { codeOf } from '../../support/pages/code.ts'
+import { isAlive, type Kit, OWNER, sqlIn } from './kit.ts'
+
+export function testLogin(kit: Kit, isImitation: boolean): void {
+  testWithoutKill(kit)
+  if (kit.isPostgresql) testPostgresqlLogin(kit)
+  else testMysqlLogin(kit)
+  if (isImitation) testMaster(kit)
+}
+
+/** A login with every right but the one to end sessions. */
+async function createWeakLogin({ asAdmin, createUser, isPostgresql }: Kit, username: string) {
+  const password = newPassword()
+  const rights = isPostgresql
+    ? `ALTER ROLE ${username} CREATEROLE; GRANT pg_monitor TO ${username}`
+    : `GRANT CREATE USER, PROCESS ON *.* TO ${username}; GRANT SELECT ON mysql.* TO ${username};
+        GRANT SELECT, INSERT, UPDATE ON mintonce.users TO ${username}`
+  await asAdmin(`${createUser(username, password)}; ${rights}`)
+  return { username, password, database: undefined }
+}
+
+function testWithoutKill(kit: Kit): void {
+  const { account, asAdmin, open, problemOf } = kit
+
+  test('a login that cannot end sessions needs allowOpenSessions, and its revoke says that they stay', async () => {
+    const login = await createWeakLogin(kit, 'weak_login')
+    const { reason, message } = (await problemOf(login)) ?? {}
+    expect({ reason, message }).toEqual({
+      reason: 'NotPrepared',
+      message: expect.stringContaining('allowOpenSessions'),
+    })
+
+    const allowed = { ...login, allowOpenSessions: true }
+    const user = account({}, open(allowed))
+    const password = await user.live()
+    const session = await user.connect(password)
+    user.revoke()
+    expect(await user.apply()).toMatchObject({
+      keepsSessions: true,
+      warnings: [expect.stringContaining('sessions stay')],
+    })
+    expect([await user.admits(password), await isAlive(session)]).toEqual([false, true])
+
+    // The field gives up nothing where the login does have the right.
+    await asAdmin(sqlIn(message, 'GRANT'))
+    if (kit.engine === 'mysql') await asAdmin(sqlIn((await problemOf(login))?.message, 'CREATE ROLE'))
+    expect(await user.apply(open(allowed))).not.toHaveProperty('keepsSessions')
+    expect(await isAlive(session)).toBe(false)
+  })
+
+  test('a right that goes missing shows in the next pass, and a revoke still locks', async () => {
+    const database = open()
+    const user = account({}, database)
+    const password = await user.live()
+    if (kit.isPostgresql) {
+      await kit.forThisTest('ALTER ROLE mintonce NOCREATEROLE', 'ALTER ROLE mintonce CREATEROLE')
+      expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({
+        problem: { reason: 'NotPrepared' },
+      })
+      return
+    }
+    await kit.forThisTest('REVOKE PROCESS ON *.* FROM mintonce', 'GRANT PROCESS ON *.* TO mintonce')
+    const problem = { reason: 'NotPrepared', message: expect.stringContaining('GRANT PROCESS') }
+    expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({ problem })
+    user.revoke()
+    expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({ problem })
+    expect(await user.admits(password)).toBe(false)
+  })
+}
+
+function testPostgresqlLogin({ account, asAdmin, createUser, open, problemOf }: Kit): void {
+  const needsAdmin = async () =>
+    (await asAdmin("SELECT WHERE current_setting('server_version_num')::int >= 160000")).length > 0
+
+  test('a user that the login could no longer revoke is reported while its password still works', async () => {
+    const database = open()
+    const user = account({}, database)
+    const password = await user.live()
+    // CloudNativePG does the first to a managed role, and pg_upgrade from 15 has the same result.
+    await asAdmin(
+      (await needsAdmin()) ? `REVOKE ${user.sql} FROM mintonce` : `ALTER ROLE ${user.sql} REPLICATION`,
+    )
+    const answer = await database.converge(OWNER, [user.wanted()])
+    expect(answer).toMatchObject({
+      results: [{ state: 'Applied', warnings: [expect.stringContaining('could not revoke')] }],
+      cannotRevoke: expect.stringContaining(user.username),
+    })
+    user.revoke()
+    expect(await user.settle()).toMatchObject({ state: 'Failed' })
+
+    await asAdmin(sqlIn('cannotRevoke' in answer ? answer.cannotRevoke : '', 'GRANT|ALTER ROLE'))
+    expect(await user.apply()).not.toHaveProperty('warnings')
+    expect(await user.admits(password)).toBe(false)
+  })
+
+  test("the manual's SQL for an upgrade to 16 gives the login ADMIN on all its users", async ({ skip }) => {
+    skip(!(await needsAdmin()))
+    const users = [account(), account()]
+    for (const user of users) {
+      await user.live()
+      await asAdmin(`REVOKE ${user.sql} FROM mintonce`)
+    }
+    await asAdmin(codeOf('#login-postgresql-upgrade'))
+    for (const user of users) expect(await user.apply()).not.toHaveProperty('warnings')
+  })
+
+  test('a user that can create roles is not adopted, but one that is adopted already stays served', async () => {
+    const [master, member, own] = [account({ adopt: true }), account({ adopt: true }), account()]
+    await asAdmin(`${createUser(master.sql, 'earlier')} CREATEROLE; ${createUser(member.sql, 'earlier')} IN ROLE ${master.sql};
+      GRANT ${master.sql}, ${member.sql} TO mintonce WITH ADMIN OPTION`)
+    for (const user of [master, member]) {
+      user.revoke()
+      expect((await user.settle()).message).toContain('never adopts')
+      expect(await user.admits('earlier')).toBe(true)
+    }
+    await own.live()
+    await asAdmin(`ALTER ROLE ${own.sql} CREATEROLE`)
+    expect(await own.admits(await own.live())).toBe(true)
+  })
+
+  test('a database that is missing names adminDatabase, and does not blame the Secret', async () => {
+    const { message } = (await problemOf({ adminDatabase: 'missing' })) ?? {}
+    expect(message).toContain('server.adminDatabase')
+    expect(message).not.toContain('Check the Secret')
+  })
+
+  test('a login with CONNECTION LIMIT 1 can confirm a revoke', async () => {
+    const password = newPassword()
+    await asAdmin(
+      `CREATE USER single CREATEROLE CONNECTION LIMIT 1 PASSWORD '${password}' IN ROLE pg_monitor, pg_signal_backend`,
+    )
+    const database = open({ username: 'single', password })
+    const user = account({}, database)
+    await user.live()
+    user.revoke()
+    // The server may not have noticed the end of the old connection yet.
+    await expect
+      .poll(() => database.converge(OWNER, [user.wanted()]))
+      .toMatchObject({ results: [{ state: 'Applied' }] })
+  })
+}
+
+function testMysqlLogin(kit: Kit): void {
+  const { account, asAdmin, forThisTest, open, problemOf } = kit
+
+  test("Azure's procedure ends sessions, and a session that it refuses leaves the user locked", async () => {
+    const login = await createWeakLogin(kit, 'azure_login')
+    const define = (body: string) =>
+      asAdmin(`DROP PROCEDURE IF EXISTS mysql.az_kill; CREATE PROCEDURE mysql.az_kill(id BIGINT) ${body};
+        GRANT EXECUTE ON PROCEDURE mysql.az_kill TO azure_login`)
+    onTestFinished(async () => void (await asAdmin('DROP PROCEDURE mysql.az_kill')))
+    await define("SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'not this one'")
+    const user = account({}, open(login))
+    const password = await user.live()
+    const session = await user.connect(password)
+    user.revoke()
+    expect(await user.settle()).toMatchObject({
+      state: 'Failed',
+      message: expect.stringContaining('not this one'),
+    })
+    expect([await user.admits(password), await isAlive(session)]).toEqual([false, true])
+
+    await define('KILL id')
+    await user.apply()
+    expect(await isAlive(session)).toBe(false)
+  })
+
+  test('a login that cannot write the notes is told so before a revoke needs them', async () => {
+    await forThisTest(
+      'REVOKE UPDATE ON mintonce.users FROM mintonce',
+      'GRANT UPDATE ON mintonce.users TO mintonce',
+    )
+    expect((await problemOf())?.message).toContain('GRANT SELECT, INSERT, UPDATE ON mintonce.users')
+  })
+
+  test('a login whose password has expired is told how to prevent that', async () => {
+    const login = await createWeakLogin(kit, 'expired_login')
+    await asAdmin('ALTER USER expired_login PASSWORD EXPIRE')
+    expect(await problemOf(login)).toMatchObject({
+      reason: 'LoginRefused',
+      message: expect.stringContaining('EXPIRE NEVER'),
+    })
+  })
+}
+
+function testMaster({ account, isPostgresql, open, problemOf, server }: Kit): void {
+  test('the master user itself can be the login, and is never adopted', async () => {
+    const { master = { username: '', password: '' } } = server()
+    const user = account({}, open(master))
+    const session = await user.connect(await user.live())
+    user.revoke()
+    await user.apply()
+    expect(await isAlive(session)).toBe(false)
+    expect((await account({ username: master.username, adopt: true }).settle()).message).toContain(
+      'never adopts',
+    )
+  })
+
+  if (!isPostgresql) return
+  test('the master user can follow the advice about a missing right', async () => {
+    const { master = { username: '', password: '' } } = server()
+    const asMaster = await server().connect(master.username, master.password)
+    onTestFinished(asMaster.close)
+    const login = { username: 'new_login', password: newPassword() }
+    await asMaster.query(`CREATE USER new_login PASSWORD '${login.password}'`)
+    const { message } = (await problemOf(login)) ?? {}
+    expect(message).toContain('grant pg_monitor')
+    await expect(asMaster.query(sqlIn(message, 'GRANT'))).rejects.toThrow('permission denied')
+    await asMaster.query(sqlIn(message, 'GRANT').replace('pg_read_all_stats', 'pg_monitor'))
+    expect(await problemOf(login)).toBeUndefined()
+  })
+}

@@ -1,0 +1,57 @@
+/** A database server in memory, behind the operator's interface for connections. */
+import type { Connection, FoundUser } from '../../../src/operator/servers/connection.ts'
+
+export const OWNER = 'db/orders'
+let servers = 0
+
+/** `live` names the users that have the password `p1`. Each of them has one session. */
+export function serverInMemory(live: readonly string[] = []) {
+  const note = { owner: OWNER, passwordId: 'p1' }
+  const users = new Map<string, FoundUser>(
+    live.map((name) => [name, { isLocked: false, note, actsAs: [], rights: [] }]),
+  )
+  const server = {
+    id: `server-${++servers}`,
+    users,
+    sessions: live.map((username, id) => ({ id, username, address: '10.0.0.7' })),
+    /** Such as "lock jane". */
+    writes: [] as string[],
+    connections: { opened: 0, closed: 0 },
+    otherServers: 0,
+    /** Replaces calls of the connections that are opened from now on. */
+    overrides: {} as Partial<Connection>,
+    connect,
+  }
+
+  const change: Connection['change'] = async (username, step) => {
+    server.writes.push(`${step.do} ${username}`)
+    const before = users.get(username) ?? { isLocked: true, actsAs: [], rights: [] }
+    const isLocked = step.do === 'lock' || (before.isLocked && step.do !== 'setPassword')
+    users.set(username, { ...before, isLocked, ...('note' in step && { note: step.note }) })
+  }
+
+  function connect(): Connection {
+    server.connections.opened++
+    return {
+      serverId: server.id,
+      lowersDatabaseNames: false,
+      requireWritable: async () => undefined,
+      checkLogin: async () => ({ endsSessions: true }),
+      findUsers: async () => new Map(users),
+      findRoles: async () => [],
+      survey: async () => ({ isDatabaseMissing: false, otherServers: server.otherServers, warnings: [] }),
+      findStoredCode: async () => [],
+      findSessions: async (names) => server.sessions.filter(({ username }) => names.includes(username)),
+      findPeers: async () => server.sessions.map((session) => ({ ...session, is: 'known' })),
+      async endSessions(ids) {
+        server.sessions = server.sessions.filter(({ id }) => !ids.includes(id))
+      },
+      change,
+      tryMutex: async () => ({ is: 'taken' }),
+      releaseMutex: async () => undefined,
+      close: () => void server.connections.closed++,
+      ...server.overrides,
+    }
+  }
+  return server
+}
