@@ -170,7 +170,7 @@ export async function startPostgresql(source: Source, options: Options = {}): Pr
     const creator = master ?? { username: 'postgres', password }
     await prepare(
       await connectTo(port, creator.username, creator.password, { database: 'postgres' }),
-      master ? loginSql.replace('pg_read_all_stats', 'pg_monitor') : loginSql,
+      loginSql,
     )
 
     const startReplica = () =>
