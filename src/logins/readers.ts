@@ -76,6 +76,7 @@ export const restartAnnotation = ({ metadata }: Login): string => `${RESTART_PRE
 
 const METADATA = {
   name: String,
+  generation: Number,
   creationTimestamp: String,
   deletionTimestamp: String,
   ownerReferences: [{ kind: String, name: String, controller: Boolean }],
@@ -90,6 +91,9 @@ const WORKLOAD_SPEC = {
 const WORKLOAD_STATUS = {
   replicas: Number,
   updatedReplicas: Number,
+  currentNumberScheduled: Number,
+  updatedNumberScheduled: Number,
+  observedGeneration: Number,
   lastSuccessfulTime: String,
   conditions: [{ reason: String }],
 }
@@ -151,13 +155,23 @@ function describeWorkload(kind: string, object: Json) {
   const hasProbe = template.spec.containers.some(({ readinessProbe }) => hasFields(readinessProbe))
   const status = read(WORKLOAD_STATUS, object.status)
   return {
-    isRollingOut: (status.replicas ?? 0) > (status.updatedReplicas ?? 0),
+    isRollingOut: isRollingOut(kind, object),
     hasFailedRollout: status.conditions.some(({ reason }) => reason === 'ProgressDeadlineExceeded'),
     isScaledToZero: replicas === 0,
     hindrance: findHindrance(kind, object),
     waitsForReadyPods: kind === 'statefulset' && podManagementPolicy !== 'Parallel' && hasProbe,
     succeededAt: Date.parse(status.lastSuccessfulTime) || undefined,
   }
+}
+
+function isRollingOut(kind: string, object: Json): boolean {
+  const status = read(WORKLOAD_STATUS, object.status)
+  const { generation = 0 } = read(METADATA, object.metadata)
+  // Until its controller has seen a change, the counts are about the earlier template.
+  const isStatusBehind = generation > (status.observedGeneration ?? generation)
+  if (isStatusBehind) return true
+  if (kind === 'daemonset') return (status.currentNumberScheduled ?? 0) > (status.updatedNumberScheduled ?? 0)
+  return (status.replicas ?? 0) > (status.updatedReplicas ?? 0)
 }
 
 function findHindrance(kind: string, object: Json): Hindrance | undefined {

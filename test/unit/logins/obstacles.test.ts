@@ -133,6 +133,17 @@ test('the table has every reason', () => {
   expect(new Set(found.map(({ reason }) => reason))).toEqual(new Set(OBSTACLE_REASONS))
 })
 
+test.each([
+  ['DaemonSet', { currentNumberScheduled: 3, updatedNumberScheduled: 2 }, true],
+  ['DaemonSet', { currentNumberScheduled: 3 }, true],
+  ['DaemonSet', { currentNumberScheduled: 3, updatedNumberScheduled: 3 }, false],
+  ['StatefulSet', { replicas: 3, updatedReplicas: 2 }, true],
+  ['Deployment', { replicas: 3, updatedReplicas: 3, observedGeneration: 2 }, false],
+  ['Deployment', { replicas: 3, updatedReplicas: 3, observedGeneration: 1 }, true],
+])('a %s of generation 2 with the status %j is rolling out: %s', (kind, status, expected) => {
+  expect(reader(kind, TAKES_ALL, { metadata: { generation: 2 }, status }).isRollingOut).toBe(expected)
+})
+
 test("a CronJob's last success is read from its status", () => {
   const lastSuccessfulTime = '2030-01-10T12:00:00Z'
   expect(reader('CronJob', TAKES_ALL, { status: { lastSuccessfulTime } }).succeededAt).toBe(
