@@ -151,7 +151,7 @@ spec:
                       description: Pauses the schedule. A request still rotates.
                       type: boolean
                     request:
-                      description: Any change asks for one rotation.
+                      description: A new value asks for one rotation. Removing it asks for none.
                       x-kubernetes-int-or-string: true
                       x-kubernetes-validations:
                         - rule: type(self) == int || self.size() <= 128

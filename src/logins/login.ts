@@ -77,6 +77,10 @@ export const accountNames = ({ metadata, spec: { credentials } }: Login): readon
 
 export const rotationRequest = ({ spec }: Login): string => String(spec.rotation?.request ?? '')
 
+/** A request that has disappeared, as when Helm creates the Login again, asks for nothing. */
+export const hasNewRequest = (login: Login, served: string): boolean =>
+  rotationRequest(login) !== '' && rotationRequest(login) !== served
+
 export const findCondition = ({ status }: Login, wanted: LoginCondition['type']) =>
   status?.conditions?.find(({ type }) => type === wanted)
 

@@ -1,6 +1,6 @@
 /** A phase of the planner: an administrator's revoke of the active account lasts until `rotation.request` changes. */
 import { hasLivePassword, holds, type LoginAccount } from './accounts.ts'
-import { fullName, type Login, rotationRequest } from './login.ts'
+import { fullName, hasNewRequest, type Login } from './login.ts'
 import { type Delivery, readClaim } from './secret.ts'
 import { type LoginStep, rest, type Seen } from './step.ts'
 
@@ -9,8 +9,8 @@ export function respectRevoke(seen: Seen, last: Delivery): LoginStep | undefined
   const active = accounts.get(fullName(last))
   const isRevoked = active?.origin === 'Revoked' && active.consents
   if (!isRevoked) return undefined
-  const hasNewRequest = rotationRequest(login) !== requestBeforeRevoke(login, last)
-  if (hasNewRequest || isHelpersOwnRevoke(seen, last, active)) return undefined
+  const isRequested = hasNewRequest(login, requestBeforeRevoke(login, last))
+  if (isRequested || isHelpersOwnRevoke(seen, last, active)) return undefined
   return rest('Revoked', describeRevoke(seen, active))
 }
 

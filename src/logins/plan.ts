@@ -10,7 +10,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
 import { holds } from './accounts.ts'
-import { findScheduleProblem, fullName, rotationRequest, secretName } from './login.ts'
+import { findScheduleProblem, fullName, hasNewRequest, rotationRequest, secretName } from './login.ts'
 import { abandonRotation } from './plan-abandon.ts'
 import { deliverNewPassword } from './plan-delivery.ts'
 import { primeIdleAccount } from './plan-prime.ts'
@@ -39,6 +39,7 @@ export function plan(seen: Seen): LoginStep {
 
   return (
     renderEdits(seen, intact) ??
+    forgetRemovedRequest(seen, intact) ??
     awaitActiveAccount(seen, intact) ??
     abandonRotation(seen, intact) ??
     finishRotation(seen, intact) ??
@@ -71,6 +72,15 @@ function renderEdits(
 
 const contents = ({ data, metadata }: V1Secret) => [data, metadata?.labels, metadata?.annotations]
 
+/** Whatever request comes next is then a new one, even if it has the earlier value. */
+function forgetRemovedRequest(
+  { login }: Seen,
+  { last, secret, pair }: IntactDelivery,
+): LoginStep | undefined {
+  const isRemoved = rotationRequest(login) === '' && last.request !== ''
+  return isRemoved ? { do: 'note', secret: render(login, secret, pair, { ...last, request: '' }) } : undefined
+}
+
 /** Without its consent, the helper cannot see whether the active account's password still works. */
 const awaitActiveAccount = (seen: Seen, { active }: IntactDelivery): LoginStep | undefined =>
   active.isListed && !active.consents ? awaitAccounts(seen) : undefined
@@ -85,7 +95,7 @@ function findRotationCause(
   { last, secret, active }: IntactDelivery,
 ): MintCause | undefined {
   if (!active.isListed) return 'accounts'
-  if (rotationRequest(login) !== last.request) return 'request'
+  if (hasNewRequest(login, last.request)) return 'request'
   const scheduled = nextRotationTime(login, last)
   if (scheduled !== undefined && scheduled <= now) return 'schedule'
   // A rotation that has begun may have minted already, so it is finished even if its cause is gone.

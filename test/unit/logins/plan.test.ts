@@ -263,6 +263,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['somebody forced a mint of the idle account', { accounts: [minted('a1'), minted('b1')] }, 'note a1, rolling, retiring b1'],
     ['a backup has replaced the delivery of c1, and c has left the spec', { status: statusOf('a1', 1, { delivering: [ref('c1')] }), accounts: [minted('a1'), unused('b'), minted('c1', { isListed: false })] }, 'note a1, rolling, retiring c1'],
     ['the user name is fixed', FIXED, 'Delivered'],
+    ['the request has disappeared', { secret: secretOf('a1', { request: '1' }) }, 'note a1'],
     ['an account outside the spec has a password', { accounts: [minted('a1'), unused('b'), minted('c1', { isListed: false })] }, 'Delivered'],
   ],
   'a rotation begins': [
@@ -409,6 +410,8 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ["the revoke used the helper's identity during a rotation", { secret: claimed('b'), accounts: [revoked('a', 'helper'), minted('b1')] }, 'Revoked'],
     ["the revoke used the helper's identity while a1 was retiring", { ...ROLLING, accounts: [minted('a1'), revoked('b', 'helper')] }, 'Revoked'],
     ['the request changed before the revoke', { ...REVOKED, ...REQUESTED, status: statusOf('a1', 1, { observedRequest: '1' }) }, 'Revoked'],
+    ['the request has disappeared', { ...REVOKED, status: statusOf('a1', 1, { observedRequest: '1' }) }, 'Revoked'],
+    ['the Login was created again, without its request', { ...REVOKED, secret: secretOf('a1', { request: '1' }) }, 'Revoked'],
     ['the request changed after the revoke', { ...REVOKED, ...REQUESTED, status: statusOf('a1', 1) }, CLAIMS_B],
   ],
 }

@@ -63,6 +63,22 @@ test("an administrator's revoke lasts until the request changes", () =>
     await run.becomeReady()
   }))
 
+test('a Login that Helm creates again without its request does not rotate, until the request is back', () =>
+  forSeeds(FEW, async (run) => {
+    const { world } = run
+    await run.becomeReady()
+    for (const deliveries of [2, 3]) {
+      world.edit({ rotation: { request: 1 } })
+      await run.becomeReady()
+      promise('a request rotates', world.delivered.length === deliveries)
+      world.edit({ rotation: {} })
+      world.login = { metadata: world.login.metadata, spec: world.login.spec }
+      await run.storm(10)
+      await run.becomeReady()
+      promise('a request that disappears does not rotate', world.delivered.length === deliveries)
+    }
+  }))
+
 test('a bare pod holds up the revoke and the next rotation, and the status names it', () =>
   forSeeds(
     FEW,

@@ -32,6 +32,7 @@ const accident =
 
 export const ROUTINE = {
   'a rotation is requested': (world) => world.requestRotation(),
+  'the request is removed': (world) => world.edit({ rotation: {} }),
   'the data is edited': (world) =>
     world.edit({ secret: { data: { URL: `db${world.unique()}?p={password}` } } }),
   'a bare pod starts': (world) => world.startPod(),
