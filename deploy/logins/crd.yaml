@@ -112,8 +112,8 @@ spec:
                     annotations: *metadata
                     data:
                       description: >-
-                        More keys. {username} and {password} are replaced. They are percent-encoded, unless the
-                        placeholder is the whole value.
+                        More keys. {username} and {password} are replaced, and so are {host}, {port} and {dbname}, from
+                        the account's address. They are percent-encoded, unless the placeholder is the whole value.
                       type: object
                       maxProperties: 32
                       x-kubernetes-validations:
@@ -125,10 +125,10 @@ spec:
                         type: string
                         maxLength: 8192
                         x-kubernetes-validations:
-                          - rule: "!self.replace('{username}', 'x').replace('{password}', 'x').matches('[{] *[-.\\\\w]+ *[}]')"
-                            message: "{username} and {password} are the only placeholders"
-                          - rule: "!self.contains('${username}') && !self.contains('${password}')"
-                            message: write {username} and {password} without "$"
+                          - rule: "!self.replace('{username}', 'x').replace('{password}', 'x').replace('{host}', 'x').replace('{port}', 'x').replace('{dbname}', 'x').matches('[{] *[-.\\\\w]+ *[}]')"
+                            message: "{username}, {password}, {host}, {port} and {dbname} are the only placeholders"
+                          - rule: "!self.matches('[$][{](username|password|host|port|dbname)[}]')"
+                            message: write a placeholder without "$"
                 rotation:
                   type: object
                   x-kubernetes-validations:

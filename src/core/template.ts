@@ -1,4 +1,4 @@
-/** The placeholders of `kubectl mint --template` and of a Login's `spec.secret.data`. */
+/** The placeholders of `kubectl mint --template`. A Login has more: see `logins/placeholders.ts`. */
 export const PLACEHOLDER = /\{(username|password)\}/g
 
 /** Percent-encodes the values, so that they cannot change the structure of a URI. */
@@ -9,7 +9,7 @@ export const fillTemplate = (
   template.replace(PLACEHOLDER, (_, name: 'username' | 'password') => percentEncode(values[name] ?? ''))
 
 /** Encodes all but the unreserved characters (RFC 3986, section 2.3), which is safe in every part of a URI. */
-const percentEncode = (text: string): string =>
+export const percentEncode = (text: string): string =>
   encodeURIComponent(text.toWellFormed()).replace(
     /[!'()*]/g,
     (mark) => `%${mark.charCodeAt(0).toString(16).toUpperCase()}`,

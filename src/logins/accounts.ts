@@ -1,6 +1,7 @@
 /** What the helper knows about a Login's Credentials. */
 import type { Condition, Credential, Preconditions } from '../client/client.ts'
 import { accountNames, fullName, type Login, type Name } from './login.ts'
+import { findAddressProblem } from './placeholders.ts'
 import type { PasswordRef } from './secret.ts'
 import { type State, state } from './status.ts'
 
@@ -103,10 +104,19 @@ export const holds = (account: LoginAccount | undefined, password: PasswordRef):
 /** A missing account and one without consent get the same words: the Login's author may have no right to know more. */
 export function findAccountProblem(login: Login, accounts: Accounts): State | undefined {
   const wrong = accountNames(login).find((name) => !accounts.get(fullName(name))?.consents)
-  if (!wrong) return undefined
+  if (!wrong) return findMissingAddress(login, accounts)
   const annotation = `credentials.cozystack.io/deliver-to: ${fullName(login.metadata)}`
   const message = `Credential ${fullName(wrong)} does not exist, or does not name this Login: check the names and the namespace in spec.credentials. The Secret ${wrong.name}.account must declare an account, and have the annotation "${annotation}". In an AccountSet, list the account with deliverTo`
   return state('WaitingForAccount', message, { waitingFor: `credential/${wrong.name}` })
+}
+
+/** An AccountSet may write the address later, so this is a wait. */
+function findMissingAddress(login: Login, accounts: Accounts): State | undefined {
+  for (const account of listedAccounts(login, accounts)) {
+    const problem = findAddressProblem(login.spec.secret?.data ?? {}, fullName(account), account.address)
+    if (problem) return state('WaitingForAccount', problem, { waitingFor: `credential/${account.name}` })
+  }
+  return undefined
 }
 
 /** The accounts in the spec that exist and name the Login, in the spec's order. */

@@ -6,7 +6,7 @@ import { type LoginStep, rest, type Seen } from './step.ts'
 
 const SETTLE_SECONDS = 10
 
-/** Waits until every account in the spec exists and names this Login. */
+/** Waits until every account in the spec exists, names this Login, and has the address that the Secret needs. */
 export function awaitAccounts({ login, accounts }: Seen): LoginStep | undefined {
   const problem = findAccountProblem(login, accounts)
   return problem && { do: 'rest', state: problem }

@@ -1,9 +1,9 @@
 /** The rules of `deploy/logins/crd.yaml`, for `mintonce definition check`. A test compares the two. */
 import { at, filledAt, isObject, type Json, own, textAt } from '../core/json.ts'
-import { PLACEHOLDER } from '../core/template.ts'
 import type { Sentence } from '../engines/engine.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 import { LOGIN_API_VERSION } from './login.ts'
+import { PLACEHOLDER } from './placeholders.ts'
 
 type Check = (value: unknown, path: string) => readonly string[]
 type Rule<T> = (value: T) => Sentence
@@ -104,9 +104,9 @@ const SECRET = fields({
       8192,
       (template) =>
         /\{ *[-.\w]+ *\}/.test(template.replace(PLACEHOLDER, 'x')) &&
-        '{username} and {password} are the only placeholders',
+        '{username}, {password}, {host}, {port} and {dbname} are the only placeholders',
       (template) =>
-        /\$\{(username|password)\}/.test(template) && 'write {username} and {password} without "$"',
+        /\$\{(username|password|host|port|dbname)\}/.test(template) && 'write a placeholder without "$"',
     ),
     [
       (key) => ['username', 'password'].includes(key) && 'this key is always written: leave it out',

@@ -3,11 +3,11 @@ import { hash } from 'node:crypto'
 import type { V1Secret } from '@kubernetes/client-node'
 import { parseJson } from '../core/json.ts'
 import { addressTemplates } from '../core/server-address.ts'
-import { fillTemplate } from '../core/template.ts'
 import { decodeData, encodeData, parseTimestamp } from '../core/text.ts'
 import { read } from '../engines/shape.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 import { GROUP, type Login, type Name, secretName } from './login.ts'
+import { fill } from './placeholders.ts'
 
 /** Names the Login that may write the Secret. */
 export const LOGIN_LABEL = `${GROUP}/login`
@@ -152,7 +152,12 @@ export function render(
     username: '{username}',
     password: '{password}',
   }
-  const values = Object.entries(templates).map(([key, text]) => [key, encodeData(fill(text, pair))])
+  const values = Object.entries(templates).flatMap(([key, template]) => {
+    const text = fill(template, pair, delivery.address)
+    // While the address lacks a part, the key stays as it is. No new password is delivered meanwhile.
+    const value = text === undefined ? current?.data?.[key] : encodeData(text)
+    return value === undefined ? [] : [[key, value]]
+  })
 
   const before = read(STORED, annotation(current, RECORD)).keys
   const keys = {
@@ -194,12 +199,6 @@ export function render(
     },
     data: replace(current?.data, before.data, Object.fromEntries(values)),
   }
-}
-
-/** A whole value has no structure to protect, and `PGUSER` must not be percent-encoded. */
-function fill(template: string, pair: Pair): string {
-  if (template === '{username}') return pair.username
-  return template === '{password}' ? pair.password : fillTemplate(template, pair)
 }
 
 const sortedKeys = (map: object): string[] => Object.keys(map).sort()

@@ -4,6 +4,7 @@ import { ADDRESS_KEYS, addressTemplates } from '../../core/server-address.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { findTargets } from '../../engines/secret-writers.ts'
 import { findObstacles, type Obstacle } from '../../logins/obstacles.ts'
+import { findAddressProblem } from '../../logins/placeholders.ts'
 import { describeBlock } from '../../logins/review.ts'
 import { findDeclarationProblem } from './account-set.ts'
 import { findConsentProblem } from './consent.ts'
@@ -29,6 +30,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
   const problems = distinct([
     ...names.map((account) => findConsentProblem(login, account, input)),
     ...names.map((account) => findDeclarationProblem(login, account, input)),
+    ...findAddressProblems(login, accounts),
     ...findConflicts(login, input),
     ...findOtherSources(login, input),
     ...clients.map((client) => findMissingKey(client, keys, accounts)),
@@ -68,6 +70,16 @@ function findMissingKey(
   if (account?.format === undefined && ADDRESS_KEYS.includes(key)) return undefined
   return `${where} reads the key ${quote(key)}, which this Login does not write: add it to spec.secret.data, or use one of ${keys.join(', ')}`
 }
+
+/** An account that is not in the input may have an address. */
+const findAddressProblems = (
+  { data, accounts: names }: LoginManifest,
+  accounts: readonly Account[],
+): readonly Sentence[] =>
+  accounts.map(
+    ({ format, address }, index) =>
+      format !== undefined && findAddressProblem(data, names[index] ?? '', address),
+  )
 
 function findConflicts(login: LoginManifest, input: Input): readonly string[] {
   // The same Login, or a second copy of its manifest, is not a rival.

@@ -29,6 +29,7 @@ export const RIGHT: readonly (readonly [what: string, login: object])[] = [
   ['the most labels and data', secret({ labels: keys(32), data: keys(32, long(8192)) })],
   ['a URL', data('postgresql://{username}:{password}@db/app')],
   ['JSON', data('{"user": "{username}", "auth": {"password": "{password}"}, "more": {}}', '.config.json')],
+  ['the parts of the address', data('{username}:{password}@tcp({host}:{port})/{dbname}')],
   ['braces that are text', data('db { password = {password} }')],
   ['a request as a number', rotation({ request: 7 })],
   ['a request as a string', rotation({ request: '2026-12-25' })],
@@ -54,7 +55,7 @@ export const RIGHT: readonly (readonly [what: string, login: object])[] = [
   ['no waits', login({ restart: false, overlapSeconds: 0, settleSeconds: 0 })],
 ]
 
-const PLACEHOLDERS = '{username} and {password} are the only placeholders'
+const PLACEHOLDERS = '{username}, {password}, {host}, {port} and {dbname} are the only placeholders'
 const FIVE_FIELDS = 'must have five fields'
 const RESERVED = 'keys under credentials.cozystack.io belong to mintonce'
 const BAD_KEY = 'a key may contain only letters'
@@ -123,6 +124,8 @@ export const WRONG: readonly (readonly [what: string, login: object, server: str
   ['a Go template', data('{{ .password }}'), PLACEHOLDERS],
   ['double braces', data('{{password}}'), PLACEHOLDERS],
   ["a shell's variable", data(`$${'{password}'}`), 'without "$"'],
+  ["a shell's variable for the host", data(`$${'{host}'}`), 'without "$"'],
+  ['double braces around the port', data('{{port}}'), PLACEHOLDERS],
   ['a misspelled placeholder', data('{username}:{pasword}'), PLACEHOLDERS],
   ['an unquoted placeholder', data({ password: null }), 'unknown field', 'must be a string: quote it'],
   ['an unquoted port', data(5432), 'of type string', 'data["URL"]: must be a string: quote it'],

@@ -28,6 +28,10 @@ const account = (name: string, deliverTo?: string, metadata: object = {}, format
   stringData: { username: name.replace('db.', '') },
 })
 const pair = (format?: string) => ['db.a', 'db.b'].map((name) => account(name, 'shop/orders', {}, format))
+function withAddress(secret: ReturnType<typeof account>) {
+  const annotations = { ...secret.metadata.annotations, 'credentials.cozystack.io/address': 'mysql://db' }
+  return { ...secret, metadata: { ...secret.metadata, annotations } }
+}
 const secret = (metadata: object = {}) => ({ kind: 'Secret', metadata: { name: 'orders', ...metadata } })
 const external = (creationPolicy: string) => ({
   kind: 'ExternalSecret',
@@ -112,6 +116,7 @@ test.each<Row>([
     login({ credentials: { namespace: 'shop', names: ['db.a'] } }, { namespace: 'test' }),
   ],
   ['Login "other" also writes Secret "orders"', login(), other({ secret: { name: 'orders' } }, ANYWHERE)],
+  ['uses {host}, but Credential db.a has no address', withData({ HOST: '{host}' }), ...pair()],
   ['must not be in Git', login(), secret()],
   ['ExternalSecret "orders" would own Secret "orders"', login(), external('Owner')],
   ['env DB of Deployment "web" reads the key "URL"', login(), workload(env('URL'))],
@@ -165,6 +170,8 @@ test.each<Row>([
   ['an account of that name in another namespace', login(), account('db.a', undefined, { namespace: 'db' })],
   ['an account for a Login that is not in the input', login(), account('db.c', 'shop/other')],
   ['the same Login in two namespaces', login(), login({}, { namespace: 'test' })],
+  ['a part of the address of accounts that are not in the input', withData({ HOST: '{host}' })],
+  ['a part of an address', withData({ HOST: '{host}' }), ...pair('sha256').map(withAddress)],
   ['the same Login twice', login(), login()],
   ['an ordinary Secret', login(), secret({ name: 'tls' }), secret({ namespace: 'test' })],
   ['the Secret as read from a cluster', login(), secret({ uid: '1' })],

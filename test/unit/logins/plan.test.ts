@@ -189,6 +189,7 @@ const withSessions = (count: number | undefined): Given => {
     accounts: [minted('a1', { ...IN_SET, sessions }), minted('b1', IN_SET)],
   }
 }
+const DSN = { secret: { data: { DSN: '{username}:{password}@tcp({host}:{port})/{dbname}' } } }
 const ADDRESS = { address: 'postgresql://orders.db.svc/app' }
 /** Takes the operations with their hours, newest first, such as "Revoke 11". */
 const history = (...entries: string[]) => ({
@@ -391,6 +392,14 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['a person has revoked a', { ...ROLLED, accounts: [revoked('a', 'jane', IN_SET), minted('b1', IN_SET)] }, 'finish b1'],
     ['the Login is leaving the AccountSet', { ...ROLLED, accounts: [minted('a1', IN_SET), minted('b1')] }, 'revoke a'],
   ],
+  'the data uses a part of the address': [
+    ['the accounts have none before the first mint', { ...NEW, spec: DSN }, 'WaitingForAccount', 'uses {host}, but Credential db/a has no address'],
+    ['the idle account has no database', { ...NEW, spec: DSN, accounts: [unused('a', ADDRESS), unused('b', { address: 'mysql://db' })] }, 'WaitingForAccount', 'uses {dbname}, but Credential db/b has an address without a database'],
+    ['both have one', { ...NEW, spec: DSN, accounts: [unused('a', ADDRESS), unused('b', ADDRESS)] }, 'mint a'],
+    ['it is gone after the mint', { ...HOLDING, spec: DSN, hasRendered: true }, 'WaitingForAccount'],
+    ['it is missing after an edit', { spec: DSN, hasRendered: true }, 'WaitingForAccount'],
+    ['that does not hold up a revoke', { ...ROLLED, spec: DSN, hasRendered: true }, 'revoke a'],
+  ],
   'the Secret has no working password': [
     ['it was deleted', { secret: undefined, status: statusOf('a1', 1) }, 'mint b'],
     ['it was deleted, and b1 is ready', { ...HOLDING, secret: undefined, status: statusOf('a1', 1) }, 'deliver b1, rolling, retiring a1 (repair)'],
@@ -478,4 +487,13 @@ test("an address adds keys to the Secret, and the Login's own data wins", () => 
   })
   const { secret: without } = planFor({ secret }) as { secret: V1Secret }
   expect(Object.keys(without.data ?? {}).sort()).toEqual(['password', 'username'])
+})
+
+test('a key with a part of the address is filled, and stays as it is if the address goes', () => {
+  const accounts = [minted('a1', ADDRESS), unused('b', ADDRESS)]
+  const { secret } = planFor({ spec: DSN, accounts }) as { secret: V1Secret }
+  expect(atob(secret.data?.DSN ?? '')).toBe('a:password-a1@tcp(orders.db.svc:5432)/app')
+  const { secret: later } = planFor({ spec: DSN, secret }) as { secret: V1Secret }
+  expect(later.data).toEqual({ ...SECRET.data, DSN: secret.data?.DSN })
+  expect(summarize(planFor({ spec: DSN, secret: later }))).toBe('WaitingForAccount')
 })

@@ -1,0 +1,53 @@
+/** The placeholders in a Login's `spec.secret.data`. */
+import { parseServerAddress } from '../core/server-address.ts'
+import { percentEncode } from '../core/template.ts'
+import type { Pair } from './secret.ts'
+
+export const PLACEHOLDER = /\{(username|password|host|port|dbname)\}/g
+
+type Values = Readonly<Record<string, string | undefined>>
+
+/** A part that the address lacks is undefined. */
+function valuesOf(pair: Pair, address: string | undefined): Values {
+  const { host, port, database } = parseServerAddress(address) ?? {}
+  const { username, password } = pair
+  return { username, password, host, port: port?.toString(), dbname: database || undefined }
+}
+
+const namesIn = (template: string): readonly string[] =>
+  [...template.matchAll(PLACEHOLDER)].map(([, name = '']) => name)
+
+/** Undefined if the address lacks a part that the template uses. */
+export function fill(template: string, pair: Pair, address: string | undefined): string | undefined {
+  const values = valuesOf(pair, address)
+  const names = namesIn(template)
+  if (names.some((name) => values[name] === undefined)) return undefined
+  // A whole value has no structure to protect, and `PGUSER` must not be percent-encoded.
+  const [first = ''] = names
+  if (template === `{${first}}` && first) return values[first]
+  return template.replace(PLACEHOLDER, (_, name: string) => encode(name, values[name] ?? ''))
+}
+
+/** So that a value cannot change the structure of a URI. */
+function encode(name: string, value: string): string {
+  const isIpv6 = name === 'host' && value.includes(':')
+  return isIpv6 ? `[${value}]` : percentEncode(value)
+}
+
+/** Says which placeholder this account's address cannot fill, and what to do. */
+export function findAddressProblem(
+  data: Readonly<Record<string, string>>,
+  credential: string,
+  address: string | undefined,
+): string | undefined {
+  const values = valuesOf({ username: '', password: '' }, address)
+  for (const [key, template] of Object.entries(data)) {
+    const missing = namesIn(template).find((name) => values[name] === undefined)
+    if (!missing) continue
+    const lack = values.host
+      ? `an address without a ${missing === 'port' ? 'port' : 'database'}`
+      : 'no address'
+    return `spec.secret.data[${JSON.stringify(key)}] uses {${missing}}, but Credential ${credential} has ${lack}: set the annotation credentials.cozystack.io/address of its Secret, or spec.server of its AccountSet. Or write the value in place of {${missing}}`
+  }
+  return undefined
+}
