@@ -7,7 +7,7 @@ export const HASH_CANNOT_LOG_IN =
 
 const ITEMS = [{ key: String }]
 const CONTAINER = {
-  env: [{ name: String, valueFrom: { secretKeyRef: { ...SECRET_KEY, optional: Boolean } } }],
+  env: [{ name: String, value: String, valueFrom: { secretKeyRef: { ...SECRET_KEY, optional: Boolean } } }],
   envFrom: [{ secretRef: NAMED }],
   volumeMounts: [{ name: String, subPath: String, subPathExpr: String }],
 }

@@ -5,7 +5,7 @@
 
 import { addressTemplates } from '../core/server-address.ts'
 import type { LoginSpec } from './login.ts'
-import { type Consumer, isBatch, isPod, isReadyPod, kubectlName } from './readers.ts'
+import { type Consumer, isBatch, isListedController, isPod, isReadyPod, kubectlName } from './readers.ts'
 import { describeHindrance, findRestartCommand } from './remedies.ts'
 import type { TrackRecord } from './track-record.ts'
 import { ALL_KEYS, allKeys, keysAtStart } from './uses.ts'
@@ -114,7 +114,7 @@ function withoutControlledPods(readers: readonly Consumer[]): readonly Consumer[
     if (!isPod(pod) || isBatch(pod) || pod.isTerminating) continue
     const name = pod.controller ?? kubectlName(pod)
     // A listed workload that is missing here no longer reads the Secret, so its pods are on their way out.
-    const isLeaving = /^(deployment|statefulset|daemonset)\//.test(name)
+    const isLeaving = isListedController(name)
     if (byName.has(name) || isLeaving) continue
     const [kind = '', controller = ''] = name.split('/')
     byName.set(name, pod.controller ? { ...pod, kind, name: controller, hindrance: 'foreign' } : pod)
@@ -131,17 +131,32 @@ const describeNoReaders = ({ secretName }: Situation): Obstacle => ({
   message: `no pod, workload or CronJob reads Secret ${secretName}, so a rotation restarts nothing, and a copy of the password stops working: make the application read this Secret. If it uses the API or a copy that is kept up to date, set spec.restart: false, a long spec.overlapSeconds and spec.rotation.skipChecks: true`,
 })
 
-function adviseOnUsername(reader: Consumer, { spec }: Context): string {
+/** The variable whose literal value is one account's user name. */
+function findUsernameVariable({ literals = [] }: Consumer, { accounts }: Context) {
+  const found = literals.find(([, value]) => accounts.some(({ username }) => username === value))
+  return found && { name: found[0], username: found[1] }
+}
+
+/** An entry with `users: 1` has no suffix. With the suffix in its name, it keeps the user and its password. */
+const KEEP_ONE_ACCOUNT =
+  "use one account in spec.credentials.names, and remove the other account. In an AccountSet, set users: 1, and add the -a or -b of the account that stays to the entry's name and username. Each rotation then refuses logins until the pods are replaced"
+
+function adviseOnUsername(reader: Consumer, context: Context): string {
   const keys = allKeys(reader.uses)
   const [key] =
-    Object.entries(spec.secret?.data ?? {}).find(
-      ([key, text]) => keys.includes(key) && text.includes('{password}') && text !== '{password}',
+    Object.entries(context.spec.secret?.data ?? {}).find(
+      ([key, text]) => keys.includes(key) && lacksUsernameBesidePassword(text),
     ) ?? []
-  const pass = key
-    ? `put {username} into spec.secret.data[${JSON.stringify(key)}]`
-    : 'pass the user name too, from the key username'
-  return `use one account in spec.credentials.names, or ${pass}. Keep the account with the user name that it has; each rotation then refuses logins for a few seconds`
+  if (key) return `add {username} to spec.secret.data[${JSON.stringify(key)}]. Otherwise, ${KEEP_ONE_ACCOUNT}`
+
+  const name = findUsernameVariable(reader, context)?.name ?? 'VARIABLE'
+  const valueFrom = { secretKeyRef: { name: context.secretName, key: 'username' } }
+  const patch = JSON.stringify({ name, value: null, valueFrom })
+  return `make it take the user name from the key username. If a chart sets the variable, patch it with ${patch}. Otherwise, ${KEEP_ONE_ACCOUNT}`
 }
+
+const lacksUsernameBesidePassword = (template: string): boolean =>
+  template.includes('{password}') && template !== '{password}' && !template.includes('{username}')
 
 /** As in the charts of Harbor, Authelia and Temporal. */
 const findFixedUsername: Rule = (reader, context) => {
@@ -153,7 +168,7 @@ const findFixedUsername: Rule = (reader, context) => {
   const isWholePod = lacksUsername(allKeys(reader.uses))
   const hasUsernameFile = takesAny([...files, ...fixedFiles], usernameKeys)
   const isOneContainer = !hasUsernameFile && variables.some(lacksUsername)
-  if (!isWholePod && !isOneContainer) return undefined
+  if (!isWholePod && !isOneContainer) return findLiteralUsername(reader, context)
 
   // A plaintext value may be an API key, which needs no user name.
   const needsUsername = accounts.every(({ format, isUnknown }) => !isUnknown && format !== 'plaintext')
@@ -165,7 +180,18 @@ const findFixedUsername: Rule = (reader, context) => {
   }
 }
 
-/** With `envFrom` or a whole volume, only the template can show a fixed user name. */
+/** As in Bitnami's charts, which mount the whole Secret. The value may also match by chance, so this only warns. */
+const findLiteralUsername: Rule = (reader, context) => {
+  const variable = findUsernameVariable(reader, context)
+  if (!variable || !takesAny(allKeys(reader.uses), context.passwordKeys)) return undefined
+  return {
+    reason: 'FixedUsername',
+    blocks: false,
+    message: `${kubectlName(reader)} has the fixed user name ${variable.username} in the variable ${variable.name}, so after a rotation it may try one account with the other's password: ${adviseOnUsername(reader, context)}`,
+  }
+}
+
+/** With `envFrom` or a whole volume, the template can show a fixed user name too. */
 function findFixedTemplates({ changesUsername, spec, accounts, usernameKeys }: Context): readonly Obstacle[] {
   if (!changesUsername) return []
   return Object.entries(spec.secret?.data ?? {}).flatMap(([key, text]) => {

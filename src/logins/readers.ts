@@ -2,7 +2,7 @@
 import { at, type Json, textAt } from '../core/json.ts'
 import { read } from '../engines/shape.ts'
 import type { Login } from './login.ts'
-import { findUses, type Uses } from './uses.ts'
+import { findLiterals, findUses, type Uses } from './uses.ts'
 
 /** The kinds that the helper restarts. */
 const WORKLOADS = ['deployment', 'statefulset', 'daemonset'] as const
@@ -22,6 +22,8 @@ export interface Consumer {
   /** The helper's annotations on a pod, or on a workload's pod template. */
   readonly annotations: Readonly<Record<string, string>>
   readonly uses: Uses
+  /** The variables that may hold a fixed user name. A pod has none here if its workload is listed too. */
+  readonly literals?: ReturnType<typeof findLiterals> | undefined
   /** It, or its pod template, has an annotation for Stakater's Reloader. */
   readonly hasReloader?: boolean
 
@@ -62,6 +64,10 @@ export const isBatch = ({ kind, controller }: Consumer): boolean =>
   kind === 'job' || kind === 'cronjob' || controller?.startsWith('job/') === true
 
 const isWorkloadKind = (kind: string): boolean => WORKLOADS.some((workload) => workload === kind)
+
+/** Whether the helper lists this controller beside its pods. */
+export const isListedController = (controller: string | undefined): boolean =>
+  isWorkloadKind(controller?.split('/')[0] ?? '')
 
 /** Knative would undo a restart of its Deployments at once. */
 export const isRestartable = ({ kind, hindrance }: Consumer): boolean =>
@@ -116,11 +122,13 @@ export function toReaders(kind: string, object: Json): ReadonlyMap<string, Consu
   const { name, creationTimestamp } = read(METADATA, object.metadata)
   // Only Knative's Service has a pod template.
   const kubectlKind = kind === 'Service' ? 'ksvc' : kind.toLowerCase()
+  const hasListedWorkload = kind === 'Pod' && isListedController(findController(object))
   const common = {
     kind: kubectlKind,
     name,
     createdAt: Date.parse(creationTimestamp) || 0,
     annotations: Object.fromEntries(annotationsOf(template).filter(isRestartAnnotation)),
+    literals: hasListedWorkload ? undefined : findLiterals(at(template, 'spec')),
     hasReloader: [object, template].flatMap(annotationsOf).some(isReloaderAnnotation),
     ...(kind === 'Pod' ? describePod(object) : describeWorkload(kubectlKind, object)),
   }

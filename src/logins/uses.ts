@@ -75,3 +75,13 @@ export const keysAtStart = ({ variables, fixedFiles }: Uses): readonly string[] 
 ]
 
 export const allKeys = (uses: Uses): readonly string[] => [...keysAtStart(uses), ...uses.files]
+
+/** Short enough for a user name. Numbers and switches are left out, because the helper keeps these in memory. */
+const MAY_BE_USERNAME = /^(?!(\d+|true|false|yes|no)$)[-.@\w]{1,80}$/
+
+/** The variables whose literal value may be a user name, as pairs of name and value. Never show a value: it may be a password. */
+export function findLiterals(podSpec: unknown): readonly (readonly [string, string])[] {
+  const { initContainers, containers } = read(POD, podSpec)
+  const variables = [...initContainers, ...containers].flatMap(({ env }) => env)
+  return variables.filter(({ value }) => MAY_BE_USERNAME.test(value)).map(({ name, value }) => [name, value])
+}

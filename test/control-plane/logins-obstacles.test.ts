@@ -1,5 +1,7 @@
 /** What only a real API server and the real function show about obstacles to a rotation. The unit tests have the rules. */
 import { hash } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import {
   accountSecret,
@@ -13,7 +15,9 @@ import {
 } from '../support/control-plane/logins-place.ts'
 import { eventually } from '../support/eventually.ts'
 import type { Anything } from '../support/kube.ts'
+import { temporaryFolder } from '../support/network/loopback.ts'
 import { answering, testAuthority, webhookServer } from '../support/network/webhook-server.ts'
+import { codeOf } from '../support/pages/code.ts'
 import { expectNoLeak, expectOnly, request } from './logins-checks.ts'
 
 let place: Place
@@ -191,6 +195,31 @@ describe.concurrent('a Login', () => {
       expect([handSet, unissued]).toEqual([missing, missing])
     },
   )
+})
+
+test("the manual's patch makes a chart's variable come from the Secret", async () => {
+  const { namespace } = await openShop(place)
+  const labels = { app: 'blog' }
+  const container = { name: 'app', image: 'blog', env: [{ name: 'DB_USER', value: 'web-a' }] }
+  const chart = {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name: 'blog', namespace },
+    spec: {
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { containers: [container] } },
+    },
+  }
+  const folder = await temporaryFolder()
+  await writeFile(join(folder, 'chart.json'), JSON.stringify(chart))
+  for (const patches of ['', codeOf('#rotation-username-patch')]) {
+    await writeFile(join(folder, 'kustomization.yaml'), `resources: [chart.json]\n${patches}`)
+    expect(await place.plane.kubectl(['apply', '--server-side', '-k', folder])).toMatchObject({ code: 0 })
+  }
+  const { spec } = await place.admin.get(`/apis/apps/v1/namespaces/${namespace}/deployments/blog`)
+  expect(spec.template.spec.containers[0].env).toEqual([
+    { name: 'DB_USER', valueFrom: { secretKeyRef: { name: 'blog-login', key: 'username' } } },
+  ])
 })
 
 const RECORD = 'delivery.credentials.cozystack.io/record'

@@ -224,7 +224,7 @@ describe('whether a rotation can finish', () =>
     [
       'a fixed user name',
       (c) => run(c, FIXED_USERNAME),
-      /^error logins .* not the user name.* => use one account/,
+      /^error logins .* not the user name.* => make it take the user name .* use one account .* users: 1/,
     ],
     [
       'the helper says so too',

@@ -1,5 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { expect, test } from 'vitest'
+import { parse } from 'yaml'
+import { codeOf } from '../../support/pages/code.ts'
 import { check } from '../../support/processes/check.ts'
 import { login, RIGHT, UNWORKABLE, WRONG } from '../../support/samples/login-cases.ts'
 import { malformed } from '../malformed.ts'
@@ -144,6 +146,29 @@ test.each<[string, number, ...object[]]>([
   const { code, stdout, stderr } = await checkAll(...objects, workload(env('password')))
   expect(code).toBe(expected)
   expect(code === 0 ? stdout : stderr).toContain('but not the user name')
+})
+
+test("a literal user name warns, and the manual's entry with one user ends the warning", async () => {
+  const accountSet = (accounts: readonly object[]) => ({
+    apiVersion: SCHEDULED.apiVersion,
+    kind: 'AccountSet',
+    metadata: { name: 'orders', namespace: 'shop' },
+    spec: { server: { engine: 'postgresql', adminSecret: 'admin' }, accounts },
+  })
+  const naming = (...names: string[]) => login({ credentials: { names } })
+  const app = workload({
+    containers: [{ ...ENV_FROM.containers[0], env: [{ name: 'PGUSER', value: 'web-a' }] }],
+  })
+
+  const two = accountSet([{ name: 'web', role: 'app', deliverTo: 'shop/orders' }])
+  expect(await checkAll(two, naming('orders.web-a', 'orders.web-b'), app)).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/warning: deployment\/web has the fixed user name web-a .* users: 1/),
+  })
+
+  const one = accountSet(parse(codeOf('#rotation-one-user')).accounts)
+  const { code, stdout } = await checkAll(one, naming('orders.web-a'), app)
+  expect([code, stdout.match(/warning.*/g)]).toEqual([0, null])
 })
 
 test('an optional key may be missing', async () => {

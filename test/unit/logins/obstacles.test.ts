@@ -32,6 +32,10 @@ const mounted = (secret: object, ...volumeMounts: object[]) => ({
   containers: [{ volumeMounts: volumeMounts.map((mount) => ({ name: 'login', ...mount })) }],
   volumes: [{ name: 'login', secret: { secretName: 'orders', ...secret } }],
 })
+const withLiteral = (value: string, pod: { containers: object[] } = mounted({}, {})) => ({
+  ...pod,
+  containers: [...pod.containers, { env: [{ name: 'PGUSER', value }] }],
+})
 const ON_DELETE = { spec: { updateStrategy: { type: 'OnDelete' } } }
 const PROBED = { containers: [{ ...TAKES_ALL.containers[0], readinessProbe: { exec: {} } }] }
 const REFUSING = { readers: [{ ...reader('Deployment', TAKES_ALL), refusal: '422: no' }] }
@@ -57,7 +61,13 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['comes from another key', deployment(takes('password', 'PGUSER')), ''],
     ['comes with a whole volume', deployment(mounted({}, {})), ''],
     ['is not needed for the host', deployment(takes('HOST')), ''],
-    ['is fixed', FIXED, 'FixedUsername blocks', 'use one account in spec.credentials.names, or pass the user name too'],
+    ['is fixed', FIXED, 'FixedUsername blocks', 'use one account in spec.credentials.names, and remove the other account. In an AccountSet, set users: 1'],
+    ['is a literal beside the whole Secret', deployment(withLiteral('web-a')), 'FixedUsername warns', 'has the fixed user name web-a in the variable PGUSER'],
+    ['is a literal beside the password', deployment(withLiteral('web-b', takes('password'))), 'FixedUsername blocks', '{"name":"PGUSER","value":null,"valueFrom":{"secretKeyRef":{"name":"orders","key":"username"}}}'],
+    ["is a literal in another controller's pods", a('Pod', withLiteral('web-a'), { metadata: ownedBy('CloneSet', 'web') }), 'FixedUsername warns, ManualRestart warns'],
+    ['is only a part of a literal', deployment(withLiteral('web-admin')), ''],
+    ['is a literal in a workload that takes no password', deployment(withLiteral('web-a', takes('HOST'))), ''],
+    ['is a literal, with one account', { ...deployment(withLiteral('web-a')), ...ONE }, ''],
     ['is fixed beside a key of the Login', deployment(takes('PGPASSWORD', 'HOST')), 'FixedUsername blocks'],
     ["is missing from a volume's items", deployment(mounted({ items: [{ key: 'password' }] }, {})), 'FixedUsername blocks'],
     ['is missing from the subPaths', deployment(mounted({}, { subPath: 'password' })), 'FixedUsername blocks'],
@@ -71,7 +81,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['is fixed in a bare pod', a('Pod', takes('password')), 'FixedUsername warns'],
     ['is fixed in one container only', deployment({ initContainers: [{ env: [variable('URL')] }], ...takes('password') }), 'FixedUsername warns', 'a container of'],
     ['is fixed in a template', { ...deployment(TAKES_ALL), spec: { secret: { data: { URL: 'x://web-a:{password}@db' } } } }, 'FixedUsername warns', 'use {username}'],
-    ['is fixed in the URI that it takes', { ...deployment(takes('URL')), spec: { secret: { data: { URL: 'x://web:{password}@db' } } } }, 'FixedUsername blocks', 'put {username} into spec.secret.data["URL"]'],
+    ['is fixed in the URI that it takes', { ...deployment(takes('URL')), spec: { secret: { data: { URL: 'x://web:{password}@db' } } } }, 'FixedUsername blocks', 'add {username} to spec.secret.data["URL"]'],
     ['was fixed in the pods that a rollout is replacing', { readers: [reader('Deployment', TAKES_ALL), reader('Pod', takes('password'), { metadata: OF_DEPLOYMENT })] }, ''],
     ['is the same for both accounts', { ...FIXED, ...accountsOf('redis-acl', 'web', 'web') }, ''],
     ['never changes with one account', { ...FIXED, ...ONE }, ''],
