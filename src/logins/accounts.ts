@@ -94,6 +94,9 @@ export const toPasswordRef = ({ namespace, name, id }: LoginAccount): PasswordRe
 export const hasLivePassword = ({ origin }: LoginAccount): boolean =>
   origin !== 'NotIssued' && origin !== 'Revoked'
 
+/** The engine reports an error for what the account stores. */
+export const isRefused = ({ applied }: LoginAccount): boolean => applied.reason === 'Failed'
+
 /** Whether the account still accepts this password. */
 export const holds = (account: LoginAccount | undefined, password: PasswordRef): account is LoginAccount =>
   account !== undefined &&

@@ -1,6 +1,6 @@
 /** Which account gets the next password: the one whose mint does the least harm. */
 import { decodeData } from '../core/text.ts'
-import { hasLivePassword, holds, type LoginAccount, listedAccounts } from './accounts.ts'
+import { hasLivePassword, holds, isRefused, type LoginAccount, listedAccounts } from './accounts.ts'
 import { fullName, type Name } from './login.ts'
 import { findClaim } from './record.ts'
 import { type Delivery, readDelivery } from './secret.ts'
@@ -34,6 +34,8 @@ export function chooseIdle(seen: Seen, last: Delivery | undefined): LoginAccount
     (account) => !(inSecret && holds(account, inSecret)),
     (account) => !isInUse(account),
     (account) => !last?.retiring.some((old) => holds(account, old)),
+    // After a leak neither account is in use, and the engine may refuse to unlock one of them.
+    (account) => last === undefined || !isRefused(account),
     (account) => isNamed(account, begun),
     (account) => !hasLivePassword(account),
     (account) => !isNamed(account, last),

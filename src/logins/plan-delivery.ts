@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
 import { toTimestamp } from '../core/text.ts'
-import { hasLivePassword, holds, type LoginAccount, toPasswordRef } from './accounts.ts'
+import { hasLivePassword, holds, isRefused, type LoginAccount, toPasswordRef } from './accounts.ts'
 import { chooseIdle, chooseSameAccount } from './choose-account.ts'
 import { fullName, rotationRequest } from './login.ts'
 import type { Obstacle } from './obstacles.ts'
@@ -35,7 +35,12 @@ export function deliverNewPassword(seen: Seen, cause: MintCause, last: Delivery 
 
   const { accounts, held, readers } = seen
   const minted = held && accounts.get(fullName(held))
-  if (held && holds(minted, held) && minted.isListed) {
+  if (
+    held &&
+    holds(minted, held) &&
+    minted.isListed &&
+    !hasBetterAccount(seen, { account: minted, cause, last })
+  ) {
     // With one account, the mint has ended the Secret's password, so by now every delivery looks like a repair.
     const next = { account: minted, cause: held.cause ?? cause, last }
     return primeFile(seen, last) ?? awaitNewPassword(seen, next) ?? writePassword(seen, next, held)
@@ -54,6 +59,10 @@ export function deliverNewPassword(seen: Seen, cause: MintCause, last: Delivery 
     mint(seen, next)
   )
 }
+
+/** A repair does not wait for an account that the engine refuses, if the other one is free. */
+const hasBetterAccount = (seen: Seen, { account, cause, last }: NextDelivery): boolean =>
+  cause === 'repair' && isRefused(account) && chooseAccount(seen, cause, last) !== account
 
 const isFixedUsername = ({ reason }: Obstacle): boolean => reason === 'FixedUsername'
 
@@ -85,10 +94,10 @@ function awaitNewPassword(
 ): LoginStep | undefined {
   const { account, last } = next
   const step = awaitEngine(seen, account, last, options)
-  const isRefused = step?.do === 'rest' && step.state.reason === 'EngineRefuses'
+  const isRefusal = step?.do === 'rest' && step.state.reason === 'EngineRefuses'
   const active = last && seen.accounts.get(fullName(last))
   const canGoBack = last && holds(active, last) && active.isListed
-  if (!isRefused || !canGoBack) return step
+  if (!isRefusal || !canGoBack) return step
   const { reason, message, ...more } = step.state
   const wayBack = `To give up this rotation, remove ${account.name} from spec.credentials.names`
   return rest(reason, `${message}. ${wayBack}`, more)

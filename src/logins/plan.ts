@@ -9,7 +9,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
-import { holds } from './accounts.ts'
+import { holds, isRefused } from './accounts.ts'
 import { findScheduleProblem, fullName, hasNewRequest, rotationRequest, secretName } from './login.ts'
 import { abandonRotation } from './plan-abandon.ts'
 import { deliverNewPassword } from './plan-delivery.ts'
@@ -108,7 +108,7 @@ function reportHealth(seen: Seen, intact: IntactDelivery): LoginStep {
   const scheduleProblem = findScheduleProblem(seen.login.spec.rotation)
   if (scheduleProblem) return rest('Invalid', scheduleProblem)
   const { active } = intact
-  const engineFailure = active.applied.reason === 'Failed' ? awaitReport(active) : undefined
+  const engineFailure = isRefused(active) ? awaitReport(active) : undefined
   return awaitAccounts(seen) ?? engineFailure ?? reportDelivered(seen, intact)
 }
 

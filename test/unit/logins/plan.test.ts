@@ -217,6 +217,15 @@ const withCopy = (secret: V1Secret) => ({
   ...secret,
   data: { ...secret.data, URL: encodeData('x://b:password-b1@db') },
 })
+const LEAKED: Given = {
+  ...ROLLING,
+  ...REQUESTED,
+  accounts: [revoked('a', 'helper', FAILED), revoked('b', 'jane')],
+}
+const BLOCKED_MINT: Given = {
+  secret: withClaim(ROLLING.secret ?? {}, { namespace: 'db', name: 'a', helper: 'me' }),
+  accounts: [minted('a2', FAILED), revoked('b', 'jane')],
+}
 const CLAIMS_A = 'note that me claims a'
 const CLAIMS_B = 'note that me claims b'
 
@@ -410,6 +419,17 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['only the status knows of c1, and c has left the spec', { ...HOLDING, secret: undefined, status: statusOf('a1', 1, { delivering: [ref('c1')] }), accounts: [minted('a1'), minted('b1'), minted('c1', { isListed: false })] }, 'deliver b1, rolling, retiring a1, retiring c1 (repair)'],
     ['its password was edited', { secret: { ...SECRET, data: { ...SECRET.data, password: encodeData('x') } } }, CLAIMS_B],
     ['somebody forced a mint of the active account', { accounts: [minted('a2'), unused('b')] }, CLAIMS_B],
+  ],
+  'b1 has leaked, and the engine refuses to unlock a': [
+    ['b can be unlocked', LEAKED, CLAIMS_B],
+    ['its revoke is still pending', { ...LEAKED, accounts: [revoked('a', 'helper', FAILED), revoked('b', 'jane', PENDING)] }, CLAIMS_B],
+    ['a was minted before the refusal showed', { ...LEAKED, ...BLOCKED_MINT }, CLAIMS_B],
+    ['this helper holds that password', { ...LEAKED, ...BLOCKED_MINT, held: held('a2') }, CLAIMS_B],
+    ['it holds that password, and the user name is fixed', { ...REVOKED, ...REQUESTED, ...FIXED, secret: claimed('a'), accounts: [minted('a2', FAILED), unused('b')], held: held('a2') }, 'EngineRefuses'],
+    ['b has its new password', { ...LEAKED, accounts: [revoked('a', 'helper', FAILED), minted('b2')], held: held('b2') }, 'deliver b2, rolling (repair)'],
+    ['b is refused too', { ...LEAKED, ...BLOCKED_MINT, accounts: [minted('a2', FAILED), revoked('b', 'jane', FAILED)], held: held('a2') }, 'EngineRefuses', 'db/a'],
+    ['nothing is refused after all', { ...LEAKED, accounts: [revoked('a', 'helper'), revoked('b', 'jane')] }, CLAIMS_A],
+    ['nothing has leaked, so b1 stays', { ...AGAIN, accounts: [revoked('a', 'helper', FAILED), minted('b1')] }, CLAIMS_A],
   ],
   'an administrator has revoked the active account': [
     ['nothing else has changed', REVOKED, 'Revoked', 'jane revoked db/a'],
