@@ -2,6 +2,7 @@
 import { textAt } from '../../core/json.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { DELIVER_TO, isLoginName, readDeliverTo } from '../../credentials/secret/consent.ts'
+import { ACCOUNT_SET_LABEL } from '../../engines/account-set.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import type { Input } from './input.ts'
@@ -16,11 +17,14 @@ function isNamedBy(login: LoginManifest, deliverTo: string): boolean {
 
 /** The problem of one of a Login's accounts, if its Secret is in the input. */
 export function findConsentProblem(login: LoginManifest, account: string, input: Input): Sentence {
-  const named = input
-    .secrets(account + SECRET_SUFFIX, login.accountNamespace)
-    .map(({ object }) => textAt(object, 'metadata', 'annotations', DELIVER_TO) ?? '')
+  const secrets = input.secrets(account + SECRET_SUFFIX, login.accountNamespace)
+  const named = secrets.map(({ object }) => textAt(object, 'metadata', 'annotations', DELIVER_TO) ?? '')
   if (named.length === 0 || named.some((deliverTo) => isNamedBy(login, deliverTo))) return undefined
   const secret = `Secret "${account}${SECRET_SUFFIX}"`
+  // The operator would undo a change of the annotation.
+  const accountSet = textAt(secrets[0]?.object, 'metadata', 'labels', ACCOUNT_SET_LABEL)
+  if (accountSet)
+    return `${secret} does not name this Login: use another account, or set its deliverTo to ${fullName(login, 'NAMESPACE')} in AccountSet ${quote(accountSet)}`
   const annotation = `the annotation "${DELIVER_TO}: ${fullName(login, 'NAMESPACE')}"`
   return named[0]
     ? `${secret} names Login ${quote(named[0])}, not this one: use another account, or set ${annotation}`
@@ -46,5 +50,9 @@ export function findDeliverToProblem(secret: Secret, input: Input): Sentence {
     listing.length > 0
       ? `set its spec.credentials.namespace to ${readNamespace(secret)}`
       : `add ${account} to its spec.credentials.names`
-  return `${annotation} names Login "${deliverTo}", which does not list this account: ${advice}, or remove the annotation`
+  const accountSet = textAt(secret.metadata.labels, ACCOUNT_SET_LABEL)
+  const otherwise = accountSet
+    ? `change the entry in AccountSet ${quote(accountSet)}`
+    : 'remove the annotation'
+  return `${annotation} names Login "${deliverTo}", which does not list this account: ${advice}, or ${otherwise}`
 }

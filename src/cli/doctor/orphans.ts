@@ -56,6 +56,16 @@ function describeOrphan(credential: StoredCredential): Remark {
   return warning(
     `credential/${name} in ${namespace}`,
     `it has a password${minted}, but this cluster has no Login ${loginOf(credential)}. Unless that Login is in another cluster, nothing rotates or revokes the password`,
-    `kubectl revoke -n ${namespace} ${shellWord(name)} && kubectl -n ${namespace} annotate secret ${shellWord(credential.stored.secretName)} ${DELIVER_TO}- # and in its manifest; not if the Login is in another cluster`,
+    `${adviseOnOrphan(credential)}; not if the Login is in another cluster`,
   )
+}
+
+function adviseOnOrphan({ view, stored }: StoredCredential): string {
+  const { name, namespace } = view.metadata
+  const revoke = `kubectl revoke -n ${namespace} ${shellWord(name)}`
+  // The operator would put the annotation back.
+  const { accountSet } = view.spec
+  if (accountSet)
+    return `${revoke} --wait # then remove its entry from spec.accounts of AccountSet ${accountSet}`
+  return `${revoke} && kubectl -n ${namespace} annotate secret ${shellWord(stored.secretName)} ${DELIVER_TO}- # and in its manifest`
 }

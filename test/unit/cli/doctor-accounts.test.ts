@@ -305,6 +305,17 @@ describe('an account whose Login is gone', () => {
     ],
   ])
 
+  test("the remedy for an AccountSet's account does not touch the annotation, which the operator keeps", async () => {
+    const cluster = createCluster('knative')
+    orphan(cluster)
+    account(cluster).metadata.labels[`delivery.${PREFIX}account-set`] = 'orders'
+    expect(await complaints(cluster)).toContainEqual(
+      expect.stringContaining(
+        '=> kubectl revoke -n db orders.web-a --wait # then remove its entry from spec.accounts of AccountSet orders;',
+      ),
+    )
+  })
+
   test.for<Case>([
     ['the Login is in its own namespace', (c) => mint(c)],
     ['the Login is gone', orphan, ORPHAN],

@@ -12,6 +12,12 @@ type Row = [text: string, ...objects: object[]]
 const checkAll = (...items: readonly object[]) => check([JSON.stringify({ items })])
 
 const ANYWHERE = { namespace: undefined }
+const OF_SET = {
+  labels: {
+    'credentials.cozystack.io/account': 'true',
+    'delivery.credentials.cozystack.io/account-set': 'db',
+  },
+}
 const URL_WITHOUT_ROLE = 'postgresql://{username}:{password}@db/app'
 
 const account = (name: string, deliverTo?: string, metadata: object = {}, format = 'scram-sha-256') => ({
@@ -119,6 +125,8 @@ test.each<Row>([
   ],
   ['Login "other" also writes Secret "orders"', login(), other({ secret: { name: 'orders' } }, ANYWHERE)],
   ['uses {host}, but Credential db.a has no address', withData({ HOST: '{host}' }), ...pair()],
+  ['set its deliverTo to shop/orders in AccountSet "db"', login(), account('db.a', undefined, OF_SET)],
+  ['or change the entry in AccountSet "db"', login(), account('db.c', 'shop/orders', OF_SET)],
   ['must not be in Git', login(), secret()],
   ['ExternalSecret "orders" would own Secret "orders"', login(), external('Owner')],
   ['env DB of Deployment "web" reads the key "URL"', login(), workload(env('URL'))],
