@@ -12,11 +12,13 @@ export interface ServerAddress {
 }
 
 export const ADDRESS_FORM =
-  'SCHEME://HOST[:PORT][/DATABASE][?OPTIONS], without a user, such as postgresql://orders.db.svc:5432/app'
+  'SCHEME://HOST[:PORT][/DATABASE][?OPTIONS], without a user or a password, such as postgresql://orders.db.svc:5432/app'
 
 /** Only characters that are text in a URI, a variable and a client's option file. */
 const ADDRESS =
   /^([a-z][a-z0-9+]*):\/\/((?:([A-Za-z0-9][-.\w]*)|\[([0-9A-Fa-f:.]+)\])(?::(\d{1,5}))?(?:\/([-.~%\w]*))?(?:\?[-.~%=&+/:,\w]+)?)$/
+/** An address is shown to everyone who may read the Credential. */
+const PASSWORD_OPTION = /[?&](password|pwd)=/i
 const MAX_LENGTH = 1024
 const HIGHEST_PORT = 65_535
 const DEFAULT_PORTS = new Map([
@@ -29,7 +31,7 @@ const DEFAULT_PORTS = new Map([
 /** Undefined if the text is missing or does not have `ADDRESS_FORM`. */
 export function parseServerAddress(text: string | undefined): ServerAddress | undefined {
   const match = text !== undefined && text.length <= MAX_LENGTH && ADDRESS.exec(text)
-  if (!match) return undefined
+  if (!match || PASSWORD_OPTION.test(match[0])) return undefined
   const [, scheme = '', rest = '', name, ipv6, digits, path = ''] = match
   const port = digits === undefined ? DEFAULT_PORTS.get(scheme) : Number(digits)
   const database = decodeDatabase(path)

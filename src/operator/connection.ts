@@ -2,8 +2,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isFresh } from '../core/time-limit.ts'
 import type { AccountSet } from './account-set.ts'
+import { EndpointError } from './admin-secret.ts'
 import type { Database, Endpoint } from './database.ts'
-import { EndpointError, readEndpoint, toAddress } from './endpoint.ts'
+import { readEndpoint, toAddress } from './endpoint.ts'
 import type { OperatorServices } from './services.ts'
 import type { Problem } from './status.ts'
 

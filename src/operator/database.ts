@@ -13,7 +13,7 @@ export interface Endpoint extends HostAndPort {
   readonly engine: ServerSpec['engine']
   readonly username: string
   readonly password?: string | undefined
-  /** A likely cause if the server refuses the password. It is safe to show, starts with a capital and has no full stop. */
+  /** A likely cause if the server refuses the password. It is a whole sentence, and safe to show. */
   readonly passwordHint?: string | undefined
   /** The application's database. */
   readonly database?: string | undefined

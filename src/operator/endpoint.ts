@@ -1,31 +1,9 @@
 /** Where the server is and how to log in, from the AccountSet and its admin Secret. No message quotes a value. */
-import { textAt } from '../core/json.ts'
-import { decodeData } from '../core/text.ts'
 import type { Secret } from '../k8s/objects.ts'
 import type { AccountSet, ServerSpec } from './account-set.ts'
+import { EndpointError, readAdminLogin, readKey } from './admin-secret.ts'
 import type { Endpoint, HostAndPort } from './database.ts'
 import { SERVERS } from './servers/index.ts'
-
-/** The AccountSet and its Secrets do not describe a login. The message is safe to show. */
-export class EndpointError extends Error {}
-
-type Field = keyof NonNullable<ServerSpec['adminSecretKeys']>
-type Fields = { readonly [field in Field]?: string | undefined }
-
-/** As CloudNativePG, Crossplane and AWS Secrets Manager name them. */
-const USUAL_KEYS: Readonly<Record<Field, readonly string[]>> = {
-  username: ['username'],
-  password: ['password'],
-  host: ['host', 'endpoint'],
-  port: ['port'],
-  database: ['dbname', 'database'],
-}
-
-/** CloudNativePG writes this as the database of its superuser. */
-const ANY_DATABASE = '*'
-
-const readKey = (secret: Secret, key: string): string | undefined =>
-  decodeData(textAt(secret.data, key)) || undefined
 
 /** `ca` is the Secret that `tls.caSecret` names. Throws an `EndpointError`. */
 export function readEndpoint(
@@ -33,81 +11,30 @@ export function readEndpoint(
   admin: Secret,
   ca?: Secret,
 ): Endpoint {
-  const fields = readFields(server, admin)
-  const lacks = (what: string, remedy: string) =>
-    new EndpointError(`Secret "${server.adminSecret}" has no ${what}: ${remedy}`)
-
-  const username = server.adminUser ?? fields.username
-  if (!username) throw lacks('user name', 'add the key username, or set spec.server.adminUser')
   const tls = readTls(server, admin, ca)
-  if (!fields.password && !tls.cert)
-    throw lacks(
-      'password',
-      'add the key password, set spec.server.adminSecretKeys.password, or add a client certificate in tls.crt and tls.key',
-    )
-  const host = server.host ?? fields.host?.trim()
-  if (!host) throw lacks('host', 'set spec.server.host')
+  const login = readAdminLogin(server, admin, Boolean(tls.cert))
+  const { username, password, passwordHint, host, database } = login
 
   const where = `Secret "${server.adminSecret}"`
   const named = parseHost(host, metadata.namespace, server.host ? 'spec.server.host' : `the host in ${where}`)
-  const port =
-    server.port ?? named.port ?? parsePort(fields.port, where) ?? SERVERS[server.engine].defaultPort
+  const port = server.port ?? named.port ?? parsePort(login.port, where) ?? SERVERS[server.engine].defaultPort
   const replicas = (server.replicas ?? []).map((replica) => ({
     port,
     ...parseHost(replica, metadata.namespace, 'an entry of spec.server.replicas'),
   }))
-  const database = server.database ?? (fields.database === ANY_DATABASE ? undefined : fields.database)
   const { engine, adminDatabase } = server
   return {
     engine,
     host: named.host,
     port,
     username,
-    password: fields.password,
+    password,
+    passwordHint,
     database,
     adminDatabase,
     replicas,
     allowOpenSessions: server.allowOpenSessions,
     tls,
-  }
-}
-
-/** A key that the AccountSet names comes first, then the usual keys, then the parts of `uri`. */
-function readFields({ adminSecretKeys = {} }: ServerSpec, admin: Secret): Fields {
-  const inUri = readUri(admin)
-  function read(field: Field): string | undefined {
-    const given = adminSecretKeys[field]
-    if (given === undefined)
-      return USUAL_KEYS[field].map((key) => readKey(admin, key)).find(Boolean) ?? inUri[field]
-    const value = readKey(admin, given)
-    if (value) return value
-    throw new EndpointError(
-      `Secret "${admin.metadata.name}" has no key ${given}: correct spec.server.adminSecretKeys.${field}`,
-    )
-  }
-  return {
-    username: read('username'),
-    password: read('password'),
-    host: read('host'),
-    port: read('port'),
-    database: read('database'),
-  }
-}
-
-/** An invalid URI counts as none, because the other keys may be enough. */
-function readUri(admin: Secret): Fields {
-  const decode = (part: string) => decodeURIComponent(part) || undefined
-  try {
-    const { username, password, hostname, port, pathname } = new URL(readKey(admin, 'uri') ?? '')
-    return {
-      username: decode(username),
-      password: decode(password),
-      host: decode(hostname),
-      port: decode(port),
-      database: decode(pathname.slice(1)),
-    }
-  } catch {
-    return {}
   }
 }
 

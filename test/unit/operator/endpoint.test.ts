@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { EndpointError, readEndpoint, toAddress } from '../../../src/operator/endpoint.ts'
+import { EndpointError } from '../../../src/operator/admin-secret.ts'
+import { readEndpoint, toAddress } from '../../../src/operator/endpoint.ts'
 import type { Anything } from '../../support/kube.ts'
 import { secretWith } from './world.ts'
 
