@@ -1,10 +1,13 @@
 /** `doctor` on the installations that test/plain-node/3-repair/doctor.test.ts does not have. Nothing runs pods here. */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { delimiter, dirname, join, relative, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { examine } from '../../src/cli/doctor/doctor.ts'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 import { applyForeignCrds } from '../support/control-plane/crds.ts'
 import { issueCertificate, succeed } from '../support/control-plane/stand-ins.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
+import { command } from '../support/processes/command.ts'
 
 let plane: ControlPlane
 
@@ -60,4 +63,33 @@ test('with cert-manager, it names the missing certificate, and then only the mis
     { level: 'error', check: 'pods', problem: 'has no ready pod' },
     { level: 'warning', check: 'api' },
   ])
+})
+
+test("after an overlay's namespace has moved the operator, the remedy makes its policy guard it again", async () => {
+  const overlay = join(plane.folder, 'moved')
+  await mkdir(overlay)
+  const kustomization = { namespace: 'tools', resources: [relative(overlay, resolve('deploy/operator'))] }
+  await writeFile(join(overlay, 'kustomization.yaml'), JSON.stringify(kustomization))
+  await succeed(plane, ['create', 'namespace', 'tools'])
+  await succeed(plane, ['apply', '-k', overlay])
+
+  const asOperator = '--as=system:serviceaccount:tools:mintonce-operator'
+  const writeOtherSecret = () =>
+    succeed(plane, ['create', 'secret', 'generic', 'other', '--dry-run=server', asOperator]).catch(String)
+  await expect.poll(writeOtherSecret, { timeout: 60_000 }).toContain('secret/other created')
+
+  const aboutPolicies = async () => (await complaints()).filter(({ check }) => check === 'policies')
+  const found = await aboutPolicies()
+  expect(found).toMatchObject([
+    { level: 'error', object: 'validatingadmissionpolicy/mintonce-operator-secrets' },
+  ])
+
+  const env = {
+    KUBECONFIG: plane.kubeconfig,
+    KUBECACHEDIR: join(plane.folder, 'kubectl-cache'),
+    PATH: [dirname(plane.binaries.kubectl), process.env.PATH].join(delimiter),
+  }
+  expect(await command('sh', ['-c', found[0]?.remedy ?? ''], { env })).toMatchObject({ code: 0 })
+  expect(await aboutPolicies()).toEqual([])
+  await expect.poll(writeOtherSecret, { timeout: 60_000 }).toContain("'mintonce-operator-secrets'")
 })

@@ -36,6 +36,7 @@ import { checkDeployment, checkFunction } from './pods.ts'
 import { createReader, type Reader, Unread } from './reader.ts'
 import { checkNamespaces, checkPolicies, checkRights, checkRightToAccountSets } from './rights.ts'
 import { checkApi, checkCaBundles, checkCertificate, checkRequest } from './serving.ts'
+import { findUnguardedServiceAccounts } from './unguarded.ts'
 
 export interface DoctorCommand {
   readonly cluster: ClusterOptions
@@ -141,6 +142,7 @@ async function examineCluster(reader: Reader, { run }: Report, installation: Ins
     await run('front-proxy', () => checkFrontProxy(reader, installation))
   }
   await run('network', () => checkNetwork(reader, installation))
+  await run('policies', () => findUnguardedServiceAccounts(reader))
 }
 
 async function checkLeftovers(reader: Reader): Promise<readonly Remark[]> {
@@ -167,7 +169,7 @@ async function checkLeftovers(reader: Reader): Promise<readonly Remark[]> {
 
 async function examineFunction(
   reader: Reader,
-  { run }: Report,
+  { findings, run }: Report,
   installation: Installation,
   namespace?: string,
 ) {
@@ -175,7 +177,11 @@ async function examineFunction(
   await run('installation', () => [fine(release ? `${name}, Helm release ${release}` : name)])
   if (release) await run('installation', () => checkHelm(reader, release))
   await run('rights', () => checkRights(reader, installation))
-  await run('policies', () => checkPolicies(reader, installation))
+  const hasUselessPolicy = findings.some(({ check, level }) => check === 'policies' && level === 'error')
+  await run('policies', async () => {
+    const remarks = await checkPolicies(reader, installation)
+    return hasUselessPolicy ? remarks.filter(({ level }) => level !== 'ok') : remarks
+  })
   await run('pods', () => checkFunction(reader, installation))
   if (deployment) {
     await run('certificate', () => checkCertificate(reader, installation))

@@ -26,6 +26,7 @@ interface Kinds {
   'batch/v1/cronjobs': k8s.V1CronJob
   'admissionregistration.k8s.io/v1/mutatingwebhookconfigurations': k8s.V1MutatingWebhookConfiguration
   'admissionregistration.k8s.io/v1/validatingwebhookconfigurations': k8s.V1ValidatingWebhookConfiguration
+  'admissionregistration.k8s.io/v1/validatingadmissionpolicies': k8s.V1ValidatingAdmissionPolicy
   'admissionregistration.k8s.io/v1/validatingadmissionpolicybindings': k8s.V1ValidatingAdmissionPolicyBinding
   'apiregistration.k8s.io/v1/apiservices': k8s.V1APIService
   'discovery.k8s.io/v1/endpointslices': k8s.V1EndpointSlice
