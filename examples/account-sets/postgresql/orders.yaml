@@ -14,5 +14,5 @@ spec:
       role: app
       deliverTo: shop/orders
     - name: jane # a person: orders.jane
-      memberOf: [pg_read_all_data]
+      memberOf: [app_read]
       maxTTL: 1h

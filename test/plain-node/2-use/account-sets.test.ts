@@ -82,6 +82,16 @@ test('a person gets psql without flags', async () => {
   expect(await page.run('#sets-person')).toBe(codeOf('#sets-person-output'))
 })
 
+test("a person reads the application's later tables, but cannot change them or read a verifier", async () => {
+  const password = (await kubectl('mint -n db orders.jane --wait -o password')).trim()
+  passwords.push(password)
+  const asJane = (sql: string) => psql(uriOf('jane', password), sql)
+  await asSuperuser('set role app; create schema later; create table later.notes as select 7')
+  expect(await asJane('table later.notes')).toBe('7')
+  expect(await asJane('delete from later.notes')).toContain('permission denied')
+  expect(await asJane('table pg_authid')).toContain('permission denied')
+})
+
 test('a revoke ends an open session', async () => {
   const password = (await kubectl('mint -n db orders.jane --wait -o password')).trim()
   passwords.push(password)
