@@ -3,6 +3,7 @@ import { at } from '../../core/json.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { findSuffixes } from '../../operator/account-set.ts'
+import { warnOfBroadRole } from '../../operator/servers/broad-roles.ts'
 import type { AccountSetManifest, DeclaredUser } from './account-set-manifest.ts'
 import type { Input } from './input.ts'
 import { fullName, type LoginManifest } from './login-manifest.ts'
@@ -31,6 +32,7 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
           `account ${name} has two users and no role, so PostgreSQL denies each the tables that the other creates: set role to the owner of the tables`,
       ),
       ...accounts.map(warnOfAdoptedPair),
+      ...(server.engine === 'postgresql' ? accounts.flatMap(warnOfBroadRoles) : []),
       ...set.users.map((user) => findUnlisted(user, input)),
     ]),
   }
@@ -43,6 +45,13 @@ function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {
     findSuffixes(account).length > 1 &&
     `account ${account.name} adopts the users ${user}-a and ${user}-b, and not ${user}: see "Moving an existing user" in docs/account-sets.md`
   )
+}
+
+function warnOfBroadRoles({ name, role, memberOf }: DeclaredUser['account']): readonly Sentence[] {
+  return [role, ...memberOf].map((each) => {
+    const warning = warnOfBroadRole(each)
+    return warning && `account ${name}: ${warning}`
+  })
 }
 
 function findSecretManifest({ credential, namespace }: DeclaredUser, input: Input): Sentence {

@@ -122,6 +122,14 @@ describe('check', () => {
   test.each<Row>([
     ['account web has two users and no role', ({ web }) => set(web, { role: undefined })],
     [
+      'account web: a member of pg_read_all_data can read every database',
+      ({ web }) => set(web, { memberOf: ['app_read', 'pg_read_all_data'] }),
+    ],
+    [
+      'account web: a member of pg_execute_server_program can run any program',
+      ({ web }) => set(web, { role: 'pg_execute_server_program' }),
+    ],
+    [
       'account web names Login "shop/orders", which does not list orders.web-b',
       ({ credentials }) => credentials.names.pop(),
     ],
