@@ -15,7 +15,7 @@ spec:
       automountServiceAccountToken: false
       containers:
         - name: oauth2-proxy
-          image: quay.io/oauth2-proxy/oauth2-proxy:v7.15.1
+          image: quay.io/oauth2-proxy/oauth2-proxy:v7.15.6
           args:
             # Change these three.
             - --oidc-issuer-url=https://id.example.org

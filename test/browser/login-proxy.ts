@@ -12,7 +12,7 @@ import type { Anything } from '../support/kube.ts'
 import { readObjects } from '../support/pages/page.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { startProgram } from '../support/processes/program.ts'
-import { program } from '../support/tools/programs.ts'
+import { goTools } from '../support/tools/go.ts'
 
 const CLIENT_SECRET = 'secret-of-the-test-client'
 const FORM = '<form method="post"><input name="email" aria-label="Email"><button>Sign in</button></form>'
@@ -112,7 +112,7 @@ export async function startLoginProxy(plane: ControlPlane, issuer: Issuer, funct
   const trusted = join(plane.folder, 'trusted')
   await mkdir(trusted)
   await copyFile(plane.caFile, join(trusted, 'ca.crt'))
-  return startProgram([await program('oauth2-proxy'), ...flags, ...tls], {
+  return startProgram([join(await goTools('oauth2-proxy'), 'oauth2-proxy'), ...flags, ...tls], {
     ready: /Cookie settings/,
     env: {
       OAUTH2_PROXY_CLIENT_SECRET: CLIENT_SECRET,

@@ -20,7 +20,8 @@ async function forNodeAndEngines(): Promise<void> {
 
 async function forOtherSuites(): Promise<void> {
   for (const release of RELEASES) await buildRelease(release)
-  for (const module of ['external-secrets', 'flux-values', 'terraform-provider-caller']) await goTools(module)
+  for (const module of ['external-secrets', 'flux-values', 'oauth2-proxy', 'terraform-provider-caller'])
+    await goTools(module)
   await fluxNotificationCrds()
 }
 

@@ -22,7 +22,6 @@ const SOURCES = {
   helm: ['kubernetes-helm=4.2.0'],
   tofu: ['opentofu=1.11.5'],
   vault: ['vault=2.0.1'],
-  'oauth2-proxy': ['oauth2-proxy=7.15.1'],
 } as const
 
 const VERSION = 'k8s.io/component-base/version'

@@ -85,6 +85,14 @@ test("the README shows its example's AccountSet, Login and variable", async () =
   expect(yamlIn('README.md')).toEqual([accountSet, login, { env }])
 })
 
+test("the tests build the version of oauth2-proxy that the page's example runs", async () => {
+  const [proxy] = await readObjects('examples/page/proxy.yaml')
+  const [, version] = proxy.spec.template.spec.containers[0].image.split(':')
+  expect(await readText('test/support/tools/go/oauth2-proxy/go.mod')).toContain(
+    `/oauth2-proxy/v7 ${version} `,
+  )
+})
+
 test('the GitOps example has the database of docs/cloudnative-pg.md', async () => {
   expect(await readText('examples/gitops/database/postgres.yaml')).toBe(
     await readText('examples/any-cluster/postgres.yaml'),
