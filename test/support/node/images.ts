@@ -19,7 +19,7 @@ import { succeed } from '../processes/command.ts'
 import { ROOT } from '../root.ts'
 import { BUILD_FILES } from '../tools/build-files.ts'
 import { cachedFolder, cacheFolder, removeAbandoned, report } from '../tools/cache.ts'
-import { fromCondaForge } from '../tools/conda.ts'
+import { fromCondaForge, listCondaFiles } from '../tools/conda.ts'
 import { fromDebian } from '../tools/debian.ts'
 import { goTools } from '../tools/go.ts'
 import { installed } from '../tools/programs.ts'
@@ -33,6 +33,9 @@ export const IMAGES = {
   releasedPostgres: 'ghcr.io/cloudnative-pg/postgresql:15',
   /** Lacks the public image's entry point, so a pod must bring its own command. */
   plainPostgres: 'docker.io/library/postgres:15',
+  postgres18: 'ghcr.io/cloudnative-pg/postgresql:18-minimal-trixie',
+  /** The same image. It has no entry point either, and only a few of the shell's tools. */
+  plainPostgres18: 'docker.io/library/postgres:18',
   /** CloudNativePG's default for a Pooler. Holds Debian's 1.24. */
   pgbouncer: 'ghcr.io/cloudnative-pg/pgbouncer:1.25.1',
   mariadb: 'docker.io/library/mariadb:10.11',
@@ -64,7 +67,7 @@ const SCRATCH = ['/dev/shm', 'mintonce-image.'] as const
 export async function buildImages(): Promise<readonly Archive[]> {
   const base = await debian()
   const archives = [base, await mintonce(base), await traefik(), await clickhouse(), await valkey()]
-  archives.push(await pgbouncer(), await released(base))
+  archives.push(await postgres18(), await pgbouncer(), await released(base))
   const knative = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
   const programs: readonly (readonly [image: string, module: string, tool: string, ...paths: string[]])[] = [
     [IMAGES.pause, 'small', 'pause'],
@@ -154,7 +157,7 @@ async function clickhouse(): Promise<Archive> {
     '/etc/clickhouse-server/users.xml': join(import.meta.dirname, 'clickhouse/users.xml'),
     '/usr/share/zoneinfo/UTC': '/usr/share/zoneinfo/UTC',
   }
-  return withLibraries(IMAGES.clickhouse, [server], files, [
+  return withLibraries([IMAGES.clickhouse], [server], files, [
     'ENV TZ=UTC',
     'ENTRYPOINT ["clickhouse-server", "--config-file=/etc/clickhouse-server/config.xml"]',
   ])
@@ -167,7 +170,27 @@ async function valkey(): Promise<Archive> {
     ...['valkey-server', 'valkey-cli'].map((name) => join(folder, name)),
     ...['sh', 'base64', 'cat', 'head', 'sha256sum', 'sleep'].map((name) => join('/bin', name)),
   ]
-  return withLibraries(IMAGES.valkey, programs, {}, ['WORKDIR /data'])
+  return withLibraries([IMAGES.valkey], programs, {}, ['WORKDIR /data'])
+}
+
+const MODULE_OR_DATA = /^(lib\/[^/]+\.so$|share\/|ssl\/openssl\.cnf$)/
+
+/** conda-forge's build, with the tools that the plain example's script uses. */
+async function postgres18(): Promise<Archive> {
+  const prefix = dirname(await fromCondaForge('postgresql=18.6'))
+  const ofServer = 'postgres initdb pg_ctl pg_controldata pg_basebackup pg_rewind'
+  const ofClients = 'psql pg_isready pg_dump pg_dumpall pg_restore openssl'
+  const programs = [
+    ...`${ofServer} ${ofClients}`.split(' ').map((name) => join(prefix, 'bin', name)),
+    ...['sh', 'cat', 'chmod', 'mkdir', 'mv', 'rm', 'sleep'].map((name) => join('/bin', name)),
+  ]
+  const files: Record<string, string> = { '/etc/passwd': join(import.meta.dirname, 'postgres.passwd') }
+  // The paths of modules and data are compiled in, so they stay the same. In the image, every user can read them.
+  for (const name of ['postgresql', 'libpq', 'tzdata', 'openssl']) {
+    const needed = (await listCondaFiles(prefix, name)).filter((path) => MODULE_OR_DATA.test(path))
+    for (const path of needed) files[join(prefix, path)] = join(prefix, path)
+  }
+  return withLibraries([IMAGES.postgres18, IMAGES.plainPostgres18], programs, files, [])
 }
 
 /** From Debian 13, because Debian 12's PgBouncer does not know `auth_dbname`, which CloudNativePG sets. */
@@ -191,12 +214,12 @@ const pgbouncer = (): Promise<Archive> =>
 
 /** An image of this machine's programs and their libraries. It builds and loads much faster than one on Debian. */
 const withLibraries = (
-  image: string,
+  names: Archive['names'],
   programs: readonly string[],
   files: Readonly<Record<string, string>>,
   instructions: readonly string[],
 ): Promise<Archive> =>
-  build([image], [...programs, ...Object.values(files)], async (scratch) => {
+  build(names, [...programs, ...Object.values(files)], async (scratch) => {
     const root = join(scratch, 'context/root')
     const copy = (from: string, to: string) => cp(from, join(root, to), { dereference: true })
     for (const program of programs) {

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { rm, writeFile } from 'node:fs/promises'
+import { glob, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { succeed } from '../processes/command.ts'
 import { cacheFolder, report, withLock } from './cache.ts'
@@ -22,4 +22,11 @@ export async function fromCondaForge(...packages: readonly string[]): Promise<st
     await writeFile(finished, '')
   })
   return join(prefix, 'bin')
+}
+
+/** The files of one installed package, relative to the environment's prefix. */
+export async function listCondaFiles(prefix: string, name: string): Promise<readonly string[]> {
+  for await (const record of glob(join(prefix, 'conda-meta', `${name}-[0-9]*.json`)))
+    return JSON.parse(await readFile(record, 'utf8')).files
+  throw new Error(`${prefix} has no package ${name}`)
 }
