@@ -154,7 +154,8 @@ function createIndex(clusters: readonly Json[], roles: readonly Json[]) {
   let logins: ReadonlyMap<Source, string> | undefined
   return {
     place,
-    findReaders: (secretName: string) => findBySecret(secretName, undefined).map(place),
+    findReaders: (secretName: string, namespace?: string, limit?: number) =>
+      findBySecret(secretName, namespace, limit).map(place),
     /** A role that can log in, of which this one is a member, directly or through others. */
     findLoginAbove(source: Source): string | undefined {
       logins ??= traceMemberships(sources, (each) => canLogIn(place(each)))

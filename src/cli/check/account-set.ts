@@ -7,6 +7,7 @@ import { warnOfBroadRole } from '../../operator/servers/broad-roles.ts'
 import type { AccountSetManifest, DeclaredUser } from './account-set-manifest.ts'
 import type { Input } from './input.ts'
 import { fullName, type LoginManifest } from './login-manifest.ts'
+import { warnOfManagedLogin } from './managed-login.ts'
 import { mayBeSame } from './namespaces.ts'
 import { distinct, failed, type Outcome, quote } from './outcome.ts'
 
@@ -33,6 +34,7 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
       ),
       ...accounts.map(warnOfAdoptedPair),
       ...(server.engine === 'postgresql' ? accounts.flatMap(warnOfBroadRoles) : []),
+      warnOfManagedLogin(set, input),
       ...set.users.map((user) => findUnlisted(user, input)),
     ]),
   }

@@ -1,5 +1,5 @@
 /** The README, the tutorial and docs/account-sets.md. They share one example: a PostgreSQL that has no operator. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
@@ -164,15 +164,70 @@ test('an existing user moves to a Login, and its password works until the revoke
   expect(await psql(uri, count)).toBe('reporting-a|0')
 })
 
-test("the example for CloudNativePG comes up, and the operator verifies the server's certificate", async () => {
-  await kubectl('-n shop wait --for=condition=Ready --timeout=5m login/billing')
-  expect(await psql(await deliveredUri('billing'), 'select session_user, user')).toBe('web-a|app')
-  const { status } = await get('-n db accountset billing')
-  expect(status.users).toMatchObject(Array(3).fill({ state: 'Applied' }))
+describe('the example for CloudNativePG', () => {
+  const CLUSTER = '-n db cluster/billing'
+  const on = (host: string, password: string) => `postgresql://jane:${password}@${host}.db.svc/app`
+  const onStandby = async (sql: string) =>
+    (await kubectl('-n db exec billing-2 -c postgres -- psql -qAtc', sql)).trim()
+
+  async function mintForJane(): Promise<string> {
+    const password = (await kubectl('mint -n db billing.jane --wait -o password')).trim()
+    passwords.push(password)
+    return password
+  }
+
+  /** CloudNativePG goes through all managed roles at once, and then reports the new one. */
+  async function reconcileRoles(): Promise<void> {
+    const { roles = [] } = (await get(CLUSTER)).spec.managed
+    await patch(CLUSTER, { spec: { managed: { roles: [...roles, { name: 'another' }] } } })
+    await retry(async () =>
+      expect((await get(CLUSTER)).status.managedRolesStatus.passwordStatus).toHaveProperty('another'),
+    )
+  }
+
+  test("comes up on PostgreSQL 18, and the operator verifies the servers' certificates", async () => {
+    await kubectl(`wait --for=condition=Ready --timeout=5m ${CLUSTER}`)
+    await kubectl('-n shop wait --for=condition=Ready --timeout=5m login/billing')
+    const sql = "select session_user, user, current_setting('server_version_num')::int / 10000"
+    expect(await psql(await deliveredUri('billing'), sql)).toBe('web-a|app|18')
+    await retry(async () => {
+      const { status } = await get('-n db accountset billing')
+      expect(status.users).toMatchObject(Array(3).fill({ state: 'Applied' }))
+      expect(status.users.flatMap(({ warnings = [] }: Anything) => warnings)).toEqual([])
+    })
+  })
+
+  test('after the Cluster has reconciled its roles, a revoke ends a session on the standby', async () => {
+    const password = await mintForJane()
+    const standby = on('billing-ro', password)
+    await retry(async () => expect(await psql(standby, 'select pg_is_in_recovery()')).toBe('t'))
+    const session = psql(standby, 'select pg_sleep(300)')
+    const count = "select count(*) from pg_stat_activity where usename = 'jane'"
+    await retry(async () => expect(await onStandby(`${count} and wait_event = 'PgSleep'`)).toBe('1'))
+
+    await reconcileRoles()
+    await kubectl('revoke -n db billing.jane --wait')
+    expect(await onStandby(count)).toBe('0')
+    expect(await session).toContain('terminating connection due to administrator command')
+    for (const host of ['billing-rw', 'billing-ro'])
+      expect(await psql(on(host, password))).toContain('password authentication failed')
+  })
+
+  test("the person reads the application's later tables, and neither writes them nor reads verifiers", async () => {
+    const application = await deliveredUri('billing')
+    const create = 'create table invoices (); create schema later; create table later.payments ()'
+    expect(await psql(application, create)).toBe('')
+
+    const jane = on('billing-rw', await mintForJane())
+    expect(await psql(jane, 'select count(*) from invoices, later.payments')).toBe('0')
+    expect(await psql(jane, 'delete from invoices')).toContain('permission denied')
+    expect(await psql(jane, 'select from pg_authid')).toContain('permission denied')
+  })
 })
 
 test('no password or verifier is in a log, an Event or a status', async () => {
-  passwords.push(atob((await get('-n db secret orders-admin')).data.password))
+  for (const admin of ['orders-admin', 'billing-app'])
+    passwords.push(atob((await get(`-n db secret ${admin}`)).data.password))
   const texts = await Promise.all([
     kubectl('-n mintonce logs -l app.kubernetes.io/name=mintonce --tail=-1'),
     kubectl('get accountsets,logins,events,credentials -A -o json'),

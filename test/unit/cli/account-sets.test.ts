@@ -18,7 +18,7 @@ describe('the examples', () => {
   test.each([
     [['postgresql/database', 'postgresql/orders', 'postgresql/shop'], 4],
     [['postgresql/shop'], 1],
-    [['cloudnative-pg'], 4],
+    [['cloudnative-pg'], 2],
     [['mysql'], 2],
     [['mariadb'], 2],
   ])('%j pass the check without a warning', async (names, count) => {
@@ -230,6 +230,17 @@ describe('doctor', () => {
       'a user has a warning',
       (cluster) => set(accountSet(cluster).status.users[0], { warnings: ['app can log in'] }),
       /^warning account-sets accountset\/orders in db: orders.web-a: app can log in/,
+    ],
+    [
+      "CloudNativePG manages the operator's login",
+      (cluster) =>
+        cluster.add({
+          apiVersion: 'postgresql.cnpg.io/v1',
+          kind: 'Cluster',
+          metadata: { name: 'orders', namespace: 'db' },
+          spec: { managed: { roles: [{ name: 'mintonce', passwordSecret: { name: 'orders-admin' } }] } },
+        }),
+      /^warning account-sets .* is a managed role of Cluster "orders".* => remove the role from managed.roles/,
     ],
     [
       'an account has no role',
