@@ -1,5 +1,5 @@
 import { appendFileSync } from 'node:fs'
-import type { Reporter, SerializedError, TestModule } from 'vitest/node'
+import type { Reporter, SerializedError, TestCase, TestModule, TestSuite } from 'vitest/node'
 
 function inShort(name: string, error: SerializedError | undefined): readonly string[] {
   const places = error?.stacks?.slice(0, 3).map(({ file, line }) => `${file}:${line}`) ?? []
@@ -19,25 +19,46 @@ function recordTimes(modules: readonly TestModule[]): void {
   appendFileSync(file, lines.join(''))
 }
 
-/** Ends a run with the lines that CI reads: each failure in short, and the count. A function: vitest calls its default export with `new`. */
+/**
+ * Prints the lines that CI reads: each failure in short as soon as it happens, and the count at the end.
+ * It is a function, because vitest calls its default export with `new`.
+ */
 export default function tally(): Reporter {
+  const shown = new Set<string>()
+
+  function show(id: string, name: string, error: SerializedError | undefined): void {
+    if (shown.has(id)) return
+    shown.add(id)
+    for (const line of inShort(name, error)) console.log(`failure: ${line}`)
+  }
+
+  function showTest(test: TestCase): void {
+    const { state, errors } = test.result()
+    if (state === 'failed') show(test.id, `${test.module.relativeModuleId} > ${test.fullName}`, errors?.[0])
+  }
+
+  /** What breaks outside of a test, a `beforeAll` for example, is a failure too: its tests are skipped. */
+  function showGroup(group: TestModule | TestSuite): void {
+    const { relativeModuleId } = group.type === 'module' ? group : group.module
+    for (const [index, error] of group.errors().entries())
+      show(`${group.id} ${index}`, relativeModuleId, error)
+  }
+
   return {
+    onTestCaseResult: showTest,
+    onTestSuiteResult: showGroup,
+    onTestModuleEnd: showGroup,
     onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly SerializedError[]) {
       recordTimes(modules)
       const tests = modules.flatMap((module) => [...module.children.allTests()])
-      const withState = (state: string) => tests.filter((test) => test.result().state === state)
-      // What breaks outside of a test, a `beforeAll` for example, is a failure too: its tests are skipped.
-      const failures = [
-        ...withState('failed').map((test) => inShort(test.fullName, test.result().errors?.[0])),
-        ...modules.flatMap((module) =>
-          [module, ...module.children.allSuites()].flatMap((part) =>
-            part.errors().map((error) => inShort(module.moduleId, error)),
-          ),
-        ),
-        ...unhandledErrors.map((error) => inShort('outside of any test', error)),
-      ]
-      for (const line of failures.flat()) console.log(`failure: ${line}`)
-      console.log(`${withState('passed').length} passed, ${failures.length} failed`)
+      // The count must not depend on the events above, which a killed worker does not send.
+      for (const test of tests) showTest(test)
+      for (const group of modules.flatMap((module) => [module, ...module.children.allSuites()]))
+        showGroup(group)
+      for (const [index, error] of unhandledErrors.entries())
+        show(`unhandled ${index}`, 'outside of any test', error)
+      const passed = tests.filter((test) => test.result().state === 'passed')
+      console.log(`${passed.length} passed, ${shown.size} failed`)
     },
   }
 }
