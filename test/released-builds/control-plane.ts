@@ -1,4 +1,5 @@
-/** The suite's one real control plane, for what the sandbox lacks: the Login's CRD, workloads and the aggregation layer. */
+/** A real control plane, for what the sandbox lacks: CRDs, admission policies, workloads and the aggregation layer. */
+import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { inject, vi } from 'vitest'
@@ -14,7 +15,7 @@ import type { RunningEntry } from '../support/processes/entry.ts'
 import type { Version } from '../support/tools/releases.ts'
 import { openShell, startServer, type Versions } from './installation.ts'
 
-/** There is no node, so the server and the helper are processes of the test. */
+/** There is no node, so the server, the helper and the operator are processes of the test. */
 const NEEDS_PODS = /^(Deployment|Service|APIService|NetworkPolicy|PodDisruptionBudget)$/
 
 export type RealCluster = Awaited<ReturnType<typeof startRealCluster>>
@@ -24,6 +25,7 @@ export async function startRealCluster() {
   const admin = adminOf(plane.adminFetch)
   const tls = await plane.serverCertificateFor([SERVICE_HOST, 'localhost'])
   const helper = join(plane.folder, 'helper.kubeconfig')
+  const operator = join(plane.folder, 'operator.kubeconfig')
   let running: { version: Version; server: RunningEntry } | undefined
 
   async function writeKubeconfig(file: string, namespace: string, user?: object): Promise<string> {
@@ -42,13 +44,18 @@ export async function startRealCluster() {
       key === 'subresources' ? undefined : value,
     )
     const objects = [JSON.parse(engine)]
-    for (const folder of ['deploy/standalone', 'deploy/logins']) {
+    const hasOperator = existsSync(join(inject(version), 'deploy/operator'))
+    for (const folder of hasOperator ? ['deploy/complete'] : ['deploy/standalone', 'deploy/logins']) {
       const built = await succeed(inject('kubectl'), ['kustomize', join(inject(version), folder)])
       objects.push(...objectsIn(built).filter(({ kind }) => !NEEDS_PODS.test(kind)))
     }
     await plane.apply(objects)
     await plane.kubectl(['wait', '--for=condition=Established', 'crd', '--all'])
     await writeKubeconfig(helper, 'mintonce', { token: await plane.tokenOf('mintonce', 'mintonce-logins') })
+    if (hasOperator)
+      await writeKubeconfig(operator, 'mintonce', {
+        token: await plane.tokenOf('mintonce', 'mintonce-operator'),
+      })
 
     const tokenFile = join(plane.folder, 'function.token')
     await writeFile(tokenFile, await plane.tokenOf('mintonce', 'mintonce'))
@@ -78,7 +85,15 @@ export async function startRealCluster() {
       NAMESPACE: metadata.name,
       KUBECONFIG: await writeKubeconfig(join(folder, 'admin.kubeconfig'), metadata.name),
       HELPER: helper,
+      OPERATOR: operator,
     })
+  }
+
+  /** The helper's command line. Its clock starts at `time`, whatever today's date is. */
+  function helperAt(version: Version, time: number, flags: readonly string[] = []): [string, ...string[]] {
+    const clock = `data:text/javascript,const { now } = Date; Date.now = () => now() + ${time - Date.now()}`
+    const cli = join(inject(version), 'dist/cli.js')
+    return [process.execPath, '--import', clock, cli, 'deliver', '--kubeconfig', helper, ...flags]
   }
 
   async function stop(): Promise<void> {
@@ -88,5 +103,5 @@ export async function startRealCluster() {
       await plane.stop()
     }
   }
-  return { plane, admin, helper, install, shell, stop }
+  return { plane, admin, helperAt, operator, install, shell, stop }
 }

@@ -70,6 +70,7 @@ afterAll(scratch.remove)
 
 const CRD = join(import.meta.dirname, '../support/control-plane/crd-applicationdefinition.yaml')
 const programsOf = (release: Release) => join(import.meta.dirname, 'programs', release)
+const valueFilesOf = (release: Release) => globSync(join(programsOf(release), 'values*.yaml')).sort()
 
 /** Builds an overlay that has a version's manifests beside it. */
 const kustomize = (version: Version, overlay: object): Promise<readonly Anything[]> =>
@@ -92,6 +93,7 @@ async function buildOverlay(version: Version, overlay: object) {
 const BASES: readonly (readonly [RegExp, ...string[]])[] = [
   [/^deploy\/crd/, 'crd.yaml'],
   [/^deploy\/logins\//, 'deploy/logins'],
+  [/^deploy\/operator\//, 'deploy/operator'],
   [/^deploy\/standalone\/(?!rights)/, 'deploy/standalone'],
   [/^knative\/eventing\//, 'knative', 'knative/eventing'],
   [/^knative/, 'knative'],
@@ -209,6 +211,7 @@ const MORE_VALUES: Partial<Record<Release, readonly string[]>> = {
     '-f values-host-network.yaml',
     '-f values-monitoring.yaml',
   ],
+  d0388ec: ['--set operator.enabled=true', '-f values-page.yaml', '-f values-monitoring.yaml'],
 }
 
 /** Flags that must leave out objects, and the flags to compare them with. */
@@ -218,12 +221,17 @@ const LEFT_OUT: Partial<Record<Release, readonly string[][]>> = {
     ['--set variant=standalone -f values.yaml', '--set logins.enabled=true'],
     ['--set variant=platform -f values-gke.yaml', '--set variant=platform'],
   ],
+  d0388ec: [
+    ['', '--set operator.enabled=true'],
+    ['--set variant=standalone -f values.yaml', '--set operator.enabled=true'],
+    ['-f values-monitoring.yaml --set operator.enabled=false', '-f values-monitoring.yaml'],
+  ],
 }
 
 describe.each(RELEASES.filter((release) => release !== '0fe9416'))('the release files of %s', (release) => {
   test('the install files keep every field', () => expectNothingLost(release, readInstallFiles))
 
-  const valueFiles = globSync(join(programsOf(release), 'values*.yaml')).sort()
+  const valueFiles = valueFilesOf(release)
   const variants = Object.keys(load(release, 'dev/release/manifests.ts').VARIANTS)
   test.each([
     '',
@@ -247,13 +255,14 @@ describe.each(RELEASES.filter((release) => release !== '0fe9416'))('the release 
   )
 
   if (release in MORE_VALUES)
-    test('the files of values set every value of the chart', () => {
+    test('the files of values, with those of earlier releases, set every value of the chart', () => {
       const pathsIn = (value: Anything, path = ''): string[] =>
         value?.constructor === Object
           ? [path, ...Object.entries(value).flatMap(([key, item]) => pathsIn(item, `${path}.${key}`))]
           : [path]
       const read = (file: string) => pathsIn(parse(readFileSync(file, 'utf8')))
-      const used = new Set(['.variant', ...valueFiles.flatMap(read)])
+      const upToThis = RELEASES.slice(0, RELEASES.indexOf(release) + 1)
+      const used = new Set(['.variant', ...upToThis.flatMap(valueFilesOf).flatMap(read)])
       expect(
         read(join(inject(release), 'dev/release/chart/values.yaml')).filter((path) => !used.has(path)),
       ).toEqual([])

@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { collectionOf, fixture, loaderOf } from '../support/fixtures.ts'
 import { type Anything, decode } from '../support/kube.ts'
 import { accepts } from '../support/passwords/verify.ts'
@@ -110,13 +110,9 @@ function runEngines(): void {
   })
 }
 
-/** The helper's command line. Its clock starts `days` after the samples were made, whatever today's date is. */
-function helperAt(version: Version, days: number, ...flags: string[]): [string, ...string[]] {
-  const offset = Date.parse(madeAt) + days * 86_400_000 - Date.now()
-  const clock = `data:text/javascript,const { now } = Date; Date.now = () => now() + ${offset}`
-  const cli = join(inject(version), 'dist/cli.js')
-  return [process.execPath, '--import', clock, cli, 'deliver', '--kubeconfig', cluster.helper, ...flags]
-}
+/** The helper's command line, `days` after the samples were made. */
+const helperAt = (version: Version, days: number, ...flags: string[]) =>
+  cluster.helperAt(version, Date.parse(madeAt) + days * 86_400_000, flags)
 
 /** A sample as it is now. */
 async function inspect(sample: Anything) {

@@ -9,7 +9,7 @@ import { cachedFolder, report } from './cache.ts'
 import { program } from './programs.ts'
 
 /** Each has a folder in `programs`. */
-export const RELEASES = ['0fe9416', 'd68a1e7', 'bccfe7f'] as const
+export const RELEASES = ['0fe9416', 'd68a1e7', 'bccfe7f', 'd0388ec'] as const
 /** The test node upgrades from this release's image and manifests. */
 export const UPGRADED_RELEASE: Release = 'bccfe7f'
 

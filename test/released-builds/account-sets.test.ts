@@ -1,0 +1,309 @@
+/**
+ * An upgrade from format 4, on a real API server and one server of each kind. Today's operator takes the users over,
+ * and then the released one runs beside it. The tests build on each other.
+ */
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from 'vitest'
+import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
+import { setsIn } from '../support/control-plane/account-set-place.ts'
+import { GROUP } from '../support/control-plane/aggregated.ts'
+import type { Client } from '../support/databases/server.ts'
+import type { Anything } from '../support/kube.ts'
+import { startApiProxy } from '../support/network/api-proxy.ts'
+import { kubeconfig } from '../support/network/kubeconfig-file.ts'
+import { startProgram } from '../support/processes/program.ts'
+import {
+  loadSets,
+  type StoredAccount,
+  type StoredSets,
+  storedSets,
+} from '../support/samples/stored-account-sets.ts'
+import { sized } from '../support/soak.ts'
+import type { Version } from '../support/tools/releases.ts'
+import { type RealCluster, startRealCluster } from './control-plane.ts'
+import { expectLoginsTakenOver } from './stored-logins.ts'
+import { isAlive, type Site, SOON, type StoredServer, startStoredServer } from './stored-server.ts'
+
+const ROUNDS = sized({ usual: 2, full: 25 })
+
+let cluster: RealCluster
+let sites: readonly Site[]
+let today: Operator
+let released: Operator
+const stops: (() => Promise<unknown>)[] = []
+
+afterAll(async () => {
+  for (const stop of stops.reverse()) await stop()
+})
+
+beforeAll(async () => {
+  async function startCluster(): Promise<void> {
+    cluster = await startRealCluster()
+    stops.push(cluster.stop)
+    await cluster.install('today')
+  }
+  const isInstalled = startCluster()
+  async function openSite(stored: StoredSets): Promise<Site> {
+    const server = await startStoredServer(stored)
+    stops.push(server.stop)
+    await isInstalled
+    const sets = await loadSets(cluster.admin, stored)
+    for (const set of sets) await createAdminSecret(set, server)
+    return { ...stored, sets, server, sessions: await openSessions(stored, server) }
+  }
+  const opening = Promise.all(storedSets.map(openSite))
+  await Promise.all([opening, isInstalled])
+  sites = await opening
+}, 900_000)
+
+function createAdminSecret({ metadata, spec }: Anything, { endpoint }: StoredServer) {
+  const { username, password, host, port, tls } = endpoint
+  return cluster.admin.create(`/api/v1/namespaces/${metadata.namespace}/secrets`, {
+    metadata: { name: spec.server.adminSecret },
+    stringData: { username, password, host, port: String(port), 'ca.crt': tls.ca },
+  })
+}
+
+/** The AccountSet `behind` has work left, and the others have none. */
+const isBehind = ({ credential }: StoredAccount) => credential.startsWith('behind.')
+/** Another AccountSet has adopted its user, so the password in its Secret has ended. */
+const isFormerOwner = ({ credential }: StoredAccount) => credential === 'legacy.taken'
+
+async function openSessions({ accounts }: StoredSets, server: StoredServer) {
+  const sessions = new Map<string, Client>()
+  for (const account of accounts) {
+    const { credential, username, password, oldPassword } = account
+    const isLocked = credential.startsWith('behind.unfinished')
+    if (isLocked || isFormerOwner(account)) continue
+    const working = isBehind(account) ? (oldPassword ?? password) : password
+    if (working) sessions.set(username, await server.connect(username, working))
+  }
+  return sessions
+}
+
+const onEachSite = (check: (site: Site) => Promise<void>) => Promise.all(sites.map(check))
+
+type Operator = Awaited<ReturnType<typeof startOperator>>
+
+/** With today's rights. A proxy notes its calls to Kubernetes. */
+async function startOperator(version: Version) {
+  const access = await openKubeconfig({ path: cluster.operator })
+  const proxy = await startApiProxy((request) => access.fetch(request))
+  stops.push(proxy.stop)
+  const file = join(cluster.plane.folder, `operator-${version}.kubeconfig`)
+  await kubeconfig(file, { cluster: { server: proxy.url } })
+  const cli = join(inject(version), 'dist/cli.js')
+  const { stop } = await startProgram(
+    [process.execPath, cli, 'operator', '--kubeconfig', file, '--resync=1s'],
+    {
+      ready: /"event":"started"/,
+    },
+  )
+  stops.push(stop)
+
+  /** Waits until each AccountSet has had a whole new pass. A pass that a resync starts reads the admin Secret first. */
+  async function passes(): Promise<void> {
+    const start = proxy.calls().length
+    const reads = sites
+      .flatMap(({ sets }) => sets)
+      .map(
+        ({ metadata, spec }) =>
+          `GET /api/v1/namespaces/${metadata.namespace}/secrets/${spec.server.adminSecret}`,
+      )
+    function findMissing(): readonly string[] {
+      const calls = proxy.calls().slice(start)
+      return reads.filter((read) => calls.filter((call) => call === read).length < 2)
+    }
+    await expect.poll(findMissing, SOON).toEqual([])
+  }
+  return { stop, passes, writes: () => proxy.calls().filter((call) => !call.startsWith('GET ')) }
+}
+
+const readSet = ({ engine }: Site, name: string) => cluster.admin.get(`${setsIn(engine)}/${name}`)
+const credentialPath = ({ engine }: Site, name: string) =>
+  `/apis/${GROUP}/v1alpha1/namespaces/${engine}/credentials/${name}`
+
+/** Mints or revokes, and waits until the Credential says that it is applied. Returns the password. */
+async function issue(site: Site, verb: 'mint' | 'revoke', name: string): Promise<string> {
+  const path = credentialPath(site, name)
+  const { status } = await cluster.admin.create(`${path}/${verb}`, {})
+  const readApplied = async () => (await cluster.admin.get(path)).status.conditions[0]
+  await expect.poll(readApplied, SOON).toMatchObject({ status: 'True' })
+  return status.password
+}
+
+/** Mints a password, logs in, and revokes it. */
+async function mintAndRevoke(site: Site, credential: string, username: string): Promise<void> {
+  const password = await issue(site, 'mint', credential)
+  const session = await site.server.connect(username, password)
+  await issue(site, 'revoke', credential)
+  expect([await isAlive(session), await site.server.admits(username, password)], site.engine).toEqual([
+    false,
+    false,
+  ])
+}
+
+/** The only statement that a settled user may get, and only once. */
+const STOPS_EXPIRY = /^ALTER USER \S+ PASSWORD EXPIRE NEVER$/
+
+async function expectUntouched(site: Site, accounts: Site['accounts']): Promise<void> {
+  const { server, sessions } = site
+  const writesTo = await server.readWrites()
+  for (const account of accounts) {
+    const { credential, username, password, oldPassword, note } = account
+    const where = `${site.engine}: ${credential}`
+    const [first = '', ...others] = writesTo(username)
+    expect.soft(STOPS_EXPIRY.test(first) ? others : writesTo(username), where).toEqual([])
+    expect.soft(await server.readNote(username), where).toEqual(JSON.parse(note).mintonce)
+    if (oldPassword) expect.soft(await server.admits(username, oldPassword), where).toBe(false)
+    if (password && !isFormerOwner(account))
+      expect
+        .soft([await server.admits(username, password), await isAlive(sessions.get(username))], where)
+        .toEqual([true, true])
+  }
+}
+
+const settledIn = ({ accounts }: Site) => accounts.filter((account) => !isBehind(account))
+
+/** What programs read of a status. */
+const factsIn = ({ status }: Anything) => ({
+  users: status.users.map(({ credential, username, secretVersion, state, hasOtherPassword }: Anything) => ({
+    credential,
+    username,
+    secretVersion,
+    state,
+    hasOtherPassword,
+  })),
+  conditions: status.conditions.map(({ type, status, reason, lastTransitionTime }: Anything) => ({
+    type,
+    status,
+    reason,
+    lastTransitionTime,
+  })),
+})
+
+describe("today's operator", () => {
+  test('finds each stored AccountSet whole under the new CRD', () =>
+    onEachSite(async (site) => {
+      for (const { metadata, spec, status } of site.sets) {
+        const stored = await readSet(site, metadata.name)
+        expect([stored.spec, stored.status.users], metadata.name).toEqual([spec, status.users])
+      }
+    }))
+
+  test("waits for the released operator's lock on a user", async () => {
+    const locks = await Promise.all(sites.map(({ server }) => server.takeLock()))
+    onTestFinished(() => {
+      for (const { close } of locks) close()
+    })
+    today = await startOperator('today')
+    await onEachSite(async (site) => {
+      const { username } = site.lock
+      const { metadata } = await cluster.admin.get(credentialPath(site, `behind.${username}`))
+      const readUsers = async () => (await readSet(site, 'behind')).status.users
+      const hasTried = expect.objectContaining({ username, secretVersion: metadata.resourceVersion })
+      await expect.poll(readUsers, SOON).toContainEqual(hasTried)
+      expect(await readUsers()).toContainEqual(expect.objectContaining({ username, state: 'Pending' }))
+      expect(await site.server.passwordChanges(username), site.engine).toEqual([])
+    })
+  })
+
+  test('finishes what the released operator has left, each thing once', () =>
+    onEachSite(async (site) => {
+      const { server, sessions, engine } = site
+      const readReady = async () => (await readSet(site, 'behind')).status.conditions[0]
+      await expect.poll(readReady, SOON).toMatchObject({ reason: 'Applied' })
+
+      for (const { credential, username, password, oldPassword, note } of site.accounts.filter(isBehind)) {
+        const where = `${engine}: ${credential}`
+        if (oldPassword) expect.soft(await server.admits(username, oldPassword), where).toBe(false)
+        if (password)
+          expect.soft(await server.admits(username, password), where).toBe(username !== 'late-removal')
+        const { unfinishedRevokeId: begun } = JSON.parse(note).mintonce
+        const { revokeId, unfinishedRevokeId } = await server.readNote(username)
+        if (begun) expect.soft([revokeId, unfinishedRevokeId], where).toEqual([begun, undefined])
+      }
+      for (const [username, changes, keepsSession] of [
+        ['late-mint', ['set'], true],
+        ['late-revoke', ['ended'], false],
+        ['late-revoke-and-mint', ['ended', 'set'], false],
+        ['late-removal', ['ended'], false],
+      ] as const) {
+        const found = [await server.passwordChanges(username), await isAlive(sessions.get(username))]
+        expect.soft(found, `${engine}: ${username}`).toEqual([changes, keepsSession])
+      }
+    }))
+
+  test('leaves every settled user, its Secret and its state as they are', async () => {
+    await today.passes()
+    await onEachSite(async (site) => {
+      await expectUntouched(site, settledIn(site))
+      for (const set of site.sets.filter(({ metadata }) => metadata.name !== 'behind'))
+        expect.soft(factsIn(await readSet(site, set.metadata.name))).toEqual(factsIn(set))
+    })
+    expect(new Set(today.writes().filter((call) => call.includes('/secrets')))).toEqual(
+      new Set(
+        sites.map(({ engine }) => `DELETE /api/v1/namespaces/${engine}/secrets/behind.late-removal.account`),
+      ),
+    )
+  })
+})
+
+describe('beside the operator of d0388ec', () => {
+  const bothPass = () => Promise.all([today.passes(), released.passes()])
+
+  /** Every write to the users of these servers so far. */
+  const readAllWrites = () =>
+    Promise.all(
+      sites.map(async ({ server, accounts }) => {
+        const writesTo = await server.readWrites()
+        return accounts.flatMap(({ username }) => writesTo(username))
+      }),
+    )
+
+  /** In `shop`, a Login waits for sessions, so each pass reports when it has counted them. */
+  const statusWritesOf = ({ writes }: Operator) =>
+    writes().filter((call) => /accountsets\/(?!shop\/)/.test(call))
+
+  test("neither repeats nor undoes the other's work, in the database or in the status", async () => {
+    await onEachSite((site) => mintAndRevoke(site, 'behind.late-revoke', 'late-revoke'))
+    await today.passes()
+    const before = { database: await readAllWrites(), status: statusWritesOf(today) }
+    released = await startOperator('d0388ec')
+    await bothPass()
+    expect(await readAllWrites()).toEqual(before.database)
+    expect([statusWritesOf(today), statusWritesOf(released)]).toEqual([before.status, []])
+  })
+
+  test('each mint and each revoke works, and is applied once', async () => {
+    const racing = { 'orders.unissued': 'unissued', 'orders.revoked': 'revoked' }
+    const rounds = Array.from({ length: ROUNDS }, () => ['set', 'ended'])
+    await onEachSite(async (site) => {
+      for (const _ of rounds)
+        await Promise.all(Object.entries(racing).map((names) => mintAndRevoke(site, ...names)))
+    })
+    await bothPass()
+    await onEachSite(async (site) => {
+      for (const username of Object.values(racing))
+        expect(await site.server.passwordChanges(username), `${site.engine}: ${username}`).toEqual(
+          rounds.flat(),
+        )
+      await expectUntouched(
+        site,
+        settledIn(site).filter(({ credential }) => !(credential in racing)),
+      )
+    })
+  })
+
+  test("today's helper leaves settled Logins alone, and finishes the others", () =>
+    expectLoginsTakenOver(cluster, sites))
+
+  test("after a rollback, the released operator mints and revokes over today's work", async () => {
+    expect(await today.stop('SIGTERM')).toBe(0)
+    await onEachSite(async (site) => {
+      const before = await site.server.passwordChanges('late-revoke')
+      await mintAndRevoke(site, 'behind.late-revoke', 'late-revoke')
+      expect(await site.server.passwordChanges('late-revoke')).toEqual([...before, 'set', 'ended'])
+    })
+  })
+})

@@ -1,0 +1,2 @@
+operator: { enabled: true }
+monitoring: { serviceMonitor: true, alerts: true, namespaces: [observability] }

@@ -1,0 +1,2 @@
+ui: { enabled: true }
+env: { MINTONCE_LOG_LEVEL: debug }

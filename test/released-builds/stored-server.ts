@@ -1,0 +1,122 @@
+/** A real server that holds the users of format 4, and logs what the operator's login does to them. */
+import { startMariadb, startMysql } from '../support/databases/mysql.ts'
+import { startPostgresql } from '../support/databases/postgresql.ts'
+import type { Client, DatabaseServer } from '../support/databases/server.ts'
+import type { Anything } from '../support/kube.ts'
+import { type StoredSets, usersIn } from '../support/samples/stored-account-sets.ts'
+
+interface Dialect {
+  readonly start: () => Promise<DatabaseServer>
+  readonly startLog: string
+  readonly readLog: (server: DatabaseServer) => Promise<readonly string[]>
+  readonly setsPassword: RegExp
+  readonly endsPassword: RegExp
+  readonly selectNote: (username: string) => string
+  readonly lock: (key: StoredSets['lock']['key']) => string
+  /** An advisory lock holds only in one database. */
+  readonly adminDatabase: string
+}
+
+const POSTGRESQL: Dialect = {
+  start: () => startPostgresql('debian'),
+  startLog: "ALTER ROLE mintonce SET log_statement = 'all'",
+  async readLog({ asAdmin }) {
+    const [row] = await asAdmin("SELECT pg_read_file('../server.log') AS log")
+    // The further lines of an entry are indented.
+    const entries = String(row?.log).split(/\n(?=\S)/)
+    return entries.flatMap((entry) => /LOG: +(?:statement|execute \S+): (.*)/s.exec(entry)?.[1] ?? [])
+  },
+  setsPassword: /PASSWORD E?'/,
+  endsPassword: /PASSWORD NULL/,
+  selectNote: (username) =>
+    `SELECT shobj_description(oid, 'pg_authid') AS note FROM pg_roles WHERE rolname = '${username}'`,
+  lock: (key) => `SELECT pg_advisory_lock(${key})`,
+  adminDatabase: 'postgres',
+}
+
+const MYSQL: Dialect = {
+  start: () => startMysql(),
+  startLog: "SET GLOBAL log_output = 'TABLE', GLOBAL general_log = 1",
+  async readLog({ asAdmin }) {
+    const rows = await asAdmin('SELECT CONVERT(argument USING utf8mb4) AS statement FROM mysql.general_log')
+    return rows.map(({ statement }) => String(statement))
+  },
+  setsPassword: /IDENTIFIED.*ACCOUNT UNLOCK/s,
+  endsPassword: /IDENTIFIED.*ACCOUNT LOCK/s,
+  selectNote: (username) => `SELECT note FROM mintonce.users WHERE username = '${username}'`,
+  lock: (key) => `DO GET_LOCK('${key}', 60)`,
+  adminDatabase: 'mintonce',
+}
+
+const DIALECTS = { postgresql: POSTGRESQL, mysql: MYSQL, mariadb: { ...MYSQL, start: () => startMariadb() } }
+
+const WRITE = /(^|;)\s*(ALTER|COMMENT|CREATE|DELETE|DROP|GRANT|INSERT|REPLACE|REVOKE|SET|UPDATE)\b/
+const REFUSED = /authentication failed|not permitted to log in|Access denied/
+
+export type StoredServer = Awaited<ReturnType<typeof startStoredServer>>
+
+/** One kind of server with its samples. */
+export interface Site extends StoredSets {
+  readonly server: StoredServer
+  /** By user name. They were opened before any operator started. */
+  readonly sessions: ReadonlyMap<string, Client>
+}
+
+export const SOON = { timeout: 120_000, interval: 100 }
+
+export const isAlive = (session: Client | undefined) =>
+  session?.query('SELECT 1').then(
+    () => true,
+    () => false,
+  )
+
+export async function startStoredServer(stored: StoredSets) {
+  const dialect = DIALECTS[stored.engine]
+  const server = await dialect.start()
+  const { username, password = '' } = server.endpoint
+  const connectAsOperator = () => server.connect(username, password, { database: dialect.adminDatabase })
+
+  // On PostgreSQL 16 and newer, a login may change only the users that it has created.
+  const loader = await connectAsOperator()
+  await loader.query(usersIn(stored)).finally(loader.close)
+  await server.asAdmin(dialect.startLog)
+
+  /** The statements that have changed each user or its note, from the server's own log. */
+  async function readWrites(): Promise<(username: string) => readonly string[]> {
+    const writes = (await dialect.readLog(server)).filter((statement) => WRITE.test(statement))
+    return (name) => writes.filter((statement) => new RegExp(`["'\`]${name}["'\`]`).test(statement))
+  }
+
+  /** What has happened to a user's password, in order. */
+  async function passwordChanges(name: string): Promise<readonly ('set' | 'ended')[]> {
+    return (await readWrites())(name).flatMap((statement) => {
+      if (dialect.setsPassword.test(statement)) return 'set'
+      return dialect.endsPassword.test(statement) ? 'ended' : []
+    })
+  }
+
+  async function readNote(name: string): Promise<Anything> {
+    const [row] = await server.asAdmin(dialect.selectNote(name))
+    return JSON.parse(String(row?.note)).mintonce
+  }
+
+  /** Takes a user's lock as the released operator does. Closing the client releases it. */
+  async function takeLock(): Promise<Client> {
+    const client = await connectAsOperator()
+    await client.query(dialect.lock(stored.lock.key))
+    return client
+  }
+
+  async function admits(name: string, text: string): Promise<boolean> {
+    try {
+      const client = await server.connect(name, text)
+      client.close()
+      return true
+    } catch (error) {
+      if (REFUSED.test(String(error))) return false
+      throw error
+    }
+  }
+
+  return { ...server, readWrites, passwordChanges, readNote, takeLock, admits }
+}

@@ -1,0 +1,53 @@
+/** The AccountSets of test/fixtures/format-4. */
+import { readFileSync } from 'node:fs'
+import { collectionOf, fixture, loaderOf } from '../fixtures.ts'
+import type { Admin, Anything } from '../kube.ts'
+
+export interface StoredAccount {
+  readonly credential: string
+  readonly username: string
+  readonly password?: string
+  readonly oldPassword?: string
+  readonly note: string
+  readonly object: Anything
+  readonly shown: Anything
+}
+
+/** One server's AccountSets. Their namespace has the name of the engine. */
+export interface StoredSets {
+  readonly engine: 'postgresql' | 'mysql' | 'mariadb'
+  readonly lock: { readonly username: string; readonly key: string | readonly number[] }
+  readonly sets: readonly Anything[]
+  readonly accounts: readonly StoredAccount[]
+}
+
+export const { madeAt, items: storedSets }: { madeAt: string; items: readonly StoredSets[] } = fixture(
+  'account-sets',
+  4,
+)
+
+/** The SQL that creates the users and their notes. */
+export const usersIn = ({ engine }: StoredSets): string =>
+  readFileSync(new URL(`../../fixtures/format-4/${engine}.sql`, import.meta.url), 'utf8')
+
+/** No Secret of a test has this version. */
+const EARLIER_VERSION = '1'
+
+/** Creates the namespace, the account Secrets and the AccountSets. Returns the AccountSets as they were sent. */
+export async function loadSets(admin: Admin, { engine, sets, accounts }: StoredSets): Promise<Anything[]> {
+  const load = loaderOf(admin)
+  await load({ kind: 'Namespace', metadata: { name: engine } })
+
+  // The Secrets get new versions. A status that was up to date must stay so.
+  const versions = new Map<string, string>()
+  for (const { object } of accounts) {
+    await load(object)
+    const { metadata } = await admin.get(`${collectionOf(object)}/${object.metadata.name}`)
+    versions.set(object.metadata.resourceVersion, metadata.resourceVersion)
+  }
+  const translated: Anything[] = JSON.parse(JSON.stringify(sets), (key, value) =>
+    key === 'secretVersion' ? (versions.get(value) ?? EARLIER_VERSION) : value,
+  )
+  for (const set of translated) await load(set)
+  return translated
+}
