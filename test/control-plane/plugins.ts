@@ -1,8 +1,8 @@
 import { cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { bundle } from '../../dev/bundles.ts'
 import { ROOT } from '../support/root.ts'
+import { ownBuild } from '../support/tools/own-build.ts'
 
 export interface Plugins {
   /** To stand first in the `PATH`. */
@@ -13,7 +13,7 @@ export interface Plugins {
 /** The plug-ins as a clone has them after `npm ci && npm run build`, in a folder of their own. */
 export async function buildPlugins(): Promise<Plugins> {
   const folder = await mkdtemp(join(tmpdir(), 'mintonce-plugins.'))
-  await bundle('cli', join(folder, 'dist'))
+  await cp(await ownBuild(), join(folder, 'dist'), { recursive: true })
   await cp(join(ROOT, 'bin'), join(folder, 'bin'), { recursive: true })
   // Where npm puts it in a clone.
   await mkdir(join(folder, 'node_modules/.bin'), { recursive: true })

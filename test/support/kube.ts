@@ -60,6 +60,19 @@ export function adminOf(fetch: Fetch): Admin {
 
 export const decode = (data: string | undefined): string => Buffer.from(data ?? '', 'base64').toString()
 
+/**
+ * The arguments of kubectl that apply its input. Server-side apply refuses unknown fields whatever `--validate` says.
+ * With validation, kubectl would also parse OpenAPI documents, which takes most of its time.
+ */
+export const APPLY_INPUT = [
+  'apply',
+  '--server-side',
+  '--force-conflicts',
+  '--validate=false',
+  '-f',
+  '-',
+] as const
+
 /** Input for `kubectl apply`. A `List` would make kube-apiserver build its whole OpenAPI v2 document, and kubectl parse it. */
 export const toDocuments = (manifests: string | readonly object[]): string =>
   typeof manifests === 'string' ? manifests : manifests.map((object) => JSON.stringify(object)).join('\n')

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Certificates, KeyPair } from '../certificates.ts'
-import { toDocuments } from '../kube.ts'
+import { APPLY_INPUT, toDocuments } from '../kube.ts'
 import { command, type Finished } from '../processes/command.ts'
 import type { Binaries } from '../tools/programs.ts'
 import { certificateFetch, writeKubeconfig } from './client.ts'
@@ -86,10 +86,7 @@ export async function connect(
     serverCertificateFor: certificates.serverFor,
     kubectl,
     async apply(manifests) {
-      const { code, stderr } = await kubectl(
-        ['apply', '--server-side', '--force-conflicts', '-f', '-'],
-        toDocuments(manifests),
-      )
+      const { code, stderr } = await kubectl(APPLY_INPUT, toDocuments(manifests))
       if (code !== 0) throw new Error(`kubectl apply: ${stderr.trim()}`)
     },
     tokenOf: (namespace, serviceAccount, audiences) =>

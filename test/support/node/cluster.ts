@@ -1,7 +1,8 @@
-/** The cluster that `KUBECONFIG` names. Everything goes through kubectl, so the pods' network need not be reachable. */
+/** The cluster that `KUBECONFIG` names. Everything goes through its API server, so the pods' network need not be reachable. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Anything, toDocuments } from '../kube.ts'
+import { type Anything, APPLY_INPUT, toDocuments } from '../kube.ts'
 import { command, succeed } from '../processes/command.ts'
+import { readDirectly } from './read.ts'
 
 export const TENANT = 'tenant-acme'
 export const CREDENTIALS = `/apis/credentials.cozystack.io/v1alpha1/namespaces/${TENANT}/credentials`
@@ -10,7 +11,9 @@ export const CREDENTIALS = `/apis/credentials.cozystack.io/v1alpha1/namespaces/$
 export const kubectl = (line: string, ...more: readonly string[]): Promise<string> =>
   succeed('kubectl', [...line.split(' '), ...more])
 
-export const get = async (line: string): Promise<Anything> => JSON.parse(await kubectl(`get ${line} -o json`))
+/** kubectl takes the lines that cannot be read directly, and words the errors. */
+export const get = async (line: string): Promise<Anything> =>
+  (await readDirectly(line)) ?? JSON.parse(await kubectl(`get ${line} -o json`))
 
 export const patch = (line: string, change: object): Promise<string> =>
   kubectl(`patch ${line} --type=merge -p`, JSON.stringify(change))
@@ -20,11 +23,9 @@ export async function apply(
   manifests: string | readonly object[],
   ...more: readonly string[]
 ): Promise<string> {
-  const { code, stderr } = await command(
-    'kubectl',
-    ['apply', '--server-side', '--force-conflicts', '-f', '-', ...more],
-    { stdin: toDocuments(manifests) },
-  )
+  const { code, stderr } = await command('kubectl', [...APPLY_INPUT, ...more], {
+    stdin: toDocuments(manifests),
+  })
   if (code !== 0) throw new Error(`kubectl apply: ${stderr}`)
   return stderr
 }

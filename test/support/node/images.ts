@@ -1,27 +1,15 @@
 import { existsSync } from 'node:fs'
-import {
-  chmod,
-  cp,
-  glob,
-  mkdir,
-  mkdtemp,
-  readdir,
-  realpath,
-  rm,
-  stat,
-  symlink,
-  writeFile,
-} from 'node:fs/promises'
+import { chmod, cp, glob, mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { getCACertificates } from 'node:tls'
 import { VERSION } from '../../../src/version.ts'
 import { succeed } from '../processes/command.ts'
 import { ROOT } from '../root.ts'
-import { BUILD_FILES } from '../tools/build-files.ts'
-import { cachedFolder, cacheFolder, removeAbandoned, report } from '../tools/cache.ts'
+import { cachedFolder, removeAbandoned, removeStale, report } from '../tools/cache.ts'
 import { fromCondaForge, listCondaFiles } from '../tools/conda.ts'
 import { fromDebian } from '../tools/debian.ts'
 import { goTools } from '../tools/go.ts'
+import { buildInputs } from '../tools/own-build.ts'
 import { installed } from '../tools/programs.ts'
 import { buildRelease, UPGRADED_RELEASE } from '../tools/releases.ts'
 
@@ -90,22 +78,11 @@ export async function buildImages(): Promise<readonly Archive[]> {
 
 /** The project's own Dockerfile, on the base that was made here. */
 async function mintonce(base: Archive): Promise<Archive> {
-  const folders = ['src', 'dev'].map((name) =>
-    readdir(join(ROOT, name), { recursive: true, withFileTypes: true }),
-  )
-  const sources = (await Promise.all(folders)).flat().filter((entry) => entry.isFile())
-  const inputs = [
-    ...['Dockerfile', 'package-lock.json', ...BUILD_FILES].map((name) => join(ROOT, name)),
-    ...sources.map(({ parentPath, name }) => join(parentPath, name)).toSorted(),
-  ]
+  const inputs = [join(ROOT, 'Dockerfile'), ...(await buildInputs())]
   const image = await build([IMAGES.mintonce, `ghcr.io/mintonce/mintonce:${VERSION}`], inputs, (scratch) =>
     onBase(scratch, base, ROOT),
   )
-  // Every change of the source makes another one. Recent ones may belong to another checkout.
-  for await (const older of glob(join(cacheFolder(), 'image-mintonce-*-*'))) {
-    const isStale = Date.now() - (await stat(older)).mtimeMs > 24 * 60 * 60 * 1000
-    if (isStale && older !== dirname(image.file)) await rm(older, { recursive: true, force: true })
-  }
+  await removeStale('image-mintonce-*-*', dirname(image.file))
   return image
 }
 

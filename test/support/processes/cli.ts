@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { Anything } from '../kube.ts'
 import { ROOT } from '../root.ts'
+import { builtFile } from '../tools/own-build.ts'
 import { bareEnv, type Running, startProgram } from './program.ts'
 
 const STANDIN = join(import.meta.dirname, 'curl-stand-in.ts')
@@ -14,11 +15,12 @@ export interface Ended {
   readonly stderr: string
 }
 
-/** `src/cli.ts`, or another build of it, until it ends. */
-export const runCommand = (
+/** `mintonce`, or another build of it, until it ends. */
+export const runCommand = async (
   args: readonly string[],
-  { entry = join(ROOT, 'src/cli.ts'), env = {} }: CommandOptions = {},
-): Promise<Ended> => ended(spawn(process.execPath, [entry, ...args], { env: bareEnv(env) }))
+  { entry, env = {} }: CommandOptions = {},
+): Promise<Ended> =>
+  ended(spawn(process.execPath, [entry ?? (await builtFile('cli.js')), ...args], { env: bareEnv(env) }))
 
 interface CommandOptions {
   readonly entry?: string
@@ -30,10 +32,10 @@ export interface Served extends Pick<Running, 'output' | 'stop'> {
 }
 
 /** `mintonce dev …` on a free port, until `stop`. Throws when it does not print where it listens. */
-export const serveCommand = (
+export const serveCommand = async (
   args: readonly string[],
-  { entry = join(ROOT, 'src/cli.ts'), env = {} }: CommandOptions = {},
-): Promise<Served> => serveScript([entry, 'dev', ...args], env)
+  { entry, env = {} }: CommandOptions = {},
+): Promise<Served> => serveScript([entry ?? (await builtFile('cli.js')), 'dev', ...args], env)
 
 /** `npm run dev:worker -- …`, the same way. */
 export const serveWorker = (

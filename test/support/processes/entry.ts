@@ -1,9 +1,7 @@
-import { join } from 'node:path'
 import type { ApiServer } from '../backends/api-server.ts'
 import { PATIENT } from '../backends/settings.ts'
+import { builtFile } from '../tools/own-build.ts'
 import { startProgram } from './program.ts'
-
-const ENTRY = join(import.meta.dirname, '../../../src/node.ts')
 
 export interface RunningEntry {
   readonly pid: number
@@ -15,7 +13,7 @@ export interface RunningEntry {
 }
 
 interface EntryOptions {
-  /** A bundle of it. */
+  /** Another build of it. */
   readonly file?: string
   /** Of Node. */
   readonly flags?: readonly string[]
@@ -29,10 +27,11 @@ interface EntryOptions {
 export async function startEntry(
   api: Pick<ApiServer, 'forProcess'>,
   settings: Readonly<Record<string, string>> = {},
-  { file = ENTRY, flags = [], logFile }: EntryOptions = {},
+  { file, flags = [], logFile }: EntryOptions = {},
 ): Promise<RunningEntry> {
   const { url, caFile, tokenFile } = await api.forProcess()
-  const { pid, found, output, stop } = await startProgram([process.execPath, ...flags, file], {
+  const entry = file ?? (await builtFile('node.js'))
+  const { pid, found, output, stop } = await startProgram([process.execPath, ...flags, entry], {
     ready: /"event":"listening".*"port":(\d+)/,
     ...(logFile === undefined ? {} : { logFile }),
     env: {
@@ -41,7 +40,7 @@ export async function startEntry(
       MINTONCE_DRAIN_SECONDS: '0',
       ...PATIENT,
       // Tests count calls, so no timer may add any. A released bundle would refuse the setting.
-      ...(file === ENTRY && { MINTONCE_EXPIRY: 'tick' }),
+      ...(file === undefined && { MINTONCE_EXPIRY: 'tick' }),
       MINTONCE_KUBE_URL: url,
       MINTONCE_KUBE_TOKEN_FILE: tokenFile,
       ...(caFile === undefined ? {} : { MINTONCE_KUBE_CA_FILE: caFile }),

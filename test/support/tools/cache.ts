@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
-import { mkdir, mkdtemp, readdir, readFile, readlink, rename, rm, stat, symlink } from 'node:fs/promises'
+import { readFileSync } from 'node:fs'
+import { glob, mkdir, mkdtemp, readdir, readlink, rename, rm, stat, symlink } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -16,7 +17,7 @@ export async function cachedFolder(
   fill: (folder: string) => Promise<void>,
 ): Promise<string> {
   const root = cacheFolder()
-  const folder = join(root, `${name}-${await digest(inputs)}`)
+  const folder = join(root, `${name}-${digest(inputs)}`)
   if (await exists(folder)) return folder
 
   await withLock(name, async () => {
@@ -58,14 +59,26 @@ async function take(lock: string): Promise<boolean> {
   return false
 }
 
-async function digest(inputs: readonly string[]): Promise<string> {
+function digest(inputs: readonly string[]): string {
   const hash = createHash('sha256')
   for (const file of inputs)
     hash
       .update(`${basename(file)}\0`)
-      .update(await readFile(file))
+      .update(readFileSync(file))
       .update('\0')
   return hash.digest('hex').slice(0, 16)
+}
+
+const DAY_MS = 24 * 60 * 60 * 1000
+
+/** Removes what was built from earlier states of the sources. Recent folders stay, because another checkout may use them. */
+export async function removeStale(pattern: string, current: string): Promise<void> {
+  for await (const folder of glob(join(cacheFolder(), pattern))) {
+    // Another process may be removing it too.
+    const found = await stat(folder).catch(() => undefined)
+    const isStale = found !== undefined && Date.now() - found.mtimeMs > DAY_MS
+    if (isStale && folder !== current) await rm(folder, { recursive: true, force: true })
+  }
 }
 
 /** Removes entries named `<prefix><pid>.*` whose process has exited. */
