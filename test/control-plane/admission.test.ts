@@ -43,14 +43,17 @@ import {
 
 useWebhooks()
 
-test('256 Secrets exist when the create returns, and live exactly as long as the release', async () => {
-  const { body } = await create(postgres(manyUsers(256).users))
+test('all Secrets exist when the create returns, and live exactly as long as the release', async () => {
+  // A review has eight seconds, in which a busy machine cannot write the 256 Secrets that a release may have.
+  const count = sized({ usual: 40, full: 256 })
+  const { status, body } = await create(postgres(manyUsers(count).users))
+  expect(status, body.message).toBe(201)
   const seed = { metadata: { annotations: marks({ 'release-uid': body.metadata.uid }) } }
-  expect(await accountSecrets()).toMatchObject(Array(256).fill(seed))
+  expect(await accountSecrets()).toMatchObject(Array(count).fill(seed))
   await collectorHasPassed()
   await adopted()
   await collectorHasPassed()
-  expect(await accountSecrets()).toHaveLength(256)
+  expect(await accountSecrets()).toHaveLength(count)
   await remove()
   await expect.poll(accountSecrets, { timeout: 90_000, interval: 1000 }).toEqual([])
 })
