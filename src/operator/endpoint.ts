@@ -49,6 +49,11 @@ function readTls(
     throw new EndpointError(
       `Secret "${caSecret.metadata.name}" has no key ca.crt: add the server's CA, or correct spec.server.tls.caSecret`,
     )
+  // Public CAs sign for anybody, so only the name would tell our server from another.
+  if (mode === 'verify-ca' && !ca)
+    throw new EndpointError(
+      `spec.server.tls.mode is verify-ca, which needs the server's CA: set spec.server.tls.caSecret, or add ca.crt to Secret "${admin.metadata.name}"`,
+    )
   const [cert, key] = [readKey(admin, 'tls.crt'), readKey(admin, 'tls.key')]
   if (Boolean(cert) !== Boolean(key))
     throw new EndpointError(

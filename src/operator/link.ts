@@ -5,8 +5,6 @@ import { LoginLimit, Outage } from './servers/errors.ts'
 /** A host's name may lead to another server by now. With passes every 30 seconds, every second one finds out. */
 export const MAX_AGE_MS = 55_000
 
-type Link = ReturnType<typeof createLink>
-
 export function createLink(connect: () => Promise<Connection>) {
   let connection: Connection | undefined
   let openedAt = 0

@@ -17,10 +17,11 @@ export function testCopies(kit: Kit, startAnother: () => Promise<DatabaseServer>
 function testReplica({ account, open, server }: Kit): void {
   test("a replica's sessions count and end, and a revoke waits until the replica has the lock", async () => {
     const replica = await server().startReplica()
+    const other = account()
     onTestFinished(async () => {
       await replica.stop()
       // MySQL and MariaDB notice that a replica has gone only when they next write to it.
-      await eventually('the primary has lost its replica', async () => !(await account().apply()).warnings)
+      await eventually('the primary has lost its replica', async () => !(await other.apply()).warnings)
     })
     const { port } = replica
     // As through a headless Service, the primary is among them.

@@ -31,7 +31,9 @@ interface Ways {
   readonly resolve?: Resolve
 }
 
-const REFUSED = /authentication failed|not permitted to log in|Access denied|ccount is locked/
+/** MySQL hides that a user does not exist by picking any plug-in for it, also one that is not loaded. */
+const REFUSED =
+  /authentication failed|not permitted to log in|Access denied|ccount is locked|Plugin '\w+' is not loaded/
 
 export const isAlive = (client: Client): Promise<boolean> =>
   client.query('SELECT 1').then(

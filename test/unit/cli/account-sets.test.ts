@@ -82,7 +82,7 @@ describe('check', () => {
     ],
     ['spec.server.engine: must be one of', ({ server }) => set(server, { engine: 'postgres' })],
     ['spec.server.adminSecret: required', ({ server }) => set(server, { adminSecret: null })],
-    ['spec.server.tls.mode: must be one of', ({ server }) => set(server.tls, { mode: 'verify-ca' })],
+    ['spec.server.tls.mode: must be one of', ({ server }) => set(server.tls, { mode: 'prefer' })],
     [
       'privileges: "SELCT" is not a privilege',
       ({ server, web }) => [set(server, { engine: 'mysql' }), set(web, { privileges: ['SELCT'] })],
@@ -122,11 +122,11 @@ describe('check', () => {
   test.each<Row>([
     ['account web has two users and no role', ({ web }) => set(web, { role: undefined })],
     [
-      'account web: a member of pg_read_all_data can read every database',
+      'account web: A member of pg_read_all_data can read every database',
       ({ web }) => set(web, { memberOf: ['app_read', 'pg_read_all_data'] }),
     ],
     [
-      'account web: a member of pg_execute_server_program can run any program',
+      'account web: A member of pg_execute_server_program can run any program',
       ({ web }) => set(web, { role: 'pg_execute_server_program' }),
     ],
     [

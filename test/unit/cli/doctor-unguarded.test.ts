@@ -1,11 +1,11 @@
 /** An overlay with `namespace:` moves the ServiceAccounts away from the policies that name them. */
-import { glob } from 'node:fs/promises'
+import { globSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { readObjects } from '../../support/pages/page.ts'
 import { answerTo, complaints } from './doctor-cases.ts'
 import { createCluster, object } from './doctor-cluster.ts'
 
-const files = await Array.fromAsync(glob('deploy/**/*.yaml'))
+const files = globSync('deploy/**/*.yaml')
 const SHIPPED = (await Promise.all(files.map(readObjects))).flat()
 const POLICIES = SHIPPED.filter((each) => each?.kind === 'ValidatingAdmissionPolicy')
 const SERVICE_ACCOUNTS = SHIPPED.filter((each) => each?.kind === 'ServiceAccount')

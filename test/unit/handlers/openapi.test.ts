@@ -155,6 +155,7 @@ const adopted = {
   secretVersion: secret.metadata.resourceVersion,
   state: 'Applied',
   hasOtherPassword: true,
+  keepsSessions: true,
   sessions: { count: 1, addresses: ['10.0.0.7'], checkedAt: '2026-10-01T08:00:00.000Z' },
 }
 const accountSet = {

@@ -8,7 +8,7 @@ test.each([
   ['pg_write_server_files', 'superuser'],
   ['pg_execute_server_program', 'run any program'],
 ])('the warning about %s says what it gives', (role, power) => {
-  expect(warnOfBroadRole(role)).toMatch(new RegExp(`^a member of ${role} can .*${power}.*: use a role`))
+  expect(warnOfBroadRole(role)).toMatch(new RegExp(`^A member of ${role} can .*${power}.*\\. Use a role`))
 })
 
 test.each(['app_read', 'pg_monitor', 'constructor', ''])('the role "%s" gets no warning', (role) => {

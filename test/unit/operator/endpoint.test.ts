@@ -114,6 +114,7 @@ test.each<[Values, object, string, Values?]>([
   [PG, { adminSecretKeys: { password: 'typo' } }, 'has no key typo'],
   [{ ...PG, 'tls.key': 'hunter2' }, {}, 'needs both'],
   [PG, {}, 'Secret "ca" has no key ca.crt', {}],
+  [PG, { tls: { mode: 'verify-ca' } }, "verify-ca, which needs the server's CA"],
 ])('refuses %j with %j, and quotes no value', (values, server, message, ca?) => {
   const attempt = () => read(values, server, ca)
   expect(attempt).toThrow(EndpointError)

@@ -190,6 +190,18 @@ describe('passwords', () => {
     expect(world.server.passwords.get('jane')).toMatchObject({ verifier })
   })
 
+  test.each<[string, (secret: Anything) => Anything]>([
+    ['another user', (secret) => ({ ...secret, data: { ...secret.data, username: encodeData('john') } })],
+    ['another AccountSet', (secret) => JSON.parse(JSON.stringify(secret).replaceAll('"orders"', '"other"'))],
+  ])('a Secret that has become that of %s gives the user no password', async (_, change) => {
+    const world = await readyWorld([JANE])
+    world.mint('jane')
+    const stale = world.watched()
+    world.store(change(world.secret('jane')))
+    await world.pass(stale)
+    expect(world.held()).toEqual({ jane: 'notIssued' })
+  })
+
   test('a warning gets one Event, and the AccountSet stays ready', async () => {
     const world = await readyWorld([JANE])
     world.server.remarks.set('jane', { warnings: ['role app can log in'] })
@@ -338,6 +350,17 @@ describe('trouble', () => {
     await world.pass()
     expect(world.user('jane').state).toBe('Applied')
     expect(reasonsOf(world)).toEqual(['Unreachable', 'Applied'])
+  })
+
+  test('a missing right to revoke ends Ready before anybody revokes', async () => {
+    const world = await readyWorld([JANE])
+    world.server.cannotRevoke = 'The login cannot lock jane.'
+    await world.pass()
+    expect(world.user('jane').state).toBe('Applied')
+    expect(world.ready()).toMatchObject({ status: 'False', message: 'The login cannot lock jane.' })
+    world.server.cannotRevoke = undefined
+    await world.pass()
+    expect(reasonsOf(world)).toEqual(['NotPrepared', 'Applied'])
   })
 
   test('without the admin Secret, the Credentials say so and keep their address', async () => {

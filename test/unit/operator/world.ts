@@ -38,6 +38,7 @@ function createServer(now: () => number) {
     /** What the results say besides the state, by user. */
     remarks: new Map<string, Partial<UserResult>>(),
     problem: undefined as ServerProblem | undefined,
+    cannotRevoke: undefined as string | undefined,
     opened: [] as Endpoint[],
     closed: 0,
     asked: [] as readonly WantedUser[],
@@ -77,7 +78,7 @@ function createServer(now: () => number) {
         Object.assign(server, { owner, asked: users })
         await server.beforeConverge(endpoint)
         if (server.problem) return { problem: server.problem }
-        return { results: await Promise.all(users.map(convergeUser)) }
+        return { results: await Promise.all(users.map(convergeUser)), cannotRevoke: server.cannotRevoke }
       },
       close: async () => void server.closed++,
     }

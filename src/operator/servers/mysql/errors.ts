@@ -20,6 +20,7 @@ const CAUSES: readonly Cause[] = [
   { codes: [1047, 1053, 1317, 1927, 4031], is: 'lost' },
 
   { codes: [1290], says: /strict.password.validation/, is: 'refused', remedy: 'A password plug-in refuses verifiers, which are all that the operator sends. Set strict_password_validation = OFF on the server.' },
+  { codes: [1396], says: /ALTER USER/, is: 'refused', remedy: 'MariaDB says this if a password plug-in refuses verifiers. In that case, set strict_password_validation = OFF on the server.' },
   { codes: [1290], says: /read.only/, is: 'readOnly', remedy: 'Set server.host to the primary, or turn that option off.' },
   { codes: [1290], is: 'refused', remedy: 'Turn that option off.' },
   { codes: [1792, 1836], is: 'readOnly', remedy: 'Turn off transaction_read_only and innodb_read_only.' },
