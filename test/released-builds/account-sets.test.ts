@@ -261,18 +261,31 @@ describe('beside the operator of d0388ec', () => {
       }),
     )
 
-  /** In `shop`, a Login waits for sessions, so each pass reports when it has counted them. */
+  /**
+   * In `shop`, a Login waits for sessions, so each pass reports when it has counted them. On PostgreSQL, only today's
+   * operator warns of `memberOf: [app]`, so the two take turns at adding and removing that warning.
+   */
   const statusWritesOf = ({ writes }: Operator) =>
-    writes().filter((call) => /accountsets\/(?!shop\/)/.test(call))
+    writes().filter((call) => /namespaces\/(mysql|mariadb)\/accountsets\/(?!shop\/)/.test(call))
 
-  test("neither repeats nor undoes the other's work, in the database or in the status", async () => {
+  const readAllFacts = () =>
+    Promise.all(
+      sites.flatMap((site) => site.sets.map(({ metadata }) => readSet(site, metadata.name).then(factsIn))),
+    )
+
+  test("neither repeats nor undoes the other's work, in the database or in the users' states", async () => {
     await onEachSite((site) => mintAndRevoke(site, 'behind.late-revoke', 'late-revoke'))
     await today.passes()
-    const before = { database: await readAllWrites(), status: statusWritesOf(today) }
+    const before = {
+      database: await readAllWrites(),
+      status: statusWritesOf(today),
+      facts: await readAllFacts(),
+    }
     released = await startOperator('d0388ec')
     await bothPass()
     expect(await readAllWrites()).toEqual(before.database)
     expect([statusWritesOf(today), statusWritesOf(released)]).toEqual([before.status, []])
+    expect(await readAllFacts()).toEqual(before.facts)
   })
 
   test('each mint and each revoke works, and is applied once', async () => {

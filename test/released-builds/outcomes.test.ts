@@ -2,9 +2,9 @@
 import { describe, expect, test } from 'vitest'
 import { releaseOf } from '../support/contract/tenant.ts'
 import { type Rule, statusBody } from '../support/in-memory/faults.ts'
+import { IS_SOAK } from '../support/soak.ts'
 import { RELEASES, type Version } from '../support/tools/releases.ts'
 import { install, load, startCluster } from './installation.ts'
-import { testOnce } from './once.ts'
 
 const namespace = 'tenant-acme'
 const DEFINITIONS = '/apis/cozystack.io/v1alpha1/applicationdefinitions'
@@ -39,7 +39,8 @@ describe.each(RELEASES)('the client and plug-ins of %s', (release) => {
     load(release, 'dist/client/client.js').createClient({ baseUrl, token: 'tenant-admin' })
 
   function withBothServers(title: string, check: (server: Version) => Promise<void>) {
-    testOnce(`${title} with the server of ${release}`, [import.meta.filename], () => check(release))
+    // This checks only the test itself, because none of today's code takes part.
+    if (IS_SOAK) test(`${title} with the server of ${release}`, () => check(release))
     test(`${title} with today's server`, () => check('today'))
   }
 

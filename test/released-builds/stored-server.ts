@@ -100,11 +100,18 @@ export async function startStoredServer(stored: StoredSets) {
     return JSON.parse(String(row?.note)).mintonce
   }
 
-  /** Takes a user's lock as the released operator does. Closing the client releases it. */
-  async function takeLock(): Promise<Client> {
+  /** Takes a user's lock as the released operator does. `close` releases it. */
+  async function takeLock(): Promise<Pick<Client, 'close'>> {
     const client = await connectAsOperator()
     await client.query(dialect.lock(stored.lock.key))
-    return client
+    // An operator at work keeps sending statements. Today's operator ends a holder that has gone silent.
+    const working = setInterval(() => isAlive(client), 500)
+    return {
+      close() {
+        clearInterval(working)
+        client.close()
+      },
+    }
   }
 
   async function admits(name: string, text: string): Promise<boolean> {

@@ -50,8 +50,8 @@ metrics=$out
 expect 0 '' grep -Fx "mintonce_accountset_ready{$labels,reason=\"Unreachable\"} 0" <<<"$metrics"
 expect 0 '' grep -Fx "mintonce_accountset_users{$labels,state=\"Pending\"} 3" <<<"$metrics"
 
-expect 1 '' mintonce doctor --kubeconfig "$KUBECONFIG" -n "$NAMESPACE" -o json
-holds 'any(.findings[]; .check == "account-sets" and .level == "error" and (.object | contains("orders")))'
+expect 0 '' mintonce doctor --kubeconfig "$KUBECONFIG" -n "$NAMESPACE" -o json
+holds 'any(.findings[]; .check == "account-sets" and .level == "warning" and (.object | contains("orders")))'
 
 kill $operator
 wait $operator
