@@ -17,7 +17,7 @@ export const ADDRESS_FORM =
 /** Only characters that are text in a URI, a variable and a client's option file. */
 const ADDRESS =
   /^([a-z][a-z0-9+]*):\/\/((?:([A-Za-z0-9][-.\w]*)|\[([0-9A-Fa-f:.]+)\])(?::(\d{1,5}))?(?:\/([-.~%\w]*))?(?:\?[-.~%=&+/:,\w]+)?)$/
-/** An address is shown to everyone who may read the Credential. */
+/** Every reader of the Credential sees the address, so it must not hold a password. */
 const PASSWORD_OPTION = /[?&](password|pwd)=/i
 const MAX_LENGTH = 1024
 const HIGHEST_PORT = 65_535
