@@ -1,39 +1,59 @@
-# An AccountSet for a Cluster of CloudNativePG, with a standby. See "With CloudNativePG" in docs/account-sets.md.
+# For a new Cluster, use cloudnative-pg-18.yaml. This file stays for those who have applied it, and works only on
+# PostgreSQL 15. Before you upgrade the Cluster, follow "With CloudNativePG" in docs/account-sets.md.
+#
+# An AccountSet for a Cluster of CloudNativePG. That operator keeps one role, the login of mintonce's operator.
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
 metadata:
   name: billing
   namespace: db
 spec:
-  instances: 2
-  imageName: ghcr.io/cloudnative-pg/postgresql:18-minimal-trixie
+  instances: 1 # with more, list the standbys in the AccountSet's server.replicas
+  imageName: ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie
   storage: { size: 1Gi }
   smartShutdownTimeout: 10 # the operator stays connected, and would delay each shutdown by three minutes
   bootstrap:
     initdb:
       database: app
-      # The login of mintonce's operator. CloudNativePG generates its password, in the Secret billing-app.
-      # Never list it in managed.roles: CloudNativePG would take away its right to revoke.
-      owner: mintonce
+      owner: app
+      # A managed role cannot have the ADMIN option. For an existing Cluster, run these as postgres.
       postInitApplicationSQL:
-        # The role app takes the database over. The role app_read can read the tables that app creates.
-        - CREATE ROLE app
-        - ALTER DATABASE app OWNER TO app
-        - CREATE ROLE app_read
-        - ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT USAGE ON SCHEMAS TO app_read
-        - ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT SELECT ON TABLES TO app_read
-        # The operator can manage users, and give them these two roles.
-        - ALTER ROLE mintonce CREATEROLE
-        - GRANT pg_signal_backend, pg_read_all_stats TO mintonce
-        - GRANT app, app_read TO mintonce WITH ADMIN TRUE, INHERIT FALSE, SET FALSE
+        - CREATE ROLE mintonce
+        - GRANT app, pg_read_all_data TO mintonce WITH ADMIN OPTION
   managed:
-    services:
-      additional:
-        # This name has the address of every instance, so that a revoke ends the sessions on all of them.
-        - selectorType: r
-          serviceTemplate:
-            metadata: { name: billing-instances }
-            spec: { clusterIP: None, publishNotReadyAddresses: true }
+    roles:
+      - name: mintonce
+        login: true
+        createrole: true
+        inRoles: [app, pg_read_all_data, pg_read_all_stats, pg_signal_backend]
+        passwordSecret: { name: billing-admin.account }
+      - name: app
+        login: false # the accounts act as this role, and could otherwise give it a password
+---
+# This account and this Login make the Secret billing-admin, so that no manifest holds a password.
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/basic-auth
+metadata:
+  name: billing-admin.account
+  namespace: db
+  labels:
+    credentials.cozystack.io/account: "true"
+    cnpg.io/reload: "true"
+  annotations:
+    credentials.cozystack.io/format: scram-sha-256
+    credentials.cozystack.io/deliver-to: db/billing-admin
+stringData:
+  username: mintonce
+---
+apiVersion: delivery.credentials.cozystack.io/v1alpha1
+kind: Login
+metadata:
+  name: billing-admin
+  namespace: db
+spec:
+  credentials:
+    names: [billing-admin]
 ---
 apiVersion: delivery.credentials.cozystack.io/v1alpha1
 kind: AccountSet
@@ -43,9 +63,8 @@ metadata:
 spec:
   server:
     engine: postgresql
-    adminSecret: billing-app # the operator's login: do not give this Secret to an application
-    host: billing-rw
-    replicas: [billing-instances]
+    adminSecret: billing-admin
+    host: billing-rw.db.svc
     database: app
     tls:
       caSecret: billing-ca # CloudNativePG makes it
@@ -54,7 +73,7 @@ spec:
       role: app
       deliverTo: shop/billing
     - name: jane
-      memberOf: [app_read]
+      memberOf: [pg_read_all_data] # also reads every other database, and every verifier
       maxTTL: 1h
 ---
 apiVersion: delivery.credentials.cozystack.io/v1alpha1

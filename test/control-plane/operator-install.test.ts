@@ -130,17 +130,21 @@ test.each(['secrets', 'authors'])('the API server finds no type error in the pol
   expect((await status()).typeChecking).toEqual({})
 })
 
-test.each(['postgresql/orders', 'cloudnative-pg', 'mysql', 'mariadb'])(
-  'the API server accepts the AccountSet in the example %s',
-  async (name) => {
-    const objects = await readObjects(`examples/account-sets/${name}.yaml`)
-    const example = objects.find(({ kind }) => kind === 'AccountSet')
-    const renamed = { ...example, metadata: { name: 'example' } }
-    expect(await asAdmin('POST', `${SETS}${DRY}&fieldValidation=Strict`, renamed)).toMatchObject({
-      code: 201,
-    })
-  },
-)
+test.each([
+  'postgresql/orders',
+  'cloudnative-pg',
+  'mysql',
+  'mariadb',
+  'empty-postgresql/orders',
+  'cloudnative-pg-18',
+])('the API server accepts the AccountSet in the example %s', async (name) => {
+  const objects = await readObjects(`examples/account-sets/${name}.yaml`)
+  const example = objects.find(({ kind }) => kind === 'AccountSet')
+  const renamed = { ...example, metadata: { name: 'example' } }
+  expect(await asAdmin('POST', `${SETS}${DRY}&fieldValidation=Strict`, renamed)).toMatchObject({
+    code: 201,
+  })
+})
 
 describe("the operator's token", () => {
   const LABEL = 'only Secrets with the label'

@@ -163,6 +163,37 @@ describe.each(RELEASES)('of %s', (release) => {
     expectNothingLost(release, async (version) => Object.keys(load(version, 'package.json').scripts)))
 })
 
+/** d0388ec changed some examples of these releases. Since then, a new way goes into a new file. */
+const BEFORE_FIXED_EXAMPLES: readonly Version[] = ['0fe9416', 'd68a1e7', 'bccfe7f']
+
+/** A patch release of the proxy needs no step from its users. */
+const PROXY_PATCH = /(?<=oauth2-proxy:v\d+\.\d+)\.\d+/
+
+const readExamples = (version: Version, pattern: string) =>
+  globSync(`examples/${pattern}`, { cwd: inject(version) })
+    .sort()
+    .map((name) => ({
+      name,
+      objects: objectsIn(readFileSync(join(inject(version), name), 'utf8').replace(PROXY_PATCH, '')),
+    }))
+
+describe.each(RELEASES.filter((release) => !BEFORE_FIXED_EXAMPLES.includes(release)))(
+  'the examples of %s',
+  (release) => {
+    test('keep their paths, objects, fields and indexes', () =>
+      expectNothingLost(release, async (version) => readExamples(version, '{*,!(*-chart)/**}/*.yaml')))
+
+    // A server runs its set-up only at its first start, so even an addition can fail on an existing one.
+    test.each(['account-sets/postgresql/*', 'account-sets/cloudnative-pg.yaml'])(
+      '%s applies exactly the same objects',
+      (pattern) => {
+        expect(readExamples(release, pattern)).not.toEqual([])
+        expect(readExamples('today', pattern)).toEqual(readExamples(release, pattern))
+      },
+    )
+  },
+)
+
 test.each([
   ['0fe9416', 'knative/service.yaml'],
   ['d68a1e7', 'knative/serving/service.yaml'],

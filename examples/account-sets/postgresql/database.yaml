@@ -1,3 +1,6 @@
+# For a new server, use ../empty-postgresql. This folder stays for those who have applied it. Both have the same
+# names, so do not apply one over the other.
+#
 # A PostgreSQL server without any operator. It stands for yours: one pod, no backups. See docs/account-sets.md.
 apiVersion: v1
 kind: Namespace
@@ -37,22 +40,16 @@ metadata:
   name: orders-start
   namespace: db
 data:
-  # The database, the role that owns it, a role for readers, and the least login of docs/account-sets-login.md.
-  # One statement on each line.
+  # The database, the role that owns it, and the least login of docs/account-sets-login.md. One statement on each line.
   first-start.sql: |
     CREATE ROLE app NOLOGIN;
-    CREATE ROLE app_read NOLOGIN;
     CREATE DATABASE app OWNER app;
     CREATE ROLE mintonce LOGIN CREATEROLE;
     GRANT pg_signal_backend, pg_read_all_stats TO mintonce;
-    GRANT app, app_read TO mintonce WITH ADMIN OPTION;
-  # Runs in the database app. The role app_read can then read all that app creates there, and nothing in other databases.
-  readers.sql: |
-    ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT USAGE ON SCHEMAS TO app_read;
-    ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT SELECT ON TABLES TO app_read;
+    GRANT app, pg_read_all_data TO mintonce WITH ADMIN OPTION;
   start.sh: |
     set -eu
-    run_sql() { postgres --single -D "$1" -c exit_on_error=on -c log_min_error_statement=panic "$2" >/dev/null; }
+    run_sql() { postgres --single -D "$1" -c exit_on_error=on -c log_min_error_statement=panic postgres >/dev/null; }
 
     # The folder gets its name last, so that an interrupted first start begins again.
     if [ ! -d "$PGDATA" ]; then
@@ -60,12 +57,11 @@ data:
       # The superuser has no password. Use it with: kubectl exec orders-0 -- psql -U postgres
       initdb -D "$PGDATA.new" -U postgres --auth-local=trust --auth-host=scram-sha-256
       echo 'hostssl all all all scram-sha-256' >> "$PGDATA.new/pg_hba.conf"
-      run_sql "$PGDATA.new" postgres < /start/first-start.sql
-      run_sql "$PGDATA.new" app < /start/readers.sql
+      run_sql "$PGDATA.new" < /start/first-start.sql
       mv "$PGDATA.new" "$PGDATA"
     fi
     chmod 700 "$PGDATA"
-    echo "ALTER ROLE mintonce PASSWORD '$ADMIN_PASSWORD'" | run_sql "$PGDATA" postgres
+    echo "ALTER ROLE mintonce PASSWORD '$ADMIN_PASSWORD'" | run_sql "$PGDATA"
 
     # Clients cannot verify this certificate. In production, mount one from your CA.
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=orders -days 3650 \

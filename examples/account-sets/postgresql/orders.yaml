@@ -14,5 +14,5 @@ spec:
       role: app
       deliverTo: shop/orders
     - name: jane # a person: orders.jane
-      memberOf: [app_read]
+      memberOf: [pg_read_all_data] # also reads every other database, and every verifier
       maxTTL: 1h

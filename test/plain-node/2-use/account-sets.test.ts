@@ -12,7 +12,7 @@ import { openAfterReadme, withPlugins } from '../states.ts'
 import { followTutorialForPerson, followTutorialRotation } from './tutorial.ts'
 
 const ROTATIONS = sized({ usual: 2, full: 5 })
-const EXAMPLE = 'examples/account-sets/postgresql'
+const EXAMPLE = 'examples/account-sets/empty-postgresql'
 const LOGIN = '-n shop login/orders'
 
 let page: Followed
@@ -74,7 +74,7 @@ test('one apply in the reverse order comes up', async () => {
 test("the tutorial's steps for a person print what it shows", async () => {
   await followTutorialForPerson(page, async () => (await sessionsOf('jane')) === '1')
   // This server starts while the next tests run. Earlier, its accounts would be in the tutorial's list.
-  await kubectl('apply -f examples/account-sets/cloudnative-pg.yaml')
+  await kubectl('apply -f examples/account-sets/cloudnative-pg-18.yaml')
 })
 
 test('a person gets psql without flags', async () => {

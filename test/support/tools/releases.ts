@@ -39,7 +39,16 @@ export const buildRelease = (commit: Release) =>
     for (const path of [archive, join(cwd, 'node_modules')]) await rm(path, { recursive: true })
   })
 
-const SOURCES = ['src', 'dev', 'deploy', 'knative', 'package.json', 'tsconfig.json', 'tsconfig.client.json']
+const SOURCES = [
+  'src',
+  'dev',
+  'deploy',
+  'knative',
+  'examples',
+  'package.json',
+  'tsconfig.json',
+  'tsconfig.client.json',
+]
 
 export async function setup(project: TestProject): Promise<() => Promise<void>> {
   for (const name of ['kubectl', 'helm'] as const) project.provide(name, await program(name))

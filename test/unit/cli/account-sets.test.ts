@@ -12,13 +12,17 @@ const FOLDER = 'examples/account-sets'
 const readExamples = async (...names: readonly string[]) =>
   (await Promise.all(names.map((name) => readObjects(`${FOLDER}/${name}.yaml`)))).flat()
 
-const EXAMPLE = await readExamples('postgresql/database', 'postgresql/orders', 'postgresql/shop')
+const EXAMPLE = await readExamples(
+  'empty-postgresql/database',
+  'empty-postgresql/orders',
+  'empty-postgresql/shop',
+)
 
 describe('the examples', () => {
   test.each([
-    [['postgresql/database', 'postgresql/orders', 'postgresql/shop'], 4],
-    [['postgresql/shop'], 1],
-    [['cloudnative-pg'], 2],
+    [['empty-postgresql/database', 'empty-postgresql/orders', 'empty-postgresql/shop'], 4],
+    [['empty-postgresql/shop'], 1],
+    [['cloudnative-pg-18'], 2],
     [['mysql'], 2],
     [['mariadb'], 2],
   ])('%j pass the check without a warning', async (names, count) => {
@@ -28,8 +32,8 @@ describe('the examples', () => {
   })
 
   test('the page shows the AccountSet and the Login, which take at most 25 lines for an application', async () => {
-    const accountSet = await readText(`${FOLDER}/postgresql/orders.yaml`)
-    const [, login = ''] = (await readText(`${FOLDER}/postgresql/shop.yaml`)).split('---\n')
+    const accountSet = await readText(`${FOLDER}/empty-postgresql/orders.yaml`)
+    const [, login = ''] = (await readText(`${FOLDER}/empty-postgresql/shop.yaml`)).split('---\n')
     const page = await readText('docs/account-sets.md')
     for (const manifest of [accountSet, login]) expect(page).toContain(manifest)
     const [withoutPerson = ''] = accountSet.split('    - name: jane')

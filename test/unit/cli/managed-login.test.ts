@@ -4,7 +4,7 @@ import type { Anything } from '../../support/kube.ts'
 import { readObjects } from '../../support/pages/page.ts'
 import { checkObjects } from '../../support/processes/check.ts'
 
-const [CLUSTER, ACCOUNT_SET] = await readObjects('examples/account-sets/cloudnative-pg.yaml')
+const [CLUSTER, ACCOUNT_SET] = await readObjects('examples/account-sets/cloudnative-pg-18.yaml')
 const WARNING = 'warning: its login "mintonce" is a managed role of Cluster "billing"'
 const ROLE = { name: 'mintonce', login: true, createrole: true }
 

@@ -79,8 +79,8 @@ test('docs/cloudnative-pg.md shows the Login of its example', async () => {
 })
 
 test("the README shows its example's AccountSet, Login and variable", async () => {
-  const [accountSet] = await readObjects('examples/account-sets/postgresql/orders.yaml')
-  const [, login, deployment] = await readObjects('examples/account-sets/postgresql/shop.yaml')
+  const [accountSet] = await readObjects('examples/account-sets/empty-postgresql/orders.yaml')
+  const [, login, deployment] = await readObjects('examples/account-sets/empty-postgresql/shop.yaml')
   const [{ env }] = deployment.spec.template.spec.containers
   expect(yamlIn('README.md')).toEqual([accountSet, login, { env }])
 })
