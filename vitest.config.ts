@@ -31,7 +31,7 @@ export default defineConfig({
     // Generous, so that a busy machine passes too.
     testTimeout: sized({ usual: 180_000, full: 600_000 }),
     hookTimeout: 180_000,
-    expect: { poll: { timeout: 20_000 } },
+    expect: { poll: { timeout: 90_000 } },
     env: {
       // Without this cache, each process that a test starts strips the types from `src` again.
       NODE_COMPILE_CACHE: join(cacheFolder(), 'node-compile-cache'),

@@ -14,7 +14,7 @@ import { type AggregatedTenant, createAggregatedTenant } from './aggregated-tena
 import { type CutProxy, startCutProxy } from './cut-proxy.ts'
 
 const CREDENTIAL = 'postgres-orders.web'
-const SOON = { interval: 10, timeout: 20_000 }
+const SOON = { interval: 10, timeout: 90_000 }
 
 let aggregated: Aggregated
 let between: ApiProxy

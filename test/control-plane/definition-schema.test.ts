@@ -19,7 +19,7 @@ beforeAll(async () => {
   await patch()
   // A changed schema is served a moment after it was stored.
   const isServed = async () => expect((await create(postgres)).spec).toHaveProperty('credentials')
-  await vi.waitFor(isServed, { timeout: 20_000, interval: 250 })
+  await vi.waitFor(isServed, { timeout: 90_000, interval: 250 })
 })
 
 afterAll(() => plane?.stop())

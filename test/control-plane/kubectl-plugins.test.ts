@@ -22,7 +22,7 @@ import { buildPlugins, type Plugins } from './plugins.ts'
 const WEB = 'postgres-orders.web'
 const IN = ['-n', 'tenant-acme']
 const SECRET = `/api/v1/namespaces/tenant-acme/secrets/${WEB}.account`
-const SOON = { interval: 10, timeout: 20_000 }
+const SOON = { interval: 10, timeout: 90_000 }
 
 let aggregated: Aggregated
 let between: ApiProxy

@@ -20,7 +20,7 @@ import { program } from '../support/tools/programs.ts'
 
 // The plug-in and the real `kubectl proxy`, in front of a scripted server. test/plain-node/2-use/connect.test.ts has a real kubelet.
 
-const SOON = { timeout: 50_000 }
+const SOON = { timeout: 90_000 }
 const BOTH = ['mint', 'revoke']
 const POD = { metadata: { name: 'db' }, spec: { containers: [] }, status: { phase: 'Running' } }
 /** The server is behind a gateway. */

@@ -57,9 +57,7 @@ describe('the function', () => {
     const configMap = { group: '', resource: 'configmaps', namespace: 'kube-system' }
     const published = { ...configMap, name: 'extension-apiserver-authentication' }
     expect(await allowedVerbs(FUNCTION, published)).toEqual(['get'])
-    await expect
-      .poll(() => allowedVerbs(FUNCTION, { ...configMap, name: 'another' }), { timeout: 30_000 })
-      .toEqual([])
+    await expect.poll(() => allowedVerbs(FUNCTION, { ...configMap, name: 'another' })).toEqual([])
   })
 })
 

@@ -46,9 +46,7 @@ const COMMON = [
 
 test('on Knative, the function can neither create Secrets nor read HelmReleases', async () => {
   await page.run('#install-on-knative')
-  await expect
-    .poll(rights, { timeout: 30_000 })
-    .toEqual([...COMMON, 'secrets [get list watch update]'].sort())
+  await expect.poll(rights).toEqual([...COMMON, 'secrets [get list watch update]'].sort())
 })
 
 test('for CredentialTemplates it can do both, and still deletes nothing', async () => {
@@ -59,7 +57,7 @@ test('for CredentialTemplates it can do both, and still deletes nothing', async 
     'helmreleases.helm.toolkit.fluxcd.io [get list]',
     'secrets [get list watch update create]',
   ]
-  await expect.poll(rights, { timeout: 30_000 }).toEqual([...COMMON, ...more].sort())
+  await expect.poll(rights).toEqual([...COMMON, ...more].sort())
 })
 
 test('deploy/standalone has no webhooks, no sweep and nothing of cert-manager', async () => {

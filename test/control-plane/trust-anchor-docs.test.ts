@@ -94,7 +94,7 @@ test('Why it is not published: reasons, messages and Events are found', async ()
   await page.run('#anchor-sync-it-now')
   // Events are written after the answer.
   await expect
-    .poll(() => page.run('#anchor-why-not'), { timeout: 30_000, interval: 500 })
+    .poll(() => page.run('#anchor-why-not'), { interval: 500 })
     .toMatch(/Warning +CACertPrivateKeyRefused +secret\/postgres-orders-ca/)
   const printed = await page.run('#anchor-why-not')
   expect(printed).toMatch(/^NAMESPACE +NAME +READY +AGE\ntenant-acme +postgres-orders-ca +False/)

@@ -148,7 +148,7 @@ describe('workerd with what deploy/workerd configures', () => {
       503,
       expect.stringContaining('not ready: the Kubernetes API: kube_unreachable'),
     ])
-    await expect.poll(output, { timeout: 50_000 }).toContain('not trusted')
+    await expect.poll(output).toContain('not trusted')
     expect(output()).not.toContain('a-secret-token')
   })
 })

@@ -45,7 +45,7 @@ describe('dev:worker, by default on the sandbox', () => {
     const body = JSON.stringify({ spec: { expirationSeconds: 10 } })
     expect((await fetch(`${web}/mint`, { method: 'POST', headers, body })).status).toBe(201)
     await expect
-      .poll(async () => (await fetch(web, { headers })).json(), { timeout: 50_000, interval: 500 })
+      .poll(async () => (await fetch(web, { headers })).json(), { interval: 500 })
       .toMatchObject({ status: { password: { origin: 'Revoked', by: 'system:mintonce:expiry' } } })
   })
 

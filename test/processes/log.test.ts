@@ -51,9 +51,7 @@ test.each([
     })
     .resume()
   expect((await minted).status).toBe(201)
-  await expect
-    .poll(() => log.match(/^\{.*"event":"credential".*\}$/gm)?.length, { timeout: 20_000 })
-    .toBe(sent + 1)
+  await expect.poll(() => log.match(/^\{.*"event":"credential".*\}$/gm)?.length).toBe(sent + 1)
 })
 
 test('when the reader has gone, no password is returned and the server stops in order', async () => {

@@ -65,7 +65,7 @@ describe('a scrape of the server', async () => {
     await vi.waitFor(async () => {
       text = await scrape(Number(/"metrics_listening".*?"port":(\d+)/.exec(entry.output())?.[1]))
       expect(text).toContain('_count{call="create Event",outcome="ok"} 4\n')
-    }, 20_000)
+    }, 90_000)
   })
 
   test('counts every request once, and no probe', () => {

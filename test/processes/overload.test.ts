@@ -14,7 +14,8 @@ import { type Storm, startStorm } from './storm.ts'
 const FLAGS = ['--min-semi-space-size=8', '--max-semi-space-size=8', '--max-old-space-size=128']
 /** The container's limit. RSS also counts about 45 MiB of Node's binary, which the kernel can evict. */
 const LIMIT_MIB = 256
-const SOON = { timeout: 40_000 }
+/** A connection that meets a full backlog tries again after ever longer pauses, for about two minutes. */
+const SOON = { timeout: 150_000 }
 
 const head = (line: string, more = '') => `${line} HTTP/1.1\r\nHost: mintonce.test\r\n${more}\r\n`
 const post = (path: string, body: string, more = '') =>
@@ -59,10 +60,9 @@ async function start({ isTls = false } = {}) {
   )
   onTestFinished(stop)
   const storm = (connections: number, bytes: string, more: Partial<Storm> = {}) => {
-    const { codes, closed, end } = startStorm({ port, isTls, connections, bytes, ...more })
+    const { codes, closed, waiting, end } = startStorm({ port, isTls, connections, bytes, ...more })
     onTestFinished(end)
-    const count = () => Object.values(codes()).reduce((sum, each) => sum + each, closed())
-    return { codes, closed, end, done: () => expect.poll(count, SOON).toBeGreaterThanOrEqual(connections) }
+    return { codes, closed, end, done: () => expect.poll(waiting, SOON).toBe(0) }
   }
   const ask = async (bytes: string) => {
     const { done, codes } = storm(1, bytes)
@@ -83,75 +83,79 @@ async function start({ isTls = false } = {}) {
   }
 }
 
-describe.runIf(process.platform === 'linux')('the server stays within its memory and keeps working', () => {
-  test.each([`POST ${EXAMPLE_MINT}`, 'GET /readyz', 'POST /events', 'POST /hooks/flux'])(
-    'bodies in one-byte chunks: %s',
-    async (line) => {
-      const { proxy, storm, expectHealthy } = await start()
-      const hurry = proxy.slow((call) => isLogin(call) || call === 'GET /version', 1000)
-      await storm(16, inChunks(line)).done()
-      hurry()
-      await expectHealthy()
-    },
-  )
-
-  test.each([
-    ['one string', JSON.stringify({ a: 'a'.repeat(7.9 * 2 ** 20) })],
-    ['empty objects', `{"a":[${'{},'.repeat(2_700_000)}{}]}`],
-  ])('40 large admission reviews: %s', async (_, body) => {
-    const { storm, portOf, expectHealthy } = await start({ isTls: true })
-    const reviews = storm(40, post('/admission/validate', body), { port: portOf('admission') })
-    await expectHealthy()
-    await reviews.done()
-    await expectHealthy()
-  })
-
-  test.each([{ isTls: false }, { isTls: true }])(
-    '2,000 mints at once: 429 above the limit, and probes pass: %j',
-    async (port) => {
-      const { proxy, storm, ask, expectHealthy } = await start(port)
-      const letGo = proxy.hold(isLogin)
-      const mints = storm(2000, MINT)
-      await expect.poll(() => mints.codes()[429], SOON).toBeGreaterThan(0)
-      await expect.poll(() => ask(head('GET /readyz')), SOON).toBe(200)
-      letGo()
-      await mints.done()
-      await expectHealthy()
-    },
-  )
-
-  test('300 dry runs at once over HTTPS all get an answer', async () => {
-    const { storm, expectHealthy } = await start({ isTls: true })
-    const { codes, done } = storm(300, MINT.replace('/mint', '/mint?dryRun=All'))
-    await done()
-    expect(Object.values(codes()).reduce((sum, count) => sum + count)).toBe(300)
-    await expectHealthy()
-  })
-
-  test.each([
-    [4000, 201],
-    [60_000, 400],
-  ])('a mint with a body in %i chunks gets %i', async (chunks, status) => {
-    const { ask } = await start()
-    const chunked = MINT.replace('Content-Length: 0', 'Transfer-Encoding: chunked')
-    expect(await ask(`${chunked}2\r\n{}\r\n${'1\r\n \r\n'.repeat(chunks)}0\r\n\r\n`)).toBe(status)
-  })
-
-  test('large headers that never end', async () => {
-    const { storm, expectHealthy } = await start()
-    const { closed } = storm(
-      1000,
-      head('GET /livez', `X-Group: ${'a'.repeat(24)}\r\n`.repeat(3900)).trimEnd(),
+describe.runIf(process.platform === 'linux')(
+  'the server stays within its memory and keeps working',
+  { timeout: 400_000 },
+  () => {
+    test.each([`POST ${EXAMPLE_MINT}`, 'GET /readyz', 'POST /events', 'POST /hooks/flux'])(
+      'bodies in one-byte chunks: %s',
+      async (line) => {
+        const { proxy, storm, expectHealthy } = await start()
+        const hurry = proxy.slow((call) => isLogin(call) || call === 'GET /version', 1000)
+        await storm(16, inChunks(line)).done()
+        hurry()
+        await expectHealthy()
+      },
     )
-    await expect.poll(closed, SOON).toBeGreaterThan(400)
-    await expectHealthy()
-  })
 
-  test('thousands of pipelined requests', async () => {
-    const { storm, portOf, expectHealthy } = await start()
-    const { closed } = storm(300, head('GET /readyz').repeat(1500))
-    await expect.poll(closed, SOON).toBe(300)
-    await storm(100, head('GET /metrics').repeat(1000), { port: portOf('metrics') }).done()
-    await expectHealthy()
-  })
-})
+    test.each([
+      ['one string', JSON.stringify({ a: 'a'.repeat(7.9 * 2 ** 20) })],
+      ['empty objects', `{"a":[${'{},'.repeat(2_700_000)}{}]}`],
+    ])('40 large admission reviews: %s', async (_, body) => {
+      const { storm, portOf, expectHealthy } = await start({ isTls: true })
+      const reviews = storm(40, post('/admission/validate', body), { port: portOf('admission') })
+      await expectHealthy()
+      await reviews.done()
+      await expectHealthy()
+    })
+
+    test.each([{ isTls: false }, { isTls: true }])(
+      '2,000 mints at once: 429 above the limit, and probes pass: %j',
+      async (port) => {
+        const { proxy, storm, ask, expectHealthy } = await start(port)
+        const letGo = proxy.hold(isLogin)
+        const mints = storm(2000, MINT)
+        await expect.poll(() => mints.codes()[429], SOON).toBeGreaterThan(0)
+        await expect.poll(() => ask(head('GET /readyz')), SOON).toBe(200)
+        letGo()
+        await mints.done()
+        await expectHealthy()
+      },
+    )
+
+    test('300 dry runs at once over HTTPS all get an answer', async () => {
+      const { storm, expectHealthy } = await start({ isTls: true })
+      const { codes, done } = storm(300, MINT.replace('/mint', '/mint?dryRun=All'))
+      await done()
+      expect(Object.values(codes()).reduce((sum, count) => sum + count)).toBe(300)
+      await expectHealthy()
+    })
+
+    test.each([
+      [4000, 201],
+      [60_000, 400],
+    ])('a mint with a body in %i chunks gets %i', async (chunks, status) => {
+      const { ask } = await start()
+      const chunked = MINT.replace('Content-Length: 0', 'Transfer-Encoding: chunked')
+      expect(await ask(`${chunked}2\r\n{}\r\n${'1\r\n \r\n'.repeat(chunks)}0\r\n\r\n`)).toBe(status)
+    })
+
+    test('large headers that never end', async () => {
+      const { storm, expectHealthy } = await start()
+      const { closed } = storm(
+        1000,
+        head('GET /livez', `X-Group: ${'a'.repeat(24)}\r\n`.repeat(3900)).trimEnd(),
+      )
+      await expect.poll(closed, SOON).toBeGreaterThan(400)
+      await expectHealthy()
+    })
+
+    test('thousands of pipelined requests', async () => {
+      const { storm, portOf, expectHealthy } = await start()
+      const { closed } = storm(300, head('GET /readyz').repeat(1500))
+      await expect.poll(closed, SOON).toBe(300)
+      await storm(100, head('GET /metrics').repeat(1000), { port: portOf('metrics') }).done()
+      await expectHealthy()
+    })
+  },
+)

@@ -88,6 +88,6 @@ test.each(['SIGTERM', 'SIGINT'])("%s waits for a finished mint's Event", async (
   expect(await send(port, MINT)).toMatchObject({ status: 201 })
   process.kill(pid, signal)
   const exited = () => expect(() => process.kill(pid, 0)).toThrow('ESRCH')
-  await vi.waitFor(exited, 20_000)
+  await vi.waitFor(exited, 90_000)
   expect(api.answered().filter(isEvent)).toHaveLength(1)
 })

@@ -19,6 +19,8 @@ export interface Raging {
   readonly codes: () => Readonly<Record<string, number>>
   /** Connections that the server closed or refused. */
   readonly closed: () => number
+  /** Connections that have neither got a response nor been closed. */
+  readonly waiting: () => number
   readonly end: () => void
 }
 
@@ -33,6 +35,7 @@ export function startStorm({
 }: Storm): Raging {
   const codes: Record<string, number> = {}
   let closed = 0
+  const settled = new Set<Socket>()
   const sent = Buffer.from(bytes, 'latin1')
   const open = (): Socket => {
     const socket = isTls ? connectTls({ port, host, rejectUnauthorized: false }) : connect({ port, host })
@@ -40,18 +43,22 @@ export function startStorm({
       .on('error', () => undefined)
       .once('close', () => {
         closed += 1
+        settled.add(socket)
       })
     socket.write(sent)
     if (isDeaf) return socket.pause()
     return socket.on('data', (data) => {
-      for (const [, code = ''] of data.toString('latin1').matchAll(/HTTP\/1\.1 (\d{3}) /g))
+      for (const [, code = ''] of data.toString('latin1').matchAll(/HTTP\/1\.1 (\d{3}) /g)) {
         codes[code] = (codes[code] ?? 0) + 1
+        settled.add(socket)
+      }
     })
   }
   const sockets = Array.from({ length: connections }, open)
   return {
     codes: () => codes,
     closed: () => closed,
+    waiting: () => connections - settled.size,
     end: () => {
       for (const socket of sockets) socket.destroy()
     },

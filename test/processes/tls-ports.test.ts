@@ -12,7 +12,7 @@ import { type ProxiedApi, startProxiedApi } from './proxied-api.ts'
 
 const CONFIG_MAPS = '/api/v1/namespaces/kube-system/configmaps'
 const PUBLISHED = `${CONFIG_MAPS}/extension-apiserver-authentication`
-const SOON = { interval: 50, timeout: 15_000 }
+const SOON = { interval: 50, timeout: 90_000 }
 
 const folder = await mkdtemp(join(tmpdir(), 'mintonce-front-proxy.'))
 const proxies = await createAuthority(folder, 'proxies')

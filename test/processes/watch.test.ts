@@ -51,9 +51,7 @@ test('beyond 200 watches one user gets 429, other users and mints go on, and a w
   open.push(await fetch(urlOf(acme), as(acme.tokens.admin)))
   expect(open.at(-1)?.status).toBe(200)
   await Promise.all(open.map(({ body }) => body?.cancel()))
-  await expect
-    .poll(async () => (await watch(acme, '&timeoutSeconds=5')).status, { timeout: 30_000 })
-    .toBe(200)
+  await expect.poll(async () => (await watch(acme, '&timeoutSeconds=5')).status).toBe(200)
 })
 
 test('a waiting mint is logged at its write; SIGTERM makes it show its password, and ends watches cleanly', async () => {

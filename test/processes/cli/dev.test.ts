@@ -161,7 +161,7 @@ test('stopping "npm run dev" stops the server', async () => {
     output += chunk
   })
   const origin = () => /served on (http:\/\/\S+?)\. /.exec(output)?.[1]
-  await expect.poll(origin, { timeout: 50_000 }).toBeDefined()
+  await expect.poll(origin).toBeDefined()
   expect((await fetch(`${origin()}/livez`)).status).toBe(200)
   const ended = once(npm, 'close')
   npm.kill('SIGTERM')

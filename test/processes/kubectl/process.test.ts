@@ -144,7 +144,7 @@ test('without kubectl, the plug-ins mint, wait, complete and revoke against `min
   // Completion gives up after three seconds. A busy machine needs longer to load the kubeconfig reader's sources.
   const preload = `--import '${ROOT}/src/kubectl/direct.ts' --import '${ROOT}/node_modules/@kubernetes/client-node/dist/index.js'`
   await expect
-    .poll(async () => (await run('complete-mint', 'ord', preload)).stdout, { timeout: 45_000 })
+    .poll(async () => (await run('complete-mint', 'ord', preload)).stdout)
     .toMatch(/^orders\.web\t.*Minted\n/)
   // No operator reports on this account.
   expect(await run('mint', 'redis-cache.default --wait')).toMatchObject({

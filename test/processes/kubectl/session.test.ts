@@ -57,7 +57,7 @@ async function start(args: readonly string[], api = account(), env: Record<strin
   })
   const read = (name: string) => readFile(join(cwd, name), 'utf8').catch(() => '')
   const running = async () => {
-    await expect.poll(() => read('running'), { timeout: 50_000 }).toMatch(/\n$/)
+    await expect.poll(() => read('running')).toMatch(/\n$/)
     return read('running')
   }
   return { child, cwd, read, running, result: ended(child).then((end) => ({ ...end, writes: api.writes })) }

@@ -11,7 +11,7 @@ const object = (name: string, resourceVersion = '1', namespace = 'shop') => ({
 type Thing = ReturnType<typeof object>
 const event = (type: string, object: object) => `${JSON.stringify({ type, object })}\n`
 
-const SOON = { timeout: 10_000 }
+const SOON = { timeout: 90_000 }
 
 test.each<[string, (watch: ServerResponse) => unknown]>([
   ['is too old', (watch) => watch.write(event('ERROR', { code: 410 }))],

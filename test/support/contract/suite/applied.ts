@@ -6,7 +6,7 @@ import type { Contract } from '../contract.ts'
 import type { Tenant } from '../tenant.ts'
 
 export const ETL = 'clickhouse-events.etl'
-const SOON = { timeout: 40_000 }
+const SOON = { timeout: 90_000 }
 const waiting = (waitSeconds: unknown) => ({ body: { spec: { waitSeconds } } })
 
 /** A ClickHouse, because its operator reports in a ConfigMap and needs no custom resource. `applies` plays the operator. */

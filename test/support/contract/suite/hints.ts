@@ -138,7 +138,7 @@ export function hints({ backend, tenant }: Contract): void {
       const acme = await shop()
       const ticks = async () => (await post('/tick', bearer)).status
       await expect
-        .poll(async () => [await ticks(), await acme.secret(CREDENTIAL)], { timeout: 20_000, interval: 1000 })
+        .poll(async () => [await ticks(), await acme.secret(CREDENTIAL)], { interval: 1000 })
         .toEqual([204, expect.anything()])
       await acme.release('MariaDB', 'second', { users: { app: {} } })
       expect(await ticks()).toBe(204)

@@ -62,7 +62,7 @@ export function selfDeclared({ tenant }: Contract): void {
           },
         })
         await expect
-          .poll(acme.events, { timeout: 20_000 })
+          .poll(acme.events)
           .toMatchObject([{ reason: 'CredentialIssued', regarding: { kind: 'Secret' } }])
 
         expect((await acme.revoke(name)).status).toBe(201)

@@ -35,9 +35,7 @@ export function templates({ tenant, backend }: Contract): void {
       expect((await acme.list()).body.items).toMatchObject([
         { spec: { user: 'web' }, status: { password: { origin: 'Minted', id: body.status.id } } },
       ])
-      await expect
-        .poll(acme.events, { timeout: 20_000 })
-        .toMatchObject([{ regarding: { kind: 'Postgres', name: 'orders' } }])
+      await expect.poll(acme.events).toMatchObject([{ regarding: { kind: 'Postgres', name: 'orders' } }])
     })
 
     test('takes over the Secret of a definition in place, with its history', async () => {

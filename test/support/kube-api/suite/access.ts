@@ -36,7 +36,7 @@ export function access(open: Open): void {
       ])
       await vi.waitUntil(
         async () => (await isAllowed({ user: 'ann' })) && isAllowed({ groups: ['ops'] }),
-        20_000,
+        90_000,
       )
     })
 

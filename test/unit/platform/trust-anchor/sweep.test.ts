@@ -40,7 +40,7 @@ test('succeeds without the TenantProjection CRD', async () => {
   expect(await sweep()).toEqual(ALL)
 })
 
-test('reads every page, and counts declarations that are not ready', { timeout: 30_000 }, async () => {
+test('reads every page, and counts declarations that are not ready', async () => {
   for (let at = 0; at < 500; at += 1) await acme.projection({ name: `p${at}`, metadata: { labels: {} } })
   expect(await sweep(PROJECTIONS_ONLY)).toEqual({ declarations: 501, ready: 1, written: 1, failures: 0 })
   expect(paths()[1]).toContain('continue=')
