@@ -129,6 +129,15 @@ spec:
                             message: "{username}, {password}, {host}, {port} and {dbname} are the only placeholders"
                           - rule: "!self.matches('[$][{](username|password|host|port|dbname)[}]')"
                             message: write a placeholder without "$"
+                    caFile:
+                      description: >-
+                        The path at which the application's pods mount the key ca.crt. If the account has a TLS mode
+                        that checks the certificate, uri and jdbc-uri name this file.
+                      type: string
+                      maxLength: 256
+                      x-kubernetes-validations:
+                        - rule: self.matches('^/[-./\\w]+$')
+                          message: must be an absolute path, in letters, digits, "/", "-", "_" and "."
                 rotation:
                   type: object
                   x-kubernetes-validations:

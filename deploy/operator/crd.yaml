@@ -155,6 +155,28 @@ spec:
                           type: string
                           maxLength: 253
                           pattern: *subdomain
+                    clientTLS:
+                      description: >-
+                        How the accounts' clients use TLS. Logins, kubectl mint and the page pass the mode and the CA
+                        on to them.
+                      type: object
+                      required: [mode]
+                      x-kubernetes-validations:
+                        - rule: "!has(self.caSecret) || self.mode in ['verify-full', 'verify-ca']"
+                          message: caSecret needs the mode verify-full or verify-ca. The other modes do not check the certificate
+                      properties:
+                        mode:
+                          description: One of the modes of spec.server.tls.mode.
+                          type: string
+                          maxLength: 16
+                          enum: [verify-full, verify-ca, require, disable]
+                        caSecret:
+                          description: >-
+                            A Secret in this namespace whose key ca.crt has the clients' CA, such as a pooler's. Defaults
+                            to the CA that the operator itself uses.
+                          type: string
+                          maxLength: 253
+                          pattern: *subdomain
                 accounts:
                   description: An account that leaves this list is locked in the database, and its Secret is deleted.
                   type: array

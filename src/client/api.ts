@@ -25,6 +25,8 @@ export interface Credential {
     readonly address?: string
     /** The AccountSet that applies its passwords. */
     readonly accountSet?: string
+    /** How clients use TLS, if its Secret says. */
+    readonly tls?: ClientTls
   }
   readonly status: {
     readonly password: {
@@ -86,6 +88,14 @@ export interface Condition {
   readonly message: string
 }
 
+/** How the clients of an account use TLS. */
+export interface ClientTls {
+  /** `verify-full`, `verify-ca`, `require` or `disable`, as in libpq. Treat any other value as `verify-full`. */
+  readonly mode: string
+  /** The certificates of the server's CA, in PEM. If it is absent, a client trusts its usual CAs. */
+  readonly ca?: string
+}
+
 /** One page of Credentials. */
 export interface CredentialList {
   /** `continue` is set if there are more pages. */
@@ -112,6 +122,8 @@ export interface Issued {
     /** Only with `waitSeconds`: whether the engine has confirmed the change. If not, `conditions` says why. */
     readonly applied?: boolean
     readonly conditions?: readonly Condition[]
+    /** How clients use TLS, if the account's Secret says. */
+    readonly tls?: ClientTls
   }
 }
 

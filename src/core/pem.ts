@@ -25,3 +25,11 @@ function derOf(body: string): string | undefined {
   const bytes = fromBase64(body.replace(/\s/g, ''))
   return bytes?.[0] === DER_SEQUENCE ? toBase64(bytes) : undefined
 }
+
+/** Writes certificates as strict PEM (RFC 7468, section 5): lines of 64 characters, ended by LF. */
+export const toPem = (ders: readonly Uint8Array[]): string => ders.map(toBlock).join('')
+
+function toBlock(der: Uint8Array): string {
+  const lines = toBase64(der).match(/.{1,64}/g) ?? []
+  return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n')
+}

@@ -1,4 +1,5 @@
 /** Where an account logs in, such as `postgresql://orders.db.svc:5432/app`. The function, the helper and the plug-ins read it. */
+import { type UriTls, withTlsOptions } from './tls-options.ts'
 
 export interface ServerAddress {
   readonly scheme: string
@@ -49,16 +50,17 @@ function decodeDatabase(path: string): string | undefined {
 }
 
 /** With the placeholders `{username}` and `{password}`. */
-export const uriTemplate = ({ scheme, rest }: ServerAddress): string =>
-  `${scheme}://{username}:{password}@${rest}`
+export const uriTemplate = (address: ServerAddress, tls?: UriTls): string =>
+  `${address.scheme}://{username}:{password}@${withTlsOptions(address, 'uri', tls)}`
 
 export const ADDRESS_KEYS: readonly string[] = ['host', 'port', 'dbname', 'uri', 'jdbc-uri']
 
 /** The keys that a Login adds for an account with this address. CloudNativePG's Secrets have the same ones. */
-export function addressTemplates(text: string | undefined): Readonly<Record<string, string>> {
+export function addressTemplates(text: string | undefined, tls?: UriTls): Readonly<Record<string, string>> {
   const address = parseServerAddress(text)
   if (!address) return {}
-  const { scheme, host, port, database, rest } = address
+  const { scheme, host, port, database } = address
+  const rest = withTlsOptions(address, 'jdbc', tls)
   const driver = scheme === 'postgres' ? 'postgresql' : scheme
   const separator = rest.includes('?') ? '&' : '?'
   // PostgreSQL's driver needs the slash even without a database.
@@ -67,7 +69,7 @@ export function addressTemplates(text: string | undefined): Readonly<Record<stri
     host,
     ...(port && { port: String(port) }),
     ...(database && { dbname: database }),
-    uri: uriTemplate(address),
+    uri: uriTemplate(address, tls),
     ...(DEFAULT_PORTS.has(scheme) && {
       'jdbc-uri': `jdbc:${driver}://${target}${separator}password={password}&user={username}`,
     }),

@@ -6,6 +6,7 @@ import type { Account, Target } from '../credentials/account.ts'
 import { grantLifetime } from '../credentials/expiry/lifetime.ts'
 import { readAccount } from '../credentials/find/find-account.ts'
 import { readAddress } from '../credentials/secret/address.ts'
+import { readTls } from '../credentials/secret/tls.ts'
 import { type IssueResult, issue, type Order } from '../credentials/write/issue.ts'
 import { ACCOUNT_SET_LABEL } from '../engines/account-set.ts'
 import type { Applied } from '../engines/applied.ts'
@@ -140,6 +141,7 @@ function respond(
       id,
       address: readAddress(secret),
       accountSet: textAt(secret.metadata.labels, ACCOUNT_SET_LABEL),
+      tls: readTls(secret).tls,
       ...(applied && { applied: isApplied, conditions: [applied] }),
     },
   }

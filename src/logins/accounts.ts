@@ -1,5 +1,6 @@
 /** What the helper knows about a Login's Credentials. */
 import type { Condition, Credential, Preconditions } from '../client/client.ts'
+import { type ClientTls, toClientTls } from '../core/client-tls.ts'
 import { accountNames, fullName, type Login, type Name } from './login.ts'
 import { findAddressProblem } from './placeholders.ts'
 import type { PasswordRef } from './secret.ts'
@@ -11,6 +12,7 @@ export interface LoginAccount extends PasswordRef {
   readonly format?: string | undefined
   readonly inFile?: boolean | undefined
   readonly address?: string | undefined
+  readonly tls?: ClientTls | undefined
   readonly accountSet?: string | undefined
   readonly sessions?: Credential['status']['sessions']
   readonly origin: string
@@ -54,6 +56,7 @@ export function toAccount(
     format,
     inFile,
     address,
+    tls: toClientTls(spec.tls),
     accountSet,
     sessions: status.sessions,
     // A user that an AccountSet has adopted is in use, like one whose password was set by hand.

@@ -31,6 +31,8 @@ export interface LoginSpec {
     readonly labels?: Texts
     readonly annotations?: Texts
     readonly data?: Texts
+    /** Where the application's pods have the key ca.crt. */
+    readonly caFile?: string
   }
   readonly rotation?: {
     readonly schedule?: string

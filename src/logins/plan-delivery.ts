@@ -165,6 +165,7 @@ function secretWith(seen: Seen, next: NextDelivery, password: NewPassword): V1Se
     at: toTimestamp(now),
     request: rotationRequest(login),
     address: account.address,
+    tls: account.tls,
     isRolling: mayHaveOldPods,
     retiring: findReplacedAccounts(seen, next).map(toPasswordRef),
   }

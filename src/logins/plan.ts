@@ -59,13 +59,13 @@ function checkDelivery({ secret, accounts }: Seen, last: Delivery): IntactDelive
   return pair && holds(active, last) ? { last, secret, pair, active } : undefined
 }
 
-/** An edit of `spec.secret`, or of the account's address, needs no mint: the Secret is rendered again from the password that it holds. */
+/** An edit of `spec.secret`, or of the account's address or CA, needs no mint: the Secret is rendered again from the password that it holds. */
 function renderEdits(
   { login, hasRendered }: Seen,
   { last, secret, pair, active }: IntactDelivery,
 ): LoginStep | undefined {
-  const address = active.consents ? active.address : last.address
-  const rendered = render(login, secret, pair, { ...last, address })
+  const { address, tls } = active.consents ? active : last
+  const rendered = render(login, secret, pair, { ...last, address, tls })
   const isUpToDate = isDeepStrictEqual(contents(rendered), contents(secret))
   return isUpToDate || hasRendered ? undefined : { do: 'render', secret: rendered }
 }

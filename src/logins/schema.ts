@@ -115,6 +115,11 @@ const SECRET = fields({
         'a key may contain only letters, digits, "-", "_" and "."',
     ],
   ),
+  caFile: text(
+    256,
+    (path) =>
+      !/^\/[-./\w]+$/.test(path) && 'must be an absolute path, in letters, digits, "/", "-", "_" and "."',
+  ),
 })
 
 const SCHEDULE =

@@ -1,6 +1,7 @@
 /** The login Secret: what the application reads, and the record from which the next pass continues. */
 import { hash } from 'node:crypto'
 import type { V1Secret } from '@kubernetes/client-node'
+import { CA_KEY, type ClientTls, toClientTls } from '../core/client-tls.ts'
 import { parseJson } from '../core/json.ts'
 import { addressTemplates } from '../core/server-address.ts'
 import { decodeData, encodeData, parseTimestamp } from '../core/text.ts'
@@ -37,6 +38,8 @@ export interface Delivery extends PasswordRef {
   readonly retiring: readonly PasswordRef[]
   /** The account's address, from which the Secret gets more keys. */
   readonly address?: string | undefined
+  /** The record has only its mode. The CA is in the key ca.crt. */
+  readonly tls?: ClientTls | undefined
   /** When a later rotation was given up. The schedule counts from then. */
   readonly abandonedAt?: string | undefined
 }
@@ -66,6 +69,7 @@ const STORED = {
   retiring: [REF],
   abandonedAt: String,
   address: String,
+  tlsMode: String,
   digest: String,
   /** The keys that came from the Login, so that they can leave with it. Other keys are kept. */
   keys: { data: [String], labels: [String], annotations: [String] },
@@ -80,15 +84,17 @@ export const isValidName = ({ namespace, name }: Name): boolean =>
 
 /** Undefined if the record is missing or damaged. */
 export function readDelivery(secret: V1Secret | undefined): Delivery | undefined {
-  const { digest: _digest, keys: _keys, ...record } = read(STORED, annotation(secret, RECORD))
+  const { digest: _digest, keys, tlsMode, ...record } = read(STORED, annotation(secret, RECORD))
   const { revision = Number.NaN, isRolling = false, retiring } = record
   if (!isValidName(record) || !Number.isSafeInteger(revision) || !parseTimestamp(record.at)) return undefined
+  const ca = keys.data.includes(CA_KEY) ? decodeData(secret?.data?.[CA_KEY]) : undefined
   return {
     ...record,
     revision,
     isRolling,
     retiring: retiring.filter(isValidName).slice(0, MAX_RETIRING),
     address: record.address || undefined,
+    tls: tlsMode ? toClientTls({ mode: tlsMode, ca }) : undefined,
     abandonedAt: parseTimestamp(record.abandonedAt) ? record.abandonedAt : undefined,
   }
 }
@@ -142,12 +148,15 @@ export function render(
     labels = {},
     annotations = {},
     data = {},
+    caFile,
   } = login.spec.secret ?? {}
+  const { tls } = delivery
   const [, binding] = /^servicebinding\.io\/(.+)/.exec(type) ?? []
   // The Service Binding specification requires this key.
   const templates = {
     ...(binding && { type: binding }),
-    ...addressTemplates(delivery.address),
+    ...addressTemplates(delivery.address, tls && { mode: tls.mode, caFile }),
+    ...(tls?.ca && { [CA_KEY]: tls.ca }),
     ...data,
     username: '{username}',
     password: '{password}',
@@ -178,6 +187,7 @@ export function render(
     retiring,
     abandonedAt,
     address,
+    tlsMode: tls?.mode,
     digest,
     keys,
   }

@@ -1,4 +1,6 @@
 /** What the operator reads from an account Secret, and what it writes to one. It never writes a password. */
+import { hash } from 'node:crypto'
+import type { PublicCa } from '../core/client-tls.ts'
 import { textAt } from '../core/json.ts'
 import { cutBytes, encodeData } from '../core/text.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../credentials/naming.ts'
@@ -14,6 +16,7 @@ import { MAX_TTL, readDeadline } from '../credentials/secret/deadline.ts'
 import { examineSecret } from '../credentials/secret/origin.ts'
 import { FORMAT } from '../credentials/secret/ownership.ts'
 import { type HistoryEntry, readRecord } from '../credentials/secret/record.ts'
+import { TLS_CA, TLS_MODE } from '../credentials/secret/tls.ts'
 import { shortDigest, valueId } from '../credentials/secret/value-location.ts'
 import type { Secret, StoredSecret } from '../k8s/objects.ts'
 import { ACCOUNT_SET_LABEL, type AccountSet, type AccountSpec } from './account-set.ts'
@@ -21,11 +24,16 @@ import type { WantedPassword } from './database.ts'
 import { SERVERS } from './servers/index.ts'
 
 /** The annotations that follow the AccountSet. */
-const MANAGED = [FORMAT, DELIVER_TO, MAX_TTL, ADDRESS] as const
+const MANAGED = [FORMAT, DELIVER_TO, MAX_TTL, ADDRESS, TLS_MODE, TLS_CA] as const
 type Annotations = { readonly [key in (typeof MANAGED)[number]]?: string | undefined }
 
 /** Longer than any valid name, annotation or verifier, so that cutting never makes a malformed one valid. */
 const MAX_BYTES = 1024
+const cut = (text: string | undefined) => (text ? cutBytes(text, MAX_BYTES) : undefined)
+
+/** A CA is longer than that, so a summary has its digest. */
+const summarizeAnnotation = (key: keyof Annotations, text: string | undefined) =>
+  key === TLS_CA && text !== undefined ? hash('sha256', text) : cut(text)
 
 /** A summary of limited size. Never log or show it: it has the verifier. */
 export interface AccountSecret {
@@ -53,7 +61,6 @@ export function summarizeSecret(secret: StoredSecret): AccountSecret {
     annotations,
     deletionTimestamp,
   } = secret.metadata
-  const cut = (text: string | undefined) => (text ? cutBytes(text, MAX_BYTES) : undefined)
   const credential = credentialNamedBy(name)
   return {
     namespace,
@@ -63,7 +70,9 @@ export function summarizeSecret(secret: StoredSecret): AccountSecret {
     set: credential && textAt(labels, ACCOUNT_SET_LABEL),
     username: cut(readUsername(secret)),
     hasAccountLabel: hasAccountLabel(secret),
-    annotations: Object.fromEntries(MANAGED.map((key) => [key, cut(textAt(annotations, key))])),
+    annotations: Object.fromEntries(
+      MANAGED.map((key) => [key, summarizeAnnotation(key, textAt(annotations, key))]),
+    ),
     password: readPassword(secret),
     isDeleted: deletionTimestamp !== undefined,
   }
@@ -92,12 +101,17 @@ export interface Declaration {
   readonly annotations: Annotations
 }
 
-/** `address` is undefined while the admin Secret cannot be read. */
+/** What the server's Secrets say about clients. Both are undefined while the admin Secret cannot be read. */
+export interface ForClients {
+  readonly address?: string | undefined
+  readonly clientCa?: PublicCa | undefined
+}
+
 export const declare = (
   set: AccountSet,
   account: AccountSpec,
   username: string,
-  address: string | undefined,
+  { address, clientCa }: ForClients,
 ): Declaration => ({
   username,
   annotations: {
@@ -105,13 +119,18 @@ export const declare = (
     [DELIVER_TO]: account.deliverTo,
     [MAX_TTL]: account.maxTTL,
     ...(address && { [ADDRESS]: address }),
+    // Even without its CA: it is better that a client fails than that it connects without a check.
+    [TLS_MODE]: set.spec.server.clientTLS?.mode,
+    ...(clientCa && !clientCa.problem && { [TLS_CA]: clientCa.pem }),
   },
 })
 
 export const fitsDeclaration = (secret: AccountSecret, { username, annotations }: Declaration): boolean =>
   secret.hasAccountLabel &&
   secret.username === username &&
-  MANAGED.every((key) => !(key in annotations) || secret.annotations[key] === annotations[key])
+  MANAGED.every(
+    (key) => !(key in annotations) || secret.annotations[key] === summarizeAnnotation(key, annotations[key]),
+  )
 
 /** It has no owner, so it outlives the AccountSet. */
 export const emptySecret = ({ metadata: { namespace, name } }: AccountSet, credential: string): Secret => ({

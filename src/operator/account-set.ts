@@ -1,4 +1,5 @@
 /** The resource AccountSet, as `deploy/operator/crd.yaml` defines it. */
+import type { TlsMode } from '../core/client-tls.ts'
 
 const GROUP = 'delivery.credentials.cozystack.io'
 export const ACCOUNT_SETS = { group: GROUP, version: 'v1alpha1', plural: 'accountsets' } as const
@@ -42,11 +43,13 @@ export interface ServerSpec {
   /** Tells this cluster's AccountSets from those of another cluster that uses the same server. */
   readonly clusterName?: string
   readonly tls?: {
-    readonly mode?: 'verify-full' | 'verify-ca' | 'require' | 'disable'
+    readonly mode?: TlsMode
     readonly caSecret?: string
   }
   /** If the login has no way to end sessions, a revoke only locks the user. */
   readonly allowOpenSessions?: boolean
+  /** How the accounts' clients use TLS. Without `caSecret`, they get the operator's own CA. */
+  readonly clientTLS?: { readonly mode: TlsMode; readonly caSecret?: string }
 }
 
 export interface AccountSpec {

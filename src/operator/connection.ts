@@ -1,20 +1,23 @@
 /** Keeps one AccountSet's database open between passes, and follows changes of its admin Secret. */
 import { isDeepStrictEqual } from 'node:util'
+import type { PublicCa } from '../core/client-tls.ts'
 import { isFresh } from '../core/time-limit.ts'
 import type { AccountSet } from './account-set.ts'
 import { EndpointError } from './admin-secret.ts'
+import { readClientCa } from './client-ca.ts'
 import type { Database, Endpoint } from './database.ts'
 import { readEndpoint, toAddress } from './endpoint.ts'
 import type { OperatorServices } from './services.ts'
 import type { Problem } from './status.ts'
 
 export type Server =
-  | { readonly database: Database; readonly address: string }
-  | { readonly problem: Problem; readonly address?: undefined }
+  | { readonly database: Database; readonly address: string; readonly clientCa: PublicCa }
+  | { readonly problem: Problem; readonly address?: undefined; readonly clientCa?: undefined }
 
 interface Open {
   readonly database: Database
   readonly address: string
+  readonly clientCa: PublicCa
   readonly endpoint: Endpoint
   /** The spec that `endpoint` comes from, and when its Secrets were read. */
   readonly spec: AccountSet['spec']['server']
@@ -42,8 +45,9 @@ export function createConnection({ cluster, openDatabase, now, resyncMs }: Opera
     const ca = spec.tls?.caSecret ? await readSecret(namespace, spec.tls.caSecret, 'tls.caSecret') : undefined
     const endpoint = readEndpoint(set, admin, ca)
     const address = toAddress(set, endpoint)
+    const clientCa = await readClientCa(spec, ca ?? admin, (name) => cluster.getSecret({ namespace, name }))
     if (!isDeepStrictEqual(endpoint, open?.endpoint)) await close()
-    open = { database: open?.database ?? openDatabase(endpoint), address, endpoint, spec, readAt }
+    open = { database: open?.database ?? openDatabase(endpoint), address, clientCa, endpoint, spec, readAt }
     return open
   }
 

@@ -76,7 +76,7 @@ async function observe(
   async function look(set: AccountSet, secrets: readonly AccountSecret[]): Promise<Seen> {
     const server = await memory.connection.reach(set, isRetry)
     const findUsernameProblem = (name: string) => services.findUsernameProblem(set.spec.server.engine, name)
-    return { set, server, items: plan({ set, secrets, address: server.address, findUsernameProblem }) }
+    return { set, server, items: plan({ set, secrets, forClients: server, findUsernameProblem }) }
   }
 
   if (watched.secrets && !isRetry) {
@@ -106,7 +106,8 @@ async function apply(services: OperatorServices, seen: Seen, memory: Memory): Pr
   }
 
   const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
-  const problem = converged.problem ?? (failure && toProblem(failure)) ?? findLatentProblem(converged, users)
+  const problem =
+    converged.problem ?? (failure && toProblem(failure)) ?? findLatentProblem(seen.server, converged, users)
   const written = await report(services, set, nextStatus(set, users, problem, services.now()))
   const mustRetry = problem || failures.length > 0 || users.some(({ state }) => state === 'Pending')
   memory.retries = mustRetry ? memory.retries + 1 : 0
@@ -119,10 +120,15 @@ interface Statuses {
   readonly cannotRevoke?: string | undefined
 }
 
-/** A user that is not applied now is more urgent than a revoke that would fail. */
-function findLatentProblem({ cannotRevoke }: Statuses, users: readonly UserStatus[]): Problem | undefined {
-  const areApplied = users.every(({ state }) => state === 'Applied')
-  return areApplied && cannotRevoke ? { reason: 'NotPrepared', message: cannotRevoke } : undefined
+/** A user that is not applied now is more urgent than a revoke that would fail, or a CA that clients lack. */
+function findLatentProblem(
+  { clientCa }: Server,
+  { cannotRevoke }: Statuses,
+  users: readonly UserStatus[],
+): Problem | undefined {
+  if (users.some(({ state }) => state !== 'Applied')) return undefined
+  if (cannotRevoke) return { reason: 'NotPrepared', message: cannotRevoke }
+  return clientCa?.problem ? { reason: 'AdminSecretUnusable', message: clientCa.problem } : undefined
 }
 
 async function converge(

@@ -1,6 +1,12 @@
 /** Matches an AccountSet's accounts with its Secrets. The result has one item for each Credential. */
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
-import { type AccountSecret, type Declaration, declare, fitsDeclaration } from './account-secret.ts'
+import {
+  type AccountSecret,
+  type Declaration,
+  declare,
+  type ForClients,
+  fitsDeclaration,
+} from './account-secret.ts'
 import { type AccountSet, type AccountSpec, findSuffixes, type UserStatus } from './account-set.ts'
 
 interface Names {
@@ -49,12 +55,12 @@ export const refuse = (
 export interface PlanInput {
   readonly set: AccountSet
   readonly secrets: readonly AccountSecret[]
-  readonly address: string | undefined
+  readonly forClients: ForClients
   /** Says why the server would refuse or cut this name. The text follows the name. */
   readonly findUsernameProblem: (username: string) => string | undefined
 }
 
-export function plan({ set, secrets, address, findUsernameProblem }: PlanInput): readonly Item[] {
+export function plan({ set, secrets, forClients, findUsernameProblem }: PlanInput): readonly Item[] {
   const unmatched = new Map(secrets.map((secret) => [secret.credential, secret]))
   const items = new Map<string, Item>()
   for (const { account, credential, username } of listUsers(set)) {
@@ -63,7 +69,7 @@ export function plan({ set, secrets, address, findUsernameProblem }: PlanInput):
     const isForEarlierUser = secret?.username !== undefined && secret.username !== username
     if (isForEarlierUser) continue
     unmatched.delete(credential)
-    const declaration = declare(set, account, username, address)
+    const declaration = declare(set, account, username, forClients)
     const listed: Listed = { is: 'listed', credential, username, account, declaration, secret }
     const problem = secret ? undefined : findUsernameProblem(username)
     const refusal = problem && `the user name ${JSON.stringify(username)} ${problem}: choose another`

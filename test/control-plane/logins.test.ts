@@ -1,5 +1,7 @@
 /** What the helper does in each situation of docs/logins.md. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { ADDRESS } from '../../src/credentials/secret/address.ts'
+import { TLS_CA } from '../../src/credentials/secret/tls.ts'
 import { runPass } from '../../src/logins/pass.ts'
 import {
   accountSecret,
@@ -14,6 +16,7 @@ import {
   startPlace,
 } from '../support/control-plane/logins-place.ts'
 import { type Anything, decode } from '../support/kube.ts'
+import { AUTHORITIES } from '../support/samples/authorities.ts'
 import { account, expectNoLeak, expectNoPassword, expectOnly, ready, request } from './logins-checks.ts'
 
 const DAY_MS = 86_400_000
@@ -68,6 +71,22 @@ describe.concurrent('a delivery', () => {
     expect((await shop.events()).map(({ reason }) => reason).join(' ')).toBe(
       'Minted Delivered Minted Delivered Restarted WaitingForPods Retired Finished',
     )
+  })
+
+  test("the account's CA reaches the Secret, and a renewed one needs no mint or restart", async () => {
+    const { shop, helper } = await runningShop(place, { spec: { secret: { caFile: '/db/ca.crt' } } })
+    const { password } = await dataOf(shop)
+    for (const ca of [AUTHORITIES.first, AUTHORITIES.second]) {
+      await place.admin.change(`${shop.paths.accounts}/a.account`, ({ metadata }) =>
+        Object.assign(metadata.annotations, { [ADDRESS]: 'postgresql://db/app', [TLS_CA]: ca }),
+      )
+      await helper.until()
+      expect(await dataOf(shop)).toMatchObject({
+        'ca.crt': ca,
+        uri: `postgresql://a:${password}@db/app?sslmode=verify-full&sslrootcert=/db/ca.crt`,
+      })
+    }
+    expect([await shop.mints(), await shop.restartId()]).toEqual([1, undefined])
   })
 
   test('one account is minted again, and its readers are restarted', async () => {

@@ -16,6 +16,7 @@ import { type Anything, decode } from '../support/kube.ts'
 import { keysOf, readPage } from '../support/pages/page.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import { ROOT } from '../support/root.ts'
+import { AUTHORITIES } from '../support/samples/authorities.ts'
 import { sized } from '../support/soak.ts'
 
 const SOON = { timeout: 60_000, interval: 100 }
@@ -154,6 +155,23 @@ test('a changed admin Secret takes effect without a restart', async () => {
   await reaches('Applied')
 })
 
+test("with clientTLS, a mint's response has the CA, and follows its Secret", async () => {
+  const clientTLS = { mode: 'verify-full' }
+  await place.admin.change(orders(), ({ spec }) => Object.assign(spec.server, { clientTLS }))
+  const address = { namespace: 'db', name: 'orders.web-b' }
+  const readTls = async () => {
+    const answer: Anything = await place.mintonce.mint(address, { dryRun: true, force: true })
+    return answer.value?.status.tls
+  }
+  const { ca } = postgres.endpoint.tls
+  await expect.poll(readTls, SOON).toEqual({ mode: 'verify-full', ca })
+
+  const stringData = { 'ca.crt': ca + AUTHORITIES.first }
+  await place.admin.change(`${SECRETS}/ca`, (secret) => Object.assign(secret, { stringData }))
+  await expect.poll(readTls, SOON).toEqual({ mode: 'verify-full', ca: stringData['ca.crt'] })
+  await reaches('Applied')
+})
+
 test('the probes answer, and the manual lists the metrics', async () => {
   expect([(await ask('/livez')).status, (await ask('/readyz')).status]).toEqual([200, 200])
   const metrics = await (await ask('/metrics')).text()
@@ -222,6 +240,8 @@ describe('the schema', () => {
     ['at least 10s', account({ maxTTL: '7d' })],
     ['NAMESPACE/NAME', account({ deliverTo: 'orders' })],
     ['The port belongs in spec.server.port', [], { host: 'pg.test:5432' }],
+    ['caSecret needs the mode verify-full or', [], { clientTLS: { mode: 'require', caSecret: 'ca' } }],
+    ['clientTLS.mode: Required', [], { clientTLS: {} }],
     ['caSecret needs the mode verify-full', [], { tls: { mode: 'require', caSecret: 'ca' } }],
   ])('refuses with "%s"', async (message, accounts, server?) => {
     await expect(place.createSet('unserved', 'wrong', accounts, server)).rejects.toThrow(message)

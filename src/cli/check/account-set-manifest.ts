@@ -1,4 +1,5 @@
 /** Reads the manifest of an AccountSet, and finds its usual mistakes. `deploy/operator/crd.yaml` has all the rules. */
+import { checksCertificate, isTlsMode, TLS_MODES } from '../../core/client-tls.ts'
 import { at, isObject, type Json, textAt } from '../../core/json.ts'
 import { isLoginName } from '../../credentials/secret/consent.ts'
 import type { Sentence } from '../../engines/engine.ts'
@@ -10,7 +11,6 @@ import { readNamespace } from './namespaces.ts'
 import { distinct, quote } from './outcome.ts'
 
 const TLS = { mode: String, caSecret: String }
-const TLS_MODES = ['verify-full', 'verify-ca', 'require', 'disable']
 const SERVER = {
   engine: String,
   adminSecret: String,
@@ -25,6 +25,7 @@ const SERVER = {
   clusterName: String,
   allowOpenSessions: Boolean,
   tls: TLS,
+  clientTLS: TLS,
 }
 const ACCOUNT = {
   name: String,
@@ -86,8 +87,8 @@ export function readAccountSet(object: Json) {
     name === '' && 'metadata.name: required',
     ...findUnknownFields(SPEC, object.spec, 'spec'),
     !server && `spec.server.engine: must be one of ${Object.keys(SERVERS).join(', ')}`,
-    !TLS_MODES.includes(spec.server.tls.mode || 'require') &&
-      `spec.server.tls.mode: must be one of ${TLS_MODES.join(', ')}`,
+    findTlsProblem('tls', { ...spec.server.tls, mode: spec.server.tls.mode || 'verify-full' }),
+    isObject(at(object, 'spec', 'server', 'clientTLS')) && findTlsProblem('clientTLS', spec.server.clientTLS),
     spec.server.adminSecret === '' && 'spec.server.adminSecret: required',
     ...spec.accounts.flatMap((account, index) =>
       findAccountProblems(account, server && spec.server.engine).map(
@@ -106,12 +107,19 @@ function findUnknownFields(shape: unknown, value: unknown, path: string): readon
   if (Array.isArray(shape) && Array.isArray(value))
     return value.flatMap((item, index) => findUnknownFields(shape[0], item, `${path}[${index}]`))
   if (Array.isArray(shape)) return value === undefined || value === null ? [] : [`${path}: must be a list`]
-  if (!isObject(shape) || !isObject(value)) return []
+  if (!isObject(shape) || value === undefined || value === null) return []
+  if (!isObject(value)) return [`${path}: must be a map`]
   return Object.entries(value).flatMap(([key, part]) =>
     Object.hasOwn(shape, key)
       ? findUnknownFields(at(shape, key), part, `${path}.${key}`)
       : `${path}[${quote(key)}]: unknown field; use one of ${Object.keys(shape).join(', ')}`,
   )
+}
+
+function findTlsProblem(field: string, { mode, caSecret }: Shaped<typeof TLS>): Sentence {
+  if (!isTlsMode(mode)) return `spec.server.${field}.mode: must be one of ${TLS_MODES.join(', ')}`
+  const isUnused = caSecret !== '' && !checksCertificate(mode)
+  return isUnused && `spec.server.${field}.caSecret: needs the mode verify-full or verify-ca`
 }
 
 /** `engine` is undefined if it is not valid. */

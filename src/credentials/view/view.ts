@@ -1,3 +1,4 @@
+import type { ClientTls } from '../../core/client-tls.ts'
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../../engines/account-set.ts'
 import type { Applied } from '../../engines/applied.ts'
@@ -14,6 +15,7 @@ import { describeLimit, hasPassed, readDeadline, readMaxTtl } from '../secret/de
 import { declaredLocation, describeRename, examineSecret, lastWrite } from '../secret/origin.ts'
 import { identifyDeclarer } from '../secret/ownership.ts'
 import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from '../secret/record.ts'
+import { readTls } from '../secret/tls.ts'
 import { guessFormat } from '../secret/value-location.ts'
 
 /** What the API shows of an account Secret. It has neither the data nor the operators' labels. */
@@ -36,6 +38,7 @@ export interface CredentialView {
     readonly maxExpirationSeconds?: number
     readonly address?: string
     readonly accountSet?: string
+    readonly tls?: ClientTls
   }
   readonly status: {
     readonly password: {
@@ -84,12 +87,14 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
   const newest = isIntact ? history[0] : undefined
   const expiresAt = readDeadline(secret, record)
   const limit = describeLimit(secret, origin, record?.history[0]?.at, expiresAt)
-  const message = [problem, finding, rename, limit, findAddressProblem(secret)].filter(Boolean).join('; ')
+  const { tls, problems: tlsProblems } = readTls(secret)
+  const remarks = [problem, finding, rename, limit, findAddressProblem(secret), ...tlsProblems]
+  const message = remarks.filter(Boolean).join('; ')
   const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
   // A password that somebody chose may look like a hash. A generated one never does.
   const format = origin === 'Migrated' ? undefined : guessFormat(value)
   const { key, isTemplated } = declaredLocation(secret)
-  const spec = describeSpec(secret, account, last?.format)
+  const spec = { ...describeSpec(secret, account, last?.format), ...(tls && { tls }) }
   const view = {
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp, labels },
     spec,

@@ -1,4 +1,5 @@
-import { blocksIn, byteText, toPem, whyNoPem } from './pem.ts'
+import { toPem } from '../../core/pem.ts'
+import { blocksIn, byteText, whyNoPem } from './pem.ts'
 import { containsKey, hasKeyMarker } from './private-key.ts'
 import { type CertificateFacts, readCertificate } from './x509.ts'
 

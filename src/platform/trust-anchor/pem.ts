@@ -9,11 +9,6 @@ const wrong = (why: string): Blocks => ({ ok: false, why })
 
 const BEGIN = '-----BEGIN CERTIFICATE-----'
 const END = '-----END CERTIFICATE-----'
-const COLUMNS = /.{1,64}/g
-
-/** Writes strict PEM (RFC 7468, section 5): lines of 64 characters, ended by LF. */
-export const toPem = (ders: readonly Uint8Array[]): string =>
-  ders.map((der) => [BEGIN, ...(toBase64(der).match(COLUMNS) ?? []), END, ''].join('\n')).join('')
 
 /**
  * A line that is meant as a marker, even a malformed one. It may start with white space or the UTF-8 of an

@@ -92,6 +92,12 @@ describe('check', () => {
       ({ server, web }) => [set(server, { engine: 'mysql' }), set(web, { privileges: ['SELCT'] })],
     ],
     ['names an account Secret', ({ server }) => set(server, { adminSecret: 'orders-admin.account' })],
+    ['spec.server.clientTLS.mode: must be one of', ({ server }) => set(server, { clientTLS: {} })],
+    ['spec.server.clientTLS: must be a map', ({ server }) => set(server, { clientTLS: 'verify-full' })],
+    [
+      'clientTLS.caSecret: needs the mode',
+      ({ server }) => set(server, { clientTLS: { mode: 'require', caSecret: 'ca' } }),
+    ],
     ['spec.server.tls["ca"]: unknown field', ({ server }) => set(server.tls, { ca: 'a' })],
     ['spec.accounts[0]["maxTtl"]: unknown field', ({ web }) => set(web, { maxTtl: '1h' })],
     ['spec.accounts[0].memberOf: must be a list', ({ web }) => set(web, { memberOf: 'app' })],

@@ -5,6 +5,7 @@ import type { Kube } from '../../../src/k8s/kube.ts'
 import { CREDENTIALS, GROUP, MINT, REVOKE, SYNC, scriptedApp } from '../../support/in-memory/scripted-app.ts'
 import type { Anything } from '../../support/kube.ts'
 import { check, danglingRefs, refsIn } from '../../support/openapi.ts'
+import { AUTHORITIES } from '../../support/samples/authorities.ts'
 import { accountAnnotations, accountSecret, CREDENTIAL, NAMESPACE } from '../../support/samples/orders.ts'
 
 const V2 = '/openapi/v2'
@@ -146,6 +147,7 @@ const inAccountSet = {
       ...secret.metadata.annotations,
       'credentials.cozystack.io/address': 'postgresql://orders/app',
       'credentials.cozystack.io/max-ttl': '8h',
+      'credentials.cozystack.io/tls-ca': AUTHORITIES.first,
     },
   },
   data: { username: btoa('web') },

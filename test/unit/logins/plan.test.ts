@@ -517,3 +517,44 @@ test('a key with a part of the address is filled, and stays as it is if the addr
   expect(later.data).toEqual({ ...SECRET.data, DSN: secret.data?.DSN })
   expect(summarize(planFor({ spec: DSN, secret: later }))).toBe('WaitingForAccount')
 })
+
+describe('an account with a CA', () => {
+  const withCa = (ca: string) => ({ ...ADDRESS, tls: { mode: 'verify-full', ca } }) as const
+  const secret = secretOf('a1', withCa('old'))
+  const textOf = (step: LoginStep, key: string) =>
+    atob((step as { secret: V1Secret }).secret.data?.[key] ?? '')
+
+  test('a new password comes with the CA, and the URI names its file', () => {
+    const spec = { ...HOLDING.spec, secret: { caFile: '/db/ca.crt' } }
+    const step = planFor({
+      ...HOLDING,
+      spec,
+      hasRendered: true,
+      accounts: [minted('a1'), minted('b1', withCa('old'))],
+    })
+    expect([step.do, textOf(step, 'ca.crt'), textOf(step, 'uri')]).toEqual([
+      'deliver',
+      'old',
+      'postgresql://b:password-b1@orders.db.svc/app?sslmode=verify-full&sslrootcert=/db/ca.crt',
+    ])
+  })
+
+  test('a renewed CA needs no rotation', () => {
+    const step = planFor({ secret, accounts: [minted('a1', withCa('new')), unused('b')] })
+    expect([step.do, textOf(step, 'ca.crt'), textOf(step, 'password')]).toEqual([
+      'render',
+      'new',
+      'password-a1',
+    ])
+  })
+
+  test('the CA stays while the account cannot be read', () => {
+    const accounts = [{ ...outOfReach(ref('a1')), isListed: true }, unused('b')]
+    expect(planFor({ secret, accounts }).do).toBe('rest')
+  })
+
+  test('the CA and the options go with the mode', () => {
+    const step = planFor({ secret, accounts: [minted('a1', ADDRESS), unused('b')] })
+    expect(step).toEqual({ do: 'render', secret: secretOf('a1', ADDRESS) })
+  })
+})

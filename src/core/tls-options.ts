@@ -1,0 +1,79 @@
+/** How drivers spell a TLS mode and the CA's file in a URI. Each spelling was run: see docs/tls.md. */
+import { checksCertificate, type TlsMode } from './client-tls.ts'
+
+/** `caFile` is where the client finds the CA. It must need no percent-encoding, because some drivers decode nothing. */
+export interface UriTls {
+  readonly mode: TlsMode
+  readonly caFile?: string | undefined
+}
+
+/** An undefined value leaves the option out. */
+type Options = Readonly<Record<string, string | undefined>>
+type Spelling = (tls: UriTls) => Options
+
+const libpq: Spelling = ({ mode, caFile }) => ({ sslmode: mode, sslrootcert: caFile })
+
+/** Without a file, this driver would look only in ~/.postgresql, and not in Java's trust store. */
+const postgresqlJdbc: Spelling = (tls) => {
+  const usesTrustStore = checksCertificate(tls.mode) && !tls.caFile
+  return {
+    ...libpq(tls),
+    sslfactory: usesTrustStore ? 'org.postgresql.ssl.DefaultJavaSSLFactory' : undefined,
+  }
+}
+
+const MYSQL2_SSL = {
+  'verify-full': { verifyIdentity: true },
+  'verify-ca': { rejectUnauthorized: true },
+  require: { rejectUnauthorized: false },
+  disable: undefined,
+}
+
+/** MySQL's drivers share no spelling, and most take no URI. mysql2 takes one, and is unencrypted without this option. */
+const mysql2: Spelling = ({ mode }) => {
+  const ssl = MYSQL2_SSL[mode]
+  return { ssl: ssl && encodeURIComponent(JSON.stringify(ssl)) }
+}
+
+/** As MySQL's tools and its JDBC driver name the modes. */
+const MYSQL_MODES: Readonly<Record<TlsMode, string>> = {
+  'verify-full': 'VERIFY_IDENTITY',
+  'verify-ca': 'VERIFY_CA',
+  require: 'REQUIRED',
+  disable: 'DISABLED',
+}
+
+/** This driver reads a CA only from a key store. */
+const mysqlJdbc: Spelling = ({ mode }) => ({ sslMode: MYSQL_MODES[mode] })
+
+const mariadbJdbc: Spelling = ({ mode, caFile }) => ({
+  sslMode: mode === 'require' ? 'trust' : mode,
+  serverSslCert: caFile,
+})
+
+/** By the scheme of the address. */
+const SPELLINGS = new Map([
+  ['postgresql', { uri: libpq, jdbc: postgresqlJdbc }],
+  ['postgres', { uri: libpq, jdbc: postgresqlJdbc }],
+  ['mysql', { uri: mysql2, jdbc: mysqlJdbc }],
+  ['mariadb', { uri: mysql2, jdbc: mariadbJdbc }],
+])
+
+/** Adds the options to `rest`, which follows "://". An option that it has already stays as it is. */
+export function withTlsOptions(
+  { scheme, rest }: { readonly scheme: string; readonly rest: string },
+  kind: 'uri' | 'jdbc',
+  tls: UriTls | undefined,
+): string {
+  const spell = SPELLINGS.get(scheme)?.[kind]
+  if (!tls || !spell) return rest
+  // With a CA's file, libpq checks the certificate even in the mode require.
+  const caFile = checksCertificate(tls.mode) ? tls.caFile : undefined
+  const [path, query] = rest.split('?')
+  const given = new URLSearchParams(query)
+  const added = Object.entries(spell({ mode: tls.mode, caFile }))
+    .filter(([name, value]) => value !== undefined && !given.has(name))
+    .map(([name, value]) => `${name}=${value}`)
+  const options = query ? [query, ...added] : added
+  return options.length > 0 ? `${path}?${options.join('&')}` : rest
+}

@@ -1,0 +1,31 @@
+/** An account's Secret can say how its clients use TLS, and which CA they trust. */
+import { type ClientTls, isTlsMode, TLS_MODES, toClientTls, toPublicCa } from '../../core/client-tls.ts'
+import { textAt } from '../../core/json.ts'
+import type { Secret } from '../../k8s/objects.ts'
+
+export const TLS_MODE = 'credentials.cozystack.io/tls-mode'
+export const TLS_CA = 'credentials.cozystack.io/tls-ca'
+
+/** `tls` is undefined if the Secret has neither annotation. No problem quotes a value, which may hold a key. */
+export function readTls({ metadata }: Secret): {
+  readonly tls: ClientTls | undefined
+  readonly problems: readonly string[]
+} {
+  const mode = textAt(metadata.annotations, TLS_MODE)
+  const text = textAt(metadata.annotations, TLS_CA)
+  if (mode === undefined && text === undefined) return { tls: undefined, problems: [] }
+
+  const ca = text === undefined ? {} : toPublicCa(text)
+  const tls = toClientTls({ mode: mode ?? 'verify-full', ca: ca.pem })
+  const problems: string[] = []
+  if (ca.problem) problems.push(`the annotation ${TLS_CA} is ignored: it ${ca.problem}`)
+  if (text?.includes('PRIVATE KEY'))
+    problems.push(`the annotation ${TLS_CA} has a private key: remove it, and replace that key`)
+  if (mode !== undefined && mode !== tls?.mode) {
+    const remedy = isTlsMode(mode)
+      ? `${mode} needs a CA in ${TLS_CA}`
+      : `it must be one of ${TLS_MODES.join(', ')}`
+    problems.push(`the annotation ${TLS_MODE} counts as verify-full: ${remedy}`)
+  }
+  return { tls, problems }
+}
