@@ -58,6 +58,8 @@ export interface DeclaredUser {
   readonly accountSet: string
   readonly account: Account
   readonly server: ServerKind | undefined
+  /** Its clients check the server's certificate, so they may get a CA. */
+  readonly mayHaveCa: boolean
 }
 
 /** The APIService's group, or no group, is a mistake that the check names. */
@@ -79,6 +81,7 @@ export function readAccountSet(object: Json) {
         accountSet: name,
         account,
         server,
+        mayHaveCa: checksCertificate(spec.server.clientTLS.mode),
       }),
     ),
   )

@@ -4,6 +4,7 @@ import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { ADDRESS } from '../../credentials/secret/address.ts'
 import { declaredLocation } from '../../credentials/secret/origin.ts'
 import { FORMAT } from '../../credentials/secret/ownership.ts'
+import { readTls } from '../../credentials/secret/tls.ts'
 import { ACCOUNT_SET_LABEL } from '../../operator/account-set.ts'
 import type { DeclaredUser } from './account-set-manifest.ts'
 import type { Located } from './entry.ts'
@@ -18,6 +19,8 @@ export interface Account {
   readonly isUnknown: boolean
   readonly format: string | undefined
   readonly address?: string | undefined
+  /** Its Login then writes the key ca.crt. */
+  readonly hasCa: boolean
   /** An AccountSet keeps this user, and decides its role. */
   readonly isOfAccountSet: boolean
   /** The fields that give its password to a role in PostgreSQL. */
@@ -39,17 +42,19 @@ export const findAccounts = (
       isUnknown: !secret && roles.length === 0,
       format: textAt(secret, 'metadata', 'annotations', FORMAT),
       address: textAt(secret, 'metadata', 'annotations', ADDRESS),
+      hasCa: secret !== undefined && readTls(toSecret(secret)).tls?.ca !== undefined,
       isOfAccountSet: textAt(secret, 'metadata', 'labels', ACCOUNT_SET_LABEL) !== undefined,
       roles,
     }
   })
 
 /** The real address may be in the admin Secret. Any address shows which keys the Login adds. */
-const fromAccountSet = ({ username, server }: DeclaredUser): Account => ({
+const fromAccountSet = ({ username, server, mayHaveCa }: DeclaredUser): Account => ({
   username,
   isUnknown: false,
   format: server?.format,
   address: server && `${server.scheme}://host/database`,
+  hasCa: mayHaveCa,
   isOfAccountSet: true,
   roles: [],
 })

@@ -1,4 +1,5 @@
 /** Checks a Login against the other objects in the input. */
+import { CA_KEY } from '../../core/client-tls.ts'
 import { at } from '../../core/json.ts'
 import { ADDRESS_KEYS, addressTemplates } from '../../core/server-address.ts'
 import type { Sentence } from '../../engines/engine.ts'
@@ -56,8 +57,9 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
 /** The keys that `render` in `logins/secret.ts` writes. */
 function findKeys({ spec, data }: LoginManifest, [account]: readonly Account[]): readonly string[] {
   const ofAddress = Object.keys(addressTemplates(account?.address))
+  const ca = account?.hasCa ? [CA_KEY] : []
   const binding = spec.secret.type.startsWith('servicebinding.io/') ? ['type'] : []
-  return distinct(['username', 'password', ...binding, ...ofAddress, ...Object.keys(data)])
+  return distinct(['username', 'password', ...binding, ...ofAddress, ...ca, ...Object.keys(data)])
 }
 
 function findMissingKey(
@@ -66,8 +68,8 @@ function findMissingKey(
   [account]: readonly Account[],
 ): Sentence {
   if (!key || optional || keys.includes(key)) return undefined
-  // An account that is not in the input may have an address.
-  if (account?.format === undefined && ADDRESS_KEYS.includes(key)) return undefined
+  // An account that is not in the input may have an address and a CA.
+  if (account?.format === undefined && [...ADDRESS_KEYS, CA_KEY].includes(key)) return undefined
   return `${where} reads the key ${quote(key)}, which this Login does not write: add it to spec.secret.data, or use one of ${keys.join(', ')}`
 }
 

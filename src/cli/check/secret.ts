@@ -4,6 +4,7 @@ import { readDeclaration, warningsAbout } from '../../credentials/find/declared-
 import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { findAddressProblem } from '../../credentials/secret/address.ts'
 import { readMaxTtl } from '../../credentials/secret/deadline.ts'
+import { readTls } from '../../credentials/secret/tls.ts'
 import { formatObstacle, refusedByEngine } from '../../engines/index.ts'
 import { findTargets } from '../../engines/secret-writers.ts'
 import type { Secret } from '../../k8s/objects.ts'
@@ -35,6 +36,7 @@ export function checkSecret(object: Json, input: Input): Outcome {
     (undoing && `${undoing}: applying the manifest again would undo every mint`) ||
     readMaxTtl(secret).problem ||
     findAddressProblem(secret) ||
+    readTls(secret).problems[0] ||
     findDeliverToProblem(secret, input)
   if (problem) return failed([problem])
 
@@ -62,6 +64,8 @@ const DECLARING = [
   'max-ttl',
   'deliver-to',
   'address',
+  'tls-mode',
+  'tls-ca',
 ]
 const RECORDING = ['origin', 'history', 'at', 'by']
 

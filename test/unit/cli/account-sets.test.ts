@@ -125,8 +125,14 @@ describe('check', () => {
       ({ credentials }) => set(credentials, { names: ['orders.web'] }),
     ],
     ['reads the key "url", which this Login does not write', ({ key }) => set(key, { key: 'url' })],
+    ['reads the key "ca.crt", which this Login does not write', ({ key }) => set(key, { key: 'ca.crt' })],
   ])('refuses: %s', async (text, change) => {
     expect(await checkChanged(change)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) })
+  })
+
+  test('with clientTLS, the Login writes the key ca.crt', async () => {
+    const { stdout } = await checkChanged(({ server }) => set(server, { clientTLS: { mode: 'verify-full' } }))
+    expect(stdout).toContain('uri, jdbc-uri, ca.crt')
   })
 
   test.each<Row>([

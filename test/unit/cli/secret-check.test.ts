@@ -41,6 +41,12 @@ test.each([
   [1, /it is encrypted by SOPS/, GOOD.replace('web}', `${SOPS}}`)],
   [1, /it is encrypted by SOPS/, `${GOOD}data: {password: ${SOPS}}`],
   [2, /0: is encrypted by SOPS/, `kind: ${SOPS}`],
+  [
+    0,
+    /^0: Secret[^\n]*: ok: [^\n]*$/,
+    GOOD.replace('256}', '256, credentials.cozystack.io/tls-mode: require}'),
+  ],
+  [1, /tls-ca is ignored/, GOOD.replace('256}', '256, credentials.cozystack.io/tls-ca: hunter2}')],
   [1, /nameSuffix/, GOOD.replace('web.account', 'web.account-prod')],
   [1, /immutable/, `${GOOD}immutable: true`],
 ])('definition check of a Secret ends with %i and says %s', async (code, says, text) => {
