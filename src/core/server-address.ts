@@ -1,5 +1,5 @@
 /** Where an account logs in, such as `postgresql://orders.db.svc:5432/app`. The function, the helper and the plug-ins read it. */
-import { type UriTls, withTlsOptions } from './tls-options.ts'
+import { type TlsWithFile, withTlsOptions } from './tls-options.ts'
 
 export interface ServerAddress {
   readonly scheme: string
@@ -50,13 +50,16 @@ function decodeDatabase(path: string): string | undefined {
 }
 
 /** With the placeholders `{username}` and `{password}`. */
-export const uriTemplate = (address: ServerAddress, tls?: UriTls): string =>
+export const uriTemplate = (address: ServerAddress, tls?: TlsWithFile): string =>
   `${address.scheme}://{username}:{password}@${withTlsOptions(address, 'uri', tls)}`
 
 export const ADDRESS_KEYS: readonly string[] = ['host', 'port', 'dbname', 'uri', 'jdbc-uri']
 
 /** The keys that a Login adds for an account with this address. CloudNativePG's Secrets have the same ones. */
-export function addressTemplates(text: string | undefined, tls?: UriTls): Readonly<Record<string, string>> {
+export function addressTemplates(
+  text: string | undefined,
+  tls?: TlsWithFile,
+): Readonly<Record<string, string>> {
   const address = parseServerAddress(text)
   if (!address) return {}
   const { scheme, host, port, database } = address

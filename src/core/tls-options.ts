@@ -1,15 +1,15 @@
-/** How drivers spell a TLS mode and the CA's file in a URI. Each spelling was run: see docs/tls.md. */
+/** How clients spell a TLS mode and the CA's file. docs/tls.md says which of them were run. */
 import { checksCertificate, type TlsMode } from './client-tls.ts'
 
-/** `caFile` is where the client finds the CA. It must need no percent-encoding, because some drivers decode nothing. */
-export interface UriTls {
+export interface TlsWithFile {
   readonly mode: TlsMode
+  /** Where the client finds the CA. */
   readonly caFile?: string | undefined
 }
 
 /** An undefined value leaves the option out. */
 type Options = Readonly<Record<string, string | undefined>>
-type Spelling = (tls: UriTls) => Options
+type Spelling = (tls: TlsWithFile) => Options
 
 const libpq: Spelling = ({ mode, caFile }) => ({ sslmode: mode, sslrootcert: caFile })
 
@@ -51,6 +51,20 @@ const mariadbJdbc: Spelling = ({ mode, caFile }) => ({
   serverSslCert: caFile,
 })
 
+/** The options of `mysql`, `mariadb` and their tools. Neither family accepts the other's. */
+export function toolOptions(
+  family: 'mysql' | 'mariadb',
+  { mode, caFile }: TlsWithFile,
+): readonly (readonly [string, string])[] {
+  const ca = caFile && checksCertificate(mode) ? [['ssl-ca', caFile] as const] : []
+  if (family === 'mysql') return [['ssl-mode', MYSQL_MODES[mode]], ...ca]
+  return [
+    ...ca,
+    ['ssl', mode === 'disable' ? '0' : '1'],
+    ['ssl-verify-server-cert', mode === 'verify-full' ? '1' : '0'],
+  ]
+}
+
 /** By the scheme of the address. */
 const SPELLINGS = new Map([
   ['postgresql', { uri: libpq, jdbc: postgresqlJdbc }],
@@ -59,11 +73,14 @@ const SPELLINGS = new Map([
   ['mariadb', { uri: mysql2, jdbc: mariadbJdbc }],
 ])
 
-/** Adds the options to `rest`, which follows "://". An option that it has already stays as it is. */
+/**
+ * Adds the options to `rest`, which follows "://". An option that it has already stays as it is. The CA's path must need no
+ * percent-encoding, because some drivers decode nothing.
+ */
 export function withTlsOptions(
   { scheme, rest }: { readonly scheme: string; readonly rest: string },
   kind: 'uri' | 'jdbc',
-  tls: UriTls | undefined,
+  tls: TlsWithFile | undefined,
 ): string {
   const spell = SPELLINGS.get(scheme)?.[kind]
   if (!tls || !spell) return rest

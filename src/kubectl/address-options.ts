@@ -1,5 +1,6 @@
-/** Passes the options of an account's address, such as `?sslmode=verify-full`, on to a command. */
+/** Passes the options of an account's address, such as `?sslmode=verify-full`, and its TLS settings on to a command. */
 import type { ServerAddress } from '../core/server-address.ts'
+import type { TlsWithFile } from '../core/tls-options.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -14,13 +15,21 @@ const LIBPQ_VARIABLES = new Map([
   ['target_session_attrs', 'PGTARGETSESSIONATTRS'],
 ])
 
-/** Adds the options to `env`, whose own variables win. `dropped` names the options that have no variable. */
+/** The certificate does not name a tunnel. The API server has chosen the pod at its end, so the CA's signature is enough. */
+export const throughTunnel = (tls: TlsWithFile | undefined): TlsWithFile | undefined =>
+  tls?.mode === 'verify-full' ? { ...tls, mode: 'verify-ca' } : tls
+
+/**
+ * Adds the options to `env`. Its own variables win over the address, and the address wins over `tls`. `dropped` names the
+ * options that have no variable.
+ */
 export function withAddressOptions(
   env: Environment,
   address: ServerAddress | undefined,
   tunnel: { readonly host: string } | undefined,
+  tls?: TlsWithFile,
 ): { readonly env: Environment; readonly dropped: readonly string[] } {
-  if (!address) return { env, dropped: [] }
+  if (!address) return { env: { ...env, ...libpqTls(env, tunnel ? throughTunnel(tls) : tls) }, dropped: [] }
   const isPostgresql = address.scheme === 'postgresql' || address.scheme === 'postgres'
   const [, query = ''] = address.rest.split('?')
   const result = { ...env }
@@ -31,6 +40,7 @@ export function withAddressOptions(
     if (variable) result[variable] = env[variable] || value
     else dropped.push(name)
   }
+  if (isPostgresql) Object.assign(result, libpqTls(result, tls))
   // The certificate names the server, not the tunnel. libpq connects to PGHOSTADDR, and checks the name in PGHOST.
   const checksName = result.PGSSLMODE === 'verify-full' || result.PGSSLROOTCERT === 'system'
   if (isPostgresql && tunnel && checksName) {
@@ -38,4 +48,10 @@ export function withAddressOptions(
     result.PGHOSTADDR = tunnel.host
   }
   return { env: result, dropped }
+}
+
+function libpqTls(env: Environment, tls: TlsWithFile | undefined): Environment {
+  if (!tls) return {}
+  const caFile = env.PGSSLROOTCERT || tls.caFile
+  return { PGSSLMODE: env.PGSSLMODE || tls.mode, ...(caFile && { PGSSLROOTCERT: caFile }) }
 }

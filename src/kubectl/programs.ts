@@ -1,4 +1,5 @@
 /** How a login reaches a program. A new family of programs is one entry in PROGRAMS. */
+import { spawnSync } from 'node:child_process'
 import {
   accessSync,
   constants,
@@ -12,6 +13,7 @@ import {
 import { homedir, tmpdir } from 'node:os'
 import { basename, delimiter, join } from 'node:path'
 import { codeOf } from '../core/error-code.ts'
+import { type TlsWithFile, toolOptions } from '../core/tls-options.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 
 interface Login {
@@ -21,6 +23,8 @@ interface Login {
   readonly at: { readonly host: string; readonly port: number } | undefined
   /** From the account's address. */
   readonly database?: string | undefined
+  /** As it applies to `at`. */
+  readonly tls?: TlsWithFile | undefined
 }
 
 interface Program {
@@ -32,16 +36,18 @@ interface Program {
   /** They go before the user's arguments, and must not hold the password. */
   readonly args?: (login: Login) => readonly string[]
   /** The content of a private file, which the program finds at `/dev/fd/3`. */
-  readonly file?: (login: Login) => string
+  readonly file?: (login: Login, name: string) => string
   /** Arguments that would hide the login from the program. */
   readonly refuses?: RegExp
   /** With such an argument the user configures the program, so it is treated like one without an entry. */
   readonly unless?: RegExp
+  /** It has no place for the account's TLS settings. */
+  readonly ignoresTls?: true
 }
 
 /** psql, libpq's other clients, and any program without an entry. */
 const ANY: Omit<Program, 'names'> = {
-  env: ({ username, password, at, database }, prefix) => ({
+  env: ({ username, password, at, database, tls }, prefix) => ({
     [`${prefix}USERNAME`]: username,
     [`${prefix}PASSWORD`]: password,
     PGUSER: username,
@@ -51,6 +57,7 @@ const ANY: Omit<Program, 'names'> = {
     ...(at && { [`${prefix}HOST`]: at.host, [`${prefix}PORT`]: `${at.port}` }),
     ...(at && { PGHOST: at.host, PGPORT: `${at.port}`, PGHOSTADDR: undefined }),
     ...(database && { [`${prefix}NAME`]: database, PGDATABASE: database }),
+    ...(tls && { [`${prefix}SSLMODE`]: tls.mode, [`${prefix}SSLROOTCERT`]: tls.caFile }),
   }),
 }
 
@@ -59,17 +66,28 @@ const MYSQL: Omit<Program, 'names'> = {
   env: () => ({ MYSQL_TEST_LOGIN_FILE: '/dev/null' }),
   // ~/.my.cnf would override a --defaults-extra-file. So this file includes the usual ones, and has the last word.
   args: () => ['--defaults-file=/dev/fd/3'],
-  file: ({ username, password, at, database }) =>
+  file: ({ username, password, at, database, tls }, name) =>
     [
       ...['/etc/my.cnf', '/etc/mysql/my.cnf', join(homedir(), '.my.cnf')]
         .filter(existsSync)
         .map((file) => `!include ${file}`),
       `[client]\nuser=${optionValue(username)}\npassword=${optionValue(password)}`,
+      ...(tls ? toolOptions(findFamily(name), tls) : []).map(
+        ([option, value]) => `${option}=${optionValue(value)}`,
+      ),
       at ? `host=${at.host}\nport=${at.port}\nprotocol=TCP\n` : '',
       // Only the interactive client has this option.
       ...(database ? [`[mysql]\ndatabase=${optionValue(database)}\n`] : []),
     ].join('\n'),
 }
+
+/** The name does not tell: on Debian, `mysql` is MariaDB's client. */
+function findFamily(name: string): 'mysql' | 'mariadb' {
+  if (basename(name).startsWith('mariadb')) return 'mariadb'
+  const { stdout } = spawnSync(name, ['--no-defaults', '--version'], { encoding: 'utf8' })
+  return /-MariaDB\b/.test(stdout ?? '') ? 'mariadb' : 'mysql'
+}
+
 const CHOOSES_OPTION_FILE = /^--(no-defaults|defaults-(extra-)?file)/
 const MYSQL_TOOL: Omit<Program, 'names'> = { ...MYSQL, unless: CHOOSES_OPTION_FILE }
 
@@ -84,6 +102,7 @@ const CLICKHOUSE: Omit<Program, 'names'> = {
       '</config>\n',
     ].join(''),
   unless: /^(-[Cc]|--config(-file)?(=|$)|clickhouse:)/,
+  ignoresTls: true,
 }
 
 const redisAddress = ({ at }: Login): readonly string[] => (at ? ['-h', at.host, '-p', `${at.port}`] : [])
@@ -97,9 +116,10 @@ const PROGRAMS: readonly Program[] = [
     names: /^(redis|valkey)-cli$/,
     env: ({ password }) => ({ REDISCLI_AUTH: password, VALKEYCLI_AUTH: undefined }),
     args: (login) => ['--user', login.username, ...redisAddress(login)],
+    ignoresTls: true,
   },
   // These take a password only on the command line, where other users could read it. The address keeps them off a local server.
-  { names: /^(redis|valkey)-benchmark$/, env: ANY.env, args: redisAddress },
+  { names: /^(redis|valkey)-benchmark$/, env: ANY.env, args: redisAddress, ignoresTls: true },
   { names: /^clickhouse-client$/, ...CLICKHOUSE },
   { names: /^clickhouse$/, subcommand: 'client', ...CLICKHOUSE },
 ]
@@ -118,10 +138,11 @@ export function prepareProgram([name = '', ...args]: readonly string[], prefix: 
   if (refused) throw misuse(`${refused} would hide the login from ${name}: put your options in ~/.my.cnf`)
   const files = program.file ? [namelessFile()] : []
   return (login: Login) => {
-    for (const file of files) writeSync(file, program.file?.(login) ?? '', 0)
+    for (const file of files) writeSync(file, program.file?.(login, name) ?? '', 0)
     const env = { ...process.env, ...program.env(login, prefix) }
     const ours = program.args?.(login) ?? []
-    return { name, args: args.toSpliced(program.subcommand ? 1 : 0, 0, ...ours), env, files }
+    const losesTls = program.ignoresTls === true && login.tls !== undefined && login.tls.mode !== 'disable'
+    return { name, args: args.toSpliced(program.subcommand ? 1 : 0, 0, ...ours), env, files, losesTls }
   }
 }
 

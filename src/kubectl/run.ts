@@ -1,5 +1,6 @@
 import { isName } from '../client/address.ts'
 import type { Issued } from '../client/client.ts'
+import { toClientTls } from '../core/client-tls.ts'
 import { codeOf } from '../core/error-code.ts'
 import { uriTemplate } from '../core/server-address.ts'
 import { fillTemplate } from '../core/template.ts'
@@ -71,7 +72,10 @@ const showsPassword = (command: Issue): boolean =>
 /** It asks before the mint, because without an address the password could not be printed. */
 async function withAddress(command: Issue & Attempt, calls: Calls): Promise<Issue & Attempt> {
   const address = await askForAddress(command, calls)
-  if (address) return { ...command, render: ({ status }) => fillTemplate(uriTemplate(address), status) }
+  if (address) {
+    const render = ({ status }: Issued) => fillTemplate(uriTemplate(address, toClientTls(status.tls)), status)
+    return { ...command, render }
+  }
   const example = "'postgresql://{username}:{password}@host:5432/db'"
   const why = `${command.name} has no annotation credentials.cozystack.io/address`
   throw new KubectlError(

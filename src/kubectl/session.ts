@@ -3,17 +3,20 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Credential, Issued } from '../client/client.ts'
+import { toClientTls } from '../core/client-tls.ts'
 import { codeOf } from '../core/error-code.ts'
 import { parseServerAddress } from '../core/server-address.ts'
 import { shellWord, visible } from '../core/text.ts'
+import type { TlsWithFile } from '../core/tls-options.ts'
 import { askForAddress, findService } from './address.ts'
-import { withAddressOptions } from './address-options.ts'
+import { throughTunnel, withAddressOptions } from './address-options.ts'
 import type { Called, Calls } from './calls.ts'
 import type { Issue, Run } from './command-line.ts'
 import { type Attempt, EXIT, type ExitCode, KubectlError, SIGNALS, signalExitCode } from './exit-codes.ts'
 import { AGGREGATED_GROUP } from './flags.ts'
 import type { Kubectl } from './kubectl.ts'
 import { prepareProgram } from './programs.ts'
+import { withCaFile } from './tls.ts'
 import type { Tunnel } from './tunnel/tunnel.ts'
 import { hasLeft } from './wait.ts'
 
@@ -75,28 +78,29 @@ export async function prepareSession(
     return code
   }
 
-  async function runCommand({ status }: Issued): Promise<number> {
+  async function spawnCommand({ status }: Issued, tls: TlsWithFile | undefined): Promise<number> {
     const { username, password = '' } = status
     const address = parseServerAddress(status.address)
     const direct = address?.port ? { host: address.host, port: address.port } : undefined
+    const { name, args, files, losesTls, ...prepared } = withLogin({
+      username,
+      password,
+      at: tunnel ?? direct,
+      database: address?.database,
+      tls: tunnel ? throughTunnel(tls) : tls,
+    })
+    const { env, dropped } = withAddressOptions(prepared.env, address, tunnel, tls)
+    if (dropped.length > 0) say(droppedOptionsWarning(name, dropped))
+    if (losesTls) say(lostTlsWarning(name))
+    child = spawn(name, args, { env, stdio: ['inherit', 'inherit', 'inherit', ...files] })
+    const [code, signal] = await once(child, 'exit')
+    if (tunnel && !tunnel.wasUsed()) say(unusedTunnelWarning(name, tunnel))
+    return code ?? signalExitCode(signal)
+  }
+
+  async function runCommand(minted: Issued): Promise<number> {
     try {
-      const {
-        name,
-        args,
-        env: loginEnv,
-        files,
-      } = withLogin({
-        username,
-        password,
-        at: tunnel ?? direct,
-        database: address?.database,
-      })
-      const { env, dropped } = withAddressOptions(loginEnv, address, tunnel)
-      if (dropped.length > 0) say(droppedOptionsWarning(name, dropped))
-      child = spawn(name, args, { env, stdio: ['inherit', 'inherit', 'inherit', ...files] })
-      const [code, signal] = await once(child, 'exit')
-      if (tunnel && !tunnel.wasUsed()) say(unusedTunnelWarning(name, tunnel))
-      return code ?? signalExitCode(signal)
+      return await withCaFile(toClientTls(minted.status.tls), (tls) => spawnCommand(minted, tls))
     } catch (error) {
       say(`error: cannot run ${visible(argv[0] ?? '')} (${codeOf(error) ?? 'no reason'})`)
       return CANNOT_RUN
@@ -134,6 +138,9 @@ const droppedOptionsWarning = (program: string, options: readonly string[]): str
   visible(
     `warning: ${program} does not get these options of the account's address: ${options.join(', ')}. Put them into its arguments or settings`,
   )
+
+const lostTlsWarning = (program: string): string =>
+  visible(`warning: ${program} does not get the account's TLS mode and CA. Put them into its arguments`)
 
 const unusedTunnelWarning = (program: string, { host, port }: Tunnel): string =>
   `warning: nothing connected to the tunnel at ${host}:${port}. If ${visible(program)} reached a database, it took another address from its arguments or settings`

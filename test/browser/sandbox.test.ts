@@ -11,6 +11,7 @@ import { launchChromium } from '../support/browser/chromium.ts'
 import { listedNames, PATIENCE_MS, startVisit, type Visit } from '../support/browser/visit.ts'
 import type { Anything } from '../support/kube.ts'
 import { type Served, serveCommand } from '../support/processes/cli.ts'
+import { AUTHORITIES } from '../support/samples/authorities.ts'
 
 const SOON = { timeout: PATIENCE_MS, interval: 100 }
 const API = '**/apis/**'
@@ -169,6 +170,22 @@ describe('a mint', () => {
     await press('Escape')
     await expect.poll(() => page.content(), SOON).not.toContain(password)
     for (const text of [await visit.traces(), sandbox.output()]) expect(text).not.toContain(password)
+  })
+
+  test("an account's TLS mode is in the URI, and its CA can be saved", async () => {
+    const { page, button, copy } = await open(linkTo('orders.jane'))
+    await page.route('**/mint*', async (route) => {
+      const response = await route.fetch()
+      const json = await response.json()
+      json.status.tls = { mode: 'verify-full', ca: AUTHORITIES.first }
+      await route.fulfill({ response, json })
+    })
+    await button('Mint…').click()
+    await button('Mint').click()
+    const [download] = await Promise.all([page.waitForEvent('download'), button('Save the CA').click()])
+    const saved = [download.suggestedFilename(), await readFile(await download.path(), 'utf8')]
+    expect(saved).toEqual(['ca.crt', AUTHORITIES.first])
+    expect(await copy('URI')).toMatch(/\/app\?sslmode=verify-full$/)
   })
 
   test('a double click mints once, and does not close the answer', async () => {

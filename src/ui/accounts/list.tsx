@@ -4,6 +4,7 @@ import { usePage } from '../context.ts'
 import { useLive } from '../live.ts'
 import { Empty, ReadState } from '../parts/states.tsx'
 import { describeScope, ListTitle, readField } from '../parts/titles.tsx'
+import { saveFile } from '../save-file.ts'
 import { plural } from '../time.ts'
 import { toCsv } from './csv.ts'
 import { Filters } from './filters.tsx'
@@ -85,20 +86,16 @@ function Selected({ credentials, showsNamespace, selection, onSelect }: Selected
             ? total
             : `${selected.length.toLocaleString('en')} of ${total}`}
         </p>
-        <button type="button" disabled={selected.length === 0} onClick={() => saveCsv(selected)}>
+        <button
+          type="button"
+          disabled={selected.length === 0}
+          onClick={() => saveFile('accounts.csv', 'text/csv', toCsv(selected))}
+        >
           Save as CSV
         </button>
       </div>
     </div>
   )
-}
-
-function saveCsv(credentials: readonly Credential[]): void {
-  const link = document.createElement('a')
-  link.href = URL.createObjectURL(new Blob([toCsv(credentials)], { type: 'text/csv' }))
-  link.download = 'accounts.csv'
-  link.click()
-  URL.revokeObjectURL(link.href)
 }
 
 /** For a person whose Role names single accounts, and who therefore cannot list. */

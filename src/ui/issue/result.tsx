@@ -1,11 +1,13 @@
 /** The answer to a mint or revoke. */
 import { useState } from 'hono/jsx/dom'
 import type { Issued } from '../../client/client.ts'
+import { CA_KEY } from '../../core/client-tls.ts'
 import { visible } from '../../core/text.ts'
 import { useClock } from '../live.ts'
 import { CopyButton } from '../parts/copy.tsx'
 import { Mark } from '../parts/marks.tsx'
 import { Warnings } from '../parts/states.tsx'
+import { saveFile } from '../save-file.ts'
 import { absolute, countdown, secondsUntil } from '../time.ts'
 import { describeConnection } from './connect.ts'
 import type { Progress } from './progress.ts'
@@ -51,6 +53,7 @@ export function Result({ issued: { metadata, status }, warnings, progress, isSta
 function Secrets({ login }: { readonly login: Issued['status'] & { readonly password: string } }) {
   const [isShown, setShown] = useState(false)
   const { username, password } = login
+  const ca = login.tls?.ca
   const { uri, maskedUri, command, isInCluster } = describeConnection(login) ?? {}
   const show = () => setShown(true)
   return (
@@ -94,6 +97,22 @@ function Secrets({ login }: { readonly login: Issued['status'] & { readonly pass
             <code translate="no">{command}</code>
             <CopyButton what="command" text={() => command} />
           </dd>
+        </div>
+      )}
+      {ca && (
+        <div>
+          <dt>The server's CA, which your client needs</dt>
+          <dd>
+            <code translate="no">{CA_KEY}</code>
+            <button
+              type="button"
+              class="copy"
+              onClick={() => saveFile(CA_KEY, 'application/octet-stream', ca)}
+            >
+              Save the CA
+            </button>
+          </dd>
+          {command && <dd class="muted">Run the command in the folder that has this file.</dd>}
         </div>
       )}
     </dl>

@@ -320,6 +320,26 @@ describe('an account with an address', () => {
   })
 })
 
+describe('an account with a CA', () => {
+  const at = (address: string) =>
+    Object.assign(account(), { address, tls: { mode: 'verify-full', ca: 'the CA' } })
+
+  test('gives the command a file, which ends with it, and the name to check through a tunnel', async () => {
+    const show = 'echo $PGSSLMODE $PGHOST $PGHOSTADDR $DB_SSLMODE; cat $PGSSLROOTCERT $DB_SSLROOTCERT'
+    const { result, cwd } = await start(sh(show), at('postgresql://orders.db.svc/app'))
+    expect((await result).stdout).toBe('verify-full orders.db.svc 127.0.0.1 verify-ca\nthe CAthe CA')
+    expect((await readdir(cwd)).join()).not.toContain('mintonce')
+  })
+
+  test('has its mode in -o uri, and warns if a program cannot get it', async () => {
+    expect((await session(['-o', 'uri'], at('postgresql://db/app'))).stdout).toBe(
+      'postgresql://web:hunter2@db/app?sslmode=verify-full\n',
+    )
+    const { stderr } = await session(['--', 'redis-cli'], at('redis://cache:6379'))
+    expect(stderr).toContain("redis-cli does not get the account's TLS mode and CA")
+  })
+})
+
 test('an account that leaves its AccountSet during the command is not a failed revoke', async () => {
   const api: ReturnType<typeof account> = account((call) =>
     call === 'get' && api.writes.length > 0 ? 404 : undefined,

@@ -13,6 +13,7 @@ export function account(refuse: (call: string) => number | undefined = () => und
     applied: 'True',
     address: undefined as string | undefined,
     accountSet: undefined as string | undefined,
+    tls: undefined as object | undefined,
     writes: [] as string[],
   }
   function respond(url: string, spec: Anything): [number, object] {
@@ -53,6 +54,7 @@ export function account(refuse: (call: string) => number | undefined = () => und
       expiresAt,
       address: state.address,
       accountSet: state.accountSet,
+      tls: state.tls,
     }
     return [201, { apiVersion, kind: 'CredentialRequest', metadata, status }]
   }

@@ -1,6 +1,9 @@
+import { readFile } from 'node:fs/promises'
+import { rootCertificates } from 'node:tls'
 import { expect, test } from 'vitest'
 import { parseServerAddress } from '../../../src/core/server-address.ts'
 import { withAddressOptions } from '../../../src/kubectl/address-options.ts'
+import { withCaFile } from '../../../src/kubectl/tls.ts'
 
 // test/engines/kubectl-clients.test.ts runs the real psql.
 
@@ -35,4 +38,21 @@ test.each([
     TUNNEL,
   )
   expect([env.PGHOST, env.PGHOSTADDR]).toEqual([host, hostAddress])
+})
+
+// biome-ignore format: one row on each line
+test.each([
+  ['postgresql://db', {}, undefined, { PGSSLMODE: 'verify-full', PGSSLROOTCERT: '/ca' }],
+  ['postgresql://db?sslmode=verify-ca', { PGSSLROOTCERT: '/mine' }, undefined, { PGSSLMODE: 'verify-ca', PGSSLROOTCERT: '/mine' }],
+  ['mysql://db', {}, undefined, {}],
+  [undefined, {}, TUNNEL, { PGSSLMODE: 'verify-ca', PGSSLROOTCERT: '/ca' }],
+])("the account's TLS settings with the address %s and %j", (address, own, tunnel, expected) => {
+  const tls = { mode: 'verify-full', caFile: '/ca' } as const
+  expect(withAddressOptions(own, parseServerAddress(address), tunnel, tls).env).toEqual(expected)
+})
+
+test('without a CA of its own, the file has the public ones', async () => {
+  const text = await withCaFile({ mode: 'verify-full' }, (tls) => readFile(tls?.caFile ?? '', 'utf8'))
+  const withoutSpace = (pem = '') => pem.replace(/\s/g, '')
+  expect(withoutSpace(text)).toContain(withoutSpace(rootCertificates[0]))
 })

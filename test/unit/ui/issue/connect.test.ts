@@ -64,3 +64,14 @@ test.each([
 ])('the host %s is inside the cluster: %s', (host, isInCluster) => {
   expect(connect(`postgresql://${host}`)).toMatchObject({ isInCluster })
 })
+
+// test/engines/client-tls.test.ts runs the commands of an account with a CA.
+// biome-ignore format: one row on each line
+test.each([
+  ['postgresql://db/app', 'verify-full', "psql 'postgresql://web@db/app?sslmode=verify-full&sslrootcert=system'"],
+  ['postgresql://db/app', '$(id)', "psql 'postgresql://web@db/app?sslmode=verify-full&sslrootcert=system'"],
+  ['mysql://db', 'require', 'mysql --host=db --port=3306 --user=web --password --ssl-mode=REQUIRED'],
+  ['redis://cache', 'require', undefined],
+])('without a CA, the command for %s with the mode %s is %s', (address, mode, command) => {
+  expect(describeConnection({ username: 'web', password: 'hunter2', address, tls: { mode } })).toMatchObject({ command })
+})

@@ -1,0 +1,36 @@
+/** The parts of the example in docs/tls.md fit together. */
+import { expect, test } from 'vitest'
+import { parse } from 'yaml'
+import { readAccountSet } from '../../../src/cli/check/account-set-manifest.ts'
+import { decodeData } from '../../../src/core/text.ts'
+import { findSchemaProblems } from '../../../src/logins/schema.ts'
+import { render } from '../../../src/logins/secret.ts'
+import { codeOf } from '../../support/pages/code.ts'
+
+const accountSet = parse(codeOf('#tls-account-set'))
+const login = parse(codeOf('#tls-login'))
+
+test('its manifests are valid', () => {
+  expect([...readAccountSet(accountSet).problems, ...findSchemaProblems(login)]).toEqual([])
+})
+
+test("the pod gets the page's URI, and has the CA where that URI says", () => {
+  const { data = {} } = render(
+    login,
+    undefined,
+    { username: 'web-a', password: 'PASSWORD' },
+    {
+      ...{ namespace: 'db', name: 'orders.web-a', id: '1', revision: 1, at: '', request: '' },
+      ...{ isRolling: false, retiring: [], address: 'postgresql://orders.db.svc:5432/app' },
+      tls: { ...accountSet.spec.server.clientTLS, ca: 'the CA' },
+    },
+  )
+  const { containers, volumes } = parse(codeOf('#tls-pod'))
+  const [{ env, volumeMounts }] = containers
+  const [{ key, path }] = volumes[0].secret.items
+  expect(decodeData(data[env[0].valueFrom.secretKeyRef.key])).toBe(codeOf('#tls-uri').trim())
+  expect([`${volumeMounts[0].mountPath}/${path}`, decodeData(data[key])]).toEqual([
+    login.spec.secret.caFile,
+    'the CA',
+  ])
+})
