@@ -98,6 +98,16 @@ spec:
       expression: >-
         [variables.before, variables.after].all(server, server.all(field, field in ['database', 'clientHost']
         || (field in variables.before && field in variables.after && variables.before[field] == variables.after[field])))
+    # With these fields, the operator uses its login's rights on whatever database the AccountSet names.
+    - name: opensDatabase
+      expression: >-
+        [dyn(oldObject), dyn(object)].map(set, set != null && (set.spec.server.?createDatabase.orValue(false)
+        || set.spec.?accounts.orValue([]).exists(account, has(account.access))))
+    # The first such field counts as a change too. Otherwise an author could change the database first, and add it then.
+    - name: keepsDatabase
+      expression: >-
+        !variables.opensDatabase[1] || (variables.opensDatabase[0]
+        && variables.before.?database.orValue('') == variables.after.?database.orValue(''))
   validations:
     - expression: >-
         variables.keepsConnection || authorizer.group('').resource('secrets').namespace(request.namespace)
@@ -113,6 +123,21 @@ spec:
       messageExpression: >-
         'to set or change spec.server, you need the right to get the Secret ' + object.spec.server.tls.caSecret
         + ' that spec.server.tls.caSecret names'
+      reason: Forbidden
+    - expression: >-
+        variables.keepsConnection || !variables.after.?clientTLS.?caSecret.hasValue()
+        || authorizer.group('').resource('secrets').namespace(request.namespace)
+        .name(variables.after.clientTLS.caSecret).check('get').allowed()
+      messageExpression: >-
+        'to set or change spec.server, you need the right to get the Secret ' + string(variables.after.clientTLS.caSecret)
+        + ' that spec.server.clientTLS.caSecret names'
+      reason: Forbidden
+    - expression: >-
+        variables.keepsDatabase || authorizer.group('').resource('secrets').namespace(request.namespace)
+        .name(object.spec.server.adminSecret).check('get').allowed()
+      messageExpression: >-
+        'to add the first account with access, or to change spec.server.database with access or createDatabase, '
+        + 'you need the right to get the Secret ' + object.spec.server.adminSecret + ' that spec.server.adminSecret names'
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -49,6 +49,11 @@ spec:
                 - rule: self.server.engine != 'postgresql' || !has(self.accounts) || self.accounts.all(a, !has(a.privileges))
                   message: privileges is not for PostgreSQL. Grant them to a role, and name it in role or memberOf
                   fieldPath: .accounts
+                - rule: >-
+                    !(has(self.server.createDatabase) && self.server.createDatabase || has(self.accounts) && self.accounts.exists(a, has(a.access))) ||
+                    !has(self.server.database) || !self.server.database.matches('(?i)^(mysql|mintonce|sys|(information|performance)_schema|template[01])$')
+                  message: access and createDatabase are not for a server's own databases. Name the application's database
+                  fieldPath: .server.database
               properties:
                 server:
                   description: The server, and how the operator logs in to it.
@@ -104,6 +109,11 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 64
+                    createDatabase:
+                      description: >-
+                        Creates the database if it is missing. Once the operator has seen it, it never creates it again,
+                        and it never alters or drops it.
+                      type: boolean
                     adminDatabase:
                       description: On PostgreSQL, the database that the operator connects to. Defaults to postgres.
                       type: string
@@ -200,6 +210,8 @@ spec:
                         message: username cannot change. Add an account with another name, and then remove this one
                       - rule: "!has(self.maxTTL) || !has(self.deliverTo)"
                         message: maxTTL and deliverTo do not combine, because expiry would lock the application out
+                      - rule: "!has(self.access) || !(has(self.role) || has(self.privileges))"
+                        message: access does not combine with role or privileges. Keep one of them
                     properties:
                       name:
                         description: The Credential is SET.NAME, or with two users SET.NAME-a and SET.NAME-b.
@@ -216,6 +228,13 @@ spec:
                         type: integer
                         minimum: 1
                         maximum: 2
+                      access:
+                        description: >-
+                          What the user may do in the database. read reads it, also the tables that come later. write
+                          also changes rows. owner also changes the schema.
+                        type: string
+                        maxLength: 8
+                        enum: [read, write, owner]
                       role:
                         description: On PostgreSQL, the role that the user acts as. That role owns what the user creates.
                         type: string

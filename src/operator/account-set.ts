@@ -34,6 +34,8 @@ export interface ServerSpec {
   readonly port?: number
   /** The application's database. */
   readonly database?: string
+  /** Creates that database if the server has never had it. */
+  readonly createDatabase?: boolean
   /** PostgreSQL: the database that the operator connects to. The default is `postgres`. */
   readonly adminDatabase?: string
   /** HOST or HOST:PORT for the accounts' address, such as a pooler's. */
@@ -52,6 +54,10 @@ export interface ServerSpec {
   readonly clientTLS?: { readonly mode: TlsMode; readonly caSecret?: string }
 }
 
+/** What an account may do in the application's database. Each level includes the one before. */
+export const ACCESS_LEVELS = ['read', 'write', 'owner'] as const
+export type Access = (typeof ACCESS_LEVELS)[number]
+
 export interface AccountSpec {
   /** The Credential is SET.NAME, or with two users SET.NAME-a and SET.NAME-b. */
   readonly name: string
@@ -59,6 +65,7 @@ export interface AccountSpec {
   readonly username?: string
   /** The default is 2 with `deliverTo`, and otherwise 1. */
   readonly users?: 1 | 2
+  readonly access?: Access
   readonly role?: string
   readonly memberOf?: readonly string[]
   readonly privileges?: readonly string[]

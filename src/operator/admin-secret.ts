@@ -45,6 +45,20 @@ export const OTHER_KEYS: Readonly<Record<Field, readonly string[]>> = {
   database: ['PGDATABASE', 'POSTGRES_DB', 'MYSQL_DATABASE'],
 }
 
+const ROOT_KEYS = [
+  'MARIADB_ROOT_PASSWORD',
+  'MYSQL_ROOT_PASSWORD',
+  'mariadb-root-password',
+  'mysql-root-password',
+]
+
+/** The official images and Bitnami's charts store the superuser's password without its name, often beside another user's. */
+export const SUPERUSERS: Readonly<Record<ServerSpec['engine'], { name: string; keys: readonly string[] }>> = {
+  postgresql: { name: 'postgres', keys: ['postgres-password', 'POSTGRES_PASSWORD'] },
+  mysql: { name: 'root', keys: ['MYSQL_ROOT_PASSWORD', 'mysql-root-password'] },
+  mariadb: { name: 'root', keys: ROOT_KEYS },
+}
+
 /** What a login cannot do without, and how to supply it. */
 const REQUIRED = [
   { field: 'username', what: 'user name', otherWay: 'set spec.server.adminUser' },
@@ -83,7 +97,8 @@ export function readAdminLogin(server: ServerSpec, admin: Secret, hasCertificate
 
   const values = readValues(admin)
   const usual = readUsualKeys(server, values)
-  const fields = findMissing(usual) ? readAllKeys(server, values, isGiven) : usual
+  const found = findMissing(usual) ? readAllKeys(server, values, isGiven) : usual
+  const fields = withSuperuser(server, values, found)
   const missing = findMissing(fields)
   if (missing) throw new EndpointError(describeMissing(server, admin, missing))
 
@@ -95,6 +110,20 @@ export function readAdminLogin(server: ServerSpec, admin: Secret, hasCertificate
     port: fields.port?.value,
     database: server.database ?? readDatabase(server, fields),
   }
+}
+
+/** Takes the superuser's password, unless the AccountSet or the Secret says that the login is another one. */
+function withSuperuser(server: ServerSpec, values: Values, fields: Fields): Fields {
+  const { name, keys } = SUPERUSERS[server.engine]
+  const [password] = findAll(values, keys)
+  if (!password || server.adminSecretKeys?.password !== undefined) return fields
+  const username = server.adminUser ?? fields.username?.value.trim() ?? name
+  const hasOwnPassword = fields.password !== undefined && fields.username?.value.trim() === name
+  if (username !== name || hasOwnPassword) return fields
+  // POSTGRES_PASSWORD does not say that it is the superuser's, so it never replaces another key.
+  const isAnyUsers = OTHER_KEYS.password.includes(password.key)
+  if (isAnyUsers && fields.password?.value !== password.value) return fields
+  return { ...fields, username: { value: name, key: password.key }, password }
 }
 
 /** Only a password can consist of white space. */

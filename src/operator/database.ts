@@ -17,6 +17,7 @@ export interface Endpoint extends HostAndPort {
   readonly passwordHint?: string | undefined
   /** The application's database. */
   readonly database?: string | undefined
+  readonly createDatabase?: boolean | undefined
   readonly adminDatabase?: string | undefined
   readonly replicas: readonly HostAndPort[]
   readonly allowOpenSessions?: boolean | undefined
@@ -44,7 +45,8 @@ export type WantedPassword =
       readonly lastRevokeId?: string | undefined
     }
 
-export interface WantedUser extends Pick<AccountSpec, 'role' | 'memberOf' | 'privileges' | 'adopt'> {
+export interface WantedUser
+  extends Pick<AccountSpec, 'access' | 'role' | 'memberOf' | 'privileges' | 'adopt'> {
   readonly username: string
   readonly password: WantedPassword
   /** The version of the Secret that `password` comes from. */
@@ -75,6 +77,16 @@ export interface Converged {
   readonly results: readonly UserResult[]
   /** Every password may work, but the operator's login could not revoke one of them. It says what to do. */
   readonly cannotRevoke?: string | undefined
+  /** Why the database of `createDatabase` is not there yet. */
+  readonly lacksDatabase?: string | undefined
+}
+
+/** What only `access` and `createDatabase` need to know about a pass. */
+export interface Occasion {
+  /** The AccountSet's. When it changes, the operator looks into the database again. */
+  readonly generation?: number
+  /** Fires when a mint or a revoke may be waiting. The pass then does not wait for work within the database. */
+  readonly hurry?: AbortSignal | undefined
 }
 
 export interface Database {
@@ -85,6 +97,7 @@ export interface Database {
   readonly converge: (
     owner: string,
     users: readonly WantedUser[],
+    occasion?: Occasion,
   ) => Promise<Converged | { readonly problem: ServerProblem }>
   readonly close: () => Promise<void>
 }

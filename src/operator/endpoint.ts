@@ -31,6 +31,7 @@ export function readEndpoint(
     password,
     passwordHint,
     database,
+    createDatabase: server.createDatabase,
     adminDatabase,
     replicas,
     allowOpenSessions: server.allowOpenSessions,

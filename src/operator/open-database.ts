@@ -1,6 +1,8 @@
 /** The connections behind a `Database`, and the rule that only a new one can confirm a revoke. */
 import { describeCrash } from '../core/error-code.ts'
-import { type Passed, runPass } from './converge/pass.ts'
+import { type PassedWithAccess, runPassWithAccess } from './converge/access.ts'
+import type { Passed } from './converge/pass.ts'
+import { createPreparation, type Timing } from './converge/preparation.ts'
 import type { Converged, Database, Endpoint, HostAndPort, ServerProblem, WantedUser } from './database.ts'
 import { createLink } from './link.ts'
 import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
@@ -13,9 +15,11 @@ export function openDatabase(
   endpoint: Endpoint,
   connect: Driver['connect'] = SERVERS[endpoint.engine].connect,
   resolve: Resolve = resolveHost,
+  timing?: Timing,
 ): Database {
   const primary = createLink(() => connect(endpoint, endpoint))
   const replicas = createReplicas(endpoint.replicas, (host) => connect(endpoint, host), resolve)
+  const preparation = createPreparation(timing)
   /** The revokes that a pass on a new connection has found applied. */
   let confirmed: ReadonlySet<string> = new Set()
   let isClosed = false
@@ -23,19 +27,24 @@ export function openDatabase(
   function closeAll(): void {
     primary.close()
     replicas.close()
+    preparation.close()
   }
 
-  const pass = (owner: string, users: readonly WantedUser[]): Promise<Passed> =>
+  const pass = (owner: string, users: readonly WantedUser[]): Promise<PassedWithAccess> =>
     primary.use((connection) => {
       const findReplicas = () => replicas.find(connection.serverId)
-      return runPass({ endpoint, owner, primary: connection, findReplicas }, users)
+      return runPassWithAccess(
+        { endpoint, owner, primary: connection, findReplicas },
+        users,
+        preparation.report(),
+      )
     })
 
   /**
    * A kept connection stays with the old server when the host's name moves, as in a blue/green switch. So after a revoke,
    * and from time to time, the pass runs again on a new connection. If that leads to the same server, it writes nothing.
    */
-  async function passAndConfirm(owner: string, users: readonly WantedUser[]): Promise<Converged> {
+  async function passAndConfirm(owner: string, users: readonly WantedUser[]): Promise<PassedWithAccess> {
     const kept = primary.current()
     let passed = await pass(owner, users)
     const hasNewRevoke = appliedRevokes(passed).some((revoke) => !confirmed.has(revoke))
@@ -44,12 +53,16 @@ export function openDatabase(
       passed = await pass(owner, passed.users)
     }
     confirmed = new Set(appliedRevokes(passed))
-    return { results: passed.results, ...(passed.cannotRevoke && { cannotRevoke: passed.cannotRevoke }) }
+    return passed
   }
 
-  const converge: Database['converge'] = async (owner, users) => {
+  const converge: Database['converge'] = async (owner, users, occasion = {}) => {
     try {
-      return await passAndConfirm(owner, users)
+      const passed = await passAndConfirm(owner, users)
+      if (passed.task === undefined) return toConverged(passed)
+      preparation.startIfDue(passed.task, occasion)
+      const hasNews = await preparation.wait(occasion)
+      return toConverged(hasNews ? await passAndConfirm(owner, passed.users) : passed)
     } catch (error) {
       return { problem: toProblem(error, endpoint) }
     } finally {
@@ -59,8 +72,8 @@ export function openDatabase(
 
   let queue: Promise<unknown> = Promise.resolve()
   return {
-    converge(owner, users) {
-      const answer = queue.then(() => converge(owner, users))
+    converge(owner, users, occasion) {
+      const answer = queue.then(() => converge(owner, users, occasion))
       queue = answer
       return answer
     },
@@ -71,6 +84,12 @@ export function openDatabase(
     },
   }
 }
+
+const toConverged = ({ results, cannotRevoke, lacksDatabase }: Passed): Converged => ({
+  results,
+  ...(cannotRevoke && { cannotRevoke }),
+  ...(lacksDatabase && { lacksDatabase }),
+})
 
 /** Names each user's last revoke, also if a mint has followed it. */
 function appliedRevokes({ users, results }: Passed): readonly string[] {

@@ -29,6 +29,8 @@ const FIRST_LOOK_MS = 2000
 interface Entry extends Memory {
   /** The passwords whose sessions a Login waits for, and since when. */
   overlap: { readonly name: string; readonly since: number }
+  /** Tells the running pass that another one is waiting. */
+  outdated?: AbortController
 }
 
 /** How long until the next pass. The longer an overlap has lasted, the less often its sessions are counted. */
@@ -51,7 +53,7 @@ export function startOperator(options: OperatorOptions) {
 
   async function serve(key: string): Promise<number | undefined> {
     const set = sets.get(key)
-    const entry = entries.get(key) ?? {
+    const entry: Entry = entries.get(key) ?? {
       connection: createConnection(options),
       retries: 0,
       overlap: { name: '', since: 0 },
@@ -62,7 +64,9 @@ export function startOperator(options: OperatorOptions) {
       return undefined
     }
     entries.set(key, entry)
-    const outcome = await runPass(options, { set, secrets: isReady() ? secrets.of(key) : undefined }, entry)
+    entry.outdated = new AbortController()
+    const watched = { set, secrets: isReady() ? secrets.of(key) : undefined, outdated: entry.outdated.signal }
+    const outcome = await runPass(options, watched, entry)
     // The next pass may begin before the watch reports this one's status.
     if (outcome.set && sets.get(key) === set) sets.set(key, outcome.set)
     if (outcome.overlap !== entry.overlap.name) entry.overlap = { name: outcome.overlap, since: now() }
@@ -86,7 +90,12 @@ export function startOperator(options: OperatorOptions) {
   }
 
   /** The informer reports the old object just before the new one. The pass must start after both. */
-  const wake = (key: string, isUrgent: boolean) => queueMicrotask(() => queue.add(key, isUrgent))
+  function wake(key: string, isUrgent: boolean): void {
+    queueMicrotask(() => {
+      entries.get(key)?.outdated?.abort()
+      queue.add(key, isUrgent)
+    })
+  }
 
   let warnedAt: number | undefined
   function onExcessSet(set: AccountSet): void {

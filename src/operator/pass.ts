@@ -11,6 +11,7 @@ import { nextStatus, type Problem, statusOfRefused, statusOfResult, statusWithou
 import {
   byCredential,
   findOverlapping,
+  isAwaited,
   isInUse,
   isServed,
   ownerOf,
@@ -23,6 +24,8 @@ export interface Watched {
   readonly set: AccountSet
   /** Undefined while the watches do not work. */
   readonly secrets: readonly AccountSecret[] | undefined
+  /** Fires when the watches have seen something newer, so that another pass is waiting. */
+  readonly outdated?: AbortSignal
 }
 
 /** What a process remembers about an AccountSet between passes. Losing it costs only time. */
@@ -50,7 +53,7 @@ export async function runPass(
 ): Promise<Outcome> {
   try {
     const seen = await observe(services, watched, memory)
-    return seen ? await apply(services, seen, memory) : { set: undefined, overlap: '' }
+    return seen ? await apply(services, seen, memory, watched.outdated) : { set: undefined, overlap: '' }
   } catch (error) {
     memory.retries += 1
     return { set: await reportFailure(services, watched.set, memory, error), overlap: '' }
@@ -91,11 +94,16 @@ async function observe(
   return set && look(set, secrets)
 }
 
-async function apply(services: OperatorServices, seen: Seen, memory: Memory): Promise<Outcome> {
+async function apply(
+  services: OperatorServices,
+  seen: Seen,
+  memory: Memory,
+  outdated?: AbortSignal,
+): Promise<Outcome> {
   const { set } = seen
   const { items, failures } = await writeSecrets(services.cluster, set, seen.items)
   const served = items.filter(isServed)
-  const converged = await converge(services, seen, served)
+  const converged = await converge(services, seen, served, outdated)
 
   const users: UserStatus[] = []
   const results = byCredential(converged.users)
@@ -117,17 +125,18 @@ async function apply(services: OperatorServices, seen: Seen, memory: Memory): Pr
 interface Statuses {
   readonly users: readonly UserStatus[]
   readonly problem?: Problem
-  readonly cannotRevoke?: string | undefined
+  /** What is wrong although every user may be applied. */
+  readonly latent?: string | undefined
 }
 
 /** A user that is not applied now is more urgent than a revoke that would fail, or a CA that clients lack. */
 function findLatentProblem(
   { clientCa }: Server,
-  { cannotRevoke }: Statuses,
+  { latent }: Statuses,
   users: readonly UserStatus[],
 ): Problem | undefined {
   if (users.some(({ state }) => state !== 'Applied')) return undefined
-  if (cannotRevoke) return { reason: 'NotPrepared', message: cannotRevoke }
+  if (latent) return { reason: 'NotPrepared', message: latent }
   return clientCa?.problem ? { reason: 'AdminSecretUnusable', message: clientCa.problem } : undefined
 }
 
@@ -135,12 +144,15 @@ async function converge(
   { cluster }: OperatorServices,
   { set, server }: Seen,
   served: readonly Served[],
+  outdated: AbortSignal | undefined,
 ): Promise<Statuses> {
   const known = byCredential(set.status?.users)
+  const hurry = served.some((item) => isAwaited(item, known)) ? AbortSignal.abort() : outdated
+  const occasion = { generation: set.metadata.generation, hurry }
   const answer =
     'problem' in server
       ? server
-      : await server.database.converge(ownerOf(set), toWantedUsers(cluster, served, known))
+      : await server.database.converge(ownerOf(set), toWantedUsers(cluster, served, known), occasion)
   if ('problem' in answer) {
     const { problem } = answer
     return {
@@ -152,7 +164,7 @@ async function converge(
     const result = answer.results[index]
     return result ? [statusOfResult(item, known.get(item.credential), result)] : []
   })
-  return { users, cannotRevoke: answer.cannotRevoke }
+  return { users, latent: answer.cannotRevoke ?? answer.lacksDatabase }
 }
 
 /** Returns the status of a removed account, or undefined if its Secret is gone now. */

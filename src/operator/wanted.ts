@@ -27,6 +27,14 @@ function canLogIn({ credential, password }: AccountSecret, known: Known): boolea
   return password.is === 'live'
 }
 
+/** Somebody may be waiting for the status to report this user's mint or revoke. */
+export function isAwaited({ is, credential, secret }: Served, known: Known): boolean {
+  if (is === 'removed' && !isInUse(secret, known)) return true
+  const before = known.get(credential)
+  const isReported = before?.secretVersion === secret.version && before.state !== 'Pending'
+  return secret.password.is !== 'notIssued' && !isReported
+}
+
 /** A Login's application may still use the password, so removing the account does not end it. */
 export const isInUse = (secret: AccountSecret, known: Known): boolean =>
   loginOf(secret) !== undefined && canLogIn(secret, known)
@@ -63,8 +71,9 @@ export function toWantedUsers(
   }))
 }
 
-function rightsOf({ account: { role, memberOf, privileges, adopt } }: Listed) {
+function rightsOf({ account: { access, role, memberOf, privileges, adopt } }: Listed) {
   return {
+    ...(access && { access }),
     ...(role && { role }),
     ...(memberOf && { memberOf }),
     ...(privileges && { privileges }),

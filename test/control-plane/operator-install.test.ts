@@ -259,6 +259,8 @@ describe('the author of an AccountSet', () => {
     ['owner', { tls: { caSecret: 'ca' } }, { code: 201 }],
     ['owner', { adminSecret: 'other' }, needs('other')],
     ['owner', { tls: { caSecret: 'other' } }, needs('other')],
+    ['owner', { clientTLS: { mode: 'verify-full', caSecret: 'ca' } }, { code: 201 }],
+    ['owner', { clientTLS: { mode: 'verify-full', caSecret: 'other' } }, needs('other')],
     ['editor', {}, needs('admin')],
   ])('%s creates one with %j', async (user, server, expected) => {
     expect(await asUser(user, 'POST', SETS + DRY, accountSet('new', server))).toMatchObject(expected)
@@ -288,6 +290,36 @@ describe('the author of an AccountSet', () => {
     { spec: { server: { database: 'other', clientHost: 'pooler.db.svc' } } },
   ])('needs no Secret to set %j', async (patch) => {
     expect(await change('editor', patch)).toMatchObject({ code: 200 })
+  })
+
+  const READER = { name: 'jane', access: 'read' }
+
+  test.each([{ accounts: [READER] }, { server: { createDatabase: true } }])(
+    'must be allowed to read the admin Secret to begin with %j, and then to change the database',
+    async (spec) => {
+      expect(await change('editor', { spec })).toMatchObject(needs('admin'))
+      const name = `opened-by-${Object.keys(spec)[0]}`
+      const path = `${SETS}/${name}`
+      await asAdmin('POST', SETS, accountSet(name, { database: 'shop' }))
+      expect(await asUser('owner', 'PATCH', path, { spec })).toMatchObject({ code: 200 })
+
+      const patch = (user: string, spec: object) => asUser(user, 'PATCH', path + DRY, { spec })
+      for (const database of ['other', null]) {
+        expect(await patch('editor', { server: { database } })).toMatchObject(needs('admin'))
+        expect(await patch('owner', { server: { database } })).toMatchObject({ code: 200 })
+      }
+      for (const accounts of [[], [READER, { name: 'web', access: 'owner' }]])
+        expect(await patch('editor', { accounts })).toMatchObject({ code: 200 })
+    },
+  )
+
+  test.each([
+    [{ server: { database: 'MySQL' }, accounts: [READER] }, "not for a server's own databases"],
+    [{ server: { database: 'template1', createDatabase: true } }, "not for a server's own databases"],
+    [{ accounts: [{ ...READER, role: 'app' }] }, 'access does not combine'],
+    [{ accounts: [{ ...READER, access: 'all' }] }, 'Unsupported value'],
+  ])('cannot set %j', async (spec, message) => {
+    expect(await change('owner', { spec })).toMatchObject(refusal(message))
   })
 })
 

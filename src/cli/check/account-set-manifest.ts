@@ -5,7 +5,7 @@ import { isLoginName } from '../../credentials/secret/consent.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { read, type Shaped } from '../../engines/shape.ts'
 import { isDnsLabel } from '../../k8s/names.ts'
-import { ACCOUNT_SET_API_VERSION, findSuffixes } from '../../operator/account-set.ts'
+import { ACCESS_LEVELS, ACCOUNT_SET_API_VERSION, findSuffixes } from '../../operator/account-set.ts'
 import { findPrivilegeProblem, SERVERS, type ServerKind } from '../../operator/servers/index.ts'
 import { readNamespace } from './namespaces.ts'
 import { distinct, quote } from './outcome.ts'
@@ -19,6 +19,7 @@ const SERVER = {
   host: String,
   port: Number,
   database: String,
+  createDatabase: Boolean,
   adminDatabase: String,
   clientHost: String,
   replicas: [String],
@@ -31,6 +32,7 @@ const ACCOUNT = {
   name: String,
   username: String,
   users: Number,
+  access: String,
   role: String,
   memberOf: [String],
   privileges: [String],
@@ -127,7 +129,7 @@ function findTlsProblem(field: string, { mode, caSecret }: Shaped<typeof TLS>): 
 
 /** `engine` is undefined if it is not valid. */
 function findAccountProblems(account: Account, engine: string | undefined): readonly string[] {
-  const { name, users = 1, deliverTo, maxTTL } = account
+  const { name, users = 1, access, deliverTo, maxTTL } = account
   const rights = Object.entries(RIGHTS)
   const usable = rights.filter(([, engines]) => !engine || engines.includes(engine)).map(([field]) => field)
   const given = (['role', 'memberOf', 'privileges'] as const).filter((field) => account[field].length > 0)
@@ -135,6 +137,12 @@ function findAccountProblems(account: Account, engine: string | undefined): read
     !isDnsLabel(name) &&
       'name: required, in lower-case letters, digits and "-". For another user name, add username',
     ![1, 2].includes(users) && 'users: must be 1 or 2',
+    access &&
+      !ACCESS_LEVELS.some((level) => level === access) &&
+      `access: must be one of ${ACCESS_LEVELS.join(', ')}`,
+    access &&
+      given.some((field) => field !== 'memberOf') &&
+      'access: does not combine with role or privileges: keep one of them',
     deliverTo && !isLoginName(deliverTo) && 'deliverTo: must be the NAMESPACE/NAME of a Login',
     deliverTo && maxTTL && 'maxTTL: expiry would lock the application out: remove it, or remove deliverTo',
     ...given.map(

@@ -20,8 +20,10 @@ export interface Pass extends Hosts {
   readonly checkLogin: Connection['checkLogin']
 }
 
-export function beginPass({ endpoint: { engine, database }, owner, primary, findReplicas }: PassInput): Pass {
-  const server = { engine, database: primary.lowersDatabaseNames ? database?.toLowerCase() : database }
+export function beginPass({ endpoint, owner, primary, findReplicas }: PassInput): Pass {
+  const { engine, createDatabase } = endpoint
+  const database = primary.lowersDatabaseNames ? endpoint.database?.toLowerCase() : endpoint.database
+  const server = { engine, database, createDatabase }
   return { server, owner, primary, replicas: once(findReplicas), checkLogin: once(primary.checkLogin) }
 }
 

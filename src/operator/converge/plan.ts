@@ -68,7 +68,9 @@ export function plan(situation: Situation): Plan {
   if (wanted.password.is === 'revoked') return { steps: [] }
 
   const rightsProblem = wanted.isRemoved ? undefined : findRightsProblem(server, wanted)
-  const keepsRights = wanted.isRemoved || situation.skipsRights || rightsProblem !== undefined
+  // `access` becomes roles or privileges before the pass, as soon as the database is prepared for that level.
+  const hasUnknownRights = wanted.isRemoved || wanted.access !== undefined
+  const keepsRights = hasUnknownRights || situation.skipsRights || rightsProblem !== undefined
   const rights = keepsRights ? { steps: [], warnings: [] } : planRights(server, wanted, found, note)
   if (rights.steps.length > 0) return { steps: rights.steps, isForRights: true }
 
@@ -87,6 +89,7 @@ const NOT_ADOPTED: Readonly<Record<Unfit, string>> = {
   superuser:
     'can administer the server, and the operator never adopts such a user. Give this account another name.',
   ownLogin: "is the operator's own login. Give this account another name.",
+  levelRole: 'is a role that the operator keeps for a database. Give this account another name.',
   otherHost:
     "also exists at another host than '%', where a revoke would not reach it. Drop or rename that user.",
 }

@@ -3,7 +3,7 @@ import type { Endpoint, WantedUser } from '../database.ts'
 import type { Change, FoundUser, Note, Right } from '../servers/connection.ts'
 import { expandPrivilege, findPrivilegeProblem, findUsernameProblem, SERVERS } from '../servers/index.ts'
 
-export type Server = Pick<Endpoint, 'engine' | 'database'>
+export type Server = Pick<Endpoint, 'engine' | 'database' | 'createDatabase'>
 type Spec = Pick<WantedUser, 'role' | 'memberOf' | 'privileges'>
 
 export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [

@@ -1,5 +1,6 @@
 /** What may go wrong for a user although the database holds what was asked for. */
 import type { WantedUser } from '../database.ts'
+import { isOwnDatabase } from '../servers/access.ts'
 import { warnOfBroadRole } from '../servers/broad-roles.ts'
 import type { FoundRole, Survey } from '../servers/connection.ts'
 import type { Pass } from './context.ts'
@@ -69,10 +70,7 @@ function warnOfRevoke({ survey, replicas, endsSessions }: Surroundings, outcome:
 function warnOfLogin({ server, survey }: Surroundings, { wanted, found }: Outcome): readonly string[] {
   const warnings: string[] = []
   // Only a warning: the users belong to the whole server, and the database may still be on its way.
-  if (survey.isDatabaseMissing)
-    warnings.push(
-      `The database ${quoted(server.database ?? '')} does not exist. Create it, or correct server.database.`,
-    )
+  if (survey.isDatabaseMissing) warnings.push(warnOfMissingDatabase(server))
 
   // A revoked user gets its roles only at the next mint.
   const shutOut = wanted.password.is === 'revoked' ? undefined : survey.shutOut?.get(wanted.username)
@@ -87,12 +85,24 @@ function warnOfLogin({ server, survey }: Surroundings, { wanted, found }: Outcom
   return warnings
 }
 
+function warnOfMissingDatabase({ database = '', createDatabase }: Server): string {
+  const advice = createDatabase
+    ? 'Once the operator has seen a database, it never creates it again. Restore it, or create it yourself.'
+    : 'Create it, or correct server.database.'
+  return `The database ${quoted(database)} does not exist. ${advice}`
+}
+
+const warnOfOwnDatabase = (database: string): string =>
+  `The user has privileges on ${quoted(database)}, which is one of the server's own databases. They may let it read every verifier, or become an administrator. Set server.database to the application's.`
+
 function warnOfRights({ server, roles }: Surroundings, user: WantedUser): readonly string[] {
   const findRole = (name: string | undefined) => roles.find((role) => role.name === name)
   const warnings = rolesOf(user).flatMap((name) => {
     const role = findRole(name)
     return role ? warnOfRole(user, role, findRole(user.role)) : []
   })
+  const { database = '' } = server
+  if (user.privileges?.length && isOwnDatabase(database)) warnings.push(warnOfOwnDatabase(database))
   if (user.password.is !== 'revoked' || user.isRemoved) return warnings
 
   // A revoked user gets its rights only at the next mint, so until then nothing else would report a mistake in them.

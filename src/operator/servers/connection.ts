@@ -1,5 +1,6 @@
 /** What each kind of server must be able to do, and the words that all kinds share. */
 import type { Endpoint, HostAndPort } from '../database.ts'
+import type { AccessCalls } from './access.ts'
 
 /** A membership in a role, or a privilege on one database. */
 export type Right = { readonly memberOf: string } | { readonly privilege: string; readonly database: string }
@@ -34,7 +35,7 @@ export interface FoundRole {
 /** A user as the server has it. Never log or show this: it may have the verifier. */
 export interface FoundUser {
   /** Why the operator must not adopt this user or give it a password. */
-  readonly unfit?: 'superuser' | 'ownLogin' | 'otherHost' | undefined
+  readonly unfit?: 'superuser' | 'ownLogin' | 'otherHost' | 'levelRole' | undefined
   /** It can manage other users, so the operator must not adopt it. */
   readonly managesUsers?: boolean | undefined
   /** What an administrator must do before the operator's login can lock this user. */
@@ -122,7 +123,7 @@ export type MutexAnswer =
   | { readonly is: 'held'; readonly by?: { readonly id: number; readonly silentSeconds: number } | undefined }
 
 /** One connection as the administrator. Its calls reject with a `Refusal` or an `Outage`. */
-export interface Connection {
+export interface Connection extends AccessCalls {
   /** Equal for two connections to the same running server. */
   readonly serverId: string
   /** The server stores the names of databases in lower case. */

@@ -1,5 +1,6 @@
 /** The stored form of a note. */
 import { filledAt, isObject, own, parseJson } from '../../core/json.ts'
+import { ACCESS_LEVELS, type Access } from '../account-set.ts'
 import type { Note, Right } from './connection.ts'
 
 export const writeNote = (note: Note): string => JSON.stringify({ mintonce: note })
@@ -19,6 +20,29 @@ export function readNote(text: string | null | undefined): Note | undefined {
     role: filledAt(note, 'role'),
     rights: Array.isArray(rights) ? rights.filter(isRight) : [],
   }
+}
+
+/** What the operator stores about a database. It has no `owner`, so nobody takes it for the note of a user. */
+export interface DatabaseNote {
+  readonly database: string
+  /** PostgreSQL: what the role with this comment is for. Only `notes` has the other fields. */
+  readonly is: Access | 'notes'
+  /** `seen` means that the server has had the database, so the operator must not create it. */
+  readonly creation?: 'begun' | 'seen' | undefined
+  /** PostgreSQL: the role that accounts with `access: owner` act as. */
+  readonly ownerRole?: string | undefined
+}
+
+export const writeDatabaseNote = ({ database, is, creation, ownerRole }: DatabaseNote): string =>
+  JSON.stringify({ mintonce: { database, is, creation, ownerRole } })
+
+export function readDatabaseNote(text: string | null | undefined): DatabaseNote | undefined {
+  const note = own(parseJson(text ?? ''), 'mintonce')
+  const database = filledAt(note, 'database')
+  const is = ([...ACCESS_LEVELS, 'notes'] as const).find((kind) => kind === own(note, 'is'))
+  if (database === undefined || is === undefined) return undefined
+  const creation = (['begun', 'seen'] as const).find((step) => step === own(note, 'creation'))
+  return { database, is, creation, ownerRole: filledAt(note, 'ownerRole') }
 }
 
 function isRight(value: unknown): value is Right {

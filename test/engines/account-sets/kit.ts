@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { expect, onTestFinished } from 'vitest'
 import { formats } from '../../../src/formats/index.ts'
+import type { Timing } from '../../../src/operator/converge/preparation.ts'
 import type {
   Database,
   Endpoint,
@@ -29,6 +30,7 @@ type Spec = Partial<Omit<WantedUser, 'password' | 'secretVersion'>>
 interface Ways {
   readonly connect?: Driver['connect']
   readonly resolve?: Resolve
+  readonly timing?: Timing
 }
 
 /** MySQL hides that a user does not exist by picking any plug-in for it, also one that is not loaded. */
@@ -53,14 +55,14 @@ export function createKit(engine: Endpoint['engine'], server: () => DatabaseServ
   const verifiers: string[] = []
   let accounts = 0
 
-  function open(changes: Partial<Endpoint> = {}, { connect, resolve }: Ways = {}): Database {
+  function open(changes: Partial<Endpoint> = {}, { connect, resolve, timing }: Ways = {}): Database {
     const endpoint = { ...server().endpoint, ...changes }
-    const { converge, close } = openDatabase(endpoint, connect, resolve)
+    const { converge, close } = openDatabase(endpoint, connect, resolve, timing)
     onTestFinished(close)
     return {
       close,
-      async converge(owner, users) {
-        const answer = await converge(owner, users)
+      async converge(owner, users, occasion) {
+        const answer = await converge(owner, users, occasion)
         const secrets = [
           ...verifiers.map((verifier) => verifier.slice(-24)),
           endpoint.password || 'no password',

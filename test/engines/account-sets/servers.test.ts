@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe } from 'vitest'
 import { FIELD_SERVERS } from '../../support/databases/field.ts'
 import type { DatabaseServer } from '../../support/databases/server.ts'
+import { testAccess } from './access.ts'
 import { testConnections } from './connections.ts'
 import { testCopies } from './copies.ts'
 import { createKit } from './kit.ts'
@@ -34,5 +35,6 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
     testWarnings(kit)
     if (engine === 'postgresql') testPostgresql(kit)
     else testMysql(kit)
+    testAccess(kit, isImitation)
   },
 )

@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import { EndpointError, OTHER_KEYS, readAdminLogin, USUAL_KEYS } from '../../../src/operator/admin-secret.ts'
+import {
+  EndpointError,
+  OTHER_KEYS,
+  readAdminLogin,
+  SUPERUSERS,
+  USUAL_KEYS,
+} from '../../../src/operator/admin-secret.ts'
 import { readText } from '../../support/pages/page.ts'
 import { secretWith } from './world.ts'
 
@@ -91,6 +97,50 @@ test.each<[string, Values]>([
   ['names that end with a newline', { ...ALL, username: 'admin\n', host: 'pg.test\n', database: 'app\r\n' }],
 ])('reads %s', (_what, values) => {
   expect(read(values)).toMatchObject(ALL)
+})
+
+describe("a superuser's Secret", () => {
+  const IMAGE = { MYSQL_USER: 'app', MYSQL_PASSWORD: 'other', MYSQL_ROOT_PASSWORD: 'hunter2' }
+  const BITNAMI = { password: 'other', 'postgres-password': 'hunter2' }
+
+  test.each<[string, Values, string, object?]>([
+    ['postgresql', { POSTGRES_PASSWORD: 'hunter2' }, 'postgres'],
+    ['postgresql', { POSTGRES_USER: 'boss', POSTGRES_PASSWORD: 'hunter2' }, 'boss'],
+    ['postgresql', BITNAMI, 'postgres'],
+    ['postgresql', BITNAMI, 'postgres', { adminUser: 'postgres' }],
+    ['postgresql', { username: 'postgres', password: 'hunter2', dbname: '*', host: 'pg-rw' }, 'postgres'],
+    ['mysql', { MYSQL_ROOT_PASSWORD: 'hunter2' }, 'root'],
+    ['mysql', IMAGE, 'root', { adminUser: 'root' }],
+    ['mysql', { 'mysql-password': 'other', 'mysql-root-password': 'hunter2' }, 'root'],
+    ['mariadb', { MARIADB_USER: 'app', MARIADB_PASSWORD: 'other', MARIADB_ROOT_PASSWORD: 'hunter2' }, 'root'],
+    ['mariadb', { MYSQL_ROOT_PASSWORD: 'hunter2' }, 'root'],
+    ['mariadb', { 'mariadb-password': 'other', 'mariadb-root-password': 'hunter2' }, 'root'],
+    ['mariadb', { password: 'hunter2' }, 'root', { adminUser: 'root' }],
+  ])('for %s, %j is the login of %s', (engine, values, username, server?) => {
+    const login = read(values, { engine, host: 'db', ...server })
+    expect(login).toMatchObject({ username, password: 'hunter2', database: undefined })
+  })
+
+  test.each<[string, Values, string, object?]>([
+    ['mysql', IMAGE, 'app'],
+    ['postgresql', BITNAMI, 'app', { adminUser: 'app' }],
+    ['postgresql', BITNAMI, 'postgres', { adminUser: 'postgres', adminSecretKeys: { password: 'password' } }],
+    ['postgresql', { ...BITNAMI, username: 'postgres' }, 'postgres'],
+    [
+      'postgresql',
+      { password: 'other', POSTGRES_PASSWORD: 'hunter2' },
+      'postgres',
+      { adminUser: 'postgres' },
+    ],
+  ])('for %s, %j stays the login of %s', (engine, values, username, server?) => {
+    expect(read(values, { engine, host: 'db', ...server })).toMatchObject({ username, password: 'other' })
+  })
+
+  test('the manual lists its keys', async () => {
+    const page = await readText('docs/account-sets-login.md')
+    const keys = Object.values(SUPERUSERS).flatMap((superuser) => superuser.keys)
+    expect(keys.filter((key) => !page.includes(`\`${key}\``))).toEqual([])
+  })
 })
 
 test('other keys do not change a login that the usual keys give', () => {

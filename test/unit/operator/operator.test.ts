@@ -72,6 +72,33 @@ test('a mint and an edit need no resync, and drift ends with the next one', asyn
   expect(world.held().jane).toBe('live')
 })
 
+test('a revoke hurries the running pass and its own, but no later one', async () => {
+  const world = createWorld([JANE])
+  const { countPasses } = await start(world)
+  const hurried: unknown[] = []
+  world.server.beforeConverge = async () => {
+    const { hurry } = world.server.occasion ?? {}
+    hurried.push(hurry?.aborted)
+    if (hurried.length === 1) await new Promise((resolve) => hurry?.addEventListener('abort', resolve))
+  }
+  await countPasses(RESYNC_MS)
+  world.revoke('jane')
+  await wait()
+  expect(world.held()).toEqual({ jane: 'revoked' })
+  await countPasses(RESYNC_MS)
+  expect(hurried).toEqual([false, true, false])
+})
+
+test('the database hears of each change of the AccountSet, which is not ready without its database', async () => {
+  const world = createWorld([])
+  await start(world)
+  world.server.lacksDatabase = 'Run this.'
+  const { metadata } = world.edit({})
+  await wait()
+  expect(world.server.occasion?.generation).toBe(metadata.generation)
+  expect(world.ready()).toMatchObject({ status: 'False', reason: 'NotPrepared', message: 'Run this.' })
+})
+
 test('sessions are counted every two seconds at first, and later less often', async () => {
   const world = createWorld([WEB])
   const { countPasses } = await start(world)

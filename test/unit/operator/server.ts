@@ -47,6 +47,9 @@ export function serverInMemory(live: readonly string[] = []) {
         server.sessions = server.sessions.filter(({ id }) => !ids.includes(id))
       },
       change,
+      hasLevelRoles: true,
+      findAccess: () => Promise.reject(new Error('only access and createDatabase may ask this')),
+      prepare: () => Promise.reject(new Error('only access and createDatabase may ask this')),
       tryMutex: async () => ({ is: 'taken' }),
       releaseMutex: async () => undefined,
       close: () => void server.connections.closed++,

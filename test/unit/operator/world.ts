@@ -12,6 +12,7 @@ import { createConnection } from '../../../src/operator/connection.ts'
 import type {
   Database,
   Endpoint,
+  Occasion,
   ServerProblem,
   UserResult,
   WantedPassword,
@@ -43,6 +44,8 @@ function createServer(now: () => number) {
     closed: 0,
     asked: [] as readonly WantedUser[],
     owner: '',
+    lacksDatabase: undefined as string | undefined,
+    occasion: undefined as Occasion | undefined,
     beforeConverge: async (_endpoint: Endpoint): Promise<unknown> => undefined,
   }
 
@@ -74,11 +77,12 @@ function createServer(now: () => number) {
   function openDatabase(endpoint: Endpoint): Database {
     server.opened.push(endpoint)
     return {
-      async converge(owner, users) {
-        Object.assign(server, { owner, asked: users })
+      async converge(owner, users, occasion) {
+        Object.assign(server, { owner, asked: users, occasion })
         await server.beforeConverge(endpoint)
         if (server.problem) return { problem: server.problem }
-        return { results: await Promise.all(users.map(convergeUser)), cannotRevoke: server.cannotRevoke }
+        const { cannotRevoke, lacksDatabase } = server
+        return { results: await Promise.all(users.map(convergeUser)), cannotRevoke, lacksDatabase }
       },
       close: async () => void server.closed++,
     }

@@ -1,14 +1,21 @@
 /** What MySQL and MariaDB share. Each user is NAME@'%', and its note is a row of the table mintonce.users. */
 import type { Endpoint, HostAndPort } from '../../database.ts'
+import { withClient } from '../access.ts'
 import { type Connection, IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../connection.ts'
 import { nameOf, notPrepared, Outage, Refusal } from '../errors.ts'
+import { accessCalls } from './access.ts'
 import { applyChange } from './changes.ts'
 import { identifier, openClient, type Query } from './client.ts'
 import { createLoginCheck, type Powers, requireWritable } from './login.ts'
+import { withNotesTable } from './notes-table.ts'
 import type { Dialect, Server } from './server.ts'
 import { sessionCalls } from './sessions.ts'
 import { survey } from './survey.ts'
 import { findRoles, findUsers } from './users.ts'
+
+/** The server's configuration can override the character set that a client asks for at its login. */
+const SET_UP = `SET NAMES utf8mb4, SESSION autocommit = 1, wait_timeout = ${IDLE_SECONDS},
+  lock_wait_timeout = ${LOCK_WAIT_SECONDS}, innodb_lock_wait_timeout = ${LOCK_WAIT_SECONDS}`
 
 export async function connectWith(
   dialect: Dialect,
@@ -17,11 +24,7 @@ export async function connectWith(
 ): Promise<Connection> {
   const { query, close } = await openClient(endpoint, host)
   try {
-    // The server's configuration can override the character set that a client asks for at its login.
-    await query(
-      `SET NAMES utf8mb4, SESSION autocommit = 1, wait_timeout = ${IDLE_SECONDS},
-        lock_wait_timeout = ${LOCK_WAIT_SECONDS}, innodb_lock_wait_timeout = ${LOCK_WAIT_SECONDS}`,
-    )
+    await query(SET_UP)
     const settings = await readSettings(query)
     checkVersion(dialect, host, settings.version)
     await query(`SET SESSION sql_mode = '${dialect.sqlMode}'`)
@@ -38,6 +41,14 @@ export async function connectWith(
     close()
     throw error instanceof Refusal ? notPrepared(host, error.message) : error
   }
+}
+
+/** Runs `work` on a second connection to the same server. */
+function onSecondConnection(server: Server, signal: AbortSignal, work: (second: Server) => Promise<void>) {
+  return withClient(openClient(server.endpoint, server.host), signal, async ({ query }) => {
+    await query(`${SET_UP}, sql_mode = '${server.dialect.sqlMode}'`)
+    await work({ ...server, query })
+  })
 }
 
 /** MariaDB has no UUID, and the nodes of a Galera cluster may share their server_id. */
@@ -80,11 +91,12 @@ function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
       powers = await checkLogin()
       return powers
     },
-    findUsers: (usernames) => findUsers(server, usernames),
+    findUsers: (usernames) => withNotesTable(server, () => findUsers(server, usernames)),
     findRoles: (names) => findRoles(server, names),
     survey: (database) => survey(server, database),
     findStoredCode: async (username) => (await dialect.findStoredCode?.(query, username)) ?? [],
     change: (username, change) => applyChange(server, username, change),
     ...sessionCalls(server, () => powers?.killProcedure),
+    ...accessCalls(server, (signal, work) => onSecondConnection(server, signal, work)),
   }
 }

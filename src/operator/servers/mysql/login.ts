@@ -1,13 +1,12 @@
 /** Whether the operator's login and the server are fit for a revoke. */
 import { cannotEndSessions, Denied, Missing, notPrepared, Outage, Refusal, readOnly } from '../errors.ts'
 import { WRITE_NOTE } from './changes.ts'
-import type { Server } from './server.ts'
+import { withNotesTable } from './notes-table.ts'
+import { isReadOnly, type Server } from './server.ts'
 
-export async function requireWritable({ query, host }: Server): Promise<void> {
-  // The server would not refuse: the right to end sessions also allows writes to a read-only server.
-  const flags = await query<{ flag: number | string }>('SELECT @@global.read_only AS flag')
-  if (flags.every(({ flag }) => flag === 0 || flag === 'OFF')) return
-  throw readOnly(host, 'Its read_only is on. Set server.host to the primary, or turn that off.')
+export async function requireWritable(server: Server): Promise<void> {
+  if (!(await isReadOnly(server))) return
+  throw readOnly(server.host, 'Its read_only is on. Set server.host to the primary, or turn that off.')
 }
 
 /** How the login can end the sessions of other users. */
@@ -72,18 +71,23 @@ async function findKillProcedure({ query }: Server): Promise<string | undefined>
   return undefined
 }
 
-async function checkTables({ query, host, login }: Server): Promise<void> {
-  async function probe(advice: string, sql: string, values: readonly string[] = []): Promise<void> {
+async function checkTables(server: Server): Promise<void> {
+  const { query, host, login } = server
+  async function probe(advice: string, read: () => Promise<unknown>): Promise<void> {
     try {
-      await query(sql, values)
+      await read()
     } catch (error) {
       if (error instanceof Refusal) throw notPrepared(host, `${error.message} ${advice}`)
       // A replica needs to write no note.
       if (!(error instanceof Outage && error.reason === 'ReadOnly')) throw error
     }
   }
-  await probe(`Run: GRANT SELECT ON mysql.* TO ${login.account};`, 'SELECT 1 FROM mysql.db LIMIT 0')
+  await probe(`Run: GRANT SELECT ON mysql.* TO ${login.account};`, () =>
+    query('SELECT 1 FROM mysql.db LIMIT 0'),
+  )
   const forNotes = `Create that table, and run: GRANT SELECT, INSERT, UPDATE ON mintonce.users TO ${login.account};`
-  await probe(forNotes, 'SELECT username, note FROM mintonce.users LIMIT 0')
-  await probe(forNotes, `EXPLAIN ${WRITE_NOTE}`, ['', '', ''])
+  await probe(forNotes, () =>
+    withNotesTable(server, () => query('SELECT username, note FROM mintonce.users LIMIT 0')),
+  )
+  await probe(forNotes, () => query(`EXPLAIN ${WRITE_NOTE}`, ['', '', '']))
 }

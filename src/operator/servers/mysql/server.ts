@@ -43,3 +43,9 @@ export interface Server {
   readonly lowersDatabaseNames: boolean
   readonly isGalera: boolean
 }
+
+/** The server would not refuse a write: the right to end sessions also allows writes to a read-only server. */
+export async function isReadOnly({ query }: Server): Promise<boolean> {
+  const flags = await query<{ flag: number | string }>('SELECT @@global.read_only AS flag')
+  return flags.some(({ flag }) => flag !== 0 && flag !== 'OFF')
+}

@@ -29,6 +29,7 @@ const CAUSES: readonly Cause[] = [
   { codes: ['42501'], is: 'denied' },
   { codes: ['55P03', '40P01', '57014'], is: 'blocked', remedy: 'Another transaction is changing this user.' },
   { codes: ['XX000'], says: /concurrently/, is: 'blocked', remedy: 'Another transaction is changing this user.' },
+  { codes: ['42710', '42P04', '23505'], is: 'blocked', remedy: 'Another transaction has just created the same name.' },
   { codes: ['53100'], is: 'refused', remedy: 'Give the server more disk space.' },
   { codes: ['22023', 'XX000'], says: /password/i, is: 'refused', remedy: 'The operator sends only verifiers. The server must accept them, so turn off any check that needs the password itself.' },
 ]

@@ -3,15 +3,15 @@ import { utf8 } from '../../../core/text.ts'
 import { scramSha256 } from '../../../formats/scram-sha-256.ts'
 import type { Endpoint, HostAndPort } from '../../database.ts'
 import type { Connection, Driver } from '../connection.ts'
+import { accessCalls } from './access.ts'
 import { applyChange } from './changes.ts'
 import { openClient } from './client.ts'
+import { MAX_NAME_BYTES } from './level-roles.ts'
 import { checkLogin, readLogin, requireWritable } from './login.ts'
 import { sessionCalls } from './sessions.ts'
 import { findStoredCode } from './stored-code.ts'
 import { survey } from './survey.ts'
 import { findRoles, findUsers } from './users.ts'
-
-const MAX_NAME_BYTES = 63
 
 export const postgresql: Driver = {
   verifier: scramSha256.canonical,
@@ -32,7 +32,7 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
     close()
     throw error
   })
-  const enter = (adminDatabase: string) => openClient({ ...endpoint, adminDatabase }, host)
+  const enter = (adminDatabase = endpoint.adminDatabase) => openClient({ ...endpoint, adminDatabase }, host)
   return {
     serverId: login.serverId,
     lowersDatabaseNames: false,
@@ -44,6 +44,7 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
     findStoredCode: (username) => findStoredCode(query, username, enter),
     change: (username, change) => applyChange(query, login, username, change),
     ...sessionCalls(query),
+    ...accessCalls(query, login, enter),
     close,
   }
 }

@@ -1,6 +1,6 @@
 /** Reads users and roles from PostgreSQL's catalog. */
 import type { FoundRole, FoundUser } from '../connection.ts'
-import { readNote } from '../note.ts'
+import { readDatabaseNote, readNote } from '../note.ts'
 import { identifier, type Query } from './client.ts'
 import { adviseAdmin, type Login } from './login.ts'
 
@@ -43,9 +43,8 @@ export async function findUsers(query: Query, login: Login, usernames: readonly 
 }
 
 function toUser(login: Login, row: UserRow): FoundUser {
-  const asSuperuser = row.isSuperuser ? 'superuser' : undefined
   return {
-    unfit: row.isOwnLogin ? 'ownLogin' : asSuperuser,
+    unfit: whyUnfit(row),
     managesUsers: row.managesUsers,
     cannotBeLocked: adviseOnLocking(login, row),
     isLocked: !row.canLogIn,
@@ -54,6 +53,12 @@ function toUser(login: Login, row: UserRow): FoundUser {
     actsAs: (row.actsAs ?? []).map(({ role, database }) => ({ role, database: database ?? undefined })),
     rights: row.memberOf.map((memberOf) => ({ memberOf })),
   }
+}
+
+function whyUnfit(row: UserRow): FoundUser['unfit'] {
+  if (row.isOwnLogin) return 'ownLogin'
+  if (row.isSuperuser) return 'superuser'
+  return readDatabaseNote(row.comment) ? 'levelRole' : undefined
 }
 
 /** Undefined if the login may alter the user. */

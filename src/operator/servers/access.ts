@@ -1,0 +1,74 @@
+/** What each kind of server must be able to do for `access` and `createDatabase`. */
+import type { Access } from '../account-set.ts'
+import type { WantedUser } from '../database.ts'
+
+/** What an AccountSet asks of the application's database. */
+export interface Wish {
+  readonly database: string
+  readonly createsDatabase: boolean
+  readonly levels: readonly Access[]
+  /** The roles that its accounts name in `role`. */
+  readonly roles: readonly string[]
+}
+
+export interface FoundLevel {
+  /** What the level stands for, in the words of an account. Absent until the server has its role. */
+  readonly rights?: Pick<WantedUser, 'role' | 'memberOf' | 'privileges'> | undefined
+  /** A preparation has given the level its rights, or it needs none. */
+  readonly isReady: boolean
+  /** Why the operator must not use the level's role, and what to do. */
+  readonly refusal?: string | undefined
+}
+
+export interface FoundAccess {
+  /** The notes say that this server has had the database. Only `createDatabase` writes that. */
+  readonly hasSeenDatabase: boolean
+  /** Changes when the database is dropped or created, if the levels depend on that. */
+  readonly databaseId?: string | undefined
+  readonly levels: Readonly<Record<Access, FoundLevel>>
+}
+
+/** What a preparation has found in the database. */
+export interface LevelReport {
+  /** Why the level's accounts cannot do their work, and what to do. */
+  readonly failure?: string | undefined
+  readonly warnings: readonly string[]
+}
+
+export type LevelReports = { readonly [level in Access]?: LevelReport }
+
+export interface AccessCalls {
+  /** False if a level is only a list of privileges. */
+  readonly hasLevelRoles: boolean
+  /** One query, which the database's owner cannot hold up. */
+  readonly findAccess: (wish: Wish) => Promise<FoundAccess>
+  /**
+   * Creates what is missing, and writes nothing otherwise. It can take long, so it opens its own connections, one at a
+   * time. They end when `signal` fires.
+   */
+  readonly prepare: (wish: Wish, signal: AbortSignal) => Promise<LevelReports>
+}
+
+/** Runs `work` on a new connection, and closes that. */
+export async function withClient<Client extends { readonly close: () => void }, T>(
+  opening: Promise<Client>,
+  signal: AbortSignal,
+  work: (client: Client) => Promise<T>,
+): Promise<T> {
+  const client = await opening
+  signal.addEventListener('abort', client.close)
+  try {
+    signal.throwIfAborted()
+    return await work(client)
+  } finally {
+    signal.removeEventListener('abort', client.close)
+    client.close()
+  }
+}
+
+/** The CRD has the same pattern. */
+export const OWN_DATABASES = /^(mysql|mintonce|sys|(information|performance)_schema|template[01])$/i
+
+/** A server may ignore case, accents and spaces at the end when it compares the names of databases. */
+export const isOwnDatabase = (name: string): boolean =>
+  OWN_DATABASES.test(name.normalize('NFKD').replace(/\p{M}/gu, '').trimEnd())

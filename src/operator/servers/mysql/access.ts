@@ -1,0 +1,57 @@
+/** `access` and `createDatabase` on MySQL and MariaDB, where a level is a list of privileges. */
+import type { AccessCalls, FoundAccess } from '../access.ts'
+import { Denied, Refusal, refusalOf } from '../errors.ts'
+import { writeDatabaseNote } from '../note.ts'
+import { WRITE_NOTE } from './changes.ts'
+import { identifier } from './client.ts'
+import { patternOf } from './names.ts'
+import { withNotesTable } from './notes-table.ts'
+import type { Server } from './server.ts'
+
+const READ = ['SELECT', 'SHOW VIEW']
+const WRITE = [...READ, 'INSERT', 'UPDATE', 'DELETE', 'EXECUTE', 'CREATE TEMPORARY TABLES', 'LOCK TABLES']
+
+const LEVELS: FoundAccess['levels'] = {
+  read: { isReady: true, rights: { privileges: READ } },
+  write: { isReady: true, rights: { privileges: WRITE } },
+  owner: { isReady: true, rights: { privileges: ['ALL'] } },
+}
+
+/** The database's row in mintonce.users. No user's name starts with a space. */
+const keyOf = (database: string): string => ` database ${database}`
+
+async function hasSeen(server: Server, database: string): Promise<boolean> {
+  const read = () => server.query('SELECT 1 FROM mintonce.users WHERE username = ?', [keyOf(database)])
+  return (await withNotesTable(server, read)).length > 0
+}
+
+export function accessCalls(
+  server: Server,
+  onSecondConnection: (signal: AbortSignal, work: (second: Server) => Promise<void>) => Promise<void>,
+): AccessCalls {
+  return {
+    hasLevelRoles: false,
+    async findAccess({ database, createsDatabase }) {
+      return { levels: LEVELS, hasSeenDatabase: createsDatabase && (await hasSeen(server, database)) }
+    },
+    async prepare({ database }, signal) {
+      await onSecondConnection(signal, (second) => createDatabase(second, database))
+      return {}
+    },
+  }
+}
+
+async function createDatabase(server: Server, database: string): Promise<void> {
+  const { query, login } = server
+  if (await hasSeen(server, database)) return
+  const name = identifier(database)
+  const exists = (await refusalOf(query(`SHOW CREATE DATABASE ${name}`))) === undefined
+  const refusal = exists ? undefined : await refusalOf(query(`CREATE DATABASE IF NOT EXISTS ${name}`))
+  if (refusal instanceof Denied) {
+    const grant = `GRANT ALL ON ${identifier(patternOf(server, database))}.* TO ${login.account} WITH GRANT OPTION;`
+    throw new Refusal('Failed', `${refusal.message} Run as an administrator: ${grant}`)
+  }
+  if (refusal !== undefined) throw refusal
+  const note = writeDatabaseNote({ database, is: 'notes', creation: 'seen' })
+  await query(WRITE_NOTE, [keyOf(database), note, note])
+}

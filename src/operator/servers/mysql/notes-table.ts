@@ -1,0 +1,22 @@
+/** The table mintonce.users, which the operator creates if its login may. */
+import { Blocked, Denied, Refusal, refusalOf } from '../errors.ts'
+import { isReadOnly, type Server } from './server.ts'
+
+const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS mintonce.users
+  (username VARBINARY(512) PRIMARY KEY, note TEXT NOT NULL) CHARACTER SET utf8mb4`
+
+/** `read` uses the table. If that fails, it runs once more after the table is created. */
+export async function withNotesTable<T>(server: Server, read: () => Promise<T>): Promise<T> {
+  try {
+    return await read()
+  } catch (error) {
+    const mayBeMissing = error instanceof Refusal && !(error instanceof Denied || error instanceof Blocked)
+    // A replica gets the table from its primary, although root could write there too.
+    const isPrimary = server.host === server.endpoint
+    if (!mayBeMissing || !isPrimary || (await isReadOnly(server))) throw error
+    // The login may have rights on the table only.
+    await refusalOf(server.query('CREATE DATABASE IF NOT EXISTS mintonce'))
+    await refusalOf(server.query(CREATE_TABLE))
+    return read()
+  }
+}

@@ -1,0 +1,133 @@
+/** The roles that the operator keeps for a database. All databases share the catalogs that this file reads. */
+import { cutBytes, utf8 } from '../../../core/text.ts'
+import { shortDigest } from '../../../credentials/secret/value-location.ts'
+import type { FoundAccess, FoundLevel } from '../access.ts'
+import { type DatabaseNote, readDatabaseNote, writeDatabaseNote } from '../note.ts'
+import { identifier, literal, type Query } from './client.ts'
+
+export const MAX_NAME_BYTES = 63
+
+/** The role of the kind `notes` has no rights. Its comment outlives the database. */
+type Kind = DatabaseNote['is']
+const SUFFIXES: Readonly<Record<Kind, string>> = {
+  read: '_read',
+  write: '_write',
+  owner: '_owner',
+  notes: '_mintonce',
+}
+
+export function roleNameOf(database: string, kind: Kind): string {
+  const whole = `${database}${SUFFIXES[kind]}`
+  if (utf8(whole).length <= MAX_NAME_BYTES) return whole
+  const end = `_${shortDigest('database', database)}${SUFFIXES[kind]}`
+  return `${cutBytes(database, MAX_NAME_BYTES - end.length)}${end}`
+}
+
+/** A condition on the role `r`: it can become a role that administers the server, or reaches beyond one database. */
+export const IS_ADMINISTRATIVE = `EXISTS (SELECT FROM pg_roles a
+  WHERE (a.rolsuper OR a.rolcreaterole OR a.rolreplication OR a.rolbypassrls
+      OR (starts_with(a.rolname, 'pg_') AND a.rolname <> 'pg_database_owner'))
+    AND pg_has_role(r.oid, a.oid, 'MEMBER'))`
+
+interface RoleRow {
+  readonly name: string
+  readonly comment: string | null
+  /** Default privileges in the database name it. */
+  readonly hasDefaults: boolean
+}
+
+interface Row {
+  readonly database: {
+    readonly id: string
+    readonly owner: string
+    readonly allowsConnections: boolean
+    readonly admitsLogin: boolean
+  } | null
+  readonly roles: readonly RoleRow[] | null
+}
+
+const CATALOG = `
+  SELECT (SELECT json_build_object('id', oid::text, 'owner', pg_get_userbyid(datdba), 'allowsConnections', datallowconn,
+      'admitsLogin', has_database_privilege(oid, 'CONNECT')) FROM pg_database WHERE datname = $1) AS database,
+    (SELECT json_agg(json_build_object('name', rolname, 'comment', shobj_description(r.oid, 'pg_authid'),
+      'hasDefaults', EXISTS (SELECT FROM pg_shdepend JOIN pg_database d ON d.oid = dbid
+        WHERE datname = $1 AND classid = 'pg_default_acl'::regclass AND deptype = 'a'
+          AND refclassid = 'pg_authid'::regclass AND refobjid = r.oid)))
+      FROM pg_roles r WHERE rolname = ANY($2::text[])) AS roles`
+
+interface LevelRole {
+  readonly name: string
+  /** Absent if the role is missing, or is not the operator's. */
+  readonly note: DatabaseNote | undefined
+  /** Why the operator must not use the role that has this name. */
+  readonly refusal: string | undefined
+  readonly hasDefaults: boolean
+}
+
+export interface Catalog {
+  readonly name: string
+  readonly database: Row['database']
+  readonly roles: Readonly<Record<Kind, LevelRole>>
+}
+
+export async function readCatalog(query: Query, name: string): Promise<Catalog> {
+  const kinds = Object.keys(SUFFIXES) as readonly Kind[]
+  const [row] = await query<Row>(CATALOG, [name, kinds.map((kind) => roleNameOf(name, kind))])
+  const { database, roles } = row as Row
+
+  function roleOf(kind: Kind): LevelRole {
+    const roleName = roleNameOf(name, kind)
+    const found = roles?.find((role) => role.name === roleName)
+    const note = readDatabaseNote(found?.comment)
+    const isOurs = note?.database === name && note.is === kind
+    return {
+      name: roleName,
+      note: isOurs ? note : undefined,
+      refusal: found && !isOurs ? describeForeign(roleName) : undefined,
+      hasDefaults: found?.hasDefaults ?? false,
+    }
+  }
+  return {
+    name,
+    database,
+    roles: { read: roleOf('read'), write: roleOf('write'), owner: roleOf('owner'), notes: roleOf('notes') },
+  }
+}
+
+const describeForeign = (role: string): string =>
+  `The operator needs a role named ${identifier(role)}, but one exists that it did not create. Rename that role with ALTER ROLE … RENAME TO, or use role or memberOf in place of access and createDatabase.`
+
+export function toFoundAccess({ database, roles }: Catalog): FoundAccess {
+  function toLevel({ name, note, refusal, hasDefaults }: LevelRole): FoundLevel {
+    if (note === undefined) return { isReady: false, refusal }
+    // Nothing can be granted in a database that is gone. The survey warns of that.
+    return { rights: { memberOf: [name] }, isReady: hasDefaults || database === null }
+  }
+  const { ownerRole, creation } = roles.notes.note ?? {}
+  const owner: FoundLevel = ownerRole
+    ? { rights: { role: ownerRole }, isReady: true }
+    : { isReady: false, refusal: roles.notes.refusal }
+  return {
+    hasSeenDatabase: creation === 'seen',
+    databaseId: database?.id,
+    levels: { read: toLevel(roles.read), write: toLevel(roles.write), owner },
+  }
+}
+
+/** The statements that create the role if it is missing, and store its note. They must run in one transaction. */
+export function toKeepRole(
+  catalog: Catalog,
+  kind: Kind,
+  facts: Partial<DatabaseNote> = {},
+): readonly string[] {
+  const { name, note } = catalog.roles[kind]
+  const text = writeDatabaseNote({ ...note, ...facts, database: catalog.name, is: kind })
+  const comment = `COMMENT ON ROLE ${identifier(name)} IS ${literal(text)}`
+  if (note === undefined) return [`CREATE ROLE ${identifier(name)} NOLOGIN`, comment]
+  return text === writeDatabaseNote(note) ? [] : [comment]
+}
+
+/** The statements of one query are one transaction. */
+export async function runTogether(query: Query, statements: readonly string[]): Promise<void> {
+  if (statements.length > 0) await query(statements.join('; '))
+}

@@ -1,0 +1,76 @@
+/** What is special about `access` and the login on MySQL and MariaDB. */
+import { expect, test } from 'vitest'
+import { addLevels, allowedOf, createShop, superuserOf } from './access-kit.ts'
+import type { Kit } from './kit.ts'
+
+export function testMysqlAccess(kit: Kit): void {
+  const { account, asAdmin, forThisTest, open, problemOf } = kit
+
+  test('write can call routines and lock tables, but only owner can store code', async () => {
+    const shop = await createShop(kit, { createDatabase: true })
+    const levels = await addLevels(shop)
+    await shop.apply()
+    const owner = await shop.enter(levels.owner)
+    await owner.query(
+      'CREATE TABLE t (a INT); CREATE VIEW v AS SELECT * FROM t; CREATE PROCEDURE p() DELETE FROM t',
+    )
+    const [shows, uses] = [['SHOW CREATE VIEW v'], ['CALL p()', 'LOCK TABLES t WRITE; UNLOCK TABLES']]
+    const plants = [
+      'CREATE VIEW planted AS SELECT 1',
+      'CREATE PROCEDURE planted() DELETE FROM t',
+      'CREATE TRIGGER planted BEFORE INSERT ON t FOR EACH ROW SET @a = 1',
+      'CREATE EVENT planted ON SCHEDULE EVERY 1 DAY DISABLE DO DELETE FROM t',
+    ]
+    const all = [...shows, ...uses, ...plants]
+    expect(await allowedOf(await shop.enter(levels.read), all)).toEqual(shows)
+    expect(await allowedOf(await shop.enter(levels.write), all)).toEqual([...shows, ...uses])
+    expect(await allowedOf(owner, [`GRANT DELETE ON ${shop.sql}.* TO ${levels.read.sql}`])).toEqual([])
+  })
+
+  test.each(['mysq_', 'my%'])('the name %j does not open the database mysql', async (database) => {
+    const shop = await createShop(kit, { ...(await superuserOf(kit)), database, createDatabase: true })
+    const user = await shop.add({ access: 'owner' })
+    await shop.apply()
+    expect(await allowedOf(await shop.enter(user), ['SELECT * FROM mysql.db'])).toEqual([])
+  })
+
+  test("privileges on a server's own database work as before, with a warning", async () => {
+    const user = account({ privileges: ['SELECT'] }, open({ ...(await superuserOf(kit)), database: 'mysql' }))
+    const session = await user.connect(await user.live())
+    await session.query('SELECT * FROM mysql.db')
+    expect((await user.apply()).warnings).toEqual([
+      expect.stringContaining("one of the server's own databases"),
+    ])
+  })
+
+  const hideNotes = () =>
+    forThisTest(
+      'CREATE DATABASE aside; RENAME TABLE mintonce.users TO aside.users; DROP DATABASE mintonce',
+      'DROP DATABASE IF EXISTS mintonce; CREATE DATABASE mintonce; RENAME TABLE aside.users TO mintonce.users; DROP DATABASE aside',
+    )
+  const hasNotes = async () => (await asAdmin("SHOW DATABASES LIKE 'mintonce'")).length > 0
+
+  test.each([
+    ['no account', {}, undefined],
+    ['an account', {}, {}],
+    ['createDatabase', { createDatabase: true }, { access: 'owner' }],
+  ] as const)('root creates the table for the notes in its first pass, with %s', async (_, changes, spec) => {
+    const login = kit.server().master ?? (await superuserOf(kit))
+    await hideNotes()
+    const shop = await createShop(kit, { ...login, ...changes })
+    if (spec) await shop.add(spec)
+    expect((await shop.pass()).results.map(({ state }) => state)).toEqual(spec ? ['Applied'] : [])
+    await asAdmin('SELECT username, note FROM mintonce.users')
+  })
+
+  test('the table is not created by a login that may not, or on a read-only server', async () => {
+    const login = await superuserOf(kit)
+    await hideNotes()
+    expect((await problemOf())?.message).toContain('Create that table')
+
+    await forThisTest('SET GLOBAL read_only = ON', 'SET GLOBAL read_only = OFF')
+    const shop = await createShop(kit, { ...login, createDatabase: true })
+    expect(await shop.ask()).toMatchObject({ problem: { reason: 'ReadOnly' } })
+    expect([await hasNotes(), await shop.exists()]).toEqual([false, false])
+  })
+}

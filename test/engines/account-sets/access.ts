@@ -1,0 +1,239 @@
+/** What `access` and `createDatabase` do on every kind of server. */
+import { describe, expect, test } from 'vitest'
+import { LOOK_AGAIN_MS } from '../../../src/operator/converge/preparation.ts'
+import type { Endpoint } from '../../../src/operator/database.ts'
+import { eventually } from '../../support/eventually.ts'
+import { addLevels, allowedOf, createShop, may, type Shop, startListener, superuserOf } from './access-kit.ts'
+import { testMysqlAccess } from './access-mysql.ts'
+import { testPostgresqlAccess } from './access-postgresql.ts'
+import { isAlive, type Kit, sqlIn } from './kit.ts'
+
+export function testAccess(kit: Kit, isImitation: boolean): void {
+  describe('access and createDatabase', () => {
+    testLevels(kit, isImitation)
+    testCreation(kit)
+    testInterruptions(kit)
+    if (kit.isPostgresql) testPostgresqlAccess(kit)
+    else testMysqlAccess(kit)
+  })
+}
+
+const READS = ['SELECT * FROM orders', 'SELECT * FROM recent']
+const WRITES = [
+  'INSERT INTO orders (total) VALUES (1)',
+  'UPDATE orders SET total = 2',
+  'DELETE FROM orders',
+  'CREATE TEMPORARY TABLE scratch (a INT)',
+]
+const MIGRATES = [
+  'TRUNCATE orders',
+  'ALTER TABLE orders ADD note TEXT',
+  'CREATE INDEX i ON orders (total)',
+  'DROP VIEW recent',
+]
+
+/** The owner creates a table and a view. Then each level tries everything. */
+async function expectLevels(kit: Kit, shop: Shop, levels: Awaited<ReturnType<typeof addLevels>>) {
+  const owner = await shop.enter(levels.owner)
+  await owner.query('CREATE TABLE orders (id SERIAL, total INT); CREATE VIEW recent AS SELECT * FROM orders')
+  const administers = kit.isPostgresql
+    ? ['SELECT * FROM pg_authid', 'CREATE ROLE intruder', 'CREATE DATABASE intruder']
+    : [
+        'SELECT * FROM mysql.user',
+        'SELECT * FROM mintonce.users',
+        'CREATE USER intruder',
+        'CREATE DATABASE intruder',
+      ]
+  const all = [...READS, ...WRITES, ...MIGRATES, ...administers]
+  expect(await allowedOf(await shop.enter(levels.read), all)).toEqual(READS)
+  expect(await allowedOf(await shop.enter(levels.write), all)).toEqual([...READS, ...WRITES])
+  expect(await allowedOf(owner, all)).toEqual([...READS, ...WRITES, ...MIGRATES])
+}
+
+function testLevels(kit: Kit, isImitation: boolean): void {
+  const logins: [string, () => Promise<Partial<Endpoint>>][] = [
+    ['the least login', async () => ({})],
+    ['a superuser', () => superuserOf(kit)],
+  ]
+  if (isImitation) logins.push(['the master user', async () => ({ ...kit.server().master })])
+
+  test.each(logins)('with %s, an empty server gets a database and three levels', async (_, login) => {
+    const shop = await createShop(kit, { ...(await login()), createDatabase: true })
+    const levels = await addLevels(shop)
+    expect(await shop.warnings()).toEqual([])
+    await expectLevels(kit, shop, levels)
+  })
+
+  test("quotes in the database's name stay text", async () => {
+    const shop = await createShop(kit, { database: 'a"b\'c`d\\e; --?$1_%', createDatabase: true })
+    const levels = await addLevels(shop)
+    expect(await shop.warnings()).toEqual([])
+    await expectLevels(kit, shop, levels)
+  })
+
+  test('a change of access takes the old level away, and so does its removal', async () => {
+    const shop = await createShop(kit, { createDatabase: true })
+    const user = await shop.add({ access: 'owner' })
+    await shop.apply()
+    await (await shop.enter(user)).query('CREATE TABLE orders (total INT)')
+    const tries = ['SELECT * FROM orders', 'DELETE FROM orders', 'TRUNCATE orders']
+    for (const [access, count] of [
+      ['write', 2],
+      ['read', 1],
+      ['owner', 3],
+      ['read', 1],
+    ] as const) {
+      user.spec = { access }
+      expect(await shop.warnings()).toEqual([])
+      expect(await allowedOf(await shop.enter(user), tries)).toEqual(tries.slice(0, count))
+    }
+    user.spec = {}
+    await shop.apply()
+    await expect(shop.enter(user)).rejects.toThrow('denied')
+  })
+
+  test("a server's own database is refused, and the user gets nothing there", async () => {
+    const database = kit.isPostgresql ? 'template1' : 'mysql'
+    const listener = await startListener(kit)
+    const login = await superuserOf(kit)
+    const shop = await createShop(kit, { ...login, ...listener.endpoint, database, createDatabase: true })
+    await shop.add({ access: 'owner' })
+    expect(await shop.settle()).toMatchObject([
+      { state: 'Failed', message: expect.stringContaining("one of the server's own databases") },
+    ])
+    expect(listener.writes).toContainEqual(expect.stringMatching(/^CREATE (ROLE|USER)/))
+    expect(listener.writes.filter((sql) => /GRANT |CREATE DATABASE/.test(sql))).toEqual([])
+  })
+
+  test('an idle operator writes nothing, also when it looks again or has just started', async () => {
+    const listener = await startListener(kit)
+    const shop = await createShop(kit, { ...listener.endpoint, createDatabase: true })
+    const { owner } = await addLevels(shop)
+    await shop.apply()
+    await (await shop.enter(owner)).query('CREATE TABLE orders (id SERIAL)')
+    expect(listener.writes.splice(0)).toContainEqual(expect.stringMatching(/^CREATE DATABASE/))
+
+    await shop.apply()
+    shop.clock.now += LOOK_AGAIN_MS
+    await shop.apply()
+    await shop.apply(shop.open())
+    expect(listener.writes).toEqual([])
+  })
+}
+
+function testCreation(kit: Kit): void {
+  test.each(['created', 'found'])(
+    'a database that the operator has %s is never created again',
+    async (how) => {
+      const shop = await createShop(kit, { createDatabase: true })
+      if (how === 'found') await kit.asAdmin(`CREATE DATABASE ${shop.sql}`)
+      // The note does not depend on any account.
+      expect(await shop.pass()).toEqual({ results: [] })
+      expect(await shop.exists()).toBe(true)
+
+      await shop.drop()
+      await shop.add({})
+      const [result] = await shop.apply(shop.open())
+      expect(result?.warnings).toEqual([expect.stringContaining('never creates it again')])
+      expect(await shop.exists()).toBe(false)
+    },
+  )
+
+  test('without createDatabase, access creates no database, and works once it is there', async () => {
+    const shop = await createShop(kit, await superuserOf(kit))
+    const user = await shop.add({ access: 'owner' })
+    expect(JSON.stringify(await shop.pass())).toContain('does not exist')
+    expect(await shop.exists()).toBe(false)
+
+    await kit.asAdmin(`CREATE DATABASE ${shop.sql}`)
+    await shop.apply()
+    expect(await may(await shop.enter(user), 'CREATE TABLE orders (a INT)')).toBe(true)
+  })
+
+  test('a login that may not create the database is told what it lacks, and still revokes', async () => {
+    const shop = await createShop(kit, { username: 'mintonce', createDatabase: true })
+    expect((await shop.pass()).lacksDatabase).toContain('cannot prepare the database')
+    await shop.add({ access: 'owner' })
+    ;(await shop.add({ access: 'read' })).revoke()
+    const [live, revoked] = await shop.settle()
+    expect([live?.state, revoked?.state]).toEqual(['Failed', 'Applied'])
+
+    const undo = kit.isPostgresql ? 'ALTER ROLE mintonce NOCREATEDB' : 'SELECT 1'
+    await kit.forThisTest(sqlIn(live?.message, 'ALTER ROLE|GRANT'), undo)
+    await shop.apply()
+    expect(await shop.exists()).toBe(true)
+  })
+}
+
+function testInterruptions(kit: Kit): void {
+  test('an operator that is killed after each write leaves work that the next one finishes', async () => {
+    const listener = await startListener(kit)
+    const { proxy } = listener
+    const shop = await createShop(kit, { ...listener.endpoint, createDatabase: true })
+    const levels = await addLevels(shop)
+    let kills = 0
+    listener.onWrite = (sql) => {
+      // On MySQL, a step repeats its note before it goes on.
+      if (listener.writes.includes(sql)) return
+      proxy.cutsFrom = proxy.messages + 1
+      kills++
+    }
+    await eventually('an operator has nothing left to write', async () => {
+      const before = kills
+      proxy.cutsFrom = Number.POSITIVE_INFINITY
+      const operator = shop.open()
+      const answer = await shop.ask(operator)
+      await operator.close()
+      return (
+        kills === before && 'results' in answer && answer.results.every(({ state }) => state !== 'Pending')
+      )
+    })
+    listener.onWrite = () => undefined
+    expect(kills).toBeGreaterThan(12)
+    expect(await shop.warnings()).toEqual([])
+    await expectLevels(kit, shop, levels)
+    const stranger = await shop.add({})
+    await shop.apply()
+    await expect(shop.enter(stranger)).rejects.toThrow('denied')
+  })
+
+  test('two operators that start together create one database', async () => {
+    const shop = await createShop(kit, { createDatabase: true })
+    const levels = await addLevels(shop)
+    await Promise.all([shop.pass(shop.open()), shop.pass(shop.open())])
+    expect(await shop.warnings()).toEqual([])
+    await expectLevels(kit, shop, levels)
+  })
+
+  test('a revoke is applied while the creation of the database hangs', async () => {
+    const listener = await startListener(kit)
+    const shop = await createShop(kit, { ...listener.endpoint, createDatabase: true })
+    const user = kit.account({ access: 'read' }, shop.operator)
+    const password = await user.mint()
+    shop.accounts.push(user)
+    // The server never gets this one statement.
+    const hanging = Promise.withResolvers<void>()
+    listener.proxy.edit = (data) => {
+      if (!data.includes('CREATE DATABASE') || data.includes('SHOW CREATE')) return data
+      hanging.resolve()
+      return Buffer.alloc(0)
+    }
+    const outdated = new AbortController()
+    const waiting = shop.pass(shop.operator, { hurry: outdated.signal })
+    await hanging.promise
+    const session = await user.connect(password)
+
+    user.revoke()
+    outdated.abort()
+    expect((await waiting).results).toMatchObject([{ message: expect.stringContaining('is preparing') }])
+    await eventually('the revoke is applied', async () => {
+      const { results } = await shop.pass(shop.operator, { hurry: outdated.signal })
+      return results[0]?.state === 'Applied'
+    })
+    expect([await user.admits(password), await isAlive(session), await shop.exists()]).toEqual([
+      false,
+      false,
+      false,
+    ])
+  })
+}
