@@ -54,6 +54,9 @@ spec:
                     !has(self.server.database) || !self.server.database.matches('(?i)^(mysql|mintonce|sys|(information|performance)_schema|template[01])$')
                   message: access and createDatabase are not for a server's own databases. Name the application's database
                   fieldPath: .server.database
+                - rule: self.server.engine != 'postgresql' || !has(self.accounts) || self.accounts.all(a, !a.?dualPassword.orValue(false))
+                  message: dualPassword is not for PostgreSQL, where a user has only one password
+                  fieldPath: .accounts
               properties:
                 server:
                   description: The server, and how the operator logs in to it.
@@ -202,6 +205,10 @@ spec:
                         self.all(a, !has(a.username) ||
                         self.exists_one(b, (has(b.username) ? b.username : b.name) in [a.username]))
                       message: two accounts have the same user name
+                    - rule: >-
+                        self.all(a, !a.?dualPassword.orValue(false) ||
+                        !self.exists(b, b.name in [a.name + '-a', a.name + '-b']))
+                      message: an account with dualPassword takes the names NAME-a and NAME-b, so no other account may have them
                   items:
                     type: object
                     required: [name]
@@ -212,6 +219,10 @@ spec:
                         message: maxTTL and deliverTo do not combine, because expiry would lock the application out
                       - rule: "!has(self.access) || !(has(self.role) || has(self.privileges))"
                         message: access does not combine with role or privileges. Keep one of them
+                      - rule: self.?dualPassword.orValue(false) == oldSelf.?dualPassword.orValue(false)
+                        message: dualPassword cannot change. Replace this account with one that has another name and the same username
+                      - rule: "!self.?dualPassword.orValue(false) || !has(self.users)"
+                        message: dualPassword and users do not combine, because dualPassword means one user with two passwords
                     properties:
                       name:
                         description: The Credential is SET.NAME, or with two users SET.NAME-a and SET.NAME-b.
@@ -269,6 +280,11 @@ spec:
                       adopt:
                         description: Takes over a user that exists already. Its password stays until the first mint or revoke.
                         type: boolean
+                      dualPassword:
+                        description: >-
+                          On MySQL and MariaDB, SET.NAME-a and SET.NAME-b are two passwords of one user, so a rotation
+                          keeps the user name. It cannot change.
+                        type: boolean
             status:
               type: object
               # GitOps tools would take an AccountSet without a status for ready.
@@ -301,6 +317,10 @@ spec:
                       keepsSessions:
                         description: A revoke does not end the user's sessions, as allowOpenSessions permits.
                         type: boolean
+                      afterRevoke:
+                        description: With dualPassword, the password is revoked, but the user has another one and is not locked.
+                        type: string
+                        enum: [SessionsEnded, SessionsKept]
                       sessions:
                         description: The user's sessions, while both users of a Login's account have a live password.
                         type: object

@@ -26,6 +26,7 @@ const USER = {
   message: String,
   hasOtherPassword: Boolean,
   keepsSessions: Boolean,
+  afterRevoke: String,
   sessions: { count: Number, addresses: [String], checkedAt: String },
 }
 const ACCOUNT_SET = {
@@ -87,12 +88,20 @@ function judgeUser(who: string, user: Shaped<typeof USER>, { value, isRevoked }:
     ...(count !== undefined && { sessions: { count, addresses, checkedAt } }),
     ...(keepsSessions && { keepsSessions }),
   }
-  const revoked = `has locked the user, ${keepsSessions ? 'but its open sessions stay' : 'and ended its sessions'}`
-  if (value !== '') return { ...applied(who, isRevoked ? revoked : undefined), report }
+  if (value !== '') return { ...applied(who, isRevoked ? describeRevoke(user) : undefined), report }
   return hasOtherPassword
     ? {
         ...unknown('NoPassword', 'the user still has a password from elsewhere'),
         report: { ...report, hasOtherPassword },
       }
     : unknown('NoPassword', 'no password has been minted yet')
+}
+
+function describeRevoke({ afterRevoke, keepsSessions }: Shaped<typeof USER>): string {
+  const otherWorks = "The user's other password still works"
+  if (afterRevoke === 'SessionsEnded')
+    return `has removed the password, and ended every session. ${otherWorks}`
+  if (afterRevoke === 'SessionsKept')
+    return `has removed the password, and left the sessions open. ${otherWorks}`
+  return `has locked the user, ${keepsSessions ? 'but its open sessions stay' : 'and ended its sessions'}`
 }

@@ -18,6 +18,8 @@ export function awaitSessions(
   // The operator counts sessions only between the accounts of one Login in one AccountSet.
   const isSameSet = old.accountSet === active.accountSet && old.namespace === active.namespace
   if (old.accountSet === undefined || !isSameSet || old.deliverTo === '') return undefined
+  // With dualPassword, a session does not show which password it came with.
+  if (old.username === active.username) return undefined
 
   const { sessions } = old
   const isRecent = (sessionChecks?.get(fullName(old))?.size ?? 0) >= CHECKS_NEEDED

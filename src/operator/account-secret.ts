@@ -19,12 +19,12 @@ import { type HistoryEntry, readRecord } from '../credentials/secret/record.ts'
 import { TLS_CA, TLS_MODE } from '../credentials/secret/tls.ts'
 import { shortDigest, valueId } from '../credentials/secret/value-location.ts'
 import type { Secret, StoredSecret } from '../k8s/objects.ts'
-import { ACCOUNT_SET_LABEL, type AccountSet, type AccountSpec } from './account-set.ts'
+import { ACCOUNT_SET_LABEL, type AccountSet, type AccountSpec, DUAL_PASSWORD } from './account-set.ts'
 import type { WantedPassword } from './database.ts'
 import { SERVERS } from './servers/index.ts'
 
 /** The annotations that follow the AccountSet. */
-const MANAGED = [FORMAT, DELIVER_TO, MAX_TTL, ADDRESS, TLS_MODE, TLS_CA] as const
+const MANAGED = [FORMAT, DELIVER_TO, MAX_TTL, ADDRESS, TLS_MODE, TLS_CA, DUAL_PASSWORD] as const
 type Annotations = { readonly [key in (typeof MANAGED)[number]]?: string | undefined }
 
 /** Longer than any valid name, annotation or verifier, so that cutting never makes a malformed one valid. */
@@ -47,6 +47,8 @@ export interface AccountSecret {
   readonly hasAccountLabel: boolean
   readonly annotations: Annotations
   readonly password: WantedPassword
+  /** The id of the newest revoke that was not a Login's retirement. */
+  readonly fullRevokeId: string | undefined
   /** Only a finalizer still keeps it. */
   readonly isDeleted: boolean
 }
@@ -73,7 +75,7 @@ export function summarizeSecret(secret: StoredSecret): AccountSecret {
     annotations: Object.fromEntries(
       MANAGED.map((key) => [key, summarizeAnnotation(key, textAt(annotations, key))]),
     ),
-    password: readPassword(secret),
+    ...readPassword(secret),
     isDeleted: deletionTimestamp !== undefined,
   }
 }
@@ -81,15 +83,21 @@ export function summarizeSecret(secret: StoredSecret): AccountSecret {
 /** The Login that gets this account's password. */
 export const loginOf = ({ annotations }: AccountSecret): string | undefined => annotations[DELIVER_TO]
 
-function readPassword(secret: Secret): WantedPassword {
+function readPassword(secret: Secret): Pick<AccountSecret, 'password' | 'fullRevokeId'> {
   const record = readRecord(secret.metadata.annotations)
   const { origin, value } = examineSecret(secret, record)
-  if (origin === 'NotIssued') return { is: 'notIssued' }
-  const lastRevoke = record?.history.find(({ operation }) => operation === 'Revoke')
-  const lastRevokeId = lastRevoke && revokeId(lastRevoke)
-  if (origin === 'Revoked') return { is: 'revoked', id: lastRevokeId ?? valueId(value) }
+  if (origin === 'NotIssued') return { password: { is: 'notIssued' }, fullRevokeId: undefined }
+
+  const revokes = record?.history.filter(({ operation }) => operation === 'Revoke') ?? []
+  const [lastRevokeId] = revokes.map(revokeId)
+  const [fullRevokeId] = revokes.filter(({ isRetirement }) => !isRetirement).map(revokeId)
+  if (origin === 'Revoked') {
+    const id = lastRevokeId ?? valueId(value)
+    return { password: { is: 'revoked', id }, fullRevokeId: revokes.length > 0 ? fullRevokeId : id }
+  }
   const expiresAt = readDeadline(secret, record)
-  return { is: 'live', id: valueId(value), verifier: cutBytes(value, MAX_BYTES), expiresAt, lastRevokeId }
+  const verifier = cutBytes(value, MAX_BYTES)
+  return { password: { is: 'live', id: valueId(value), verifier, expiresAt, lastRevokeId }, fullRevokeId }
 }
 
 const revokeId = ({ wrote, at }: HistoryEntry): string => wrote?.id ?? shortDigest('revoke', at)
@@ -118,6 +126,7 @@ export const declare = (
     [FORMAT]: SERVERS[set.spec.server.engine].format,
     [DELIVER_TO]: account.deliverTo,
     [MAX_TTL]: account.maxTTL,
+    [DUAL_PASSWORD]: account.dualPassword ? 'true' : undefined,
     ...(address && { [ADDRESS]: address }),
     // Even without its CA: it is better that a client fails than that it connects without a check.
     [TLS_MODE]: set.spec.server.clientTLS?.mode,

@@ -8,6 +8,9 @@ export const ACCOUNT_SET_API_VERSION = `${GROUP}/${ACCOUNT_SETS.version}`
 /** On an account Secret that the operator has created. It names the AccountSet. */
 export const ACCOUNT_SET_LABEL = `${GROUP}/account-set`
 
+/** On an account Secret that shares its user with another one. It outlasts the account's entry in the list. */
+export const DUAL_PASSWORD = `${GROUP}/dual-password`
+
 export interface AccountSet {
   readonly metadata: {
     readonly namespace: string
@@ -72,15 +75,32 @@ export interface AccountSpec {
   readonly deliverTo?: string
   readonly maxTTL?: string
   readonly adopt?: boolean
+  /** MySQL and MariaDB: SET.NAME-a and SET.NAME-b are two passwords of one user. */
+  readonly dualPassword?: boolean
 }
 
-/** What follows the account's name in the name of each of its users. */
-export function findSuffixes(account: {
+interface Naming extends Pick<AccountSpec, 'name'> {
+  readonly username?: string | undefined
   readonly users?: number | undefined
   readonly deliverTo?: string | undefined
-}): readonly string[] {
-  const count = account.users ?? (account.deliverTo ? 2 : 1)
-  return count === 2 ? ['-a', '-b'] : ['']
+  readonly dualPassword?: boolean | undefined
+}
+
+/** Whether the entry makes the users NAME-a and NAME-b. */
+export const hasTwoUsers = ({ users, deliverTo, dualPassword }: Naming): boolean =>
+  !dualPassword && (users ?? (deliverTo ? 2 : 1)) === 2
+
+/** The Credentials of one entry in `spec.accounts`, each with its user. */
+export function listCredentials(
+  set: string,
+  account: Naming,
+): readonly { readonly credential: string; readonly username: string }[] {
+  const { name, username, dualPassword } = account
+  const suffixes = dualPassword || hasTwoUsers(account) ? ['-a', '-b'] : ['']
+  return suffixes.map((suffix) => ({
+    credential: `${set}.${name}${suffix}`,
+    username: `${username || name}${dualPassword ? '' : suffix}`,
+  }))
 }
 
 export interface AccountSetStatus {
@@ -113,6 +133,8 @@ export interface UserStatus {
   readonly hasOtherPassword?: true
   /** A revoke does not end this user's sessions: see `allowOpenSessions`. */
   readonly keepsSessions?: true
+  /** With `dualPassword`: the password is revoked, but the user has another one, and so is not locked. */
+  readonly afterRevoke?: 'SessionsEnded' | 'SessionsKept'
   /** Only while both users of a Login's account have a live password. Absent if the last look has failed. */
   readonly sessions?: {
     readonly count: number

@@ -45,20 +45,49 @@ export type WantedPassword =
       readonly lastRevokeId?: string | undefined
     }
 
+/** One of the accounts that share a user with `dualPassword`. */
+export interface DualAccount {
+  readonly credential: string
+  readonly password: WantedPassword
+  readonly secretVersion: string
+  /** The id of its newest revoke that must end the user's sessions. A Login's retirement does not. */
+  readonly fullRevokeId?: string | undefined
+  readonly isRemoved?: boolean
+}
+
+export interface DualPassword {
+  readonly is: 'dual'
+  readonly accounts: readonly DualAccount[]
+}
+
+/** Whether nobody may log in as the user. */
+export const isRevoked = ({ password }: Pick<WantedUser, 'password'>): boolean =>
+  password.is === 'dual' ? password.accounts.every(isRevoked) : password.is === 'revoked'
+
 export interface WantedUser
   extends Pick<AccountSpec, 'access' | 'role' | 'memberOf' | 'privileges' | 'adopt'> {
   readonly username: string
-  readonly password: WantedPassword
-  /** The version of the Secret that `password` comes from. */
+  readonly password: WantedPassword | DualPassword
+  /** The version of the Secret that `password` comes from. Empty with `dualPassword`, whose accounts have their own. */
   readonly secretVersion: string
   /** The account has left the list, so its rights are unknown and stay as they are. */
   readonly isRemoved?: boolean
+  /** How a Login rotates its password, if one does. */
+  readonly rotates?: 'oneUser' | 'twoUsers' | undefined
   readonly countsSessions: boolean
   /** Reads the Secret again, without a cache. Undefined if it is gone. Call it under the lock, before each write. */
   readonly reread: () => Promise<Pick<WantedUser, 'password' | 'secretVersion'> | undefined>
 }
 
-export type UserResult = Omit<UserStatus, 'credential'>
+/** What is true of only one account of a user with `dualPassword`. */
+export type AccountResult = Partial<
+  Pick<UserStatus, 'secretVersion' | 'state' | 'message' | 'warnings' | 'hasOtherPassword' | 'afterRevoke'>
+>
+
+export interface UserResult extends Omit<UserStatus, 'credential'> {
+  /** With `dualPassword`, by Credential. */
+  readonly accounts?: ReadonlyMap<string, AccountResult>
+}
 
 /** Why the whole server cannot be used. The message is safe to show, and says what to do. */
 export interface ServerProblem {

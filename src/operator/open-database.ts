@@ -3,7 +3,15 @@ import { describeCrash } from '../core/error-code.ts'
 import { type PassedWithAccess, runPassWithAccess } from './converge/access.ts'
 import type { Passed } from './converge/pass.ts'
 import { createPreparation, type Timing } from './converge/preparation.ts'
-import type { Converged, Database, Endpoint, HostAndPort, ServerProblem, WantedUser } from './database.ts'
+import type {
+  Converged,
+  Database,
+  Endpoint,
+  HostAndPort,
+  ServerProblem,
+  WantedPassword,
+  WantedUser,
+} from './database.ts'
 import { createLink } from './link.ts'
 import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
 import type { Driver } from './servers/connection.ts'
@@ -94,10 +102,15 @@ const toConverged = ({ results, cannotRevoke, lacksDatabase }: Passed): Converge
 /** Names each user's last revoke, also if a mint has followed it. */
 function appliedRevokes({ users, results }: Passed): readonly string[] {
   return users.flatMap(({ username, password }, index) => {
-    if (results[index]?.state !== 'Applied' || password.is === 'notIssued') return []
-    const id = password.is === 'revoked' ? password.id : password.lastRevokeId
-    return id === undefined ? [] : [`${id} ${username}`]
+    if (results[index]?.state !== 'Applied') return []
+    const passwords = password.is === 'dual' ? password.accounts.map((each) => each.password) : [password]
+    return passwords.flatMap((each) => lastRevokeOf(each) ?? []).map((id) => `${id} ${username}`)
   })
+}
+
+function lastRevokeOf(password: WantedPassword): string | undefined {
+  if (password.is === 'notIssued') return undefined
+  return password.is === 'revoked' ? password.id : password.lastRevokeId
 }
 
 function toProblem(error: unknown, host: HostAndPort): ServerProblem {

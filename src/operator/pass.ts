@@ -15,6 +15,7 @@ import {
   isInUse,
   isServed,
   ownerOf,
+  resultFor,
   type Served,
   toWantedUsers,
 } from './wanted.ts'
@@ -149,10 +150,8 @@ async function converge(
   const known = byCredential(set.status?.users)
   const hurry = served.some((item) => isAwaited(item, known)) ? AbortSignal.abort() : outdated
   const occasion = { generation: set.metadata.generation, hurry }
-  const answer =
-    'problem' in server
-      ? server
-      : await server.database.converge(ownerOf(set), toWantedUsers(cluster, served, known), occasion)
+  const wanted = toWantedUsers(cluster, served, known)
+  const answer = 'problem' in server ? server : await server.database.converge(ownerOf(set), wanted, occasion)
   if ('problem' in answer) {
     const { problem } = answer
     return {
@@ -160,9 +159,12 @@ async function converge(
       users: served.map((item) => statusWithoutServer(item, known.get(item.credential), problem)),
     }
   }
-  const users = served.flatMap((item, index) => {
-    const result = answer.results[index]
-    return result ? [statusOfResult(item, known.get(item.credential), result)] : []
+  const results = new Map(answer.results.map((result) => [result.username, result]))
+  const users = served.flatMap((item) => {
+    const result = results.get(item.username)
+    return result
+      ? [statusOfResult(item, known.get(item.credential), resultFor(item.credential, result))]
+      : []
   })
   return { users, latent: answer.cannotRevoke ?? answer.lacksDatabase }
 }
@@ -181,7 +183,10 @@ async function finishRemoval(
   if (user.state !== 'Applied') return user
   const remaining = await deleteSecret(services.cluster, item, user)
   if (remaining) return remaining
-  const outcome = user.warnings?.[0] ?? 'The user is locked, and has no session.'
+  const state = user.afterRevoke
+    ? 'The user keeps its other password.'
+    : 'The user is locked, and has no session.'
+  const outcome = user.warnings?.[0] ?? state
   const note = `${item.credential} has left the list, and its Secret is deleted. ${outcome}`
   await announce(services, set, { reason: 'AccountRemoved', note, isWarning: false })
   return undefined

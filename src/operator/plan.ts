@@ -7,7 +7,13 @@ import {
   type ForClients,
   fitsDeclaration,
 } from './account-secret.ts'
-import { type AccountSet, type AccountSpec, findSuffixes, type UserStatus } from './account-set.ts'
+import {
+  type AccountSet,
+  type AccountSpec,
+  DUAL_PASSWORD,
+  listCredentials,
+  type UserStatus,
+} from './account-set.ts'
 
 interface Names {
   readonly credential: string
@@ -84,11 +90,7 @@ export function plan({ set, secrets, forClients, findUsernameProblem }: PlanInpu
 
 function listUsers({ metadata, spec }: AccountSet) {
   return (spec.accounts ?? []).flatMap((account) =>
-    findSuffixes(account).map((suffix) => ({
-      account,
-      credential: `${metadata.name}.${account.name}${suffix}`,
-      username: `${account.username ?? account.name}${suffix}`,
-    })),
+    listCredentials(metadata.name, account).map((names) => ({ account, ...names })),
   )
 }
 
@@ -100,16 +102,30 @@ function toRemoved(secret: AccountSecret): Item {
   return refuse(removed, 'Failed', message)
 }
 
+/** Whether it belongs to an entry with `dualPassword`, or did until that entry left the list. */
+export const hasDualPassword = (item: Item): boolean =>
+  item.is === 'listed'
+    ? item.account.dualPassword === true
+    : item.secret?.annotations[DUAL_PASSWORD] === 'true'
+
+/** Accounts that have left the list can share a user with `dualPassword`. Two entries of the list cannot. */
+function canShare(items: readonly Item[]): boolean {
+  const entries = new Set(items.flatMap((item) => (item.is === 'listed' ? item.account : [])))
+  return items.some(hasDualPassword) && entries.size <= 1
+}
+
 /** Two Secrets for one user would overwrite each other's password. A Credential that has its Secret keeps the user. */
 function refuseDuplicates(items: readonly Item[]): readonly Item[] {
   const served = items.filter(({ is }) => is !== 'refused')
-  const holders = new Map<string, Item>()
-  for (const item of [...served.filter(({ secret }) => secret), ...served])
-    if (!holders.has(item.username)) holders.set(item.username, item)
+  const secretsFirst = [...served.filter(({ secret }) => secret), ...served.filter(({ secret }) => !secret)]
+  const byUser = Map.groupBy(secretsFirst, ({ username }) => username)
 
   return items.map((item) => {
-    const holder = holders.get(item.username)
-    if (item.is === 'refused' || !holder || holder === item) return item
+    const rivals = byUser.get(item.username) ?? []
+    const [holder] = rivals
+    if (item.is === 'refused' || !holder || holder === item || canShare(rivals)) return item
+    const isSameEntry = item.is === 'listed' && holder.is === 'listed' && item.account === holder.account
+    if (isSameEntry) return item
     const taken = `user ${JSON.stringify(item.username)} belongs to Credential "${holder.credential}"`
     if (item.is === 'removed')
       return refuse(item, 'Failed', `${taken}: delete Secret "${item.credential}${SECRET_SUFFIX}"`)

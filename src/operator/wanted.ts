@@ -2,10 +2,16 @@
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { shortDigest } from '../credentials/secret/value-location.ts'
 import { type AccountSecret, loginOf, summarizeSecret } from './account-secret.ts'
-import type { AccountSet, UserStatus } from './account-set.ts'
+import {
+  type AccountSet,
+  type AccountSpec,
+  hasTwoUsers,
+  listCredentials,
+  type UserStatus,
+} from './account-set.ts'
 import type { Cluster } from './cluster.ts'
-import type { WantedPassword, WantedUser } from './database.ts'
-import type { Item, Listed, Removed } from './plan.ts'
+import type { DualAccount, UserResult, WantedPassword, WantedUser } from './database.ts'
+import { hasDualPassword, type Item, type Listed, type Removed } from './plan.ts'
 
 /** An item that has its Secret, so the database hears about it. */
 export type Served = (Listed | Removed) & { readonly secret: AccountSecret }
@@ -47,28 +53,42 @@ export function findOverlapping(items: readonly Served[], known: Known): readonl
   const inUse = items.filter(({ secret }) => isInUse(secret, known))
   const byLogin = Map.groupBy(inUse, ({ secret }) => loginOf(secret))
   const hasMinted = (users: readonly Served[]) => users.some(({ secret }) => secret.password.is === 'live')
-  return [...byLogin.values()].filter((users) => users.length > 1 && hasMinted(users)).flat()
+  const areDifferent = (users: readonly Served[]) => new Set(users.map(({ username }) => username)).size > 1
+  return [...byLogin.values()].filter((users) => areDifferent(users) && hasMinted(users)).flat()
 }
 
+/** One for each user in the database. Only with `dualPassword` do several items have the same one. */
 export function toWantedUsers(
   cluster: Cluster,
   items: readonly Served[],
   known: Known,
 ): readonly WantedUser[] {
   const overlapping = new Set(findOverlapping(items, known))
-  return items.map((item) => ({
-    username: item.username,
-    ...(item.is === 'listed' ? rightsOf(item) : { isRemoved: true }),
-    ...readWanted(item, item.secret, known),
-    countsSessions: overlapping.has(item),
-    async reread() {
-      const { namespace, credential, set, username } = item.secret
-      const stored = await cluster.getSecret({ namespace, name: `${credential}${SECRET_SUFFIX}` })
-      const secret = stored && summarizeSecret(stored)
-      const isSameAccount = secret && secret.set === set && secret.username === username
-      return isSameAccount ? readWanted(item, secret, known) : undefined
-    },
-  }))
+  return [...Map.groupBy(items, (item) => item.username)].map(([username, accounts]) => {
+    const listed = accounts.find((item) => item.is === 'listed')
+    return {
+      username,
+      ...(listed ? rightsOf(listed) : { isRemoved: true }),
+      ...(listed?.account.deliverTo && { rotates: rotationOf(listed.account) }),
+      ...readPasswords(accounts, known),
+      countsSessions: accounts.some((item) => overlapping.has(item)),
+      async reread() {
+        const current = await Promise.all(accounts.map((item) => rereadSecret(cluster, item)))
+        return current.every((item) => item !== undefined) ? readPasswords(current, known) : undefined
+      },
+    }
+  })
+}
+
+const rotationOf = (account: AccountSpec): WantedUser['rotates'] =>
+  hasTwoUsers(account) ? 'twoUsers' : 'oneUser'
+
+async function rereadSecret(cluster: Cluster, item: Served): Promise<Served | undefined> {
+  const { namespace, credential, set, username } = item.secret
+  const stored = await cluster.getSecret({ namespace, name: `${credential}${SECRET_SUFFIX}` })
+  const secret = stored && summarizeSecret(stored)
+  const isSameAccount = secret && secret.set === set && secret.username === username
+  return isSameAccount ? { ...item, secret } : undefined
 }
 
 function rightsOf({ account: { access, role, memberOf, privileges, adopt } }: Listed) {
@@ -81,10 +101,49 @@ function rightsOf({ account: { access, role, memberOf, privileges, adopt } }: Li
   }
 }
 
-function readWanted(item: Served, secret: AccountSecret, known: Known) {
-  const mustEnd = item.is === 'removed' && secret.password.is !== 'revoked' && !isInUse(secret, known)
-  const password: WantedPassword = mustEnd
-    ? { is: 'revoked', id: shortDigest('removal', secret.uid) }
-    : secret.password
-  return { password, secretVersion: secret.version }
+function readPasswords(
+  items: readonly Served[],
+  known: Known,
+): Pick<WantedUser, 'password' | 'secretVersion'> {
+  const accounts = items.map((item) => readAccount(item, known))
+  const [only] = accounts
+  if (only && !items.some(hasDualPassword))
+    return { password: only.password, secretVersion: only.secretVersion }
+  return { password: { is: 'dual', accounts: [...accounts, ...findSecretless(items)] }, secretVersion: '' }
+}
+
+/** While the operator cannot make an account's Secret, that account's password must stay too. */
+function findSecretless(items: readonly Served[]): readonly DualAccount[] {
+  const listed = items.find((item) => item.is === 'listed')
+  const all = listed ? listCredentials(listed.secret.set ?? '', listed.account) : []
+  return all
+    .filter(({ username }) => username === listed?.username)
+    .filter(({ credential }) => !items.some((item) => item.credential === credential))
+    .map(({ credential }) => ({ credential, password: { is: 'notIssued' }, secretVersion: '' }))
+}
+
+function readAccount({ is, credential, secret }: Served, known: Known): DualAccount {
+  const { password, version: secretVersion, fullRevokeId } = secret
+  const account = { credential, password, secretVersion, fullRevokeId, isRemoved: is === 'removed' }
+  const mustEnd = is === 'removed' && password.is !== 'revoked' && !isInUse(secret, known)
+  if (!mustEnd) return account
+  const removal: WantedPassword = { is: 'revoked', id: shortDigest('removal', secret.uid) }
+  // Without a password, the account has no session, and those of a shared user can stay.
+  return { ...account, password: removal, fullRevokeId: canLogIn(secret, known) ? removal.id : undefined }
+}
+
+/** The part of a user's result that is about one of its Credentials. */
+export function resultFor(
+  credential: string,
+  { accounts, ...user }: UserResult,
+): Omit<UserStatus, 'credential'> {
+  const { state, message, warnings = [], afterRevoke, ...own } = accounts?.get(credential) ?? {}
+  const allWarnings = [...warnings, ...(user.warnings ?? [])]
+  return {
+    ...user,
+    ...own,
+    ...(state && message && { state, message }),
+    ...(allWarnings.length > 0 && { warnings: allWarnings }),
+    ...(afterRevoke && { afterRevoke: user.keepsSessions ? 'SessionsKept' : afterRevoke }),
+  }
 }

@@ -235,6 +235,13 @@ describe('the schema', () => {
     ['Duplicate value', [{ name: 'web' }, { name: 'web' }]],
     ['takes the names NAME-a and NAME-b', [{ name: 'web', deliverTo: 'a/b' }, { name: 'web-a' }]],
     ['the same user name', [{ name: 'web' }, { name: 'api', username: 'web' }]],
+    ['dualPassword is not for PostgreSQL', account({ dualPassword: true })],
+    ['dualPassword and users', account({ dualPassword: true, users: 1 }), { engine: 'mysql' }],
+    [
+      'dualPassword takes the names',
+      [...account({ dualPassword: true }), { name: 'web-b' }],
+      { engine: 'mysql' },
+    ],
     ['do not combine', account({ deliverTo: 'a/b', maxTTL: '1h' })],
     ['at least 10s', account({ maxTTL: '5s' })],
     ['at least 10s', account({ maxTTL: '7d' })],
@@ -263,5 +270,14 @@ describe('the schema', () => {
       'clusterName cannot change',
     )
     await change(({ accounts }) => accounts.shift())
+  })
+
+  test('dualPassword cannot change', async () => {
+    await place.createSet('unserved', 'dual', account({ dualPassword: true }), { engine: 'mariadb' })
+    const change = place.admin.change(
+      `${setsIn('unserved')}/dual`,
+      ({ spec }) => delete spec.accounts[0].dualPassword,
+    )
+    await expect(change).rejects.toThrow('dualPassword cannot change')
   })
 })

@@ -5,7 +5,7 @@ import { isLoginName } from '../../credentials/secret/consent.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { read, type Shaped } from '../../engines/shape.ts'
 import { isDnsLabel } from '../../k8s/names.ts'
-import { ACCESS_LEVELS, ACCOUNT_SET_API_VERSION, findSuffixes } from '../../operator/account-set.ts'
+import { ACCESS_LEVELS, ACCOUNT_SET_API_VERSION, listCredentials } from '../../operator/account-set.ts'
 import { findPrivilegeProblem, SERVERS, type ServerKind } from '../../operator/servers/index.ts'
 import { readNamespace } from './namespaces.ts'
 import { distinct, quote } from './outcome.ts'
@@ -39,6 +39,7 @@ const ACCOUNT = {
   deliverTo: String,
   maxTTL: String,
   adopt: Boolean,
+  dualPassword: Boolean,
 }
 /** A test compares these fields with the CustomResourceDefinition's. */
 export const SPEC = { server: SERVER, accounts: [ACCOUNT] }
@@ -75,11 +76,10 @@ export function readAccountSet(object: Json) {
   const spec = read(SPEC, object.spec)
   const server = new Map(Object.entries(SERVERS)).get(spec.server.engine)
   const users = spec.accounts.flatMap((account) =>
-    findSuffixes(account).map(
-      (suffix): DeclaredUser => ({
+    listCredentials(name, account).map(
+      (names): DeclaredUser => ({
         namespace,
-        credential: `${name}.${account.name}${suffix}`,
-        username: `${account.username || account.name}${suffix}`,
+        ...names,
         accountSet: name,
         account,
         server,
@@ -145,6 +145,12 @@ function findAccountProblems(account: Account, engine: string | undefined): read
       'access: does not combine with role or privileges: keep one of them',
     deliverTo && !isLoginName(deliverTo) && 'deliverTo: must be the NAMESPACE/NAME of a Login',
     deliverTo && maxTTL && 'maxTTL: expiry would lock the application out: remove it, or remove deliverTo',
+    account.dualPassword &&
+      engine === 'postgresql' &&
+      'dualPassword: a PostgreSQL user has only one password: remove it, and two users take turns',
+    account.dualPassword &&
+      account.users !== undefined &&
+      'users: dualPassword means one user with two passwords: remove one of these fields',
     ...given.map(
       (field) =>
         !usable.includes(field) && `${field}: ${engine} does not have this: use ${usable.join(' or ')}`,
@@ -167,6 +173,7 @@ function findDuplicates(
 ): readonly Sentence[] {
   return [...Map.groupBy(users, (user) => user[field])].map(
     ([value, same]) =>
-      same.length > 1 && `spec.accounts: two accounts have the ${field} ${quote(value)}: ${advice}`,
+      new Set(same.map((user) => user.account)).size > 1 &&
+      `spec.accounts: two accounts have the ${field} ${quote(value)}: ${advice}`,
   )
 }

@@ -2,7 +2,7 @@
 import { at } from '../../core/json.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import type { Sentence } from '../../engines/engine.ts'
-import { findSuffixes } from '../../operator/account-set.ts'
+import { hasTwoUsers } from '../../operator/account-set.ts'
 import { warnOfBroadRole } from '../../operator/servers/broad-roles.ts'
 import type { AccountSetManifest, DeclaredUser } from './account-set-manifest.ts'
 import type { Input } from './input.ts'
@@ -22,7 +22,7 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
   if (problems.length > 0) return failed(problems)
 
   const withoutRole = accounts.filter(
-    (account) => server.engine === 'postgresql' && findSuffixes(account).length > 1 && !account.role,
+    (account) => server.engine === 'postgresql' && hasTwoUsers(account) && !account.role,
   )
   return {
     problems: [],
@@ -44,7 +44,7 @@ function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {
   const user = account.username || account.name
   return (
     account.adopt &&
-    findSuffixes(account).length > 1 &&
+    hasTwoUsers(account) &&
     `account ${account.name} adopts the users ${user}-a and ${user}-b, and not ${user}: see "Moving an existing user" in docs/account-sets.md`
   )
 }
@@ -91,7 +91,7 @@ export function findDeclarationProblem(login: LoginManifest, credential: string,
     const [first] = input.declaredUsers(`${credential}-a`, namespace, 1)
     return (
       first &&
-      `account ${first.account.name} of AccountSet ${quote(first.accountSet)} has two users: use ${credential}-a and ${credential}-b in spec.credentials.names`
+      `account ${first.account.name} of AccountSet ${quote(first.accountSet)} has two ${first.account.dualPassword ? 'passwords' : 'users'}: use ${credential}-a and ${credential}-b in spec.credentials.names`
     )
   }
   const consents = ({ account }: DeclaredUser) => {

@@ -16,6 +16,8 @@ export interface HistoryEntry {
   readonly impersonator?: string
   /** When a minted password must be revoked. */
   readonly expiresAt?: string
+  /** A revoke by the account's Login, which no longer needs the password. Any other revoke may follow a leak. */
+  readonly isRetirement?: true
   /** Missing for a migrated password, in a template's record, and in entries of version 0.1.0. */
   readonly wrote?: Written
 }
@@ -68,12 +70,12 @@ export function writeRecord(record: AccountRecord): Annotations {
   return { [ORIGIN]: record.origin, [HISTORY]: JSON.stringify(record.history) }
 }
 
-/** A CredentialTemplate's record repeats the newest entry, and has no field for an impersonator or for what was written. */
+/** A CredentialTemplate's record repeats the newest entry, and has only the fields that a platform knows. */
 export function writeTemplateRecord({ origin, history }: AccountRecord): Annotations {
   return {
     ...writeRecord({
       origin,
-      history: history.map(({ impersonator: _as, wrote: _wrote, ...entry }) => entry),
+      history: history.map(({ impersonator: _as, wrote: _wrote, isRetirement: _kind, ...entry }) => entry),
     }),
     'credentials.cozystack.io/at': history[0]?.at ?? '',
     'credentials.cozystack.io/by': history[0]?.by ?? '',
@@ -112,8 +114,9 @@ function readEntry(value: unknown): HistoryEntry | undefined {
     by,
     ...(impersonator === undefined ? {} : { impersonator }),
     ...(expiresAt && { expiresAt }),
+    ...(value.isRetirement === true && { isRetirement: true }),
   })
-  const { wrote, expiresAt: _read, ...later } = furtherFields(value)
+  const { wrote, expiresAt: _read, isRetirement: _kind, ...later } = furtherFields(value)
   return { ...known, ...(isWritten(wrote) && { wrote }), ...later }
 }
 
@@ -137,11 +140,20 @@ function furtherFields({ operation: _operation, at: _at, by: _by, impersonator: 
 }
 
 /** Copies field by field, so that nothing else can slip into an annotation. */
-const trim = ({ operation, at, by, impersonator, expiresAt, wrote }: HistoryEntry): HistoryEntry => ({
+const trim = ({
+  operation,
+  at,
+  by,
+  impersonator,
+  expiresAt,
+  isRetirement,
+  wrote,
+}: HistoryEntry): HistoryEntry => ({
   operation,
   at,
   by: cutBytes(by, MAX_BY_BYTES),
   ...(impersonator === undefined ? {} : { impersonator: cutBytes(impersonator, MAX_BY_BYTES) }),
   ...(expiresAt && { expiresAt }),
+  ...(isRetirement && { isRetirement }),
   ...(wrote && { wrote }),
 })

@@ -186,7 +186,7 @@ function checkPreconditions(
 }
 
 const newEntry = (
-  { operation, by, impersonator, lifetimeSeconds }: Order,
+  { operation, by, impersonator, lifetimeSeconds, deliverTo }: Order,
   now: number,
   wrote: Written,
 ): HistoryEntry => ({
@@ -195,6 +195,7 @@ const newEntry = (
   by,
   ...(impersonator === undefined ? {} : { impersonator }),
   ...(lifetimeSeconds && { expiresAt: toTimestamp(now + lifetimeSeconds * 1000) }),
+  ...(operation === 'Revoke' && deliverTo !== undefined && { isRetirement: true }),
   wrote,
 })
 

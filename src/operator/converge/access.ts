@@ -1,6 +1,6 @@
 /** Turns `access` into roles or privileges before a pass, and adds what is known of the database to its results. */
 import { ACCESS_LEVELS, type Access } from '../account-set.ts'
-import type { Endpoint, UserResult, WantedUser } from '../database.ts'
+import { type Endpoint, isRevoked, type UserResult, type WantedUser } from '../database.ts'
 import { type FoundAccess, isOwnDatabase, type Wish } from '../servers/access.ts'
 import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
@@ -128,12 +128,12 @@ function findLevelWarnings(known: Known, access: Access): readonly string[] {
   return report?.problem ? [report.problem.message] : (report?.levels[access]?.warnings ?? [])
 }
 
-function toResult(known: Known, { access, password }: WantedUser, result: UserResult): UserResult {
+function toResult(known: Known, user: WantedUser, result: UserResult): UserResult {
+  const { access } = user
   const problem = findDatabaseProblem(known) ?? (access && findLevelProblem(known, access))
   if (!problem) return withWarnings(result, access ? findLevelWarnings(known, access) : [])
   // A revoke is complete without any rights.
-  if (password.is === 'revoked')
-    return withWarnings(result, problem.state === 'Failed' ? [problem.message] : [])
+  if (isRevoked(user)) return withWarnings(result, problem.state === 'Failed' ? [problem.message] : [])
   if (result.state !== 'Applied') return result
   // The warnings would be about the database and the rights that are still to come.
   const { warnings: _warnings, ...others } = result

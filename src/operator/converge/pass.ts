@@ -2,12 +2,18 @@
  * One pass over the users of an AccountSet. It reads all of them together, and visits only those that need a write.
  * The most urgent work comes first: lock the revoked users, apply everything else, look at sessions, and find warnings.
  */
-import type { Converged, UserResult, WantedUser } from '../database.ts'
+import {
+  type Converged,
+  type DualPassword,
+  isRevoked,
+  type UserResult,
+  type WantedUser,
+} from '../database.ts'
 import type { FoundUser, Session } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
 import { beginPass, type Pass, type PassInput } from './context.ts'
-import { plan } from './plan.ts'
+import { type Plan, plan } from './plan.ts'
 import { lockAtOnce } from './revoke.ts'
 import { type Look, lookAtSessions } from './sessions.ts'
 import { convergeUser, type Outcome } from './user.ts'
@@ -20,7 +26,6 @@ export interface Passed extends Converged {
 
 const MAX_ADDRESSES = 5
 
-const isRevoked = (user: WantedUser): boolean => user.password.is === 'revoked'
 const namesOf = (users: readonly WantedUser[]) => users.map((user) => user.username)
 
 export async function runPass(input: PassInput, users: readonly WantedUser[]): Promise<Passed> {
@@ -78,8 +83,10 @@ async function findUsers(pass: Pass, usernames: readonly string[]): Promise<Read
 /** Each outcome with its index. */
 function revokesFirst(outcomes: readonly Outcome[]): readonly (readonly [number, Outcome])[] {
   const entries = [...outcomes.entries()]
-  const revoked = entries.filter(([, { wanted }]) => isRevoked(wanted))
-  const others = entries.filter(([, { wanted }]) => !isRevoked(wanted))
+  const isUrgent = ({ wanted, plan }: Outcome) =>
+    isRevoked(wanted) || (wanted.password.is === 'dual' && plan?.steps.at(-1)?.do === 'finishRevoke')
+  const revoked = entries.filter(([, outcome]) => isUrgent(outcome))
+  const others = entries.filter(([, outcome]) => !isUrgent(outcome))
   return [...revoked, ...others]
 }
 
@@ -96,10 +103,19 @@ function toResult(outcome: Outcome, around: Surroundings, look: Look): UserResul
     ...(failure === undefined ? { state: 'Applied' } : { state: failure.state, message: failure.message }),
     ...(warnings.length > 0 && { warnings }),
     ...(plan?.hasOtherPassword && { hasOtherPassword: true }),
+    ...(wanted.password.is === 'dual' && { accounts: toAccountResults(wanted.password, plan) }),
     ...(!around.endsSessions && { keepsSessions: true }),
     ...(wanted.countsSessions && look.isComplete && { sessions: summarize(look, wanted) }),
   }
 }
+
+const toAccountResults = ({ accounts }: DualPassword, plan: Plan | undefined) =>
+  new Map(
+    accounts.map(({ credential, secretVersion }) => [
+      credential,
+      { ...plan?.accounts?.get(credential), secretVersion },
+    ]),
+  )
 
 function summarize(look: Look, user: WantedUser): NonNullable<UserResult['sessions']> {
   const sessions = sessionsOf(look, user)

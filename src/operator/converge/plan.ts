@@ -3,15 +3,17 @@
  * asks again, until no step is left. The phases, in order: own the user, finish a revoke, set rights, set the password.
  */
 import { parseTimestamp } from '../../core/text.ts'
-import type { WantedPassword, WantedUser } from '../database.ts'
+import { type AccountResult, isRevoked, type WantedPassword, type WantedUser } from '../database.ts'
 import type { Change, FoundUser, Note } from '../servers/connection.ts'
 import { findUsernameProblem, SERVERS } from '../servers/index.ts'
+import { planDualPasswords, planDualRevoke } from './dual-password.ts'
 import { findRightsProblem, planRights, type Server } from './rights.ts'
 
-/** All of a revoke that follows the lock. The note says `begun` until the last session has ended. */
+/** All of a revoke that follows the lock. Until the last session has ended, the note says that it has only begun. */
 export interface Finish {
   readonly do: 'finishRevoke'
-  readonly begun: Note
+  /** Removes the revoked password, and stores that note. */
+  readonly removal: Change
   readonly finished: Note
 }
 
@@ -35,15 +37,20 @@ export interface Plan {
   readonly refusal?: string | undefined
   readonly warnings?: readonly string[]
   readonly hasOtherPassword?: true
+  /** With `dualPassword`, by Credential. */
+  readonly accounts?: ReadonlyMap<string, AccountResult>
 }
 
 type Live = Extract<WantedPassword, { is: 'live' }>
 
 const refuse = (refusal: string): Plan => ({ steps: [], refusal })
 
+const passwordsOf = ({ password }: Situation['wanted']): readonly WantedPassword[] =>
+  password.is === 'dual' ? password.accounts.map((account) => account.password) : [password]
+
 export function plan(situation: Situation): Plan {
   const { server, owner, wanted, found } = situation
-  const isLeaving = wanted.isRemoved === true && wanted.password.is !== 'live'
+  const isLeaving = wanted.isRemoved === true && !passwordsOf(wanted).some(({ is }) => is === 'live')
 
   const refusal = findRefusal(situation)
   // An account that was refused must be able to leave the list.
@@ -65,7 +72,7 @@ export function plan(situation: Situation): Plan {
   // Somebody has changed a user of this AccountSet. It still gets its revoke, but never a password.
   if (found.unfit !== undefined) return refuse(describeUnfit(wanted, found.unfit, found.isLocked))
   // The rights of a revoked user wait for the next mint, so they can never hold up a revoke.
-  if (wanted.password.is === 'revoked') return { steps: [] }
+  if (isRevoked(wanted)) return { steps: [] }
 
   const rightsProblem = wanted.isRemoved ? undefined : findRightsProblem(server, wanted)
   // `access` becomes roles or privileges before the pass, as soon as the database is prepared for that level.
@@ -74,8 +81,7 @@ export function plan(situation: Situation): Plan {
   const rights = keepsRights ? { steps: [], warnings: [] } : planRights(server, wanted, found, note)
   if (rights.steps.length > 0) return { steps: rights.steps, isForRights: true }
 
-  const password =
-    wanted.password.is === 'live' ? planPassword(server, wanted.password, found, note) : keepPassword(found)
+  const password = planPasswords(situation, found, note)
   return {
     ...password,
     refusal: password.refusal ?? rightsProblem,
@@ -123,8 +129,8 @@ function findRefusal({ server, owner, wanted, found }: Situation): string | unde
 }
 
 /** A mint or revoke that was refused is still in the Secret, and an adoption would apply it. */
-const adviseOnAdoption = ({ password }: Situation['wanted']): string =>
-  password.is === 'notIssued'
+const adviseOnAdoption = (wanted: Situation['wanted']): string =>
+  passwordsOf(wanted).every(({ is }) => is === 'notIssued')
     ? 'set adopt: true to take the user over.'
     : "delete this account's Secret and then set adopt: true. The Secret holds a mint or revoke, which would end the user's present password at once."
 
@@ -135,10 +141,12 @@ function revokeIdOf(password: WantedPassword, note: Note): string | undefined {
 
 /** The note names the revoke only after the last session has ended, so an interrupted revoke starts again. */
 function planRevoke(
-  { wanted: { password }, hasSessions }: Situation,
+  { server, wanted: { password }, hasSessions }: Situation,
   found: FoundUser,
   note: Note,
 ): readonly Step[] {
+  if (password.is === 'dual')
+    return planDualRevoke({ server, hasSessions, accounts: password.accounts, found, note })
   const revokeId = revokeIdOf(password, note)
   if (revokeId === undefined) return []
   const wasSeen = note.revokeId === revokeId
@@ -151,8 +159,18 @@ function planRevoke(
   if (isDone) return []
   const begun = { ...note, passwordId: undefined, revokeId: undefined, unfinishedRevokeId: revokeId }
   const finished = { ...begun, revokeId, unfinishedRevokeId: undefined }
-  const finish = { do: 'finishRevoke', begun, finished } as const
+  const finish = { do: 'finishRevoke', removal: { do: 'removePassword', note: begun }, finished } as const
   return found.isLocked ? [finish] : [{ do: 'lock' }, finish]
+}
+
+function planPasswords(
+  { server, wanted: { password }, hasSessions }: Situation,
+  found: FoundUser,
+  note: Note,
+): Plan {
+  if (password.is === 'dual')
+    return planDualPasswords({ server, hasSessions, accounts: password.accounts, found, note })
+  return password.is === 'live' ? planPassword(server, password, found, note) : keepPassword(found)
 }
 
 function keepPassword(found: FoundUser): Plan {
@@ -180,6 +198,10 @@ function planPassword(server: Server, password: Live, found: FoundUser, note: No
   const hasDeadline = (found.validUntil ?? validUntil) === validUntil
   if (hasVerifier && hasDeadline && !found.isLocked)
     return { steps: found.hasLifetime ? [{ do: 'removeLifetime' }] : [] }
-  const step = { verifier: password.verifier, validUntil, note: { ...note, passwordId: password.id } }
+  const step = {
+    verifier: password.verifier,
+    validUntil,
+    note: { ...note, passwordId: password.id, passwords: undefined },
+  }
   return { steps: [{ do: 'setPassword', ...step }] }
 }

@@ -1,8 +1,9 @@
 /** A revoke: lock the user first, with the least statement that can work, and then do the rest. */
 import type { WantedUser } from '../database.ts'
-import type { Change } from '../servers/connection.ts'
+import type { Change, FoundUser } from '../servers/connection.ts'
 import { Blocked, Outage, Refusal, refusalOf } from '../servers/errors.ts'
 import { type Pass, reread } from './context.ts'
+import { findNewRevoke } from './dual-password.ts'
 import { withMutexIfFree } from './mutex.ts'
 import { type Finish, plan } from './plan.ts'
 import { endAllSessions, signalSessions } from './sessions.ts'
@@ -29,12 +30,17 @@ export async function lockAtOnce(pass: Pass, watched: WantedUser): Promise<void>
 
     // Without the mutex or the Secret, the user may already have the password of a later mint.
     const isCertain = hasMutex && current !== undefined
-    const isNewRevoke = wanted.password.is === 'revoked' && found?.note?.revokeId !== wanted.password.id
-    if (!isCertain && !isNewRevoke) return
+    if (!isCertain && !isNewRevoke(wanted, found)) return
     await changeDespiteSessions(pass, username, { do: 'lock' })
     await trySignal(pass, username)
   })
   await refusalOf(locking)
+}
+
+function isNewRevoke({ password }: WantedUser, found: FoundUser | undefined): boolean {
+  if (password.is === 'dual')
+    return found !== undefined && findNewRevoke(password.accounts, found) !== undefined
+  return password.is === 'revoked' && found?.note?.revokeId !== password.id
 }
 
 /** A session that has altered its user and not committed blocks the change. So each further try first ends the sessions. */
@@ -59,13 +65,15 @@ async function trySignal(pass: Pass, username: string): Promise<void> {
 }
 
 /** The user must be locked. Until this has succeeded, the revoke stays unfinished, and no mint unlocks the user. */
-export async function finishRevoke(pass: Pass, username: string, { begun, finished }: Finish): Promise<void> {
+export async function finishRevoke(
+  pass: Pass,
+  username: string,
+  { removal, finished }: Finish,
+): Promise<void> {
   const { primary } = pass
   const { endsSessions } = await pass.checkLogin()
   const state = endsSessions ? 'The user is locked and has no session.' : 'The user is locked.'
-  const refusal = await refusalOf(
-    changeDespiteSessions(pass, username, { do: 'removePassword', note: begun }),
-  )
+  const refusal = await refusalOf(changeDespiteSessions(pass, username, removal))
 
   // An event can delete itself and keep running, and a session can store code until it ends. So look twice.
   const before = await primary.findStoredCode(username)

@@ -1,5 +1,5 @@
 /** Puts one user right, under a lock in the database. */
-import type { WantedUser } from '../database.ts'
+import { isRevoked, type WantedUser } from '../database.ts'
 import type { FoundUser } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import { type Pass, reread } from './context.ts'
@@ -19,7 +19,7 @@ export interface Outcome {
 }
 
 /** Enough for each phase of the plan, and for a Secret that changes meanwhile. */
-const MAX_ROUNDS = 8
+const MAX_ROUNDS = 10
 /** Well before another operator would take this one for lost. */
 const REREAD_MS = (ABANDONED_SECONDS - 5) * 1000
 
@@ -81,7 +81,9 @@ async function runRounds(pass: Pass, latest: Latest, hasMutex: boolean): Promise
 }
 
 async function hasSessionsToEnd(pass: Pass, { wanted, found }: Latest): Promise<boolean> {
-  const seemsDone = wanted.password.is === 'revoked' && found?.note?.revokeId === wanted.password.id
+  const { password } = wanted
+  const isNoted = password.is === 'revoked' ? found?.note?.revokeId === password.id : found?.isLocked
+  const seemsDone = isRevoked(wanted) && isNoted
   if (!seemsDone || !(await pass.checkLogin()).endsSessions) return false
   return (await lookAtSessions(pass, [wanted.username])).sessions.length > 0
 }

@@ -1,5 +1,5 @@
 /** What may go wrong for a user although the database holds what was asked for. */
-import type { WantedUser } from '../database.ts'
+import { isRevoked, type WantedUser } from '../database.ts'
 import { isOwnDatabase } from '../servers/access.ts'
 import { warnOfBroadRole } from '../servers/broad-roles.ts'
 import type { FoundRole, Survey } from '../servers/connection.ts'
@@ -22,10 +22,11 @@ export async function readSurroundings(pass: Pass, users: readonly WantedUser[])
   const withUsableRights = users.filter((user) => findRightsProblem(server, user) === undefined)
   const roleNames = [...new Set(withUsableRights.flatMap(rolesOf))]
   const usernames = users.map((user) => user.username)
+  const rotating = users.filter((user) => user.rotates).map((user) => user.username)
   return {
     server,
     roles: roleNames.length > 0 ? await primary.findRoles(roleNames) : [],
-    survey: await primary.survey(server.database, usernames),
+    survey: await primary.survey(server.database, usernames, rotating),
     replicas: await pass.replicas(),
     endsSessions: (await pass.checkLogin()).endsSessions,
   }
@@ -34,7 +35,7 @@ export async function readSurroundings(pass: Pass, users: readonly WantedUser[])
 export function findWarnings(around: Surroundings, outcome: Outcome): readonly string[] {
   const warnings = [...warnOfRevoke(around, outcome), ...warnOfRights(around, outcome.wanted)]
   if (!outcome.wanted.isRemoved) warnings.push(...warnOfLogin(around, outcome))
-  return [...warnings, ...around.survey.warnings]
+  return [...warnings, ...warnOfStoredCode(around, outcome.wanted), ...around.survey.warnings]
 }
 
 const quoted = (name: string): string => JSON.stringify(name)
@@ -53,7 +54,7 @@ function warnOfRevoke({ survey, replicas, endsSessions }: Surroundings, outcome:
   if (!endsSessions) {
     const stay =
       "The user is locked, but its open sessions stay, because the operator's login cannot end them."
-    const isLocked = outcome.wanted.password.is === 'revoked' && outcome.found?.isLocked
+    const isLocked = isRevoked(outcome.wanted) && outcome.found?.isLocked
     return isLocked ? [...warnings, `${stay} End them by other means, or restart the server.`] : warnings
   }
 
@@ -73,7 +74,7 @@ function warnOfLogin({ server, survey }: Surroundings, { wanted, found }: Outcom
   if (survey.isDatabaseMissing) warnings.push(warnOfMissingDatabase(server))
 
   // A revoked user gets its roles only at the next mint.
-  const shutOut = wanted.password.is === 'revoked' ? undefined : survey.shutOut?.get(wanted.username)
+  const shutOut = isRevoked(wanted) ? undefined : survey.shutOut?.get(wanted.username)
   if (shutOut !== undefined) warnings.push(shutOut)
 
   if (found?.otherPlugin !== undefined && wanted.password.is === 'notIssued') {
@@ -95,6 +96,19 @@ function warnOfMissingDatabase({ database = '', createDatabase }: Server): strin
 const warnOfOwnDatabase = (database: string): string =>
   `The user has privileges on ${quoted(database)}, which is one of the server's own databases. They may let it read every verifier, or become an administrator. Set server.database to the application's.`
 
+function warnOfStoredCode({ survey }: Surroundings, { username, rotates }: WantedUser): readonly string[] {
+  const own = survey.definers?.filter((definer) => definer.username === username) ?? []
+  return own.flatMap(({ code, canSetPassword }) => {
+    if (canSetPassword) {
+      const harm = 'After a revoke that locks the user, no mint will unlock it.'
+      return `The user is the definer of ${code}, which could set its password. ${harm} Create that code again with another definer.`
+    }
+    const harm = 'After a rotation, the other user cannot alter or dump that.'
+    const advice = 'See docs/dual-password.md, which keeps one user.'
+    return rotates === 'twoUsers' ? `The user is the definer of ${code}. ${harm} ${advice}` : []
+  })
+}
+
 function warnOfRights({ server, roles }: Surroundings, user: WantedUser): readonly string[] {
   const findRole = (name: string | undefined) => roles.find((role) => role.name === name)
   const warnings = rolesOf(user).flatMap((name) => {
@@ -103,7 +117,7 @@ function warnOfRights({ server, roles }: Surroundings, user: WantedUser): readon
   })
   const { database = '' } = server
   if (user.privileges?.length && isOwnDatabase(database)) warnings.push(warnOfOwnDatabase(database))
-  if (user.password.is !== 'revoked' || user.isRemoved) return warnings
+  if (!isRevoked(user) || user.isRemoved) return warnings
 
   // A revoked user gets its rights only at the next mint, so until then nothing else would report a mistake in them.
   const missing = rolesOf(user).find((name) => !findRole(name))

@@ -17,6 +17,10 @@ export interface Note {
   readonly revokeId?: string | undefined
   /** A revoke that has begun. It must finish before an unlock, even if the Secret no longer remembers it. */
   readonly unfinishedRevokeId?: string | undefined
+  /** With `dualPassword`, in place of `passwordId`: the Credential that each password belongs to. */
+  readonly passwords?: readonly { readonly credential: string; readonly id: string }[] | undefined
+  /** With `dualPassword`: each account's last revoke whose sessions have all ended. */
+  readonly revokeIds?: readonly string[] | undefined
   /** The role that the operator has made the user act as. */
   readonly role?: string | undefined
   /** The rights that the operator has granted. It takes away no others. */
@@ -32,6 +36,9 @@ export interface FoundRole {
   readonly includes?: readonly string[]
 }
 
+/** Stands for a way to log in that the server cannot keep beside a minted password. */
+export const UNKEEPABLE = 'unkeepable'
+
 /** A user as the server has it. Never log or show this: it may have the verifier. */
 export interface FoundUser {
   /** Why the operator must not adopt this user or give it a password. */
@@ -44,6 +51,12 @@ export interface FoundUser {
   readonly note?: Note | undefined
   /** Absent if the server does not show it. Empty if the user has any other way to log in, or an expired password. */
   readonly verifier?: string | undefined
+  /** MySQL and MariaDB: the verifiers of all its passwords, or only `UNKEEPABLE`. */
+  readonly verifiers?: readonly string[] | undefined
+  /** With `UNKEEPABLE`: the reason and a remedy, as sentences. */
+  readonly whyUnkeepable?: string | undefined
+  /** MySQL and MariaDB: its password has expired, or a setting that comes with a mint is missing. */
+  readonly lacksPasswordSettings?: boolean | undefined
   /** The user's authentication plug-in, if a mint would replace it. */
   readonly otherPlugin?: string | undefined
   /** The server would expire its password by age. */
@@ -77,6 +90,14 @@ export type Change =
       readonly validUntil: number
       readonly note: Note
     }
+  /** With `dualPassword`: one statement leaves the user exactly these verifiers, the newest last. It can be repeated. */
+  | {
+      readonly do: 'setPasswords'
+      readonly verifiers: readonly string[]
+      readonly isLocked: boolean
+      readonly note: Note
+    }
+  | { readonly do: 'unlock' }
 
 export interface Session {
   readonly id: number
@@ -103,6 +124,15 @@ export interface StoredCode {
   readonly remedy: string
 }
 
+/** A user whose rights some stored code runs with. */
+export interface Definer {
+  readonly username: string
+  /** One example, such as "the view `totals`". */
+  readonly code: string
+  /** It would hold up a revoke: see `StoredCode`. */
+  readonly canSetPassword: boolean
+}
+
 /** What the server says about itself. It leads only to warnings. */
 export interface Survey {
   /** False also if the server does not tell the login. */
@@ -113,6 +143,8 @@ export interface Survey {
   readonly warnings: readonly string[]
   /** The users that may not connect to the database, each with its warning. */
   readonly shutOut?: ReadonlyMap<string, string>
+  /** MySQL and MariaDB: among the users that a Login rotates. It may be a minute old. */
+  readonly definers?: readonly Definer[]
 }
 
 export type MutexAnswer =
@@ -136,7 +168,11 @@ export interface Connection extends AccessCalls {
   readonly findUsers: (usernames: readonly string[]) => Promise<ReadonlyMap<string, FoundUser>>
   /** Those of the roles that exist. */
   readonly findRoles: (names: readonly string[]) => Promise<readonly FoundRole[]>
-  readonly survey: (database: string | undefined, usernames: readonly string[]) => Promise<Survey>
+  readonly survey: (
+    database: string | undefined,
+    usernames: readonly string[],
+    rotating: readonly string[],
+  ) => Promise<Survey>
   readonly findStoredCode: (username: string) => Promise<readonly StoredCode[]>
   readonly change: (username: string, change: Change) => Promise<void>
   readonly findSessions: (usernames: readonly string[]) => Promise<readonly Session[]>

@@ -11,12 +11,16 @@ export function readNote(text: string | null | undefined): Note | undefined {
   const owner = filledAt(note, 'owner')
   if (owner === undefined) return undefined
   const rights = own(note, 'rights')
+  const passwords = own(note, 'passwords')
+  const revokeIds = own(note, 'revokeIds')
   return {
     owner,
     formerOwner: filledAt(note, 'formerOwner'),
     passwordId: filledAt(note, 'passwordId'),
     revokeId: filledAt(note, 'revokeId'),
     unfinishedRevokeId: filledAt(note, 'unfinishedRevokeId'),
+    ...(Array.isArray(passwords) && { passwords: passwords.flatMap(readPassword) }),
+    ...(Array.isArray(revokeIds) && { revokeIds: revokeIds.filter((id) => typeof id === 'string') }),
     role: filledAt(note, 'role'),
     rights: Array.isArray(rights) ? rights.filter(isRight) : [],
   }
@@ -43,6 +47,11 @@ export function readDatabaseNote(text: string | null | undefined): DatabaseNote 
   if (database === undefined || is === undefined) return undefined
   const creation = (['begun', 'seen'] as const).find((step) => step === own(note, 'creation'))
   return { database, is, creation, ownerRole: filledAt(note, 'ownerRole') }
+}
+
+function readPassword(value: unknown): NonNullable<Note['passwords']> {
+  const [credential, id] = [filledAt(value, 'credential'), filledAt(value, 'id')]
+  return credential && id ? [{ credential, id }] : []
 }
 
 function isRight(value: unknown): value is Right {

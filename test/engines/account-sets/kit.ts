@@ -185,7 +185,7 @@ async function admits(
   }
 }
 
-function createSecret() {
+export function createSecret() {
   let password: WantedPassword = { is: 'notIssued' }
   let version = 1
   let lastRevokeId: string | undefined

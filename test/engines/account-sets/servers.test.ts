@@ -5,6 +5,7 @@ import type { DatabaseServer } from '../../support/databases/server.ts'
 import { testAccess } from './access.ts'
 import { testConnections } from './connections.ts'
 import { testCopies } from './copies.ts'
+import { testDualPassword } from './dual-password.ts'
 import { createKit } from './kit.ts'
 import { testLockFirst } from './lock-first.ts'
 import { testLogin } from './login.ts'
@@ -35,6 +36,7 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
     testWarnings(kit)
     if (engine === 'postgresql') testPostgresql(kit)
     else testMysql(kit)
+    if (engine !== 'postgresql') testDualPassword(kit)
     testAccess(kit, isImitation)
   },
 )

@@ -1,5 +1,6 @@
 /** What `check` and `doctor` say about AccountSets, and that the examples agree with the manual. */
 import { describe, expect, test } from 'vitest'
+import { parseAllDocuments } from 'yaml'
 import { SPEC } from '../../../src/cli/check/account-set-manifest.ts'
 import { ACCOUNT_SET_LABEL } from '../../../src/operator/account-set.ts'
 import type { Anything } from '../../support/kube.ts'
@@ -284,4 +285,28 @@ describe('doctor', () => {
       ],
     ),
   )
+})
+
+describe('check of dualPassword', async () => {
+  const manifests = parseAllDocuments(
+    /```yaml\n(.*?)```/s.exec(await readText('docs/dual-password.md'))?.[1] ?? '',
+  )
+  const checkWith = (server: object, account: object) => {
+    const [accountSet, login] = manifests.map((document) => document.toJS())
+    Object.assign(accountSet.spec.server, server)
+    Object.assign(accountSet.spec.accounts[0], account)
+    return checkObjects([accountSet, login])
+  }
+
+  test("the page's example passes without a warning", async () => {
+    expect(await checkWith({}, { adopt: true })).toMatchObject({ code: 0, stderr: '' })
+  })
+
+  test.each([
+    [{ engine: 'postgresql' }, {}, 'dualPassword: a PostgreSQL user has only one password'],
+    [{}, { users: 1 }, 'users: dualPassword means one user with two passwords'],
+  ])('%j %j is refused', async (server, account, message) => {
+    const { code, stdout, stderr } = await checkWith(server, account)
+    expect([code, stdout + stderr]).toEqual([1, expect.stringContaining(message)])
+  })
 })

@@ -102,5 +102,9 @@ test('it says so if a revoke leaves the sessions open', async () => {
   }
   expect(await messageFor({})).toContain('and ended its sessions')
   expect(await messageFor({ keepsSessions: true })).toContain('but its open sessions stay')
+  expect(await messageFor({ afterRevoke: 'SessionsEnded' })).toMatch(
+    /ended every session.*other password still works/,
+  )
+  expect(await messageFor({ afterRevoke: 'SessionsKept' })).toContain('left the sessions open')
   expect((await viewOf(ISSUED, reporting({ keepsSessions: true }))).status.keepsSessions).toBe(true)
 })

@@ -398,6 +398,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the database does not answer', withSessions(undefined), 'WaitingForSessions', 'kubectl revoke -n db a'],
     ['the look may be older than the end of the last pod', { ...withSessions(0), ...seenTimes(2) }, 'WaitingForSessions'],
     ['a later look has found no session', withSessions(0), 'revoke a'],
+    ['both passwords are of one user', { ...ROLLED, accounts: [minted('a1', { ...IN_SET, username: 'b' }), minted('b1', IN_SET)] }, 'revoke a'],
     ['a person has revoked a', { ...ROLLED, accounts: [revoked('a', 'jane', IN_SET), minted('b1', IN_SET)] }, 'finish b1'],
     ['the Login is leaving the AccountSet', { ...ROLLED, accounts: [minted('a1', IN_SET), minted('b1')] }, 'revoke a'],
   ],

@@ -150,7 +150,7 @@ describe('the plan for a user', () => {
       { do: 'lock' },
       {
         do: 'finishRevoke',
-        begun: { owner, unfinishedRevokeId: 'r1', ...notedApp },
+        removal: { do: 'removePassword', note: { owner, unfinishedRevokeId: 'r1', ...notedApp } },
         finished: { owner, revokeId: 'r1', ...notedApp },
       },
     ])

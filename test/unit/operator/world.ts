@@ -11,11 +11,11 @@ import type { Cluster } from '../../../src/operator/cluster.ts'
 import { createConnection } from '../../../src/operator/connection.ts'
 import type {
   Database,
+  DualPassword,
   Endpoint,
   Occasion,
   ServerProblem,
   UserResult,
-  WantedPassword,
   WantedUser,
 } from '../../../src/operator/database.ts'
 import { runPass, type Watched } from '../../../src/operator/pass.ts'
@@ -33,9 +33,12 @@ export const secretWith = (name: string, values: Readonly<Record<string, string>
   data: Object.fromEntries(Object.entries(values).map(([key, value]) => [key, encodeData(value)])),
 })
 
+const versionsOf = ({ accounts }: DualPassword) =>
+  new Map(accounts.map(({ credential, secretVersion }) => [credential, { secretVersion }]))
+
 function createServer(now: () => number) {
   const server = {
-    passwords: new Map<string, WantedPassword>(),
+    passwords: new Map<string, WantedUser['password']>(),
     /** What the results say besides the state, by user. */
     remarks: new Map<string, Partial<UserResult>>(),
     problem: undefined as ServerProblem | undefined,
@@ -70,6 +73,7 @@ function createServer(now: () => number) {
       secretVersion: current.secretVersion,
       state: 'Applied',
       ...(user.countsSessions && { sessions }),
+      ...(current.password.is === 'dual' && { accounts: versionsOf(current.password) }),
       ...remark,
     }
   }
@@ -239,6 +243,7 @@ export function createWorld(accounts: readonly AccountSpec[], name = 'orders') {
     set: (): AccountSet => set,
     mint: (account: string, more?: object) => issue('Mint', account, more),
     revoke: (account: string) => issue('Revoke', account),
+    retire: (account: string) => issue('Revoke', account, { isRetirement: true }),
     edit: (changes: object) => storeSet({ spec: { ...set.spec, ...changes } }, set.metadata.generation + 1),
     ready: () => set.status?.conditions[0],
     user: (account: string) =>

@@ -20,7 +20,7 @@ export async function applyChange(server: Server, username: string, change: Chan
 
   const sql = statementOf(server.dialect, account, change)
   if (sql === undefined) return
-  await server.query(sql, [], 'verifier' in change ? change.verifier : undefined).catch((error: unknown) => {
+  await server.query(sql, [], verifiersIn(change)).catch((error: unknown) => {
     if (!(error instanceof Denied)) throw error
     const grant = `GRANT CREATE USER ON *.* TO ${server.login.account};`
     throw new Refusal(
@@ -28,6 +28,11 @@ export async function applyChange(server: Server, username: string, change: Chan
       `${error.message} If the user is an administrator, lock it by hand. Otherwise run: ${grant}`,
     )
   })
+}
+
+function verifiersIn(change: Change): readonly string[] {
+  if ('verifiers' in change) return change.verifiers
+  return 'verifier' in change ? [change.verifier] : []
 }
 
 function statementOf(dialect: Dialect, account: string, change: Change): string | undefined {
@@ -44,6 +49,13 @@ function statementOf(dialect: Dialect, account: string, change: Change): string 
       return `ALTER USER ${account} PASSWORD EXPIRE NEVER`
     case 'setPassword':
       return `${setVerifier(change.verifier)} PASSWORD EXPIRE NEVER ACCOUNT UNLOCK`
+    case 'setPasswords': {
+      const [newer = dialect.noPassword, older] = change.verifiers.toReversed()
+      const lock = change.isLocked ? 'LOCK' : 'UNLOCK'
+      return `ALTER USER ${dialect.setBoth(account, newer, older)} PASSWORD EXPIRE NEVER ACCOUNT ${lock}`
+    }
+    case 'unlock':
+      return `ALTER USER ${account} ACCOUNT UNLOCK`
     default:
       return undefined
   }

@@ -8,16 +8,16 @@ import { MYSQL_ERRORS } from './errors.ts'
 
 export const identifier = (name: string): string => `\`${name.replaceAll('`', '``')}\``
 
-/** `verifier` is hidden in any error. */
+/** The `verifiers` are hidden in any error. */
 export type Query = <Row>(
   sql: string,
   values?: readonly unknown[],
-  verifier?: string,
+  verifiers?: readonly string[],
 ) => Promise<readonly Row[]>
 
 /** MySQL's verifier is a hexadecimal literal, which a message could show as text. */
-const asText = (verifier: string | undefined): string | undefined =>
-  verifier?.startsWith('0x') ? Buffer.from(verifier.slice(2), 'hex').toString('latin1') : undefined
+const asText = (verifier: string): string | undefined =>
+  verifier.startsWith('0x') ? Buffer.from(verifier.slice(2), 'hex').toString('latin1') : undefined
 
 function tlsOf({ tls: { mode, ca, cert, key } }: Endpoint) {
   // Without TLS, MySQL wants the password encrypted with a key that it sends.
@@ -54,14 +54,14 @@ export async function openClient(
   client.on('error', () => undefined)
 
   return {
-    async query<Row>(sql: string, values: readonly unknown[] = [], verifier?: string) {
+    async query<Row>(sql: string, values: readonly unknown[] = [], verifiers: readonly string[] = []) {
       try {
         // Without values, a question mark in a quoted name stays text.
         const running = values.length === 0 ? client.query(sql) : client.query(sql, [...values])
         const [rows] = await inTime(host, QUERY_MS, running)
         return rows as unknown as readonly Row[]
       } catch (error) {
-        const secrets = [verifier, asText(verifier)]
+        const secrets = [...verifiers, ...verifiers.map(asText)]
         throw explain(MYSQL_ERRORS, error, { endpoint, host, isLogin: false, secrets })
       }
     },

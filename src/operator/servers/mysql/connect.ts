@@ -10,7 +10,7 @@ import { createLoginCheck, type Powers, requireWritable } from './login.ts'
 import { withNotesTable } from './notes-table.ts'
 import type { Dialect, Server } from './server.ts'
 import { sessionCalls } from './sessions.ts'
-import { survey } from './survey.ts'
+import { createSurvey } from './survey.ts'
 import { findRoles, findUsers } from './users.ts'
 
 /** The server's configuration can override the character set that a client asks for at its login. */
@@ -93,7 +93,7 @@ function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
     },
     findUsers: (usernames) => withNotesTable(server, () => findUsers(server, usernames)),
     findRoles: (names) => findRoles(server, names),
-    survey: (database) => survey(server, database),
+    survey: createSurvey(server),
     findStoredCode: async (username) => (await dialect.findStoredCode?.(query, username)) ?? [],
     change: (username, change) => applyChange(server, username, change),
     ...sessionCalls(server, () => powers?.killProcedure),

@@ -11,17 +11,19 @@ import type { Dialect } from './server.ts'
  * a function, a trigger or a view. Other code can hide them behind EXECUTE or CALL, and in the mode ORACLE behind a name.
  */
 const STORED_CODE = `
-  SELECT kind, db, name FROM (
+  SELECT kind, db, name, definer FROM (
     SELECT 'EVENT' AS kind, db, name, definer, body, sql_mode FROM mysql.event
     UNION ALL
     SELECT type, db, name, definer, body, sql_mode FROM mysql.proc WHERE type IN ('PROCEDURE', 'PACKAGE BODY')
   ) code
-  WHERE CAST(definer AS BINARY) = CAST(CONCAT(?, '@%') AS BINARY)
-    AND (body REGEXP '(?i)(?<![a-z_])(PASSWORD|IDENTIFIED|EXECUTE|CALL)(?![a-z_])' OR LOCATE('ORACLE', sql_mode) > 0)
-  ORDER BY kind, db, name`
+  WHERE body REGEXP '(?i)(?<![a-z_])(PASSWORD|IDENTIFIED|EXECUTE|CALL)(?![a-z_])' OR LOCATE('ORACLE', sql_mode) > 0`
+
+const OF_USER = `
+  SELECT kind, db, name FROM (${STORED_CODE}) risky
+  WHERE CAST(definer AS BINARY) = CAST(CONCAT(?, '@%') AS BINARY) ORDER BY kind, db, name`
 
 async function findStoredCode(query: Query, username: string): Promise<readonly StoredCode[]> {
-  const rows = await query<{ kind: string; db: string; name: string }>(STORED_CODE, [username])
+  const rows = await query<{ kind: string; db: string; name: string }>(OF_USER, [username])
   return rows.map(({ kind, db, name }) => {
     const fullName = `${identifier(db)}.${identifier(name)}`
     return {
@@ -30,6 +32,12 @@ async function findStoredCode(query: Query, username: string): Promise<readonly 
     }
   })
 }
+
+/** The list auth_or has an empty entry for the way to log in that stands at the top of Priv. It can be either one. */
+const otherWay = (key: string) =>
+  `COALESCE(JSON_VALUE(Priv, '$.auth_or[0].${key}'), JSON_VALUE(Priv, '$.auth_or[1].${key}'))`
+
+const via = (verifier: string) => `mysql_native_password USING '${verifier}'`
 
 const DIALECT: Dialect = {
   engine: 'mariadb',
@@ -47,15 +55,25 @@ const DIALECT: Dialect = {
       (User, Host) IN (SELECT User, Host FROM administrators) AS isSuperuser, JSON_VALUE(Priv, '$.plugin') AS plugin,
       COALESCE(NULLIF(CAST(JSON_VALUE(Priv, '$.password_lifetime') AS SIGNED), -1), @@global.default_password_lifetime) > 0
         AS hasLifetime,
-      IF(JSON_VALUE(Priv, '$.plugin') = 'mysql_native_password' AND NOT JSON_EXISTS(Priv, '$.auth_or[1]')
-          AND NOT JSON_VALUE(Priv, '$.password_last_changed') <=> '0',
-        JSON_VALUE(Priv, '$.authentication_string'), '') AS verifier
+      NOT JSON_VALUE(Priv, '$.password_last_changed') <=> '0' AS hasSettings,
+      JSON_VALUE(Priv, '$.authentication_string') AS firstVerifier,
+      CASE WHEN NOT JSON_EXISTS(Priv, '$.auth_or[1]') THEN NULL
+        WHEN JSON_EXISTS(Priv, '$.auth_or[2]') THEN ''
+        WHEN ${otherWay('plugin')} = 'mysql_native_password' THEN COALESCE(${otherWay('authentication_string')}, '')
+        ELSE '' END AS secondVerifier
     FROM mysql.global_priv WHERE User IN (?)`,
   plugin: 'mysql_native_password',
   noPassword: `*${'0'.repeat(40)}`,
-  identified: (verifier) => `IDENTIFIED VIA mysql_native_password USING '${verifier}'`,
+  identified: (verifier) => `IDENTIFIED VIA ${via(verifier)}`,
   // That clause replaces all other ways to log in.
   discardOthers: () => '',
+  // The server tries them in this order.
+  setBoth: (account, newer, older) =>
+    `${account} IDENTIFIED VIA ${via(newer)}${older ? ` OR ${via(older)}` : ''}`,
+  keepable: /^\*[0-9A-F]{40}$/i,
+  identifiedByHand: 'IDENTIFIED BY',
+  limitTime: (select, seconds) => `SET STATEMENT max_statement_time = ${seconds} FOR ${select}`,
+  storedCode: STORED_CODE,
   findStoredCode,
 }
 

@@ -11,6 +11,9 @@ const ADMINISTRATORS = `
   SELECT User, Host FROM mysql.user WHERE Super_priv = 'Y' OR Create_user_priv = 'Y'
   UNION SELECT USER, HOST FROM mysql.global_grants WHERE PRIV = 'SYSTEM_USER'`
 
+const identified = (verifier: string) => `IDENTIFIED WITH caching_sha2_password AS ${verifier}`
+const discardOthers = (account: string) => `, ${account} DISCARD OLD PASSWORD PASSWORD REQUIRE CURRENT`
+
 const DIALECT: Dialect = {
   engine: 'mysql',
   versions: { usable: '8.0.14', supported: 'MySQL 8.0.22' },
@@ -29,9 +32,9 @@ const DIALECT: Dialect = {
     SELECT User AS name, Host AS host, account_locked = 'Y' AS isLocked,
       (User, Host) IN (SELECT User, Host FROM administrators) AS isSuperuser,
       plugin, COALESCE(password_lifetime, @@global.default_password_lifetime) > 0 AS hasLifetime,
-      IF(plugin = 'caching_sha2_password' AND password_expired = 'N' AND Password_require_current = 'Y'
-          AND JSON_EXTRACT(User_attributes, '$.additional_password') IS NULL,
-        CONCAT('0x', HEX(authentication_string)), '') AS verifier
+      password_expired = 'N' AND Password_require_current <=> 'Y' AS hasSettings,
+      CONCAT('0x', HEX(authentication_string)) AS firstVerifier,
+      CONCAT('0x', HEX(JSON_UNQUOTE(JSON_EXTRACT(User_attributes, '$.additional_password')))) AS secondVerifier
     FROM mysql.user WHERE User IN (?)`,
   roles: `
     SELECT TO_USER AS name, FROM_USER AS role, defaults.USER IS NOT NULL AS isDefault FROM mysql.role_edges
@@ -41,10 +44,23 @@ const DIALECT: Dialect = {
   plugin: 'caching_sha2_password',
   // MySQL's own system users have this value.
   noPassword: `0x${toHex(utf8('$A$005$THISISACOMBINATIONOFINVALIDSALTANDPASSWORDTHATMUSTNEVERBRBEUSED'))}`,
-  identified: (verifier) => `IDENTIFIED WITH caching_sha2_password AS ${verifier}`,
+  identified,
   // The grammar allows only one of IDENTIFIED and DISCARD for each mention of a user. With REQUIRE CURRENT, an event or
   // a procedure that an earlier session has left cannot change the password, because it does not know the new one.
-  discardOthers: (account) => `, ${account} DISCARD OLD PASSWORD PASSWORD REQUIRE CURRENT`,
+  discardOthers,
+  // RETAIN alone would destroy the older password when it is repeated, so the statement sets that one first. A history
+  // of passwords would refuse that.
+  setBoth(account, newer, older) {
+    const passwords =
+      older === undefined
+        ? `${identified(newer)}${discardOthers(account)}`
+        : `${identified(older)}, ${account} ${identified(newer)} RETAIN CURRENT PASSWORD PASSWORD REQUIRE CURRENT`
+    return `${account} ${passwords} PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY`
+  },
+  keepable: /^0x[0-9A-F]+$/,
+  identifiedByHand: 'IDENTIFIED WITH caching_sha2_password BY',
+  limitTime: (select, seconds) =>
+    select.replace('SELECT', `SELECT /*+ MAX_EXECUTION_TIME(${seconds * 1000}) */`),
   // It needs no grant, and is empty while the Performance Schema is off.
   trueUsers: `
     SELECT ID AS id, USER AS username FROM performance_schema.processlist

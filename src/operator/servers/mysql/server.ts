@@ -26,8 +26,18 @@ export interface Dialect {
   readonly identified: (verifier: string) => string
   /** What must follow that clause in ALTER USER, so that the user has no other password. */
   readonly discardOthers: (account: string) => string
+  /** What follows ALTER USER, so that the user has exactly these one or two verifiers, whatever it has now. */
+  readonly setBoth: (account: string, newer: string, older: string | undefined) => string
+  /** Matches a verifier of `plugin` that can be written back, as the query `users` shows it. */
+  readonly keepable: RegExp
+  /** The clause that gives a user a password for `plugin`, for a person to complete. */
+  readonly identifiedByHand: string
   /** A query for the `id` and the true `username` of sessions, also of those that run a stored program. */
   readonly trueUsers?: string
+  /** Makes the server give up on a query. */
+  readonly limitTime: (select: string, seconds: number) => string
+  /** A query for the `kind`, `name` and `definer` of all code that `findStoredCode` would report. */
+  readonly storedCode?: string
   /** Absent if stored code cannot change a user's password. */
   readonly findStoredCode?: (query: Query, username: string) => Promise<readonly StoredCode[]>
 }

@@ -1,7 +1,8 @@
 /** Asks MySQL or MariaDB for everything that leads to a warning. */
-import type { Survey } from '../connection.ts'
+import type { Connection, Definer, Survey } from '../connection.ts'
 import { Missing, Refusal } from '../errors.ts'
 import { identifier } from './client.ts'
+import { type DefinerRow, queryDefiners, readDefiners } from './definers.ts'
 import type { Server } from './server.ts'
 
 interface Row {
@@ -16,13 +17,41 @@ const surveyWith = (users: string): string => `
     (SELECT MIN(Host) FROM mysql.user WHERE LENGTH(User) = 0 AND CAST(Host AS BINARY) NOT IN ('%', '')) AS anonymousHost,
     (SELECT hasLifetime FROM (${users}) found WHERE CAST(host AS BINARY) = ?) AS loginHasLifetime`
 
-export async function survey(server: Server, database: string | undefined): Promise<Survey> {
+/** The look at stored code opens each table of the database. It must not hold up the status of a revoke for long. */
+const DEFINERS_SECONDS = 2
+
+/** For one connection. It looks for definers only once for the same users, and needs no statement of its own for that. */
+export function createSurvey(server: Server): Connection['survey'] {
   const { query, dialect, login } = server
-  const [row] = await query<Row>(surveyWith(dialect.users), [[login.name], login.host])
-  const { replicas, anonymousHost, loginHasLifetime } = row as Row
+  const sql = surveyWith(dialect.users)
+  const values = [[login.name], login.host]
+  let known: { readonly users: string; readonly definers: readonly Definer[] } = { users: '', definers: [] }
+
+  async function lookWithDefiners(database: string, rotating: readonly string[]) {
+    const definers = queryDefiners(server, database, rotating)
+    const both = `SELECT * FROM (${sql}) survey LEFT JOIN (${definers.sql}) definers ON TRUE`
+    const limited = dialect.limitTime(both, DEFINERS_SECONDS)
+    return query<Row & DefinerRow>(limited, [...values, ...definers.values]).catch((error: unknown) => {
+      if (error instanceof Refusal) return []
+      throw error
+    })
+  }
+
+  return async (database, _usernames, rotating) => {
+    const users = rotating.join()
+    const mustLook = users !== known.users && users !== '' && database !== undefined
+    const rows = mustLook ? await lookWithDefiners(database, rotating) : []
+    if (users !== known.users) known = { users, definers: readDefiners(rows) }
+    const [row] = rows.length > 0 ? rows : await query<Row>(sql, values)
+    return { ...(await toSurvey(server, database, row as Row)), definers: known.definers }
+  }
+}
+
+async function toSurvey(server: Server, database: string | undefined, row: Row): Promise<Survey> {
+  const { replicas, anonymousHost, loginHasLifetime } = row
   const warnings: string[] = []
   if (anonymousHost !== null) warnings.push(warnOfAnonymousUser(anonymousHost))
-  if (loginHasLifetime) warnings.push(warnOfLifetime(login.account))
+  if (loginHasLifetime) warnings.push(warnOfLifetime(server.login.account))
   return {
     isDatabaseMissing: database !== undefined && (await isDatabaseMissing(server, database)),
     otherServers: replicas + (await countOtherNodes(server)),

@@ -1,7 +1,7 @@
 /** Reads users, their notes and their rights from the server's own tables. */
-import type { FoundRole, FoundUser, Note, Right } from '../connection.ts'
+import { type FoundRole, type FoundUser, type Note, type Right, UNKEEPABLE } from '../connection.ts'
 import { readNote } from '../note.ts'
-import { COLUMNS, patternOf } from './names.ts'
+import { accountOf, COLUMNS, patternOf } from './names.ts'
 import type { Server } from './server.ts'
 
 interface UserRow {
@@ -11,7 +11,11 @@ interface UserRow {
   readonly isLocked: number
   readonly hasLifetime: number
   readonly plugin: string
-  readonly verifier: string
+  /** The password has not expired, and the user has the settings that come with a mint. */
+  readonly hasSettings: number
+  readonly firstVerifier: string | null
+  /** Null if the user has only one way to log in. Empty if the other way is not a password of the usual plug-in. */
+  readonly secondVerifier: string | null
   readonly note: string | null
 }
 
@@ -48,7 +52,7 @@ export async function findUsers(
     found.set(name, {
       unfit: whyUnfit(server, rows),
       isLocked: own === undefined || Boolean(own.isLocked),
-      verifier: own?.verifier ?? '',
+      ...readPasswords(server, own),
       otherPlugin: own?.plugin === dialect.plugin ? undefined : own?.plugin,
       hasLifetime: Boolean(own?.hasLifetime),
       note: withStoredNames(server, readNote(own?.note)),
@@ -58,6 +62,25 @@ export async function findUsers(
     })
   }
   return found
+}
+
+type Passwords = Pick<FoundUser, 'verifier' | 'verifiers' | 'whyUnkeepable' | 'lacksPasswordSettings'>
+
+function readPasswords({ dialect }: Server, row: UserRow | undefined): Passwords {
+  if (row === undefined) return { verifier: '' }
+  const { name, plugin, hasSettings, firstVerifier, secondVerifier } = row
+  const first = firstVerifier ?? ''
+  const all = secondVerifier === null ? [first] : [first, secondVerifier]
+  if (plugin !== dialect.plugin || !all.every((each) => dialect.keepable.test(each))) {
+    const sql = `ALTER USER ${accountOf(name)} ${dialect.identifiedByHand} 'ITS PRESENT PASSWORD';`
+    const whyUnkeepable = `The server can keep the user's present password beside a new one only if it uses the plug-in ${dialect.plugin} alone. Run as an administrator: ${sql}`
+    return { verifier: '', verifiers: [UNKEEPABLE], whyUnkeepable }
+  }
+  return {
+    verifier: hasSettings && secondVerifier === null ? first : '',
+    verifiers: all.filter((each) => each.toLowerCase() !== dialect.noPassword).sort(),
+    lacksPasswordSettings: !hasSettings,
+  }
 }
 
 export async function findRoles(

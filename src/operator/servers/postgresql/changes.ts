@@ -20,6 +20,9 @@ function statementsOf(user: string, change: Change): readonly string[] {
     case 'note':
     case 'removeLifetime':
       return []
+    case 'setPasswords':
+    case 'unlock':
+      throw new Refusal('Failed', 'PostgreSQL has only one password for each user. Remove dualPassword.')
     case 'grant':
       return rolesIn(change.rights).map((role) => `GRANT ${identifier(role)} TO ${user}`)
     case 'takeAway':

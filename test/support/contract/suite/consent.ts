@@ -52,6 +52,19 @@ export function consent(context: Contract): void {
       expect((await acme.list()).body.items).toMatchObject([{ spec: { deliverTo: LOGIN } }])
     })
 
+    test("the record tells a Login's retirement from any other revoke", async () => {
+      const acme = await declared(LOGIN)
+      await acme.revoke(WEB, sending({ deliverTo: LOGIN }))
+      await acme.mint(WEB, sending({ deliverTo: LOGIN }))
+      await acme.revoke(WEB)
+      const history = JSON.parse((await acme.secret(WEB)).metadata.annotations[`${KEY}history`])
+      expect(history.slice(0, 3).map((entry: { isRetirement?: true }) => entry.isRetirement)).toEqual([
+        undefined,
+        undefined,
+        true,
+      ])
+    })
+
     test('another Login is refused; a person may revoke, or force a mint', async () => {
       const acme = await declared(LOGIN)
       for (const verb of ['mint', 'revoke'] as const)
