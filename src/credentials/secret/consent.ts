@@ -2,6 +2,7 @@
 import { textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { cutBytes } from '../../core/text.ts'
+import { ACCOUNT_SET_LABEL } from '../../engines/account-set.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { SECRET_SUFFIX } from '../naming.ts'
@@ -57,7 +58,13 @@ function describeMismatch(
   if (named === undefined) return `${secret} does not name Login "${deliverTo}": add ${annotation}`
   if (!isLoginName(named))
     return `the annotation ${DELIVER_TO} of ${secret} must be the NAMESPACE/NAME of a Login, not ${JSON.stringify(named)}: correct or remove it`
+  // The operator would put the annotation back.
+  const set = textAt(existing.secret.metadata.labels, ACCOUNT_SET_LABEL)
+  const withdraw = set
+    ? `remove this account's entry from AccountSet "${set}"`
+    : `remove the annotation ${DELIVER_TO}`
+  const takeOver = set ? `set deliverTo of its entry in AccountSet "${set}"` : `set ${annotation}`
   return deliverTo === undefined
-    ? `Login "${named}" gets the password of this account, and a mint would lock its application out: to rotate, change spec.rotation.request of the Login; to mint anyway, use kubectl mint --force or spec.force; if the Login is gone, remove the annotation ${DELIVER_TO}`
-    : `${secret} names Login "${named}", not "${deliverTo}": use another account, or set ${annotation} to take this one over`
+    ? `Login "${named}" gets the password of this account, and a mint would lock its application out: to rotate, change spec.rotation.request of the Login; to mint anyway, use kubectl mint --force or spec.force; if the Login is gone, ${withdraw}`
+    : `${secret} names Login "${named}", not "${deliverTo}": use another account, or ${takeOver} to take this one over`
 }

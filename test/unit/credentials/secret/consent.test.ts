@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest'
-import { DELIVER_TO } from '../../../../src/credentials/secret/consent.ts'
+import { checkConsent, DELIVER_TO } from '../../../../src/credentials/secret/consent.ts'
+import { ACCOUNT_SET_LABEL } from '../../../../src/engines/account-set.ts'
 import { callOver } from '../../../support/in-memory/app-over.ts'
 import { withFaults } from '../../../support/in-memory/faults.ts'
 import { syncCluster, TENANT } from '../../../support/in-memory/sync-cluster.ts'
+import type { Anything } from '../../../support/kube.ts'
 
 const WEB = 'credentials/postgres-orders.web'
 const SECRET = `/api/v1/namespaces/${TENANT}/secrets/postgres-orders.web.account`
@@ -30,3 +32,20 @@ test.each([
   expect(body).toMatchObject({ code: 409, details: { causes: [{ reason: 'CredentialChanged' }] } })
   expect(await cluster.admin.get(SECRET)).toEqual(changed)
 })
+
+test.each([
+  [undefined, 'remove this account\'s entry from AccountSet "orders"'],
+  ['shop/other', 'set deliverTo of its entry in AccountSet "orders"'],
+])(
+  "for an AccountSet's account, a refused mint for %s gets advice that the operator does not undo",
+  (deliverTo, advice) => {
+    const metadata = {
+      labels: { [ACCOUNT_SET_LABEL]: 'orders' },
+      annotations: { [DELIVER_TO]: 'shop/orders' },
+    }
+    const existing = { is: 'ours', secret: { metadata } } as Anything
+    expect(checkConsent(existing, 'orders.web-a', { operation: 'Mint', deliverTo })).toMatchObject({
+      failure: { message: expect.stringContaining(advice) },
+    })
+  },
+)
