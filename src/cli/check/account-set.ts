@@ -3,6 +3,7 @@ import { at } from '../../core/json.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { hasTwoUsers } from '../../operator/account-set.ts'
+import { isOwnDatabase } from '../../operator/servers/access.ts'
 import { warnOfBroadRole } from '../../operator/servers/broad-roles.ts'
 import type { AccountSetManifest, DeclaredUser } from './account-set-manifest.ts'
 import type { Input } from './input.ts'
@@ -17,12 +18,13 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
   const problems = distinct([
     server.adminSecret.endsWith(SECRET_SUFFIX) &&
       "spec.server.adminSecret names an account Secret, whose verifier cannot log in: name a Login's Secret",
+    findDatabaseProblem(set),
     ...set.users.map((user) => findSecretManifest(user, input)),
   ])
   if (problems.length > 0) return failed(problems)
 
   const withoutRole = accounts.filter(
-    (account) => server.engine === 'postgresql' && hasTwoUsers(account) && !account.role,
+    (account) => server.engine === 'postgresql' && hasTwoUsers(account) && ownsItsTables(account),
   )
   return {
     problems: [],
@@ -30,7 +32,7 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
     warnings: distinct([
       ...withoutRole.map(
         ({ name }) =>
-          `account ${name} has two users and no role, so PostgreSQL denies each the tables that the other creates: set role to the owner of the tables`,
+          `account ${name} has two users and no role, so PostgreSQL denies each the tables that the other creates: set role to the owner of the tables, or use access`,
       ),
       ...accounts.map(warnOfAdoptedPair),
       ...(server.engine === 'postgresql' ? accounts.flatMap(warnOfBroadRoles) : []),
@@ -38,6 +40,18 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
       ...set.users.map((user) => findUnlisted(user, input)),
     ]),
   }
+}
+
+/** With `access`, a user acts as the owner's role, or may not create tables. */
+const ownsItsTables = ({ role, access }: DeclaredUser['account']): boolean => role === '' && access === ''
+
+function findDatabaseProblem({ spec: { server, accounts } }: AccountSetManifest): Sentence {
+  const managesDatabase = server.createDatabase || accounts.some(({ access }) => access !== '')
+  return (
+    managesDatabase &&
+    isOwnDatabase(server.database) &&
+    "spec.server.database: access and createDatabase are not for a server's own databases: name the application's database"
+  )
 }
 
 function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {

@@ -92,6 +92,14 @@ describe('check', () => {
       'privileges: "SELCT" is not a privilege',
       ({ server, web }) => [set(server, { engine: 'mysql' }), set(web, { privileges: ['SELCT'] })],
     ],
+    ["not for a server's own", ({ server }) => set(server, { database: 'template1', createDatabase: true })],
+    [
+      "not for a server's own",
+      ({ server, web }) => [
+        set(server, { database: 'template1' }),
+        set(web, { role: undefined, access: 'read' }),
+      ],
+    ],
     ['names an account Secret', ({ server }) => set(server, { adminSecret: 'orders-admin.account' })],
     ['spec.server.clientTLS.mode: must be one of', ({ server }) => set(server, { clientTLS: {} })],
     ['spec.server.clientTLS: must be a map', ({ server }) => set(server, { clientTLS: 'verify-full' })],
@@ -129,6 +137,11 @@ describe('check', () => {
     ['reads the key "ca.crt", which this Login does not write', ({ key }) => set(key, { key: 'ca.crt' })],
   ])('refuses: %s', async (text, change) => {
     expect(await checkChanged(change)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) })
+  })
+
+  test.each(['read', 'write', 'owner'])('two users with the access %s need no role', async (access) => {
+    const { code, stdout } = await checkChanged(({ web }) => set(web, { role: undefined, access }))
+    expect([code, stdout.match(/warning.*/g)]).toEqual([0, null])
   })
 
   test('with clientTLS, the Login writes the key ca.crt', async () => {
