@@ -4,6 +4,7 @@
  */
 
 import { addressTemplates } from '../core/server-address.ts'
+import { adviseOnUsername, findUsernameVariable } from './fixed-username.ts'
 import type { LoginSpec } from './login.ts'
 import { type Consumer, isBatch, isListedController, isPod, isReadyPod, kubectlName } from './readers.ts'
 import { describeHindrance, findRestartCommand } from './remedies.ts'
@@ -130,33 +131,6 @@ const describeNoReaders = ({ secretName }: Situation): Obstacle => ({
   blocks: false,
   message: `no pod, workload or CronJob reads Secret ${secretName}, so a rotation restarts nothing, and a copy of the password stops working: make the application read this Secret. If it uses the API or a copy that is kept up to date, set spec.restart: false, a long spec.overlapSeconds and spec.rotation.skipChecks: true`,
 })
-
-/** The variable whose literal value is one account's user name. */
-function findUsernameVariable({ literals = [] }: Consumer, { accounts }: Context) {
-  const found = literals.find(([, value]) => accounts.some(({ username }) => username === value))
-  return found && { name: found[0], username: found[1] }
-}
-
-/** An entry with `users: 1` has no suffix. With the suffix in its name, it keeps the user and its password. */
-const KEEP_ONE_ACCOUNT =
-  "use one account in spec.credentials.names, and remove the other account. In an AccountSet, set users: 1, and add the -a or -b of the account that stays to the entry's name and username. Each rotation then refuses logins until the pods are replaced"
-
-function adviseOnUsername(reader: Consumer, context: Context): string {
-  const keys = allKeys(reader.uses)
-  const [key] =
-    Object.entries(context.spec.secret?.data ?? {}).find(
-      ([key, text]) => keys.includes(key) && lacksUsernameBesidePassword(text),
-    ) ?? []
-  if (key) return `add {username} to spec.secret.data[${JSON.stringify(key)}]. Otherwise, ${KEEP_ONE_ACCOUNT}`
-
-  const name = findUsernameVariable(reader, context)?.name ?? 'VARIABLE'
-  const valueFrom = { secretKeyRef: { name: context.secretName, key: 'username' } }
-  const patch = JSON.stringify({ name, value: null, valueFrom })
-  return `make it take the user name from the key username. If a chart sets the variable, patch it with ${patch}. Otherwise, ${KEEP_ONE_ACCOUNT}`
-}
-
-const lacksUsernameBesidePassword = (template: string): boolean =>
-  template.includes('{password}') && template !== '{password}' && !template.includes('{username}')
 
 /** As in the charts of Harbor, Authelia and Temporal. */
 const findFixedUsername: Rule = (reader, context) => {

@@ -135,7 +135,7 @@ export function toReaders(kind: string, object: Json): ReadonlyMap<string, Consu
   return new Map([...uses].map(([secret, taken]) => [secret, { ...common, uses: taken }]))
 }
 
-function findTemplate(kind: string, object: Json): unknown {
+export function findTemplate(kind: string, object: Json): unknown {
   if (kind === 'Pod') return object
   if (kind === 'CronJob') return at(object, 'spec', 'jobTemplate', 'spec', 'template')
   return at(object, 'spec', 'template')

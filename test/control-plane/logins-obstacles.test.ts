@@ -1,8 +1,9 @@
 /** What only a real API server and the real function show about obstacles to a rotation. The unit tests have the rules. */
 import { hash } from 'node:crypto'
-import { writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { mkdir, readdir, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { stringify } from 'yaml'
 import {
   accountSecret,
   createHelper,
@@ -18,6 +19,8 @@ import type { Anything } from '../support/kube.ts'
 import { temporaryFolder } from '../support/network/loopback.ts'
 import { answering, testAuthority, webhookServer } from '../support/network/webhook-server.ts'
 import { codeOf } from '../support/pages/code.ts'
+import { succeed } from '../support/processes/command.ts'
+import { program } from '../support/tools/programs.ts'
 import { expectNoLeak, expectOnly, request } from './logins-checks.ts'
 
 let place: Place
@@ -197,29 +200,67 @@ describe.concurrent('a Login', () => {
   )
 })
 
-test("the manual's patch makes a chart's variable come from the Secret", async () => {
-  const { namespace } = await openShop(place)
-  const labels = { app: 'blog' }
-  const container = { name: 'app', image: 'blog', env: [{ name: 'DB_USER', value: 'web-a' }] }
-  const chart = {
-    apiVersion: 'apps/v1',
-    kind: 'Deployment',
-    metadata: { name: 'blog', namespace },
-    spec: {
-      selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { containers: [container] } },
-    },
+describe("the manual's patch makes a chart's variable come from the Secret", () => {
+  let helmPath: string
+  beforeAll(async () => {
+    helmPath = await program('helm')
+  })
+
+  /** A folder with the chart `blog` and the manual's kustomization, and a namespace to install it in. */
+  async function prepareChart() {
+    const { namespace } = await openShop(place)
+    const labels = { app: 'blog' }
+    const container = { name: 'app', image: 'blog', env: [{ name: 'DB_USER', value: 'web-a' }] }
+    const manifest = stringify({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'blog', namespace },
+      spec: {
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec: { containers: [container] } },
+      },
+    })
+    const folder = await temporaryFolder()
+    await mkdir(join(folder, 'blog/templates'), { recursive: true })
+    await writeFile(join(folder, 'blog/Chart.yaml'), '{apiVersion: v2, name: blog, version: 1.0.0}')
+    await writeFile(join(folder, 'blog/templates/deployment.yaml'), manifest)
+    await writeFile(join(folder, 'kustomization.yaml'), codeOf('#rotation-username-patch'))
+    async function readVariables() {
+      const { spec } = await place.admin.get(`/apis/apps/v1/namespaces/${namespace}/deployments/blog`)
+      return spec.template.spec.containers[0].env
+    }
+    return { namespace, folder, manifest, readVariables }
   }
-  const folder = await temporaryFolder()
-  await writeFile(join(folder, 'chart.json'), JSON.stringify(chart))
-  for (const patches of ['', codeOf('#rotation-username-patch')]) {
-    await writeFile(join(folder, 'kustomization.yaml'), `resources: [chart.json]\n${patches}`)
+  const PATCHED = [{ name: 'DB_USER', valueFrom: { secretKeyRef: { name: 'blog-login', key: 'username' } } }]
+
+  test('with kustomize', async () => {
+    const { folder, manifest, readVariables } = await prepareChart()
+    const rendered = join(folder, 'rendered.yaml')
+    await writeFile(rendered, manifest)
+    expect(await place.plane.kubectl(['apply', '--server-side', '-f', rendered])).toMatchObject({ code: 0 })
     expect(await place.plane.kubectl(['apply', '--server-side', '-k', folder])).toMatchObject({ code: 0 })
-  }
-  const { spec } = await place.admin.get(`/apis/apps/v1/namespaces/${namespace}/deployments/blog`)
-  expect(spec.template.spec.containers[0].env).toEqual([
-    { name: 'DB_USER', valueFrom: { secretKeyRef: { name: 'blog-login', key: 'username' } } },
-  ])
+    expect(await readVariables()).toEqual(PATCHED)
+  })
+
+  test('with Helm', async () => {
+    const { namespace, folder, readVariables } = await prepareChart()
+    const env = {
+      KUBECONFIG: place.plane.kubeconfig,
+      PATH: [dirname(place.plane.binaries.kubectl), process.env.PATH].join(':'),
+      HELM_NAMESPACE: namespace,
+      HELM_DATA_HOME: join(folder, 'helm'),
+      HELM_CACHE_HOME: join(folder, 'helm'),
+      KUBECACHEDIR: join(folder, 'kube'),
+    }
+    const helm = (args: string) => succeed(helmPath, args.split(' '), { cwd: folder, env })
+    await mkdir(join(folder, 'plugin'))
+    await writeFile(join(folder, 'plugin/plugin.yaml'), codeOf('#rotation-username-helm'))
+    await helm('install blog ./blog')
+    await helm('plugin install ./plugin')
+    await helm('upgrade blog ./blog --post-renderer kustomize')
+    expect(await readVariables()).toEqual(PATCHED)
+    expect(await readdir(folder)).not.toContain('rendered.yaml')
+  })
 })
 
 const RECORD = 'delivery.credentials.cozystack.io/record'

@@ -5,6 +5,7 @@ import type { Operator, Reference } from '../../engines/engine.ts'
 import { workloads } from '../../engines/workloads.ts'
 import { type Consumer, toReaders } from '../../logins/readers.ts'
 import { type AccountSetManifest, isAccountSet, readAccountSet } from './account-set-manifest.ts'
+import { type ContainerInputs, readContainerInputs } from './container-inputs.ts'
 import { findOperator, groupOf, isKnown } from './kinds.ts'
 import { isLogin, type LoginManifest, readLogin } from './login-manifest.ts'
 import { readNamespace } from './namespaces.ts'
@@ -23,6 +24,7 @@ export interface Entry {
   readonly references: readonly Located[]
   /** For a workload: how it reads each Secret, by the Secret's name. */
   readonly readers: ReadonlyMap<string, Consumer>
+  readonly containerInputs: ContainerInputs | undefined
   readonly login: LoginManifest | undefined
   readonly accountSet: AccountSetManifest | undefined
   /** For an unknown kind: the account Secrets whose names occur in it. */
@@ -60,6 +62,7 @@ export function toEntry(object: Json): Entry {
     isWorkload,
     references,
     readers: isWorkload && !isSpokenFor(object) ? toReaders(kind, object) : new Map(),
+    containerInputs: isWorkload ? readContainerInputs(kind, object) : undefined,
     login: isLogin(object) ? readLogin(object) : undefined,
     accountSet: isAccountSet(object) ? readAccountSet(object) : undefined,
     mentions: new Set(mayReadSecrets(object) ? texts.flatMap(findAccountSecret) : []),

@@ -4,6 +4,7 @@ import { at } from '../../core/json.ts'
 import { ADDRESS_KEYS, addressTemplates } from '../../core/server-address.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { findTargets } from '../../engines/secret-writers.ts'
+import { adviseDualPassword, allowsDualPassword } from '../../logins/fixed-username.ts'
 import { findObstacles, type Obstacle } from '../../logins/obstacles.ts'
 import { findAddressProblem } from '../../logins/placeholders.ts'
 import { describeBlock } from '../../logins/review.ts'
@@ -12,6 +13,7 @@ import { findConsentProblem } from './consent.ts'
 import { type Entry, findHookWeight, type Located } from './entry.ts'
 import { FEW, type Input } from './input.ts'
 import { type Account, findAccounts } from './login-accounts.ts'
+import { warnOfContainers } from './login-containers.ts'
 import { fullName, isClearedByHelper, type LoginManifest } from './login-manifest.ts'
 import { mayBeSame } from './namespaces.ts'
 import { distinct, failed, type Outcome, quote } from './outcome.ts'
@@ -48,6 +50,8 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
       spec.rotation.schedule && names.length === 1 && warnOfOneAccount(login, accounts, input),
       ...tableOwner.warnings,
       ...obstacles.map(({ message }) => message),
+      // Of a cluster's other Secrets, `doctor` does not know the keys.
+      ...(input.isLive ? [] : warnOfContainers(login, (key) => mayWrite(key, keys, accounts), input)),
       // In a cluster, the Login exists already.
       ...(input.isLive ? [] : clients.map((client) => warnOfEarlyHook(client, findHookWeight(login.object)))),
     ]),
@@ -62,14 +66,16 @@ function findKeys({ spec, data }: LoginManifest, [account]: readonly Account[]):
   return distinct(['username', 'password', ...binding, ...ofAddress, ...ca, ...Object.keys(data)])
 }
 
+/** An account that is not in the input may have an address and a CA. */
+const mayWrite = (key: string, keys: readonly string[], [account]: readonly Account[]): boolean =>
+  keys.includes(key) || (account?.format === undefined && [...ADDRESS_KEYS, CA_KEY].includes(key))
+
 function findMissingKey(
   { where, key, optional }: Located,
   keys: readonly string[],
-  [account]: readonly Account[],
+  accounts: readonly Account[],
 ): Sentence {
-  if (!key || optional || keys.includes(key)) return undefined
-  // An account that is not in the input may have an address and a CA.
-  if (account?.format === undefined && [...ADDRESS_KEYS, CA_KEY].includes(key)) return undefined
+  if (!key || optional || mayWrite(key, keys, accounts)) return undefined
   return `${where} reads the key ${quote(key)}, which this Login does not write: add it to spec.secret.data, or use one of ${keys.join(', ')}`
 }
 
@@ -126,14 +132,17 @@ function findOtherSources({ namespace, secretName }: LoginManifest, input: Input
   ]
 }
 
-/** A second account does not help an application with a fixed user name. */
-function warnOfOneAccount(login: LoginManifest, accounts: readonly Account[], input: Input): string {
+const warnOfOneAccount = (login: LoginManifest, accounts: readonly Account[], input: Input): string =>
+  `it has a schedule and only one account, so logins fail during each rotation: ${adviseOnOneAccount(login, accounts, input)}`
+
+/** A second user does not help an application with a fixed user name. */
+function adviseOnOneAccount(login: LoginManifest, accounts: readonly Account[], input: Input): string {
   const second = accounts.map((account) => ({ ...account, username: `${account.username}-b` }))
   const obstacles = findRotationObstacles(login, [...accounts, ...second], input)
-  const advice = obstacles.some(({ reason }) => reason === 'FixedUsername')
-    ? 'choose a quiet time for it, because an application with a fixed user name cannot use two accounts'
-    : 'add a second account to spec.credentials.names'
-  return `it has a schedule and only one account, so logins fail during each rotation: ${advice}`
+  const hasFixedUsername = obstacles.some(({ reason }) => reason === 'FixedUsername')
+  if (!hasFixedUsername) return 'add a second account to spec.credentials.names'
+  if (allowsDualPassword(accounts)) return adviseDualPassword(accounts[0]?.username)
+  return 'choose a quiet time for it, because an application with a fixed user name cannot use two accounts'
 }
 
 /** Asks the helper's own question: can a rotation finish? */

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { codeOf } from '../../support/pages/code.ts'
 import { check } from '../../support/processes/check.ts'
@@ -55,9 +55,19 @@ const workload = (pod: object, metadata: object = {}, kind = 'Deployment') => ({
   metadata: { name: 'web', ...metadata },
   spec: { template: { spec: pod } },
 })
-const env = (key: string, optional?: boolean) => ({
-  containers: [{ env: [{ name: 'DB', valueFrom: { secretKeyRef: { name: 'orders', key, optional } } }] }],
-})
+const variables = (key: string, optional?: boolean) => [
+  { name: 'DB', valueFrom: { secretKeyRef: { name: 'orders', key, optional } } },
+]
+const env = (key: string, optional?: boolean) => ({ containers: [{ env: variables(key, optional) }] })
+/** As in Bitnami's charts: the Secrets `orders` and `chart` share a folder, and a variable names a file. */
+const wantsFile = (path: string, other: object = { secret: { name: 'chart' } }) =>
+  workload({
+    containers: [
+      { env: [{ name: 'DB_FILE', value: path }], volumeMounts: [{ name: 'db', mountPath: '/secrets/' }] },
+    ],
+    volumes: [{ name: 'db', projected: { sources: [{ secret: { name: 'orders' } }, other] } }],
+  })
+const OF_CHART = { ...secret({ name: 'chart' }), stringData: { admin: 'x' } }
 const volume = (key: string, subPath?: string) => ({
   containers: [{ volumeMounts: [{ name: 'db', subPath }] }],
   volumes: [{ name: 'db', secret: { secretName: 'orders', items: [{ key }] } }],
@@ -156,13 +166,14 @@ test.each<[string, number, ...object[]]>([
   expect(code === 0 ? stdout : stderr).toContain('but not the user name')
 })
 
+const accountSet = (accounts: readonly object[], engine = 'postgresql') => ({
+  apiVersion: SCHEDULED.apiVersion,
+  kind: 'AccountSet',
+  metadata: { name: 'orders', namespace: 'shop' },
+  spec: { server: { engine, adminSecret: 'admin', database: 'app' }, accounts },
+})
+
 test("a literal user name warns, and the manual's entry with one user ends the warning", async () => {
-  const accountSet = (accounts: readonly object[]) => ({
-    apiVersion: SCHEDULED.apiVersion,
-    kind: 'AccountSet',
-    metadata: { name: 'orders', namespace: 'shop' },
-    spec: { server: { engine: 'postgresql', adminSecret: 'admin' }, accounts },
-  })
   const naming = (...names: string[]) => login({ credentials: { names } })
   const app = workload({
     containers: [{ ...ENV_FROM.containers[0], env: [{ name: 'PGUSER', value: 'web-a' }] }],
@@ -179,6 +190,41 @@ test("a literal user name warns, and the manual's entry with one user ends the w
   expect([code, stdout.match(/warning.*/g)]).toEqual([0, null])
 })
 
+describe('a scheduled Login for an application that takes only the password', () => {
+  const naming = (...names: string[]) => login({ credentials: { names }, rotation: { schedule: '@daily' } })
+  const app = workload({
+    containers: [{ env: [...variables('password'), { name: 'USER', value: 'web-a' }] }],
+  })
+  const WEB = { name: 'web', privileges: ['ALL'], deliverTo: 'shop/orders' }
+  const ADVICE = /: use dualPassword: true.* username: web-a, /
+
+  test.each(['mysql', 'mariadb'])("fails on %s, until it has the manual's entry", async (engine) => {
+    expect(
+      await checkAll(accountSet([WEB], engine), naming('orders.web-a', 'orders.web-b'), app),
+    ).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(ADVICE),
+    })
+    const dual = accountSet(parse(codeOf('#rotation-dual-password')).accounts, engine)
+    const { code, stdout } = await checkAll(dual, naming('orders.blog-a', 'orders.blog-b'), app)
+    expect([code, stdout.match(/warning.*/g)]).toEqual([0, null])
+  })
+
+  test('gets the same advice with one account', async () => {
+    const one = accountSet([{ ...WEB, name: 'web-a', users: 1 }], 'mysql')
+    expect(await checkAll(one, naming('orders.web-a'), app)).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(ADVICE),
+    })
+  })
+
+  test('passes if the Secrets of both accounts have the same user name', async () => {
+    const secrets = pair('mysql-native').map((each) => ({ ...each, stringData: { username: 'web-a' } }))
+    const { code, stdout } = await checkAll(naming('db.a', 'db.b'), ...secrets, app)
+    expect([code, stdout.match(/Login "orders": warning.*/g)]).toEqual([0, null])
+  })
+})
+
 test('an optional key may be missing', async () => {
   expect(await checkAll(login(), workload(env('URL', true)))).toMatchObject({ code: 0 })
 })
@@ -192,6 +238,12 @@ test.each<Row>([
   ['deployment/web keeps the old password', ONE_WITHOUT_RESTART, workload(env('password'))],
   ['deployment/web keeps the old password', NO_RESTART, workload(ENV_FROM, reloader('false'))],
   ['deployment/web keeps the old password', ONE_WITHOUT_RESTART, workload(volume('password', 'password'))],
+  ['env "DB_FILE" of Deployment "web" names the file "pw"', login(), wantsFile('/secrets/pw'), OF_CHART],
+  [
+    'has the variable "DB" twice',
+    login(),
+    workload({ containers: [{ env: [{ name: 'DB', value: 'web' }, ...variables('username')] }] }),
+  ],
 ])('it warns: %s', async (message, ...objects) => {
   const { code, stdout } = await checkAll(...objects)
   expect(code).toBe(0)
@@ -222,6 +274,16 @@ test.each<Row>([
   ['accounts of another engine', withData({ URL: URL_WITHOUT_ROLE }), ...pair('sha256')],
   ['a file that changes in the pod', ONE_WITHOUT_RESTART, workload(volume('password'))],
   ['Reloader', NO_RESTART, workload(ENV_FROM, reloader('true'))],
+  ['a file that it writes', withData({ pw: '{password}' }), wantsFile('/secrets/pw'), OF_CHART],
+  ["a file of the volume's other Secret", login(), wantsFile('/secrets/admin'), OF_CHART],
+  ['a file that a Secret outside the input may have', login(), wantsFile('/secrets/pw')],
+  ['a file that a ConfigMap may have', login(), wantsFile('/secrets/pw', { configMap: { name: 'chart' } })],
+  ['a file in another folder', login(), wantsFile('/etc/pw'), OF_CHART],
+  [
+    'the same variable in two containers',
+    login(),
+    workload({ initContainers: env('username').containers, ...env('username') }),
+  ],
   ['a Job', NO_RESTART, workload(ENV_FROM, {}, 'Job')],
 ])('it accepts %s', async (_, ...objects) => {
   const { code, stdout, stderr } = await checkAll(...objects)

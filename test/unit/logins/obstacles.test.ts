@@ -2,12 +2,14 @@
 import { describe, expect, test } from 'vitest'
 import { findObstacles, OBSTACLE_REASONS, type Situation } from '../../../src/logins/obstacles.ts'
 import { toReaders } from '../../../src/logins/readers.ts'
+import { SERVERS } from '../../../src/operator/servers/index.ts'
 import { ownedBy, reader, TAKES_ALL, takes, variable } from './readers.ts'
 
 const accountsOf = (format: string | undefined, ...names: string[]) => ({
   accounts: names.map((username) => ({ username, format })),
 })
 const ONE = accountsOf('scram-sha-256', 'web-a')
+const ONE_USER = accountsOf('mysql-native', 'web', 'web')
 const data = {
   URL: 'x://{username}:{password}@db',
   PGPASSWORD: '{password}',
@@ -32,9 +34,9 @@ const mounted = (secret: object, ...volumeMounts: object[]) => ({
   containers: [{ volumeMounts: volumeMounts.map((mount) => ({ name: 'login', ...mount })) }],
   volumes: [{ name: 'login', secret: { secretName: 'orders', ...secret } }],
 })
-const withLiteral = (value: string, pod: { containers: object[] } = mounted({}, {})) => ({
+const withLiteral = (value: string, pod: { containers: object[] } = mounted({}, {}), name = 'PGUSER') => ({
   ...pod,
-  containers: [...pod.containers, { env: [{ name: 'PGUSER', value }] }],
+  containers: [...pod.containers, { env: [{ name, value }] }],
 })
 const ON_DELETE = { spec: { updateStrategy: { type: 'OnDelete' } } }
 const PROBED = { containers: [{ ...TAKES_ALL.containers[0], readinessProbe: { exec: {} } }] }
@@ -65,6 +67,10 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['is a literal beside the whole Secret', deployment(withLiteral('web-a')), 'FixedUsername warns', 'has the fixed user name web-a in the variable PGUSER'],
     ['is a literal beside the password', deployment(withLiteral('web-b', takes('password'))), 'FixedUsername blocks', '{"name":"PGUSER","value":null,"valueFrom":{"secretKeyRef":{"name":"orders","key":"username"}}}'],
     ["is a literal in another controller's pods", a('Pod', withLiteral('web-a'), { metadata: ownedBy('CloneSet', 'web') }), 'FixedUsername warns, ManualRestart warns'],
+    ["is a literal without the entry's suffix", deployment(withLiteral('web')), 'FixedUsername warns', 'has the fixed user name web in the variable PGUSER'],
+    ["lacks the suffix, and is the database's name", deployment(withLiteral('web', TAKES_ALL, 'PGDATABASE')), ''],
+    ["lacks the suffix, and is the application's administrator", deployment(withLiteral('web', TAKES_ALL, 'ADMIN_USER')), ''],
+    ['may come from a ConfigMap', FIXED, 'FixedUsername blocks', '{"name":"VARIABLE","value":null,"valueFrom":{"configMapKeyRef":null,"secretKeyRef":{"name":"orders","key":"username"}}}'],
     ['is only a part of a literal', deployment(withLiteral('web-admin')), ''],
     ['is a literal in a workload that takes no password', deployment(withLiteral('web-a', takes('HOST'))), ''],
     ['is a literal, with one account', { ...deployment(withLiteral('web-a')), ...ONE }, ''],
@@ -84,6 +90,9 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['is fixed in the URI that it takes', { ...deployment(takes('URL')), spec: { secret: { data: { URL: 'x://web:{password}@db' } } } }, 'FixedUsername blocks', 'add {username} to spec.secret.data["URL"]'],
     ['was fixed in the pods that a rollout is replacing', { readers: [reader('Deployment', TAKES_ALL), reader('Pod', takes('password'), { metadata: OF_DEPLOYMENT })] }, ''],
     ['is the same for both accounts', { ...FIXED, ...accountsOf('redis-acl', 'web', 'web') }, ''],
+    ['is fixed, and one user has both passwords', { ...FIXED, ...ONE_USER }, ''],
+    ['is a literal, and one user has both passwords', { ...deployment(withLiteral('web')), ...ONE_USER }, ''],
+    ['is fixed in a template, and one user has both passwords', { ...deployment(takes('URL')), ...ONE_USER, spec: { secret: { data: { URL: 'x://web:{password}@db' } } } }, ''],
     ['never changes with one account', { ...FIXED, ...ONE }, ''],
     ['is not checked', { ...FIXED, spec: { rotation: { skipChecks: true } } }, ''],
   ],
@@ -135,6 +144,30 @@ describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
       expected,
     )
     if (message) expect(found[0]?.message).toContain(message)
+  })
+})
+
+describe('the advice for a fixed user name', () => {
+  const adviceFor = (accounts: Pick<Situation, 'accounts'>) =>
+    find({ ...deployment(withLiteral('web-a', takes('password'))), ...accounts })[0]?.message.split(
+      "other's password: ",
+    )[1]
+
+  test.each([SERVERS.mysql, SERVERS.mariadb])('starts with dualPassword on $scheme', ({ format }) => {
+    expect(adviceFor(accountsOf(format, 'web-a', 'web-b'))).toMatch(
+      /^use dualPassword: true.* username: web-a, .* Or .*"name":"PGUSER","value":null/,
+    )
+  })
+
+  test('has the patch and no dualPassword on PostgreSQL', () => {
+    const advice = adviceFor(accountsOf(SERVERS.postgresql.format, 'web-a', 'web-b'))
+    expect(advice).toMatch(/^make it take the user name .*"name":"PGUSER","value":null/)
+    expect(advice).not.toContain('dualPassword')
+  })
+
+  test('has both if the accounts are unknown', () => {
+    const accounts = ['a', 'b'].map((username) => ({ username, isUnknown: true }))
+    expect(adviceFor({ accounts })).toMatch(/^on MySQL and MariaDB, use dualPassword: true.*"value":null/)
   })
 })
 

@@ -295,6 +295,8 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the checks are off', { ...FIXED, spec: { rotation: { request: 1, skipChecks: true } } }, CLAIMS_B],
     ['the user name is fixed, and one account is left', { ...FIXED, ...ONE_REQUESTED }, CLAIMS_A],
     ['the user name is fixed, and the Login moves to two other accounts', { ...FIXED, spec: only('b', 'c'), accounts: [minted('a1', { isListed: false }), unused('b'), unused('c')] }, 'RotationBlocked'],
+    ['the user name is fixed, and both accounts have it', { ...REQUESTED, ...FIXED, accounts: [minted('a1'), unused('b', { username: 'a' })] }, CLAIMS_B],
+    ['the user name is fixed, and the Login moves to two accounts that have it', { ...FIXED, spec: only('b', 'c'), accounts: [minted('a1', { isListed: false }), unused('b', { username: 'a' }), unused('c', { username: 'a' })] }, CLAIMS_B],
     ['nothing reads the Secret', { ...REQUESTED, readers: [] }, CLAIMS_B],
     ['nothing replaces the pods, with two accounts', { ...REQUESTED, ...ON_DELETE }, CLAIMS_B],
     ['nothing replaces the pods, with one account', { ...ONE_REQUESTED, ...ON_DELETE }, 'RotationBlocked', 'OnDelete'],
