@@ -2,6 +2,8 @@
 import { expect, test } from 'vitest'
 import { LOOK_AGAIN_MS } from '../../../src/operator/converge/preparation.ts'
 import type { Endpoint } from '../../../src/operator/database.ts'
+import { codeOf } from '../../support/pages/code.ts'
+import { sized } from '../../support/soak.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, startListener, superuserOf } from './access-kit.ts'
 import { type Account, isAlive, type Kit, sqlIn } from './kit.ts'
 
@@ -9,6 +11,7 @@ export function testPostgresqlAccess(kit: Kit): void {
   testOwner(kit)
   testRoles(kit)
   testGrants(kit)
+  testManual(kit)
   testHostileUsers(kit)
   testHostileOwner(kit)
 }
@@ -44,7 +47,8 @@ function testOwner(kit: Kit): void {
     expect(await actsAs(shop, user)).toBe(app)
   })
 
-  test.each(['LOGIN', 'SUPERUSER', 'CREATEROLE', 'IN ROLE pg_read_all_data', 'IN ROLE mintonce'])(
+  const unfit = ['LOGIN', 'IN ROLE mintonce']
+  test.each(sized({ usual: unfit, full: [...unfit, 'SUPERUSER', 'CREATEROLE', 'IN ROLE pg_read_all_data'] }))(
     "owner acts as DATABASE_owner if the database's owner has %s",
     async (attributes) => {
       const shop = await createShop(kit, await superuserOf(kit))
@@ -279,6 +283,46 @@ function testGrants(kit: Kit): void {
     await kit.asAdmin(`CREATE DATABASE ${shop.sql} OWNER ${shop.name}_owner`)
     await (await shop.enter(owner)).query('CREATE TABLE t (a INT)')
     await shop.apply()
+    expect(await may(await shop.enter(read), 'SELECT * FROM t')).toBe(true)
+  })
+}
+
+function testManual(kit: Kit): void {
+  test('read has the limits that the manual lists', async () => {
+    const shop = await createShop(kit, { createDatabase: true })
+    const [owner, read] = [await shop.add({ access: 'owner' }), await shop.add({ access: 'read' })]
+    await shop.apply()
+    await (await shop.enter(owner)).query(`CREATE TABLE secured AS SELECT 1 AS a;
+      ALTER TABLE secured ENABLE ROW LEVEL SECURITY; SELECT lo_create(4711);
+      CREATE FUNCTION empty() RETURNS void SECURITY DEFINER LANGUAGE sql AS 'DELETE FROM secured';
+      CREATE TABLE hidden (a INT) PARTITION BY LIST (a); CREATE TABLE part PARTITION OF hidden DEFAULT;
+      REVOKE ALL ON hidden FROM ${shop.name}_read`)
+    const session = await shop.enter(read)
+    expect(await session.query('SELECT * FROM secured')).toEqual([])
+    const allowed = ['SELECT empty()', 'SELECT * FROM part']
+    expect(await allowedOf(session, [...allowed, 'SELECT * FROM hidden', 'SELECT lo_get(4711)'])).toEqual(
+      allowed,
+    )
+
+    const other = await existingShop(kit)
+    await other.asApp('CREATE TABLE t (a INT)')
+    await other.shop.add({ access: 'read' })
+    await other.shop.apply()
+    expect(await may(await shop.enter(read, other.shop.name), 'SELECT * FROM t')).toBe(false)
+  })
+
+  test('the least login can take over from a superuser', async () => {
+    const shop = await createShop(kit, { ...(await superuserOf(kit)), createDatabase: true })
+    const owner = await shop.add({ access: 'owner' })
+    await shop.apply()
+    await (await shop.enter(owner)).query('CREATE TABLE t (a INT)')
+    if ((await versionOf(kit)) >= 16) await kit.asAdmin(codeOf('#login-postgresql-upgrade'))
+
+    const { username, password } = kit.server().endpoint
+    const least = shop.open({ username, password })
+    const read = await shop.add({ access: 'read' })
+    await kit.asAdmin(sqlIn((await shop.settle(least))[1]?.message, 'GRANT CONNECT'))
+    await shop.apply(least)
     expect(await may(await shop.enter(read), 'SELECT * FROM t')).toBe(true)
   })
 }

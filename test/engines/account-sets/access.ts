@@ -11,6 +11,7 @@ import { isAlive, type Kit, sqlIn } from './kit.ts'
 export function testAccess(kit: Kit, isImitation: boolean): void {
   describe('access and createDatabase', () => {
     testLevels(kit, isImitation)
+    testWrites(kit)
     testCreation(kit)
     testInterruptions(kit)
     if (kit.isPostgresql) testPostgresqlAccess(kit)
@@ -104,7 +105,9 @@ function testLevels(kit: Kit, isImitation: boolean): void {
     expect(listener.writes).toContainEqual(expect.stringMatching(/^CREATE (ROLE|USER)/))
     expect(listener.writes.filter((sql) => /GRANT |CREATE DATABASE/.test(sql))).toEqual([])
   })
+}
 
+function testWrites(kit: Kit): void {
   test('an idle operator writes nothing, also when it looks again or has just started', async () => {
     const listener = await startListener(kit)
     const shop = await createShop(kit, { ...listener.endpoint, createDatabase: true })
@@ -117,6 +120,20 @@ function testLevels(kit: Kit, isImitation: boolean): void {
     shop.clock.now += LOOK_AGAIN_MS
     await shop.apply()
     await shop.apply(shop.open())
+    expect(listener.writes).toEqual([])
+  })
+
+  test('a level is stored as the fields of 0.3.0 would be, so moving to those writes nothing', async () => {
+    const listener = await startListener(kit)
+    const shop = await createShop(kit, { ...listener.endpoint, createDatabase: true })
+    const [owner, read] = [await shop.add({ access: 'owner' }), await shop.add({ access: 'read' })]
+    await shop.apply()
+    listener.writes.length = 0
+    owner.spec = kit.isPostgresql ? { role: `${shop.name}_owner` } : { privileges: ['ALL'] }
+    read.spec = kit.isPostgresql
+      ? { memberOf: [`${shop.name}_read`] }
+      : { privileges: ['SELECT', 'SHOW VIEW'] }
+    await shop.apply(shop.open({ createDatabase: false }))
     expect(listener.writes).toEqual([])
   })
 }
