@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'
+import { superuserOf } from './access-kit.ts'
 import { type Account, isAlive, type Kit } from './kit.ts'
 
 export function testStoredCode(kit: Kit): void {
@@ -26,7 +27,8 @@ async function expectHeldUp(user: Account, name: string, run: (sql: string) => P
   expect([await user.admits(password), await user.admits('own')]).toEqual([true, false])
 }
 
-function testFunctions({ account, asAdmin }: Kit): void {
+function testFunctions(kit: Kit): void {
+  const { account, asAdmin } = kit
   const asApp = async () => {
     const user = account({ role: 'app' })
     return { user, session: await user.connect(await user.live()) }
@@ -38,7 +40,9 @@ function testFunctions({ account, asAdmin }: Kit): void {
       AS $$ ALTER ROLE CURRENT_USER PASSWORD 'own' $$`)
     await other.session.query('SELECT "a;b"(1)')
     expect(await user.admits('own')).toBe(true)
-    await expectHeldUp(user, 'public."a;b"(integer) in the database "my_app"', other.session.query)
+    const { username, password } = await superuserOf(kit)
+    const administrator = await kit.connect(username, password, { database: 'my_app' })
+    await expectHeldUp(user, 'public."a;b"(integer) in the database "my_app"', administrator.query)
   })
 
   test("the role's functions and the user's plain ones hold up nothing, unless the operator cannot look", async () => {

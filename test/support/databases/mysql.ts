@@ -86,9 +86,16 @@ async function mysqlInstallation(options: MysqlOptions): Promise<Installation> {
     generatesCertificate,
     initialize: (place, all) => place.run(program, [...all, '--skip-log-bin', '--initialize-insecure']),
     async prepare({ asAdmin, port }, password) {
-      const application = 'CREATE DATABASE my_app; CREATE ROLE app; GRANT ALL ON `my\\_app`.* TO app'
+      // In 8.0.22, a role's grant on a name with an escaped wildcard gives its members nothing.
+      const pattern = version === '8.0.22' ? 'my_app' : '`my\\_app`'
+      const application = `CREATE DATABASE my_app; CREATE ROLE app; GRANT ALL ON ${pattern}.* TO app`
       const login = codeOf('#login-mysql', '#login-mysql-admin').replace('CHANGE-ME', password)
-      if (!options.imitatesRds) return void (await asAdmin(`${application}; ${login}`))
+      if (!options.imitatesRds) {
+        // One at a time, as the mysql tool does. With several in one query, 8.0.22 writes the wrong ones to its binary log.
+        const statements = `${application}; ${login}`.split(';').filter((each) => each.trim() !== '')
+        for (const statement of statements) await asAdmin(statement)
+        return undefined
+      }
 
       const master = await imitateRdsForMysql(asAdmin)
       const asMaster = await connectWith({
