@@ -1,7 +1,7 @@
 /** A revoke: lock the user first, with the least statement that can work, and then do the rest. */
 import type { WantedUser } from '../database.ts'
 import type { Change, FoundUser } from '../servers/connection.ts'
-import { Blocked, Outage, Refusal, refusalOf } from '../servers/errors.ts'
+import { Blocked, Outage, PartlyPrepared, Refusal, refusalOf } from '../servers/errors.ts'
 import { type Pass, reread } from './context.ts'
 import { findNewRevoke } from './dual-password.ts'
 import { withMutexIfFree } from './mutex.ts'
@@ -50,17 +50,25 @@ export async function changeDespiteSessions(pass: Pass, username: string, change
     if (refusal === undefined) return
     await trySignal(pass, username)
     const mayPass = refusal instanceof Blocked && refusal.state === 'Pending'
-    if (!mayPass || attempt === ATTEMPTS) throw refusal
+    if (!mayPass || attempt === ATTEMPTS) throw change.do === 'lock' ? notLocked(refusal) : refusal
   }
 }
 
+const notLocked = ({ state, message }: Refusal): Refusal =>
+  new Refusal(state, `The user is not locked, so its password still works. ${message}`)
+
 /** A missing right is reported later, when every revoked user is locked. */
 async function trySignal(pass: Pass, username: string): Promise<void> {
+  if (await maySignal(pass)) await refusalOf(signalSessions(pass.primary, username))
+}
+
+async function maySignal(pass: Pass): Promise<boolean> {
   try {
-    if ((await pass.checkLogin()).endsSessions) await signalSessions(pass.primary, username)
+    return (await pass.checkLogin()).endsSessions
   } catch (error) {
     const lacksRight = error instanceof Outage && error.reason === 'NotPrepared'
     if (!lacksRight && !(error instanceof Refusal)) throw error
+    return error instanceof PartlyPrepared
   }
 }
 

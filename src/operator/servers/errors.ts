@@ -37,6 +37,9 @@ export class Outage extends Error {
 /** The login may not have another connection. */
 export class LoginLimit extends Outage {}
 
+/** The login lacks a right that a revoke needs, but it can safely end the sessions that it sees. */
+export class PartlyPrepared extends Outage {}
+
 /** Waits for the work, and returns its refusal if there is one. Any other error passes. */
 export async function refusalOf(work: Promise<unknown>): Promise<Refusal | undefined> {
   try {
@@ -59,8 +62,10 @@ export function nameOf({ host, port, address = host }: HostAndPort): string {
 export const readOnly = (host: HostAndPort, why: string): Outage =>
   new Outage('ReadOnly', `The server ${nameOf(host)} is read-only. ${why}`)
 
-export const notPrepared = (host: HostAndPort, what: string): Outage =>
-  new Outage('NotPrepared', `The server ${nameOf(host)} is not prepared (see ${LOGIN_PAGE}). ${what}`)
+export function notPrepared(host: HostAndPort, what: string, { endsSessions = false } = {}): Outage {
+  const message = `The server ${nameOf(host)} is not prepared (see ${LOGIN_PAGE}). ${what}`
+  return endsSessions ? new PartlyPrepared('NotPrepared', message) : new Outage('NotPrepared', message)
+}
 
 export const cannotEndSessions = (host: HostAndPort, grant: string): Outage =>
   notPrepared(
@@ -90,7 +95,8 @@ export function connectionFailed(host: HostAndPort, error: unknown, said: string
     const why = said.replace(/; if the root CA is installed locally.*/, '')
     return new Outage('CertificateRefused', `TLS with the server ${server} failed: ${why}. ${advice}`)
   }
-  const advice = 'Check server.host, that the server runs, and that the operator may connect to it.'
+  const advice =
+    'Check the host, the port and the engine, that the server runs, and that the operator may connect to it.'
   return new Outage('Unreachable', `The server ${server} cannot be reached: ${said || code}. ${advice}`)
 }
 
@@ -102,7 +108,7 @@ export async function inTime<T>(host: HostAndPort, milliseconds: number, work: P
   } catch (error) {
     if (!limit.signal.aborted) throw error
     const silence = `The server ${nameOf(host)} did not answer within ${milliseconds / 1000} seconds.`
-    throw new Outage('TimedOut', `${silence} Check its load, and the network policies on the way.`)
+    throw new Outage('TimedOut', `${silence} Check its load, the port, and the network policies on the way.`)
   } finally {
     limit.end()
   }

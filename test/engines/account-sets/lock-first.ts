@@ -9,6 +9,7 @@ import { startProxy } from './proxy.ts'
 
 export function testLockFirst(kit: Kit): void {
   testChangedUsers(kit)
+  testMissingRight(kit)
   testSilence(kit)
 }
 
@@ -41,7 +42,9 @@ function testChangedUsers({ account, asAdmin, engine, isPostgresql }: Kit): void
     await asAdmin(isPostgresql ? `ALTER ROLE ${user.sql} SUPERUSER` : `GRANT ALL ON *.* TO ${user.sql}`)
     user.revoke()
     const said = { postgresql: 'Only a superuser', mysql: 'lock it by hand', mariadb: 'is locked' }[engine]
-    expect(await user.settle()).toMatchObject(failed(said))
+    const result = await user.settle()
+    expect(result).toMatchObject(failed(said))
+    expect(result.message?.includes('its password still works')).toBe(engine !== 'mariadb')
     expect(await user.admits(password)).toBe(engine !== 'mariadb')
   })
 
@@ -55,6 +58,29 @@ function testChangedUsers({ account, asAdmin, engine, isPostgresql }: Kit): void
     expect(await user.settle()).toMatchObject(failed('is locked, but it also exists at another host'))
     expect([await user.admits(password), await isAlive(session)]).toEqual([false, false])
     expect(await user.admits('local', { usesSocket: true })).toBe(true)
+  })
+}
+
+function testMissingRight({ account, engine, forThisTest, isPostgresql, open }: Kit): void {
+  // In the imitation of RDS, the login ends sessions with a procedure, which the operator uses only after a full check.
+  if (engine === 'mysql') return
+  test('a login that lacks another right still ends the sessions of a revoked user', async () => {
+    const user = account()
+    const password = await user.live()
+    const session = await user.connect(password)
+    user.revoke()
+    if (isPostgresql)
+      await forThisTest('REVOKE pg_read_all_stats FROM pg_monitor', 'GRANT pg_read_all_stats TO pg_monitor')
+    else
+      await forThisTest(
+        'REVOKE UPDATE ON mintonce.users FROM mintonce',
+        'GRANT UPDATE ON mintonce.users TO mintonce',
+      )
+    expect(await open().converge(OWNER, [user.wanted()])).toMatchObject({
+      problem: { reason: 'NotPrepared' },
+    })
+    expect(await user.admits(password)).toBe(false)
+    await eventually('the session has ended', async () => !(await isAlive(session)))
   })
 }
 

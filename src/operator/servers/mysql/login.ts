@@ -51,7 +51,7 @@ async function checkLogin(server: Server, held: readonly string[]): Promise<Powe
 
   const setup = mayKill && !has('SUPER') ? await dialect.findMissingSetup?.(query, login.account) : undefined
   if (setup !== undefined) throw notPrepared(host, setup)
-  await checkTables(server)
+  await checkTables(server, mayKill)
   return { endsSessions, killProcedure }
 }
 
@@ -71,13 +71,13 @@ async function findKillProcedure({ query }: Server): Promise<string | undefined>
   return undefined
 }
 
-async function checkTables(server: Server): Promise<void> {
+async function checkTables(server: Server, endsSessions: boolean): Promise<void> {
   const { query, host, login } = server
   async function probe(advice: string, read: () => Promise<unknown>): Promise<void> {
     try {
       await read()
     } catch (error) {
-      if (error instanceof Refusal) throw notPrepared(host, `${error.message} ${advice}`)
+      if (error instanceof Refusal) throw notPrepared(host, `${error.message} ${advice}`, { endsSessions })
       // A replica needs to write no note.
       if (!(error instanceof Outage && error.reason === 'ReadOnly')) throw error
     }
@@ -85,7 +85,7 @@ async function checkTables(server: Server): Promise<void> {
   await probe(`Run: GRANT SELECT ON mysql.* TO ${login.account};`, () =>
     query('SELECT 1 FROM mysql.db LIMIT 0'),
   )
-  const forNotes = `Create that table, and run: GRANT SELECT, INSERT, UPDATE ON mintonce.users TO ${login.account};`
+  const forNotes = `Create that table if it is missing, and run: GRANT SELECT, INSERT, UPDATE ON mintonce.users TO ${login.account};`
   await probe(forNotes, () =>
     withNotesTable(server, () => query('SELECT username, note FROM mintonce.users LIMIT 0')),
   )

@@ -59,7 +59,7 @@ export async function checkLogin(query: Query, login: Login, endpoint: Endpoint,
   if (!seesSessions) advice.push(`GRANT pg_read_all_stats TO ${name};`)
   if (!createsRoles) advice.push(`ALTER ROLE ${name} CREATEROLE;`)
   if (!seesSessions) advice.push(OR_MONITOR)
-  throw notPrepared(host, advice.join(' '))
+  throw notPrepared(host, advice.join(' '), { endsSessions })
 }
 
 /** With these options, the login can manage the roles, but does not have their rights. */
