@@ -11,21 +11,13 @@ spec:
   smartShutdownTimeout: 10 # the operator stays connected, and would delay each shutdown by three minutes
   bootstrap:
     initdb:
-      database: app
       # The login of mintonce's operator. CloudNativePG generates its password, in the Secret billing-app.
       # Never list it in managed.roles: CloudNativePG would take away its right to revoke.
       owner: mintonce
-      postInitApplicationSQL:
-        # The role app takes the database over. The role app_read can read the tables that app creates.
-        - CREATE ROLE app
-        - ALTER DATABASE app OWNER TO app
-        - CREATE ROLE app_read
-        - ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT USAGE ON SCHEMAS TO app_read
-        - ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT SELECT ON TABLES TO app_read
-        # The operator can manage users, and give them these two roles.
-        - ALTER ROLE mintonce CREATEROLE
+      database: mintonce # CloudNativePG always creates one database. This one stays empty
+      postInitApplicationSQL: # the login gets what it needs, and is not a superuser
+        - ALTER ROLE mintonce CREATEROLE CREATEDB
         - GRANT pg_signal_backend, pg_read_all_stats TO mintonce
-        - GRANT app, app_read TO mintonce WITH ADMIN TRUE, INHERIT FALSE, SET FALSE
   managed:
     services:
       additional:
@@ -47,14 +39,17 @@ spec:
     host: billing-rw
     replicas: [billing-instances]
     database: app
+    createDatabase: true
     tls:
       caSecret: billing-ca # CloudNativePG makes it
+    clientTLS:
+      mode: verify-full # applications and people get that CA too
   accounts:
     - name: web
-      role: app
+      access: owner
       deliverTo: shop/billing
     - name: jane
-      memberOf: [app_read]
+      access: read
       maxTTL: 1h
 ---
 apiVersion: delivery.credentials.cozystack.io/v1alpha1
@@ -66,3 +61,5 @@ spec:
   credentials:
     namespace: db
     names: [billing.web-a, billing.web-b]
+  secret:
+    caFile: /etc/database/ca.crt # where the application mounts the Secret's key ca.crt

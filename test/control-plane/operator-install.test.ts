@@ -136,6 +136,7 @@ test.each([
   'mysql',
   'mariadb',
   'empty-postgresql/orders',
+  'empty-mariadb/users',
   'cloudnative-pg-18',
 ])('the API server accepts the AccountSet in the example %s', async (name) => {
   const objects = await readObjects(`examples/account-sets/${name}.yaml`)

@@ -1,11 +1,11 @@
-# A PostgreSQL server without any operator. It stands for yours: one pod, no backups. See docs/account-sets.md.
+# An empty PostgreSQL server, from the official image. It stands for yours: one pod, no backups. See docs/account-sets.md.
 apiVersion: v1
 kind: Namespace
 metadata:
   name: db
 ---
-# The password of the operator's login is minted too, so that no manifest holds one. This account and this Login make
-# the Secret orders-admin. The server and the operator both wait for it.
+# This account and this Login make the Secret orders-admin with a random password, so that no manifest holds one. You
+# can create that Secret in any other way. Do not rotate it: the image reads the password only at its first start.
 apiVersion: v1
 kind: Secret
 type: Opaque
@@ -17,9 +17,8 @@ metadata:
   annotations:
     credentials.cozystack.io/format: sha512-crypt # nothing reads this hash
     credentials.cozystack.io/deliver-to: db/orders-admin
-    credentials.cozystack.io/address: postgresql://orders.db.svc:5432/app
 stringData:
-  username: mintonce
+  username: postgres
 ---
 apiVersion: delivery.credentials.cozystack.io/v1alpha1
 kind: Login
@@ -30,47 +29,6 @@ spec:
   credentials:
     names: [orders-admin]
   settleSeconds: 0 # the server takes the password from the Login's Secret, so there is nothing to wait for
----
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: orders-start
-  namespace: db
-data:
-  # The database, the role that owns it, a role for readers, and the least login of docs/account-sets-login.md.
-  # One statement on each line.
-  first-start.sql: |
-    CREATE ROLE app NOLOGIN;
-    CREATE ROLE app_read NOLOGIN;
-    CREATE DATABASE app OWNER app;
-    CREATE ROLE mintonce LOGIN CREATEROLE;
-    GRANT pg_signal_backend, pg_read_all_stats TO mintonce;
-    GRANT app, app_read TO mintonce WITH ADMIN OPTION;
-  # Runs in the database app. The role app_read can then read all that app creates there, and nothing in other databases.
-  readers.sql: |
-    ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT USAGE ON SCHEMAS TO app_read;
-    ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT SELECT ON TABLES TO app_read;
-  start.sh: |
-    set -eu
-    run_sql() { postgres --single -D "$1" -c exit_on_error=on -c log_min_error_statement=panic "$2" >/dev/null; }
-
-    # The folder gets its name last, so that an interrupted first start begins again.
-    if [ ! -d "$PGDATA" ]; then
-      rm -rf "$PGDATA.new"
-      # The superuser has no password. Use it with: kubectl exec orders-0 -- psql -U postgres
-      initdb -D "$PGDATA.new" -U postgres --auth-local=trust --auth-host=scram-sha-256
-      echo 'hostssl all all all scram-sha-256' >> "$PGDATA.new/pg_hba.conf"
-      run_sql "$PGDATA.new" postgres < /start/first-start.sql
-      run_sql "$PGDATA.new" app < /start/readers.sql
-      mv "$PGDATA.new" "$PGDATA"
-    fi
-    chmod 700 "$PGDATA"
-    echo "ALTER ROLE mintonce PASSWORD '$ADMIN_PASSWORD'" | run_sql "$PGDATA" postgres
-
-    # Clients cannot verify this certificate. In production, mount one from your CA.
-    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=orders -days 3650 \
-      -keyout /tmp/tls.key -out /tmp/tls.crt
-    exec postgres -c listen_addresses='*' -c ssl=on -c ssl_key_file=/tmp/tls.key -c ssl_cert_file=/tmp/tls.crt
 ---
 apiVersion: v1
 kind: Service
@@ -90,7 +48,7 @@ metadata:
   namespace: db
 spec:
   serviceName: orders
-  podManagementPolicy: Parallel # so that a new admin password also replaces an unready pod
+  podManagementPolicy: Parallel # so that a change also replaces an unready pod
   selector:
     matchLabels: { app: orders }
   template:
@@ -100,28 +58,27 @@ spec:
       securityContext: { runAsUser: 999, runAsGroup: 999, fsGroup: 999 } # the image's user postgres
       containers:
         - name: postgres
-          image: docker.io/library/postgres:15
-          command: [sh, /start/start.sh]
+          image: docker.io/library/postgres:18
+          # Clients cannot verify this certificate. In production, mount one from your CA.
+          command: [sh, -ec]
+          args:
+            - |
+              openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=orders -days 3650 \
+                -keyout /tmp/tls.key -out /tmp/tls.crt
+              exec docker-entrypoint.sh postgres -c ssl=on -c ssl_key_file=/tmp/tls.key -c ssl_cert_file=/tmp/tls.crt
           env:
-            - name: PGDATA
-              value: /data/postgresql
-            - name: ADMIN_PASSWORD
+            - name: POSTGRES_PASSWORD
               valueFrom:
                 secretKeyRef: { name: orders-admin, key: password }
+            # Without this, the server asks no password of a client that comes through a forwarded port.
+            - name: POSTGRES_INITDB_ARGS
+              value: --auth-host=scram-sha-256
           readinessProbe:
-            exec: { command: [pg_isready, -U, postgres] }
+            exec: { command: [pg_isready, -h, 127.0.0.1] }
             periodSeconds: 2
             timeoutSeconds: 5
-          lifecycle:
-            preStop: # after SIGTERM, PostgreSQL would wait for its clients to leave
-              exec: { command: [pg_ctl, stop, --mode=fast] }
           volumeMounts:
-            - { name: data, mountPath: /data }
-            - { name: start, mountPath: /start }
-            - { name: socket, mountPath: /var/run/postgresql }
-      volumes:
-        - { name: start, configMap: { name: orders-start } }
-        - { name: socket, emptyDir: {} }
+            - { name: data, mountPath: /var/lib/postgresql }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

@@ -1,18 +1,18 @@
 apiVersion: delivery.credentials.cozystack.io/v1alpha1
 kind: AccountSet
-metadata:
-  name: orders
-  namespace: db
+metadata: { name: orders, namespace: db }
 spec:
   server:
     engine: postgresql
-    adminSecret: orders-admin # the operator's login, and the server's address
-    tls:
-      mode: require # the example's certificate is self-signed
+    host: orders
+    adminSecret: orders-admin # the Secret from which the server takes its superuser's password
+    database: app
+    createDatabase: true
+    tls: { mode: require } # the example's certificate is self-signed
   accounts:
     - name: web # an application: orders.web-a and orders.web-b take turns
-      role: app
+      access: owner
       deliverTo: shop/orders
     - name: jane # a person: orders.jane
-      memberOf: [app_read]
+      access: read
       maxTTL: 1h

@@ -30,7 +30,7 @@ spec:
       containers:
         # Stands for your application: it logs in twice a second, and also while its pod is stopping.
         - name: orders
-          image: docker.io/library/postgres:15
+          image: docker.io/library/postgres:18
           command: [sh, -c]
           args:
             - while :; do psql "$DATABASE_URL" -Atc "select session_user, user" && touch /tmp/ready; sleep 0.5; done

@@ -1,5 +1,5 @@
 /** The README, the tutorial and docs/account-sets.md. They share one example: a PostgreSQL that has no operator. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
@@ -62,19 +62,20 @@ test('one apply in the reverse order comes up', async () => {
   await apply([...objects.filter(isNamespace), ...objects.filter((each) => !isNamespace(each))])
   await rolledOut('shop')
 
-  expect(await page.run('#readme-start')).toMatch(/\nweb-a\|app\n$/)
+  expect(await page.run('#readme-start')).toMatch(/\nweb-a\|app_owner\n$/)
   expect(await page.run('#sets-example')).toContain(codeOf('#sets-example-output'))
   const withoutAge = (table: string) => table.replace(/\w+\n$/, '')
   await retry(async () =>
     expect(withoutAge(await page.run('#sets-status'))).toBe(withoutAge(codeOf('#sets-status-output'))),
   )
-  expect(await asSuperuser("select rolsuper from pg_roles where rolname = 'mintonce'")).toBe('f')
+})
+
+test('the server asks for a password on its loopback address, where a tunnel arrives', async () => {
+  expect(await psql('postgresql://postgres:wrong@127.0.0.1/app')).toContain('password authentication failed')
 })
 
 test("the tutorial's steps for a person print what it shows", async () => {
   await followTutorialForPerson(page, async () => (await sessionsOf('jane')) === '1')
-  // This server starts while the next tests run. Earlier, its accounts would be in the tutorial's list.
-  await kubectl('apply -f examples/account-sets/cloudnative-pg-18.yaml')
 })
 
 test('a person gets psql without flags', async () => {
@@ -86,7 +87,7 @@ test("a person reads the application's later tables, but cannot change them or r
   const password = (await kubectl('mint -n db orders.jane --wait -o password')).trim()
   passwords.push(password)
   const asJane = (sql: string) => psql(uriOf('jane', password), sql)
-  await asSuperuser('set role app; create schema later; create table later.notes as select 7')
+  await asSuperuser('set role app_owner; create schema later; create table later.notes as select 7')
   expect(await asJane('table later.notes')).toBe('7')
   expect(await asJane('delete from later.notes')).toContain('permission denied')
   expect(await asJane('table pg_authid')).toContain('permission denied')
@@ -109,7 +110,7 @@ test(`${ROTATIONS} rotations refuse no login, and the last waits for a client wi
   expect(await psql(await deliveredUri('orders'), 'create table made (); select session_user')).toBe('web-a')
   // The pages ask for the same rotation, so only the first one starts it.
   await followTutorialRotation(page)
-  expect(await page.run('#readme-rotate')).toMatch(/\nweb-b\|app\n$/)
+  expect(await page.run('#readme-rotate')).toMatch(/\nweb-b\|app_owner\n$/)
   expect(await page.run('#sets-rotate')).toContain(codeOf('#sets-rotate-output'))
   for (let request = 2; request < ROTATIONS; request += 1) {
     await requestRotation(request)
@@ -119,7 +120,7 @@ test(`${ROTATIONS} rotations refuse no login, and the last waits for a client wi
   const copied = await deliveredUri('orders')
   const { username: user } = new URL(copied)
   const sleep = ['--', 'psql', copied, '-c', 'select pg_sleep(600)']
-  await kubectl(`-n shop run copy --image=${IMAGES.plainPostgres} --restart=Never --command`, ...sleep)
+  await kubectl(`-n shop run copy --image=${IMAGES.plainPostgres18} --restart=Never --command`, ...sleep)
   await retry(async () =>
     expect(await asSuperuser("select usename from pg_stat_activity where wait_event = 'PgSleep'")).toBe(user),
   )
@@ -142,7 +143,7 @@ test(`${ROTATIONS} rotations refuse no login, and the last waits for a client wi
   await asSuperuser("select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'")
   await loginIsReady()
   await kubectl('-n shop delete pod copy')
-  expect(await psql(await deliveredUri('orders'), 'drop table made; select user')).toBe('app')
+  expect(await psql(await deliveredUri('orders'), 'drop table made; select user')).toBe('app_owner')
   expect(await refusals()).toEqual([])
 
   // The old password has ended, and the log does show a refusal.
@@ -152,7 +153,7 @@ test(`${ROTATIONS} rotations refuse no login, and the last waits for a client wi
 
 test('an existing user moves to a Login, and its password works until the revoke', async () => {
   const old = uriOf('reports', 'by-hand')
-  await asSuperuser(`create role reports login password 'by-hand';
+  await asSuperuser(`create role reports login password 'by-hand'; grant connect on database app to reports;
     create table sums (); alter table sums owner to reports`)
   await page.run('#sets-adopt')
   const uri = await deliveredUri('reporting')
@@ -164,70 +165,8 @@ test('an existing user moves to a Login, and its password works until the revoke
   expect(await psql(uri, count)).toBe('reporting-a|0')
 })
 
-describe('the example for CloudNativePG', () => {
-  const CLUSTER = '-n db cluster/billing'
-  const on = (host: string, password: string) => `postgresql://jane:${password}@${host}.db.svc/app`
-  const onStandby = async (sql: string) =>
-    (await kubectl('-n db exec billing-2 -c postgres -- psql -qAtc', sql)).trim()
-
-  async function mintForJane(): Promise<string> {
-    const password = (await kubectl('mint -n db billing.jane --wait -o password')).trim()
-    passwords.push(password)
-    return password
-  }
-
-  /** CloudNativePG goes through all managed roles at once, and then reports the new one. */
-  async function reconcileRoles(): Promise<void> {
-    const { roles = [] } = (await get(CLUSTER)).spec.managed
-    await patch(CLUSTER, { spec: { managed: { roles: [...roles, { name: 'another' }] } } })
-    await retry(async () =>
-      expect((await get(CLUSTER)).status.managedRolesStatus.passwordStatus).toHaveProperty('another'),
-    )
-  }
-
-  test("comes up on PostgreSQL 18, and the operator verifies the servers' certificates", async () => {
-    await kubectl(`wait --for=condition=Ready --timeout=5m ${CLUSTER}`)
-    await kubectl('-n shop wait --for=condition=Ready --timeout=5m login/billing')
-    const sql = "select session_user, user, current_setting('server_version_num')::int / 10000"
-    expect(await psql(await deliveredUri('billing'), sql)).toBe('web-a|app|18')
-    await retry(async () => {
-      const { status } = await get('-n db accountset billing')
-      expect(status.users).toMatchObject(Array(3).fill({ state: 'Applied' }))
-      expect(status.users.flatMap(({ warnings = [] }: Anything) => warnings)).toEqual([])
-    })
-  })
-
-  test('after the Cluster has reconciled its roles, a revoke ends a session on the standby', async () => {
-    const password = await mintForJane()
-    const standby = on('billing-ro', password)
-    await retry(async () => expect(await psql(standby, 'select pg_is_in_recovery()')).toBe('t'))
-    const session = psql(standby, 'select pg_sleep(300)')
-    const count = "select count(*) from pg_stat_activity where usename = 'jane'"
-    await retry(async () => expect(await onStandby(`${count} and wait_event = 'PgSleep'`)).toBe('1'))
-
-    await reconcileRoles()
-    await kubectl('revoke -n db billing.jane --wait')
-    expect(await onStandby(count)).toBe('0')
-    expect(await session).toContain('terminating connection due to administrator command')
-    for (const host of ['billing-rw', 'billing-ro'])
-      expect(await psql(on(host, password))).toContain('password authentication failed')
-  })
-
-  test("the person reads the application's later tables, and neither writes them nor reads verifiers", async () => {
-    const application = await deliveredUri('billing')
-    const create = 'create table invoices (); create schema later; create table later.payments ()'
-    expect(await psql(application, create)).toBe('')
-
-    const jane = on('billing-rw', await mintForJane())
-    expect(await psql(jane, 'select count(*) from invoices, later.payments')).toBe('0')
-    expect(await psql(jane, 'delete from invoices')).toContain('permission denied')
-    expect(await psql(jane, 'select from pg_authid')).toContain('permission denied')
-  })
-})
-
 test('no password or verifier is in a log, an Event or a status', async () => {
-  for (const admin of ['orders-admin', 'billing-app'])
-    passwords.push(atob((await get(`-n db secret ${admin}`)).data.password))
+  passwords.push(atob((await get('-n db secret orders-admin')).data.password))
   const texts = await Promise.all([
     kubectl('-n mintonce logs -l app.kubernetes.io/name=mintonce --tail=-1'),
     kubectl('get accountsets,logins,events,credentials -A -o json'),

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, globSync } from 'node:fs'
 import { chmod, cp, glob, mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { getCACertificates } from 'node:tls'
@@ -7,7 +7,7 @@ import { succeed } from '../processes/command.ts'
 import { ROOT } from '../root.ts'
 import { cachedFolder, removeAbandoned, removeStale, report } from '../tools/cache.ts'
 import { fromCondaForge, listCondaFiles } from '../tools/conda.ts'
-import { fromDebian } from '../tools/debian.ts'
+import { fromDebian, listWithDependencies, unpackFromDebian } from '../tools/debian.ts'
 import { goTools } from '../tools/go.ts'
 import { buildInputs } from '../tools/own-build.ts'
 import { installed } from '../tools/programs.ts'
@@ -22,7 +22,7 @@ export const IMAGES = {
   /** Lacks the public image's entry point, so a pod must bring its own command. */
   plainPostgres: 'docker.io/library/postgres:15',
   postgres18: 'ghcr.io/cloudnative-pg/postgresql:18-minimal-trixie',
-  /** The same image. It has no entry point either, and only a few of the shell's tools. */
+  /** The same image. It has only a few of the shell's tools, and a stand-in for `docker-entrypoint.sh`. */
   plainPostgres18: 'docker.io/library/postgres:18',
   /** CloudNativePG's default for a Pooler. Holds Debian's 1.24. */
   pgbouncer: 'ghcr.io/cloudnative-pg/pgbouncer:1.25.1',
@@ -32,6 +32,10 @@ export const IMAGES = {
   /** Holds Debian's 18.16. */
   clickhouse: 'docker.io/clickhouse/clickhouse-server:25.8',
   valkey: 'docker.io/valkey/valkey:9.1',
+  /** Holds Debian's 6.1, behind PHP's own web server. */
+  wordpress: 'docker.io/library/wordpress:7',
+  /** The application in the folder `django`. */
+  django: 'dev.local/django:1',
   cloudNativePg: 'ghcr.io/cloudnative-pg/cloudnative-pg:1.30.0',
   helmController: 'ghcr.io/fluxcd/helm-controller:v1.4.0',
   mariadbOperator: 'ghcr.io/mariadb-operator/mariadb-operator:0.38.1',
@@ -56,6 +60,7 @@ export async function buildImages(): Promise<readonly Archive[]> {
   const base = await debian()
   const archives = [base, await mintonce(base), await traefik(), await clickhouse(), await valkey()]
   archives.push(await postgres18(), await pgbouncer(), await released(base))
+  archives.push(await wordpress(), await django())
   const knative = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
   const programs: readonly (readonly [image: string, module: string, tool: string, ...paths: string[]])[] = [
     [IMAGES.pause, 'small', 'pause'],
@@ -159,15 +164,20 @@ async function postgres18(): Promise<Archive> {
   const ofClients = 'psql pg_isready pg_dump pg_dumpall pg_restore openssl'
   const programs = [
     ...`${ofServer} ${ofClients}`.split(' ').map((name) => join(prefix, 'bin', name)),
-    ...['sh', 'cat', 'chmod', 'mkdir', 'mv', 'rm', 'sleep'].map((name) => join('/bin', name)),
+    ...['sh', 'cat', 'chmod', 'mkdir', 'mv', 'rm', 'sleep', 'test', 'touch'].map((name) =>
+      join('/bin', name),
+    ),
   ]
-  const files: Record<string, string> = { '/etc/passwd': join(import.meta.dirname, 'postgres.passwd') }
+  const files: Record<string, string> = {
+    '/etc/passwd': join(import.meta.dirname, 'postgres.passwd'),
+    '/bin/docker-entrypoint.sh': join(import.meta.dirname, 'postgres-entrypoint.sh'),
+  }
   // The paths of modules and data are compiled in, so they stay the same. In the image, every user can read them.
   for (const name of ['postgresql', 'libpq', 'tzdata', 'openssl']) {
     const needed = (await listCondaFiles(prefix, name)).filter((path) => MODULE_OR_DATA.test(path))
     for (const path of needed) files[join(prefix, path)] = join(prefix, path)
   }
-  return withLibraries([IMAGES.postgres18, IMAGES.plainPostgres18], programs, files, [])
+  return withLibraries([IMAGES.postgres18, IMAGES.plainPostgres18], programs, files, ['STOPSIGNAL SIGINT'])
 }
 
 /** From Debian 13, because Debian 12's PgBouncer does not know `auth_dbname`, which CloudNativePG sets. */
@@ -186,6 +196,72 @@ const pgbouncer = (): Promise<Archive> =>
     await cp(join(root, 'usr/sbin/pgbouncer'), join(root, 'usr/bin/pgbouncer'))
     await writeFile(join(root, 'etc/passwd'), 'pgbouncer:x:998:996::/:/bin/false\n')
     await writeFile(join(dirname(root), 'Containerfile'), 'FROM scratch\nCOPY root /')
+    return [dirname(root)]
+  })
+
+function wordpress(): Promise<Archive> {
+  const folder = join(import.meta.dirname, 'wordpress')
+  const files = {
+    '/usr/share/wordpress/wp-config.php': join(folder, 'wp-config.php'),
+    '/etc/php.ini': join(folder, 'php.ini'),
+  }
+  const packages = {
+    withDependencies: ['php-cli', 'php-mysql'],
+    alone: ['wordpress', 'wordpress-theme-twentytwentythree'],
+  }
+  return ofPackages(IMAGES.wordpress, packages, files, [
+    // The installer sends requests to its own site.
+    'ENV PHP_CLI_SERVER_WORKERS=3',
+    'CMD ["/usr/bin/php.default", "-c", "/etc/php.ini", "-S", "0.0.0.0:80", "-t", "/usr/share/wordpress"]',
+  ])
+}
+
+function django(): Promise<Archive> {
+  const folder = join(import.meta.dirname, 'django')
+  const files = Object.fromEntries(
+    globSync('**/*.py', { cwd: folder })
+      .sort()
+      .map((name) => [join('/app', name), join(folder, name)]),
+  )
+  const withDependencies = [
+    'python3-django',
+    'python3-psycopg2',
+    'python3-dj-database-url',
+    'python3-gunicorn',
+  ]
+  return ofPackages(IMAGES.django, { withDependencies, alone: [] }, files, [
+    'WORKDIR /app',
+    'ENV PATH=/usr/bin DJANGO_SETTINGS_MODULE=settings',
+  ])
+}
+
+/** Only an installation needs these packages. */
+const INSTALLERS = /^(debconf|dpkg|tar|ucf|psmisc|sensible-utils|perl.*|libmagic.*)$/
+
+/** No test reads these files. */
+const UNREAD =
+  'usr/{share/{doc,man,locale},lib/*/gconv,lib/python3/dist-packages/django/**/locale/*/LC_MESSAGES}'
+
+/** An image of unpacked Debian packages. None of their scripts runs, and there is no shell. */
+const ofPackages = (
+  image: string,
+  packages: { readonly withDependencies: readonly string[]; readonly alone: readonly string[] },
+  files: Readonly<Record<string, string>>,
+  instructions: readonly string[],
+): Promise<Archive> =>
+  build([image], Object.values(files), async (scratch) => {
+    const root = join(scratch, 'context/root')
+    await mkdir(join(root, 'tmp'), { recursive: true })
+    const needed = (await listWithDependencies(packages.withDependencies)).filter(
+      (name) => !INSTALLERS.test(name),
+    )
+    await unpackFromDebian([...needed, ...packages.alone], root)
+    for (const path of globSync(UNREAD, { cwd: root })) await rm(join(root, path), { recursive: true })
+    for (const [to, from] of Object.entries(files)) await cp(from, join(root, to))
+    await writeFile(
+      join(dirname(root), 'Containerfile'),
+      ['FROM scratch', 'COPY root /', ...instructions].join('\n'),
+    )
     return [dirname(root)]
   })
 

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { fromDebian } from '../tools/debian.ts'
+import { fromDebian, unpackedFromDebian } from '../tools/debian.ts'
 import { controlPlanePrograms, installed, program } from '../tools/programs.ts'
 import { watchClients } from '../tools/watch-clients.ts'
 import { type Archive, buildImages } from './images.ts'
@@ -18,5 +18,6 @@ export async function prepareNode(): Promise<readonly Archive[]> {
     await program(name)
   await downloadManifests()
   await watchClients()
+  await unpackedFromDebian('mariadb-client')
   return buildImages()
 }

@@ -1,4 +1,4 @@
-import { existsSync, rmSync } from 'node:fs'
+import { existsSync, globSync, rmSync } from 'node:fs'
 import { readdir, rm, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { succeed } from '../processes/command.ts'
@@ -106,17 +106,38 @@ export async function fromDebian(packages: readonly string[]): Promise<void> {
 
 /** Unpacks a Debian package into the cache, once, and returns the folder. Installing it would change `/etc` and add a service. */
 export const unpackedFromDebian = (name: string): Promise<string> =>
-  cachedFolder(`debian-${name}`, [], async (folder) => {
-    const download = () => succeed('apt-get', ['-qq', 'download', name], { cwd: folder })
-    // A new machine has no package lists, or old ones.
-    await download().catch(async () => {
-      await withLock('debian', () => succeed('apt-get', ['-qq', 'update']))
-      await download()
-    })
-    const [file = ''] = await readdir(folder)
+  cachedFolder(`debian-${name}`, [], (folder) => unpackFromDebian([name], folder))
+
+/** Unpacks packages into an existing folder, without their dependencies. */
+export async function unpackFromDebian(packages: readonly string[], folder: string): Promise<void> {
+  await aptGet(['download', ...packages], folder)
+  for (const file of globSync('*.deb', { cwd: folder })) {
     await succeed('dpkg-deb', ['--extract', file, '.'], { cwd: folder })
     await rm(join(folder, file))
+  }
+}
+
+/** The packages that apt would install for these on an empty system. */
+export async function listWithDependencies(packages: readonly string[]): Promise<readonly string[]> {
+  const onEmptySystem = ['-o', 'Dir::State::status=/dev/null', '-o', 'Dir::Cache::pkgcache=']
+  const plan = await aptGet([
+    ...onEmptySystem,
+    'install',
+    '--simulate',
+    '--no-install-recommends',
+    ...packages,
+  ])
+  return plan.match(/(?<=^Inst )\S+/gm) ?? []
+}
+
+/** A new machine has no package lists, or old ones. So after a failure, this updates them and tries again. */
+function aptGet(args: readonly string[], cwd = process.cwd()): Promise<string> {
+  const run = () => succeed('apt-get', ['-qq', ...args], { cwd })
+  return run().catch(async () => {
+    await withLock('debian', () => succeed('apt-get', ['-qq', 'update']))
+    return run()
   })
+}
 
 const POLICY = '/usr/sbin/policy-rc.d'
 

@@ -23,6 +23,7 @@ describe('the examples', () => {
   test.each([
     [['empty-postgresql/database', 'empty-postgresql/orders', 'empty-postgresql/shop'], 4],
     [['empty-postgresql/shop'], 1],
+    [['empty-mariadb/database', 'empty-mariadb/users', 'empty-mariadb/wordpress'], 4],
     [['cloudnative-pg-18'], 2],
     [['mysql'], 2],
     [['mariadb'], 2],
@@ -52,12 +53,13 @@ describe('check', () => {
     )
   })
 
-  /** The parts of the example that a row can change. */
+  /** The parts of the example that a row can change. `web` gets a `role`, because `access` excludes fields that rows set. */
   function copyExample() {
     const objects: Anything[] = structuredClone([...EXAMPLE])
     const find = (kind: string) => objects.findLast((each) => each.kind === kind)
     const accountSet = find('AccountSet')
     const { server, accounts } = accountSet.spec
+    accounts[0] = { name: 'web', role: 'app', deliverTo: 'shop/orders' }
     const { credentials } = find('Login').spec
     const [{ valueFrom }] = find('Deployment').spec.template.spec.containers[0].env
     return {
@@ -274,7 +276,7 @@ describe('doctor', () => {
     ],
     [
       'an account has no role',
-      (cluster) => delete accountSet(cluster).spec.accounts[0].role,
+      (cluster) => delete accountSet(cluster).spec.accounts[0].access,
       /^warning account-sets .* two users and no role.* => set role/,
     ],
     [

@@ -1,0 +1,1 @@
+# Django finds migrations only in a regular package.
