@@ -1,10 +1,10 @@
 /** The first half of a rotation: ask for obstacles, claim the Secret, mint the idle account, wait for the engine, and write the password. */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
-import { toTimestamp } from '../core/text.ts'
+import { decodeData, toTimestamp } from '../core/text.ts'
 import { hasLivePassword, holds, isRefused, type LoginAccount, toPasswordRef } from './accounts.ts'
 import { chooseIdle, chooseSameAccount } from './choose-account.ts'
-import { fullName, rotationRequest } from './login.ts'
+import { fullName, rotationRequest, secretName } from './login.ts'
 import type { Obstacle } from './obstacles.ts'
 import { primeFile } from './plan-prime.ts'
 import { awaitAccounts, awaitEngine, awaitUsers } from './plan-waits.ts'
@@ -55,6 +55,7 @@ export function deliverNewPassword(seen: Seen, cause: MintCause, last: Delivery 
     awaitOtherClaim(seen) ??
     backOff(seen, next) ??
     refuseLockout(seen, next) ??
+    refuseBlindHandover(seen, next) ??
     claimSecret(seen, next) ??
     mint(seen, next)
   )
@@ -84,6 +85,35 @@ function refuseLockout(seen: Seen, { cause }: NextDelivery): LoginStep | undefin
   if (!block) return undefined
   const message = `the rotation has not started, and the password still works. ${describeBlock(block)}`
   return rest('RotationBlocked', message, block.object ? { waitingFor: block.object } : {})
+}
+
+/**
+ * With `dualPassword`, the first delivery retires a hand-made password, and no count of sessions shows who still uses it.
+ * So the Secret that was handed over must be the one that pods read, and the new password must replace the old one there.
+ */
+function refuseBlindHandover(seen: Seen, next: NextDelivery): LoginStep | undefined {
+  const { login, secret, readers = [] } = seen
+  const { account, cause } = next
+  if (cause !== 'first' || !secret || login.spec.rotation?.skipChecks) return undefined
+  const sharesUser = findReplacedAccounts(seen, next).some(({ username }) => username === account.username)
+  if (!sharesUser) return undefined
+
+  const delivered = secretWith(seen, next, { username: account.username, ...DUMMY }).data
+  const keys = Object.keys(secret.data ?? {})
+  const replacesPassword = keys.some((key) => decodeData(delivered?.[key])?.includes(DUMMY.password))
+  const name = secretName(login)
+  const block = (problem: string) =>
+    rest(
+      'RotationBlocked',
+      `the first delivery has not started, and the user's present password still works. ${problem}. To go on anyway, set spec.rotation.skipChecks: true`,
+    )
+  if (keys.length > 0 && !replacesPassword)
+    return block(
+      `None of the keys in Secret ${name} would get the new password: write the application's key with spec.secret.data, such as DB_PASSWORD: "{password}"`,
+    )
+  return readers.length === 0
+    ? block(`No pod or workload reads Secret ${name}: make the application read it`)
+    : undefined
 }
 
 /** Waits for the engine. If the engine refuses the new account while the old one works, the message offers the way back. */

@@ -176,6 +176,15 @@ const handedOver = (username: string) => ({
   metadata: { labels: { [LOGIN_LABEL]: 'orders' } },
   data: { username: encodeData(username) },
 })
+/** A hand-made password of a user with dualPassword, in this key of a Secret that was handed over. */
+const byHandIn = (key: string): Given => ({
+  secret: { ...handedOver('web'), data: { [key]: encodeData('by hand') } },
+  accounts: [
+    { ...unused('a'), username: 'web', origin: 'Migrated' },
+    { ...unused('b'), username: 'web' },
+  ],
+  quietMs: 3000,
+})
 const IN_SET = { accountSet: 'orders' }
 const seenTimes = (count: number) => ({
   sessionChecks: new Map([['db/a', new Set(['1', '2', '3'].slice(0, count))]]),
@@ -248,6 +257,11 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['nothing has happened yet', NEW, 'mint a'],
     ['a Secret that was handed over uses a', { secret: handedOver('a'), accounts: [minted('a1'), minted('b1')], quietMs: 3000 }, CLAIMS_B],
     ['it uses a, whose password only the engine knows', { ...NEW, secret: handedOver('a') }, CLAIMS_B],
+    ['it has a hand-made password of the one user', byHandIn('password'), CLAIMS_B],
+    ['it has that in a key that the Login does not write', byHandIn('DB_PASS'), 'RotationBlocked', 'spec.secret.data'],
+    ['it has that in a key with a template', { ...byHandIn('DB_PASS'), spec: { secret: { data: { DB_PASS: '{password}' } } } }, CLAIMS_B],
+    ['it has that, and the checks are off', { ...byHandIn('DB_PASS'), spec: { rotation: { skipChecks: true } } }, CLAIMS_B],
+    ['it has that, and nothing reads it', { ...byHandIn('password'), readers: [] }, 'RotationBlocked', 'No pod or workload'],
     ['it uses b, and the user name is fixed', { ...NEW, ...FIXED, secret: handedOver('b') }, CLAIMS_B],
     ['the readers are unknown', { ...NEW, readers: 'unknown' }, 'find-readers'],
     ['the helper crashed after it minted a', CRASHED, 'mint a'],
