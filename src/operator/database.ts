@@ -60,9 +60,13 @@ export interface DualPassword {
   readonly accounts: readonly DualAccount[]
 }
 
+/** The password of each of the user's accounts. */
+export const passwordsOf = ({ password }: Pick<WantedUser, 'password'>): readonly WantedPassword[] =>
+  password.is === 'dual' ? password.accounts.map((account) => account.password) : [password]
+
 /** Whether nobody may log in as the user. */
-export const isRevoked = ({ password }: Pick<WantedUser, 'password'>): boolean =>
-  password.is === 'dual' ? password.accounts.every(isRevoked) : password.is === 'revoked'
+export const isRevoked = (user: Pick<WantedUser, 'password'>): boolean =>
+  passwordsOf(user).every(({ is }) => is === 'revoked')
 
 export interface WantedUser
   extends Pick<AccountSpec, 'access' | 'role' | 'memberOf' | 'privileges' | 'adopt'> {

@@ -3,14 +3,15 @@ import { describeCrash } from '../core/error-code.ts'
 import { type PassedWithAccess, runPassWithAccess } from './converge/access.ts'
 import type { Passed } from './converge/pass.ts'
 import { createPreparation, type Timing } from './converge/preparation.ts'
-import type {
-  Converged,
-  Database,
-  Endpoint,
-  HostAndPort,
-  ServerProblem,
-  WantedPassword,
-  WantedUser,
+import {
+  type Converged,
+  type Database,
+  type Endpoint,
+  type HostAndPort,
+  passwordsOf,
+  type ServerProblem,
+  type WantedPassword,
+  type WantedUser,
 } from './database.ts'
 import { createLink } from './link.ts'
 import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
@@ -101,10 +102,10 @@ const toConverged = ({ results, cannotRevoke, lacksDatabase }: Passed): Converge
 
 /** Names each user's last revoke, also if a mint has followed it. */
 function appliedRevokes({ users, results }: Passed): readonly string[] {
-  return users.flatMap(({ username, password }, index) => {
+  return users.flatMap((user, index) => {
     if (results[index]?.state !== 'Applied') return []
-    const passwords = password.is === 'dual' ? password.accounts.map((each) => each.password) : [password]
-    return passwords.flatMap((each) => lastRevokeOf(each) ?? []).map((id) => `${id} ${username}`)
+    const ids = passwordsOf(user).flatMap((password) => lastRevokeOf(password) ?? [])
+    return ids.map((id) => `${id} ${user.username}`)
   })
 }
 

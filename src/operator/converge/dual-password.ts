@@ -38,7 +38,7 @@ function findHeld({ accounts, found, note }: DualUser): readonly Held[] {
     else unexplained.push(verifier)
   }
 
-  // A session can put a password of its own in place of a minted one. That password must not stay.
+  // A session can replace a minted password. The replacement must not stay.
   const isMissing = ({ id }: { id: string }) => !found.verifiers?.some((each) => valueId(each) === id)
   const issued = accounts.filter((account) => !isUnissued(account))
   const wasReplaced = issued.some((account) => noted.filter(isOf(account)).some(isMissing))

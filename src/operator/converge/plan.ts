@@ -3,7 +3,13 @@
  * asks again, until no step is left. The phases, in order: own the user, finish a revoke, set rights, set the password.
  */
 import { parseTimestamp } from '../../core/text.ts'
-import { type AccountResult, isRevoked, type WantedPassword, type WantedUser } from '../database.ts'
+import {
+  type AccountResult,
+  isRevoked,
+  passwordsOf,
+  type WantedPassword,
+  type WantedUser,
+} from '../database.ts'
 import type { Change, FoundUser, Note } from '../servers/connection.ts'
 import { findUsernameProblem, SERVERS } from '../servers/index.ts'
 import { planDualPasswords, planDualRevoke } from './dual-password.ts'
@@ -44,9 +50,6 @@ export interface Plan {
 type Live = Extract<WantedPassword, { is: 'live' }>
 
 const refuse = (refusal: string): Plan => ({ steps: [], refusal })
-
-const passwordsOf = ({ password }: Situation['wanted']): readonly WantedPassword[] =>
-  password.is === 'dual' ? password.accounts.map((account) => account.password) : [password]
 
 export function plan(situation: Situation): Plan {
   const { server, owner, wanted, found } = situation

@@ -20,7 +20,7 @@ const surveyWith = (users: string): string => `
 /** The look at stored code opens each table of the database. It must not hold up the status of a revoke for long. */
 const DEFINERS_SECONDS = 2
 
-/** For one connection. It looks for definers only once for the same users, and needs no statement of its own for that. */
+/** For one connection. It looks for definers only once for the same users, and adds no statement for that. */
 export function createSurvey(server: Server): Connection['survey'] {
   const { query, dialect, login } = server
   const sql = surveyWith(dialect.users)

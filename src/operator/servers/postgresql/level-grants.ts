@@ -21,7 +21,7 @@ const IS_USER_SCHEMA = "NOT starts_with(nspname, 'pg_') AND nspname <> 'informat
 export const RELATIONS = `pg_class c JOIN pg_namespace n ON n.oid = relnamespace
   WHERE ${IS_USER_SCHEMA} AND ${notInExtension('pg_class', 'c.oid')}`
 
-/** From version 15 on, `public` belongs to whoever owns the database. */
+/** From version 15 on, `public` belongs to the database's owner. */
 const OWNED = `
   SELECT 'SCHEMA' AS kind, quote_ident(nspname) AS name FROM pg_namespace n
   WHERE ${IS_USER_SCHEMA} AND ${notInExtension('pg_namespace', 'n.oid')}
