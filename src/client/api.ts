@@ -27,6 +27,12 @@ export interface Credential {
     readonly accountSet?: string
     /** How clients use TLS, if its Secret says. */
     readonly tls?: ClientTls
+    /** The name of a team's Credential, on the team itself and on its people's accounts. */
+    readonly team?: string
+    /** The Kubernetes user whose account this is. A team has it only if you ask for the team by name: then it is you. */
+    readonly person?: string
+    /** A mint must give a reason. */
+    readonly requireReason?: true
   }
   readonly status: {
     readonly password: {
@@ -58,6 +64,8 @@ export interface Credential {
       readonly impersonator?: string
       /** The deadline that this mint gave the password. */
       readonly expiresAt?: string
+      /** Why the caller asked for it, in their own words. */
+      readonly reason?: string
     }[]
     readonly conditions?: readonly Condition[]
     /** The account has an AccountSet, but its operator cannot end sessions at a revoke. */
@@ -124,6 +132,8 @@ export interface Issued {
     readonly conditions?: readonly Condition[]
     /** How clients use TLS, if the account's Secret says. */
     readonly tls?: ClientTls
+    /** Only if the account is a person's in a team: the Kubernetes user whose it is. */
+    readonly person?: string
   }
 }
 

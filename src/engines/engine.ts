@@ -140,6 +140,8 @@ export interface Stored {
   readonly isSelfDeclared?: boolean
   /** The AccountSet that has created the Secret. */
   readonly accountSet?: string | undefined
+  /** The name of the team's Credential, if this is the Secret of a team or of one of its people. */
+  readonly team?: string | undefined
 }
 
 export interface EngineVerdict {

@@ -1,0 +1,38 @@
+/**
+ * A team has two kinds of Secret. The operator makes the team's Secret, which never holds a password. A member's first
+ * mint makes a person's Secret, which is an ordinary account Secret that also names its team and its person.
+ */
+import { textAt } from '../../core/json.ts'
+import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../engines/account-set.ts'
+import type { Secret } from '../../k8s/objects.ts'
+import { SECRET_SUFFIX } from '../naming.ts'
+import { hasAccountLabel } from '../secret/account-secret.ts'
+import { type Team, teamCredential } from './names.ts'
+
+/** On a team's Secret: see `Team.owner`. */
+export const TEAM_OWNER = 'credentials.cozystack.io/team-owner'
+/** On a team's Secret: the format of its people's passwords. Without the usual annotation, version 0.3.0 cannot mint it. */
+export const TEAM_FORMAT = 'credentials.cozystack.io/team-format'
+/** On a person's Secret: the whole name of the Kubernetes user. */
+export const PERSON = 'credentials.cozystack.io/person'
+
+/** Undefined unless this is a team's Secret. */
+export function readTeam(secret: Secret): Team | undefined {
+  const names = readTeamLabels(secret)
+  const owner = textAt(secret.metadata.annotations, TEAM_OWNER)
+  if (!names || !owner || !hasAccountLabel(secret)) return undefined
+  return secret.metadata.name === `${teamCredential(names)}${SECRET_SUFFIX}` ? { ...names, owner } : undefined
+}
+
+/** Undefined unless this is a person's Secret. `team` is the name of the team's Credential. */
+export function readPerson(secret: Secret): { readonly person: string; readonly team: string } | undefined {
+  const names = readTeamLabels(secret)
+  const person = textAt(secret.metadata.annotations, PERSON)
+  return names && person !== undefined ? { person, team: teamCredential(names) } : undefined
+}
+
+function readTeamLabels({ metadata: { labels } }: Secret): Pick<Team, 'set' | 'name'> | undefined {
+  const set = textAt(labels, ACCOUNT_SET_LABEL)
+  const name = textAt(labels, TEAM_LABEL)
+  return set && name ? { set, name } : undefined
+}
