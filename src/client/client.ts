@@ -105,6 +105,11 @@ export interface IssueOptions extends CallOptions {
    * end the password refuses the call.
    */
   readonly expirationSeconds?: number | undefined
+  /**
+   * Why you ask: one line of at most 200 characters, for the history, the Event and the log. A mint needs it if the
+   * Credential has `spec.requireReason`. A server that is too old to record it refuses the call.
+   */
+  readonly reason?: string | undefined
 }
 
 /**
@@ -216,19 +221,28 @@ export function createClient(options: ClientOptions = {}): Client {
         deliverTo,
         force,
         expirationSeconds,
+        reason,
         signal,
       }: IssueOptions = {},
     ): Promise<Answer<T>> => {
       checkPreconditions(preconditions)
       const required = ['username', 'issuedAt', ...(verb === 'mint' && !dryRun ? ['password'] : [])]
-      // An older server would refuse `force: false` as an unknown field.
-      const spec = { preconditions, waitSeconds, deliverTo, force: force || undefined, expirationSeconds }
+      // An older server would refuse `force: false` and an empty reason as unknown fields.
+      const spec = {
+        preconditions,
+        waitSeconds,
+        deliverTo,
+        force: force || undefined,
+        expirationSeconds,
+        reason: reason || undefined,
+      }
+      // An older server must refuse these fields, not ignore them and write without consent, a deadline or a reason.
+      const isStrict = [deliverTo, expirationSeconds, spec.reason].some((field) => field !== undefined)
       return call<T>([namespace, 'credentials', name, verb], 'CredentialRequest', {
         verb: dryRun ? 'read' : verb,
         query: {
           dryRun: dryRun ? 'All' : undefined,
-          // An older server must refuse these fields, not ignore them and write without consent or a deadline.
-          fieldValidation: (deliverTo ?? expirationSeconds) === undefined ? undefined : 'Strict',
+          fieldValidation: isStrict ? 'Strict' : undefined,
         },
         body: { apiVersion, kind: 'CredentialRequest', spec },
         signal,

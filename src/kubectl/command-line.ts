@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util'
 import { isName } from '../client/address.ts'
 import type { Issued, Preconditions } from '../client/client.ts'
+import { findReasonProblem } from '../core/reason.ts'
 import { parseDuration } from '../core/text.ts'
 import { type Flag, flagsOf, KUBECTL_FLAGS, type PluginVerb } from './flags.ts'
 import { FORMATS } from './output.ts'
@@ -23,6 +24,7 @@ export interface Issue {
   readonly preconditions: Preconditions
   readonly dryRun: boolean
   readonly force: boolean
+  readonly reason: string | undefined
   /** Undefined means no timeout. */
   readonly timeoutMs: number | undefined
   /** Undefined means not to wait for the engine. */
@@ -107,6 +109,7 @@ export function parsePluginArguments(verb: PluginVerb, args: readonly string[]):
     preconditions: { ...(resourceVersion && { resourceVersion }), ...(uid && { uid }) },
     dryRun: isDryRun(values),
     force: values.has('force'),
+    reason: last(values, 'reason'),
     timeoutMs: durationIn(values, 'request-timeout'),
     waitMs: run && !values.has('wait') ? COMMAND_WAIT_MS : durationIn(values, 'wait'),
     expirationSeconds: ttlSeconds(values),
@@ -229,6 +232,8 @@ function usageError(verb: PluginVerb, given: Args): string | undefined {
   const ttl = ttlSeconds(values) ?? SHORTEST_TTL_SECONDS
   if (!Number.isSafeInteger(ttl) || ttl < SHORTEST_TTL_SECONDS)
     return '--ttl must be a duration of 10s or more, in s, m or h: 90s, 15m, 24h'
+  const reasonProblem = findReasonProblem(last(values, 'reason') ?? '')
+  if (reasonProblem) return `--reason ${reasonProblem}`
   return (
     wrongName(positionals) ??
     wrongTarget(values) ??

@@ -52,6 +52,7 @@ const sharedFlags: readonly Flag[] = [
     help: "the credential's namespace (default: the context's)",
   },
   ...KUBECTL_FLAGS,
+  { name: 'reason', value: 'TEXT', help: "why, for the credential's history: one line, such as a ticket" },
   { name: 'resource-version', value: 'VERSION', help: 'fail unless the credential still has this value' },
   { name: 'uid', value: 'UID', help: 'fail unless the credential still has this value' },
   {

@@ -87,7 +87,7 @@ async function withAddress(command: Issue & Attempt, calls: Calls): Promise<Issu
 async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<number> {
   const calls = createCalls(given, kubectl, io.say)
   const command = given.needsAddress ? await withAddress(given, calls) : given
-  const { verb, preconditions, dryRun, force, expirationSeconds, timeoutMs, waitMs } = command
+  const { verb, preconditions, dryRun, force, expirationSeconds, reason, timeoutMs, waitMs } = command
   const store = await prepareStore(command, kubectl)
   const session: Session | undefined =
     command.run &&
@@ -98,7 +98,11 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
   const cancelWarning = dryRun ? undefined : io.whenInterrupted(`interrupted. ${retryAdvice(command)}`)
   const read = waitMs || session ? await calls.get(timeoutMs ?? waitMs) : undefined
   const before = read?.ok ? read.value : undefined
-  const answer = await calls.issue(verb, { preconditions, dryRun, force, expirationSeconds }, timeoutMs)
+  const answer = await calls.issue(
+    verb,
+    { preconditions, dryRun, force, expirationSeconds, reason },
+    timeoutMs,
+  )
   if (answer.ok && session && !dryRun) {
     const ended = session.run(answer.value, before)
     // Only now: without a listener, a signal would end the process before the revoke.

@@ -47,6 +47,8 @@ describe('requests', () => {
     [`${WEB}/mint`, body({}), ({ mint }) => mint(ADDRESS, { force: false, deliverTo: undefined })],
     [`${WEB}/mint?${STRICT}`, body({ deliverTo: '' }), ({ mint }) => mint(ADDRESS, { deliverTo: '' })],
     [`${WEB}/revoke?${STRICT}`, body(login), ({ revoke }) => revoke(ADDRESS, login)],
+    [`${WEB}/mint?${STRICT}`, body({ reason: 'INC-1' }), ({ mint }) => mint(ADDRESS, { reason: 'INC-1' })],
+    [`${WEB}/revoke`, body({}), ({ revoke }) => revoke(ADDRESS, { reason: '' })],
     ['helmreleases/db/sync', '{}', ({ sync }) => sync({ ...ADDRESS, release: 'db' })],
     [WEB, '', ({ get }) => get(ADDRESS)],
     ['credentials?labelSelector=a%3Db&continue=x&limit=2', '', ({ list }) => list('tenant-acme', page)],

@@ -198,6 +198,36 @@ describe('what is sent', () => {
   })
 })
 
+describe('--reason', () => {
+  test.each(['mint', 'revoke'] as const)('is sent with a %s', async (verb) => {
+    const { requests } = await runWith(answer, { verb, args: [NAME, '--reason', 'INC-1 "é"'] })
+    expect(await requests[0]?.json()).toHaveProperty('spec.reason', 'INC-1 "é"')
+  })
+
+  test.each([
+    [' ', '--reason is empty'],
+    ['a\nb', '--reason must be one line'],
+    ['a'.repeat(201), '--reason must have at most 200 characters, not 201'],
+  ])('%j is refused before anything is sent', async (reason, says) => {
+    expect(await runWith(answer, { args: [NAME, '--reason', reason] })).toMatchObject({
+      code: 2,
+      requests: [],
+      stderr: expect.stringContaining(says),
+    })
+  })
+
+  test.each([
+    [422, 'Invalid', 'is invalid: spec.reason: Required value', 'add --reason'],
+    [400, 'BadRequest', 'strict decoding error: unknown field "spec.reason"', 'The server is too old'],
+  ])('has a hint after a %i', async (code, reason, message, hint) => {
+    expect(await runWith(status(code, reason, message))).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(hint),
+    })
+    expect((await runWith(status(code, reason, 'spec.force'))).stderr).not.toContain(hint)
+  })
+})
+
 const NOT_ENDED =
   /does not end open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*operations\.md/s
 
