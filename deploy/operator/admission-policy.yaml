@@ -33,6 +33,11 @@ spec:
       expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})"
     - name: newAnnotations
       expression: "object == null ? variables.oldAnnotations : object.metadata.?annotations.orValue({})"
+    # A team's Secret has the format of its people's passwords, in place of one of its own.
+    - name: formats
+      expression: >-
+        ['format', 'team-format'].map(name, 'credentials.cozystack.io/' + name)
+        .filter(name, name in variables.newAnnotations).map(name, variables.newAnnotations[name])
   validations:
     - expression: variables.sets.all(set, set != '' && set == variables.sets[0])
       message: >-
@@ -49,9 +54,14 @@ spec:
       message: the operator may write only the key username, and must leave every other key as it is
     # With the format plaintext, the next mint would store the password itself, and the operator could read it.
     - expression: >-
-        object == null || variables.newAnnotations[?'credentials.cozystack.io/format'].orValue('')
-        in ['scram-sha-256', 'caching_sha2_password', 'mysql-native']
+        object == null || (variables.formats.size() > 0
+        && variables.formats.all(format, format in ['scram-sha-256', 'caching_sha2_password', 'mysql-native']))
       message: the operator may declare only the formats scram-sha-256, caching_sha2_password and mysql-native
+    # Only a person's own mint makes their Secret.
+    - expression: >-
+        object == null || [variables.oldAnnotations, variables.newAnnotations]
+        .all(annotations, !('credentials.cozystack.io/person' in annotations))
+      message: the operator may delete a Secret with the annotation credentials.cozystack.io/person, but may not write one
     # The first three decide what a mint writes. The last two are the record of mints and revokes.
     - expression: >-
         ['key', 'template', 'htpasswd-key', 'origin', 'history'].map(name, 'credentials.cozystack.io/' + name)
@@ -102,7 +112,8 @@ spec:
     - name: opensDatabase
       expression: >-
         [dyn(oldObject), dyn(object)].map(set, set != null && (set.spec.server.?createDatabase.orValue(false)
-        || set.spec.?accounts.orValue([]).exists(account, has(account.access))))
+        || set.spec.?accounts.orValue([]).exists(account, has(account.access))
+        || set.spec.?teams.orValue([]).exists(team, has(team.access))))
     # The first such field counts as a change too. Otherwise an author could change the database first, and add it then.
     - name: keepsDatabase
       expression: >-
@@ -136,7 +147,7 @@ spec:
         variables.keepsDatabase || authorizer.group('').resource('secrets').namespace(request.namespace)
         .name(object.spec.server.adminSecret).check('get').allowed()
       messageExpression: >-
-        'to add the first account with access, or to change spec.server.database with access or createDatabase, '
+        'to add the first account or team with access, or to change spec.server.database with access or createDatabase, '
         + 'you need the right to get the Secret ' + object.spec.server.adminSecret + ' that spec.server.adminSecret names'
       reason: Forbidden
 ---

@@ -57,6 +57,30 @@ spec:
                 - rule: self.server.engine != 'postgresql' || !has(self.accounts) || self.accounts.all(a, !a.?dualPassword.orValue(false))
                   message: dualPassword is not for PostgreSQL, where a user has only one password
                   fieldPath: .accounts
+                - rule: self.server.engine == 'postgresql' || !has(self.teams) || self.teams.all(t, !has(t.role))
+                  message: role is only for PostgreSQL. Use privileges, or memberOf on MySQL
+                  fieldPath: .teams
+                - rule: self.server.engine != 'mariadb' || !has(self.teams) || self.teams.all(t, !has(t.memberOf))
+                  message: memberOf is not for MariaDB. Use privileges
+                  fieldPath: .teams
+                - rule: self.server.engine != 'postgresql' || !has(self.teams) || self.teams.all(t, !has(t.privileges))
+                  message: privileges is not for PostgreSQL. Grant them to a role, and name it in role or memberOf
+                  fieldPath: .teams
+                - rule: >-
+                    !has(self.teams) || !self.teams.exists(t, has(t.access)) ||
+                    !has(self.server.database) || !self.server.database.matches('(?i)^(mysql|mintonce|sys|(information|performance)_schema|template[01])$')
+                  message: access and createDatabase are not for a server's own databases. Name the application's database
+                  fieldPath: .server.database
+                - rule: >-
+                    !has(self.teams) || !has(self.accounts) || self.accounts.all(a, !self.teams.exists(t, t.name in [a.name]))
+                  message: a team and an account have the same name. Rename one of them
+                  fieldPath: .teams
+                - rule: >-
+                    !has(self.teams) || !has(self.accounts) || self.accounts.all(a,
+                    a.?users.orValue(has(a.deliverTo) ? 2 : 1) == 1 && !a.?dualPassword.orValue(false) ||
+                    !self.teams.exists(t, t.name in [a.name + '-a', a.name + '-b']))
+                  message: an account with two users or dualPassword takes the names NAME-a and NAME-b, so no team may have them
+                  fieldPath: .teams
               properties:
                 server:
                   description: The server, and how the operator logs in to it.
@@ -284,6 +308,63 @@ spec:
                         description: >-
                           On MySQL and MariaDB, SET.NAME-a and SET.NAME-b are two passwords of one user, so a rotation
                           keeps the user name. It cannot change.
+                        type: boolean
+                      requireReason:
+                        description: A mint must say why, in spec.reason. A revoke and a Login never need a reason.
+                        type: boolean
+                teams:
+                  description: >-
+                    Everyone who mints a team's Credential gets a user of their own. When a team leaves this list, its
+                    people are locked in the database, and their Secrets are deleted.
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name, maxTTL]
+                    x-kubernetes-validations:
+                      - rule: "!has(self.access) || !(has(self.role) || has(self.privileges))"
+                        message: access does not combine with role or privileges. Keep one of them
+                    properties:
+                      name:
+                        description: The Credential is SET.NAME. No account may have the same name.
+                        type: string
+                        maxLength: 63
+                        pattern: *label
+                      access:
+                        description: What each person may do in the database, as for an account.
+                        type: string
+                        maxLength: 8
+                        enum: [read, write, owner]
+                      role:
+                        description: On PostgreSQL, the role that each person acts as. That role owns what they create.
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                      memberOf:
+                        description: On PostgreSQL and MySQL, the roles whose rights each person gets.
+                        type: array
+                        maxItems: 32
+                        x-kubernetes-list-type: set
+                        items: {type: string, minLength: 1, maxLength: 63}
+                      privileges:
+                        description: On MySQL and MariaDB, each person's privileges on the database, such as SELECT.
+                        type: array
+                        maxItems: 32
+                        x-kubernetes-list-type: set
+                        items: {type: string, maxLength: 32, pattern: '^[A-Za-z]+( [A-Za-z]+)*$'}
+                      maxTTL:
+                        description: >-
+                          The longest life of a person's password, such as 8h. It is required, because Kubernetes cannot
+                          tell who has left a group.
+                        type: string
+                        maxLength: 32
+                        x-kubernetes-validations:
+                          - rule: self.matches('^([0-9]{1,6}[hms])+$') && duration(self) >= duration('10s')
+                            message: must be a duration of at least 10s, such as 30m or 720h
+                      requireReason:
+                        description: A mint must say why, in spec.reason. A revoke never needs a reason.
                         type: boolean
             status:
               type: object

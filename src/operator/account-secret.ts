@@ -15,6 +15,7 @@ import { DELIVER_TO } from '../credentials/secret/consent.ts'
 import { MAX_TTL, readDeadline } from '../credentials/secret/deadline.ts'
 import { examineSecret } from '../credentials/secret/origin.ts'
 import { FORMAT } from '../credentials/secret/ownership.ts'
+import { REQUIRE_REASON } from '../credentials/secret/reason.ts'
 import { type HistoryEntry, readRecord } from '../credentials/secret/record.ts'
 import { TLS_CA, TLS_MODE } from '../credentials/secret/tls.ts'
 import { shortDigest, valueId } from '../credentials/secret/value-location.ts'
@@ -24,7 +25,16 @@ import type { WantedPassword } from './database.ts'
 import { SERVERS } from './servers/index.ts'
 
 /** The annotations that follow the AccountSet. */
-const MANAGED = [FORMAT, DELIVER_TO, MAX_TTL, ADDRESS, TLS_MODE, TLS_CA, DUAL_PASSWORD] as const
+const MANAGED = [
+  FORMAT,
+  DELIVER_TO,
+  MAX_TTL,
+  ADDRESS,
+  TLS_MODE,
+  TLS_CA,
+  DUAL_PASSWORD,
+  REQUIRE_REASON,
+] as const
 type Annotations = { readonly [key in (typeof MANAGED)[number]]?: string | undefined }
 
 /** Longer than any valid name, annotation or verifier, so that cutting never makes a malformed one valid. */
@@ -127,6 +137,7 @@ export const declare = (
     [DELIVER_TO]: account.deliverTo,
     [MAX_TTL]: account.maxTTL,
     [DUAL_PASSWORD]: account.dualPassword ? 'true' : undefined,
+    [REQUIRE_REASON]: account.requireReason ? 'true' : undefined,
     ...(address && { [ADDRESS]: address }),
     // Even without its CA: it is better that a client fails than that it connects without a check.
     [TLS_MODE]: set.spec.server.clientTLS?.mode,

@@ -19,7 +19,11 @@ export interface AccountSet {
     readonly generation: number
     readonly resourceVersion: string
   }
-  readonly spec: { readonly server: ServerSpec; readonly accounts?: readonly AccountSpec[] }
+  readonly spec: {
+    readonly server: ServerSpec
+    readonly accounts?: readonly AccountSpec[]
+    readonly teams?: readonly TeamSpec[]
+  }
   readonly status?: AccountSetStatus
 }
 
@@ -77,6 +81,17 @@ export interface AccountSpec {
   readonly adopt?: boolean
   /** MySQL and MariaDB: SET.NAME-a and SET.NAME-b are two passwords of one user. */
   readonly dualPassword?: boolean
+  readonly requireReason?: boolean
+}
+
+/** The fields that say what a user may do. */
+export type Rights = Pick<AccountSpec, 'access' | 'role' | 'memberOf' | 'privileges'>
+
+/** Everyone who mints the Credential SET.NAME gets a user of their own, with these rights. */
+export interface TeamSpec extends Rights {
+  readonly name: string
+  readonly maxTTL: string
+  readonly requireReason?: boolean
 }
 
 interface Naming extends Pick<AccountSpec, 'name'> {

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { writeManifests } from '../../dev/release/manifests.ts'
+import { TEAM_FORMAT } from '../../src/credentials/team/secrets.ts'
 import { createHttpsClient, type HttpsClient } from '../../src/k8s/node-https.ts'
 import { ACCOUNT_SET_API_VERSION, ACCOUNT_SET_LABEL } from '../../src/operator/account-set.ts'
 import { SERVERS } from '../../src/operator/servers/index.ts'
@@ -202,6 +203,34 @@ describe("the operator's token", () => {
     expect(await asOperator('POST', SECRETS, account('a.account', change))).toMatchObject(refusal(message))
   })
 
+  test("creates a team's Secret, but only for a format that hides the password", async () => {
+    const team = (format: string, more: object = {}) =>
+      account('orders.analysts.account', {
+        type: 'Opaque',
+        annotations: { [`${PREFIX}/format`]: undefined, [TEAM_FORMAT]: format, ...more },
+      })
+    const create = (secret: object) => asOperator('POST', SECRETS + DRY, secret)
+    expect(await create(team('scram-sha-256'))).toMatchObject({ code: 201 })
+    expect(await create(team('plaintext'))).toMatchObject(refusal(FORMAT))
+    for (const [forPeople, own] of [
+      ['plaintext', 'scram-sha-256'],
+      ['scram-sha-256', 'plaintext'],
+    ] as const)
+      expect(await create(team(forPeople, { [`${PREFIX}/format`]: own }))).toMatchObject(refusal(FORMAT))
+  })
+
+  test("deletes a person's Secret, but neither makes nor changes one", async () => {
+    const NOT_WRITTEN = refusal('but may not write one')
+    const name = 'orders.analysts.jane-5d1c09e7.account'
+    const path = `${SECRETS}/${name}`
+    const janes = account(name, annotated('person', 'jane'))
+    expect(await asOperator('POST', SECRETS, janes)).toMatchObject(NOT_WRITTEN)
+    expect(await asAdmin('POST', SECRETS, janes)).toMatchObject({ code: 201 })
+    for (const changed of [janes, account(name), account(name, annotated('person', 'joe'))])
+      expect(await asOperator('PUT', path, changed)).toMatchObject(NOT_WRITTEN)
+    expect(await asOperator('DELETE', path)).toMatchObject({ code: 200 })
+  })
+
   test('does not create a Secret that is not named like an account', async () => {
     expect(await asOperator('POST', SECRETS, account('admin'))).toMatchObject(refusal(KIND))
   })
@@ -294,8 +323,9 @@ describe('the author of an AccountSet', () => {
   })
 
   const READER = { name: 'jane', access: 'read' }
+  const TEAM = { name: 'analysts', access: 'read', maxTTL: '8h' }
 
-  test.each([{ accounts: [READER] }, { server: { createDatabase: true } }])(
+  test.each([{ accounts: [READER] }, { teams: [TEAM] }, { server: { createDatabase: true } }])(
     'must be allowed to read the admin Secret to begin with %j, and then to change the database',
     async (spec) => {
       expect(await change('editor', { spec })).toMatchObject(needs('admin'))
@@ -319,6 +349,14 @@ describe('the author of an AccountSet', () => {
     [{ server: { database: 'template1', createDatabase: true } }, "not for a server's own databases"],
     [{ accounts: [{ ...READER, role: 'app' }] }, 'access does not combine'],
     [{ accounts: [{ ...READER, access: 'all' }] }, 'Unsupported value'],
+    [{ server: { database: 'sys' }, teams: [TEAM] }, "not for a server's own databases"],
+    [{ teams: [{ ...TEAM, role: 'app' }] }, 'access does not combine'],
+    [{ teams: [{ name: 'analysts' }] }, 'maxTTL: Required value'],
+    [{ teams: [{ ...TEAM, maxTTL: '1s' }] }, 'at least 10s'],
+    [{ teams: [{ ...TEAM, name: 'a.b' }] }, 'should match'],
+    [{ teams: [{ name: 'a', maxTTL: '8h', privileges: ['SELECT'] }] }, 'privileges is not for PostgreSQL'],
+    [{ teams: [TEAM], accounts: [{ name: 'analysts' }] }, 'a team and an account have the same name'],
+    [{ teams: [{ ...TEAM, name: 'web-b' }], accounts: [{ name: 'web', users: 2 }] }, 'no team may have them'],
   ])('cannot set %j', async (spec, message) => {
     expect(await change('owner', { spec })).toMatchObject(refusal(message))
   })
