@@ -40,6 +40,7 @@ const ACCOUNT = {
   maxTTL: String,
   adopt: Boolean,
   dualPassword: Boolean,
+  requireReason: Boolean,
 }
 /** A test compares these fields with the CustomResourceDefinition's. */
 export const SPEC = { server: SERVER, accounts: [ACCOUNT] }
