@@ -36,6 +36,8 @@ export type KubeFailure =
       readonly closedNamespace?: string
       /** The same read was allowed until a moment ago. */
       readonly mayBeRestart?: true
+      /** The call would have created the Secret of a person in a team. */
+      readonly isForPerson?: true
     }
   | { readonly reason: 'kube_quota_exceeded'; readonly quota: string }
   | { readonly reason: 'kube_namespace_terminating'; readonly namespace: string }

@@ -4,6 +4,7 @@ import type { ExistingSecret } from './secret/account-secret.ts'
 import type { Application } from './secret/application.ts'
 import type { AccountRecord } from './secret/record.ts'
 import type { ValueLocation } from './secret/value-location.ts'
+import type { Member } from './team/member.ts'
 
 /** Names a Credential. */
 export interface Target {
@@ -21,8 +22,14 @@ export interface Account extends ValueLocation {
   readonly declaration: KubeEvent['regarding']
   /** Where the event for a mint or revoke goes, if not to the declaration. */
   readonly regarding?: KubeEvent['regarding'] | undefined
+  /** Set if the request names a team. The account is then the caller's own, and its Secret has another name. */
+  readonly member?: Member | undefined
   readonly existing: ExistingSecret
   /** The Secret to write: the existing one with its changes if it is ours, otherwise a new one. */
   readonly secretWith: (stored: string, record: AccountRecord) => Secret
   readonly warnings: readonly string[]
 }
+
+/** The Secret whose annotations say how long a password may live, and whether a mint needs a reason. */
+export const secretWithRules = ({ member, existing }: Account): Secret | undefined =>
+  member?.teamSecret ?? (existing.is === 'ours' ? existing.secret : undefined)

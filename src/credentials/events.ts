@@ -1,18 +1,19 @@
 import type { KubeEvent, StoredSecret } from '../k8s/objects.ts'
+import type { HistoryEntry } from './secret/record.ts'
 
 export type Regarding = KubeEvent['regarding']
 
 export function issuedEvent(
   operation: 'Mint' | 'Revoke',
   regarding: Regarding,
-  { username, by }: { readonly username: string; readonly by: string },
+  { username, by, reason }: Pick<HistoryEntry, 'by' | 'reason'> & { readonly username: string },
 ): KubeEvent {
   const done = operation === 'Mint' ? 'issued' : 'revoked'
   return {
     type: 'Normal',
     reason: operation === 'Mint' ? 'CredentialIssued' : 'CredentialRevoked',
     action: operation,
-    note: `password of user ${username} ${done} by ${by}`,
+    note: `password of user ${username} ${done} by ${by}${reason ? `, with the reason ${JSON.stringify(reason)}` : ''}`,
     regarding,
   }
 }

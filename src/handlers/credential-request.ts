@@ -1,5 +1,6 @@
 import type { Cause } from '../core/failure.ts'
 import { isObject, own, parseJson } from '../core/json.ts'
+import { findReasonProblem } from '../core/reason.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { duplicateFields } from '../core/strict-json.ts'
 import { cutBytes, fromUtf8, parseDuration } from '../core/text.ts'
@@ -14,6 +15,7 @@ export interface CredentialRequest {
   readonly consent?: Consent
   readonly dryRun: boolean
   readonly expirationSeconds?: number | undefined
+  readonly reason?: string | undefined
   /** How long to hold the response until the engine has applied the password. */
   readonly waitMs?: number | undefined
   /** Fields that `fieldValidation=Warn` lets pass. */
@@ -48,6 +50,7 @@ const SHAPE: Shape = {
     deliverTo: 'any',
     force: 'any',
     expirationSeconds: 'any',
+    reason: 'any',
   },
   // Typed clients send an empty one; nothing in it is read.
   status: 'any',
@@ -83,9 +86,12 @@ export function parseCredentialRequest(
   if (!consent.ok) return consent
   const expiration = readExpiration(own(parsed, 'spec'), object)
   if (!expiration.ok) return expiration
+  const reason = readReason(own(parsed, 'spec'), object.name)
+  if (!reason.ok) return reason
   return ok({
     preconditions: preconditions.value,
     expirationSeconds: expiration.value,
+    reason: reason.value,
     consent: consent.value,
     dryRun,
     warnings: strict.value,
@@ -104,6 +110,15 @@ function readConsent(spec: unknown, name: string): Result<Consent> {
   if (typeof force !== 'boolean') return invalid(name, 'spec.force', 'must be true or false')
   if (force && deliverTo) return invalid(name, 'spec.force', 'cannot be combined with spec.deliverTo')
   return ok({ deliverTo: deliverTo || undefined, force })
+}
+
+/** A blank reason counts as none. */
+function readReason(spec: unknown, name: string): Result<string | undefined> {
+  const given = own(spec, 'reason') ?? ''
+  if (typeof given !== 'string') return invalid(name, 'spec.reason', 'must be a string')
+  const reason = given.trim()
+  const problem = findReasonProblem(reason)
+  return problem ? invalid(name, 'spec.reason', problem) : ok(reason || undefined)
 }
 
 function readSeconds(

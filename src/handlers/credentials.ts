@@ -1,15 +1,18 @@
 import type { Context, Handler, MiddlewareHandler } from 'hono'
-import { ok } from '../core/result.ts'
+import { ok, type Result } from '../core/result.ts'
 import { visibleSecrets } from '../credentials/chosen-namespaces.ts'
 import { howToDeclare } from '../credentials/find/declared-by-secret.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { hasAccountLabel } from '../credentials/secret/account-secret.ts'
 import { identifyDeclarer } from '../credentials/secret/ownership.ts'
+import { findMember } from '../credentials/team/member.ts'
+import { readOwnCredential } from '../credentials/team/view.ts'
 import {
   ACCOUNT_SELECTOR,
   type CredentialView,
   completeView,
   readCredential,
+  type StoredCredential,
 } from '../credentials/view/view.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { json, refuse, warningHeaders } from './answer.ts'
@@ -39,7 +42,9 @@ export const get =
       signal: c.get('signal'),
     })
     if (!secret.ok) return refuse(c, secret.failure)
-    const [view] = await viewsOf(services, secret.value ? [secret.value] : [])
+    const views = await viewsByName(services, c, secret.value)
+    if (!views.ok) return refuse(c, views.failure)
+    const [view] = views.value
     if (view === undefined) {
       const isFaulty =
         secret.value && hasAccountLabel(secret.value) && identifyDeclarer(secret.value) === 'secret'
@@ -77,24 +82,51 @@ export function list(services: Services): Handler<Env> {
 
     const labelSelector = [ACCOUNT_SELECTOR, selection.labelSelector].filter(Boolean).join()
     const selectors = { ...selection, labelSelector }
+    const secrets = visibleSecrets(services.kube)
+    const listPage = () => secrets.listSecrets(namespace, { ...selectors, signal: c.get('signal') })
+    // kubectl waits for one object with a list and a watch that name it. A team's name has a dot.
+    const mayNameTeam = namespace !== undefined && exactName?.includes('.') === true
+
     // Nobody would read, and so end, the stream of a HEAD.
     if (watch && c.req.method === 'GET') {
+      const named = mayNameTeam ? await listPage() : ok(undefined)
+      const member = named.ok ? await findCaller(services, c, named.value?.items[0]) : named
+      if (!member.ok) return refuse(c, member.failure)
       const { isTable, one: present } = format.value
-      return stream(c, { ...watch, namespace, selectors, isTable, present })
+      return stream(c, { ...watch, namespace, selectors, isTable, present, member: member.value })
     }
-    const secrets = visibleSecrets(services.kube)
-    const page = await secrets.listSecrets(namespace, { ...selectors, signal: c.get('signal') })
+    const page = await listPage()
     if (!page.ok) return refuse(c, page.failure)
-    const metadata = { resourceVersion: page.value.resourceVersion, continue: page.value.continue }
-    const views = await viewsOf(services, page.value.items)
-    return json(format.value.list(views, metadata), 200, format.value.headers(views, secrets.warnings()))
+    const { items, resourceVersion, continue: next } = page.value
+    const views = mayNameTeam
+      ? await viewsByName(services, c, items[0])
+      : ok(await viewsOf(services, items.map(readCredential)))
+    if (!views.ok) return refuse(c, views.failure)
+    const body = format.value.list(views.value, { resourceVersion, continue: next })
+    return json(body, 200, format.value.headers(views.value, secrets.warnings()))
   }
 }
 
-const viewsOf = async ({ engines, kube }: Services, secrets: readonly StoredSecret[]) =>
-  (await engines.check(secrets.flatMap((secret) => readCredential(secret) ?? []))).map((each) =>
-    completeView(each, kube.serverNow()),
-  )
+/** Undefined unless the Secret is a team's. */
+const findCaller = ({ kube }: Services, c: Context<Env>, secret: StoredSecret | undefined) =>
+  findMember(kube, secret, c.get('caller').username, { signal: c.get('signal') })
+
+/** At most one view. The name of a team means the caller's own account. */
+async function viewsByName(
+  services: Services,
+  c: Context<Env>,
+  secret: StoredSecret | undefined,
+): Promise<Result<readonly CredentialView[]>> {
+  const member = await findCaller(services, c, secret)
+  if (!member.ok) return member
+  const credential = member.value ? readOwnCredential(member.value) : secret && readCredential(secret)
+  return ok(await viewsOf(services, [credential]))
+}
+
+async function viewsOf({ engines, kube }: Services, credentials: readonly (StoredCredential | undefined)[]) {
+  const checked = await engines.check(credentials.filter((credential) => credential !== undefined))
+  return checked.map((each) => completeView(each, kube.serverNow()))
+}
 
 /** Chooses between plain objects and a Table. Fails with `request_malformed` or `not_acceptable`. */
 function chooseFormat({ group, kube }: Services, c: Context<Env>) {

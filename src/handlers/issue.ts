@@ -7,6 +7,7 @@ import { grantLifetime } from '../credentials/expiry/lifetime.ts'
 import { readAccount } from '../credentials/find/find-account.ts'
 import { readAddress } from '../credentials/secret/address.ts'
 import { readTls } from '../credentials/secret/tls.ts'
+import { readPerson } from '../credentials/team/secrets.ts'
 import { type IssueResult, issue, type Order } from '../credentials/write/issue.ts'
 import { ACCOUNT_SET_LABEL } from '../engines/account-set.ts'
 import type { Applied } from '../engines/applied.ts'
@@ -37,6 +38,13 @@ interface Admitted {
   readonly account: Account
 }
 
+const NOTHING_TO_APPLY: Applied = {
+  type: 'Applied',
+  status: 'True',
+  reason: 'Applied',
+  message: 'you have no password in this team, so nothing had to change',
+}
+
 const issueHandler =
   (services: Services, operation: Operation): Handler<Env> =>
   async (c) => {
@@ -49,6 +57,8 @@ const issueHandler =
 
     const { dryRun, waitMs } = admitted.value.request
     if (dryRun || !waitMs) return respond(services, admitted.value, issued.value)
+    if (issued.value.hadNothingToRevoke)
+      return respond(services, admitted.value, issued.value, NOTHING_TO_APPLY)
 
     // The process may be killed during the wait, so the log line comes first.
     c.get('logNow')(201)
@@ -67,19 +77,21 @@ async function admit(services: Services, c: Context<Env>, operation: Operation):
   if (!request.ok && request.failure.reason === 'caller_gone') return request
 
   const subresource = operation.toLowerCase()
+  const asking = { signal: c.get('signal'), isRevoke, caller: c.get('caller').username }
   const [allowed, findAccount] = await Promise.all([
     authorize(services, c, { verb: 'create', resource: 'credentials', subresource, ...target }),
-    request.ok ? readAccount(services, target, { signal: c.get('signal'), isRevoke }) : async () => request,
+    request.ok ? readAccount(services, target, asking) : async () => request,
   ])
   if (c.req.raw.signal.aborted) return fail({ reason: 'caller_gone' })
   // Nothing that was read may be used or revealed until the review has allowed the request.
   if (!allowed.ok) return allowed
   if (!request.ok) return request
-  if (request.value.dryRun) c.set('logFields', { dryRun: true })
+  addLogFields(c, { dryRun: request.value.dryRun || undefined, reason: request.value.reason })
 
   const account = await findAccount()
   if (!account.ok) return account
   c.set('kind', account.value.application?.kind)
+  addLogFields(c, { username: account.value.member?.username })
   return ok({ operation, target, request: request.value, account: account.value })
 }
 
@@ -89,7 +101,7 @@ async function replacePassword(
   { operation, target, request, account }: Admitted,
 ): Promise<Result<IssueResult>> {
   const { kube, deps, expiry, engines } = services
-  const { dryRun, preconditions, consent, expirationSeconds, waitMs } = request
+  const { dryRun, preconditions, consent, expirationSeconds, reason, waitMs } = request
   const signal = c.get('signal')
   const lifetime =
     operation === 'Mint'
@@ -104,30 +116,41 @@ async function replacePassword(
     operation,
     lifetimeSeconds: lifetime.value,
     preconditions,
+    reason,
     ...consent,
     dryRun,
     ...toAuthor(c.get('caller')),
     signal,
     writeSignal: c.get('writeSignal'),
   })
-  if (!issued.ok || dryRun) return issued
+  if (!issued.ok || dryRun || issued.value.hadNothingToRevoke) return issued
 
   const { secret, issuedAt, expiresAt } = issued.value
-  c.set('logFields', { expiresAt })
+  addLogFields(c, { expiresAt })
   engines.written({ namespace: target.namespace, secretName: secret.metadata.name, at: issuedAt })
   return issued
 }
 
+const addLogFields = (c: Context<Env>, fields: object): void =>
+  c.set('logFields', { ...c.get('logFields'), ...fields })
+
+/** After a leak, an administrator may believe that a revoke of the team's name ends everybody's password. */
+function warnOfTeam({ operation, target, request, account }: Admitted): readonly string[] {
+  if (operation !== 'Revoke' || request.dryRun || !account.member) return []
+  const outcome = account.member.secret
+    ? 'this ends only your own password'
+    : 'you have no password in this team, so nothing was revoked'
+  return [
+    `${outcome}: to end those of all its people, run "kubectl revoke --everyone ${target.name} -n ${target.namespace}"`,
+  ]
+}
+
 /** `applied` is undefined unless the caller has waited for the engine. */
-function respond(
-  { group }: Services,
-  { target, request }: Admitted,
-  issued: IssueResult,
-  applied?: Applied,
-): Response {
+function respond({ group }: Services, admitted: Admitted, issued: IssueResult, applied?: Applied): Response {
+  const { target, request, account } = admitted
   const { username, password, id, issuedAt, expiresAt, secret } = issued
   const isApplied = applied?.status === 'True'
-  const warnings = [...request.warnings, ...issued.warnings]
+  const warnings = [...request.warnings, ...issued.warnings, ...warnOfTeam(admitted)]
   if (applied && !isApplied) warnings.push(`stored, but not known to be applied: ${applied.message}`)
   const body = {
     apiVersion: `${group}/${API_VERSION}`,
@@ -142,6 +165,7 @@ function respond(
       address: readAddress(secret),
       accountSet: textAt(secret.metadata.labels, ACCOUNT_SET_LABEL),
       tls: readTls(secret).tls,
+      person: account.member?.person ?? readPerson(secret)?.person,
       ...(applied && { applied: isApplied, conditions: [applied] }),
     },
   }

@@ -189,10 +189,9 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   kube_conflict: () => internal('the Kubernetes API answered a conflict to a read'),
   kube_exists: () => internal('the Kubernetes API answered AlreadyExists to a read'),
   kube_absent: () => internal('the Kubernetes API did not find what was to be written'),
-  kube_forbidden: ({ call, closedNamespace, mayBeRestart }) => {
-    const advice = closedNamespace
-      ? `mintonce is not installed for namespace "${closedNamespace}"; an administrator can bind the ClusterRole mintonce:accounts to its ServiceAccount there`
-      : 'check its ClusterRole and admission policies'
+  kube_forbidden: (failure) => {
+    const { call, mayBeRestart } = failure
+    const advice = adviseOnRights(failure)
     const doubt = mayBeRestart ? 'the API server may be restarting, so try again. If this lasts: ' : ''
     return internal(`the Kubernetes API does not let this function ${call}: ${doubt}${advice}`)
   },
@@ -222,6 +221,17 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   kube_unreachable: ({ call, why }) =>
     unavailable(`the Kubernetes API cannot be reached (${why}): could not ${call}`),
   kube_timeout: ({ call }) => timeout(`the Kubernetes API did not answer in time: could not ${call}`),
+}
+
+function adviseOnRights({
+  closedNamespace,
+  isForPerson,
+}: Extract<KubeFailure, { reason: 'kube_forbidden' }>): string {
+  if (isForPerson)
+    return 'the right to create the Secrets of a team comes with the operator, so an administrator must apply deploy/operator again, and run "mintonce doctor"'
+  return closedNamespace
+    ? `mintonce is not installed for namespace "${closedNamespace}"; an administrator can bind the ClusterRole mintonce:accounts to its ServiceAccount there`
+    : 'check its ClusterRole and admission policies'
 }
 
 /** A refused write stored nothing. It has no `Retry-After`, which would make clients mint again automatically. */

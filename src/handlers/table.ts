@@ -53,7 +53,9 @@ function cellsOf({ metadata, spec, status }: CredentialView, now: number): reado
   const { origin, at = '<none>', by = '<none>', expiresAt = '<none>' } = status.password
   const age = ageOf(metadata.creationTimestamp, now)
   const { name = '<none>', kind = '<none>' } = spec.application ?? {}
-  return [metadata.name, name, spec.user, origin, age, kind, at, by, appliedIn(status), expiresAt]
+  const isTeam = spec.team !== undefined && spec.person === undefined
+  const user = isTeam ? '<team>' : spec.user
+  return [metadata.name, name, user, origin, age, kind, at, by, appliedIn(status), expiresAt]
 }
 
 const appliedIn = ({ conditions: [applied] = [] }: CredentialView['status']): string =>

@@ -3,6 +3,8 @@ import { createQuota } from '../core/quota.ts'
 import { utf8 } from '../core/text.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import { visibleSecrets } from '../credentials/chosen-namespaces.ts'
+import type { Member } from '../credentials/team/member.ts'
+import { watchOwnCredential } from '../credentials/team/view.ts'
 import type { CredentialView } from '../credentials/view/view.ts'
 import { type CredentialEvent, watchCredentials } from '../credentials/view/watch.ts'
 import { JSON_HEADERS, refuse, statusBody, warningHeaders } from './answer.ts'
@@ -19,6 +21,8 @@ const MAX_SECONDS = 1800
 interface WatchRequest extends WatchQuery {
   readonly namespace: string | undefined
   readonly selectors: { readonly labelSelector: string; readonly fieldSelector?: string }
+  /** Set if the selector names a team. */
+  readonly member: Member | undefined
   readonly isTable: boolean
   readonly present: (view: CredentialView) => unknown
 }
@@ -44,23 +48,30 @@ export function createWatcher(services: Services) {
     if (c.req.raw.signal.aborted) end()
 
     const kube = visibleSecrets(services.kube)
-    const events = await watchCredentials(
-      { kube, engines: services.engines },
-      { ...request, isQuiet: isTable, reserve: slot.reserve, signal },
-    )
-    if (!events.ok) {
-      end()
-      return refuse(c, c.req.raw.signal.aborted ? { reason: 'caller_gone' } : events.failure)
+    const { member } = request
+    const selectors = {
+      ...request.selectors,
+      ...(member && { fieldSelector: `metadata.name=${member.secretName}` }),
     }
+    const watched = await watchCredentials(
+      { kube, engines: services.engines },
+      { ...request, selectors, isQuiet: isTable, reserve: slot.reserve, signal },
+    )
+    if (!watched.ok) {
+      end()
+      return refuse(c, c.req.raw.signal.aborted ? { reason: 'caller_gone' } : watched.failure)
+    }
+    const events = member
+      ? watchOwnCredential(services, member, watched.value, { ...request, signal })
+      : watched.value
     // Frees the watch's memory even if the caller has stopped reading.
-    signal.addEventListener('abort', () => void events.value.return(undefined))
+    signal.addEventListener('abort', () => void events.return(undefined))
     // Pulled, so a slow caller slows down the API server's watch instead of filling a buffer.
     const body = new ReadableStream<Uint8Array>({
       cancel: end,
       async pull(controller) {
-        let next = await events.value.next()
-        while (!next.done && next.value.type === 'BOOKMARK' && !sendsBookmarks)
-          next = await events.value.next()
+        let next = await events.next()
+        while (!next.done && next.value.type === 'BOOKMARK' && !sendsBookmarks) next = await events.next()
         if (next.done) {
           end()
           return controller.close()

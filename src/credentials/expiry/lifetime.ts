@@ -1,6 +1,6 @@
 /** The lifetime of a new password: what the caller asks for, within the account's limit. */
 import { fail, ok, type Result } from '../../core/result.ts'
-import type { Account, Target } from '../account.ts'
+import { type Account, secretWithRules, type Target } from '../account.ts'
 import { MAX_TTL, readMaxTtl } from '../secret/deadline.ts'
 import type { Expiry } from './expiry.ts'
 
@@ -19,10 +19,11 @@ export async function grantLifetime(
 
 function chooseLifetime(
   name: string,
-  { existing, declaration }: Account,
+  account: Account,
   requested: number | undefined,
 ): Result<number | undefined> {
-  const limit = existing.is === 'ours' ? readMaxTtl(existing.secret) : {}
+  const rules = secretWithRules(account)
+  const limit = rules ? readMaxTtl(rules) : {}
   const reason = 'FieldValueInvalid'
   if (limit.problem)
     return fail({ reason: 'account_invalid', name, causes: [{ reason, message: limit.problem }] })
@@ -32,7 +33,7 @@ function chooseLifetime(
     return fail({ reason: 'request_invalid', name, causes })
   }
   const seconds = requested ?? limit.seconds
-  if (seconds && declaration.kind === 'CredentialTemplate') {
+  if (seconds && account.declaration.kind === 'CredentialTemplate') {
     const why =
       "the platform keeps the record of a CredentialTemplate's account, and has no field for a deadline"
     return fail({ reason: 'expiry_unavailable', name, why })

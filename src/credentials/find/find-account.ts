@@ -6,8 +6,11 @@ import type { Account, Target } from '../account.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../naming.ts'
 import { lastWrite } from '../secret/origin.ts'
 import { TEMPLATE } from '../secret/ownership.ts'
+import { findMember } from '../team/member.ts'
+import { readPerson } from '../team/secrets.ts'
 import { declaredByRecord } from './declared-by-record.ts'
 import { declaredBySecret } from './declared-by-secret.ts'
+import { declaredByTeam, refuseMintByOwnName } from './declared-by-team.ts'
 
 /**
  * Declares accounts outside their Secrets. The first call makes all reads, in parallel. The function that it returns
@@ -35,6 +38,12 @@ interface Readers {
   readonly platformAccounts: AccountSource
 }
 
+interface Request extends KubeCallOptions {
+  readonly isRevoke?: boolean
+  /** The Kubernetes user who asks. Without one, a team's name means no account. */
+  readonly caller?: string
+}
+
 /**
  * Reads everything that can declare an account, in one round trip. Call the returned function only after the access
  * review has allowed the request: it may call webhooks, and its failures describe the cluster.
@@ -45,7 +54,7 @@ interface Readers {
 export async function readAccount(
   { kube, platformAccounts }: Readers,
   target: Target,
-  { isRevoke = false, ...options }: KubeCallOptions & { readonly isRevoke?: boolean },
+  { isRevoke = false, caller, ...options }: Request,
 ): Promise<() => Promise<Result<Account>>> {
   const { namespace, name } = target
   const [askPlatform, read] = await Promise.all([
@@ -57,6 +66,14 @@ export async function readAccount(
     const secret = read.value
     const answer = await askPlatform(secret, isRevoke)
     const isDecided = 'account' in answer
+    if (!isDecided && caller !== undefined) {
+      const member = await findMember(kube, secret, caller, options)
+      if (!member.ok) return member
+      if (member.value) return declaredByTeam(member.value, isRevoke)
+    }
+    const personal = secret && readPerson(secret)
+    if (personal && !isRevoke) return refuseMintByOwnName(name, personal.team)
+
     const declared = isDecided ? answer.account : declaredBySecret(name, secret, answer.whyNot, isRevoke)
     if (!isRevoke || !secret) return declared
     return chooseForRevoke(declared, secret, isDecided && answer.isClaimed)

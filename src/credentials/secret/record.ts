@@ -1,4 +1,5 @@
 import { isObject, type Json, own, parseJson, textAt } from '../../core/json.ts'
+import { findReasonProblem } from '../../core/reason.ts'
 import { cutBytes } from '../../core/text.ts'
 import type { NamedFormat } from '../../formats/format.ts'
 import { formats } from '../../formats/index.ts'
@@ -16,6 +17,8 @@ export interface HistoryEntry {
   readonly impersonator?: string
   /** When a minted password must be revoked. */
   readonly expiresAt?: string
+  /** Why the caller asked for it, in their own words. */
+  readonly reason?: string
   /** A revoke by the account's Login, which no longer needs the password. Any other revoke may follow a leak. */
   readonly isRetirement?: true
   /** Missing for a migrated password, in a template's record, and in entries of version 0.1.0. */
@@ -75,7 +78,9 @@ export function writeTemplateRecord({ origin, history }: AccountRecord): Annotat
   return {
     ...writeRecord({
       origin,
-      history: history.map(({ impersonator: _as, wrote: _wrote, isRetirement: _kind, ...entry }) => entry),
+      history: history.map(
+        ({ impersonator: _as, reason: _why, wrote: _wrote, isRetirement: _kind, ...entry }) => entry,
+      ),
     }),
     'credentials.cozystack.io/at': history[0]?.at ?? '',
     'credentials.cozystack.io/by': history[0]?.by ?? '',
@@ -108,12 +113,14 @@ function readEntry(value: unknown): HistoryEntry | undefined {
   if (!isTerm(operation) || at === undefined || !TIMESTAMP.test(at) || by === undefined) return undefined
   const impersonator = textAt(value, 'impersonator')
   const expiresAt = TIMESTAMP.exec(textAt(value, 'expiresAt') ?? '')?.[0]
+  const reason = textAt(value, 'reason')
   const known = trim({
     operation,
     at,
     by,
     ...(impersonator === undefined ? {} : { impersonator }),
     ...(expiresAt && { expiresAt }),
+    ...(reason && !findReasonProblem(reason) && { reason }),
     ...(value.isRetirement === true && { isRetirement: true }),
   })
   const { wrote, expiresAt: _read, isRetirement: _kind, ...later } = furtherFields(value)
@@ -129,7 +136,14 @@ const isWritten = (value: unknown): value is Written =>
   ['isHtpasswd', 'isTemplated'].every((flag) => (own(value, flag) ?? true) === true)
 
 /** Includes fields from a later version, unless they are large enough to crowd out other annotations. */
-function furtherFields({ operation: _operation, at: _at, by: _by, impersonator: _as, ...rest }: Json): Json {
+function furtherFields({
+  operation: _operation,
+  at: _at,
+  by: _by,
+  impersonator: _as,
+  reason: _why,
+  ...rest
+}: Json): Json {
   try {
     const text = JSON.stringify(rest)
     return cutBytes(text, MAX_UNKNOWN_BYTES) === text ? rest : {}
@@ -146,6 +160,7 @@ const trim = ({
   by,
   impersonator,
   expiresAt,
+  reason,
   isRetirement,
   wrote,
 }: HistoryEntry): HistoryEntry => ({
@@ -154,6 +169,7 @@ const trim = ({
   by: cutBytes(by, MAX_BY_BYTES),
   ...(impersonator === undefined ? {} : { impersonator: cutBytes(impersonator, MAX_BY_BYTES) }),
   ...(expiresAt && { expiresAt }),
+  ...(reason && { reason }),
   ...(isRetirement && { isRetirement }),
   ...(wrote && { wrote }),
 })

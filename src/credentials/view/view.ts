@@ -14,9 +14,12 @@ import { readDeliverTo } from '../secret/consent.ts'
 import { describeLimit, hasPassed, readDeadline, readMaxTtl } from '../secret/deadline.ts'
 import { declaredLocation, describeRename, examineSecret, lastWrite } from '../secret/origin.ts'
 import { identifyDeclarer } from '../secret/ownership.ts'
+import { requiresReason } from '../secret/reason.ts'
 import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from '../secret/record.ts'
 import { readTls } from '../secret/tls.ts'
 import { guessFormat } from '../secret/value-location.ts'
+import { teamCredential } from '../team/names.ts'
+import { readPerson, readTeam, TEAM_FORMAT } from '../team/secrets.ts'
 
 /** What the API shows of an account Secret. It has neither the data nor the operators' labels. */
 export interface CredentialView {
@@ -39,6 +42,10 @@ export interface CredentialView {
     readonly address?: string
     readonly accountSet?: string
     readonly tls?: ClientTls
+    /** The name of a team's Credential, on the team and on its people's accounts. */
+    readonly team?: string
+    readonly person?: string
+    readonly requireReason?: true
   }
   readonly status: {
     readonly password: {
@@ -124,6 +131,7 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
     annotations: Object.fromEntries(Object.entries(annotations).filter(([, text]) => text.length <= 64)),
     isSelfDeclared,
     accountSet: spec.accountSet,
+    team: spec.team,
     doubt: origin === 'Revoked' ? rename : undefined,
     isRevoked: origin === 'Revoked',
   }
@@ -136,7 +144,7 @@ function describeSpec(
   account: Identity,
   writtenAs: string | undefined,
 ): CredentialView['spec'] {
-  const { user, application: app, format = writtenAs, isInFile } = account
+  const { user, application: app, format = writtenAs, isInFile, team } = account
   const deliverTo = readDeliverTo(secret)
   const { seconds: maxExpirationSeconds } = readMaxTtl(secret)
   const address = readAddress(secret)
@@ -150,6 +158,8 @@ function describeSpec(
     ...(maxExpirationSeconds && { maxExpirationSeconds }),
     ...(address && { address }),
     ...(accountSet && { accountSet }),
+    ...(team ? { team } : readPerson(secret)),
+    ...(requiresReason(secret) && { requireReason: true }),
   }
 }
 
@@ -192,8 +202,10 @@ interface Identity {
   readonly application?: Application | undefined
   readonly isSelfDeclared?: boolean
   /** Only a Secret that declares itself has these two. */
-  readonly format?: string
+  readonly format?: string | undefined
   readonly isInFile?: boolean | undefined
+  /** Only for a team's own Secret: the name of its Credential. */
+  readonly team?: string
   /** Why a mint would be refused. */
   readonly problem?: string | undefined
 }
@@ -216,6 +228,9 @@ function identifySelfDeclared(secret: StoredSecret, record: AccountRecord | unde
 }
 
 function identify(secret: StoredSecret, record: AccountRecord | undefined): Identity | undefined {
+  const team = readTeam(secret)
+  if (team)
+    return { user: '', team: teamCredential(team), format: textAt(secret.metadata.annotations, TEAM_FORMAT) }
   const application = applicationIn(secret.metadata)
   const declarer = identifyDeclarer(secret) ?? (application ? 'definition' : 'secret')
   if (declarer === 'secret') return identifySelfDeclared(secret, record)

@@ -1,11 +1,11 @@
 import type { Deps } from '../../core/deps.ts'
-import { fail, ok, type Result } from '../../core/result.ts'
+import { type Failed, fail, ok, type Result } from '../../core/result.ts'
 import { toTimestamp } from '../../core/text.ts'
 import { timeLimit } from '../../core/time-limit.ts'
 import { deriveStored } from '../../formats/derive.ts'
 import type { Kube } from '../../k8s/kube.ts'
 import type { KubeEvent, Secret, StoredSecret } from '../../k8s/objects.ts'
-import type { Account, Target } from '../account.ts'
+import { type Account, secretWithRules, type Target } from '../account.ts'
 import { foreignEvent, issuedEvent, leftoverEvent } from '../events.ts'
 import { SECRET_SUFFIX } from '../naming.ts'
 import { generatePassword } from '../password.ts'
@@ -13,6 +13,7 @@ import { type ExistingSecret, isKnown } from '../secret/account-secret.ts'
 import { type Consent, checkConsent } from '../secret/consent.ts'
 import { withDeadlineLabel } from '../secret/deadline.ts'
 import { passwordId } from '../secret/origin.ts'
+import { requiresReason } from '../secret/reason.ts'
 import {
   type AccountRecord,
   addEntry,
@@ -40,6 +41,7 @@ export interface Order extends Consent {
   /** The caller's name, for the record. */
   readonly by: string
   readonly impersonator?: string
+  readonly reason?: string | undefined
   /** Fires when the caller disconnects or time runs out. Prevents the write. */
   readonly signal: AbortSignal
   /** Fires when the time for the whole request is over. Interrupts a write in progress. */
@@ -55,8 +57,10 @@ export interface IssueResult {
   readonly issuedAt: string
   readonly expiresAt: string | undefined
   readonly warnings: readonly string[]
-  /** The Secret as it was written. */
+  /** The Secret as it was written, or the team's if nothing was. */
   readonly secret: StoredSecret
+  /** A member of a team has asked for a revoke, but has no account yet. */
+  readonly hadNothingToRevoke?: true
 }
 
 interface IssueServices {
@@ -73,15 +77,21 @@ export async function issue(
   account: Account,
   order: Order,
 ): Promise<Result<IssueResult>> {
-  const { username, format, valuesPath, declaration, existing, key } = account
-  const secretName = `${name}${SECRET_SUFFIX}`
-  const writable = checkWritable(existing, name, order)
+  const { username, format, valuesPath, declaration, existing, key, member } = account
+  const secretName = member?.secretName ?? `${name}${SECRET_SUFFIX}`
+  const writable = checkWritable(account, name, order)
   if (!writable.ok) {
     if (existing.is === 'foreign' && !order.dryRun) emit(foreignEvent(declaration, secretName, existing.why))
     return writable
   }
   const consent = checkConsent(existing, name, order)
   if (!consent.ok) return consent
+  if (lacksReason(account, order)) return askForReason(name)
+  if (order.operation === 'Revoke' && member && !member.secret) {
+    const nothing = { password: undefined, id: undefined, expiresAt: undefined, warnings: [] }
+    const issuedAt = toTimestamp(kube.serverNow())
+    return ok({ ...nothing, username, issuedAt, secret: member.teamSecret, hadNothingToRevoke: true })
+  }
 
   const password = generatePassword(deps)
   const stored = await deriveStored(
@@ -110,7 +120,7 @@ export async function issue(
     signal: order.writeSignal,
     replaces: before,
   })
-  if (!written.ok) return written
+  if (!written.ok) return member && write.kind === 'create' ? explainFirstMint(written) : written
 
   const result = { username, issuedAt, expiresAt, warnings, secret: written.value }
   if (order.dryRun) return ok({ ...result, password: undefined, id: undefined })
@@ -118,13 +128,33 @@ export async function issue(
     const message = `${declaration.kind} "${declaration.name}" was deleted during this request, and the new Secret goes with it: try again`
     return fail({ reason: 'credential_changed', name, message, fields: [] })
   }
-  emit(issuedEvent(order.operation, account.regarding ?? declaration, { username, by: order.by }))
+  emit(issuedEvent(order.operation, account.regarding ?? declaration, { ...entry, username }))
   if (isKnown(existing)) emit(leftoverEvent(declaration, secretName))
   return ok({
     ...result,
     password: order.operation === 'Mint' ? password : undefined,
     id: passwordId(written.value),
   })
+}
+
+/** A revoke, a dry run and a Login never need a reason. */
+function lacksReason(account: Account, { operation, reason, dryRun, deliverTo }: Order): boolean {
+  if (operation === 'Revoke' || dryRun || deliverTo !== undefined || reason !== undefined) return false
+  const rules = secretWithRules(account)
+  return rules !== undefined && requiresReason(rules)
+}
+
+function askForReason(name: string): Result<never> {
+  const message =
+    'this account needs a reason for each mint: say why, as with kubectl mint --reason "INC-2041"'
+  const causes = [{ reason: 'FieldValueRequired', field: 'spec.reason', message }]
+  return fail({ reason: 'request_invalid', name, causes })
+}
+
+/** The right to create a person's Secret comes with other manifests than the function's. */
+function explainFirstMint({ failure }: Failed): Failed {
+  if (failure.reason !== 'write_refused' || failure.cause.reason !== 'kube_forbidden') return fail(failure)
+  return fail({ ...failure, cause: { ...failure.cause, isForPerson: true } })
 }
 
 const CONFIRM_MS = 2000
@@ -139,18 +169,24 @@ async function isGone(
   writeSignal: AbortSignal,
 ): Promise<boolean> {
   const { signal, end } = timeLimit(CONFIRM_MS, writeSignal)
-  const read = kind === 'HelmRelease' ? kube.getHelmRelease : kube.getCredentialTemplate
+  const read = chooseRead(kube, kind)
   const owner = await read(namespace, name, { signal }).finally(end)
   return owner.ok && owner.value?.metadata.uid !== uid
 }
 
+function chooseRead(kube: Kube, kind: string) {
+  if (kind === 'HelmRelease') return kube.getHelmRelease
+  return kind === 'Secret' ? kube.getSecret : kube.getCredentialTemplate
+}
+
 /** Checks that we may write the Secret, and that the caller's preconditions hold. */
 function checkWritable(
-  existing: ExistingSecret,
+  { existing, member }: Account,
   credential: string,
   { operation, preconditions }: Order,
 ): Result<undefined> {
-  if (existing.is === 'absent') return checkPreconditions(undefined, credential, preconditions)
+  // Before a member's first mint, a get shows them the version of the team's Secret.
+  if (existing.is === 'absent') return checkPreconditions(member?.teamSecret, credential, preconditions)
   const { secret } = existing
   const { name, deletionTimestamp } = secret.metadata
   if (existing.is === 'foreign') {
@@ -186,7 +222,7 @@ function checkPreconditions(
 }
 
 const newEntry = (
-  { operation, by, impersonator, lifetimeSeconds, deliverTo }: Order,
+  { operation, by, impersonator, lifetimeSeconds, reason, deliverTo }: Order,
   now: number,
   wrote: Written,
 ): HistoryEntry => ({
@@ -195,6 +231,7 @@ const newEntry = (
   by,
   ...(impersonator === undefined ? {} : { impersonator }),
   ...(lifetimeSeconds && { expiresAt: toTimestamp(now + lifetimeSeconds * 1000) }),
+  ...(reason && { reason }),
   ...(operation === 'Revoke' && deliverTo !== undefined && { isRetirement: true }),
   wrote,
 })
