@@ -1,11 +1,14 @@
+import { send } from '../client/call.ts'
 import {
   type Answer,
   type Client,
   type Credential,
+  type CredentialList,
   createClient,
   type Issued,
   type IssueOptions,
 } from '../client/client.ts'
+import type { Fetch } from '../core/deps.ts'
 import { visible } from '../core/text.ts'
 import { type Attempt, chooseExit, EXIT, type Exit, KubectlError } from './exit-codes.ts'
 import type { PluginVerb } from './flags.ts'
@@ -16,6 +19,8 @@ export type Called<T> = { readonly ok: true; readonly value: T } | ({ readonly o
 
 export type Calls = ReturnType<typeof createCalls>
 
+const PAGE = 500
+
 /** The calls for one credential. A failure comes with its exit code and message. */
 export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: string) => void) {
   const { group, namespace, name } = attempt
@@ -25,7 +30,7 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
   async function call<T>(
     kind: Partial<Attempt>,
     limitMs: number | undefined,
-    send: (client: Client) => Promise<Answer<T>>,
+    ask: (client: Client, fetch: Fetch) => Promise<Answer<T>>,
   ): Promise<Called<T>> {
     // The client discards the messages of errors that it does not know, so keep kubectl's here.
     let kubectlError: KubectlError | undefined
@@ -34,7 +39,7 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
         if (error instanceof KubectlError) kubectlError = error
         throw error
       })
-    const answer = await send(createClient({ baseUrl: BASE_URL, fetch, group }))
+    const answer = await ask(createClient({ baseUrl: BASE_URL, fetch, group }), fetch)
     for (const warning of answer.warnings) {
       if (!warned.has(warning)) say(`Warning: ${visible(warning)}`)
       warned.add(warning)
@@ -49,6 +54,26 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
       const read = await call({ dryRun: true }, limitMs, (client) => client.get(address))
       // The usual hint names the right to mint.
       return read.ok || read.code !== EXIT.forbidden ? read : { ...read, lines: read.lines.slice(0, 1) }
+    },
+    /** All pages of the credential's namespace, or of the cluster. */
+    async list(allNamespaces: boolean, limitMs: number | undefined): Promise<Called<readonly Credential[]>> {
+      const apiVersion = `${group}/v1alpha1`
+      const url = `${BASE_URL}/apis/${apiVersion}${allNamespaces ? '' : `/namespaces/${namespace}`}/credentials`
+      const items: Credential[] = []
+      let next: string | undefined
+      do {
+        const query = { limit: PAGE, continue: next }
+        const page = await call({ dryRun: true }, limitMs, (_client, fetch) =>
+          send<CredentialList>(fetch, undefined, { url, apiVersion, kind: 'CredentialList', query }),
+        )
+        if (!page.ok) {
+          const hint = `RBAC has to allow "list" on "credentials" in ${group}, as the ClusterRole mintonce:view does.`
+          return page.code === EXIT.forbidden ? { ...page, lines: [...page.lines.slice(0, 1), hint] } : page
+        }
+        items.push(...page.value.items)
+        next = page.value.metadata.continue
+      } while (next)
+      return { ok: true, value: items }
     },
     issue: (verb: PluginVerb, options: IssueOptions, limitMs: number | undefined): Promise<Called<Issued>> =>
       call({ verb, dryRun: options.dryRun ?? false }, limitMs, (client) => client[verb](address, options)),

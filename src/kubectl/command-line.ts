@@ -10,6 +10,7 @@ export type PluginCommand =
   | { readonly is: 'help' | 'version' }
   | { readonly is: 'mistake'; readonly message: string }
   | Issue
+  | RevokeAll
 
 /** A request to mint or revoke. */
 export interface Issue {
@@ -35,6 +36,15 @@ export interface Issue {
   readonly toSecret: string | undefined
   readonly run: Run | undefined
 }
+
+/** `kubectl revoke --person` or `--everyone`. */
+export interface RevokeAll extends Pick<Issue, 'target' | 'dryRun' | 'reason' | 'timeoutMs' | 'waitMs'> {
+  readonly is: 'revoke-all'
+  readonly whose: Whose
+  readonly allNamespaces: boolean
+}
+
+export type Whose = { readonly person: string } | { readonly team: string }
 
 /** The command after `--`, and its flags. */
 export interface Run {
@@ -80,14 +90,30 @@ const SHORTEST_TTL_SECONDS = 10
 export function parsePluginArguments(verb: PluginVerb, args: readonly string[]): PluginCommand {
   const given = readArgs(verb, args)
   if (typeof given === 'string') return { is: 'mistake', message: given }
-  const { values, positionals, argv } = given
+  const { values, argv } = given
   if (values.has('help')) return { is: 'help' }
   if (values.has('version')) return { is: 'version' }
   // An empty shell variable must not turn a command into a printed password. Without --ttl, this form is released.
   if (values.has('ttl') && args.at(-1) === '--' && argv.length === 0)
     return { is: 'mistake', message: 'no command follows "--"' }
   const message = usageError(verb, given)
-  if (message !== undefined) return { is: 'mistake', message }
+  return message === undefined ? toCommand(verb, given) : { is: 'mistake', message }
+}
+
+function toCommand(verb: PluginVerb, { values, positionals, argv }: Args): Issue | RevokeAll {
+  const name = nameIn(positionals[0] ?? '')
+  const shared = {
+    target: targetIn(values),
+    dryRun: isDryRun(values),
+    reason: last(values, 'reason'),
+    timeoutMs: durationIn(values, 'request-timeout'),
+    waitMs: argv.length > 0 && !values.has('wait') ? COMMAND_WAIT_MS : durationIn(values, 'wait'),
+  }
+  const person = last(values, 'person')
+  if (person || values.has('everyone')) {
+    const whose = person ? { person } : { team: name }
+    return { is: 'revoke-all', ...shared, whose, allNamespaces: values.has('all-namespaces') }
+  }
   const format = FORMATS[last(values, 'output') ?? (values.has('to-file') ? 'password' : '')]
   const run =
     argv.length === 0
@@ -102,16 +128,12 @@ export function parsePluginArguments(verb: PluginVerb, args: readonly string[]):
   return {
     is: 'issue',
     verb,
-    name: nameIn(positionals[0] ?? ''),
-    target: targetIn(values),
+    name,
+    ...shared,
     render: format && ((issued) => format.render(issued, format.flag && last(values, format.flag.name))),
     needsAddress: last(values, 'output') === 'uri' && !values.has('template'),
     preconditions: { ...(resourceVersion && { resourceVersion }), ...(uid && { uid }) },
-    dryRun: isDryRun(values),
     force: values.has('force'),
-    reason: last(values, 'reason'),
-    timeoutMs: durationIn(values, 'request-timeout'),
-    waitMs: run && !values.has('wait') ? COMMAND_WAIT_MS : durationIn(values, 'wait'),
     expirationSeconds: ttlSeconds(values),
     toFile: last(values, 'to-file'),
     toSecret: last(values, 'to-secret'),
@@ -119,10 +141,12 @@ export function parsePluginArguments(verb: PluginVerb, args: readonly string[]):
   }
 }
 
-/** Reads the target from an unfinished command line, for completion. Undefined if it already has a name. */
+/** Reads the target from an unfinished command line, for completion. Undefined if it needs no further name. */
 export function targetSoFar(verb: PluginVerb, args: readonly string[]): KubectlScope | undefined {
   const given = readArgs(verb, args)
-  return typeof given === 'string' || given.positionals.length > 0 ? undefined : targetIn(given.values)
+  if (typeof given === 'string' || given.positionals.length > 0 || given.values.has('person'))
+    return undefined
+  return targetIn(given.values)
 }
 
 function readArgs(verb: PluginVerb, args: readonly string[]): Args | string {
@@ -224,7 +248,12 @@ function usageError(verb: PluginVerb, given: Args): string | undefined {
     if (allowed && value && !allowed.includes(value))
       return `--${name} is ${oneOf(allowed)}, not ${JSON.stringify(value)}`
   }
-  if (values.has('wait') && positionals.length > 1 && positionals.some((each) => parseDuration(each) > 0)) {
+  const namesExpected = values.has('person') ? 0 : 1
+  if (
+    values.has('wait') &&
+    positionals.length > namesExpected &&
+    positionals.some((each) => parseDuration(each) > 0)
+  ) {
     return '--wait takes its time after "=": --wait=30s'
   }
   const badTime = ['request-timeout', 'wait'].find((flag) => Number.isNaN(durationIn(values, flag)))
@@ -235,12 +264,28 @@ function usageError(verb: PluginVerb, given: Args): string | undefined {
   const reasonProblem = findReasonProblem(last(values, 'reason') ?? '')
   if (reasonProblem) return `--reason ${reasonProblem}`
   return (
-    wrongName(positionals) ??
+    wrongSelection(given) ??
+    (values.has('person') ? undefined : wrongName(positionals)) ??
     wrongTarget(values) ??
     wrongDestination(given) ??
     wrongOutput(given) ??
     wrongImpersonation(values)
   )
+}
+
+function wrongSelection({ values, positionals }: Args): string | undefined {
+  const people = values.get('person') ?? []
+  if (values.has('all-namespaces') && people.length === 0) return '-A requires --person'
+  if (people.length === 0 && !values.has('everyone')) return undefined
+  // The last value would win, and the others would keep their passwords.
+  if (people.length > 1) return 'one --person at a time'
+  if (people.length > 0 && values.has('everyone')) return 'choose --person or --everyone'
+  if (people.length > 0 && positionals.length > 0)
+    return `--person finds the credentials itself: leave out ${JSON.stringify(positionals[0])}`
+  if (people.length === 0 && positionals.length === 0)
+    return "--everyone needs a team's name, such as orders.analysts"
+  const stray = ['output', 'resource-version', 'uid'].find((name) => values.has(name))
+  return stray && `--${stray} is for one credential: leave it out with --person and --everyone`
 }
 
 function wrongName([name, ...more]: readonly string[]): string | undefined {

@@ -47,15 +47,21 @@ export async function completionsOf(
       flags.map(({ name, help }) => `--${name}\t${help}`),
     )
   const target = targetSoFar(verb, before)
-  return offer(word, target ? await listCredentials(target, io) : [])
+  // Nobody can mint a person's account by its own name.
+  const isCandidate = (credential: Credential) =>
+    before.includes('--everyone') ? isTeam(credential) : verb === 'revoke' || !credential.spec.person
+  return offer(word, target ? (await listCredentials(target, io)).filter(isCandidate).map(lineOf) : [])
 }
 
 const offer = (start: string, lines: readonly string[]): string =>
   [...lines.filter((line) => line.startsWith(start)), `:${NO_FILES}\n`].join('\n')
 
 /** Lists credentials until the last page or the deadline. */
-async function listCredentials(target: KubectlScope, { env, open, signal }: Completing): Promise<string[]> {
-  const found: string[] = []
+async function listCredentials(
+  target: KubectlScope,
+  { env, open, signal }: Completing,
+): Promise<Credential[]> {
+  const found: Credential[] = []
   async function readPages() {
     const { fetch, namespace } = await open(target.flags)
     const group = target.group ?? (env.MINTONCE_API_GROUP || AGGREGATED_GROUP)
@@ -64,7 +70,7 @@ async function listCredentials(target: KubectlScope, { env, open, signal }: Comp
     do {
       const page = await client.list(target.namespace ?? namespace, { limit: PAGE, signal, continue: next })
       if (!page.ok) return
-      found.push(...page.value.items.filter(({ metadata }) => isName(metadata.name)).map(lineOf))
+      found.push(...page.value.items.filter(({ metadata }) => isName(metadata.name)))
       next = page.value.metadata.continue
     } while (next)
   }
@@ -73,7 +79,12 @@ async function listCredentials(target: KubectlScope, { env, open, signal }: Comp
   return found
 }
 
-function lineOf({ metadata, spec: { application, user }, status }: Credential): string {
+const isTeam = ({ metadata, spec }: Credential): boolean => spec.team === metadata.name
+
+function lineOf(credential: Credential): string {
+  const { metadata, spec, status } = credential
+  if (isTeam(credential)) return `${metadata.name}\tteam`
+  const { application, user } = spec
   const about = application ? `${application.kind} ${application.name}` : `user ${user}`
   return `${metadata.name}\t${visible(`${about}, ${status.password.origin}`)}`
 }

@@ -31,6 +31,7 @@ export async function openDirect(flags: readonly string[], mayPrompt: boolean): 
   const { server, namespace } = access
   return {
     namespace,
+    server,
     async fetch(request, timeoutMs) {
       const login = await access.credentials(request.signal)
       if (login.headers.authorization && server.startsWith('http:') && !HTTP_ON_LOOPBACK.test(server))

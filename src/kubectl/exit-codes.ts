@@ -43,6 +43,9 @@ export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
   [EXIT.notReported, 'with --wait: stored and printed, but mintonce cannot tell when the engine applies it'],
 ]
 
+/** For a call that is safe to repeat. Ctrl-C also ends a running kubectl, which counts as one of the last two. */
+export const WORTH_RETRYING: readonly ExitCode[] = [EXIT.conflict, EXIT.unknown, EXIT.unavailable]
+
 export const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const
 
 /** As a shell reports a signal. */

@@ -103,9 +103,15 @@ const mintFlags: readonly Flag[] = [
   { name: 'force', help: "mint even if a Login gets this account's password" },
 ]
 
+const revokeFlags: readonly Flag[] = [
+  { name: 'person', value: 'USER', help: 'instead of NAME: end every password that this user has' },
+  { name: 'all-namespaces', short: 'A', help: 'with --person: search all namespaces' },
+  { name: 'everyone', help: 'NAME is a team: end the passwords of all its people, not only yours' },
+]
+
 /** In the order of the help. */
 export const flagsOf = (verb: PluginVerb): readonly Flag[] => [
   ...outputFlags(verb),
-  ...(verb === 'mint' ? mintFlags : []),
+  ...(verb === 'mint' ? mintFlags : revokeFlags),
   ...sharedFlags,
 ]

@@ -33,6 +33,9 @@ Examples:
   # Straight into psql, through a tunnel. The password ends when you leave, or after an hour
   kubectl mint postgres-orders.web --ttl 1h --forward svc/postgres-orders-rw:5432 -- psql app
 
+  # As a member of a team: you get your own user, and the history keeps your reason
+  kubectl mint orders.analysts --reason INC-2041 -- psql
+
   # With the local port 15432, instead of any free one
   kubectl mint postgres-orders.web --ttl 1h --forward svc/postgres-orders-rw:15432:5432 -- psql app
 
@@ -68,6 +71,7 @@ With a command:
   with --forward also PGHOST, PGPORT, DB_HOST and DB_PORT.
   If the account has an address, the command gets its host and database, through a tunnel if it is a Service.
   An account has one password. A second command for the same account replaces the first one's, and warns.
+  In an AccountSet, if the passwords have a deadline, only the last command on this machine to end revokes.
 `
 
 const REVOKE = `
@@ -76,9 +80,17 @@ so that the old password stops working. A mint gives access again.
 
 Usage:
   kubectl revoke NAME [options]      flags go after "revoke": kubectl takes none before a plug-in
+  kubectl revoke --person USER [options]
+  kubectl revoke --everyone TEAM [options]
 
 Examples:
   kubectl revoke postgres-orders.web -n tenant-acme
+
+  # Somebody has left: end their own accounts' passwords, and any other that they minted
+  kubectl revoke -A --person jane@example.org --reason "left the company" --wait
+
+  # After a leak: end the passwords of all the people of a team
+  kubectl revoke --everyone orders.analysts --wait
 
   # Would it work? Nothing changes
   kubectl revoke postgres-orders.web --dry-run=server
@@ -94,6 +106,11 @@ What it means:
   Otherwise it does not end open sessions. On PostgreSQL, such a session can even set a new password for
   its own account. After a leak, follow "Open sessions" in docs/operations.md.
   When the answer was lost (exit code 6, or an interruption), revoke again: it does no harm.
+
+With --person or --everyone:
+  You need the right to list credentials. The plug-in goes on after a failure, names each password that may
+  still work, and exits with the lowest code of the failures; the other passwords are revoked all the same.
+  A name that no credential knows is exit code 4. Whoever may still mint can get a new password.
 `
 
 const TEXTS = { mint: MINT, revoke: REVOKE } as const

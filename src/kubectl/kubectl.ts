@@ -25,6 +25,8 @@ import { shareProxy } from './share-proxy.ts'
 export interface Kubectl {
   /** The namespace of the context, or of the pod. */
   readonly namespace: string
+  /** The URL of the API server. Empty in a pod without a kubeconfig. */
+  readonly server?: string
   /**
    * Uses only the request's method, path, query, body and signal. `timeoutMs` is for a request without a signal, and starts after
    * the login. Rejects with a KubectlError or a network error.
@@ -78,7 +80,12 @@ export async function openKubectl(flags: readonly string[], show?: Show): Promis
     async () =>
       process.platform === 'win32' ? undefined : (await import('./proxy.ts')).startProxy(flags, show),
   )
-  return { namespace: namespace || 'default', ...requests, ...(!hasHttpProxy(cluster) && { proxySocket }) }
+  return {
+    namespace: namespace || 'default',
+    server,
+    ...requests,
+    ...(!hasHttpProxy(cluster) && { proxySocket }),
+  }
 }
 
 /** For a WebSocket, `kubectl proxy` would ignore these settings and connect directly. */

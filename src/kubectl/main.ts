@@ -7,6 +7,7 @@ import { openKubectl } from './kubectl.ts'
 import { run } from './run.ts'
 
 const COMPLETION_TIMEOUT_MS = 3000
+const AFTER_LINE = /(?<=\n)/
 
 export async function main(verb: PluginVerb): Promise<void> {
   // The write's callback reports errors. Without a listener, the process would crash first.
@@ -14,7 +15,8 @@ export async function main(verb: PluginVerb): Promise<void> {
   process.stderr.on('error', () => undefined)
   process.exitCode = await run(verb, process.argv.slice(2), {
     env: process.env,
-    open: (flags) => open(flags, (text) => process.stderr.write(text)),
+    open: (flags, isWanted = () => true) =>
+      open(flags, (text) => process.stderr.write(text.split(AFTER_LINE).filter(isWanted).join(''))),
     print,
     whyUnseen,
     isTerminal: process.stdout.isTTY === true,

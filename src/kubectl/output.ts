@@ -51,6 +51,18 @@ export function renderText({ status }: Issued, verb: string, name: string, dryRu
   return `username: ${visible(username)}\npassword: ${visible(password)}\nissuedAt: ${visible(issuedAt)}${deadline}`
 }
 
+/** Advice for standard error. */
+export const WHAT_NEXT = {
+  mint: 'Shown this once. It works once the engine has applied the change; until then any old one does.',
+  revoke: 'Logins stop once the engine has applied the change.',
+}
+export const SESSIONS_STAY =
+  'the user is locked, but its open sessions stay: see allowOpenSessions in docs/account-sets-login.md'
+export const NOT_ENDED = [
+  'A revoke does not end open sessions. On PostgreSQL, they can even set a new password for their account.',
+  'After a leak, follow "Open sessions" in mintonce\'s docs/operations.md.',
+]
+
 function checkTemplate(template: string | undefined): string | undefined {
   if (template === undefined) return undefined
   const known = '{username} and {password}'

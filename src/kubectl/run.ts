@@ -12,24 +12,10 @@ import { type Issue, parsePluginArguments } from './command-line.ts'
 import { type Attempt, EXIT, type Exit, KubectlError, retryAdvice } from './exit-codes.ts'
 import { AGGREGATED_GROUP, type PluginVerb } from './flags.ts'
 import { helpOf } from './help.ts'
+import type { Io } from './io.ts'
 import type { Kubectl } from './kubectl.ts'
-import { renderText } from './output.ts'
+import { NOT_ENDED, renderText, SESSIONS_STAY, WHAT_NEXT } from './output.ts'
 import type { Session } from './session.ts'
-
-/** What a command needs from its process. */
-export interface Io {
-  readonly env: Readonly<Record<string, string | undefined>>
-  readonly open: (flags: readonly string[]) => Promise<Kubectl>
-  /** Writes to standard output. Rejects if the write fails. */
-  readonly print: (text: string) => Promise<void>
-  /** Returns a reason if output would be discarded. */
-  readonly whyUnseen: () => string | undefined
-  readonly isTerminal: boolean
-  /** Writes a line to standard error. */
-  readonly say: (line: string) => void
-  /** Prints this line if a signal ends the process. Returns a function that cancels this. */
-  readonly whenInterrupted: (line: string) => () => void
-}
 
 /** Runs `kubectl mint` or `kubectl revoke` and returns the exit code. Never repeats a mint. */
 export async function run(verb: PluginVerb, args: readonly string[], io: Io): Promise<number> {
@@ -40,30 +26,45 @@ export async function run(verb: PluginVerb, args: readonly string[], io: Io): Pr
   }
   const command = parsePluginArguments(verb, args)
   if (command.is === 'mistake') return misused(command.message)
-  if (command.is !== 'issue') {
-    try {
-      await io.print(command.is === 'help' ? helpOf(verb) : `kubectl-${verb} ${VERSION}\n`)
-      return EXIT.done
-    } catch (error) {
-      io.say(`error: standard output cannot be written (${codeOf(error) ?? 'no reason'})`)
-      return EXIT.failed
-    }
-  }
-  const unseen = showsPassword(command) && io.whyUnseen()
+  if (command.is !== 'issue' && command.is !== 'revoke-all')
+    return show(command.is === 'help' ? helpOf(verb) : `kubectl-${verb} ${VERSION}\n`, io)
+  const unseen = command.is === 'issue' && showsPassword(command) && io.whyUnseen()
   if (unseen) return misused(`${unseen}: the password would be lost. Nothing was sent`)
   const group = command.target.group ?? (io.env.MINTONCE_API_GROUP || AGGREGATED_GROUP)
   if (!isName(group)) return misused(`MINTONCE_API_GROUP: ${group} is not a valid API group`)
+  const isWanted = (line: string) => !(command.is === 'issue' && command.run && TEAM_WARNING.test(line))
   try {
-    const kubectl = await io.open(command.target.flags)
+    const kubectl = await io.open(command.target.flags, isWanted)
     const namespace = command.target.namespace ?? kubectl.namespace
     if (!isName(namespace)) return misused(`the kubeconfig: ${namespace} is not a valid namespace`)
-    return await issue({ ...command, group, namespace }, kubectl, io)
+    if (command.is === 'revoke-all') {
+      const { revokeAll } = await import('./revoke-all/revoke-all.ts')
+      return await revokeAll({ ...command, group, namespace }, kubectl, io)
+    }
+    const say = (line: string) => void (isWanted(line) && io.say(line))
+    return await issue({ ...command, group, namespace }, kubectl, { ...io, say })
   } catch (error) {
     if (!(error instanceof KubectlError)) throw error
     for (const line of error.message.split('\n')) io.say(visible(line))
     return error.exitCode
   }
 }
+
+async function show(text: string, io: Io): Promise<number> {
+  try {
+    await io.print(text)
+    return EXIT.done
+  } catch (error) {
+    io.say(`error: standard output cannot be written (${codeOf(error) ?? 'no reason'})`)
+    return EXIT.failed
+  }
+}
+
+/** The server warns that a revoke of a team's name ends only the caller's password. After a command, that is the purpose. */
+const TEAM_WARNING = /^Warning: .*kubectl revoke --everyone/
+
+/** A member who has never minted has no account, so their revoke stores nothing. */
+const hadNoAccount = ({ status }: Issued): boolean => status.person !== undefined && status.id === undefined
 
 const isPrinted = ({ toFile, toSecret, run }: Issue): boolean => !(toFile || toSecret || run)
 const showsPassword = (command: Issue): boolean =>
@@ -115,11 +116,12 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
     : answer
   for (const line of lines) io.say(line)
   cancelWarning?.()
-  if (!answer.ok || code !== EXIT.done || dryRun || !waitMs) return code
+  if (!answer.ok || code !== EXIT.done || dryRun || !waitMs || hadNoAccount(answer.value)) return code
 
   const waited = await calls.wait(answer.value, waitMs, before)
   if (waited.but) io.say(`error: the change is stored, but ${visible(waited.but)}`)
-  if (verb === 'revoke' && waited.keepsSessions) io.say(SESSIONS_STAY)
+  if (verb === 'revoke' && waited.keepsSessions) io.say(`warning: ${SESSIONS_STAY}`)
+  else if (verb === 'revoke' && waited.report) io.say(`${visible(waited.report)}.`)
   return waited.code
 }
 
@@ -144,20 +146,10 @@ async function prepareStore(command: Issue & Attempt, kubectl: Kubectl): Promise
 
 const SCROLL_BACK =
   'warning: the password stays in the scroll-back of your terminal: clear it, or pipe with -o password'
-const WHAT_NEXT = {
-  mint: 'Shown this once. It works once the engine has applied the change; until then any old one does.',
-  revoke: 'Logins stop once the engine has applied the change.',
-}
-const SESSIONS_STAY =
-  'warning: the user is locked, but its open sessions stay: see allowOpenSessions in docs/account-sets-login.md'
-const NOT_ENDED = [
-  'A revoke does not end open sessions. On PostgreSQL, they can even set a new password for their account.',
-  'After a leak, follow "Open sessions" in mintonce\'s docs/operations.md.',
-]
 
 /** For standard error, after a change that was printed. */
 function adviceAfter({ verb, dryRun, waitMs }: Issue, hasFormat: boolean, issued: Issued): readonly string[] {
-  if (dryRun) return []
+  if (dryRun || hadNoAccount(issued)) return []
   const next = hasFormat || waitMs ? [] : [WHAT_NEXT[verb]]
   const leavesSessions = verb === 'revoke' && issued.status.accountSet === undefined
   return leavesSessions ? [...next, ...NOT_ENDED] : next

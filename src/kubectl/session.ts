@@ -12,10 +12,11 @@ import { askForAddress, findService } from './address.ts'
 import { throughTunnel, withAddressOptions } from './address-options.ts'
 import type { Called, Calls } from './calls.ts'
 import type { Issue, Run } from './command-line.ts'
-import { type Attempt, EXIT, type ExitCode, KubectlError, SIGNALS, signalExitCode } from './exit-codes.ts'
+import { type Attempt, EXIT, KubectlError, SIGNALS, signalExitCode, WORTH_RETRYING } from './exit-codes.ts'
 import { AGGREGATED_GROUP } from './flags.ts'
 import type { Kubectl } from './kubectl.ts'
 import { prepareProgram } from './programs.ts'
+import { ALONE, joinTerminals, type Leaving, terminalsFolder } from './terminals.ts'
 import { withCaFile } from './tls.ts'
 import type { Tunnel } from './tunnel/tunnel.ts'
 import { hasLeft } from './wait.ts'
@@ -107,6 +108,14 @@ export async function prepareSession(
     }
   }
 
+  async function endPassword(minted: Issued, { othersRun, isLeftOver }: Leaving): Promise<void> {
+    if (othersRun) return say(putOffNotice(command.name))
+    const revoked = await revoke({ minted, isLeftOver }, context)
+    if (!revoked || !child || !waitMs) return
+    const waited = await calls.wait(revoked.issued, waitMs, revoked.before, interruption.signal)
+    if (waited.but) say(`The password is revoked, but ${visible(waited.but)}`)
+  }
+
   return {
     close: () => tunnel?.close(),
     async run(minted, before) {
@@ -114,20 +123,42 @@ export async function prepareSession(
       if (before && isInUse(before)) say(replacedPasswordWarning(command.name, before))
       const { expiresAt } = minted.status
       if (expiresAt) say(`The password expires at ${visible(expiresAt)}.`)
+      const leave = await announce(minted, keep, context)
       const code = (await awaitPassword(minted, before)) ?? (await runCommand(minted))
       tunnel?.close()
       // A signal cannot stop the revoke, but a new one ends the wait that follows it.
       interruption = new AbortController()
-      const revoked = revokes ? await revoke(minted, context) : undefined
-      if (revoked && child && waitMs) {
-        const waited = await calls.wait(revoked.issued, waitMs, revoked.before, interruption.signal)
-        if (waited.but) say(`The password is revoked, but ${visible(waited.but)}`)
-      }
+      const leaving = (await leave?.()) ?? ALONE
+      if (revokes) await endPassword(minted, leaving)
       for (const signal of SIGNALS) process.off(signal, onSignal)
       return code
     },
   }
 }
+
+/**
+ * Tells the account's other commands on this machine about this one. Only an AccountSet's revoke would end their
+ * sessions, and only a password with a deadline may be left to a command that could be killed.
+ */
+async function announce({ status }: Issued, keep: boolean, { command, kubectl, say }: Context) {
+  const { id: passwordId, username, accountSet, expiresAt } = status
+  if (!passwordId || !accountSet || !expiresAt) return undefined
+  // Under a team's name, each person has their own user.
+  const account = [kubectl.server ?? '', command.namespace, command.name, username]
+  const folder = terminalsFolder()
+  return joinTerminals({ account, passwordId, keep }, folder).catch((error: Error) => {
+    const problem = `cannot use ${folder} (${codeOf(error) ?? error.message})`
+    say(
+      visible(
+        `warning: ${problem}, so two commands for ${command.name} can end each other's sessions. Set TMPDIR to another folder`,
+      ),
+    )
+    return undefined
+  })
+}
+
+const putOffNotice = (name: string): string =>
+  `Another command still uses ${name}. The password ends with the last command, or at its deadline.`
 
 async function findAddress(read: Called<Credential> | undefined, { command, calls }: Context) {
   if (read?.ok) return parseServerAddress(read.value.spec.address)
@@ -149,10 +180,12 @@ const unusedTunnelWarning = (program: string, { host, port }: Tunnel): string =>
 const isInUse = ({ status: { password } }: Credential): boolean =>
   !['NotIssued', 'Revoked'].includes(password.origin) && !password.overdue
 
-function replacedPasswordWarning(name: string, { status: { password } }: Credential): string {
+function replacedPasswordWarning(name: string, { spec, status: { password } }: Credential): string {
   const source = password.by && password.at ? `, which ${password.by} set at ${password.at}` : ''
+  // A member of a team has only one account.
+  const advice = spec.person ? '' : ': use one account for each'
   return visible(
-    `warning: this replaced the password of ${name}${source}. A terminal or program that still uses it cannot connect again: use one account for each`,
+    `warning: this replaced the password of ${name}${source}. A terminal or program that still uses it cannot connect again${advice}`,
   )
 }
 
@@ -177,6 +210,11 @@ async function mayRevoke(read: Called<Credential>, { command, calls, say }: Cont
   return false
 }
 
+/** The passwords that this command may revoke: its own, and those that other commands have left to it. */
+interface Ours extends Pick<Leaving, 'isLeftOver'> {
+  readonly minted: Issued
+}
+
 interface Revoked {
   readonly issued: Issued
   readonly before: Credential
@@ -185,21 +223,20 @@ interface Revoked {
 const ATTEMPTS = 5
 const RETRY_PAUSE_MS = 500
 const REVOKE_TIMEOUT_MS = 20_000
-/** Ctrl-C also ends a running kubectl, which counts as one of the last two. */
-const WORTH_RETRYING: readonly ExitCode[] = [EXIT.conflict, EXIT.unknown, EXIT.unavailable]
 
-/** Repeating is safe here, because each attempt reads first and revokes only the session's own password. */
-async function revoke(minted: Issued, context: Context, attempt = 1): Promise<Revoked | undefined> {
-  const result = await revokeOnce(minted, context)
+/** Repeating is safe here, because each attempt reads first and revokes only one of our passwords. */
+async function revoke(ours: Ours, context: Context, attempt = 1): Promise<Revoked | undefined> {
+  const result = await revokeOnce(ours, context)
   if (result.ok) return result.value
   if (attempt < ATTEMPTS && WORTH_RETRYING.includes(result.code)) {
     if (result.code !== EXIT.conflict) await pause(RETRY_PAUSE_MS * attempt)
-    return revoke(minted, context, attempt + 1)
+    return revoke(ours, context, attempt + 1)
   }
   const { name, namespace, group, target } = context.command
   const flags = [...target.flags, ...(group === AGGREGATED_GROUP ? [] : [`--group=${group}`])]
   const quoted = flags.map(shellWord)
-  const until = minted.status.expiresAt ? ` until ${minted.status.expiresAt}` : ''
+  const { expiresAt } = ours.minted.status
+  const until = expiresAt ? ` until ${expiresAt}` : ''
   for (const line of [
     ...result.lines.slice(0, 1),
     `error: THE REVOKE FAILED: the password of ${name} may still work${until}. Run:`,
@@ -210,7 +247,7 @@ async function revoke(minted: Issued, context: Context, attempt = 1): Promise<Re
 }
 
 async function revokeOnce(
-  minted: Issued,
+  { minted, isLeftOver }: Ours,
   { command, calls, say }: Context,
 ): Promise<Called<Revoked | undefined>> {
   const limitMs = command.timeoutMs ?? REVOKE_TIMEOUT_MS
@@ -228,7 +265,8 @@ async function revokeOnce(
     return { ok: true, value: { issued: { metadata: minted.metadata, status }, before } }
   }
   // An older server gives no id.
-  const isOurs = minted.status.id ? id === minted.status.id : at === minted.status.issuedAt
+  const isOwn = minted.status.id ? id === minted.status.id : at === minted.status.issuedAt
+  const isOurs = isOwn || (id !== undefined && isLeftOver(id))
   // If somebody has only removed the value from the Secret, a database still has it.
   const isRemoved = origin === 'NotIssued' && before.status.history[0]?.at === minted.status.issuedAt
   if (!isOurs && !isRemoved) {

@@ -13,7 +13,7 @@ import type { KubectlProxy } from './proxy.ts'
 export function shareProxy(
   ordinary: Required<Pick<Kubectl, 'fetch' | 'watch'>>,
   start: () => Promise<KubectlProxy | undefined>,
-): Required<Omit<Kubectl, 'namespace'>> {
+): Required<Omit<Kubectl, 'namespace' | 'server'>> {
   let isLoggedIn = false
   let shared: Promise<KubectlProxy | undefined> | undefined
   const retired = new Set<KubectlProxy>()

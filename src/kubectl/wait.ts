@@ -18,9 +18,11 @@ export interface Waited {
   readonly but?: string
   /** The change is applied, but the user's sessions stay. */
   readonly keepsSessions?: true
+  /** What an AccountSet has done. After a revoke, it says what became of the sessions. */
+  readonly report?: string
 }
 
-const cannotTell = (why: string): Waited => ({
+export const cannotTell = (why: string): Waited => ({
   code: EXIT.notReported,
   but: `mintonce cannot tell when the engine applies it: ${why}`,
 })
@@ -82,7 +84,7 @@ export async function waitUntilApplied(
 export const hasLeft = (accountSet: string): string =>
   `the Credential is gone. If its account was removed from AccountSet ${accountSet}, the operator has revoked the user`
 
-const notYet = (why: string): Waited => ({
+export const notYet = (why: string): Waited => ({
   code: EXIT.notApplied,
   but: `the engine has not applied it yet: ${why}`,
 })
@@ -99,19 +101,34 @@ function outcomeOf(
   before: Credential | undefined,
   { id, issuedAt, accountSet }: Issued['status'],
 ): Waited | string {
-  const { password, conditions, keepsSessions } = now.status
+  const { password } = now.status
   // An older server gives no id. Its times are to the second, so count the writes of that second.
   const writesIn = (credential?: Credential) =>
     credential?.status.history.filter(({ at, operation }) => at === issuedAt && operation !== 'Create')
       .length ?? 0
   const hasIds = id !== undefined && password.id !== undefined
-  if (password.at !== issuedAt || (hasIds && password.id !== id))
-    return { code: EXIT.notApplied, but: `${password.by ?? 'somebody'} has replaced it since` }
+  if (password.at !== issuedAt || (hasIds && password.id !== id)) return replacedBy(now)
   if (!hasIds && writesIn(now) > writesIn(before) + 1)
     return { code: EXIT.notApplied, but: 'another call in the same second may have replaced it' }
+  return judgeApplied(now, accountSet)
+}
+
+export const replacedBy = ({ status }: Credential): Waited => ({
+  code: EXIT.notApplied,
+  but: `${status.password.by ?? 'somebody'} has replaced it since`,
+})
+
+/** How the wait for the stored value ends, or why it goes on. */
+export function judgeApplied({ status }: Credential, accountSet: string | undefined): Waited | string {
+  const { conditions, keepsSessions } = status
   const applied = conditions?.find(({ type }) => type === 'Applied')
   if (applied === undefined) return cannotTell('the server is older than this plug-in')
-  if (applied.status === 'True') return { code: EXIT.done, ...(keepsSessions && { keepsSessions }) }
+  if (applied.status === 'True')
+    return {
+      code: EXIT.done,
+      ...(keepsSessions && { keepsSessions }),
+      ...(accountSet && { report: applied.message }),
+    }
   // Other operators may report a failure of the previous password.
   if (accountSet && applied.reason === 'Failed') return { code: EXIT.notApplied, but: applied.message }
   return applied.status === 'Unknown' && applied.reason !== 'Unreadable'

@@ -41,7 +41,8 @@ export function account(refuse: (call: string) => number | undefined = () => und
       state.writes.push(call)
       Object.assign(state, {
         origin: call === 'mint' ? 'Minted' : 'Revoked',
-        id: call,
+        // The first mint has the id `mint`, and later ones each have their own.
+        id: state.writes.length === 1 ? call : `${call}-${state.writes.length}`,
         version: state.version + 1,
       })
     }

@@ -70,6 +70,22 @@ describe('names', () => {
     expect(output).toBe('web\tuser web, Minted\n:4\n')
   })
 
+  test.each([
+    ['mint', [''], 'a.team\tteam\n:4\n'],
+    ['revoke', [''], 'a.team\tteam\na.team.jane\tuser jane, Minted\n:4\n'],
+    ['revoke', ['--everyone', ''], 'a.team\tteam\n:4\n'],
+    ['revoke', ['--person=jane', ''], ':4\n'],
+  ] as const)('of a team and its people suit %s %j', async (verb, words, output) => {
+    const items = [
+      { ...credential('a.team'), spec: { user: '', team: 'a.team' } },
+      { ...credential('a.team.jane'), spec: { user: 'jane', team: 'a.team', person: 'jane' } },
+    ]
+    const { open } = fakeKubectl(async () => Response.json({ ...Object(await page([]).json()), items }), 'db')
+    expect(await completionsOf(verb, words, { env: {}, open, signal: new AbortController().signal })).toBe(
+      output,
+    )
+  })
+
   test('are asked for page by page', async () => {
     const { output, requests } = await completed([''], (request) =>
       new URL(request.url).searchParams.get('continue') === 'second'

@@ -1,0 +1,17 @@
+import type { Kubectl } from './kubectl.ts'
+
+/** What a command needs from its process. */
+export interface Io {
+  readonly env: Readonly<Record<string, string | undefined>>
+  /** kubectl prints the API's warnings itself, unless `isWanted` refuses their line. */
+  readonly open: (flags: readonly string[], isWanted?: (line: string) => boolean) => Promise<Kubectl>
+  /** Writes to standard output. Rejects if the write fails. */
+  readonly print: (text: string) => Promise<void>
+  /** Returns a reason if output would be discarded. */
+  readonly whyUnseen: () => string | undefined
+  readonly isTerminal: boolean
+  /** Writes a line to standard error. */
+  readonly say: (line: string) => void
+  /** Prints this line if a signal ends the process. Returns a function that cancels this. */
+  readonly whenInterrupted: (line: string) => () => void
+}

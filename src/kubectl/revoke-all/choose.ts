@@ -1,0 +1,92 @@
+/** Decides which Credentials `--person` and `--everyone` mean. */
+import type { Credential } from '../../client/client.ts'
+import { cutBytes } from '../../core/text.ts'
+import type { Whose } from '../command-line.ts'
+
+/**
+ * - `live`: their password may still work.
+ * - `revoked`: their password was the last one, and a revoke is stored.
+ * - `overwritten`: they minted last, but somebody has since written into the Secret by hand.
+ * - `delivered`: a Login holds the password, and the name is its helper's.
+ * - `unrelated`: none of these.
+ */
+export type Standing = 'live' | 'revoked' | 'overwritten' | 'delivered' | 'unrelated'
+
+/** The history cuts longer names. */
+const MAX_RECORDED_BYTES = 256
+
+export function standingOf(credential: Credential, whose: Whose): Standing {
+  const { spec, status } = credential
+  const isRevoked = status.password.origin === 'Revoked'
+  if (isOwnAccount(credential, whose)) return isRevoked ? 'revoked' : 'live'
+  if (!('person' in whose) || !mintedLast(credential, whose.person)) return 'unrelated'
+  if (isRevoked) return 'revoked'
+  if (status.password.origin === 'Migrated') return 'overwritten'
+  // A person who forced a mint of a Login's account has the password like any other.
+  if (spec.deliverTo && whose.person.startsWith('system:serviceaccount:')) return 'delivered'
+  // Also NotIssued: if somebody has only removed the value from the Secret, a database still has it.
+  return 'live'
+}
+
+function isOwnAccount({ spec }: Credential, whose: Whose): boolean {
+  if ('person' in whose) return spec.person === whose.person
+  return spec.team === whose.team && spec.person !== undefined
+}
+
+/** Whoever mints with `--as` sees the password too. */
+function mintedLast({ spec, status }: Credential, person: string): boolean {
+  const newest = status.history.find(({ operation }) => operation !== 'Revoke')
+  if (newest?.operation !== 'Mint') return false
+  const recorded = cutBytes(person, MAX_RECORDED_BYTES)
+  // A person's account has their whole name, which is not this one.
+  const isCaller = spec.person === undefined && newest.by === recorded
+  return isCaller || newest.impersonator === recorded
+}
+
+/** Everybody who has an account, or stands in a history. */
+export function namesIn(credentials: readonly Credential[]): string[] {
+  const names = credentials.flatMap(({ spec, status }) => [
+    spec.person,
+    ...status.history.flatMap(({ by, impersonator }) => [by, impersonator]),
+  ])
+  return [...new Set(names)].filter((name) => name !== undefined)
+}
+
+export const isKnown = (person: string, names: readonly string[]): boolean =>
+  names.includes(person) || names.includes(cutBytes(person, MAX_RECORDED_BYTES))
+
+/** `oidc:Jane@example.org` and `jane` are probably one person. */
+export const isOtherSpelling = (one: string, other: string): boolean =>
+  one !== other && bareName(one) === bareName(other)
+
+function bareName(name: string): string {
+  const [withoutDomain = ''] = name.trim().toLowerCase().split('@')
+  return withoutDomain.split(/[:#/|\\]/).at(-1) ?? ''
+}
+
+const MAX_TYPING_ERRORS = 2
+
+/** The names that the caller may have meant, the nearest first. */
+export function findNearNames(given: string, names: readonly string[]): string[] {
+  return names
+    .map((name) => ({ name, errors: countEdits(bareName(given), bareName(name)) }))
+    .filter(({ errors }) => errors <= MAX_TYPING_ERRORS)
+    .toSorted((one, other) => one.errors - other.errors)
+    .map(({ name }) => name)
+}
+
+/** The Levenshtein distance. */
+function countEdits(from: string, to: string): number {
+  let above = Array.from({ length: to.length + 1 }, (_, column) => column)
+  for (let line = 0; line < from.length; line += 1) {
+    const row = [line + 1]
+    for (let column = 0; column < to.length; column += 1) {
+      const replaced = (above[column] ?? 0) + (from[line] === to[column] ? 0 : 1)
+      const removed = (above[column + 1] ?? 0) + 1
+      const inserted = (row[column] ?? 0) + 1
+      row.push(Math.min(replaced, removed, inserted))
+    }
+    above = row
+  }
+  return above[to.length] ?? 0
+}

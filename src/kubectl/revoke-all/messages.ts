@@ -1,0 +1,68 @@
+/** What `--person` and `--everyone` say about the Credentials that they do not revoke. */
+import type { Credential } from '../../client/client.ts'
+import { shellWord } from '../../core/text.ts'
+import type { RevokeAll } from '../command-line.ts'
+import { findNearNames, isKnown, isOtherSpelling, namesIn, standingOf } from './choose.ts'
+
+/** The command, with its defaults filled in. */
+export type Search = RevokeAll & { readonly group: string; readonly namespace: string }
+
+const MAX_SUGGESTIONS = 5
+
+export const fullName = ({ metadata }: Credential): string => `${metadata.namespace}/${metadata.name}`
+
+export const describeWhose = ({ whose }: Search): string =>
+  'person' in whose ? shellWord(whose.person) : `the team ${whose.team}`
+
+export const describePlace = ({ allNamespaces, namespace }: Search): string =>
+  allNamespaces ? 'in any namespace' : `in the namespace ${namespace}`
+
+/** A typing error must not look like success. Undefined if the list knows the person or the team. */
+export function explainUnknownName(search: Search, listed: readonly Credential[]): string[] | undefined {
+  const { whose, allNamespaces } = search
+  if ('team' in whose) {
+    const teams = [...new Set(listed.flatMap(({ spec }) => spec.team ?? []))]
+    if (teams.includes(whose.team)) return undefined
+    const isAccount = listed.some(({ metadata }) => metadata.name === whose.team)
+    if (isAccount) return [`error: ${whose.team} is not a team: leave out --everyone. Nothing was revoked`]
+    return [
+      `error: there is no team ${whose.team} ${describePlace(search)}. Nothing was revoked`,
+      ...suggest(findNearNames(whose.team, teams)),
+    ]
+  }
+  const names = namesIn(listed)
+  if (isKnown(whose.person, names)) return undefined
+  return [
+    `error: no credential ${describePlace(search)} names ${describeWhose(search)}. Nothing was revoked`,
+    ...suggest(findNearNames(whose.person, names)),
+    `Give the whole name, as the column BY of "kubectl get credentials -o wide" shows it.${allNamespaces ? '' : ' -A searches all namespaces.'}`,
+  ]
+}
+
+const suggest = (names: readonly string[]): string[] =>
+  names.length === 0 ? [] : [`Did you mean ${names.slice(0, MAX_SUGGESTIONS).map(shellWord).join(' or ')}?`]
+
+/** Warns of passwords that may be the person's too. */
+export function warnOfDoubts(search: Search, listed: readonly Credential[]): string[] {
+  const { whose } = search
+  if (!('person' in whose)) return []
+  const hasPassword = (person: string) => listed.some((each) => standingOf(each, { person }) === 'live')
+  const spellings = namesIn(listed).filter((name) => isOtherSpelling(name, whose.person) && hasPassword(name))
+  const overwritten = listed.filter((each) => standingOf(each, whose) === 'overwritten')
+  return [
+    ...spellings.map(
+      (name) =>
+        `warning: ${shellWord(name)} has a password too. If that is the same person, run the command again with that name`,
+    ),
+    ...overwritten.map(
+      (each) =>
+        `warning: ${fullName(each)} is left alone: its Secret was changed outside mintonce after ${describeWhose(search)} minted. If they may know its password, revoke it by name`,
+    ),
+  ]
+}
+
+export const explainDelivered = ({ spec }: Credential): string =>
+  `Login ${spec.deliverTo} holds this password, and a revoke would lock its application out. Rotate the Login, or revoke the account by name`
+
+export const warnOfLogin = (credential: Credential): string =>
+  `warning: Login ${credential.spec.deliverTo} uses ${fullName(credential)}. If the Login now reports Revoked, change its spec.rotation.request`

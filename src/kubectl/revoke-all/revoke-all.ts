@@ -1,0 +1,220 @@
+/** `kubectl revoke --person` and `--everyone`: lists the Credentials, and revokes each that matches under its own name. */
+import type { Credential } from '../../client/client.ts'
+import { inTurns } from '../../core/concurrency.ts'
+import { visible } from '../../core/text.ts'
+import { sleep } from '../../core/time-limit.ts'
+import { type Called, createCalls } from '../calls.ts'
+import { EXIT, type Exit, type ExitCode, WORTH_RETRYING } from '../exit-codes.ts'
+import type { Io } from '../io.ts'
+import type { Kubectl } from '../kubectl.ts'
+import { NOT_ENDED, SESSIONS_STAY, WHAT_NEXT } from '../output.ts'
+import { judgeApplied } from '../wait.ts'
+import { standingOf } from './choose.ts'
+import {
+  describePlace,
+  describeWhose,
+  explainDelivered,
+  explainUnknownName,
+  fullName,
+  type Search,
+  warnOfDoubts,
+  warnOfLogin,
+} from './messages.ts'
+import { waitForAll } from './wait-for-all.ts'
+
+const AT_ONCE = 4
+const ROUNDS = 4
+const RETRY_PAUSE_MS = 500
+/** A list that hangs must not make `--wait` endless. */
+const LIST_TIMEOUT_MS = 30_000
+
+interface Context {
+  readonly search: Search
+  readonly list: (limitMs?: number) => Promise<Called<readonly Credential[]>>
+  readonly revoke: (credential: Credential) => Promise<Called<unknown>>
+  /** Prints a line for a password that has ended. */
+  readonly report: (credential: Credential) => Promise<void>
+  readonly say: (line: string) => void
+}
+
+/** By full name. A Credential is in at most one of the two. */
+interface Progress {
+  readonly revoked: Map<string, Credential>
+  readonly failed: Map<string, Exit>
+}
+
+/** Returns the exit code. After several failures, that is the lowest of theirs. */
+export async function revokeAll(search: Search, kubectl: Kubectl, io: Io): Promise<number> {
+  const { whose, dryRun, waitMs } = search
+  const codes: ExitCode[] = []
+  const context = createContext(search, kubectl, io, () => codes.push(dryRun ? EXIT.failed : EXIT.unknown))
+  const { say } = context
+  const listed = await context.list()
+  if (!listed.ok) {
+    for (const line of [...listed.lines, 'Nothing was revoked.']) say(line)
+    return listed.code
+  }
+  const unknownName = explainUnknownName(search, listed.value)
+  if (unknownName) {
+    for (const line of unknownName) say(line)
+    return EXIT.notFound
+  }
+
+  const cancelWarning = dryRun
+    ? undefined
+    : io.whenInterrupted('interrupted. Some passwords may still work: run the command again.')
+  const { revoked, failed } = await revokeInRounds(listed.value, context)
+  for (const line of warnOfDoubts(search, listed.value)) say(line)
+  if (!dryRun) for (const line of adviceAfter([...revoked.values()], waitMs)) say(line)
+  if (waitMs && !dryRun) {
+    // An earlier run may have stored a revoke that the engine has not applied.
+    const earlier = listed.value.filter((each) => standingOf(each, whose) === 'revoked' && isUnfinished(each))
+    const notRetried = earlier.filter((each) => !revoked.has(fullName(each)) && !failed.has(fullName(each)))
+    codes.push(...(await awaitEngines([...revoked.values(), ...notRetried], waitMs, context)))
+  }
+  cancelWarning?.()
+
+  for (const [name, { code, lines }] of failed) {
+    say(`error: ${name} may still work: ${lines[0]?.replace(/^error: /, '')}`)
+    codes.push(code)
+  }
+  const hints = [...failed.values()].flatMap(({ code, lines }) =>
+    code === EXIT.unknown ? [] : lines.slice(1),
+  )
+  for (const hint of new Set(hints)) say(hint)
+  say(summarize(search, revoked.size, failed.size))
+  return codes.toSorted((one, other) => one - other)[0] ?? EXIT.done
+}
+
+function createContext(search: Search, kubectl: Kubectl, io: Io, onUnprinted: () => void): Context {
+  const { group, namespace, allNamespaces, dryRun, reason, timeoutMs } = search
+  const said = new Set<string>()
+  const say = (line: string) => {
+    if (!said.has(line)) io.say(visible(line))
+    said.add(line)
+  }
+  const callsFor = (address: { namespace: string; name: string }) =>
+    createCalls({ ...address, verb: 'revoke', group, dryRun }, kubectl, say)
+  return {
+    search,
+    say,
+    list: (limitMs) => callsFor({ namespace, name: '' }).list(allNamespaces, timeoutMs ?? limitMs),
+    revoke({ metadata }) {
+      const { resourceVersion, uid } = metadata
+      const options = { preconditions: { resourceVersion, uid }, dryRun, reason }
+      return callsFor(metadata).issue('revoke', options, timeoutMs)
+    },
+    async report(credential) {
+      const { person } = credential.spec
+      const line = `${fullName(credential)} revoked${person ? ` for ${person}` : ''}`
+      // A closed pipe must not leave the other passwords alive.
+      await io.print(`${visible(line)}${dryRun ? ' (server dry run)' : ''}\n`).catch(() => {
+        say('error: standard output cannot be written')
+        onUnprinted()
+      })
+    },
+  }
+}
+
+/** Each round decides from a new list. So a new password of the same person still ends, and somebody else's does not. */
+async function revokeInRounds(first: readonly Credential[], context: Context): Promise<Progress> {
+  const progress: Progress = { revoked: new Map(), failed: new Map() }
+  await revokeListed(first, progress, context)
+  for (let round = 1; round < ROUNDS; round += 1) {
+    const passing = [...progress.failed.values()].filter(mayPass)
+    if (passing.length === 0) break
+    if (passing.some(({ code }) => code === EXIT.unavailable)) await sleep(RETRY_PAUSE_MS * round)
+    const listed = await context.list()
+    if (!listed.ok) continue
+    await settleFailures(listed.value, progress, context)
+    await revokeListed(listed.value, progress, context)
+  }
+  return progress
+}
+
+/** After a 404, the next list shows whether the account is gone. */
+const mayPass = ({ code }: Exit): boolean => WORTH_RETRYING.includes(code) || code === EXIT.notFound
+
+async function revokeListed(
+  listed: readonly Credential[],
+  { revoked, failed }: Progress,
+  { search, revoke, report }: Context,
+): Promise<void> {
+  await inTurns(listed, AT_ONCE, async (credential) => {
+    const name = fullName(credential)
+    const standing = standingOf(credential, search.whose)
+    if (standing === 'delivered')
+      failed.set(name, { code: EXIT.failed, lines: [explainDelivered(credential)] })
+    const isSettled = failed.has(name) || (search.dryRun && revoked.has(name))
+    if (standing !== 'live' || isSettled) return
+    revoked.delete(name)
+    const answer = await revoke(credential)
+    if (!answer.ok) return void failed.set(name, answer)
+    revoked.set(name, credential)
+    await report(credential)
+  })
+}
+
+/** Forgets the failures that are worth another attempt, and reports those that need none. */
+async function settleFailures(
+  listed: readonly Credential[],
+  { revoked, failed }: Progress,
+  { search, report, say }: Context,
+): Promise<void> {
+  const byName = new Map(listed.map((each) => [fullName(each), each]))
+  for (const [name, failure] of failed) {
+    if (!mayPass(failure)) continue
+    const now = byName.get(name)
+    if (!now) {
+      failed.set(name, { code: EXIT.failed, lines: [GONE] })
+      continue
+    }
+    failed.delete(name)
+    const standing = standingOf(now, search.whose)
+    if (standing === 'revoked') {
+      revoked.set(name, now)
+      await report(now)
+    } else if (standing !== 'live') {
+      say(`${name} is left alone: ${now.status.password.by ?? 'somebody'} has replaced the password since.`)
+    }
+  }
+}
+
+const GONE = 'its Credential was deleted before the revoke. Check that the database has locked the user'
+
+function isUnfinished(credential: Credential): boolean {
+  const outcome = judgeApplied(credential, credential.spec.accountSet)
+  return typeof outcome === 'string' || outcome.code !== EXIT.done || outcome.keepsSessions === true
+}
+
+function adviceAfter(revoked: readonly Credential[], waitMs: number | undefined): string[] {
+  const advice = revoked.filter(({ spec }) => spec.deliverTo).map(warnOfLogin)
+  if (revoked.length > 0 && !waitMs) advice.push(WHAT_NEXT.revoke)
+  const withSessions = revoked.filter(({ spec }) => spec.accountSet === undefined).map(fullName)
+  if (withSessions.length > 0) advice.push(`No AccountSet keeps ${withSessions.join(', ')}.`, ...NOT_ENDED)
+  return advice
+}
+
+/** Says what became of each user and its sessions. Returns the exit codes of those that are not applied. */
+async function awaitEngines(
+  revoked: readonly Credential[],
+  waitMs: number,
+  { list, say }: Context,
+): Promise<ExitCode[]> {
+  const results = await waitForAll(revoked, () => list(LIST_TIMEOUT_MS), waitMs)
+  for (const [name, { but, keepsSessions, report }] of results) {
+    if (but) say(`error: the revoke of ${name} is stored, but ${but}`)
+    else if (keepsSessions) say(`warning: ${name}: ${SESSIONS_STAY}`)
+    else say(`${name}: ${report ?? 'the engine has applied the revoke'}.`)
+  }
+  return [...results.values()].map(({ code }) => code).filter((code) => code !== EXIT.done)
+}
+
+function summarize(search: Search, revoked: number, failed: number): string {
+  const [whose, place] = [describeWhose(search), describePlace(search)]
+  if (revoked + failed === 0) return `Nothing to revoke: ${whose} has no live password ${place}.`
+  const verb = search.dryRun ? 'Would revoke' : 'Revoked'
+  const count = failed === 0 ? `${revoked}` : `only ${revoked} of ${revoked + failed}`
+  const noun = revoked + failed === 1 ? 'password' : 'passwords'
+  return `${verb} ${count} ${noun} of ${whose}${search.allNamespaces ? '' : ` ${place}`}.`
+}

@@ -1,0 +1,51 @@
+/** `--wait` for many revokes. One list answers for all of them, where a wait for each would need a thousand watches. */
+import type { Credential } from '../../client/client.ts'
+import { createAlarm, timeLimit } from '../../core/time-limit.ts'
+import type { Called } from '../calls.ts'
+import { EXIT } from '../exit-codes.ts'
+import { cannotTell, hasLeft, judgeApplied, notYet, replacedBy, type Waited } from '../wait.ts'
+import { fullName } from './messages.ts'
+
+const FIRST_PAUSE_MS = 100
+const LONGEST_PAUSE_MS = 2000
+
+/** Returns the result for each Credential, by its full name. It reads once more when the time is over. */
+export async function waitForAll(
+  revoked: readonly Credential[],
+  list: () => Promise<Called<readonly Credential[]>>,
+  waitMs: number,
+): Promise<ReadonlyMap<string, Waited>> {
+  const results = new Map(revoked.map((each) => [fullName(each), notYet('the credential could not be read')]))
+  const pending = new Set(revoked)
+  const { signal, end } = timeLimit(waitMs)
+  const alarm = createAlarm()
+  signal.addEventListener('abort', alarm.ring)
+
+  function hear(listed: readonly Credential[]): void {
+    const byName = new Map(listed.map((each) => [fullName(each), each]))
+    for (const before of pending) {
+      const outcome = judge(before, byName.get(fullName(before)))
+      results.set(fullName(before), typeof outcome === 'string' ? notYet(outcome) : outcome)
+      if (typeof outcome !== 'string') pending.delete(before)
+    }
+  }
+
+  try {
+    for (let pause = FIRST_PAUSE_MS; pending.size > 0; pause = Math.min(pause * 1.5, LONGEST_PAUSE_MS)) {
+      const isLastRead = signal.aborted
+      const listed = await list()
+      if (listed.ok) hear(listed.value)
+      if (isLastRead || (!listed.ok && listed.code === EXIT.forbidden)) break
+      if (pending.size > 0) await alarm.sleep(pause)
+    }
+    return results
+  } finally {
+    end()
+  }
+}
+
+/** Any revoke will do, also a later one of somebody else. */
+function judge({ spec }: Credential, now: Credential | undefined): Waited | string {
+  if (!now) return cannotTell(spec.accountSet ? hasLeft(spec.accountSet) : 'the Credential is gone')
+  return now.status.password.origin === 'Revoked' ? judgeApplied(now, spec.accountSet) : replacedBy(now)
+}

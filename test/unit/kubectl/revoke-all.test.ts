@@ -1,0 +1,292 @@
+import { describe, expect, test } from 'vitest'
+import type { Anything } from '../../support/kube.ts'
+import { credential, ENDED, member, mintedBy, revokeAmong, TEAM, team, write } from './fake-credentials.ts'
+import { statusOf } from './fake-kubectl.ts'
+
+const JANE = ['--person', 'jane']
+const two = () => [member('jane', 'a'), mintedBy('jane', 'b')]
+
+describe('--person', () => {
+  const cluster = () => [
+    team(),
+    member('jane', 'janes'),
+    member('bob', 'bobs'),
+    mintedBy('jane', 'shared'),
+    write(mintedBy('jane', 'taken-over'), 'Mint', 'bob'),
+    write(credential('as-bob'), 'Mint', 'bob', { impersonator: 'jane' }),
+    mintedBy('jane', 'shop/elsewhere'),
+  ]
+
+  test('ends their own passwords, and those that they minted, also as somebody else', async () => {
+    const items = cluster()
+    expect(await revokeAmong(items, [...JANE, '--reason=left'])).toMatchObject({
+      code: 0,
+      live: ['bobs', 'taken-over', 'elsewhere'],
+      stdout: 'db/janes revoked for jane\ndb/shared revoked\ndb/as-bob revoked\n',
+      stderr:
+        'Logins stop once the engine has applied the change.\nRevoked 3 passwords of jane in the namespace db.\n',
+    })
+    expect(items[1].status.history[0]).toMatchObject({ operation: 'Revoke', reason: 'left' })
+  })
+
+  test.each([
+    ['-A', ['bobs', 'taken-over']],
+    ['-n=shop', ['janes', 'bobs', 'shared', 'taken-over', 'as-bob']],
+  ])('searches where %s says', async (flag, live) => {
+    expect(await revokeAmong(cluster(), [...JANE, flag])).toMatchObject({ code: 0, live })
+  })
+
+  test('changes nothing in a dry run, and does not wait', async () => {
+    expect(await revokeAmong(two(), [...JANE, '--dry-run=server', '--wait'])).toMatchObject({
+      code: 0,
+      live: ['a', 'b'],
+      stdout: 'db/a revoked for jane (server dry run)\ndb/b revoked (server dry run)\n',
+      stderr: 'Would revoke 2 passwords of jane in the namespace db.\n',
+    })
+  })
+
+  test('succeeds without a write if all is revoked already', async () => {
+    const items = two().map((each) => write(each, 'Revoke', 'admin'))
+    const { code, stderr, requests } = await revokeAmong(items, JANE)
+    expect([code, requests.length]).toEqual([0, 1])
+    expect(stderr).toBe('Nothing to revoke: jane has no live password in the namespace db.\n')
+  })
+
+  test('ends a password whose value was removed, and only warns of one that was overwritten', async () => {
+    const [removed, overwritten] = [mintedBy('jane', 'a'), mintedBy('jane', 'b')]
+    removed.status.password = { origin: 'NotIssued', changedOutside: true }
+    overwritten.status.password = { origin: 'Migrated', changedOutside: true }
+    expect(await revokeAmong([removed, overwritten], JANE)).toMatchObject({
+      stdout: 'db/a revoked\n',
+      stderr: expect.stringContaining('warning: db/b is left alone: its Secret was changed outside'),
+    })
+  })
+
+  test('finds a name that the history has cut, and tells two such people apart', async () => {
+    const start = 'x'.repeat(256)
+    const own = (person: string, name: string) => mintedBy(start, name, { team: TEAM, person })
+    const items = [own(`${start}1`, 'first'), own(`${start}2`, 'second'), mintedBy(start, 'shared')]
+    expect(await revokeAmong(items, ['--person', `${start}1`])).toMatchObject({ code: 0, live: ['second'] })
+  })
+
+  test('says which sessions stay open', async () => {
+    const { stderr } = await revokeAmong([...two(), mintedBy('jane', 'c', { accountSet: undefined })], JANE)
+    expect(stderr).toContain('No AccountSet keeps db/c.\nA revoke does not end open sessions.')
+  })
+
+  test("ends a forced password of a Login's account, but not one that the Login holds", async () => {
+    const helper = 'system:serviceaccount:mintonce:logins'
+    const login = { deliverTo: 'shop/orders' }
+    const items = () => [
+      mintedBy('jane', 'forced', login),
+      write(mintedBy('jane', 'held', login), 'Mint', helper),
+    ]
+    expect(await revokeAmong(items(), JANE)).toMatchObject({
+      code: 0,
+      live: ['held'],
+      stderr: expect.stringContaining('warning: Login shop/orders uses db/forced.'),
+    })
+    expect(await revokeAmong(items(), ['--person', helper])).toMatchObject({
+      code: 1,
+      live: ['forced', 'held'],
+      stderr: expect.stringContaining('db/held may still work: Login shop/orders holds this password'),
+    })
+  })
+})
+
+describe('a name that matches nobody', () => {
+  const items = () => [team(), member('oidc:Jane@example.org', 'a'), member('robert', 'b'), credential('web')]
+
+  test.each([
+    [
+      '--person=jane@example.org',
+      /names jane@example.org\. Nothing was revoked\nDid you mean oidc:Jane@example.org\?\n/,
+    ],
+    ['--person=oidc:jnae@example.org', /Did you mean oidc:Jane@example.org\?/],
+    ['--person=victor', /Nothing was revoked\nGive the whole name.* -A searches/],
+    [
+      '--everyone orders.analyst',
+      /no team orders.analyst in the namespace db.*\nDid you mean orders.analysts\?/,
+    ],
+    ['--everyone web', /web is not a team: leave out --everyone/],
+  ])('is an error: %s', async (line, says) => {
+    expect(await revokeAmong(items(), line.split(' '))).toMatchObject({
+      code: 4,
+      live: ['a', 'b'],
+      stderr: expect.stringMatching(says),
+    })
+  })
+
+  test('is no error if a history has it, but another spelling with a password gets a warning', async () => {
+    const { code, stderr } = await revokeAmong([...items(), write(credential('old'), 'Revoke', 'jane')], JANE)
+    expect([code, stderr]).toEqual([
+      0,
+      expect.stringMatching(/^warning: oidc:Jane@example.org has a password too/),
+    ])
+  })
+})
+
+test('names reach the terminal without control characters', async () => {
+  const person = 'x\u001b[2J\n\u202e:jane'
+  for (const args of [JANE, ['--person', person], ['--everyone', TEAM]]) {
+    const { stdout, stderr } = await revokeAmong([member(person, 'a')], args)
+    expect(stdout + stderr).toContain('x\ufffd[2J \ufffd:jane')
+    expect((stdout + stderr).replaceAll('\n', '')).not.toMatch(/[\p{Cc}\u202e]/u)
+  }
+})
+
+describe('--everyone', () => {
+  test('ends the passwords of a thousand people under their own names, and no others', async () => {
+    const people = Array.from({ length: 1000 }, (_, index) => member(`person${index}`, `p${index}`))
+    const others = [
+      mintedBy('jane', 'other', { team: 'orders.dev', person: 'jane' }),
+      mintedBy('jane', 'web'),
+    ]
+    const items = [team(), ...others, member('jane', 'shop/same-name'), ...people]
+    const { code, live, stderr, requests } = await revokeAmong(items, ['--everyone', TEAM, '--wait'])
+    expect({ code, live }).toEqual({ code: 0, live: ['other', 'web', 'same-name'] })
+    expect(stderr).toMatch(/\nRevoked 1000 passwords of the team orders.analysts in the namespace db.\n$/)
+    // Three pages to find them, and three for the wait. The team's name would mean the caller's account.
+    expect(requests).toHaveLength(1006)
+    expect(items[0].status.history).toEqual([])
+  })
+
+  test('succeeds for a team in which nobody has minted', async () => {
+    expect(await revokeAmong([team()], [TEAM, '--everyone'])).toMatchObject({ code: 0, stdout: '' })
+  })
+})
+
+describe('between the list and the revoke', () => {
+  /** Lets `change` happen once, to the Credential b. */
+  function meanwhile(change: (item: Anything) => unknown, answer?: Response) {
+    let isDone = false
+    const onRevoke = (item: Anything) => {
+      if (isDone || item.metadata.name !== 'b') return undefined
+      isDone = true
+      change(item)
+      return answer
+    }
+    return { onRevoke }
+  }
+  const BOTH = { code: 0, live: [], stdout: 'db/a revoked for jane\ndb/b revoked\n' }
+
+  test('a new password of the same person still ends', async () => {
+    const hooks = meanwhile((item) => write(item, 'Mint', 'jane'))
+    expect(await revokeAmong(two(), JANE, hooks)).toMatchObject(BOTH)
+  })
+
+  test("somebody else's new password stays", async () => {
+    const hooks = meanwhile((item) => write(item, 'Mint', 'bob'))
+    expect(await revokeAmong(two(), JANE, hooks)).toMatchObject({
+      code: 0,
+      live: ['b'],
+      stderr: expect.stringContaining('db/b is left alone: bob has replaced the password since.'),
+    })
+  })
+
+  test.each([
+    ['was stored', (item: Anything) => write(item, 'Revoke', 'admin')],
+    ['was not stored', () => undefined],
+  ])('a revoke with a lost response that %s ends as one revoke', async (_what, change) => {
+    const items = two()
+    const hooks = meanwhile(change, new Response('', { status: 502 }))
+    expect(await revokeAmong(items, JANE, hooks)).toMatchObject(BOTH)
+    expect(items[1].status.history).toHaveLength(2)
+  })
+
+  test('a deleted Credential does not count as revoked', async () => {
+    const items = two()
+    const hooks = meanwhile(() => items.pop(), statusOf(404, 'NotFound', 'gone'))
+    expect(await revokeAmong(items, JANE, hooks)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('db/b may still work: its Credential was deleted'),
+    })
+  })
+})
+
+describe('failures', () => {
+  test('do not stop the others, are all named, and give the lowest code', async () => {
+    const refusals: Record<string, number> = { a: 409, b: 403, c: 403 }
+    const onRevoke = ({ metadata: { name } }: Anything) =>
+      refusals[name] ? statusOf(refusals[name], 'No', `not ${name}`) : undefined
+    const items = [...'abcdef'].map((name) => mintedBy('jane', name))
+    const { code, live, stderr } = await revokeAmong(items, JANE, { onRevoke })
+    expect({ code, live }).toEqual({ code: 3, live: ['a', 'b', 'c'] })
+    for (const name of live)
+      expect(stderr).toContain(`error: db/${name} may still work: Error from server (No): not ${name}`)
+    expect(stderr.match(/RBAC has to allow "create"/g)).toHaveLength(1)
+    expect(stderr).toMatch(/\nRevoked only 3 of 6 passwords of jane/)
+  })
+
+  test('of the list are not an empty list', async () => {
+    expect(await revokeAmong(two(), JANE, { onList: () => statusOf(403, 'Forbidden', 'no') })).toMatchObject({
+      code: 3,
+      stderr: expect.stringMatching(/allow "list" on "credentials".*\nNothing was revoked.\n$/),
+    })
+  })
+
+  test('of standard output leave no password alive', async () => {
+    expect(await revokeAmong(two(), JANE, { isPipeClosed: true })).toMatchObject({ code: 6, live: [] })
+  })
+})
+
+describe('--wait', () => {
+  const setApplied = (item: Anything, status: string, message = 'its words') => {
+    item.status.conditions = [{ type: 'Applied', status, message }]
+  }
+
+  test('ends when all are applied, and says what became of the sessions', async () => {
+    const items = two()
+    items[0].status.keepsSessions = true
+    setApplied(items[1], 'False')
+    let lists = 0
+    const onList = () => {
+      lists += 1
+      if (lists === 4) setApplied(items[1], 'True', ENDED)
+      return lists === 3 ? statusOf(503, 'Unavailable', 'later') : undefined
+    }
+    const { code, stderr } = await revokeAmong(items, [...JANE, '--wait=1h'], { onList })
+    expect([code, lists]).toEqual([0, 4])
+    expect(stderr).toMatch(/^warning: db\/a: the user is locked, but its open sessions stay/)
+    expect(stderr).toContain(`\ndb/b: ${ENDED}.\n`)
+  })
+
+  test.each([
+    ['False', 8, 'the engine has not applied it yet: its words'],
+    ['Unknown', 9, 'mintonce cannot tell when the engine applies it: its words'],
+  ])('fails if Applied stays %s, and so does a second run', async (status, code, but) => {
+    const items = two()
+    setApplied(items[1], status)
+    const failure = { code, stderr: expect.stringContaining(`the revoke of db/b is stored, but ${but}`) }
+    expect(await revokeAmong(items, [...JANE, '--wait=1ms'])).toMatchObject(failure)
+    expect(await revokeAmong(items, [...JANE, '--wait=1ms'])).toMatchObject({ ...failure, stdout: '' })
+  })
+
+  test('fails if the person mints again meanwhile', async () => {
+    const [item] = two()
+    const onList = () => void (item.status.password.origin === 'Revoked' && write(item, 'Mint', 'jane'))
+    expect(await revokeAmong([item], [...JANE, '--wait=1h'], { onList })).toMatchObject({
+      code: 8,
+      stderr: expect.stringContaining('jane has replaced it since'),
+    })
+  })
+})
+
+test.each([
+  ['--person=', '--person is empty'],
+  ['--person=a --person=b', 'one --person at a time'],
+  ['--person=a web', 'leave out "web"'],
+  ['--person=a --everyone', 'choose --person or --everyone'],
+  ['--person=a --wait 10s', '--wait=30s'],
+  ['--person=a -o json', '--output is for one credential'],
+  ['--everyone a --uid=u', '--uid is for one credential'],
+  ['--everyone', "needs a team's name"],
+  ['--everyone a -A', '-A requires --person'],
+  ['web -A', '-A requires --person'],
+])('kubectl revoke %s sends nothing', async (line, says) => {
+  expect(await revokeAmong([], line.split(' '))).toMatchObject({
+    code: 2,
+    requests: [],
+    stderr: expect.stringContaining(says),
+  })
+})

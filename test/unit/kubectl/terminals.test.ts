@@ -1,0 +1,73 @@
+import { chmod, mkdir, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { joinTerminals } from '../../../src/kubectl/terminals.ts'
+import { socketFolder } from '../../support/network/socket-folder.ts'
+
+// test/processes/kubectl/two-terminals.test.ts has real commands, and one that is killed.
+
+async function machine() {
+  const folder = join(await socketFolder(), 'terminals')
+  const start = (passwordId: string, more: object = {}) =>
+    joinTerminals({ account: ['cluster', 'db', 'web'], passwordId, keep: false, ...more }, folder)
+  return { folder, start }
+}
+
+test('the last command to end may revoke the password of any, unless that has --keep', async () => {
+  const { folder, start } = await machine()
+  const [first, second, third] = [await start('a'), await start('b'), await start('c', { keep: true })]
+  expect((await stat(folder)).mode & 0o777).toBe(0o700)
+  expect([(await second()).othersRun, (await third()).othersRun]).toEqual([true, true])
+  const { othersRun, isLeftOver } = await first()
+  expect(othersRun).toBe(false)
+  expect(['a', 'b', 'c', 'elsewhere'].filter(isLeftOver)).toEqual(['a', 'b'])
+  expect(await readdir(folder)).toEqual([])
+})
+
+test('of two commands that end at once, one may revoke both passwords', async () => {
+  const { start } = await machine()
+  const [first, second] = [await start('a'), await start('b')]
+  const ended = await Promise.all([first(), second()])
+  expect(ended.some(({ othersRun, isLeftOver }) => !othersRun && ['a', 'b'].every(isLeftOver))).toBe(true)
+})
+
+test('a command that starts while the last one ends keeps its password and its files', async () => {
+  const { start } = await machine()
+  const first = await start('a')
+  const [ended, second] = await Promise.all([first(), start('b')])
+  expect(ended.isLeftOver('b')).toBe(false)
+  const third = await start('c')
+  expect([(await third()).othersRun, (await second()).othersRun]).toEqual([true, false])
+})
+
+test('commands of other accounts do not count', async () => {
+  const { start } = await machine()
+  const [own, other] = [await start('a'), await start('b', { account: ['another', 'db', 'web'] })]
+  const { othersRun, isLeftOver } = await own()
+  expect([othersRun, isLeftOver('b')]).toEqual([false, false])
+  expect((await other()).isLeftOver('b')).toBe(true)
+})
+
+test('a command whose folder was removed is the last', async () => {
+  const { folder, start } = await machine()
+  const leave = await start('a')
+  await rm(folder, { recursive: true })
+  expect((await leave()).othersRun).toBe(false)
+})
+
+test.each<[string, (path: string) => Promise<unknown>]>([
+  ['open to others', (path) => mkdir(path).then(() => chmod(path, 0o777))],
+  ['a link', (path) => symlink('.', path)],
+  ['a file', (path) => writeFile(path, '', { mode: 0o600 })],
+])('a folder that is %s is not used', async (_what, make) => {
+  const { folder, start } = await machine()
+  await make(folder)
+  await expect(start('a')).rejects.toThrow(/only you can open|EEXIST/)
+})
+
+test('a folder whose path is too long for a socket is not used', async () => {
+  const folder = join(await socketFolder(), 'x'.repeat(80))
+  await expect(joinTerminals({ account: [], passwordId: 'a', keep: false }, folder)).rejects.toThrow(
+    'too long',
+  )
+})
