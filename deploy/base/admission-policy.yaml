@@ -70,6 +70,14 @@ spec:
       messageExpression: >-
         'mintonce may write certificates only into a Secret named *.tenant-ca, and ca.crt of ' + object.metadata.name
         + ' would hold a private key'
+    # Only on a platform may the function read HelmReleases, and create their Secrets. Elsewhere its right to create comes
+    # from deploy/operator/people.yaml, and kubectl and Helm apply that right before the policy beside it.
+    - expression: >-
+        request.operation != 'CREATE' || (object.metadata.name.matches('^.+[.].+[.].+-[0-9a-f]{8}[.]account$')
+        && object.metadata.?labels[?'credentials.cozystack.io/team'].hasValue())
+        || authorizer.group('helm.toolkit.fluxcd.io').resource('helmreleases').namespace(request.namespace)
+        .check('get').allowed()
+      message: mintonce may create only the Secrets of a team's people, unless it may get HelmReleases, as on a platform
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

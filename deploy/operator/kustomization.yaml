@@ -7,5 +7,6 @@ resources:
   - rbac.yaml
   - admission-policy.yaml
   - deployment.yaml
+  - people.yaml
 components:
   - ../image

@@ -13,20 +13,28 @@ import type { Anything } from '../support/kube.ts'
 import { readObjects } from '../support/pages/page.ts'
 import { succeed } from '../support/processes/command.ts'
 import { program } from '../support/tools/programs.ts'
+import { testPeoplePolicy } from './people-policy.ts'
+import {
+  account,
+  binding,
+  type Call,
+  DRY,
+  FOREIGN,
+  PREFIX,
+  rbac,
+  refusal,
+  SECRETS,
+  SOON,
+} from './policy-objects.ts'
 
 const SETS = `/apis/${ACCOUNT_SET_API_VERSION}/namespaces/db/accountsets`
-const SECRETS = '/api/v1/namespaces/db/secrets'
 const POLICIES = '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies'
-const DRY = '?dryRun=All'
-const SOON = { timeout: 60_000, interval: 200 }
 const IMAGE = 'registry.example.org/mintonce:tried'
-const PREFIX = 'credentials.cozystack.io'
 
 let plane: ControlPlane
 let client: HttpsClient
 const tokens = { operator: '', function: '' }
 
-type Call = [method: string, path: string, body?: object]
 async function call(send: ControlPlane['adminFetch'], as: object, ...[method, path, body]: Call) {
   const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
   const headers = { 'Content-Type': type, ...as }
@@ -39,23 +47,6 @@ const withToken = (token: string, ...args: Call) =>
   call(client.fetch, { Authorization: `Bearer ${token}` }, ...args)
 const asOperator = (...args: Call) => withToken(tokens.operator, ...args)
 
-const refusal = (message: string, code = 422) => ({ code, message: expect.stringContaining(message) })
-
-/** An account Secret as the operator creates it. A change to `undefined` leaves that entry out. */
-const account = (name: string, { labels, annotations, stringData, ...more }: Anything = {}) => ({
-  apiVersion: 'v1',
-  kind: 'Secret',
-  type: 'kubernetes.io/basic-auth',
-  metadata: {
-    name,
-    namespace: 'db',
-    labels: { [ACCOUNT_SET_LABEL]: 'orders', [`${PREFIX}/account`]: 'true', ...labels },
-    annotations: { [`${PREFIX}/format`]: 'scram-sha-256', ...annotations },
-  },
-  stringData: { username: 'web', ...stringData },
-  ...more,
-})
-
 /** The same after a mint. */
 const minted = ({ annotations, stringData, ...more }: Anything = {}) =>
   account('orders.minted.account', {
@@ -64,26 +55,12 @@ const minted = ({ annotations, stringData, ...more }: Anything = {}) =>
     ...more,
   })
 
-const FOREIGN = { labels: { [ACCOUNT_SET_LABEL]: undefined } }
-
 const accountSet = (name: string, server: object = {}) => ({
   apiVersion: ACCOUNT_SET_API_VERSION,
   kind: 'AccountSet',
   metadata: { name, namespace: 'db' },
   spec: { server: { engine: 'postgresql', adminSecret: 'admin', host: 'orders.db.svc', ...server } },
 })
-
-const rbac = (kind: string, name: string, more: object) => ({
-  apiVersion: 'rbac.authorization.k8s.io/v1',
-  kind,
-  metadata: { name, namespace: 'db' },
-  ...more,
-})
-const binding = (kind: string, name: string, users: readonly string[]) =>
-  rbac('RoleBinding', name, {
-    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name },
-    subjects: users.map((user) => ({ kind: 'User', name: user })),
-  })
 
 beforeAll(async () => {
   plane = await startControlPlane({
@@ -125,11 +102,14 @@ afterAll(() => {
   return plane?.stop()
 })
 
-test.each(['secrets', 'authors'])('the API server finds no type error in the policy for %s', async (name) => {
-  const status = async () => (await asAdmin('GET', `${POLICIES}/mintonce-operator-${name}`)).status
-  await expect.poll(status, SOON).toHaveProperty('observedGeneration')
-  expect((await status()).typeChecking).toEqual({})
-})
+test.each(['operator-secrets', 'operator-authors', 'people'])(
+  'the policy mintonce-%s has no type error',
+  async (name) => {
+    const status = async () => (await asAdmin('GET', `${POLICIES}/mintonce-${name}`)).status
+    await expect.poll(status, SOON).toHaveProperty('observedGeneration')
+    expect((await status()).typeChecking).toEqual({})
+  },
+)
 
 test.each([
   'postgresql/orders',
@@ -362,6 +342,11 @@ describe('the author of an AccountSet', () => {
   })
 })
 
+describe("the function's token", () => {
+  const asFunction = (...args: Call) => withToken(tokens.function, ...args)
+  testPeoplePolicy(() => plane, asFunction, asAdmin)
+})
+
 describe('the chart', () => {
   const DEPLOYMENT = 'Deployment/mintonce-operator'
 
@@ -433,6 +418,8 @@ describe('the chart', () => {
     expect(Object.keys(objects).filter((name) => name.includes('RoleBinding'))).toEqual([
       'RoleBinding/mintonce:operator in db',
       'RoleBinding/mintonce:operator in other',
+      'RoleBinding/mintonce:people in db',
+      'RoleBinding/mintonce:people in other',
     ])
     const [{ args }] = objects[DEPLOYMENT].spec.template.spec.containers
     expect(args).toEqual(['--port=9090', '--namespace=db', '--namespace=other'])
