@@ -412,6 +412,46 @@ spec:
                             type: array
                             items: {type: string}
                           checkedAt: {type: string, format: date-time}
+                teams:
+                  description: The state of each team. Its people have no rows in users, and do not decide whether the AccountSet is ready.
+                  type: array
+                  items:
+                    type: object
+                    required: [name, credential, state, people]
+                    properties:
+                      name: {type: string}
+                      credential: {type: string}
+                      secretVersion:
+                        description: The resourceVersion of the team's Secret that state is about.
+                        type: string
+                      state:
+                        description: About the team's Secret and its rights. Pending means that the operator tries again. Failed means that a person must act.
+                        type: string
+                        enum: [Applied, Pending, Failed]
+                      message: {type: string}
+                      warnings:
+                        type: array
+                        items: {type: string}
+                      keepsSessions:
+                        description: A revoke does not end a person's sessions, as allowOpenSessions permits.
+                        type: boolean
+                      people:
+                        description: How many people have an account.
+                        type: integer
+                      appliedVersions:
+                        description: The resourceVersion of each person's Secret that is applied, with spaces between them.
+                        type: string
+                      unapplied:
+                        description: Up to 20 people whose mint or revoke is not applied.
+                        type: array
+                        items:
+                          type: object
+                          required: [credential, state]
+                          properties:
+                            credential: {type: string}
+                            secretVersion: {type: string}
+                            state: {type: string, enum: [Pending, Failed]}
+                            message: {type: string}
                 conditions:
                   type: array
                   x-kubernetes-list-type: map

@@ -31,9 +31,18 @@ const USER = {
   afterRevoke: String,
   sessions: { count: Number, addresses: [String], checkedAt: String },
 }
+const TEAM = {
+  credential: String,
+  secretVersion: String,
+  state: String,
+  message: String,
+  keepsSessions: Boolean,
+  appliedVersions: String,
+  unapplied: [{ credential: String, secretVersion: String, state: String, message: String }],
+}
 const ACCOUNT_SET = {
   metadata: NAMED,
-  status: { users: [USER], conditions: [{ type: String, status: String, message: String }] },
+  status: { users: [USER], teams: [TEAM], conditions: [{ type: String, status: String, message: String }] },
 }
 
 const readAccountSet = oncePerObject((object) => {
@@ -42,9 +51,29 @@ const readAccountSet = oncePerObject((object) => {
   return {
     name: metadata.name,
     users: new Map(status.users.map((user) => [`${user.credential}.account`, user])),
+    teams: new Map(status.teams.map((team) => [team.credential, indexTeam(team)])),
     problem: ready?.status === 'False' ? ready.message : undefined,
   }
 })
+
+const indexTeam = (team: Shaped<typeof TEAM>) => ({
+  ...team,
+  applied: new Set(team.appliedVersions.split(' ').filter(Boolean)),
+})
+
+/** What a row in `status.users` would say about the Secret of a team, or of one of its people. */
+function findInTeam(
+  team: ReturnType<typeof indexTeam> | undefined,
+  { secretName, resourceVersion }: Stored,
+): Shaped<typeof USER> | undefined {
+  if (!team) return undefined
+  if (secretName === `${team.credential}.account`) return read(USER, team)
+  // No two Secrets have the same resourceVersion.
+  if (team.applied.has(resourceVersion))
+    return read(USER, { secretVersion: resourceVersion, state: 'Applied', keepsSessions: team.keepsSessions })
+  const row = team.unapplied.find(({ credential }) => secretName === `${credential}.account`)
+  return read(USER, row ?? { message: team.message })
+}
 
 export const accountSet: Engine = {
   name: 'account-set',
@@ -67,7 +96,10 @@ export const accountSet: Engine = {
         ),
       ]
 
-    const user = found.users.get(stored.secretName)
+    const user =
+      stored.team === undefined
+        ? found.users.get(stored.secretName)
+        : findInTeam(found.teams.get(stored.team), stored)
     if (user?.secretVersion === stored.resourceVersion) return [judgeUser(who, user, stored)]
     const why = user?.message || found.problem
     return [

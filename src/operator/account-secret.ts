@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import type { PublicCa } from '../core/client-tls.ts'
 import { textAt } from '../core/json.ts'
-import { cutBytes, encodeData } from '../core/text.ts'
+import { cutBytes, encodeData, utf8 } from '../core/text.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../credentials/naming.ts'
 import {
   ACCOUNT_LABEL,
@@ -19,8 +19,16 @@ import { REQUIRE_REASON } from '../credentials/secret/reason.ts'
 import { type HistoryEntry, readRecord } from '../credentials/secret/record.ts'
 import { TLS_CA, TLS_MODE } from '../credentials/secret/tls.ts'
 import { shortDigest, valueId } from '../credentials/secret/value-location.ts'
+import { MAX_PERSON_BYTES } from '../credentials/team/names.ts'
+import { PERSON, TEAM_FORMAT, TEAM_OWNER } from '../credentials/team/secrets.ts'
 import type { Secret, StoredSecret } from '../k8s/objects.ts'
-import { ACCOUNT_SET_LABEL, type AccountSet, type AccountSpec, DUAL_PASSWORD } from './account-set.ts'
+import {
+  ACCOUNT_SET_LABEL,
+  type AccountSet,
+  type AccountSpec,
+  DUAL_PASSWORD,
+  TEAM_LABEL,
+} from './account-set.ts'
 import type { WantedPassword } from './database.ts'
 import { SERVERS } from './servers/index.ts'
 
@@ -34,6 +42,8 @@ const MANAGED = [
   TLS_CA,
   DUAL_PASSWORD,
   REQUIRE_REASON,
+  TEAM_OWNER,
+  TEAM_FORMAT,
 ] as const
 type Annotations = { readonly [key in (typeof MANAGED)[number]]?: string | undefined }
 
@@ -53,12 +63,17 @@ export interface AccountSecret {
   readonly version: string
   /** The name of the AccountSet in its label. Undefined if the Secret is not the operator's. */
   readonly set: string | undefined
+  /** The name in its team label. It is then the Secret of that team, or of one of its people. */
+  readonly team: string | undefined
+  readonly person: string | undefined
   readonly username: string | undefined
   readonly hasAccountLabel: boolean
   readonly annotations: Annotations
   readonly password: WantedPassword
   /** The id of the newest revoke that was not a Login's retirement. */
   readonly fullRevokeId: string | undefined
+  /** When the password was revoked, or else its deadline. */
+  readonly endsAt: string | undefined
   /** Only a finalizer still keeps it. */
   readonly isDeleted: boolean
 }
@@ -74,12 +89,15 @@ export function summarizeSecret(secret: StoredSecret): AccountSecret {
     deletionTimestamp,
   } = secret.metadata
   const credential = credentialNamedBy(name)
+  const person = textAt(annotations, PERSON)
   return {
     namespace,
     credential: credential ?? name,
     uid,
     version: resourceVersion,
     set: credential && textAt(labels, ACCOUNT_SET_LABEL),
+    team: textAt(labels, TEAM_LABEL),
+    person: person && utf8(person).length <= MAX_PERSON_BYTES ? person : undefined,
     username: cut(readUsername(secret)),
     hasAccountLabel: hasAccountLabel(secret),
     annotations: Object.fromEntries(
@@ -93,21 +111,30 @@ export function summarizeSecret(secret: StoredSecret): AccountSecret {
 /** The Login that gets this account's password. */
 export const loginOf = ({ annotations }: AccountSecret): string | undefined => annotations[DELIVER_TO]
 
-function readPassword(secret: Secret): Pick<AccountSecret, 'password' | 'fullRevokeId'> {
+function readPassword(secret: Secret): Pick<AccountSecret, 'password' | 'fullRevokeId' | 'endsAt'> {
   const record = readRecord(secret.metadata.annotations)
   const { origin, value } = examineSecret(secret, record)
-  if (origin === 'NotIssued') return { password: { is: 'notIssued' }, fullRevokeId: undefined }
+  if (origin === 'NotIssued')
+    return { password: { is: 'notIssued' }, fullRevokeId: undefined, endsAt: undefined }
 
   const revokes = record?.history.filter(({ operation }) => operation === 'Revoke') ?? []
   const [lastRevokeId] = revokes.map(revokeId)
   const [fullRevokeId] = revokes.filter(({ isRetirement }) => !isRetirement).map(revokeId)
   if (origin === 'Revoked') {
     const id = lastRevokeId ?? valueId(value)
-    return { password: { is: 'revoked', id }, fullRevokeId: revokes.length > 0 ? fullRevokeId : id }
+    return {
+      password: { is: 'revoked', id },
+      fullRevokeId: revokes.length > 0 ? fullRevokeId : id,
+      endsAt: revokes[0]?.at,
+    }
   }
   const expiresAt = readDeadline(secret, record)
   const verifier = cutBytes(value, MAX_BYTES)
-  return { password: { is: 'live', id: valueId(value), verifier, expiresAt, lastRevokeId }, fullRevokeId }
+  return {
+    password: { is: 'live', id: valueId(value), verifier, expiresAt, lastRevokeId },
+    fullRevokeId,
+    endsAt: expiresAt,
+  }
 }
 
 const revokeId = ({ wrote, at }: HistoryEntry): string => wrote?.id ?? shortDigest('revoke', at)
@@ -129,7 +156,7 @@ export const declare = (
   set: AccountSet,
   account: AccountSpec,
   username: string,
-  { address, clientCa }: ForClients,
+  forClients: ForClients,
 ): Declaration => ({
   username,
   annotations: {
@@ -138,11 +165,15 @@ export const declare = (
     [MAX_TTL]: account.maxTTL,
     [DUAL_PASSWORD]: account.dualPassword ? 'true' : undefined,
     [REQUIRE_REASON]: account.requireReason ? 'true' : undefined,
-    ...(address && { [ADDRESS]: address }),
-    // Even without its CA: it is better that a client fails than that it connects without a check.
-    [TLS_MODE]: set.spec.server.clientTLS?.mode,
-    ...(clientCa && !clientCa.problem && { [TLS_CA]: clientCa.pem }),
+    ...declareForClients(set, forClients),
   },
+})
+
+export const declareForClients = (set: AccountSet, { address, clientCa }: ForClients): Annotations => ({
+  ...(address && { [ADDRESS]: address }),
+  // Even without its CA: it is better that a client fails than that it connects without a check.
+  [TLS_MODE]: set.spec.server.clientTLS?.mode,
+  ...(clientCa && !clientCa.problem && { [TLS_CA]: clientCa.pem }),
 })
 
 export const fitsDeclaration = (secret: AccountSecret, { username, annotations }: Declaration): boolean =>

@@ -7,6 +7,8 @@ export const ACCOUNT_SET_API_VERSION = `${GROUP}/${ACCOUNT_SETS.version}`
 
 /** On an account Secret that the operator has created. It names the AccountSet. */
 export const ACCOUNT_SET_LABEL = `${GROUP}/account-set`
+/** On the Secrets of a team and of its people: the team's name in `spec.teams`. */
+export const TEAM_LABEL = 'credentials.cozystack.io/team'
 
 /** On an account Secret that shares its user with another one. It outlasts the account's entry in the list. */
 export const DUAL_PASSWORD = `${GROUP}/dual-password`
@@ -121,6 +123,7 @@ export function listCredentials(
 export interface AccountSetStatus {
   readonly observedGeneration: number
   readonly users?: readonly UserStatus[]
+  readonly teams?: readonly TeamStatus[]
   /** `Ready` comes first. If the server cannot be used, its reason and message say why. */
   readonly conditions?: readonly {
     readonly type: 'Ready' | 'Stalled'
@@ -130,6 +133,21 @@ export interface AccountSetStatus {
     readonly observedGeneration: number
     readonly lastTransitionTime: string
   }[]
+}
+
+/** `state` is about the team's Secret and its rights, and not about its people. The function reads this too. */
+export interface TeamStatus
+  extends Pick<
+    UserStatus,
+    'credential' | 'secretVersion' | 'state' | 'message' | 'warnings' | 'keepsSessions'
+  > {
+  readonly name: string
+  /** How many people have a Secret. */
+  readonly people: number
+  /** The resourceVersion of each person's Secret that is applied, with spaces between them. Rows would slow each mint. */
+  readonly appliedVersions?: string
+  /** The first few people who are not applied. */
+  readonly unapplied?: readonly Pick<UserStatus, 'credential' | 'secretVersion' | 'state' | 'message'>[]
 }
 
 /** The function reads this for the Credential's condition Applied: see `src/engines/account-set.ts`. */

@@ -14,6 +14,7 @@ import {
   ACCOUNT_SETS,
   type AccountSet,
   type AccountSetStatus,
+  TEAM_LABEL,
 } from './account-set.ts'
 
 interface Name {
@@ -27,8 +28,10 @@ export interface Cluster {
   /** Fails if the AccountSet has changed since it was read. */
   readonly setStatus: (set: AccountSet, status: AccountSetStatus) => Promise<AccountSet>
   readonly getSecret: (name: Name) => Promise<StoredSecret | undefined>
-  /** The Secrets that have this AccountSet's label. */
+  /** The Secrets of this AccountSet's accounts. */
   readonly listSecrets: (set: Name) => Promise<readonly AccountSecret[]>
+  /** The Secrets of its teams and their people, which can be thousands. */
+  readonly listTeamSecrets: (set: Name) => Promise<readonly AccountSecret[]>
   /** Creates a Secret that has no version, and otherwise replaces exactly that version. */
   readonly writeSecret: (secret: Secret) => Promise<StoredSecret>
   /** Deletes exactly this version. */
@@ -63,6 +66,17 @@ const asStored = (secret: object) => secret as StoredSecret
 export function createCluster(fetch: Fetch): Cluster {
   const { core, objects, createEvent } = createApis(fetch, { returnsWrites: true })
 
+  async function list({ namespace, name }: Name, selector: string): Promise<readonly AccountSecret[]> {
+    const secrets: AccountSecret[] = []
+    await readList<StoredSecret>(fetch, {
+      what: 'account Secrets',
+      path: secretsPath(namespace),
+      query: { labelSelector: `${ACCOUNT_SET_LABEL}=${name},${selector}` },
+      onItem: (secret) => void secrets.push(summarizeSecret(secret)),
+    })
+    return secrets.filter(({ set }) => set === name)
+  }
+
   return {
     getSet: ({ namespace, name }) =>
       call<AccountSet>(
@@ -88,16 +102,8 @@ export function createCluster(fetch: Fetch): Cluster {
       return read.then(asStored, unless(404))
     },
 
-    async listSecrets({ namespace, name }) {
-      const secrets: AccountSecret[] = []
-      await readList<StoredSecret>(fetch, {
-        what: 'account Secrets',
-        path: secretsPath(namespace),
-        query: { labelSelector: `${ACCOUNT_SET_LABEL}=${name}` },
-        onItem: (secret) => void secrets.push(summarizeSecret(secret)),
-      })
-      return secrets.filter(({ set }) => set === name)
-    },
+    listSecrets: (set) => list(set, `!${TEAM_LABEL}`),
+    listTeamSecrets: (set) => list(set, TEAM_LABEL),
 
     async writeSecret(secret) {
       const { managedFields: _managedFields, ...metadata } = secret.metadata

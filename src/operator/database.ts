@@ -68,9 +68,27 @@ export const passwordsOf = ({ password }: Pick<WantedUser, 'password'>): readonl
 export const isRevoked = (user: Pick<WantedUser, 'password'>): boolean =>
   passwordsOf(user).every(({ is }) => is === 'revoked')
 
+/** Whose user it is. `person` is the whole name of a Kubernetes user. */
+export interface Identity {
+  readonly team: string
+  readonly person: string
+}
+
+/** A person's user that has a password, or whose revoke has not finished. */
+export interface OpenUser {
+  readonly username: string
+  readonly identity: Identity
+  /** The id of that password or revoke. */
+  readonly id: string
+}
+
 export interface WantedUser
   extends Pick<AccountSpec, 'access' | 'role' | 'memberOf' | 'privileges' | 'adopt'> {
   readonly username: string
+  /** Only for one of a team's people. */
+  readonly identity?: Identity
+  /** It stands for a team, and has no user name. Its result says what would be wrong for each of the team's people. */
+  readonly isTeam?: true
   readonly password: WantedPassword | DualPassword
   /** The version of the Secret that `password` comes from. Empty with `dualPassword`, whose accounts have their own. */
   readonly secretVersion: string
@@ -132,5 +150,7 @@ export interface Database {
     users: readonly WantedUser[],
     occasion?: Occasion,
   ) => Promise<Converged | { readonly problem: ServerProblem }>
+  /** Among the people of this AccountSet. Undefined if the server does not answer. Never rejects. */
+  readonly findOpenPeople: (owner: string) => Promise<readonly OpenUser[] | undefined>
   readonly close: () => Promise<void>
 }

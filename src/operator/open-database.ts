@@ -18,6 +18,7 @@ import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
 import type { Driver } from './servers/connection.ts'
 import { nameOf, notPrepared, Outage, Refusal } from './servers/errors.ts'
 import { SERVERS } from './servers/index.ts'
+import { listOpenPeople } from './servers/note.ts'
 
 /** Calls of `converge` and `close` run one after the other, because a lock in the database belongs to a connection. */
 export function openDatabase(
@@ -29,8 +30,8 @@ export function openDatabase(
   const primary = createLink(() => connect(endpoint, endpoint))
   const replicas = createReplicas(endpoint.replicas, (host) => connect(endpoint, host), resolve)
   const preparation = createPreparation(timing)
-  /** The revokes that a pass on a new connection has found applied. */
-  let confirmed: ReadonlySet<string> = new Set()
+  /** By user: the revokes that a pass on a new connection has found applied. A pass has only some of a team's people. */
+  const confirmed = new Map<string, readonly string[]>()
   let isClosed = false
 
   function closeAll(): void {
@@ -56,12 +57,14 @@ export function openDatabase(
   async function passAndConfirm(owner: string, users: readonly WantedUser[]): Promise<PassedWithAccess> {
     const kept = primary.current()
     let passed = await pass(owner, users)
-    const hasNewRevoke = appliedRevokes(passed).some((revoke) => !confirmed.has(revoke))
+    const hasNewRevoke = appliedRevokes(passed).some(({ username, ids }) =>
+      ids.some((id) => !confirmed.get(username)?.includes(id)),
+    )
     if (primary.current() === kept && (hasNewRevoke || primary.isOld())) {
       await primary.renew()
       passed = await pass(owner, passed.users)
     }
-    confirmed = new Set(appliedRevokes(passed))
+    for (const { username, ids } of appliedRevokes(passed)) confirmed.set(username, ids)
     return passed
   }
 
@@ -79,13 +82,26 @@ export function openDatabase(
     }
   }
 
+  const findOpenPeople: Database['findOpenPeople'] = async (owner) => {
+    try {
+      return listOpenPeople(owner, await primary.use((connection) => connection.findOpenNotes()))
+    } catch {
+      // The pass that follows meets the same problem, and reports it.
+      return undefined
+    } finally {
+      if (isClosed) closeAll()
+    }
+  }
+
   let queue: Promise<unknown> = Promise.resolve()
+  function inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const answer = queue.then(work)
+    queue = answer
+    return answer
+  }
   return {
-    converge(owner, users, occasion) {
-      const answer = queue.then(() => converge(owner, users, occasion))
-      queue = answer
-      return answer
-    },
+    converge: (owner, users, occasion) => inTurn(() => converge(owner, users, occasion)),
+    findOpenPeople: (owner) => inTurn(() => findOpenPeople(owner)),
     async close() {
       await queue
       isClosed = true
@@ -101,11 +117,10 @@ const toConverged = ({ results, cannotRevoke, lacksDatabase }: Passed): Converge
 })
 
 /** Names each user's last revoke, also if a mint has followed it. */
-function appliedRevokes({ users, results }: Passed): readonly string[] {
-  return users.flatMap((user, index) => {
-    if (results[index]?.state !== 'Applied') return []
-    const ids = passwordsOf(user).flatMap((password) => lastRevokeOf(password) ?? [])
-    return ids.map((id) => `${id} ${user.username}`)
+function appliedRevokes({ users, results }: Passed) {
+  return users.map((user, index) => {
+    const passwords = results[index]?.state === 'Applied' ? passwordsOf(user) : []
+    return { username: user.username, ids: passwords.flatMap((password) => lastRevokeOf(password) ?? []) }
   })
 }
 

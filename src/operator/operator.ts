@@ -50,6 +50,8 @@ export function startOperator(options: OperatorOptions) {
   const sets = new Map<string, AccountSet>()
   const secrets = createSecretIndex()
   const entries = new Map<string, Entry>()
+  /** The AccountSets that have had a person's Secret beyond `MAX_SECRETS`. */
+  const crowded = new Set<string>()
 
   async function serve(key: string): Promise<number | undefined> {
     const set = sets.get(key)
@@ -65,12 +67,17 @@ export function startOperator(options: OperatorOptions) {
     }
     entries.set(key, entry)
     entry.outdated = new AbortController()
-    const watched = { set, secrets: isReady() ? secrets.of(key) : undefined, outdated: entry.outdated.signal }
+    const watched = {
+      set,
+      secrets: isReady() ? secrets.of(key) : undefined,
+      lacksPeople: crowded.has(key),
+      outdated: entry.outdated.signal,
+    }
     const outcome = await runPass(options, watched, entry)
     // The next pass may begin before the watch reports this one's status.
     if (outcome.set && sets.get(key) === set) sets.set(key, outcome.set)
     if (outcome.overlap !== entry.overlap.name) entry.overlap = { name: outcome.overlap, since: now() }
-    return nextDelay(entry, now(), resyncMs)
+    return Math.min(nextDelay(entry, now(), resyncMs), outcome.peopleDelay ?? resyncMs)
   }
   const queue = createQueue(serve, signal)
 
@@ -97,6 +104,11 @@ export function startOperator(options: OperatorOptions) {
     })
   }
 
+  function onExcessSecret(secret: AccountSecret): void {
+    if (secret.team !== undefined) crowded.add(setKeyOf(secret))
+    onSecret(secret, true)
+  }
+
   let warnedAt: number | undefined
   function onExcessSet(set: AccountSet): void {
     if (isFresh(warnedAt, resyncMs, now())) return
@@ -119,7 +131,7 @@ export function startOperator(options: OperatorOptions) {
       keep: summarizeSecret,
       maxPerNamespace: MAX_SECRETS,
       onChange: onSecret,
-      onExcess: (secret) => onSecret(secret, true),
+      onExcess: onExcessSecret,
     }),
   ])
   const isReady = (): boolean => informers.every(({ isConnected }) => isConnected())

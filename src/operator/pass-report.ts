@@ -1,15 +1,9 @@
 /** How a pass ends: the status, Events and log lines. */
 import { isDeepStrictEqual } from 'node:util'
 import { type News, sendEvent } from '../controller/report.ts'
-import {
-  ACCOUNT_SET_API_VERSION,
-  type AccountSet,
-  type AccountSetStatus,
-  type UserStatus,
-} from './account-set.ts'
+import { ACCOUNT_SET_API_VERSION, type AccountSet, type AccountSetStatus } from './account-set.ts'
 import type { OperatorServices } from './services.ts'
-import { readyCondition } from './status.ts'
-import { byCredential } from './wanted.ts'
+import { type Row, readyCondition } from './status.ts'
 
 /** One mistake can fail every user of an AccountSet. The status lists them all. */
 const MAX_EVENTS = 10
@@ -28,8 +22,8 @@ export async function report(
 
 /** A reason, a failure or a warning gets an Event when it appears. */
 function findNews(before: AccountSetStatus | undefined, status: AccountSetStatus): readonly News[] {
-  const known = byCredential(before?.users)
-  const ofUsers = (status.users ?? []).flatMap((user) => findUserNews(known.get(user.credential), user))
+  const known = new Map(rowsOf(before).map((row) => [row.credential, row]))
+  const ofUsers = rowsOf(status).flatMap((user) => findUserNews(known.get(user.credential), user))
   const ready = readyCondition(status)
   // A failed user has its own Event, and a pending one needs nobody's attention.
   const isAboutUsers = ready?.reason === 'UserFailed' || ready?.reason === 'UserPending'
@@ -37,7 +31,12 @@ function findNews(before: AccountSetStatus | undefined, status: AccountSetStatus
   return [{ reason: ready.reason, note: ready.message, isWarning: ready.status === 'False' }, ...ofUsers]
 }
 
-function findUserNews(before: UserStatus | undefined, user: UserStatus): readonly News[] {
+function rowsOf(status: AccountSetStatus | undefined): readonly Row[] {
+  const { users = [], teams = [] } = status ?? {}
+  return [...users, ...teams, ...teams.flatMap(({ unapplied = [] }) => unapplied)]
+}
+
+function findUserNews(before: Row | undefined, user: Row): readonly News[] {
   const warn = (reason: string, text = ''): News => ({
     reason,
     note: `${user.credential}: ${text}`,

@@ -32,6 +32,10 @@ async function writeSecret(cluster: Cluster, set: AccountSet, item: Listed): Pro
     const message = `Secret "${name}" exists, and this AccountSet did not create it: rename the account, delete the Secret, or hand it over with the label ${ACCOUNT_SET_LABEL}=${set.metadata.name}`
     return refuse({ ...item, secret: undefined }, 'Failed', message)
   }
+  if (found?.team !== undefined) {
+    const message = `Secret "${name}" belongs to the team ${found.team}: this account starts when that Secret is gone`
+    return refuse({ ...item, secret: undefined }, 'Pending', message)
+  }
   if (found?.username !== undefined && found.username !== item.username)
     throw new CallError(`Secret "${name}" has just changed`, 409)
   if (found && fitsDeclaration(found, item.declaration)) return { ...item, secret: found }

@@ -7,7 +7,24 @@ import { announce, report } from './pass-report.ts'
 import { deleteSecret, writeSecrets } from './pass-secrets.ts'
 import { type Item, isSettled, plan } from './plan.ts'
 import type { OperatorServices } from './services.ts'
-import { nextStatus, type Problem, statusOfRefused, statusOfResult, statusWithoutServer } from './status.ts'
+import {
+  nextStatus,
+  type Problem,
+  type Row,
+  statusOfRefused,
+  statusOfResult,
+  statusWithoutServer,
+} from './status.ts'
+import {
+  type Answer,
+  areTeamsSettled,
+  beginTeams,
+  hasTeams,
+  NO_TEAMS,
+  type SeenTeams,
+  type TeamsPass,
+} from './teams/pass.ts'
+import { createRoster, type Roster } from './teams/roster.ts'
 import {
   byCredential,
   findOverlapping,
@@ -25,6 +42,8 @@ export interface Watched {
   readonly set: AccountSet
   /** Undefined while the watches do not work. */
   readonly secrets: readonly AccountSecret[] | undefined
+  /** Some of its people's Secrets are missing there, because their namespace has too many. */
+  readonly lacksPeople?: boolean
   /** Fires when the watches have seen something newer, so that another pass is waiting. */
   readonly outdated?: AbortSignal
 }
@@ -34,6 +53,8 @@ export interface Memory {
   readonly connection: Connection
   /** Passes in a row that have left something to try again. */
   retries: number
+  /** Only while the AccountSet has teams. */
+  roster?: Roster | undefined
 }
 
 export interface Outcome {
@@ -41,6 +62,8 @@ export interface Outcome {
   readonly set: AccountSet | undefined
   /** Names the passwords whose sessions a Login waits for. Empty if there are none. */
   readonly overlap: string
+  /** How soon more of its people have their turn. */
+  readonly peopleDelay?: number | undefined
 }
 
 /** After this many retries, the status shows even a conflict, or a failed call in an AccountSet that was ready. */
@@ -61,9 +84,7 @@ export async function runPass(
   }
 }
 
-interface Seen {
-  readonly set: AccountSet
-  readonly server: Server
+interface Seen extends SeenTeams {
   readonly items: readonly Item[]
 }
 
@@ -77,15 +98,22 @@ async function observe(
   memory: Memory,
 ): Promise<Seen | undefined> {
   const isRetry = memory.retries > 0
+  const watchedAccounts = watched.secrets?.filter(({ team }) => team === undefined)
+  const teamSecrets = await findTeamSecrets(services, watched)
   async function look(set: AccountSet, secrets: readonly AccountSecret[]): Promise<Seen> {
     const server = await memory.connection.reach(set, isRetry)
     const findUsernameProblem = (name: string) => services.findUsernameProblem(set.spec.server.engine, name)
-    return { set, server, items: plan({ set, secrets, forClients: server, findUsernameProblem }) }
+    return {
+      set,
+      server,
+      teamSecrets,
+      items: plan({ set, secrets, forClients: server, findUsernameProblem }),
+    }
   }
 
-  if (watched.secrets && !isRetry) {
-    const seen = await look(watched.set, watched.secrets)
-    if (isSettled(seen.items)) return seen
+  if (watchedAccounts && !isRetry) {
+    const seen = await look(watched.set, watchedAccounts)
+    if (isSettled(seen.items) && areTeamsSettled(seen)) return seen
   }
   // The Secrets come first. Otherwise the Secret of an account that was added in between would look removed.
   // A list scans every Secret in the namespace. A new AccountSet needs none, because each write reads its Secret first.
@@ -95,6 +123,13 @@ async function observe(
   return set && look(set, secrets)
 }
 
+/** A list of them all would slow each mint. So the watch must do if it can, and each write reads its Secret first. */
+async function findTeamSecrets({ cluster }: OperatorServices, { set, secrets, lacksPeople }: Watched) {
+  const mustList = lacksPeople || (secrets === undefined && hasTeams(set))
+  if (mustList) return cluster.listTeamSecrets(set.metadata)
+  return secrets?.filter(({ team }) => team !== undefined) ?? []
+}
+
 async function apply(
   services: OperatorServices,
   seen: Seen,
@@ -102,9 +137,13 @@ async function apply(
   outdated?: AbortSignal,
 ): Promise<Outcome> {
   const { set } = seen
+  const needsRoster = hasTeams(set) || seen.teamSecrets.length > 0
+  memory.roster = needsRoster ? (memory.roster ?? createRoster(services.resyncMs)) : undefined
+  const teamsPass = memory.roster ? await beginTeams(services, seen, memory.roster) : NO_TEAMS
   const { items, failures } = await writeSecrets(services.cluster, set, seen.items)
   const served = items.filter(isServed)
-  const converged = await converge(services, seen, served, outdated)
+  const converged = await converge(services, seen, served, teamsPass, outdated)
+  const teams = await teamsPass.finish(converged.forTeams)
 
   const users: UserStatus[] = []
   const results = byCredential(converged.users)
@@ -116,15 +155,21 @@ async function apply(
 
   const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
   const problem =
-    converged.problem ?? (failure && toProblem(failure)) ?? findLatentProblem(seen.server, converged, users)
-  const written = await report(services, set, nextStatus(set, users, problem, services.now()))
-  const mustRetry = problem || failures.length > 0 || users.some(({ state }) => state === 'Pending')
+    converged.problem ??
+    (failure && toProblem(failure)) ??
+    findLatentProblem(seen.server, converged, [...users, ...teams])
+  const written = await report(services, set, nextStatus(set, users, problem, services.now(), teams))
+  const mustRetry =
+    problem || failures.length > 0 || [...users, ...teams].some(({ state }) => state === 'Pending')
   memory.retries = mustRetry ? memory.retries + 1 : 0
-  return { set: written, overlap: nameOverlap(findOverlapping(served, results)) }
+  // While the server cannot be used, the people wait for the next retry.
+  const peopleDelay = converged.problem ? undefined : memory.roster?.nextDelay(services.now())
+  return { set: written, overlap: nameOverlap(findOverlapping(served, results)), peopleDelay }
 }
 
 interface Statuses {
   readonly users: readonly UserStatus[]
+  readonly forTeams: Answer
   readonly problem?: Problem
   /** What is wrong although every user may be applied. */
   readonly latent?: string | undefined
@@ -134,9 +179,9 @@ interface Statuses {
 function findLatentProblem(
   { clientCa }: Server,
   { latent }: Statuses,
-  users: readonly UserStatus[],
+  rows: readonly Row[],
 ): Problem | undefined {
-  if (users.some(({ state }) => state !== 'Applied')) return undefined
+  if (rows.some(({ state }) => state !== 'Applied')) return undefined
   if (latent) return { reason: 'NotPrepared', message: latent }
   return clientCa?.problem ? { reason: 'AdminSecretUnusable', message: clientCa.problem } : undefined
 }
@@ -145,28 +190,35 @@ async function converge(
   { cluster }: OperatorServices,
   { set, server }: Seen,
   served: readonly Served[],
+  teams: TeamsPass,
   outdated: AbortSignal | undefined,
 ): Promise<Statuses> {
   const known = byCredential(set.status?.users)
-  const hurry = served.some((item) => isAwaited(item, known)) ? AbortSignal.abort() : outdated
+  const isUrgent = teams.isAwaited || served.some((item) => isAwaited(item, known))
+  const hurry = isUrgent ? AbortSignal.abort() : outdated
   const occasion = { generation: set.metadata.generation, hurry }
   const wanted = toWantedUsers(cluster, served, known)
-  const answer = 'problem' in server ? server : await server.database.converge(ownerOf(set), wanted, occasion)
+  const answer =
+    'problem' in server
+      ? server
+      : await server.database.converge(ownerOf(set), [...wanted, ...teams.users], occasion)
   if ('problem' in answer) {
     const { problem } = answer
     return {
       problem,
+      forTeams: { problem },
       users: served.map((item) => statusWithoutServer(item, known.get(item.credential), problem)),
     }
   }
-  const results = new Map(answer.results.map((result) => [result.username, result]))
+  const results = new Map(answer.results.slice(0, wanted.length).map((result) => [result.username, result]))
   const users = served.flatMap((item) => {
     const result = results.get(item.username)
     return result
       ? [statusOfResult(item, known.get(item.credential), resultFor(item.credential, result))]
       : []
   })
-  return { users, latent: answer.cannotRevoke ?? answer.lacksDatabase }
+  const forTeams = { results: answer.results.slice(wanted.length) }
+  return { users, forTeams, latent: answer.cannotRevoke ?? answer.lacksDatabase }
 }
 
 /** Returns the status of a removed account, or undefined if its Secret is gone now. */
@@ -209,5 +261,7 @@ async function reportFailure(
   services.log(isConflict(error) ? 'debug' : 'warn', 'pass_failed', { accountSet, error: problem.message })
   if (retries < QUIET_RETRIES || isConflict(error)) return set
   const users = (set.status?.users ?? []).map(({ sessions: _sessions, ...user }) => user)
-  return report(services, set, nextStatus(set, users, problem, services.now())).catch(() => set)
+  return report(services, set, nextStatus(set, users, problem, services.now(), set.status?.teams)).catch(
+    () => set,
+  )
 }

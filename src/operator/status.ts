@@ -2,7 +2,7 @@
 
 import { tidy } from '../controller/report.ts'
 import { toTimestamp } from '../core/text.ts'
-import type { AccountSet, AccountSetStatus, UserStatus } from './account-set.ts'
+import type { AccountSet, AccountSetStatus, TeamStatus, UserStatus } from './account-set.ts'
 import type { ServerProblem, UserResult } from './database.ts'
 import type { Refused } from './plan.ts'
 import type { Served } from './wanted.ts'
@@ -52,10 +52,12 @@ export function nextStatus(
   found: readonly UserStatus[],
   problem: Problem | undefined,
   now: number,
+  foundTeams: readonly TeamStatus[] = [],
 ): AccountSetStatus {
-  const users = found.map(tidyUser)
+  const users = found.map(tidyRow)
+  const teams = foundTeams.map(tidyRow)
   const observedGeneration = set.metadata.generation
-  const { reason, message } = problem ?? summarizeUsers(users)
+  const { reason, message } = problem ?? summarize(users, teams)
   const status = reason === 'Applied' ? 'True' : 'False'
 
   function toCondition(type: Condition['type'], status: Condition['status']): Condition {
@@ -65,28 +67,45 @@ export function nextStatus(
   }
   // Stalled tells GitOps tools to stop waiting. A server or an admin Secret may still be on its way.
   const stalled = reason === 'UserFailed' ? [toCondition('Stalled', 'True')] : []
-  return { observedGeneration, users, conditions: [toCondition('Ready', status), ...stalled] }
+  return {
+    observedGeneration,
+    users,
+    ...(teams.length > 0 && { teams }),
+    conditions: [toCondition('Ready', status), ...stalled],
+  }
 }
 
-function summarizeUsers(users: readonly UserStatus[]): { readonly reason: string; readonly message: string } {
-  const failed = users.filter(({ state }) => state === 'Failed')
+/** What a user and a team have in common. */
+export type Row = Pick<UserStatus, 'credential' | 'state' | 'message' | 'warnings'>
+
+const count = ({ length }: readonly Row[], noun: string): string =>
+  `${length} ${noun}${length === 1 ? '' : 's'}`
+
+function summarize(
+  users: readonly Row[],
+  teams: readonly Row[],
+): { readonly reason: string; readonly message: string } {
+  const rows = [...users, ...teams]
+  const failed = rows.filter(({ state }) => state === 'Failed')
   if (failed.length > 0) return { reason: 'UserFailed', message: quoteFirst(failed, failed[0]?.message) }
-  const pending = users.filter(({ state }) => state === 'Pending')
+  const pending = rows.filter(({ state }) => state === 'Pending')
   if (pending.length > 0) return { reason: 'UserPending', message: quoteFirst(pending, pending[0]?.message) }
 
-  const applied = `the database has ${users.length} ${users.length === 1 ? 'user' : 'users'} of this AccountSet`
-  const warned = users.filter(({ warnings = [] }) => warnings.length > 0)
+  const andTeams = teams.length > 0 ? ` and ${count(teams, 'team')}` : ''
+  const applied = `the database has ${count(users, 'user')}${andTeams} of this AccountSet`
+  const warned = rows.filter(({ warnings = [] }) => warnings.length > 0)
   const warning = warned.length > 0 ? `. Warning for ${quoteFirst(warned, warned[0]?.warnings?.[0])}` : ''
   return { reason: 'Applied', message: `${applied}${warning}` }
 }
 
-function quoteFirst([first, ...others]: readonly UserStatus[], text = 'not applied yet'): string {
-  const more = others.length > 0 ? ` (and ${others.length} more in status.users)` : ''
+function quoteFirst([first, ...others]: readonly Row[], text = 'not applied yet'): string {
+  const where = others.some((row) => 'people' in row) ? 'the status' : 'status.users'
+  const more = others.length > 0 ? ` (and ${others.length} more in ${where})` : ''
   return `${first?.credential}${more}: ${text}`
 }
 
-const tidyUser = ({ message, warnings = [], ...user }: UserStatus): UserStatus => ({
-  ...user,
+const tidyRow = <T extends Row>({ message, warnings = [], ...row }: T) => ({
+  ...row,
   ...(message && { message: tidy(message) }),
   ...(warnings.length > 0 && { warnings: warnings.map(tidy) }),
 })

@@ -7,6 +7,7 @@ import {
   type AccountSpec,
   hasTwoUsers,
   listCredentials,
+  type Rights,
   type UserStatus,
 } from './account-set.ts'
 import type { Cluster } from './cluster.ts'
@@ -68,7 +69,7 @@ export function toWantedUsers(
     const listed = accounts.find((item) => item.is === 'listed')
     return {
       username,
-      ...(listed ? rightsOf(listed) : { isRemoved: true }),
+      ...(listed ? rightsOf(listed.account) : { isRemoved: true }),
       ...(listed?.account.deliverTo && { rotates: rotationOf(listed.account) }),
       ...readPasswords(accounts, known),
       countsSessions: accounts.some((item) => overlapping.has(item)),
@@ -91,7 +92,7 @@ async function rereadSecret(cluster: Cluster, item: Served): Promise<Served | un
   return isSameAccount ? { ...item, secret } : undefined
 }
 
-function rightsOf({ account: { access, role, memberOf, privileges, adopt } }: Listed) {
+export function rightsOf({ access, role, memberOf, privileges, adopt }: Rights & Pick<AccountSpec, 'adopt'>) {
   return {
     ...(access && { access }),
     ...(role && { role }),

@@ -17,7 +17,13 @@ import { type Plan, plan } from './plan.ts'
 import { lockAtOnce } from './revoke.ts'
 import { type Look, lookAtSessions } from './sessions.ts'
 import { convergeUser, type Outcome } from './user.ts'
-import { findRevokeProblem, findWarnings, readSurroundings, type Surroundings } from './warnings.ts'
+import {
+  findMissingRole,
+  findRevokeProblem,
+  findWarnings,
+  readSurroundings,
+  type Surroundings,
+} from './warnings.ts'
 
 export interface Passed extends Converged {
   /** With the passwords that the results are about. */
@@ -61,7 +67,11 @@ export async function runPass(input: PassInput, users: readonly WantedUser[]): P
       outcomes[index] = await convergeUser(pass, outcome)
   }
 
-  const around = await readSurroundings(pass, valid)
+  const around = await readSurroundings(
+    pass,
+    valid,
+    users.filter((user) => user.isTeam),
+  )
   return {
     users: outcomes.map((outcome) => outcome.wanted),
     results: outcomes.map((outcome) => toResult(outcome, around, look)),
@@ -95,7 +105,8 @@ const sessionsOf = (look: Look, user: WantedUser): readonly Session[] =>
 
 function toResult(outcome: Outcome, around: Surroundings, look: Look): UserResult {
   const { wanted, plan, refusal } = outcome
-  const failure = plan?.refusal === undefined ? refusal : { state: 'Failed' as const, message: plan.refusal }
+  const message = plan?.refusal ?? (wanted.isTeam && findMissingRole(around, wanted))
+  const failure = message ? { state: 'Failed' as const, message } : refusal
   const warnings = [...(plan?.warnings ?? []), ...findWarnings(around, outcome)]
   return {
     username: wanted.username,
@@ -124,7 +135,9 @@ function summarize(look: Look, user: WantedUser): NonNullable<UserResult['sessio
 }
 
 function describeRevokeProblems(outcomes: readonly Outcome[]): string | undefined {
-  const [first, ...others] = outcomes.filter((outcome) => findRevokeProblem(outcome) !== undefined)
+  // People do not decide whether the AccountSet is ready. Their team gets the warning.
+  const ofAccounts = outcomes.filter(({ wanted }) => !wanted.identity)
+  const [first, ...others] = ofAccounts.filter((outcome) => findRevokeProblem(outcome) !== undefined)
   if (first === undefined) return undefined
   const more = others.length > 0 ? ` (and ${others.length} more in status.users)` : ''
   const user = JSON.stringify(first.wanted.username)

@@ -2,6 +2,7 @@
  * Decides what to do next for one user, on every kind of server. The caller runs the steps, reads the user again, and
  * asks again, until no step is left. The phases, in order: own the user, finish a revoke, set rights, set the password.
  */
+import { isDeepStrictEqual } from 'node:util'
 import { parseTimestamp } from '../../core/text.ts'
 import {
   type AccountResult,
@@ -53,11 +54,13 @@ const refuse = (refusal: string): Plan => ({ steps: [], refusal })
 
 export function plan(situation: Situation): Plan {
   const { server, owner, wanted, found } = situation
+  const { identity } = wanted
+  if (wanted.isTeam) return { steps: [], refusal: findRightsProblem(server, wanted) }
   const isLeaving = wanted.isRemoved === true && !passwordsOf(wanted).some(({ is }) => is === 'live')
 
   const refusal = findRefusal(situation)
   // An account that was refused must be able to leave the list.
-  if (refusal !== undefined && isLeaving && found?.note?.owner !== owner) {
+  if (refusal !== undefined && isLeaving && !isOwnNote(situation)) {
     return {
       steps: [],
       warnings: ['This AccountSet does not own the user, so the operator left it as it is.'],
@@ -65,11 +68,17 @@ export function plan(situation: Situation): Plan {
   }
   if (refusal !== undefined) return refuse(refusal)
 
-  if (found === undefined) return { steps: isLeaving ? [] : [{ do: 'create', note: { owner } }] }
+  if (found === undefined)
+    return { steps: isLeaving ? [] : [{ do: 'create', note: { owner, ...(identity && { identity }) } }] }
   const { note } = found
   if (note?.owner !== owner)
     return { steps: [{ do: 'note', note: { ...note, owner, formerOwner: note?.owner } }] }
+  if (identity && !note.identity) return { steps: [{ do: 'note', note: { ...note, identity } }] }
+  return planOwnUser(situation, found, note)
+}
 
+function planOwnUser(situation: Situation, found: FoundUser, note: Note): Plan {
+  const { server, wanted } = situation
   const revoke = planRevoke(situation, found, note)
   if (revoke.length > 0) return { steps: revoke }
   // Somebody has changed a user of this AccountSet. It still gets its revoke, but never a password.
@@ -109,12 +118,31 @@ function describeUnfit({ username }: Situation['wanted'], unfit: Unfit, isLocked
   return `${user} can administer the server, so the operator gives it no password. Take that right or role away from it.`
 }
 
-function findRefusal({ server, owner, wanted, found }: Situation): string | undefined {
+const isOwnNote = ({ owner, wanted, found }: Situation): boolean =>
+  found?.note?.owner === owner && isDeepStrictEqual(found.note.identity, wanted.identity)
+
+/** Two people never share a user, and neither do a person and an account. Not even `adopt` changes that. */
+function findIdentityRefusal(situation: Situation, { note, isLocked }: FoundUser): string | undefined {
+  const { owner, wanted } = situation
+  if (isOwnNote(situation) || (!wanted.identity && !note?.identity)) return undefined
+  const user = `The user ${JSON.stringify(wanted.username)}`
+  if (!wanted.identity) return `${user} belongs to one of a team's people. Give this account another name.`
+  // After a rollback, version 0.3.0 has locked the user, and has written its note without the person.
+  const hasLostIdentity = note?.owner === owner && !note.identity && isLocked
+  if (hasLostIdentity) return undefined
+  return `${user} exists, and the operator did not create it for this person. An administrator must rename or drop that user.`
+}
+
+function findRefusal(situation: Situation): string | undefined {
+  const { server, owner, wanted, found } = situation
   const user = `The user ${JSON.stringify(wanted.username)}`
   const nameProblem = findUsernameProblem(server.engine, wanted.username)
   if (nameProblem !== undefined)
     return `The name ${JSON.stringify(wanted.username)} ${nameProblem}. Set username.`
   if (found === undefined) return undefined
+
+  const identityRefusal = findIdentityRefusal(situation, found)
+  if (identityRefusal !== undefined) return identityRefusal
 
   const { note, unfit } = found
   if (note?.owner === owner && unfit !== 'ownLogin') return undefined

@@ -14,12 +14,19 @@ export interface Surroundings {
   readonly roles: readonly FoundRole[]
   readonly replicas: readonly Replica[]
   readonly endsSessions: boolean
+  readonly teamWarnings: readonly string[]
 }
 
 /** The names of `users` must be valid. */
-export async function readSurroundings(pass: Pass, users: readonly WantedUser[]): Promise<Surroundings> {
+export async function readSurroundings(
+  pass: Pass,
+  users: readonly WantedUser[],
+  teams: readonly WantedUser[],
+): Promise<Surroundings> {
   const { server, primary } = pass
-  const withUsableRights = users.filter((user) => findRightsProblem(server, user) === undefined)
+  const withUsableRights = [...users, ...teams].filter(
+    (user) => findRightsProblem(server, user) === undefined,
+  )
   const roleNames = [...new Set(withUsableRights.flatMap(rolesOf))]
   const usernames = users.map((user) => user.username)
   const rotating = users.filter((user) => user.rotates).map((user) => user.username)
@@ -29,12 +36,14 @@ export async function readSurroundings(pass: Pass, users: readonly WantedUser[])
     survey: await primary.survey(server.database, usernames, rotating),
     replicas: await pass.replicas(),
     endsSessions: (await pass.checkLogin()).endsSessions,
+    teamWarnings: teams.length > 0 ? ((await primary.warnOfTeams?.()) ?? []) : [],
   }
 }
 
 export function findWarnings(around: Surroundings, outcome: Outcome): readonly string[] {
   const warnings = [...warnOfRevoke(around, outcome), ...warnOfRights(around, outcome.wanted)]
   if (!outcome.wanted.isRemoved) warnings.push(...warnOfLogin(around, outcome))
+  if (outcome.wanted.isTeam) warnings.push(...around.teamWarnings)
   return [...warnings, ...warnOfStoredCode(around, outcome.wanted), ...around.survey.warnings]
 }
 
@@ -123,6 +132,12 @@ function warnOfRights({ server, roles }: Surroundings, user: WantedUser): readon
   const missing = rolesOf(user).find((name) => !findRole(name))
   const problem = findRightsProblem(server, user) ?? (missing && warnOfMissingRole(missing))
   return problem ? [problem, ...warnings] : warnings
+}
+
+/** A team has no user, so no GRANT would fail before the first mint. */
+export function findMissingRole({ roles }: Surroundings, team: WantedUser): string | undefined {
+  const missing = rolesOf(team).find((name) => !roles.some((role) => role.name === name))
+  return missing && `The role ${quoted(missing)} does not exist. Create it, or correct the team.`
 }
 
 const warnOfMissingRole = (role: string): string =>

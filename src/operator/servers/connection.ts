@@ -1,5 +1,5 @@
 /** What each kind of server must be able to do, and the words that all kinds share. */
-import type { Endpoint, HostAndPort } from '../database.ts'
+import type { Endpoint, HostAndPort, Identity } from '../database.ts'
 import type { AccessCalls } from './access.ts'
 
 /** A membership in a role, or a privilege on one database. */
@@ -9,6 +9,8 @@ export type Right = { readonly memberOf: string } | { readonly privilege: string
 export interface Note {
   /** The AccountSet that has created or adopted the user. */
   readonly owner: string
+  /** Only for one of a team's people. Version 0.3.0 ignores it, and leaves it out when it writes the note. */
+  readonly identity?: Identity | undefined
   /** The AccountSet that owned the user before. */
   readonly formerOwner?: string | undefined
   /** The password that the user has. Absent while the user is locked. */
@@ -25,6 +27,12 @@ export interface Note {
   readonly role?: string | undefined
   /** The rights that the operator has granted. It takes away no others. */
   readonly rights?: readonly Right[] | undefined
+}
+
+/** A note as the server stores it. */
+export interface NoteRow {
+  readonly username: string
+  readonly note: string
 }
 
 export interface FoundRole {
@@ -166,6 +174,10 @@ export interface Connection extends AccessCalls {
   readonly checkLogin: () => Promise<{ readonly endsSessions: boolean }>
   /** Needs the same few queries for any number of names. */
   readonly findUsers: (usernames: readonly string[]) => Promise<ReadonlyMap<string, FoundUser>>
+  /** The notes that match `OPEN_PERSON`, of any AccountSet. */
+  readonly findOpenNotes: () => Promise<readonly NoteRow[]>
+  /** What lets one person log in as another. Only an AccountSet with a team asks. */
+  readonly warnOfTeams?: () => Promise<readonly string[]>
   /** Those of the roles that exist. */
   readonly findRoles: (names: readonly string[]) => Promise<readonly FoundRole[]>
   readonly survey: (

@@ -1,9 +1,25 @@
 /** The stored form of a note. */
 import { filledAt, isObject, own, parseJson } from '../../core/json.ts'
 import { ACCESS_LEVELS, type Access } from '../account-set.ts'
-import type { Note, Right } from './connection.ts'
+import type { Identity, OpenUser } from '../database.ts'
+import type { Note, NoteRow, Right } from './connection.ts'
 
-export const writeNote = (note: Note): string => JSON.stringify({ mintonce: note })
+/** A person's name can have characters that the server's encoding lacks, so the text is ASCII. */
+export const writeNote = (note: Note): string =>
+  JSON.stringify({ mintonce: note }).replace(
+    /[\u0080-\uffff]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+
+/** A condition in SQL on the column `note`. It keeps the answer short, and `listOpenPeople` decides. */
+export const OPEN_PERSON = `note LIKE '%"identity":%' AND (note LIKE '%"passwordId":%' OR note LIKE '%"unfinishedRevokeId":%')`
+
+export const listOpenPeople = (owner: string, rows: readonly NoteRow[]): readonly OpenUser[] =>
+  rows.flatMap(({ username, note: text }) => {
+    const note = readNote(text)
+    const id = note?.passwordId ?? note?.unfinishedRevokeId
+    return note?.owner === owner && note.identity && id ? { username, identity: note.identity, id } : []
+  })
 
 /** Undefined for any other text, such as a person's comment. */
 export function readNote(text: string | null | undefined): Note | undefined {
@@ -15,6 +31,7 @@ export function readNote(text: string | null | undefined): Note | undefined {
   const revokeIds = own(note, 'revokeIds')
   return {
     owner,
+    identity: readIdentity(own(note, 'identity')),
     formerOwner: filledAt(note, 'formerOwner'),
     passwordId: filledAt(note, 'passwordId'),
     revokeId: filledAt(note, 'revokeId'),
@@ -47,6 +64,11 @@ export function readDatabaseNote(text: string | null | undefined): DatabaseNote 
   if (database === undefined || is === undefined) return undefined
   const creation = (['begun', 'seen'] as const).find((step) => step === own(note, 'creation'))
   return { database, is, creation, ownerRole: filledAt(note, 'ownerRole') }
+}
+
+function readIdentity(value: unknown): Identity | undefined {
+  const [team, person] = [filledAt(value, 'team'), filledAt(value, 'person')]
+  return team && person ? { team, person } : undefined
 }
 
 function readPassword(value: unknown): NonNullable<Note['passwords']> {

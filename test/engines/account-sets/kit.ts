@@ -57,10 +57,11 @@ export function createKit(engine: Endpoint['engine'], server: () => DatabaseServ
 
   function open(changes: Partial<Endpoint> = {}, { connect, resolve, timing }: Ways = {}): Database {
     const endpoint = { ...server().endpoint, ...changes }
-    const { converge, close } = openDatabase(endpoint, connect, resolve, timing)
+    const { converge, findOpenPeople, close } = openDatabase(endpoint, connect, resolve, timing)
     onTestFinished(close)
     return {
       close,
+      findOpenPeople,
       async converge(owner, users, occasion) {
         const answer = await converge(owner, users, occasion)
         const secrets = [

@@ -1,5 +1,6 @@
 /** A database server in memory, behind the operator's interface for connections. */
 import type { Connection, FoundUser } from '../../../src/operator/servers/connection.ts'
+import { writeNote } from '../../../src/operator/servers/note.ts'
 
 export const OWNER = 'db/orders'
 let servers = 0
@@ -38,6 +39,8 @@ export function serverInMemory(live: readonly string[] = []) {
       requireWritable: async () => undefined,
       checkLogin: async () => ({ endsSessions: true }),
       findUsers: async () => new Map(users),
+      findOpenNotes: async () =>
+        [...users].flatMap(([username, { note }]) => (note ? { username, note: writeNote(note) } : [])),
       findRoles: async () => [],
       survey: async () => ({ isDatabaseMissing: false, otherServers: server.otherServers, warnings: [] }),
       findStoredCode: async () => [],

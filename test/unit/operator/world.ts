@@ -88,6 +88,7 @@ function createServer(now: () => number) {
         const { cannotRevoke, lacksDatabase } = server
         return { results: await Promise.all(users.map(convergeUser)), cannotRevoke, lacksDatabase }
       },
+      findOpenPeople: async () => [],
       close: async () => void server.closed++,
     }
   }
@@ -161,7 +162,11 @@ export function createWorld(accounts: readonly AccountSpec[], name = 'orders') {
     },
     async listSecrets() {
       note('list')
-      return labelled()
+      return labelled().filter(({ team }) => team === undefined)
+    },
+    async listTeamSecrets() {
+      note('list teams')
+      return labelled().filter(({ team }) => team !== undefined)
     },
     async writeSecret(secret) {
       note(`write ${secret.metadata.name}`)

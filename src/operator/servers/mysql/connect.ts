@@ -7,7 +7,7 @@ import { accessCalls } from './access.ts'
 import { applyChange } from './changes.ts'
 import { identifier, openClient, type Query } from './client.ts'
 import { createLoginCheck, type Powers, requireWritable } from './login.ts'
-import { withNotesTable } from './notes-table.ts'
+import { findOpenNotes, withNotesTable } from './notes-table.ts'
 import type { Dialect, Server } from './server.ts'
 import { sessionCalls } from './sessions.ts'
 import { createSurvey } from './survey.ts'
@@ -92,6 +92,7 @@ function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
       return powers
     },
     findUsers: (usernames) => withNotesTable(server, () => findUsers(server, usernames)),
+    findOpenNotes: () => findOpenNotes(server),
     findRoles: (names) => findRoles(server, names),
     survey: createSurvey(server),
     findStoredCode: async (username) => (await dialect.findStoredCode?.(query, username)) ?? [],

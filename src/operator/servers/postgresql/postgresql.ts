@@ -11,7 +11,8 @@ import { checkLogin, readLogin, requireWritable } from './login.ts'
 import { sessionCalls } from './sessions.ts'
 import { findStoredCode } from './stored-code.ts'
 import { survey } from './survey.ts'
-import { findRoles, findUsers } from './users.ts'
+import { warnOfTrust } from './trust.ts'
+import { findOpenNotes, findRoles, findUsers } from './users.ts'
 
 export const postgresql: Driver = {
   verifier: scramSha256.canonical,
@@ -33,12 +34,19 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
     throw error
   })
   const enter = (adminDatabase = endpoint.adminDatabase) => openClient({ ...endpoint, adminDatabase }, host)
+  // A connection lasts about a minute, so a mint seldom waits for this.
+  let trustWarnings: readonly string[] | undefined
   return {
     serverId: login.serverId,
     lowersDatabaseNames: false,
     requireWritable: () => requireWritable(query, host),
     checkLogin: () => checkLogin(query, login, endpoint, host),
     findUsers: (usernames) => findUsers(query, login, usernames),
+    findOpenNotes: () => findOpenNotes(query),
+    async warnOfTeams() {
+      trustWarnings ??= await warnOfTrust(query)
+      return trustWarnings
+    },
     findRoles: (names) => findRoles(query, names),
     survey: (database, usernames) => survey(query, login, database, usernames),
     findStoredCode: (username) => findStoredCode(query, username, enter),

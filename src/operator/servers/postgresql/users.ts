@@ -1,6 +1,6 @@
 /** Reads users and roles from PostgreSQL's catalog. */
-import type { FoundRole, FoundUser } from '../connection.ts'
-import { readDatabaseNote, readNote } from '../note.ts'
+import type { FoundRole, FoundUser, NoteRow } from '../connection.ts'
+import { OPEN_PERSON, readDatabaseNote, readNote } from '../note.ts'
 import { identifier, type Query } from './client.ts'
 import { adviseAdmin, type Login } from './login.ts'
 
@@ -67,6 +67,13 @@ function adviseOnLocking(login: Login, row: UserRow): string | undefined {
   if (login.needsAdmin) return row.loginHasAdmin ? undefined : adviseAdmin(login, [row.name])
   return row.replicates ? `Run as a superuser: ALTER ROLE ${identifier(row.name)} NOREPLICATION;` : undefined
 }
+
+const OPEN_NOTES = `
+  SELECT pg_get_userbyid(objoid)::text AS username, note
+  FROM (SELECT objoid, description AS note FROM pg_shdescription WHERE classoid = 'pg_authid'::regclass) comments
+  WHERE ${OPEN_PERSON}`
+
+export const findOpenNotes = (query: Query) => query<NoteRow>(OPEN_NOTES)
 
 const ROLES = `
   SELECT rolname AS name, rolcanlogin AS "canLogIn",

@@ -1,0 +1,22 @@
+/** Finds the rules in pg_hba.conf that let a client in over TCP without a password. */
+import type { Query } from './client.ts'
+
+/** Asking without these rights would put an error into the server's log. */
+const MAY_READ = `
+  SELECT has_table_privilege('pg_catalog.pg_hba_file_rules', 'SELECT')
+    AND has_function_privilege('pg_catalog.pg_hba_file_rules()', 'EXECUTE') AS "mayRead"`
+
+/** A rule for replication alone is left out: it lets nobody act as another user. */
+const RULES = `
+  SELECT line_number AS line, address FROM pg_catalog.pg_hba_file_rules
+  WHERE auth_method = 'trust' AND type <> 'local' AND database <> '{replication}' ORDER BY line_number LIMIT 1`
+
+export async function warnOfTrust(query: Query): Promise<readonly string[]> {
+  const [rights] = await query<{ readonly mayRead: boolean }>(MAY_READ)
+  if (!rights?.mayRead) return []
+  const rules = await query<{ readonly line: number; readonly address: string }>(RULES)
+  return rules.map(
+    ({ line, address }) =>
+      `Line ${line} of pg_hba.conf trusts connections from ${address} without a password. A tunnel arrives from the server's own address, so anyone who may open one may be able to log in as any user. Replace trust with scram-sha-256 in each rule for TCP.`,
+  )
+}
