@@ -5,7 +5,7 @@ import { howToDeclare } from '../credentials/find/declared-by-secret.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { hasAccountLabel } from '../credentials/secret/account-secret.ts'
 import { identifyDeclarer } from '../credentials/secret/ownership.ts'
-import { findMember } from '../credentials/team/member.ts'
+import { findMember, type Member } from '../credentials/team/member.ts'
 import { readOwnCredential } from '../credentials/team/view.ts'
 import {
   ACCOUNT_SELECTOR,
@@ -18,7 +18,7 @@ import type { StoredSecret } from '../k8s/objects.ts'
 import { json, refuse, warningHeaders } from './answer.ts'
 import { type Env, readSearchParams } from './context.ts'
 import { authorize } from './identity.ts'
-import { parseListQuery } from './list-query.ts'
+import { type ListQuery, parseListQuery, type WatchQuery } from './list-query.ts'
 import { negotiate } from './media-type.ts'
 import { chooseLogLevel } from './middleware.ts'
 import { malformed, parseNamespace, parseTarget } from './params.ts'
@@ -82,29 +82,60 @@ export function list(services: Services): Handler<Env> {
 
     const labelSelector = [ACCOUNT_SELECTOR, selection.labelSelector].filter(Boolean).join()
     const selectors = { ...selection, labelSelector }
-    const secrets = visibleSecrets(services.kube)
-    const listPage = () => secrets.listSecrets(namespace, { ...selectors, signal: c.get('signal') })
     // kubectl waits for one object with a list and a watch that name it. A team's name has a dot.
     const mayNameTeam = namespace !== undefined && exactName?.includes('.') === true
-
+    const listing = { namespace, selectors, mayNameTeam, format: format.value }
     // Nobody would read, and so end, the stream of a HEAD.
-    if (watch && c.req.method === 'GET') {
-      const named = mayNameTeam ? await listPage() : ok(undefined)
-      const member = named.ok ? await findCaller(services, c, named.value?.items[0]) : named
-      if (!member.ok) return refuse(c, member.failure)
-      const { isTable, one: present } = format.value
-      return stream(c, { ...watch, namespace, selectors, isTable, present, member: member.value })
-    }
-    const page = await listPage()
-    if (!page.ok) return refuse(c, page.failure)
-    const { items, resourceVersion, continue: next } = page.value
-    const views = mayNameTeam
-      ? await viewsByName(services, c, items[0])
-      : ok(await viewsOf(services, items.map(readCredential)))
-    if (!views.ok) return refuse(c, views.failure)
-    const body = format.value.list(views.value, { resourceVersion, continue: next })
-    return json(body, 200, format.value.headers(views.value, secrets.warnings()))
+    const isStream = watch && c.req.method === 'GET'
+    return isStream ? startWatch(services, c, listing, stream, watch) : sendPage(services, c, listing)
   }
+}
+
+/** A list or a watch that the access review has allowed. */
+interface Listing {
+  readonly namespace: string | undefined
+  readonly selectors: Omit<ListQuery, 'exactName' | 'watch'> & { readonly labelSelector: string }
+  readonly mayNameTeam: boolean
+  readonly format: Extract<ReturnType<typeof chooseFormat>, { ok: true }>['value']
+}
+
+async function sendPage(services: Services, c: Context<Env>, listing: Listing): Promise<Response> {
+  const { namespace, selectors, mayNameTeam, format } = listing
+  const secrets = visibleSecrets(services.kube)
+  const page = await secrets.listSecrets(namespace, { ...selectors, signal: c.get('signal') })
+  if (!page.ok) return refuse(c, page.failure)
+  const { items, resourceVersion, continue: next } = page.value
+  const views = mayNameTeam
+    ? await viewsByName(services, c, items[0])
+    : ok(await viewsOf(services, items.map(readCredential)))
+  if (!views.ok) return refuse(c, views.failure)
+  const body = format.list(views.value, { resourceVersion, continue: next })
+  return json(body, 200, format.headers(views.value, secrets.warnings()))
+}
+
+async function startWatch(
+  services: Services,
+  c: Context<Env>,
+  listing: Listing,
+  stream: ReturnType<typeof createWatcher>,
+  watch: WatchQuery,
+): Promise<Response> {
+  const member = await findWatchedMember(services, c, listing)
+  if (!member.ok) return refuse(c, member.failure)
+  const { namespace, selectors, format } = listing
+  const { isTable, one: present } = format
+  return stream(c, { ...watch, namespace, selectors, isTable, present, member: member.value })
+}
+
+async function findWatchedMember(
+  services: Services,
+  c: Context<Env>,
+  { namespace, selectors, mayNameTeam }: Listing,
+): Promise<Result<Member | undefined>> {
+  if (!mayNameTeam) return ok(undefined)
+  const options = { ...selectors, signal: c.get('signal') }
+  const named = await visibleSecrets(services.kube).listSecrets(namespace, options)
+  return named.ok ? findCaller(services, c, named.value.items[0]) : named
 }
 
 /** Undefined unless the Secret is a team's. */

@@ -3,7 +3,7 @@ import { ACCOUNT_LABEL } from '../credentials/secret/account-secret.ts'
 import { SHOWN_LABELS } from '../credentials/view/view.ts'
 import { malformed } from './params.ts'
 
-interface ListQuery {
+export interface ListQuery {
   readonly labelSelector: string
   readonly fieldSelector?: string
   /** The only Credential that the selector allows, if it names one. */

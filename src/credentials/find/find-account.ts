@@ -65,19 +65,28 @@ export async function readAccount(
     if (!read.ok) return read
     const secret = read.value
     const answer = await askPlatform(secret, isRevoke)
-    const isDecided = 'account' in answer
-    if (!isDecided && caller !== undefined) {
-      const member = await findMember(kube, secret, caller, options)
-      if (!member.ok) return member
-      if (member.value) return declaredByTeam(member.value, isRevoke)
-    }
-    const personal = secret && readPerson(secret)
-    if (personal && !isRevoke) return refuseMintByOwnName(name, personal.team)
-
-    const declared = isDecided ? answer.account : declaredBySecret(name, secret, answer.whyNot, isRevoke)
-    if (!isRevoke || !secret) return declared
-    return chooseForRevoke(declared, secret, isDecided && answer.isClaimed)
+    const mayBeTeam = caller !== undefined && !('account' in answer)
+    const member = mayBeTeam ? await findMember(kube, secret, caller, options) : ok(undefined)
+    if (!member.ok) return member
+    return member.value
+      ? declaredByTeam(member.value, isRevoke)
+      : chooseAccount(name, secret, answer, isRevoke)
   }
+}
+
+function chooseAccount(
+  name: string,
+  secret: StoredSecret | undefined,
+  answer: Decided | LeftToSecret,
+  isRevoke: boolean,
+): Result<Account> {
+  const personal = secret && readPerson(secret)
+  if (personal && !isRevoke) return refuseMintByOwnName(name, personal.team)
+
+  const isDecided = 'account' in answer
+  const declared = isDecided ? answer.account : declaredBySecret(name, secret, answer.whyNot, isRevoke)
+  if (!isRevoke || !secret) return declared
+  return chooseForRevoke(declared, secret, isDecided && answer.isClaimed)
 }
 
 /** A revoke must end the stored password. It follows the declaration if that would end it, and otherwise the record. */

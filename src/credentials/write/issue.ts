@@ -72,16 +72,17 @@ interface IssueServices {
 
 /** Replaces an account's password with one conditional write, and returns the new password. */
 export async function issue(
-  { kube, deps, emit }: IssueServices,
-  { namespace, name }: Target,
+  services: IssueServices,
+  target: Target,
   account: Account,
   order: Order,
 ): Promise<Result<IssueResult>> {
-  const { username, format, valuesPath, declaration, existing, key, member } = account
-  const secretName = member?.secretName ?? `${name}${SECRET_SUFFIX}`
+  const { name } = target
+  const { username, declaration, existing, member } = account
   const writable = checkWritable(account, name, order)
   if (!writable.ok) {
-    if (existing.is === 'foreign' && !order.dryRun) emit(foreignEvent(declaration, secretName, existing.why))
+    if (existing.is === 'foreign' && !order.dryRun)
+      services.emit(foreignEvent(declaration, existing.secret.metadata.name, existing.why))
     return writable
   }
   const consent = checkConsent(existing, name, order)
@@ -89,10 +90,22 @@ export async function issue(
   if (lacksReason(account, order)) return askForReason(name)
   if (order.operation === 'Revoke' && member && !member.secret) {
     const nothing = { password: undefined, id: undefined, expiresAt: undefined, warnings: [] }
-    const issuedAt = toTimestamp(kube.serverNow())
+    const issuedAt = toTimestamp(services.kube.serverNow())
     return ok({ ...nothing, username, issuedAt, secret: member.teamSecret, hadNothingToRevoke: true })
   }
 
+  const issued = await writePassword(services, target, account, order)
+  return issued.ok ? ok({ ...issued.value, warnings: [...consent.value, ...issued.value.warnings] }) : issued
+}
+
+async function writePassword(
+  { kube, deps, emit }: IssueServices,
+  { namespace, name }: Target,
+  account: Account,
+  order: Order,
+): Promise<Result<IssueResult>> {
+  const { username, format, valuesPath, declaration, existing, key, member } = account
+  const secretName = member?.secretName ?? `${name}${SECRET_SUFFIX}`
   const password = generatePassword(deps)
   const stored = await deriveStored(
     format,
@@ -111,7 +124,7 @@ export async function issue(
   const cleaned = await endOldValues(fitted.value.secret, account, order.operation, deps)
   if (order.signal.aborted) return fail({ reason: 'caller_gone' })
 
-  const warnings = [...consent.value, ...account.warnings, ...cleaned.warnings, ...fitted.value.warnings]
+  const warnings = [...account.warnings, ...cleaned.warnings, ...fitted.value.warnings]
   const write = chooseWrite(existing, cleaned.secret)
   const before = existing.is === 'absent' ? undefined : existing.secret
   const intent = { credential: name, namespace, secretName, key, write, before }

@@ -17,6 +17,7 @@ import { mint } from './suite/mint.ts'
 import { outsideEdits } from './suite/outside-edits.ts'
 import { preconditions } from './suite/preconditions.ts'
 import { read } from './suite/read.ts'
+import { reasons } from './suite/reasons.ts'
 import { requests } from './suite/requests.ts'
 import { secrecy } from './suite/secrecy.ts'
 import { selfDeclared } from './suite/self-declared.ts'
@@ -24,6 +25,7 @@ import { sources } from './suite/sources.ts'
 import { surroundings } from './suite/surroundings.ts'
 import { sync } from './suite/sync.ts'
 import { syncUndeclared } from './suite/sync-undeclared.ts'
+import { teams, teamsAndTheirSecrets, teamsUnderImpersonation } from './suite/teams.ts'
 import { templates } from './suite/templates.ts'
 import { trustAnchors } from './suite/trust-anchors.ts'
 import { createTenant, type Tenant } from './tenant.ts'
@@ -43,6 +45,7 @@ export function contract(name: string, start: () => Promise<Backend>): void {
     watches(context)
     forged(context)
     impersonation(context)
+    teamsUnderImpersonation(context)
     requests(context)
     discovery(context)
     hints(context)
@@ -69,6 +72,8 @@ function routes(context: Contract): void {
   applied(context)
   read(context)
   sync(context)
+  reasons(context)
+  teams(context)
 }
 
 /** How the function finds, reads and writes the objects behind a Credential. */
@@ -83,6 +88,7 @@ function storedObjects(context: Contract): void {
   sources(context)
   concurrency(context)
   syncUndeclared(context)
+  teamsAndTheirSecrets(context)
 }
 
 function contractOf(name: string, start: () => Promise<Backend>, suites: (context: Contract) => void): void {

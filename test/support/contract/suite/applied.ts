@@ -1,9 +1,9 @@
-import { describe, expect, onTestFinished, test } from 'vitest'
-import { type Anything, decode } from '../../kube.ts'
-import { shown } from '../../passwords/seen.ts'
+import { describe, expect, test } from 'vitest'
+import { decode } from '../../kube.ts'
 import { GROUP } from '../backend.ts'
 import type { Contract } from '../contract.ts'
 import type { Tenant } from '../tenant.ts'
+import { watchAs } from '../watch.ts'
 
 export const ETL = 'clickhouse-events.etl'
 const SOON = { timeout: 90_000 }
@@ -102,36 +102,7 @@ export function applied({ tenant }: Contract): void {
 }
 
 export function watches({ tenant, backend }: Contract): void {
-  /** The secrecy suite searches every event. */
-  async function watch(acme: Tenant, query: string) {
-    const headers = { Authorization: `Bearer ${acme.tokens.viewer}` }
-    const { body } = await backend().call(`${acme.path('')}?watch=1&${query}`, { headers })
-    const stop = new AbortController()
-    let text = ''
-    const write = (chunk: string) => {
-      text += chunk
-    }
-    const ended = body
-      ?.pipeThrough(new TextDecoderStream())
-      .pipeTo(new WritableStream({ write }), stop)
-      .catch(() => undefined)
-    onTestFinished(() => {
-      shown.answers.push(text)
-      stop.abort()
-    })
-    const events = (): Anything[] =>
-      text
-        .split('\n')
-        .slice(0, -1)
-        .map((line) => JSON.parse(line))
-    const changes = () =>
-      events()
-        .filter(({ type }) => type !== 'BOOKMARK')
-        .map(({ type, object: { status } }) =>
-          `${type} ${status.password.origin} ${status.conditions?.[0].reason ?? ''}`.trim(),
-        )
-    return { events, ended, sees: (...expected: string[]) => expect.poll(changes, SOON).toEqual(expected) }
-  }
+  const watch = (acme: Tenant, query: string) => watchAs(backend(), acme, 'viewer', query)
 
   describe('a watch', () => {
     test('sends the current state, each change of the Secret or the engine, and the deletion', async () => {

@@ -1,0 +1,90 @@
+import { expect, test } from 'vitest'
+import { callOver } from '../../../support/in-memory/app-over.ts'
+import { syncCluster, TENANT } from '../../../support/in-memory/sync-cluster.ts'
+import { type Anything, decode } from '../../../support/kube.ts'
+import { accepts } from '../../../support/passwords/verify.ts'
+
+const KEY = 'credentials.cozystack.io/'
+const SECRETS = `/api/v1/namespaces/${TENANT}/secrets`
+const MINT = 'credentials/orders.analysts/mint'
+
+const writesSecret = ({ method, path }: { method: string; path: string }) =>
+  method !== 'GET' && path.startsWith(SECRETS)
+
+async function withTeam() {
+  const cluster = await syncCluster()
+  await cluster.admin.create(SECRETS, {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: {
+      name: 'orders.analysts.account',
+      labels: {
+        [`${KEY}account`]: 'true',
+        [`delivery.${KEY}account-set`]: 'orders',
+        [`${KEY}team`]: 'analysts',
+      },
+      annotations: {
+        [`${KEY}team-owner`]: `${TENANT}/orders`,
+        [`${KEY}team-format`]: 'scram-sha-256',
+        [`${KEY}max-ttl`]: '8h',
+      },
+    },
+  })
+  const people = async (): Promise<Anything[]> =>
+    (await cluster.admin.get(SECRETS)).items.filter(
+      ({ metadata }: Anything) => metadata.annotations[`${KEY}person`],
+    )
+  /** Calls `action` just before the next write of a Secret reaches the API. */
+  const racing = (action: () => Promise<unknown>) => {
+    const fetch = async (request: Request) => {
+      if (writesSecret({ method: request.method, path: new URL(request.url).pathname })) await action()
+      return cluster.way.fetch(request)
+    }
+    return { ...cluster, way: { ...cluster.way, fetch } }
+  }
+  return { cluster, people, racing }
+}
+
+test('a first mint writes once, and so does a later one', async () => {
+  const { cluster } = await withTeam()
+  await callOver(cluster, 'POST', MINT)
+  await callOver(cluster, 'POST', MINT)
+  expect(cluster.way.calls().filter(writesSecret)).toMatchObject([{ method: 'POST' }, { method: 'PUT' }])
+})
+
+test('of two first mints at once, one wins and the other gets 409', async () => {
+  const { cluster, people, racing } = await withTeam()
+  let winner: Anything
+  const loser = await callOver(
+    racing(async () => {
+      winner = await callOver(cluster, 'POST', MINT)
+    }),
+    'POST',
+    MINT,
+  )
+  expect([winner.status, loser.status, loser.body.details.causes[0].reason]).toEqual([
+    201,
+    409,
+    'CredentialChanged',
+  ])
+  const stored = (await people()).map(({ data }) => decode(data.password))
+  expect(stored.map((verifier) => accepts(verifier, winner.body.status.password))).toEqual([true])
+})
+
+test('a first mint shows no password if the team has gone in the meantime', async () => {
+  const { cluster, racing } = await withTeam()
+  const removeTeam = () => cluster.admin.remove(`${SECRETS}/orders.analysts.account`)
+  const { status, body } = await callOver(racing(removeTeam), 'POST', MINT)
+  expect([status, body.message]).toEqual([409, expect.stringContaining('was deleted during this request')])
+})
+
+test('a first mint that may not create the Secret says which manifests bring that right', async () => {
+  const { cluster } = await withTeam()
+  const body = { kind: 'Status', code: 403, reason: 'Forbidden', message: 'secrets is forbidden' }
+  cluster.way.add({ when: writesSecret, fault: { answer: 403, body } })
+  const refused = await callOver(cluster, 'POST', MINT)
+  expect([refused.status, refused.body.message]).toEqual([
+    500,
+    expect.stringContaining('apply deploy/operator'),
+  ])
+})
