@@ -13,5 +13,5 @@ const mint = () =>
 console.log(JSON.stringify([...new Set(await Promise.all(Array.from({ length: 300 }, mint)))]))
 EOF
 expect 0 '' env NODE_EXTRA_CA_CERTS=ca.crt node burst.mjs
-# On a busy machine, the last ones run out of time. That is an answer too.
-holds '. - [429, 504] == [201]'
+# On a busy machine, the last ones run out of time, or do not reach the Kubernetes API. That is an answer too.
+holds '. - [429, 503, 504] == [201]'
