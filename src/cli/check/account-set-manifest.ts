@@ -2,6 +2,7 @@
 import { checksCertificate, isTlsMode, TLS_MODES } from '../../core/client-tls.ts'
 import { at, isObject, type Json, textAt } from '../../core/json.ts'
 import { isLoginName } from '../../credentials/secret/consent.ts'
+import { teamCredential } from '../../credentials/team/names.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { read, type Shaped } from '../../engines/shape.ts'
 import { isDnsLabel } from '../../k8s/names.ts'
@@ -42,8 +43,17 @@ const ACCOUNT = {
   dualPassword: Boolean,
   requireReason: Boolean,
 }
+const TEAM = {
+  name: String,
+  access: String,
+  role: String,
+  memberOf: [String],
+  privileges: [String],
+  maxTTL: String,
+  requireReason: Boolean,
+}
 /** A test compares these fields with the CustomResourceDefinition's. */
-export const SPEC = { server: SERVER, accounts: [ACCOUNT] }
+export const SPEC = { server: SERVER, accounts: [ACCOUNT], teams: [TEAM] }
 
 type Account = Shaped<typeof ACCOUNT>
 
@@ -88,6 +98,11 @@ export function readAccountSet(object: Json) {
       }),
     ),
   )
+  const teams = spec.teams.map((team) => ({
+    namespace,
+    credential: teamCredential({ set: name, name: team.name }),
+    accountSet: name,
+  }))
   const problems = distinct([
     object.apiVersion !== ACCOUNT_SET_API_VERSION && `apiVersion: must be ${ACCOUNT_SET_API_VERSION}`,
     name === '' && 'metadata.name: required',
@@ -101,10 +116,16 @@ export function readAccountSet(object: Json) {
         (problem) => `spec.accounts[${index}].${problem}`,
       ),
     ),
+    ...spec.teams.flatMap((team, index) =>
+      [
+        ...findAccountProblems(read(ACCOUNT, team), server && spec.server.engine),
+        ...(team.maxTTL ? [] : ['maxTTL: required']),
+      ].map((problem) => `spec.teams[${index}].${problem}`),
+    ),
     ...findDuplicates(users, 'credential', 'choose another name'),
     ...findDuplicates(users, 'username', 'choose another name or username'),
   ])
-  return { name, namespace, spec, users, problems }
+  return { name, namespace, spec, users, teams, problems }
 }
 export type AccountSetManifest = ReturnType<typeof readAccountSet>
 

@@ -14,12 +14,12 @@ import { distinct, failed, type Outcome, quote } from './outcome.ts'
 
 export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome {
   if (set.problems.length > 0) return failed(set.problems)
-  const { server, accounts } = set.spec
+  const { server, accounts, teams } = set.spec
   const problems = distinct([
     server.adminSecret.endsWith(SECRET_SUFFIX) &&
       "spec.server.adminSecret names an account Secret, whose verifier cannot log in: name a Login's Secret",
     findDatabaseProblem(set),
-    ...set.users.map((user) => findSecretManifest(user, input)),
+    ...[...set.users, ...set.teams].map((each) => findSecretManifest(each, input)),
   ])
   if (problems.length > 0) return failed(problems)
 
@@ -28,25 +28,36 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
   )
   return {
     problems: [],
-    summary: `${server.engine}, credentials ${set.users.map(({ credential }) => credential).join(', ') || 'none'}`,
+    summary: summarize(set),
     warnings: distinct([
       ...withoutRole.map(
         ({ name }) =>
           `account ${name} has two users and no role, so PostgreSQL denies each the tables that the other creates: set role to the owner of the tables, or use access`,
       ),
       ...accounts.map(warnOfAdoptedPair),
-      ...(server.engine === 'postgresql' ? accounts.flatMap(warnOfBroadRoles) : []),
+      ...(server.engine === 'postgresql'
+        ? accounts.flatMap((each) => warnOfBroadRoles('account', each))
+        : []),
+      ...(server.engine === 'postgresql' ? teams.flatMap((each) => warnOfBroadRoles('team', each)) : []),
       warnOfManagedLogin(set, input),
       ...set.users.map((user) => findUnlisted(user, input)),
     ]),
   }
 }
 
+function summarize({ spec, users, teams }: AccountSetManifest): string {
+  const credentials = [
+    ...users.map(({ credential }) => credential),
+    ...teams.map(({ credential }) => `${credential} (team)`),
+  ]
+  return `${spec.server.engine}, credentials ${credentials.join(', ') || 'none'}`
+}
+
 /** With `access`, a user acts as the owner's role, or may not create tables. */
 const ownsItsTables = ({ role, access }: DeclaredUser['account']): boolean => role === '' && access === ''
 
-function findDatabaseProblem({ spec: { server, accounts } }: AccountSetManifest): Sentence {
-  const managesDatabase = server.createDatabase || accounts.some(({ access }) => access !== '')
+function findDatabaseProblem({ spec: { server, accounts, teams } }: AccountSetManifest): Sentence {
+  const managesDatabase = server.createDatabase || [...accounts, ...teams].some(({ access }) => access !== '')
   return (
     managesDatabase &&
     isOwnDatabase(server.database) &&
@@ -63,14 +74,20 @@ function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {
   )
 }
 
-function warnOfBroadRoles({ name, role, memberOf }: DeclaredUser['account']): readonly Sentence[] {
+function warnOfBroadRoles(
+  kind: 'account' | 'team',
+  { name, role, memberOf }: Pick<DeclaredUser['account'], 'name' | 'role' | 'memberOf'>,
+): readonly Sentence[] {
   return [role, ...memberOf].map((each) => {
     const warning = warnOfBroadRole(each)
-    return warning && `account ${name}: ${warning}`
+    return warning && `${kind} ${name}: ${warning}`
   })
 }
 
-function findSecretManifest({ credential, namespace }: DeclaredUser, input: Input): Sentence {
+function findSecretManifest(
+  { credential, namespace }: Pick<DeclaredUser, 'credential' | 'namespace'>,
+  input: Input,
+): Sentence {
   const name = credential + SECRET_SUFFIX
   // A Secret with a UID was read from a cluster.
   const hasManifest = input.secrets(name, namespace).some(({ object }) => !at(object, 'metadata', 'uid'))

@@ -9,6 +9,7 @@ import type { Input } from './input.ts'
 import { fullName, type LoginManifest } from './login-manifest.ts'
 import { mayBeSame, readNamespace } from './namespaces.ts'
 import { quote } from './outcome.ts'
+import { belongsToTeam, toSecret } from './secret-manifest.ts'
 
 function isNamedBy(login: LoginManifest, deliverTo: string): boolean {
   const [namespace, name] = deliverTo.split('/')
@@ -18,6 +19,11 @@ function isNamedBy(login: LoginManifest, deliverTo: string): boolean {
 /** The problem of one of a Login's accounts, if its Secret is in the input. */
 export function findConsentProblem(login: LoginManifest, account: string, input: Input): Sentence {
   const secrets = input.secrets(account + SECRET_SUFFIX, login.accountNamespace)
+  const isOfTeam =
+    secrets.some(({ object }) => belongsToTeam(toSecret(object))) ||
+    input.declaredTeams(account, login.accountNamespace, 1).length > 0
+  if (isOfTeam)
+    return `${account} belongs to a team, whose passwords are for people and expire: add an entry with "deliverTo: ${fullName(login, 'NAMESPACE')}" to spec.accounts of the AccountSet, and name its Credentials here`
   const named = secrets.map(({ object }) => textAt(object, 'metadata', 'annotations', DELIVER_TO) ?? '')
   if (named.length === 0 || named.some((deliverTo) => isNamedBy(login, deliverTo))) return undefined
   const secret = `Secret "${account}${SECRET_SUFFIX}"`

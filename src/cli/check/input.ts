@@ -29,6 +29,7 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
   const logins = entries.flatMap(({ login }) => (login?.problems.length === 0 ? login : []))
   const listings = logins.map((login) => ({ login, namespace: login.accountNamespace }))
   const declaredUsers = entries.flatMap(({ accountSet }) => accountSet?.users ?? [])
+  const declaredTeams = entries.flatMap(({ accountSet }) => accountSet?.teams ?? [])
   const byOperator = Map.groupBy(entries, ({ operator }) => operator)
   const lists = new Map([...byOperator].map(([operator, own]) => [operator, groupByKind(own)]))
 
@@ -55,6 +56,8 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
 
     /** The users of AccountSets, by the name of their Credential. */
     declaredUsers: indexBy(declaredUsers, ({ credential }) => [credential]),
+    /** The teams of AccountSets, likewise. */
+    declaredTeams: indexBy(declaredTeams, ({ credential }) => [credential]),
 
     // The valid Logins:
     loginsByName: indexBy(logins, ({ name }) => [name]),

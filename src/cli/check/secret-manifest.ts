@@ -2,6 +2,7 @@
 import { at, isObject, type Json, textAt } from '../../core/json.ts'
 import { encodeData, fromBase64 } from '../../core/text.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
+import { readPerson, readTeam } from '../../credentials/team/secrets.ts'
 import { read } from '../../engines/shape.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { ENCRYPTED, isEncrypted, metadataOf } from '../definition-files.ts'
@@ -21,6 +22,9 @@ export const isMeantAsAccount = (object: Json): boolean =>
   ['labels', 'annotations'].some((map) =>
     entriesAt(object, 'metadata', map).some(([key]) => key.startsWith('credentials.cozystack.io/')),
   )
+
+/** Whether this is the Secret of a team, or of one of its people. */
+export const belongsToTeam = (secret: Secret): boolean => Boolean(readTeam(secret) ?? readPerson(secret))
 
 /** What keeps a manifest from being read as a Secret. */
 export function findSyntaxProblems(object: Json): readonly string[] {

@@ -5,6 +5,8 @@ import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { findAddressProblem } from '../../credentials/secret/address.ts'
 import { readMaxTtl } from '../../credentials/secret/deadline.ts'
 import { readTls } from '../../credentials/secret/tls.ts'
+import { teamCredential } from '../../credentials/team/names.ts'
+import { readTeam } from '../../credentials/team/secrets.ts'
 import { formatObstacle, refusedByEngine } from '../../engines/index.ts'
 import { findTargets } from '../../engines/secret-writers.ts'
 import type { Secret } from '../../k8s/objects.ts'
@@ -22,6 +24,9 @@ export function checkSecret(object: Json, input: Input): Outcome {
   const unreadable = findSyntaxProblems(object)
   if (unreadable.length > 0) return failed(unreadable)
   const secret = toSecret(object)
+  // Such a Secret was read from a cluster. It declares nothing, because its AccountSet does.
+  const team = readTeam(secret)
+  if (team) return { problems: [], summary: `credential ${teamCredential(team)} (team)`, warnings: [] }
   const declared = readDeclaration(secret)
   if (!declared.ok)
     return failed([...declared.failure, secret.metadata.name.includes(`${SECRET_SUFFIX}-`) && SUFFIXED])
@@ -66,8 +71,9 @@ const DECLARING = [
   'address',
   'tls-mode',
   'tls-ca',
+  'require-reason',
 ]
-const RECORDING = ['origin', 'history', 'at', 'by']
+const RECORDING = ['origin', 'history', 'at', 'by', 'person']
 
 /** A misspelt `template` would write the bare value, and a misspelt `max-ttl` would limit nothing. */
 const findUnknown = ({ metadata }: Secret): readonly string[] =>
