@@ -7,21 +7,16 @@ import { openCluster, reach, servicesFor } from './cli/cluster.ts'
 import { parseCommandLine } from './cli/command-line.ts'
 import type { AdoptCommand, Command } from './cli/commands.ts'
 import { runDefinitionCheck } from './cli/definition-check.ts'
-import { runDemo } from './cli/demo.ts'
+import { runDemo } from './cli/demo/demo.ts'
 import { invitationOf, listen, warnUnlessReady } from './cli/dev.ts'
 import { readDocuments } from './cli/documents.ts'
-import { openExample } from './cli/example.ts'
-import { createDeps } from './cli/run-app.ts'
 import { runSeed } from './cli/seed.ts'
 import { runExpire, runSweep } from './cli/sweep.ts'
 import { type Config, readConfig, readWebhookHosts } from './config/config.ts'
 import { createVariableReader } from './config/reader.ts'
 import { codeOf } from './core/error-code.ts'
 import { readText } from './k8s/node-files.ts'
-import { createHttpsClient } from './k8s/node-https.ts'
 import { parseSettings } from './k8s/node-yaml.ts'
-import { sendOver } from './k8s/send.ts'
-import { VERSION } from './version.ts'
 
 type DefinitionCommand = Extract<Command, { is: 'definition-check' }>
 
@@ -48,7 +43,7 @@ async function main(args: readonly string[]): Promise<number | undefined> {
       complain(command.message)
       return 2
     case 'demo':
-      return (await demo()) ? 0 : 1
+      return (await runDemo(command, ROLES, print)) ? 0 : 1
     case 'dev':
       return dev(command.cluster)
     case 'ui': {
@@ -83,27 +78,6 @@ async function main(args: readonly string[]): Promise<number | undefined> {
       const { runOperator } = await import('./cli/operator.ts')
       return process.exit(await runOperator(await readSettings(), command))
     }
-  }
-}
-
-/** Ignores the environment, so that every run is the same. */
-async function demo(): Promise<boolean> {
-  const config = await readConfig({ PORT: '0', MINTONCE_LOG_LEVEL: 'error' })
-  const deps = createDeps(config)
-  const { admin, kube } = await openExample({ deps, rolesFolder: ROLES, audiences: config.audiences })
-  const serving = await listen(config, sendOver(kube))
-  print(`mintonce ${VERSION}: one password, from the request to the check that a database makes.`)
-  print(`The function is the one that ships, on ${serving.origin}; the cluster is a sandbox in memory.`)
-  try {
-    return await runDemo({
-      baseUrl: serving.origin,
-      // The global fetch may repeat a request.
-      fetch: createHttpsClient(undefined).fetch,
-      admin,
-      print,
-    })
-  } finally {
-    await serving.stop()
   }
 }
 

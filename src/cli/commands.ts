@@ -7,12 +7,13 @@ import { VERSION } from '../version.ts'
 import type { ClusterOptions } from './cluster.ts'
 import type { ConvertCommand } from './convert.ts'
 import type { DeliverCommand } from './deliver.ts'
+import type { DemoCommand } from './demo/demo.ts'
 import type { DoctorCommand } from './doctor/doctor.ts'
 import type { OperatorCommand } from './operator.ts'
 import type { UiCommand } from './ui/ui.ts'
 
 export type Command =
-  | { readonly is: 'demo' }
+  | ({ readonly is: 'demo' } & DemoCommand)
   /** Without a cluster, `dev` uses the sandbox and the others use the pod's ServiceAccount. */
   | { readonly is: 'dev' | 'sweep' | 'expire'; readonly cluster: ClusterOptions | undefined }
   | ({ readonly is: 'adopt' | 'seed' } & AdoptCommand)
@@ -46,7 +47,7 @@ const SETTINGS = "It reads the server's environment variables: docs/settings.md.
 /** Each command passes what it has parsed to `choose`. */
 export function declareCommands(program: Parser, choose: Choose): void {
   program
-    .description('Passwords for managed applications on Kubernetes, each shown once.')
+    .description('Database passwords on Kubernetes, for people and applications. Each is shown once.')
     .version(`mintonce ${VERSION}`, '--version', 'show the version')
     .helpOption('-h, --help', 'show this help')
     .helpCommand(false)
@@ -54,9 +55,9 @@ export function declareCommands(program: Parser, choose: Choose): void {
     .addHelpText('after', "\n'mintonce COMMAND --help' shows the flags, an example and the exit codes.")
 
   const exits = '0 all steps passed, 1 a step failed'
-  add(program, 'demo', 'Walk through a mint in a sandbox', '', exits).action(
-    () => void choose({ is: 'demo' }),
-  )
+  add(program, 'demo', 'Walk through a mint and a revoke in a sandbox', '', exits)
+    .option('--platform', "show the API with curl, and an application's accounts on a platform")
+    .action(({ platform = false }) => void choose({ is: 'demo', platform }))
   const dev = `Serve on 127.0.0.1:8080: the sandbox, or a cluster with your rights\n${SETTINGS} PORT=0 takes any free port.`
   onCluster(add(program, 'dev', dev, '--context kind-kind', '130 or 143 after a signal, 1 it cannot start'))
     .addOption(new Option('--sandbox', 'use the sandbox (the default)').conflicts(['kubeconfig', 'context']))
@@ -136,7 +137,7 @@ function declareUi(parent: Parser, choose: Choose): void {
 
 function declareCheck(parent: Parser, choose: Choose): void {
   const about =
-    'Check account Secrets, Logins and definitions in files\nIt needs no cluster. It exits with 2 if it can read nothing to check.'
+    'Check AccountSets, Logins, account Secrets and definitions in files\nIt needs no cluster. It exits with 2 if it can read nothing to check.'
   add(parent, 'check', about, 'postgres.yaml', '0 no problems, 1 problems')
     .argument('<FILE...>', 'YAML or JSON; - reads standard input')
     .option('--release <FILE>', 'also show the accounts of the HelmReleases in this file')

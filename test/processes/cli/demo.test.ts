@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { createApp } from '../../../src/app.ts'
 import { servicesFor } from '../../../src/cli/cluster.ts'
-import { runDemo } from '../../../src/cli/demo.ts'
-import { openExample } from '../../../src/cli/example.ts'
-import { createDeps } from '../../../src/cli/run-app.ts'
-import { readConfig } from '../../../src/config/config.ts'
+import { openSandboxFor } from '../../../src/cli/demo/demo.ts'
+import { platformStory } from '../../../src/cli/demo/platform-story.ts'
+import { type Story, tell } from '../../../src/cli/demo/story.ts'
+import { teamStory } from '../../../src/cli/demo/team-story.ts'
 import type { Fetch } from '../../../src/core/deps.ts'
 import { sendOver } from '../../../src/k8s/send.ts'
 import { type Ended, runCommand } from '../../support/processes/cli.ts'
@@ -13,6 +13,20 @@ import { type Ended, runCommand } from '../../support/processes/cli.ts'
 type Fault = (body: string, first: readonly string[]) => string
 
 const storing = (body: string, value = '') => body.replace(/"password":"[^"]*"/, `"password":"${value}"`)
+
+test.each<[string, RegExp, Fault]>([
+  ['An administrator', /analysts$/, (body) => body.replace('NotIssued', 'Minted')],
+  ['Jane is in', /\/mint\b/, (body) => body.replaceAll('spec.reason', 'spec')],
+  ['Jane is in', /\/mint\b/, (body) => storing(body, 'short')],
+  ['Mallory', /\/mint\b/, (body) => body.replaceAll('mallory', 'somebody')],
+  ['The cluster stores', /account$/, (body, [password = '']) => storing(body, btoa(password))],
+  ['Li is in', /\/mint\b/, (body) => body.replace('"li_', '"jane_')],
+  ['An auditor', /credentials$/, (body) => body.replace('INC-2041', '')],
+  ['An auditor', /credentials$/, (body, [password]) => body.replace('{', `{"a":"${password}",`)],
+  ['Jane is done', /revoke$/, (body) => body.replace('"username"', '"password":"x","username"')],
+  ['Jane is done', /jane.*account$/, (body, [, stored]) => storing(body, stored)],
+  ['Jane is done', /li-.*account$/, () => '{}'],
+])('in the demo, the step "%s" fails on a wrong response to %s', (...row) => expectFailure(teamStory, ...row))
 
 test.each<[string, RegExp, Fault]>([
   ['A Secret declares', /web$/, (body) => body.replace('NotIssued', 'Minted')],
@@ -31,10 +45,15 @@ test.each<[string, RegExp, Fault]>([
   ['On a platform', /helmreleases$/, () => ''],
   ['She asks for a sync', /sync$/, (body) => body.replace('"message":"1"', '"message":"0"')],
   ['She reads the credential: it is there', /ledger.web$/, (body) => body.replace('NotIssued', 'Minted')],
-])('the step "%s" fails on a wrong response to %s', async (title, url, fault) => {
-  const config = await readConfig({ MINTONCE_LOG_LEVEL: 'error' })
-  const rolesFolder = new URL('../../../deploy/base/rbac/', import.meta.url)
-  const { admin, kube } = await openExample({ ...config, deps: createDeps(config), rolesFolder })
+])('with --platform, the step "%s" fails on a wrong response to %s', (...row) =>
+  expectFailure(platformStory, ...row),
+)
+
+async function expectFailure(story: Story, title: string, url: RegExp, fault: Fault) {
+  const { config, admin, kube } = await openSandboxFor(
+    story,
+    new URL('../../../deploy/base/rbac/', import.meta.url),
+  )
   const app = createApp(servicesFor(config, sendOver(kube)))
   const seen: string[] = []
   const faulty = (fetch: Fetch) => async (request: Request) => {
@@ -47,14 +66,25 @@ test.each<[string, RegExp, Fault]>([
   const lines: string[] = []
   const fetch = faulty(async (request) => app.request(request))
   const print = (text: string) => lines.push(text)
-  expect(await runDemo({ baseUrl: 'http://mintonce.test', fetch, admin: faulty(admin), print })).toBe(false)
+  expect(await tell(story, { baseUrl: 'http://mintonce.test', fetch, admin: faulty(admin), print })).toBe(
+    false,
+  )
   expect(lines.at(-1)).toContain(`These steps failed:\n  - ${title}`)
+}
+
+test('mintonce demo passes whatever the environment says, and shows each password once', async () => {
+  const { code, stdout, stderr } = await runCommand(['demo'], {
+    env: { MINTONCE_API_GROUP: 'not-even-a-group' },
+  })
+  expect([code, stderr, stdout.trim().split('\n').at(-1)]).toEqual([0, '', 'All steps passed.'])
+  const passwords = stdout.match(/(?<=password: )\w{32}/g) ?? []
+  expect(passwords.map((password) => stdout.split(password).length - 1)).toEqual([1, 1])
 })
 
-describe('mintonce demo', () => {
+describe('mintonce demo --platform', () => {
   let run: Ended
   beforeAll(async () => {
-    run = await runCommand(['demo'], { env: { MINTONCE_API_GROUP: 'not-even-a-group' } })
+    run = await runCommand(['demo', '--platform'])
   })
 
   test('shows each password once', () => {
@@ -62,7 +92,7 @@ describe('mintonce demo', () => {
     expect(passwords.map((password) => run.stdout.split(password).length - 1)).toEqual([1, 1])
   })
 
-  test('passes, whatever the environment says', () => {
+  test('passes', () => {
     expect({ code: run.code, stderr: run.stderr }).toEqual({ code: 0, stderr: '' })
     expect(run.stdout.trim().split('\n').at(-1)).toBe('All steps passed.')
   })

@@ -32,7 +32,8 @@ const parse = (line: string) => parseCommandLine(line.split(' ').filter((word) =
 const HOOK = 'convert hook --platform-namespace cozy-system'
 
 test.each([
-  ['demo', { is: 'demo' }],
+  ['demo', { is: 'demo', platform: false }],
+  ['demo --platform', { is: 'demo', platform: true }],
   ['dev', { is: 'dev', cluster: undefined }],
   ['dev --sandbox', { is: 'dev', cluster: undefined }],
   ['dev --kubeconfig', dev()],
