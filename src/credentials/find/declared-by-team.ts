@@ -56,7 +56,7 @@ export function declaredByTeam(member: Member, isRevoke: boolean): Result<Accoun
 /** The database would log the wrong person. */
 export function refuseMintByOwnName(name: string, team: string): Result<never> {
   const message = `this is a person's account in the team ${team}, and nobody can mint it by this name: to get your own password, mint ${team}`
-  return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueForbidden', message }] })
+  return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueInvalid', message }] })
 }
 
 function refuseEdited(name: string, annotation: string): Result<never> {
