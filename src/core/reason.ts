@@ -1,7 +1,7 @@
 /** The reason that a caller gives for a mint or a revoke. The function, the plug-ins and the page check it alike. */
 
 /** In UTF-16 code units, as a browser counts them. */
-export const MAX_REASON_LENGTH = 200
+const MAX_REASON_LENGTH = 200
 
 /** Control characters, line separators, half of a surrogate pair, and the marks that reorder the text around them. */
 const NOT_PLAIN_TEXT = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/u

@@ -23,6 +23,7 @@ const CREDENTIAL = `echo '${JSON.stringify({
   apiVersion: 'credentials.cozystack.io/v1alpha1',
   kind: 'Credential',
   metadata: { uid: 'u', resourceVersion: '7' },
+  spec: {},
   status: {
     password: { at: '2026-10-02T09:14:07Z' },
     history: [],

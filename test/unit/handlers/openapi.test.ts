@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { fail, ok } from '../../../src/core/result.ts'
 import { valueId } from '../../../src/credentials/secret/value-location.ts'
 import type { Kube } from '../../../src/k8s/kube.ts'
+import { teamSecret } from '../../../src/sandbox/team.ts'
 import { CREDENTIALS, GROUP, MINT, REVOKE, SYNC, scriptedApp } from '../../support/in-memory/scripted-app.ts'
 import type { Anything } from '../../support/kube.ts'
 import { check, danglingRefs, refsIn } from '../../support/openapi.ts'
@@ -103,7 +104,7 @@ const operationAt = (path: string, method: string): Anything => {
   const template = path
     .replace(/\?.*/, '')
     .replace(NAMESPACE, '{namespace}')
-    .replace(/postgres-orders(\.web)?/, '{name}')
+    .replace(/postgres-orders(\.web)?|orders\.analysts/, '{name}')
   return v3.paths[template][method.toLowerCase()]
 }
 
@@ -113,6 +114,7 @@ const HISTORY = [
     at: '2026-10-01T08:00:00Z',
     by: 'jane@example.org',
     impersonator: 'admin@example.org',
+    reason: 'INC-2041',
   },
   { operation: 'Create', at: '2026-09-01T08:00:00Z', by: 'system' },
 ]
@@ -178,6 +180,15 @@ const overdue = {
   },
   data: { ...secret.data, password: btoa('stored') },
 }
+const team = {
+  ...secret,
+  ...teamSecret({ namespace: NAMESPACE, set: 'orders', name: 'analysts', address: 'postgresql://orders' }),
+}
+const TEAM = `${CREDENTIALS}/orders.analysts`
+const withTeam: Partial<Kube> = {
+  getSecret: async (_namespace, name) => ok(name === team.metadata.name ? team : undefined),
+  createSecret: async (created) => ok({ ...created, metadata: { ...secret.metadata, ...created.metadata } }),
+}
 const FULL: Anything = {
   apiVersion: `${GROUP}/v1alpha1`,
   kind: 'CredentialRequest',
@@ -202,6 +213,8 @@ const EXCHANGES: readonly [string, string, RequestInit, Partial<Kube>, number][]
   ['a delivered account in a file', ONE, byJane(), { getSecret: async () => ok(inFile) }, 200],
   ['an adopted user', ONE, byJane(), withAccountSet, 200],
   ['a mint in an AccountSet', MINT, POST, withAccountSet, 201],
+  ['a team', TEAM, byJane(), withTeam, 200],
+  ['a mint in a team', `${TEAM}/mint`, body({ spec: { reason: 'INC-2041' } }), withTeam, 201],
   ['an overdue password', ONE, byJane(), { getSecret: async () => ok(overdue) }, 200],
   ['a mint with a deadline', MINT, body({ spec: { expirationSeconds: 60 } }), {}, 201],
   ['a mint', MINT, body(FULL), {}, 201],

@@ -268,7 +268,9 @@ export function teamsUnderImpersonation({ tenant, backend }: Contract): void {
         ]),
       )
 
-    const people = ['jane', 'Jane', `oidc:o'Neil "x"`, '山田', '<b>=1+1</b>', 'j'.repeat(300)]
+    // workerd cannot tell a header's encoding, so the function takes only ASCII there.
+    const withoutLatinLetters = backend().joinsHeaders ? '1984' : '山田'
+    const people = ['jane', 'Jane', `oidc:o'Neil "x"`, withoutLatinLetters, '<b>=1+1</b>', 'j'.repeat(300)]
     for (const person of people) {
       const { credential, username } = namesOf(acme, person)
       expect((await mintAs(person)).body.status).toMatchObject({ person, username })
