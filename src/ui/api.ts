@@ -17,6 +17,14 @@ interface ApiOptions {
   readonly now: () => number
 }
 
+/** What the user has entered in the dialog. */
+export interface Choices {
+  /** Only a mint has a lifetime. Undefined means no deadline. */
+  readonly expirationSeconds: number | undefined
+  /** Empty means none. */
+  readonly reason: string
+}
+
 interface Page<T> {
   readonly metadata: { readonly continue?: string }
   readonly items: readonly T[]
@@ -77,8 +85,9 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
     credentials: reader<Credential>(`${group}/v1alpha1`, 'Credential'),
     logins: reader<Login>(DELIVERY_API, 'Login'),
     accountSets: reader<AccountSet>(DELIVERY_API, 'AccountSet'),
-    mint: (shown: Credential, expirationSeconds: number | undefined) =>
-      client.mint(shown.metadata, { ...guarded(shown), expirationSeconds }),
-    revoke: (shown: Credential) => client.revoke(shown.metadata, guarded(shown)),
+    mint: (shown: Credential, { expirationSeconds, reason }: Choices) =>
+      client.mint(shown.metadata, { ...guarded(shown), expirationSeconds, reason }),
+    revoke: (shown: Credential, { reason }: Choices) =>
+      client.revoke(shown.metadata, { ...guarded(shown), reason }),
   }
 }

@@ -28,6 +28,10 @@ const CHANGE_CODES = ['FieldValueInvalid', 'CredentialChanged', undefined]
 const hasAccountChanged = (failure: Failure): boolean =>
   failure.kind === 'status' && failure.code === 409 && CHANGE_CODES.includes(failure.failureCode)
 
+/** RBAC has refused the call. */
+export const isForbidden = (failure: Failure | undefined): boolean =>
+  failure?.kind === 'status' && failure.code === 403
+
 const detailOf = (failure: Failure) => (failure.kind === 'status' ? failure.message : undefined)
 
 function explainSignedOut(failure: Failure, caller: Caller): Words {

@@ -153,7 +153,7 @@ describe('a mint', () => {
     await sees('This replaces the password that ana@example.org minted 2 hours ago')
     await expectAccessible(page)
     await page.getByLabel('Lifetime').press('ArrowDown')
-    await press('Tab', 'Tab', 'Enter')
+    await press('Tab', 'Tab', 'Tab', 'Enter')
     await sees(/^(0:5\d:\d\d|1:00:00) left$/)
     await press('Tab', 'Tab', 'Tab', 'Enter')
     await button('Copied').waitFor({ state: 'attached' })
@@ -329,10 +329,10 @@ test('HTML, javascript: and formulas stay text, on the page and in the CSV', asy
   const conditions = [{ type: 'Applied', status: 'False', reason: 'Failed', message: html }]
   const hostile = {
     ...credential,
-    spec: { user: html, address, deliverTo: address },
+    spec: { user: html, person: `${html}\n${formula}`, address, deliverTo: address },
     status: {
       password: { ...credential.status.password, by: formula, message: html },
-      history: [{ operation: html, at: '2026-01-01T00:00:00Z', by: html, impersonator: html }],
+      history: [{ operation: html, at: '2026-01-01T00:00:00Z', by: html, impersonator: html, reason: html }],
       conditions,
     },
   }
@@ -352,6 +352,7 @@ test('HTML, javascript: and formulas stay text, on the page and in the CSV', asy
   const csv = await readFile(await download.path(), 'utf8')
   expect(csv).toContain(`"'=1+1"`)
   expect(csv).toContain(`"${html.replaceAll('"', '""')}"`)
+  expect(csv.trimEnd().split('\n')).toHaveLength(2)
   await page.getByRole('link', { name: 'orders.ana' }).click()
   await button('Revoke…').click()
   await expectOnlyText()

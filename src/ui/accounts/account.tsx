@@ -1,4 +1,4 @@
-/** One account. It needs only `get` on that Credential, so its link works for a Role that names a single account. */
+/** One account or team. It needs only `get` on that Credential, so its link works for a Role that names nothing else. */
 import { useState } from 'hono/jsx/dom'
 import type { Address, Credential } from '../../client/client.ts'
 import { capitalize, visible } from '../../core/text.ts'
@@ -6,13 +6,16 @@ import { usePage } from '../context.ts'
 import { IssueDialog, type Request } from '../issue/dialog.tsx'
 import { useLive } from '../live.ts'
 import { CopyButton } from '../parts/copy.tsx'
-import { DeliveryLink } from '../parts/link.tsx'
+import { DeliveryLink, Link } from '../parts/link.tsx'
 import { Badge, Card, Fact, Mark, When } from '../parts/marks.tsx'
 import { ReadState } from '../parts/states.tsx'
 import { ObjectTitle } from '../parts/titles.tsx'
 import { routeToLogin } from '../route.ts'
+import { TeamAccess } from '../teams/access.tsx'
+import { hasPersonsName, hasTeamsName } from '../teams/people.ts'
 import { exactly, plural } from '../time.ts'
 import { History } from './history.tsx'
+import { chooseOffers } from './offers.ts'
 import { describeState, describeWorks, findApplied, hasPassword, isPlaintext } from './summary.ts'
 
 const PAUSE_MS = 2000
@@ -22,6 +25,7 @@ export function Account({ namespace, name }: Address) {
   const live = useLive(() => api.credentials.get({ namespace, name }), PAUSE_MS)
   const [request, setRequest] = useState<Request | undefined>(undefined)
   const { value: credential } = live
+  const offers = credential ? chooseOffers(credential) : {}
   return (
     <div class="view">
       <ObjectTitle list="Accounts" section="accounts" namespace={namespace} name={name}>
@@ -29,22 +33,22 @@ export function Account({ namespace, name }: Address) {
         {credential && settings.caller.from !== 'kubeconfig' && (
           <CopyButton what="link" text={() => location.href} />
         )}
-        {credential && (
+        {credential && offers.revoke && (
           <button
             type="button"
             class="danger"
             onClick={() => setRequest({ verb: 'revoke', shown: credential })}
           >
-            Revoke…
+            {offers.revoke}
           </button>
         )}
-        {credential && !credential.spec.deliverTo && (
+        {credential && offers.mint && (
           <button
             type="button"
             class="primary"
             onClick={() => setRequest({ verb: 'mint', shown: credential })}
           >
-            Mint…
+            {offers.mint}
           </button>
         )}
       </ObjectTitle>
@@ -65,6 +69,7 @@ export function Account({ namespace, name }: Address) {
 function Details({ credential }: { readonly credential: Credential }) {
   const { deliverTo } = credential.spec
   const { message } = credential.status.password
+  const isTeam = hasTeamsName(credential)
   return (
     <div class="view">
       {message && <p class="notice waiting">{capitalize(visible(message))}.</p>}
@@ -75,20 +80,33 @@ function Details({ credential }: { readonly credential: Credential }) {
           <code>spec.rotation.request</code>.
         </p>
       )}
+      {isTeam && <p class="muted">This is a team. Each member gets their own database user and password.</p>}
+      {hasPersonsName(credential) && <PersonNotice credential={credential} />}
       <div class="columns">
-        <Card title="Details">
+        <Card title={isTeam ? 'Your account' : 'Details'}>
           <Facts credential={credential} />
         </Card>
-        <Card title="History">
+        <Card title={isTeam ? 'Your history' : 'History'}>
           <History entries={credential.status.history} />
         </Card>
       </div>
+      {isTeam && <TeamAccess team={credential} />}
     </div>
   )
 }
 
+function PersonNotice({ credential: { metadata, spec } }: { readonly credential: Credential }) {
+  return (
+    <p class="notice">
+      This is one person’s account in a team. Nobody can mint it here, because the database would log the
+      wrong person. To get your own password, open the team{' '}
+      <Link to={{ section: 'accounts', namespace: metadata.namespace, name: spec.team }}>{spec.team}</Link>.
+    </p>
+  )
+}
+
 function Facts({ credential }: { readonly credential: Credential }) {
-  const { user, address, format, maxExpirationSeconds, accountSet, application } = credential.spec
+  const { user, person, address, format, maxExpirationSeconds, accountSet, application } = credential.spec
   const { password, sessions } = credential.status
   const { namespace } = credential.metadata
   return (
@@ -105,6 +123,7 @@ function Facts({ credential }: { readonly credential: Credential }) {
           {password.expiresAt ? <When at={password.expiresAt} /> : 'at the next mint or revoke'}
         </Fact>
       )}
+      {person && <Fact name="Person">{visible(person)}</Fact>}
       <Fact name="User">
         <code>{visible(user)}</code>
       </Fact>

@@ -1,7 +1,8 @@
 import type { Credential } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'
-import { describeState, describeWorks, findBirth, findMinter } from './summary.ts'
+import { describeState, describeWorks, findBirth, findMinter, findReason } from './summary.ts'
 
+/** Add new columns at the end, because people's spreadsheets and scripts may count them. */
 const FIELDS: Readonly<Record<string, (credential: Credential) => string | undefined>> = {
   Namespace: ({ metadata }) => metadata.namespace,
   Account: ({ metadata }) => metadata.name,
@@ -15,6 +16,9 @@ const FIELDS: Readonly<Record<string, (credential: Credential) => string | undef
   Format: ({ spec }) => spec.format,
   Address: ({ spec }) => spec.address,
   Message: ({ status }) => status.password.message,
+  Team: ({ spec }) => spec.team,
+  Person: ({ spec }) => spec.person,
+  Reason: findReason,
 }
 
 /** Without it, Excel does not read the file as UTF-8. */

@@ -34,7 +34,7 @@ export function Filters({ credentials, selection, onSelect }: FiltersProps) {
       <input
         type="search"
         aria-label="Search accounts"
-        placeholder="Search by name, user or person"
+        placeholder="Search by name, person or reason"
         autocomplete="off"
         spellcheck={false}
         value={search}

@@ -15,12 +15,13 @@ export function History({ entries }: { readonly entries: Credential['status']['h
   if (entries.length === 0) return <p class="muted">Nobody has minted or revoked this password yet.</p>
   return (
     <ol class="timeline">
-      {entries.map(({ operation, at, by, impersonator, expiresAt }, index) => (
+      {entries.map(({ operation, at, by, impersonator, expiresAt, reason }, index) => (
         <li key={`${entries.length - index} ${at}`} class={operation === 'Mint' ? 'good' : 'neutral'}>
           <p>
             <strong>{WORDS.get(operation) ?? operation}</strong> by {visible(by)}
             {impersonator && `, impersonated by ${visible(impersonator)}`}
           </p>
+          {reason && <p>Reason: {visible(reason)}</p>}
           <p class="muted">
             <When at={at} /> · {absolute(at)}
             {expiresAt && `, until ${absolute(expiresAt)}`}

@@ -1,6 +1,7 @@
 import { useMemo } from 'hono/jsx/dom'
 import type { Credential } from '../../client/client.ts'
 import { usePage } from '../context.ts'
+import { isForbidden } from '../failures.ts'
 import { useLive } from '../live.ts'
 import { Empty, ReadState } from '../parts/states.tsx'
 import { describeScope, ListTitle, readField } from '../parts/titles.tsx'
@@ -35,7 +36,7 @@ export function AccountList({
         namespace={namespace}
       />
       <ReadState live={live} what={`accounts ${describeScope(namespace)}`} />
-      {failure?.kind === 'status' && failure.code === 403 && <OpenByName namespace={namespace} />}
+      {isForbidden(failure) && <OpenByName namespace={namespace} />}
       {credentials?.length === 0 && (
         <Empty title={`There are no accounts ${describeScope(namespace)}`}>
           Try another namespace. To add an account, list it in an AccountSet, or give its Secret the label{' '}
@@ -98,7 +99,7 @@ function Selected({ credentials, showsNamespace, selection, onSelect }: Selected
   )
 }
 
-/** For a person whose Role names single accounts, and who therefore cannot list. */
+/** For a person whose Role names single accounts or teams, and who therefore cannot list. */
 function OpenByName({ namespace }: { readonly namespace: string }) {
   const { navigate } = usePage()
   const open = (event: Event) =>

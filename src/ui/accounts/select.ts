@@ -7,6 +7,7 @@ import {
   findApplied,
   findBirth,
   findMinter,
+  findReason,
   hasPassword,
   isPlaintext,
 } from './summary.ts'
@@ -76,6 +77,8 @@ function toRow(credential: Credential): Row {
     spec.user,
     describeState(credential).label,
     findMinter(credential),
+    spec.person,
+    findReason(credential),
     spec.deliverTo,
     spec.address,
   ]

@@ -1,5 +1,6 @@
 /** What the page says about an account, in the table and in its own view. */
 import type { Credential } from '../../client/client.ts'
+import { hasTeamsName } from '../teams/people.ts'
 import type { Labelled } from '../tone.ts'
 
 export const findApplied = ({ status }: Credential) =>
@@ -10,7 +11,15 @@ export function hasPassword({ status: { password } }: Credential): boolean {
   return password.origin === 'NotIssued' ? password.setElsewhere === true : password.origin !== 'Revoked'
 }
 
+/** A revoked password still counts until the engine has confirmed the revoke. */
+export function mayHaveAccess(credential: Credential): boolean {
+  const isRevoked = credential.status.password.origin === 'Revoked'
+  return isRevoked ? findApplied(credential)?.status !== 'True' : hasPassword(credential)
+}
+
 export function describeState(credential: Credential): Labelled {
+  const isWholeTeam = hasTeamsName(credential) && credential.spec.person === undefined
+  if (isWholeTeam) return { tone: 'neutral', label: 'Team' }
   const { origin, overdue, changedOutside } = credential.status.password
   if (overdue) return { tone: 'bad', label: 'Overdue' }
   if (changedOutside) return { tone: 'bad', label: 'Changed outside' }
@@ -45,6 +54,10 @@ export const findBirth = (credential: Credential): string | undefined =>
 /** Who minted the current password. */
 export const findMinter = ({ status: { password } }: Credential): string | undefined =>
   password.origin === 'Minted' ? password.by : undefined
+
+/** The reason for the last mint or revoke. Undefined if the password has been changed outside since. */
+export const findReason = ({ status: { password, history } }: Credential): string | undefined =>
+  password.at === undefined ? undefined : history[0]?.reason
 
 /** For a narrow column: `system:serviceaccount:ci:deploy` becomes `ci:deploy`. */
 export const shortenUser = (username: string): string => username.replace(/^system:serviceaccount:/, '')

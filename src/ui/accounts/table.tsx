@@ -1,9 +1,9 @@
-import { useState } from 'hono/jsx/dom'
 import type { Credential } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'
 import { usePage } from '../context.ts'
 import { DeliveryLink, Link } from '../parts/link.tsx'
 import { Badge, Mark, None, When } from '../parts/marks.tsx'
+import { Sheet } from '../parts/sheet.tsx'
 import { routeToLogin } from '../route.ts'
 import { roughly, secondsUntil } from '../time.ts'
 import { COLUMNS, type ColumnName, type Selection } from './select.ts'
@@ -17,9 +17,6 @@ import {
   shortenUser,
 } from './summary.ts'
 
-/** Thousands of rows would make every key in the search slow. The search, the order and the CSV cover all accounts. */
-const ROWS_AT_ONCE = 50
-
 interface TableProps {
   readonly credentials: readonly Credential[]
   readonly showsNamespace: boolean
@@ -28,42 +25,21 @@ interface TableProps {
 }
 
 export function AccountTable({ credentials, showsNamespace, selection, onSelect }: TableProps) {
-  const [shown, setShown] = useState(ROWS_AT_ONCE)
   const { sortBy, isDescending } = selection
   const direction = isDescending ? 'descending' : 'ascending'
   const sort = (column: ColumnName) =>
     onSelect({ ...selection, sortBy: column, isDescending: column === sortBy && !isDescending })
-  return (
-    <div class="sheet">
-      <table>
-        <thead>
-          <tr>
-            {(Object.keys(COLUMNS) as readonly ColumnName[]).map((column) => (
-              <th key={column} scope="col" aria-sort={column === sortBy ? direction : undefined}>
-                <button type="button" onClick={() => sort(column)}>
-                  {COLUMNS[column].label}
-                </button>
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {credentials.slice(0, shown).map((credential) => (
-            <AccountRow
-              key={credential.metadata.uid}
-              credential={credential}
-              showsNamespace={showsNamespace}
-            />
-          ))}
-        </tbody>
-      </table>
-      {credentials.length > shown && (
-        <button type="button" class="more" onClick={() => setShown(shown * 2)}>
-          Show more
-        </button>
-      )}
-    </div>
+  const headings = (Object.keys(COLUMNS) as readonly ColumnName[]).map((column) => (
+    <th key={column} scope="col" aria-sort={column === sortBy ? direction : undefined}>
+      <button type="button" onClick={() => sort(column)}>
+        {COLUMNS[column].label}
+      </button>
+    </th>
+  ))
+  const toRow = (credential: Credential) => (
+    <AccountRow key={credential.metadata.uid} credential={credential} showsNamespace={showsNamespace} />
   )
+  return <Sheet headings={headings} items={credentials} toRow={toRow} />
 }
 
 function AccountRow({
@@ -74,7 +50,7 @@ function AccountRow({
   readonly showsNamespace: boolean
 }) {
   const { namespace, name } = credential.metadata
-  const { user, deliverTo } = credential.spec
+  const { user, person, deliverTo } = credential.spec
   const minter = visible(findMinter(credential) ?? '')
   return (
     <tr>
@@ -84,7 +60,8 @@ function AccountRow({
         {isPlaintext(credential) && <Badge tone="waiting" label="Plaintext" />}
       </th>
       <td data-label="User">
-        <code>{visible(user)}</code>
+        {user ? <code>{visible(user)}</code> : <None />}
+        {person && <p class="muted">{visible(person)}</p>}
       </td>
       <td data-label="State">
         <Badge {...describeState(credential)} />

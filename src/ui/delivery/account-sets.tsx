@@ -7,7 +7,7 @@ import { ReadState } from '../parts/states.tsx'
 import { ObjectTitle } from '../parts/titles.tsx'
 import type { Tone } from '../tone.ts'
 import { ResourceList } from './list.tsx'
-import { type AccountSet, describeReadiness, findCondition } from './resources.ts'
+import { type AccountSet, describeReadiness, findCondition, type Reported } from './resources.ts'
 
 const PAUSE_MS = 2000
 const TONES: Readonly<Record<string, Tone>> = { Applied: 'good', Failed: 'bad' }
@@ -34,6 +34,7 @@ export function AccountSetDetails({ namespace, name }: Address) {
   const { api } = usePage()
   const live = useLive(() => api.accountSets.get({ namespace, name }), PAUSE_MS)
   const { value: set } = live
+  const { users = [], teams = [] } = set?.status ?? {}
   return (
     <div class="view">
       <ObjectTitle list="AccountSets" section="account-sets" namespace={namespace} name={name} />
@@ -53,23 +54,33 @@ export function AccountSetDetails({ namespace, name }: Address) {
           </Card>
           <Card title="Users">
             <p class="muted">Applied means that the server has the user's last mint or revoke.</p>
-            <Users set={set} />
+            {users.length === 0 && <p class="muted">The operator has reported no users.</p>}
+            <Reports namespace={namespace} reports={users} />
           </Card>
+          {teams.length > 0 && (
+            <Card title="Teams">
+              <p class="muted">Open a team to see its people.</p>
+              <Reports namespace={namespace} reports={teams} />
+            </Card>
+          )}
         </div>
       )}
     </div>
   )
 }
 
-function Users({ set: { metadata, status } }: { readonly set: AccountSet }) {
-  if (!status?.users?.length) return <p class="muted">The operator has reported no users.</p>
+function Reports({
+  namespace,
+  reports,
+}: {
+  readonly namespace: string
+  readonly reports: readonly Reported[]
+}) {
   return (
     <ul class="users">
-      {status.users.map(({ credential, state, message, warnings = [] }) => (
+      {reports.map(({ credential, state, message, warnings = [] }) => (
         <li key={credential}>
-          <Link to={{ section: 'accounts', namespace: metadata.namespace, name: credential }}>
-            {credential}
-          </Link>
+          <Link to={{ section: 'accounts', namespace, name: credential }}>{credential}</Link>
           <Mark tone={TONES[state] ?? 'waiting'} label={state} />
           <p class="muted">{[message ?? [], warnings].flat().join('; ')}</p>
         </li>

@@ -28,13 +28,17 @@ export interface AccountSet extends Resource {
     readonly server: { readonly engine: string; readonly adminSecret?: string; readonly host?: string }
   }
   readonly status?: Resource['status'] & {
-    readonly users?: readonly {
-      readonly credential: string
-      readonly state: string
-      readonly message?: string
-      readonly warnings?: readonly string[]
-    }[]
+    readonly users?: readonly Reported[]
+    readonly teams?: readonly Reported[]
   }
+}
+
+/** What the operator says about a user or a team. */
+export interface Reported {
+  readonly credential: string
+  readonly state: string
+  readonly message?: string
+  readonly warnings?: readonly string[]
 }
 
 export const findCondition = ({ status }: Resource, wanted: string) =>

@@ -1,17 +1,18 @@
 /** Says what a mint or revoke replaces, before it is sent. */
-import { useState } from 'hono/jsx/dom'
-import type { Credential } from '../../client/client.ts'
+import { useRef, useState } from 'hono/jsx/dom'
 import { visible } from '../../core/text.ts'
-import { findMinter, hasPassword, isPlaintext } from '../accounts/summary.ts'
+import { hasPassword, isPlaintext } from '../accounts/summary.ts'
+import type { Choices } from '../api.ts'
 import { usePage } from '../context.ts'
-import { relative } from '../time.ts'
 import type { Request } from './dialog.tsx'
 import { offerLifetimes } from './lifetimes.ts'
+import { checkReason, needsReason } from './reason.ts'
+import { describeLoss, titleBefore } from './words.ts'
 
 interface ConfirmProps {
   readonly request: Request
   readonly isSent: boolean
-  readonly onConfirm: (lifetime: number | undefined) => void
+  readonly onConfirm: (choices: Choices) => void
   readonly onCancel: () => void
 }
 
@@ -22,12 +23,24 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
   const isMint = verb === 'mint'
   const { deliverTo, accountSet } = shown.spec
   const endsSessions = accountSet !== undefined && !shown.status.keepsSessions
+  const reasonField = useRef<HTMLInputElement>(null)
+  const [reasonProblem, setReasonProblem] = useState<string | undefined>(undefined)
+  const isReasonRequired = needsReason(verb, shown)
+
+  function confirm(): void {
+    const reason = reasonField.current?.value.trim() ?? ''
+    const problem = checkReason(reason, isReasonRequired)
+    setReasonProblem(problem)
+    if (problem) reasonField.current?.focus()
+    else onConfirm({ expirationSeconds: lifetimes[chosen]?.seconds, reason })
+  }
+
   return (
     <div class="view">
       <h2 id="dialog-title" tabIndex={-1}>
-        {isMint ? 'Mint a password for' : 'Revoke the password of'} {shown.metadata.name}
+        {titleBefore(verb, shown)}
       </h2>
-      <p class={hasPassword(shown) ? 'notice waiting' : 'notice'}>{describeLoss(shown, verb, api.now())}</p>
+      <p class={hasPassword(shown) ? 'notice waiting' : 'notice'}>{describeLoss(verb, shown, api.now())}</p>
       {isMint && (
         <label>
           Lifetime
@@ -40,6 +53,24 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
             ))}
           </select>
         </label>
+      )}
+      <label>
+        Reason ({isReasonRequired ? 'required' : 'optional'})
+        {/* It has no maxlength, with which a browser would cut a pasted text without a word. */}
+        <input
+          ref={reasonField}
+          placeholder="A ticket or a few words, for the history and the log"
+          autocomplete="off"
+          disabled={isSent}
+          aria-required={`${isReasonRequired}`}
+          aria-invalid={`${reasonProblem !== undefined}`}
+          onInput={() => setReasonProblem(undefined)}
+        />
+      </label>
+      {reasonProblem && (
+        <p class="notice bad" role="alert">
+          {reasonProblem}
+        </p>
       )}
       {isMint && isPlaintext(shown) && (
         <p>This account’s engine takes no verifier, so its Secret will hold the password.</p>
@@ -59,20 +90,11 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
           type="button"
           class={isMint ? 'primary' : 'primary danger'}
           disabled={isSent}
-          onClick={() => onConfirm(lifetimes[chosen]?.seconds)}
+          onClick={confirm}
         >
           {isSent ? 'Sending…' : isMint ? 'Mint' : 'Revoke'}
         </button>
       </div>
     </div>
   )
-}
-
-function describeLoss(shown: Credential, verb: Request['verb'], now: number): string {
-  const user = visible(shown.spec.user)
-  if (!hasPassword(shown)) return `mintonce knows of no password that works for the user ${user}.`
-  const [minter, { at }] = [findMinter(shown), shown.status.password]
-  const origin =
-    minter && at ? `that ${visible(minter)} minted ${relative(at, now)}` : 'that was set elsewhere'
-  return `This ${verb === 'mint' ? 'replaces' : 'ends'} the password ${origin}. Nobody can log in as ${user} with it any more.`
 }

@@ -1,6 +1,7 @@
 /** The dialog of a mint or revoke. The password lives only in its state, and leaves the page with it. */
 import { flushSync, useEffect, useLayoutEffect, useRef, useState } from 'hono/jsx/dom'
 import type { Answer, Credential, Failure, Issued } from '../../client/client.ts'
+import type { Choices } from '../api.ts'
 import { usePage } from '../context.ts'
 import { explainWrite } from '../failures.ts'
 import type { Live } from '../live.ts'
@@ -8,6 +9,7 @@ import { SignInButton } from '../parts/states.tsx'
 import { Confirm } from './confirm.tsx'
 import { describeProgress } from './progress.ts'
 import { Result } from './result.tsx'
+import { titleAfter } from './words.ts'
 
 export interface Request {
   readonly verb: 'mint' | 'revoke'
@@ -40,11 +42,11 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
   }, [])
   useLayoutEffect(() => dialog.current?.querySelector('h2')?.focus(), [answer])
 
-  async function send(lifetime: number | undefined): Promise<void> {
+  async function send(choices: Choices): Promise<void> {
     if (stage.current !== 'asking') return
     stage.current = 'sending'
     setSent(true)
-    setAnswer(await (verb === 'mint' ? api.mint(shown, lifetime) : api.revoke(shown)))
+    setAnswer(await api[verb](shown, choices))
     stage.current = 'answered'
     onAnswer()
   }
@@ -61,6 +63,7 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
       {answer?.ok === false && <Refused verb={verb} failure={answer.failure} onClose={close} />}
       {answer?.ok && (
         <Result
+          title={titleAfter(verb, shown)}
           issued={answer.value}
           warnings={answer.warnings}
           progress={describeProgress({ ...request, issued: answer.value.status }, live.value)}

@@ -13,6 +13,7 @@ import { describeConnection } from './connect.ts'
 import type { Progress } from './progress.ts'
 
 interface ResultProps {
+  readonly title: string
   readonly issued: Issued
   readonly warnings: readonly string[]
   readonly progress: Progress
@@ -21,12 +22,12 @@ interface ResultProps {
   readonly onClose: () => void
 }
 
-export function Result({ issued: { metadata, status }, warnings, progress, isStale, onClose }: ResultProps) {
+export function Result({ title, issued: { status }, warnings, progress, isStale, onClose }: ResultProps) {
   const { password, expiresAt } = status
   return (
     <div class="view">
       <h2 id="dialog-title" tabIndex={-1}>
-        {password ? `Your password for ${metadata.name}` : `You have revoked ${metadata.name}`}
+        {title}
       </h2>
       {password && <p>Copy it now. Once you close this dialog, it is not shown again.</p>}
       <Warnings texts={warnings} />

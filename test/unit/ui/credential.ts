@@ -6,20 +6,31 @@ export interface Parts {
   readonly metadata?: Partial<Credential['metadata']>
   readonly spec?: Partial<Credential['spec']>
   readonly password?: Partial<Credential['status']['password']>
+  /** The reason of the newest entry in the history. */
+  readonly reason?: string
   /** The condition Applied. */
   readonly applied?: readonly [status: Condition['status'], reason: string]
 }
 
 /** `db/orders.web`, which has no password unless the parts give it one. */
-export const credential = ({ metadata, spec, password, applied }: Parts = {}): Credential => ({
+export const credential = ({ metadata, spec, password, reason, applied }: Parts = {}): Credential => ({
   metadata: { namespace: 'db', name: 'orders.web', uid: 'a', resourceVersion: '1', ...metadata },
   spec: { user: 'web', ...spec },
   status: {
     password: { origin: 'NotIssued', ...password },
-    history: [],
+    history: reason === undefined ? [] : [{ operation: 'Mint', at: MINTED.at, by: MINTED.by, reason }],
     conditions: applied ? [{ type: 'Applied', status: applied[0], reason: applied[1], message: 'why' }] : [],
   },
 })
 
 export const MINTED = { origin: 'Minted', id: 'first', at: '2026-02-28T12:00:00Z', by: 'jane' } as const
 export const REVOKED = { ...MINTED, origin: 'Revoked' } as const
+
+const team = 'orders.analysts'
+
+/** The team, as a list shows it. */
+export const TEAM: Parts = { metadata: { name: team }, spec: { user: '', team } }
+/** The team, as Jane gets it by its name. */
+export const OWN: Parts = { metadata: { name: team }, spec: { user: 'jane_analysts', team, person: 'jane' } }
+/** Jane's account under its own name. */
+export const PERSON: Parts = { ...OWN, metadata: { name: `${team}.jane-5d1c09e7` } }

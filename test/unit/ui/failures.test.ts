@@ -11,6 +11,8 @@ import { declare } from '../../support/contract/suite/self-declared.ts'
 import { createTenant } from '../../support/contract/tenant.ts'
 import { credential } from './credential.ts'
 
+const NO_CHOICES = { expirationSeconds: undefined, reason: '' }
+
 const backend = await inProcess(await startSandboxApiServer())
 afterAll(backend.stop)
 
@@ -86,7 +88,7 @@ test.each([
   ['Overloaded', 'The revoke failed', 'Nothing was changed. Try again'],
 ] as const)('for a revoke, %s means "%s"', async (answer, title, advice) => {
   const words = explainWrite(
-    await failureOf(apiOver(ANSWERS[answer]).revoke(credential())),
+    await failureOf(apiOver(ANSWERS[answer]).revoke(credential(), NO_CHOICES)),
     'revoke',
     'proxy',
   )

@@ -7,11 +7,16 @@ const PARTS: Readonly<Record<string, Parts>> = {
   db2: {
     spec: { user: 'Report', address: 'mysql://sales' },
     password: { ...MINTED, at: '2025-01-01T00:00:00Z', by: 'Omar' },
+    reason: 'INC-2041',
     applied: ['False', 'Failed'],
   },
   edited: { password: { origin: 'Migrated', changedOutside: true } },
   fresh: { spec: { format: 'plaintext', deliverTo: 'shop/cart' } },
-  revoked: { metadata: { namespace: 'archive' }, password: { ...REVOKED, at: '2020-01-01T00:00:00Z' } },
+  revoked: {
+    metadata: { namespace: 'archive' },
+    spec: { person: 'li@example.org' },
+    password: { ...REVOKED, at: '2020-01-01T00:00:00Z' },
+  },
 }
 const ACCOUNTS = Object.entries(PARTS).map(([name, parts]) =>
   credential({ ...parts, metadata: { name, ...parts.metadata } }),
@@ -38,6 +43,8 @@ test.each([
   ['archive/rev', 'revoked'],
   ['REPORT', 'db2'],
   ['omar', 'db2'],
+  ['inc-2041', 'db2'],
+  ['li@example', 'revoked'],
   ['overdue', 'db10'],
   ['shop/cart', 'fresh'],
   ['mysql://', 'db2'],

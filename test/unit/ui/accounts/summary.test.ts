@@ -4,9 +4,11 @@ import {
   describeWorks,
   findBirth,
   findMinter,
+  findReason,
+  mayHaveAccess,
   shortenUser,
 } from '../../../../src/ui/accounts/summary.ts'
-import { credential, MINTED, type Parts, REVOKED } from '../credential.ts'
+import { credential, MINTED, OWN, type Parts, PERSON, REVOKED, TEAM } from '../credential.ts'
 
 test.each([
   ['Not minted', 'neutral', {}],
@@ -45,6 +47,31 @@ test('a revoked account has no age, and the user who revoked it is not shown as 
     [MINTED.at, 'jane'],
     [undefined, undefined],
   ])
+})
+
+test("a listed team has no password's state, but a member's account has one", () => {
+  const labels = [TEAM, OWN, PERSON].map((parts) => describeState(credential(parts)).label)
+  expect(labels).toEqual(['Team', 'Not minted', 'Not minted'])
+})
+
+test.each<[boolean, string, Parts]>([
+  [false, 'no password', {}],
+  [true, 'a password that works', { password: MINTED, applied: ['True', 'Applied'] }],
+  [true, 'a password that will work', { password: MINTED, applied: ['False', 'Pending'] }],
+  [true, 'an overdue password', { password: { ...MINTED, overdue: true } }],
+  [true, 'a password from elsewhere', { password: { setElsewhere: true } }],
+  [true, 'a revoke that is on its way', { password: REVOKED, applied: ['False', 'Pending'] }],
+  [true, 'a revoke that has failed', { password: REVOKED, applied: ['False', 'Failed'] }],
+  [true, 'a revoke that nothing reports', { password: REVOKED, applied: ['Unknown', 'NotReported'] }],
+  [false, 'a confirmed revoke', { password: REVOKED, applied: ['True', 'Applied'] }],
+])('access is %s with %s', (expected, _, parts) => {
+  expect(mayHaveAccess(credential(parts))).toBe(expected)
+})
+
+test("a mint's reason is not shown for a password that was changed outside", () => {
+  const passwords = [MINTED, { origin: 'Migrated', changedOutside: true } as const]
+  const reasons = passwords.map((password) => findReason(credential({ password, reason: 'INC-2041' })))
+  expect(reasons).toEqual(['INC-2041', undefined])
 })
 
 test('only the names of ServiceAccounts are shortened', () => {

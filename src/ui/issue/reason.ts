@@ -1,0 +1,13 @@
+import type { Credential } from '../../client/client.ts'
+import { findReasonProblem } from '../../core/reason.ts'
+
+/** A revoke never needs a reason, so that nothing delays the end of a leaked password. */
+export const needsReason = (verb: 'mint' | 'revoke', { spec }: Credential): boolean =>
+  verb === 'mint' && spec.requireReason === true
+
+/** Says why the dialog does not send this reason. The server would refuse it too. */
+export function checkReason(reason: string, isRequired: boolean): string | undefined {
+  if (reason === '') return isRequired ? 'This account needs a reason for each mint.' : undefined
+  const problem = findReasonProblem(reason)
+  return problem && `The reason ${problem}.`
+}

@@ -1,0 +1,133 @@
+/** Who has access now through a team. This needs `list`, which a member's Role does not give. */
+import { useEffect, useState } from 'hono/jsx/dom'
+import type { Credential } from '../../client/client.ts'
+import { visible } from '../../core/text.ts'
+import { toCsv } from '../accounts/csv.ts'
+import { describeState, describeWorks, findReason, mayHaveAccess } from '../accounts/summary.ts'
+import { usePage } from '../context.ts'
+import { isForbidden } from '../failures.ts'
+import { useLive } from '../live.ts'
+import { Link } from '../parts/link.tsx'
+import { Badge, Mark, None, When } from '../parts/marks.tsx'
+import { Sheet } from '../parts/sheet.tsx'
+import { ReadState } from '../parts/states.tsx'
+import { saveFile } from '../save-file.ts'
+import { findPeople } from './people.ts'
+
+const PAUSE_MS = 5000
+const HEADINGS = ['Person', 'User', 'State', 'Password', 'Changed', 'Ends', 'Reason']
+
+/** After a refusal it stops asking, because mintonce logs each one. */
+export function TeamAccess({ team }: { readonly team: Credential }) {
+  const [mayList, setMayList] = useState(true)
+  const { namespace, resourceVersion } = team.metadata
+  return (
+    <section class="view" aria-labelledby="access-title">
+      <h2 id="access-title">Who has access now</h2>
+      {mayList ? (
+        // With the key, the list is read again as soon as the caller's own account changes.
+        <People key={resourceVersion} team={team} onForbidden={() => setMayList(false)} />
+      ) : (
+        <p class="muted">
+          You see only your own account. To see the others, you need the right to list credentials in the
+          namespace {namespace}.
+        </p>
+      )}
+    </section>
+  )
+}
+
+function People({ team, onForbidden }: { readonly team: Credential; readonly onForbidden: () => void }) {
+  const { api } = usePage()
+  const { namespace, name } = team.metadata
+  const live = useLive(() => api.credentials.list(namespace), PAUSE_MS)
+  const isRefused = isForbidden(live.failure)
+  useEffect(() => {
+    if (isRefused) onForbidden()
+  }, [isRefused])
+  return (
+    <div class="view">
+      {!isRefused && <ReadState live={live} what={`the people of ${name}`} />}
+      {live.value && <PeopleTable team={name} people={findPeople(live.value, name)} />}
+    </div>
+  )
+}
+
+function PeopleTable({ team, people }: { readonly team: string; readonly people: readonly Credential[] }) {
+  const [showsAll, setShowsAll] = useState(false)
+  const withAccess = people.filter(mayHaveAccess)
+  const shown = showsAll ? people : withAccess
+  const headings = HEADINGS.map((heading) => (
+    <th key={heading} scope="col">
+      {heading}
+    </th>
+  ))
+  return (
+    <div class="view">
+      {shown.length > 0 && (
+        <Sheet
+          headings={headings}
+          items={shown}
+          toRow={(account) => <PersonRow key={account.metadata.uid} account={account} />}
+        />
+      )}
+      <div class="footer">
+        <p class="muted" role="status">
+          {describeCount(withAccess.length, people.length)}
+        </p>
+        <div class="buttons">
+          {withAccess.length < people.length && (
+            <button type="button" onClick={() => setShowsAll(!showsAll)}>
+              {showsAll ? 'Hide' : 'Show'} people without access
+            </button>
+          )}
+          <button
+            type="button"
+            disabled={shown.length === 0}
+            onClick={() => saveFile(`${team}.csv`, 'text/csv', toCsv(shown))}
+          >
+            Save as CSV
+          </button>
+        </div>
+      </div>
+    </div>
+  )
+}
+
+function describeCount(withAccess: number, total: number): string {
+  if (total === 0) return 'Nobody has an account in this team. A member gets one with their first mint.'
+  const people = total === 1 ? '1 person' : `${total.toLocaleString('en')} people`
+  return `${withAccess.toLocaleString('en')} of ${people} ${withAccess === 1 ? 'has' : 'have'} access.`
+}
+
+function PersonRow({ account }: { readonly account: Credential }) {
+  const { namespace, name } = account.metadata
+  const { person, user } = account.spec
+  const { at, expiresAt } = account.status.password
+  const reason = findReason(account)
+  return (
+    <tr>
+      <th scope="row">
+        <Link to={{ section: 'accounts', namespace, name }}>{visible(person ?? name)}</Link>
+      </th>
+      <td data-label="User">
+        <code>{visible(user)}</code>
+      </td>
+      <td data-label="State">
+        <Badge {...describeState(account)} />
+      </td>
+      <td data-label="Password">
+        <Mark {...describeWorks(account)} />
+      </td>
+      <td data-label="Changed" class="nowrap">
+        <When at={at} />
+      </td>
+      <td data-label="Ends" class="nowrap">
+        <When at={expiresAt} />
+      </td>
+      <td data-label="Reason" class="prose">
+        {reason ? visible(reason) : <None />}
+      </td>
+    </tr>
+  )
+}

@@ -1,0 +1,17 @@
+/** Which Credentials are teams, and which are their people. */
+import type { Credential } from '../../client/client.ts'
+
+/** A list shows the team itself under this name. A get shows the caller's own account in the team. */
+export const hasTeamsName = ({ metadata, spec }: Credential): boolean => spec.team === metadata.name
+
+/** Such as `orders.analysts.jane-5d1c09e7`. Nobody can mint it by that name. */
+export const hasPersonsName = (credential: Credential): boolean =>
+  credential.spec.team !== undefined && !hasTeamsName(credential)
+
+const { compare } = new Intl.Collator('en', { numeric: true })
+
+/** The accounts of a team's people, in the order of the people's names. `listed` are those of the team's namespace. */
+export const findPeople = (listed: readonly Credential[], team: string): readonly Credential[] =>
+  listed
+    .filter((credential) => credential.spec.team === team && hasPersonsName(credential))
+    .sort((a, b) => compare(a.spec.person ?? '', b.spec.person ?? ''))

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest'
+import { describeLoss, titleAfter, titleBefore } from '../../../../src/ui/issue/words.ts'
+import { credential, MINTED, NOW, OWN, PERSON } from '../credential.ts'
+
+function wordsOfRevoke(shown: ReturnType<typeof credential>): readonly string[] {
+  return [titleBefore('revoke', shown), describeLoss('revoke', shown, NOW), titleAfter('revoke', shown)]
+}
+
+const LOSS =
+  'This ends the password that jane minted 1 day ago. Nobody can log in as jane_analysts with it any more.'
+
+test("a revoke of a team's name says that only the caller's password ends", () => {
+  expect(wordsOfRevoke(credential({ ...OWN, password: MINTED }))).toEqual([
+    'Revoke your password for orders.analysts',
+    `${LOSS} The other people in the team keep their passwords.`,
+    'You have revoked your password for orders.analysts',
+  ])
+})
+
+test("a revoke of a person's account does not call it the caller's", () => {
+  expect(wordsOfRevoke(credential({ ...PERSON, password: MINTED }))).toEqual([
+    'Revoke the password of orders.analysts.jane-5d1c09e7',
+    LOSS,
+    'You have revoked orders.analysts.jane-5d1c09e7',
+  ])
+})
