@@ -1,6 +1,6 @@
 /** What the page says about an account, in the table and in its own view. */
 import type { Credential } from '../../client/client.ts'
-import { hasTeamsName } from '../teams/people.ts'
+import { isWholeTeam } from '../teams/people.ts'
 import type { Labelled } from '../tone.ts'
 
 export const findApplied = ({ status }: Credential) =>
@@ -18,8 +18,7 @@ export function mayHaveAccess(credential: Credential): boolean {
 }
 
 export function describeState(credential: Credential): Labelled {
-  const isWholeTeam = hasTeamsName(credential) && credential.spec.person === undefined
-  if (isWholeTeam) return { tone: 'neutral', label: 'Team' }
+  if (isWholeTeam(credential)) return { tone: 'neutral', label: 'Team' }
   const { origin, overdue, changedOutside } = credential.status.password
   if (overdue) return { tone: 'bad', label: 'Overdue' }
   if (changedOutside) return { tone: 'bad', label: 'Changed outside' }
@@ -42,6 +41,7 @@ export function describeWorks(credential: Credential): Labelled {
     if (applied.reason !== 'Pending') return { tone: 'bad', label: 'Not applied' }
     return { tone: 'waiting', label: isRevoked ? 'May still work' : 'Not yet' }
   }
+  if (isWholeTeam(credential)) return { tone: 'neutral', label: 'Per person' }
   return { tone: 'neutral', label: hasPassword(credential) || isRevoked ? 'Not reported' : 'No password' }
 }
 

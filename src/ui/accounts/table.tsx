@@ -42,26 +42,27 @@ export function AccountTable({ credentials, showsNamespace, selection, onSelect 
   return <Sheet headings={headings} items={credentials} toRow={toRow} />
 }
 
-function AccountRow({
-  credential,
-  showsNamespace,
-}: {
+interface RowProps {
   readonly credential: Credential
   readonly showsNamespace: boolean
-}) {
-  const { namespace, name } = credential.metadata
+}
+
+function AccountRow({ credential, showsNamespace }: RowProps) {
   const { user, person, deliverTo } = credential.spec
   const minter = visible(findMinter(credential) ?? '')
   return (
     <tr>
       <th scope="row">
-        {showsNamespace && <span class="muted">{namespace}/</span>}
-        <Link to={{ section: 'accounts', namespace, name }}>{name}</Link>{' '}
-        {isPlaintext(credential) && <Badge tone="waiting" label="Plaintext" />}
+        <Name credential={credential} showsNamespace={showsNamespace} />
       </th>
       <td data-label="User">
-        {user ? <code>{visible(user)}</code> : <None />}
-        {person && <p class="muted">{visible(person)}</p>}
+        {user ? (
+          <code class={person ? 'clipped' : undefined} title={person && visible(user)}>
+            {visible(user)}
+          </code>
+        ) : (
+          <None />
+        )}
       </td>
       <td data-label="State">
         <Badge {...describeState(credential)} />
@@ -84,6 +85,28 @@ function AccountRow({
         )}
       </td>
     </tr>
+  )
+}
+
+/** A person's account goes by the person and the team, which say more than its generated name. */
+function Name({ credential, showsNamespace }: RowProps) {
+  const { namespace, name } = credential.metadata
+  const { person, team } = credential.spec
+  const to = { section: 'accounts', namespace, name } as const
+  const prefix = showsNamespace ? `${namespace}/` : ''
+  if (person) {
+    return (
+      <div class="person">
+        <Link to={to}>{visible(person)}</Link>
+        <p class="muted">in {`${prefix}${team}`}</p>
+      </div>
+    )
+  }
+  return (
+    <div>
+      <span class="muted">{prefix}</span>
+      <Link to={to}>{name}</Link> {isPlaintext(credential) && <Badge tone="waiting" label="Plaintext" />}
+    </div>
   )
 }
 

@@ -4,6 +4,10 @@ import type { Credential } from '../../client/client.ts'
 /** A list shows the team itself under this name. A get shows the caller's own account in the team. */
 export const hasTeamsName = ({ metadata, spec }: Credential): boolean => spec.team === metadata.name
 
+/** The team as a list shows it. It has no user or password. */
+export const isWholeTeam = (credential: Credential): boolean =>
+  hasTeamsName(credential) && credential.spec.person === undefined
+
 /** Such as `orders.analysts.jane-5d1c09e7`. Nobody can mint it by that name. */
 export const hasPersonsName = (credential: Credential): boolean =>
   credential.spec.team !== undefined && !hasTeamsName(credential)

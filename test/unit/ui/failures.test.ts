@@ -31,7 +31,7 @@ async function showAccount(as: 'admin' | 'viewer', secret: object = {}) {
   await declare(tenant, 'web', { says: { format: 'sha256' }, ...secret })
   const shown = (await tenant.get('web')).body
   const api = apiOver((request) => backend.call(request.url, request), tenant.tokens[as])
-  const explainMint = async () => explainWrite(await failureOf(api.mint(shown, undefined)), 'mint', 'proxy')
+  const explainMint = async () => explainWrite(await failureOf(api.mint(shown, NO_CHOICES)), 'mint', 'proxy')
   return { tenant, explainMint }
 }
 

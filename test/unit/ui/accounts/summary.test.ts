@@ -26,6 +26,8 @@ test.each([
 
 test.each<[string, string, Parts]>([
   ['No password', 'neutral', {}],
+  ['Per person', 'neutral', TEAM],
+  ['Not applied', 'bad', { ...TEAM, applied: ['False', 'Failed'] }],
   ['Works', 'good', { password: MINTED, applied: ['True', 'Applied'] }],
   ['Not yet', 'waiting', { password: MINTED, applied: ['False', 'Pending'] }],
   ['Not applied', 'bad', { password: MINTED, applied: ['False', 'Failed'] }],
