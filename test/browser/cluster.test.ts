@@ -45,6 +45,17 @@ beforeAll(async () => {
     { name: 'omar', role: 'app' },
   ]
   await place.createSet('db', 'orders', accounts)
+  const teams = [{ name: 'analysts', access: 'read', maxTTL: '8h', requireReason: true }]
+  const patch = [
+    'patch',
+    'accountset/orders',
+    '-n',
+    'db',
+    '--type=merge',
+    '-p',
+    JSON.stringify({ spec: { teams } }),
+  ]
+  expect(await place.plane.kubectl(patch)).toMatchObject({ code: 0 })
   programs.push(
     await startProgram([...CLI, 'operator', `--kubeconfig=${place.kubeconfig}`], {
       ready: /"event":"started"/,
@@ -52,7 +63,7 @@ beforeAll(async () => {
   )
   browser = await launchChromium()
   const countAccounts = async () => Object(await place.mintonce.list('db')).value?.items.length
-  await eventually('both accounts exist', async () => (await countAccounts()) === 2)
+  await eventually('both accounts and the team exist', async () => (await countAccounts()) === 3)
 })
 afterAll(async () => {
   await Promise.all([browser?.close(), ...programs.map((program) => program.stop())])
@@ -154,8 +165,10 @@ describe('mintonce ui', () => {
     await button('Done').click()
     await sees('Works')
     await button('Revoke…').click()
+    await page.getByLabel('Reason (optional)').fill('Done for today')
     await button('Revoke').click()
     await sees('The old password is refused')
+    await sees('Reason: Done for today')
     await expect(logIn(uri)).rejects.toThrow(/"jane"/)
     await expectNoTrace(new URL(uri).password, visit)
   })
@@ -171,6 +184,7 @@ describe('mintonce ui', () => {
     await page.getByRole('link', { name: 'AccountSets' }).click()
     await page.getByRole('link', { name: 'orders', exact: true }).click()
     await page.getByRole('link', { name: 'orders.omar' }).waitFor()
+    await page.getByRole('link', { name: 'orders.analysts' }).waitFor()
     await page.getByRole('link', { name: 'Logins' }).click()
     await sees('This cluster does not serve them')
   })
@@ -196,7 +210,7 @@ describe('mintonce ui', () => {
 })
 
 describe('behind oauth2-proxy', () => {
-  const link = () => `${issuer.proxyOrigin}/ui/?namespace=db&account=orders.jane`
+  const link = (name = 'orders.jane') => `${issuer.proxyOrigin}/ui/?namespace=db&account=${name}`
 
   beforeAll(async () => {
     await place.plane.apply(await readText('examples/page/one-account.yaml'))
@@ -209,15 +223,15 @@ describe('behind oauth2-proxy', () => {
     await eventually('the proxy listens', isListening)
   })
 
-  async function signIn({ page, button }: Visit): Promise<void> {
-    await page.getByLabel('Email').fill('jane@example.org')
+  async function signIn({ page, button }: Visit, email = 'jane@example.org', url = link()): Promise<void> {
+    await page.getByLabel('Email').fill(email)
     await button('Sign in').click()
-    await page.waitForURL(link())
+    await page.waitForURL(url)
   }
-  async function openLink(): Promise<Visit> {
+  async function openLink(email = 'jane@example.org', url = link()): Promise<Visit> {
     const visit = await startVisit(browser, { ignoreHTTPSErrors: true })
-    await visit.page.goto(link())
-    await signIn(visit)
+    await visit.page.goto(url)
+    await signIn(visit, email, url)
     return visit
   }
 
@@ -240,6 +254,110 @@ describe('behind oauth2-proxy', () => {
     await button('Open').click()
     await sees('You may not see the account orders.omar')
     expect(await button('Mint…').count()).toBe(0)
+  })
+
+  describe('a team', () => {
+    const TEAM = 'orders.analysts'
+    const LI = 'li@example.org'
+    const ODD_NAME = `=1+1;<b>"o'neil"</b>@example.org`
+    const ODD_REASON = '=HYPERLINK("x") <img src=x onerror="window.hit=1">'
+    const ADMINISTRATOR = 'root@example.org'
+    const uris = { li: '', odd: '' }
+
+    beforeAll(async () => {
+      issuer.groups.set(LI, ['analysts']).set(ODD_NAME, ['analysts']).set(ADMINISTRATOR, ['dba'])
+      await place.plane.apply(await codeOf('#page-team-role'))
+      for (const role of ['mintonce:view', 'mintonce:mint']) {
+        const bind = ['create', 'rolebinding', role, '-n', 'db', `--clusterrole=${role}`, '--group=dba']
+        expect(await place.plane.kubectl(bind)).toMatchObject({ code: 0 })
+      }
+    })
+
+    /** In the open dialog. Returns the URI, once the password works. */
+    async function mintWith(reason: string, { page, button, copy, sees }: Visit): Promise<string> {
+      await page.getByLabel('Reason (required)').fill(reason)
+      await button('Mint').click()
+      const uri = await copy('URI')
+      await sees('The password works')
+      await button('Done').click()
+      await sees(`Reason: ${reason}`)
+      return uri
+    }
+
+    async function expectOnlyText({ page }: Visit): Promise<void> {
+      expect(await page.locator('main img, main b').count()).toBe(0)
+      expect(await page.evaluate('window.hit')).toBeUndefined()
+    }
+
+    test('a member without the right to list signs in, gives a reason, mints, and logs in as their own user', async () => {
+      const visit = await openLink(LI, link(TEAM))
+      const { page, button, sees, writes } = visit
+      await sees('You see only your own account')
+      expect(await page.getByRole('button').allTextContents()).toEqual(['Copy link', 'Mint my password…'])
+      await button('Mint my password…').click()
+      const refused = {
+        ' ': 'This account needs a reason for each mint.',
+        'INC\t2041': 'The reason must be one line of text',
+        ['x'.repeat(201)]: 'The reason must have at most 200 characters, not 201.',
+      }
+      for (const [reason, words] of Object.entries(refused)) {
+        await page.getByLabel('Reason (required)').fill(reason)
+        await button('Mint').click()
+        await sees(words)
+      }
+      expect(writes()).toHaveLength(0)
+
+      uris.li = await mintWith('INC-2041', visit)
+      expect(await logIn(uris.li)).toMatch(/^li_analysts_[0-9a-f]{8}$/)
+      await sees(`Minted by ${LI}`)
+      await expectNoTrace(new URL(uris.li).password, visit)
+    })
+
+    test('HTML, quotes and a formula stay text in a name and a reason, and a line break becomes a space', async () => {
+      const visit = await openLink(ODD_NAME, link(TEAM))
+      const { page, button, sees } = visit
+      await button('Mint my password…').click()
+      uris.odd = await mintWith(ODD_REASON, visit)
+      expect(await logIn(uris.odd)).toMatch(/^\w+_[0-9a-f]{8}$/)
+      await sees(`Minted by ${ODD_NAME}`)
+
+      await button('Revoke my password…').click()
+      await page.evaluate('navigator.clipboard.writeText("two\\nlines")')
+      await page.getByLabel('Reason (optional)').press('ControlOrMeta+V')
+      await expect.poll(() => page.getByLabel('Reason (optional)').inputValue(), SOON).toBe('two lines')
+      await expectOnlyText(visit)
+    })
+
+    test('an administrator sees who has access and why, saves that, and ends the access of one person', async () => {
+      const visit = await openLink(ADMINISTRATOR, link(TEAM))
+      const { page, button, sees } = visit
+      await sees('2 of 2 people have access')
+      expect(await listedNames(page)).toEqual([ODD_NAME, LI])
+      await sees(ODD_REASON)
+      await expectOnlyText(visit)
+      const [download] = await Promise.all([page.waitForEvent('download'), button('Save as CSV').click()])
+      const [, odd, li] = (await readFile(await download.path(), 'utf8')).split('\r\n')
+      expect(li).toContain(`,"${TEAM}","${LI}","INC-2041"`)
+      expect(odd).toContain(
+        `,"'=1+1;<b>""o'neil""</b>@example.org","'=HYPERLINK(""x"") <img src=x onerror=""window.hit=1"">"`,
+      )
+
+      await page.getByRole('link', { name: ODD_NAME }).click()
+      await button('Revoke…').waitFor()
+      expect(await page.getByRole('button', { name: /Mint/ }).count()).toBe(0)
+      await button('Revoke…').click()
+      await button('Revoke').click()
+      await sees('The old password is refused')
+      await button('Done').click()
+      await expect(logIn(uris.odd)).rejects.toThrow(new URL(uris.odd).username)
+      expect(await logIn(uris.li)).toBe(new URL(uris.li).username)
+
+      await page.getByRole('link', { name: TEAM, exact: true }).click()
+      await sees('1 of 2 people has access')
+      expect(await listedNames(page)).toEqual([LI])
+      await button('Show people without access').click()
+      await expect.poll(() => listedNames(page), SOON).toEqual([ODD_NAME, LI])
+    })
   })
 
   /** Starts a mint, lets the sign-in expire, and sends the mint. */

@@ -7,8 +7,10 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { exportJWK, generateKeyPair } from 'jose'
 import Provider from 'oidc-provider'
+import { parse } from 'yaml'
 import type { ControlPlane } from '../support/control-plane/start.ts'
 import type { Anything } from '../support/kube.ts'
+import { codeOf } from '../support/pages/code.ts'
 import { readObjects } from '../support/pages/page.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { startProgram } from '../support/processes/program.ts'
@@ -29,6 +31,8 @@ export async function startIssuer(plane: ControlPlane) {
   const { privateKey } = await generateKeyPair('RS256', { extractable: true })
   /** Tests may change it. */
   const lifetime = { seconds: 3600 }
+  /** The groups of each email address. Tests may add to it. */
+  const groups = new Map<string, readonly string[]>()
   const provider = new Provider(url, {
     clients: [
       {
@@ -39,7 +43,7 @@ export async function startIssuer(plane: ControlPlane) {
     ],
     jwks: { keys: [await exportJWK(privateKey)] },
     cookies: { keys: ['key-of-the-test-issuer'] },
-    claims: { email: ['email', 'email_verified'], profile: [] },
+    claims: { email: ['email', 'email_verified'], profile: ['groups'] },
     conformIdTokenClaims: false,
     features: { devInteractions: { enabled: false } },
     ttl: {
@@ -51,7 +55,7 @@ export async function startIssuer(plane: ControlPlane) {
     },
     findAccount: (_, email) => ({
       accountId: email,
-      claims: () => ({ sub: email, email, email_verified: true }),
+      claims: () => ({ sub: email, email, email_verified: true, groups: groups.get(email) ?? [] }),
     }),
   })
 
@@ -74,18 +78,22 @@ export async function startIssuer(plane: ControlPlane) {
   )
   await once(server.listen(port, '127.0.0.1'), 'listening')
 
-  // The function's settings in the example, with this issuer and its CA.
+  // The function's settings in the example, with this issuer and its CA, and with the manual's claims for teams.
   const { env } = await containerOf('function.patch.yaml')
   const ours = `url: ${url}\n      certificateAuthority: ${JSON.stringify(plane.ca)}`
+  const claims = JSON.stringify(parse(await codeOf('#page-groups-claim')).claimMappings)
   const settings = env.map(({ name, value }: Anything) => [
     name,
-    value.replace('url: https://id.example.org', ours),
+    value
+      .replace('url: https://id.example.org', ours)
+      .replace(/claimMappings:.*/s, `claimMappings: ${claims}`),
   ])
   return {
     url,
     proxyOrigin,
     pair,
     lifetime,
+    groups,
     functionSettings: Object.fromEntries(settings),
     stop() {
       server.closeAllConnections()

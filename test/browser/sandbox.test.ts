@@ -329,7 +329,7 @@ test('HTML, javascript: and formulas stay text, on the page and in the CSV', asy
   const conditions = [{ type: 'Applied', status: 'False', reason: 'Failed', message: html }]
   const hostile = {
     ...credential,
-    spec: { user: html, person: `${html}\n${formula}`, address, deliverTo: address },
+    spec: { user: html, team: html, person: `${html}\n${formula}`, address, deliverTo: address },
     status: {
       password: { ...credential.status.password, by: formula, message: html },
       history: [{ operation: html, at: '2026-01-01T00:00:00Z', by: html, impersonator: html, reason: html }],
@@ -353,7 +353,7 @@ test('HTML, javascript: and formulas stay text, on the page and in the CSV', asy
   expect(csv).toContain(`"'=1+1"`)
   expect(csv).toContain(`"${html.replaceAll('"', '""')}"`)
   expect(csv.trimEnd().split('\n')).toHaveLength(2)
-  await page.getByRole('link', { name: 'orders.ana' }).click()
+  await page.getByRole('link', { name: `${html} ${formula}` }).click()
   await button('Revoke…').click()
   await expectOnlyText()
 })
