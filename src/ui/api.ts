@@ -17,14 +17,6 @@ interface ApiOptions {
   readonly now: () => number
 }
 
-/** What the user has entered in the dialog. */
-export interface Choices {
-  /** Only a mint has a lifetime. Undefined means no deadline. */
-  readonly expirationSeconds: number | undefined
-  /** Empty means none. */
-  readonly reason: string
-}
-
 interface Page<T> {
   readonly metadata: { readonly continue?: string }
   readonly items: readonly T[]
@@ -85,9 +77,9 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
     credentials: reader<Credential>(`${group}/v1alpha1`, 'Credential'),
     logins: reader<Login>(DELIVERY_API, 'Login'),
     accountSets: reader<AccountSet>(DELIVERY_API, 'AccountSet'),
-    mint: (shown: Credential, { expirationSeconds, reason }: Choices) =>
+    mint: (shown: Credential, expirationSeconds: number | undefined, reason?: string) =>
       client.mint(shown.metadata, { ...guarded(shown), expirationSeconds, reason }),
-    revoke: (shown: Credential, { reason }: Choices) =>
+    revoke: (shown: Credential, reason?: string) =>
       client.revoke(shown.metadata, { ...guarded(shown), reason }),
   }
 }

@@ -2,7 +2,6 @@
 import { useRef, useState } from 'hono/jsx/dom'
 import { visible } from '../../core/text.ts'
 import { hasPassword, isPlaintext } from '../accounts/summary.ts'
-import type { Choices } from '../api.ts'
 import { usePage } from '../context.ts'
 import type { Request } from './dialog.tsx'
 import { offerLifetimes } from './lifetimes.ts'
@@ -12,7 +11,7 @@ import { describeLoss, titleBefore } from './words.ts'
 interface ConfirmProps {
   readonly request: Request
   readonly isSent: boolean
-  readonly onConfirm: (choices: Choices) => void
+  readonly onConfirm: (lifetime: number | undefined, reason: string) => void
   readonly onCancel: () => void
 }
 
@@ -32,7 +31,7 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
     const problem = checkReason(reason, isReasonRequired)
     setReasonProblem(problem)
     if (problem) reasonField.current?.focus()
-    else onConfirm({ expirationSeconds: lifetimes[chosen]?.seconds, reason })
+    else onConfirm(lifetimes[chosen]?.seconds, reason)
   }
 
   return (

@@ -1,7 +1,6 @@
 /** The dialog of a mint or revoke. The password lives only in its state, and leaves the page with it. */
 import { flushSync, useEffect, useLayoutEffect, useRef, useState } from 'hono/jsx/dom'
 import type { Answer, Credential, Failure, Issued } from '../../client/client.ts'
-import type { Choices } from '../api.ts'
 import { usePage } from '../context.ts'
 import { explainWrite } from '../failures.ts'
 import type { Live } from '../live.ts'
@@ -42,11 +41,11 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
   }, [])
   useLayoutEffect(() => dialog.current?.querySelector('h2')?.focus(), [answer])
 
-  async function send(choices: Choices): Promise<void> {
+  async function send(lifetime: number | undefined, reason: string): Promise<void> {
     if (stage.current !== 'asking') return
     stage.current = 'sending'
     setSent(true)
-    setAnswer(await api[verb](shown, choices))
+    setAnswer(await (verb === 'mint' ? api.mint(shown, lifetime, reason) : api.revoke(shown, reason)))
     stage.current = 'answered'
     onAnswer()
   }

@@ -11,8 +11,6 @@ import { declare } from '../../support/contract/suite/self-declared.ts'
 import { createTenant } from '../../support/contract/tenant.ts'
 import { credential } from './credential.ts'
 
-const NO_CHOICES = { expirationSeconds: undefined, reason: '' }
-
 const backend = await inProcess(await startSandboxApiServer())
 afterAll(backend.stop)
 
@@ -31,7 +29,7 @@ async function showAccount(as: 'admin' | 'viewer', secret: object = {}) {
   await declare(tenant, 'web', { says: { format: 'sha256' }, ...secret })
   const shown = (await tenant.get('web')).body
   const api = apiOver((request) => backend.call(request.url, request), tenant.tokens[as])
-  const explainMint = async () => explainWrite(await failureOf(api.mint(shown, NO_CHOICES)), 'mint', 'proxy')
+  const explainMint = async () => explainWrite(await failureOf(api.mint(shown, undefined)), 'mint', 'proxy')
   return { tenant, explainMint }
 }
 
@@ -88,7 +86,7 @@ test.each([
   ['Overloaded', 'The revoke failed', 'Nothing was changed. Try again'],
 ] as const)('for a revoke, %s means "%s"', async (answer, title, advice) => {
   const words = explainWrite(
-    await failureOf(apiOver(ANSWERS[answer]).revoke(credential(), NO_CHOICES)),
+    await failureOf(apiOver(ANSWERS[answer]).revoke(credential())),
     'revoke',
     'proxy',
   )
