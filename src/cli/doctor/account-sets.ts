@@ -25,7 +25,7 @@ export function checkAccountSets(
   return accountSets.length > 0 ? orOk(`AccountSets: ${accountSets.length}`, found) : found
 }
 
-function checkProgress({ metadata, status }: AccountSet, installation: Installation | undefined) {
+function checkProgress({ metadata, spec, status }: AccountSet, installation: Installation | undefined) {
   const { name, namespace, generation } = metadata
   const object = `accountset/${name} in ${namespace}`
   const absence = installation && explainNoOperator(namespace, installation)
@@ -36,8 +36,13 @@ function checkProgress({ metadata, status }: AccountSet, installation: Installat
     const remedy = `${KUBECTL} logs deployment/mintonce-operator`
     return [(ready ? warning : error)(object, 'no operator has seen its spec yet', remedy, ['operator'])]
   }
+  if (spec.teams?.length && ready.status === 'True' && !status?.teams) {
+    const problem = 'its operator does not know teams, so their members cannot mint'
+    return [error(object, problem, 'upgrade the operator to the version of this command')]
+  }
   const remedy = 'follow the message, or see "The status" in docs/account-sets.md'
-  const warnings = (status?.users ?? []).flatMap(({ credential, warnings = [] }) =>
+  const rows = [...(status?.users ?? []), ...(status?.teams ?? [])]
+  const warnings = rows.flatMap(({ credential, warnings = [] }) =>
     warnings.map((text) => warning(object, `${credential}: ${text}`, remedy)),
   )
   if (ready.status === 'True') return warnings

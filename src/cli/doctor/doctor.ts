@@ -34,7 +34,13 @@ import { checkLogins } from './logins.ts'
 import { checkOrphans } from './orphans.ts'
 import { checkDeployment, checkFunction } from './pods.ts'
 import { createReader, type Reader, Unread } from './reader.ts'
-import { checkNamespaces, checkPolicies, checkRights, checkRightToAccountSets } from './rights.ts'
+import {
+  checkNamespaces,
+  checkPolicies,
+  checkRights,
+  checkRightToAccountSets,
+  checkRightToCreatePeople,
+} from './rights.ts'
 import { checkApi, checkCaBundles, checkCertificate, checkRequest } from './serving.ts'
 import { findUnguardedServiceAccounts } from './unguarded.ts'
 
@@ -212,6 +218,8 @@ async function examineAccounts(
     await run('account-sets', () =>
       checkRightToAccountSets(reader, installation, namespacesOf(accountSets ?? [])),
     )
+    const withTeams = (accountSets ?? []).filter(({ spec }) => spec.teams?.length)
+    await run('account-sets', () => checkRightToCreatePeople(reader, installation, namespacesOf(withTeams)))
   }
   await run('overdue', () => checkOverdue(accounts))
   const subjects = {

@@ -9,6 +9,7 @@ import type { Reader } from './reader.ts'
 
 const RBAC = 'rbac.authorization.k8s.io'
 const ENGINES = 'mintonce:engines'
+const PEOPLE = 'mintonce:people'
 
 /** Rights, and the shipped role that grants them. Its binding has the same name. */
 interface Grant {
@@ -182,18 +183,42 @@ export async function checkRightToAccountSets(
   return found
 }
 
+/** A member's first mint creates their Secret. `namespaces` are those that have teams. */
+export async function checkRightToCreatePeople(
+  reader: Reader,
+  installation: Installation,
+  namespaces: readonly string[],
+): Promise<readonly Remark[]> {
+  const found: Remark[] = []
+  for (const namespace of namespaces) {
+    if (!(await findDenied(reader, installation, each('create', 'secrets'), namespace))) continue
+    const problem =
+      "it has teams, but mintonce may not create Secrets there, so each member's first mint fails"
+    const remedy = (await hasPeopleRole(reader))
+      ? bind(installation, PEOPLE, namespace)
+      : restore(installation, 'kubectl apply -f deploy/operator/people.yaml')
+    found.push(error(`namespace/${namespace}`, problem, remedy, ['namespaces']))
+  }
+  return found
+}
+
+/** The operator's manifests of version 0.3.0 have neither this role nor the policy that limits it. */
+const hasPeopleRole = (reader: Reader) => reader.get(`${RBAC}/v1/clusterroles`, PEOPLE)
+
 export async function checkPolicies(reader: Reader, installation: Installation): Promise<readonly Remark[]> {
+  const { helper, operator } = installation
   const policies = [
-    ['mintonce-secrets', 'base', true],
-    ['mintonce-ca-bundle', 'self-signed', setting(installation, 'MINTONCE_TLS_CA_SECRET')],
-    ['mintonce-logins-secrets', 'logins', installation.helper],
-    ['mintonce-logins-workloads', 'logins', installation.helper],
-    ['mintonce-operator-secrets', 'operator', installation.operator],
-    ['mintonce-operator-authors', 'operator', installation.operator],
+    ['mintonce-secrets', 'base/admission-policy', true],
+    ['mintonce-ca-bundle', 'self-signed/admission-policy', setting(installation, 'MINTONCE_TLS_CA_SECRET')],
+    ['mintonce-logins-secrets', 'logins/admission-policy', helper],
+    ['mintonce-logins-workloads', 'logins/admission-policy', helper],
+    ['mintonce-operator-secrets', 'operator/admission-policy', operator],
+    ['mintonce-operator-authors', 'operator/admission-policy', operator],
+    ['mintonce-people', 'operator/people', operator && (await hasPeopleRole(reader))],
   ] as const
   const needed = policies.filter(([, , isNeeded]) => isNeeded)
   const found: Remark[] = []
-  for (const [name, folder] of needed) {
+  for (const [name, file] of needed) {
     const policy = await reader.get('admissionregistration.k8s.io/v1/validatingadmissionpolicies', name)
     const binding = await reader.get(
       'admissionregistration.k8s.io/v1/validatingadmissionpolicybindings',
@@ -204,7 +229,7 @@ export async function checkPolicies(reader: Reader, installation: Installation):
       ? "an AccountSet's author can have any Secret in its namespace sent to any host"
       : 'only RBAC limits what mintonce may write'
     const problem = `${policy && binding ? 'does not deny' : 'is missing'}, so ${risk}`
-    const remedy = restore(installation, `kubectl apply -f deploy/${folder}/admission-policy.yaml`)
+    const remedy = restore(installation, `kubectl apply -f deploy/${file}.yaml`)
     found.push(error(`validatingadmissionpolicy${policy ? 'binding' : ''}/${name}`, problem, remedy))
   }
   return orOk(needed.map(([name]) => name).join(', '), found)

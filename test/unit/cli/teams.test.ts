@@ -2,9 +2,11 @@
 import { describe, expect, test } from 'vitest'
 import { namePerson } from '../../../src/credentials/team/names.ts'
 import { ACCOUNT_SET_API_VERSION, ACCOUNT_SET_LABEL } from '../../../src/operator/account-set.ts'
+import type { Anything } from '../../support/kube.ts'
 import { checkObjects } from '../../support/processes/check.ts'
 import { login } from '../../support/samples/login-cases.ts'
-import { PREFIX } from './doctor-cases.ts'
+import { type Case, check, PREFIX, set } from './doctor-cases.ts'
+import { type Cluster, OPERATOR } from './doctor-cluster.ts'
 
 const accountSet = (team: object = {}, server: object = {}) => ({
   apiVersion: ACCOUNT_SET_API_VERSION,
@@ -92,4 +94,78 @@ describe('check', () => {
     const { stdout } = await checkObjects([accountSet({ memberOf: ['pg_read_all_data'] })])
     expect(stdout).toContain('warning: team analysts: A member of pg_read_all_data')
   })
+})
+
+describe('doctor', () => {
+  function addTeam(cluster: Cluster): void {
+    const team = { name: 'analysts', credential: 'reports.analysts', secretVersion: '7', state: 'Applied' }
+    const status = {
+      teams: [{ ...team, people: 1, appliedVersions: '7' }],
+      conditions: [{ type: 'Ready', status: 'True', observedGeneration: 1 }],
+    }
+    cluster.add(...OPERATOR, { ...accountSet(), status }, teamSecret(), personSecret())
+  }
+  const statusOf = (cluster: Cluster) => cluster.find('AccountSet', 'reports').status
+  const denyCreation = (cluster: Cluster) =>
+    set(cluster, {
+      allows: (name: string, { verb, resource }: Anything) =>
+        name !== 'nobody' && `${verb} ${resource}` !== 'create secrets',
+    })
+  const removeManifestOfPeople = (cluster: Cluster) => {
+    cluster.remove('ClusterRole', 'mintonce:people')
+    cluster.remove('ValidatingAdmissionPolicy', 'mintonce-people')
+    denyCreation(cluster)
+  }
+
+  const cases: readonly Case[] = [
+    ['all is well', () => undefined],
+    [
+      'the role for people is not bound',
+      denyCreation,
+      /^error account-sets namespace\/db: it has teams, .* => kubectl -n db create rolebinding mintonce:people /,
+    ],
+    [
+      'the manifest for people is missing',
+      removeManifestOfPeople,
+      /^error account-sets namespace\/db: it has teams, .* => kubectl apply -f deploy\/operator\/people.yaml$/,
+    ],
+    [
+      'that manifest is not needed without a team, as in an installation of 0.3.0',
+      (cluster) => [removeManifestOfPeople(cluster), delete cluster.find('AccountSet', 'reports').spec.teams],
+    ],
+    [
+      'the right to create has lost its policy',
+      (cluster) => cluster.remove('ValidatingAdmissionPolicy', 'mintonce-people'),
+      /^error policies .*\/mintonce-people: is missing, .* => kubectl apply -f deploy\/operator\/people.yaml$/,
+    ],
+    [
+      'the operator is older than teams',
+      (cluster) => delete statusOf(cluster).teams,
+      /^error account-sets accountset\/reports in db: its operator does not know teams.* => upgrade/,
+    ],
+    [
+      'a team has a warning',
+      (cluster) => set(statusOf(cluster).teams[0], { warnings: ['a trust rule'] }),
+      /^warning account-sets accountset\/reports in db: reports.analysts: a trust rule/,
+    ],
+    [
+      'the database refuses one person, which leaves the AccountSet ready',
+      (cluster) =>
+        set(statusOf(cluster).teams[0], {
+          appliedVersions: undefined,
+          unapplied: [{ credential: JANE.credential, secretVersion: '7', state: 'Failed', message: 'why' }],
+        }),
+      /^error accounts credential\/reports.analysts.jane-\w+ in db: the password is not applied: .*why/,
+    ],
+  ]
+  check(
+    'apiserver',
+    cases.map(
+      ([what, change, ...expected]): Case => [
+        what,
+        (cluster) => [addTeam(cluster), change(cluster)],
+        ...expected,
+      ],
+    ),
+  )
 })
