@@ -4,9 +4,10 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { apply, kubectl, retry, rolledOut } from '../../test/support/node/cluster.ts'
 import { installEngines } from '../../test/support/tools/debian.ts'
-import { type Bench, field, inPairs, type Row, timed } from '../measure.ts'
-import { GROUP, readmeInstallation } from './pods.ts'
-import { compareWithVault, type Login } from './vault.ts'
+import type { BareSend } from '../bare-client.ts'
+import { type Bench, field, inPairs, numbered, type Row, timed } from '../measure.ts'
+import { clientAs, GROUP, readmeInstallation } from './pods.ts'
+import { compareWithVault, LOGIN_PLAN, type Login } from './vault.ts'
 
 async function installAccountSet(bench: Bench): Promise<void> {
   bench.doing('installing the operator')
@@ -31,12 +32,34 @@ async function installAccountSet(bench: Bench): Promise<void> {
         apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
         kind: 'AccountSet',
         metadata: { name: 'bench' },
-        spec: { server, accounts: [{ name: 'client', role: 'app' }] },
+        spec: {
+          server,
+          accounts: [{ name: 'client', role: 'app' }],
+          teams: [{ name: 'people', role: 'app', maxTTL: '1h' }],
+        },
       },
     ]),
   )
   await rolledOut('mintonce')
   await kubectl('wait --for=condition=Ready --timeout=3m accountset/bench')
+}
+
+/** Returns a mint of the team's name. Each call is the first one of another member, whose connection is open. */
+async function prepareNewcomers(bench: Bench): Promise<() => Promise<Login>> {
+  bench.doing("creating the team's members")
+  const names = numbered('member-', bench.isQuick ? 2 : LOGIN_PLAN.rounds + LOGIN_PLAN.warmUp)
+  await apply(names.map((name) => ({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name } })))
+  await kubectl(
+    'create rolebinding bench-team --clusterrole=mintonce:mint',
+    ...names.map((name) => `--serviceaccount=default:${name}`),
+  )
+  const members: BareSend[] = []
+  for (const name of names) members.push(await clientAs(`create token ${name}`))
+  for (const send of members) await send('GET', GROUP)
+  return async () => {
+    const send = members.pop() as BareSend
+    return (await send('POST', `${GROUP}/namespaces/default/credentials/bench.people/mint`, {})).status
+  }
 }
 
 export const sets: Row = async (bench) => {
@@ -51,6 +74,7 @@ export const sets: Row = async (bench) => {
     'https',
   )
   const logins = await compare(() => post('mint'))
+  const newcomers = await compare(await prepareNewcomers(bench))
 
   const { psql } = await installEngines()
   /** From the request until a client that is waiting for a query loses its connection. */
@@ -86,6 +110,12 @@ export const sets: Row = async (bench) => {
       against: 'Vault',
       goal: 1.5,
       ...field(logins, 'login'),
+    },
+    {
+      what: "a team member's first mint, to the first login",
+      against: 'Vault',
+      goal: 2,
+      ...field(newcomers, 'login'),
     },
     { what: 'from a revoke to the end of the last session', against: 'Vault', ...revokes },
   ]

@@ -10,6 +10,7 @@ import { operator } from './operator.ts'
 import { page } from './page.ts'
 import { pods, standalone, wait } from './pods.ts'
 import { start } from './start.ts'
+import { teams } from './teams.ts'
 
 /** These run on the test node, in this order: `pods` replaces the installation of the others. */
 export const IN_PODS: Readonly<Record<string, Row>> = { standalone, wait, sets, pods }
@@ -26,6 +27,7 @@ export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   admission,
   logins,
   operator,
+  teams,
   list,
   expiry,
   sweep,

@@ -22,7 +22,7 @@ const EXAMPLE = 'examples/any-cluster/postgres.yaml'
 export const GROUP = '/apis/credentials.cozystack.io/v1alpha1'
 
 /** A client of kube-apiserver, with the token that this kubectl command prints. */
-async function clientAs(createToken: string) {
+export async function clientAs(createToken: string) {
   const config = new KubeConfig()
   config.loadFromDefault()
   const { server: url = '', caFile = '', caData } = config.getCurrentCluster() ?? {}

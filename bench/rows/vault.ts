@@ -20,6 +20,8 @@ export interface Login {
 
 export type Sample = Record<'hop' | 'answer' | 'login', number>
 
+export const LOGIN_PLAN = { rounds: 27, warmUp: 9, pauseMs: 300 }
+
 export const addressOf = async (namespace: string, service: string): Promise<string> =>
   (await retry(() => get(`-n ${namespace} service ${service}`))).spec.clusterIP
 
@@ -43,7 +45,7 @@ export async function compareWithVault(bench: Bench, database: Database, scheme:
   const vault = await startVault(bench, { ...database, host }, scheme)
   const baseline = measure(vault.issue)
   const compare = (mint: () => Promise<Login>) =>
-    inPairs(bench, { rounds: 27, warmUp: 9, pauseMs: 300 }, { ours: measure(mint), baseline })
+    inPairs(bench, LOGIN_PLAN, { ours: measure(mint), baseline })
   return { compare, vault, host }
 }
 
