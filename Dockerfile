@@ -9,6 +9,8 @@ COPY package.json package-lock.json ./
 # The optional packages stay: esbuild's binary is one of them. None of them needs its install script.
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY tsconfig.json tsconfig.client.json ./
+COPY deploy/logins/crd.yaml deploy/logins/
+COPY deploy/operator/crd.yaml deploy/operator/
 COPY dev dev
 COPY src src
 RUN npm run build

@@ -1,5 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { basename, dirname, relative, resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { type BuildOptions, build, type Metafile, type Plugin, transform } from 'esbuild'
 import { embedPageFiles } from './page-files.ts'
 
@@ -27,6 +28,17 @@ const NODE: BuildOptions = {
   logOverride: { 'import-is-undefined': 'silent' },
 }
 
+/** `mintonce check` needs the CRDs' schemas, also where no folder `deploy` stands beside it. */
+const embedSchemas: Plugin = {
+  name: 'schemas',
+  setup({ onLoad }) {
+    onLoad({ filter: /[\\/]check[\\/]crd[\\/]shipped\.ts$/ }, async ({ path }) => {
+      const { SCHEMAS } = await import(pathToFileURL(path).href)
+      return { contents: `export const SCHEMAS = ${JSON.stringify(SCHEMAS)}` }
+    })
+  },
+}
+
 /** What differs from one bundle to the next. */
 const OPTIONS: Readonly<Record<BundleName, BuildOptions>> = {
   node: {
@@ -36,7 +48,7 @@ const OPTIONS: Readonly<Record<BundleName, BuildOptions>> = {
   },
   cli: {
     ...NODE,
-    plugins: [embedPageFiles],
+    plugins: [embedPageFiles, embedSchemas],
     // Lets CommonJS dependencies require Node's modules.
     banner: {
       js: "import{createRequire}from'node:module';const require=createRequire(import.meta.url)",

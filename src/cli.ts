@@ -6,7 +6,6 @@ import type { ClusterOptions } from './cli/cluster.ts'
 import { openCluster, reach, servicesFor } from './cli/cluster.ts'
 import { parseCommandLine } from './cli/command-line.ts'
 import type { AdoptCommand, Command } from './cli/commands.ts'
-import { runDefinitionCheck } from './cli/definition-check.ts'
 import { runDemo } from './cli/demo/demo.ts'
 import { invitationOf, listen, warnUnlessReady } from './cli/dev.ts'
 import { readDocuments } from './cli/documents.ts'
@@ -128,6 +127,7 @@ async function checkDefinitions(command: Pick<DefinitionCommand, 'files' | 'rele
   const read = createVariableReader(process.env)
   const hosts = readWebhookHosts(read)
   read.throwIfRefused()
+  const { runDefinitionCheck } = await import('./cli/definition-check.ts')
   return runDefinitionCheck({ ...command, readDocuments, hosts, print, complain })
 }
 

@@ -1,5 +1,4 @@
-# src/logins/schema.ts repeats these rules for `mintonce definition check`, because the image does not have this file.
-# When you change a rule, add a row to test/support/samples/login-cases.ts: the API server and the check must judge it alike.
+# `mintonce check` applies these rules too. Give a new `pattern` its words in src/cli/check/crd/patterns.ts.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

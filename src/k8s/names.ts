@@ -13,6 +13,15 @@ export const isDnsLabel = (name: string): boolean => name.length <= 63 && DNS_LA
 /** RFC 1123 subdomain, at most 253 characters: the name of most objects. */
 export const isDnsSubdomain = (name: string): boolean => name.length <= 253 && DNS_SUBDOMAIN.test(name)
 
+export const isLabelValue = (value: string): boolean => /^([a-z0-9]([\w.-]{0,61}[a-z0-9])?)?$/i.test(value)
+
+/** `name` or `prefix/name`. */
+export function isLabelKey(key: string): boolean {
+  const slash = key.indexOf('/')
+  const name = key.slice(slash + 1)
+  return name !== '' && isLabelValue(name) && (slash < 0 || isDnsSubdomain(key.slice(0, slash)))
+}
+
 /** Joins segments into a path. Throws if one is not a valid name. */
 export function joinPath(...segments: readonly string[]): string {
   for (const segment of segments) {

@@ -3,7 +3,7 @@ import { parseServerAddress } from '../core/server-address.ts'
 import { percentEncode } from '../core/template.ts'
 import type { Pair } from './secret.ts'
 
-export const PLACEHOLDER = /\{(username|password|host|port|dbname)\}/g
+const PLACEHOLDER = /\{(username|password|host|port|dbname)\}/g
 
 type Values = Readonly<Record<string, string | undefined>>
 

@@ -1,9 +1,9 @@
 import { own, parseJson, textAt } from '../core/json.ts'
 import { decodeData, encodeData, utf8 } from '../core/text.ts'
+import { isLabelKey, isLabelValue } from '../k8s/names.ts'
 import { type KubeObject, type RequestPath, withMetadata } from './objects.ts'
 import { badRequest, StatusError } from './status.ts'
 import { keyOf, type Store } from './store.ts'
-import { isLabelKey, isLabelValue } from './validation.ts'
 
 type Selector = (object: KubeObject) => boolean
 

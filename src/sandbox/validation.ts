@@ -1,7 +1,7 @@
 /** The checks of kube-apiserver that a write by mintonce could fail. They name the same field, in fewer words. */
 import { isObject, isSameJson, type Json, own, textAt } from '../core/json.ts'
 import { encodeData, utf8 } from '../core/text.ts'
-import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
+import { isDnsLabel, isDnsSubdomain, isLabelKey, isLabelValue } from '../k8s/names.ts'
 import {
   type KubeObject,
   type Metadata,
@@ -20,15 +20,6 @@ const MAX_NOTE_BYTES = 1024
 const MAX_EVENT_FIELD_BYTES = 128
 const MICRO_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/
 const DATA_KEY = /^(?!\.$|\.\.)[\w.-]{1,253}$/
-
-export const isLabelValue = (value: string): boolean => /^([a-z0-9]([\w.-]{0,61}[a-z0-9])?)?$/i.test(value)
-
-/** `name` or `prefix/name`. */
-export function isLabelKey(key: string): boolean {
-  const slash = key.indexOf('/')
-  const name = key.slice(slash + 1)
-  return name !== '' && isLabelValue(name) && (slash < 0 || isDnsSubdomain(key.slice(0, slash)))
-}
 
 /** Reads a body as an object of the target's type. Throws a 400 if it is something else. */
 export function decode({ type, namespace }: RequestPath, body: unknown): KubeObject {

@@ -3,7 +3,6 @@ import { at } from '../../core/json.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { hasTwoUsers } from '../../operator/account-set.ts'
-import { isOwnDatabase } from '../../operator/servers/access.ts'
 import { warnOfBroadRole } from '../../operator/servers/broad-roles.ts'
 import type { AccountSetManifest, DeclaredUser } from './account-set-manifest.ts'
 import type { Input } from './input.ts'
@@ -18,7 +17,6 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
   const problems = distinct([
     server.adminSecret.endsWith(SECRET_SUFFIX) &&
       "spec.server.adminSecret names an account Secret, whose verifier cannot log in: name a Login's Secret",
-    findDatabaseProblem(set),
     ...[...set.users, ...set.teams].map((each) => findSecretManifest(each, input)),
   ])
   if (problems.length > 0) return failed(problems)
@@ -55,15 +53,6 @@ function summarize({ spec, users, teams }: AccountSetManifest): string {
 
 /** With `access`, a user acts as the owner's role, or may not create tables. */
 const ownsItsTables = ({ role, access }: DeclaredUser['account']): boolean => role === '' && access === ''
-
-function findDatabaseProblem({ spec: { server, accounts, teams } }: AccountSetManifest): Sentence {
-  const managesDatabase = server.createDatabase || [...accounts, ...teams].some(({ access }) => access !== '')
-  return (
-    managesDatabase &&
-    isOwnDatabase(server.database) &&
-    "spec.server.database: access and createDatabase are not for a server's own databases: name the application's database"
-  )
-}
 
 function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {
   const user = account.username || account.name

@@ -1,12 +1,11 @@
 /** Reads the manifest of a Login, and finds the problems that it has by itself. */
 import { type Json, textAt } from '../../core/json.ts'
-import type { Sentence } from '../../engines/engine.ts'
 import { read } from '../../engines/shape.ts'
 import { findScheduleProblem } from '../../logins/login.ts'
-import { findSchemaProblems } from '../../logins/schema.ts'
-import { isLabelKey, isLabelValue } from '../../sandbox/validation.ts'
+import { findLabelProblems } from './crd/metadata.ts'
+import { findRefusals } from './crd/validate.ts'
 import { readNamespace } from './namespaces.ts'
-import { distinct, quote } from './outcome.ts'
+import { distinct } from './outcome.ts'
 
 const METADATA = { name: String, labels: Object, annotations: Object }
 const SPEC = {
@@ -31,9 +30,8 @@ export function readLogin(object: Json) {
   const { metadata, spec } = read({ metadata: METADATA, spec: SPEC }, object)
   const { schedule, timeZone } = spec.rotation
   const namespace = readNamespace(object)
-  const refused = findSchemaProblems(object)
+  const refused = findRefusals('Login', object)
   const findOthers = () => [
-    ...findLabelProblems('metadata', metadata),
     ...findLabelProblems('spec.secret', spec.secret),
     findScheduleProblem({ schedule, timeZone }),
   ]
@@ -55,23 +53,6 @@ export type LoginManifest = ReturnType<typeof readLogin>
 
 export const fullName = ({ namespace, name }: LoginManifest, fallback?: string): string =>
   [namespace ?? fallback, name].filter(Boolean).join('/')
-
-function findLabelProblems(
-  path: string,
-  { labels, annotations }: Record<'labels' | 'annotations', Json>,
-): readonly Sentence[] {
-  const form = 'at most 63 letters, digits, "-", "_" and ".", with a letter or digit at each end'
-  const badKey = `the key must be NAME or DOMAIN/NAME, where NAME has ${form}`
-  return [
-    ...Object.entries(labels).flatMap(([key, value]) => [
-      !isLabelKey(key) && `${path}.labels[${quote(key)}]: ${badKey}`,
-      !isLabelValue(read(String, value)) && `${path}.labels[${quote(key)}]: the value must have ${form}`,
-    ]),
-    ...Object.keys(annotations).map(
-      (key) => !isLabelKey(key.toLowerCase()) && `${path}.annotations[${quote(key)}]: ${badKey}`,
-    ),
-  ]
-}
 
 /** For a Login that was read from a cluster: it has rotated, and the helper only warns about the next rotation. */
 export function isClearedByHelper({ object }: LoginManifest): boolean {

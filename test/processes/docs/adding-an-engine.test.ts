@@ -89,7 +89,7 @@ async function mintInSandbox(manifest: string, name: string) {
 test('the steps of docs/adding-an-engine.md add a format that mints', async () => {
   const { text } = await readPage('docs/adding-an-engine.md')
   expect(formats.has('double-sha1')).toBe(false)
-  for (const name of ['src', 'package.json'])
+  for (const name of ['src', 'deploy', 'package.json'])
     await cp(join(ROOT, name), join(folder, name), { recursive: true })
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
   const named = (pattern: RegExp) => pattern.exec(text)?.[1] ?? ''

@@ -30,7 +30,7 @@ export async function createWorkerProject({ path, env = {} }: ProjectOptions = {
   for (const name of ['dev', 'node_modules']) await symlink(join(ROOT, name), join(folder, name))
   // Not linked: what the client's types are made of has to be in the folder.
   await cp(join(ROOT, 'src'), join(folder, 'src'), { recursive: true })
-  for (const name of [...BUILD_FILES, 'wrangler.toml']) await copyFile(join(ROOT, name), join(folder, name))
+  for (const name of [...BUILD_FILES, 'wrangler.toml']) await cp(join(ROOT, name), join(folder, name))
   // Not what somebody has put beside them: keys and certificates.
   const configurations = (await readdir(join(ROOT, 'deploy/workerd'))).filter((name) =>
     name.endsWith('.capnp'),

@@ -60,7 +60,7 @@ const PLACEHOLDERS = '{username}, {password}, {host}, {port} and {dbname} are th
 const FIVE_FIELDS = 'must have five fields'
 const RESERVED = 'keys under credentials.cozystack.io belong to mintonce'
 const BAD_KEY = 'a key may contain only letters'
-const ACCOUNT = ['must not end with .account', 'does not end with .account'] as const
+const ACCOUNT = 'must not end with .account'
 
 /** The check's message is left out where it is the API server's. */
 export const WRONG: readonly (readonly [what: string, login: object, server: string, check?: string])[] = [
@@ -76,7 +76,7 @@ export const WRONG: readonly (readonly [what: string, login: object, server: str
   ['no name', login({}, { name: undefined }), 'name or generateName is required', 'metadata.name: required'],
   ['a long name', login({}, { name: long(64) }), 'must have at most 63 characters'],
   ['a name in capitals', login({}, { name: 'Orders' }), 'metadata.name: Invalid', 'metadata.name: must be'],
-  ['a name like an account', login({}, { name: 'a.account' }), ...ACCOUNT],
+  ['a name like an account', login({}, { name: 'a.account' }), ACCOUNT],
   ['a wrong label', login({}, { labels: { a: 'b c' } }), 'metadata.labels: Invalid', 'metadata.labels["a"]'],
   ['a field beside spec', { ...login(), data: {} }, 'unknown field "data"', 'data: unknown field'],
   [
@@ -101,9 +101,9 @@ export const WRONG: readonly (readonly [what: string, login: object, server: str
     'spec.credentials: must be a map',
   ],
   ['no names', names(undefined), 'names: Required', 'spec.credentials.names: required'],
-  ['names as a string', names('db.a'), 'of type array', 'a list of one or two'],
-  ['no account', names([]), 'at least 1 items', 'a list of one or two'],
-  ['three accounts', names(['a', 'b', 'c']), 'at most 2 items', 'a list of one or two'],
+  ['names as a string', names('db.a'), 'of type array', 'must be a list'],
+  ['no account', names([]), 'at least 1 items', 'must have 1 to 2 items'],
+  ['three accounts', names(['a', 'b', 'c']), 'at most 2 items', 'must have 1 to 2 items'],
   ['one account twice', names(['a', 'a']), 'must be two different Credentials'],
   ['an empty item', names(['a', null]), 'of type string', 'names[1]: must be a string'],
   ['the Secret of an account', names(['db.a.account']), 'must name a Credential, not its Secret'],
@@ -116,7 +116,7 @@ export const WRONG: readonly (readonly [what: string, login: object, server: str
   ['a long account', names([long(246)]), '245'],
   ['a wrong namespace', login({ credentials: { namespace: 'a.b', names: ['a'] } }), 'credentials.namespace:'],
   ['an empty Secret name', secret({ name: '' }), 'name in body should match', 'secret.name: must be a name'],
-  ['a Secret like an account', secret({ name: 'db.a.account' }), ...ACCOUNT],
+  ['a Secret like an account', secret({ name: 'db.a.account' }), ACCOUNT],
   ['a token', secret({ type: 'kubernetes.io/service-account-token' }), 'should match', 'must be Opaque'],
   ['the account label', secret({ labels: { 'credentials.cozystack.io/account': 'true' } }), RESERVED],
   ['the record', secret({ annotations: { 'delivery.credentials.cozystack.io/record': '' } }), RESERVED],

@@ -1,2 +1,8 @@
-/** What a clone needs beside `src`, `dev` and `node_modules` for `npm run build`, by their names in the root. */
-export const BUILD_FILES = ['package.json', 'tsconfig.json', 'tsconfig.client.json'] as const
+/** What a clone needs beside `src`, `dev` and `node_modules` for `npm run build`, by their paths from the root. */
+export const BUILD_FILES = [
+  'package.json',
+  'tsconfig.json',
+  'tsconfig.client.json',
+  'deploy/logins/crd.yaml',
+  'deploy/operator/crd.yaml',
+] as const

@@ -1,7 +1,6 @@
 /** What `check` and `doctor` say about AccountSets, and that the examples agree with the manual. */
 import { describe, expect, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
-import { SPEC } from '../../../src/cli/check/account-set-manifest.ts'
 import { ACCOUNT_SET_LABEL } from '../../../src/operator/account-set.ts'
 import type { Anything } from '../../support/kube.ts'
 import { readObjects, readText } from '../../support/pages/page.ts'
@@ -44,15 +43,6 @@ describe('the examples', () => {
 })
 
 describe('check', () => {
-  test('knows the fields of the CustomResourceDefinition', async () => {
-    const [crd] = await readObjects('deploy/operator/crd.yaml')
-    const { server, accounts } = crd.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties
-    const fieldsOf = (...objects: readonly object[]) => objects.map((each) => Object.keys(each).sort())
-    expect(fieldsOf(SPEC.server, SPEC.server.tls, ...SPEC.accounts)).toEqual(
-      fieldsOf(server.properties, server.properties.tls.properties, accounts.items.properties),
-    )
-  })
-
   /** The parts of the example that a row can change. `web` gets a `role`, because `access` excludes fields that rows set. */
   function copyExample() {
     const objects: Anything[] = structuredClone([...EXAMPLE])
@@ -102,25 +92,41 @@ describe('check', () => {
         set(web, { role: undefined, access: 'read' }),
       ],
     ],
+    [
+      'spec.server.port: must be a whole number from 1 to 65535, without quotes',
+      ({ server }) => set(server, { port: '5432' }),
+    ],
+    ['spec.server.tls: must be a map', ({ server }) => set(server, { tls: true })],
+    [
+      'spec.accounts[1].maxTTL: must be a duration',
+      ({ accounts }) => accounts.splice(1, 9, { name: 'b', maxTTL: '7d' }),
+    ],
+    [
+      'spec.accounts[0].memberOf[1]: is the same as spec.accounts[0].memberOf[0]',
+      ({ web }) => set(web, { memberOf: ['a', 'a'] }),
+    ],
     ['names an account Secret', ({ server }) => set(server, { adminSecret: 'orders-admin.account' })],
-    ['spec.server.clientTLS.mode: must be one of', ({ server }) => set(server, { clientTLS: {} })],
+    [
+      'spec.server.clientTLS.mode: required; use one of verify-full',
+      ({ server }) => set(server, { clientTLS: {} }),
+    ],
     ['spec.server.clientTLS: must be a map', ({ server }) => set(server, { clientTLS: 'verify-full' })],
     [
-      'clientTLS.caSecret: needs the mode',
+      'clientTLS: caSecret needs the mode',
       ({ server }) => set(server, { clientTLS: { mode: 'require', caSecret: 'ca' } }),
     ],
-    ['spec.server.tls["ca"]: unknown field', ({ server }) => set(server.tls, { ca: 'a' })],
-    ['spec.accounts[0]["maxTtl"]: unknown field', ({ web }) => set(web, { maxTtl: '1h' })],
+    ['spec.server.tls.ca: unknown field', ({ server }) => set(server.tls, { ca: 'a' })],
+    ['spec.accounts[0].maxTtl: unknown field', ({ web }) => set(web, { maxTtl: '1h' })],
     ['spec.accounts[0].memberOf: must be a list', ({ web }) => set(web, { memberOf: 'app' })],
-    ['spec.accounts[0].name: required', ({ web }) => set(web, { name: 'Web' })],
-    ['spec.accounts[0].users: must be 1 or 2', ({ web }) => set(web, { users: 3 })],
+    ['spec.accounts[0].name: must be a name', ({ web }) => set(web, { name: 'Web' })],
+    ['spec.accounts[0].users: must be a whole number from 1 to 2', ({ web }) => set(web, { users: 3 })],
     ['deliverTo: must be the NAMESPACE/NAME', ({ web }) => set(web, { deliverTo: 'orders' })],
-    ['maxTTL: expiry would lock the application out', ({ web }) => set(web, { maxTTL: '1h' })],
     [
-      'privileges: postgresql does not have this: use role or memberOf',
-      ({ web }) => set(web, { privileges: ['ALL'] }),
+      '[0]: maxTTL and deliverTo do not combine, because expiry would lock the application out',
+      ({ web }) => set(web, { maxTTL: '1h' }),
     ],
-    ['role: mariadb does not have this: use privileges', ({ server }) => set(server, { engine: 'mariadb' })],
+    ['spec.accounts: privileges is not for PostgreSQL', ({ web }) => set(web, { privileges: ['ALL'] })],
+    ['spec.accounts: role is only for PostgreSQL', ({ server }) => set(server, { engine: 'mariadb' })],
     ['two accounts have the credential "orders.web-a"', ({ accounts }) => accounts.push({ name: 'web-a' })],
     [
       'two accounts have the username "jane"',
@@ -318,8 +324,8 @@ describe('check of dualPassword', async () => {
   })
 
   test.each([
-    [{ engine: 'postgresql' }, {}, 'dualPassword: a PostgreSQL user has only one password'],
-    [{}, { users: 1 }, 'users: dualPassword means one user with two passwords'],
+    [{ engine: 'postgresql' }, {}, 'dualPassword is not for PostgreSQL'],
+    [{}, { users: 1 }, 'dualPassword means one user with two passwords'],
   ])('%j %j is refused', async (server, account, message) => {
     const { code, stdout, stderr } = await checkWith(server, account)
     expect([code, stdout + stderr]).toEqual([1, expect.stringContaining(message)])

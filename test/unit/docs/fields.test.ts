@@ -1,8 +1,8 @@
 /** The resources' pages agree with the schemas and the examples. */
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { findRefusals } from '../../../src/cli/check/crd/validate.ts'
 import { isObject } from '../../../src/core/json.ts'
-import { findSchemaProblems } from '../../../src/logins/schema.ts'
 import type { Anything } from '../../support/kube.ts'
 import { blocksOf, codeOf } from '../../support/pages/code.ts'
 import { keysOf, readObjects, readPage, readText } from '../../support/pages/page.ts'
@@ -71,7 +71,7 @@ test.each(['#logins-without-restarts', '#logins-secret-data', '#rotation-copied-
   (id) => {
     const login = parse(codeOf('#logins-example'))
     const spec = { ...login.spec, ...parse(codeOf(id)).spec }
-    expect(findSchemaProblems({ ...login, spec })).toEqual([])
+    expect(findRefusals('Login', { ...login, spec })).toEqual([])
   },
 )
 

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { readAccountSet } from '../../../src/cli/check/account-set-manifest.ts'
+import { findRefusals } from '../../../src/cli/check/crd/validate.ts'
 import { decodeData } from '../../../src/core/text.ts'
-import { findSchemaProblems } from '../../../src/logins/schema.ts'
 import { render } from '../../../src/logins/secret.ts'
 import { codeOf } from '../../support/pages/code.ts'
 
@@ -11,7 +11,7 @@ const accountSet = parse(codeOf('#tls-account-set'))
 const login = parse(codeOf('#tls-login'))
 
 test('its manifests are valid', () => {
-  expect([...readAccountSet(accountSet).problems, ...findSchemaProblems(login)]).toEqual([])
+  expect([...readAccountSet(accountSet).problems, ...findRefusals('Login', login)]).toEqual([])
 })
 
 test("the pod gets the page's URI, and has the CA where that URI says", () => {

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest'
+import { findRefusals } from '../../../src/cli/check/crd/validate.ts'
 import { noMetrics } from '../../../src/core/deps.ts'
 import { createExpiry } from '../../../src/credentials/expiry/expiry.ts'
 import { accountNames, findScheduleProblem, nextScheduled, secretName } from '../../../src/logins/login.ts'
-import { findSchemaProblems } from '../../../src/logins/schema.ts'
 import { readClaim, readDelivery, readPair, render } from '../../../src/logins/secret.ts'
 import { createPlatformAccounts } from '../../../src/platform/accounts/platform-accounts.ts'
 import { sweep } from '../../../src/platform/sync/sweep.ts'
@@ -157,7 +157,7 @@ describe.each(samples)('the Login $name', ({ objects }) => {
 
   test('is valid, and keeps its Secret and its next rotation', () => {
     const { lastRotationTime, nextRotationTime, conditions: [ready] = [] } = login.status
-    expect(findSchemaProblems(login)).toEqual([])
+    expect(findRefusals('Login', login)).toEqual([])
     expect(findScheduleProblem(login.spec.rotation) !== undefined).toBe(ready?.reason === 'Invalid')
     if (secret) expect(secretName(login)).toBe(secret.metadata.name)
     if (nextRotationTime)

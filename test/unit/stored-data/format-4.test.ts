@@ -1,7 +1,7 @@
 /** test/released-builds/account-sets.test.ts runs the operator and the helper on the same samples, with real servers. */
 import { beforeAll, describe, expect, test } from 'vitest'
+import { findRefusals } from '../../../src/cli/check/crd/validate.ts'
 import { findClaim, findUnrecorded, lastDelivery } from '../../../src/logins/record.ts'
-import { findSchemaProblems } from '../../../src/logins/schema.ts'
 import { readDelivery, readPair, render } from '../../../src/logins/secret.ts'
 import { nextRotationTime } from '../../../src/logins/status.ts'
 import { summarizeSecret } from '../../../src/operator/account-secret.ts'
@@ -78,7 +78,7 @@ describe.each<Anything>(fixture('logins', 4).items)('the Login $name', ({ object
   test('is valid, and keeps its claim, its undelivered passwords and its next rotation', () => {
     const { claim, delivering = [], nextRotationTime: next } = login.status
     const last = lastDelivery(login, secret)
-    expect(findSchemaProblems(login)).toEqual([])
+    expect(findRefusals('Login', login)).toEqual([])
     expect(findClaim(login, secret)).toEqual(claim)
     expect(findUnrecorded(login, last)).toEqual(delivering)
     expect(last && nextRotationTime(login, last)).toBe(next && Date.parse(next))

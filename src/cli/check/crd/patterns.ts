@@ -1,0 +1,31 @@
+/** A schema has no message for a `pattern`, so these say in words what each field needs. A test finds a missing one. */
+const NAME = 'must be a name, in lower-case letters, digits, "-" and "."'
+const LABEL = 'must be a name, in lower-case letters, digits and "-"'
+const KEY = 'must be a key of the Secret, in letters, digits, "-", "_" and "."'
+const ADDRESS = 'must be HOST or HOST:PORT, with an IPv6 address in brackets'
+const PRIVILEGE = 'must be one privilege, such as SELECT or CREATE VIEW'
+
+const ADVICE: Readonly<Record<string, string>> = {
+  'spec.server.adminSecret': NAME,
+  'spec.server.adminSecretKeys.username': KEY,
+  'spec.server.adminSecretKeys.password': KEY,
+  'spec.server.adminSecretKeys.host': KEY,
+  'spec.server.adminSecretKeys.port': KEY,
+  'spec.server.adminSecretKeys.database': KEY,
+  'spec.server.clientHost': ADDRESS,
+  'spec.server.replicas': ADDRESS,
+  'spec.server.clusterName': LABEL,
+  'spec.server.tls.caSecret': NAME,
+  'spec.server.clientTLS.caSecret': NAME,
+  'spec.accounts.name': `${LABEL}. For another user name, add username`,
+  'spec.accounts.privileges': PRIVILEGE,
+  'spec.teams.name': LABEL,
+  'spec.teams.privileges': PRIVILEGE,
+
+  'spec.credentials.namespace': 'must be a namespace, in lower-case letters, digits and "-"',
+  'spec.credentials.names': `${NAME}. A namespace belongs in spec.credentials.namespace`,
+  'spec.secret.name': NAME,
+  'spec.secret.type': 'must be Opaque, kubernetes.io/basic-auth or servicebinding.io/TYPE',
+}
+
+export const explainPattern = (path: string): string | undefined => ADVICE[path.replaceAll(/\[\d+\]/g, '')]
