@@ -2,8 +2,8 @@
 import type { Condition, Credential, Preconditions } from '../client/client.ts'
 import { type ClientTls, toClientTls } from '../core/client-tls.ts'
 import { accountNames, fullName, type Login, type Name } from './login.ts'
-import { findAddressProblem } from './placeholders.ts'
-import type { PasswordRef } from './secret.ts'
+import { findAddressProblem } from './secret/placeholders.ts'
+import type { PasswordRef } from './secret/secret.ts'
 import { type State, state } from './status.ts'
 
 export interface LoginAccount extends PasswordRef {

@@ -8,9 +8,9 @@ import type { Fetch } from '../core/deps.ts'
 import { joinPath, toScopeSegments } from '../k8s/names.ts'
 import { LOGINS, type Login, type LoginStatus, type Name } from './login.ts'
 import { summarize } from './login-summary.ts'
-import { PASSWORD_MANAGER } from './old-pods.ts'
-import { createReaderLists, type ReaderOptions } from './reader-lists.ts'
-import type { Consumer } from './readers.ts'
+import { PASSWORD_MANAGER } from './readers/old-pods.ts'
+import { createReaderLists, type ReaderOptions } from './readers/reader-lists.ts'
+import type { Consumer } from './readers/readers.ts'
 
 const MANAGER = 'mintonce-logins'
 

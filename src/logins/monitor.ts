@@ -4,8 +4,8 @@ import { Counter, Gauge, Registry } from 'prom-client'
 import { createProbes } from '../controller/probes.ts'
 import { secondsBetween } from '../core/deps.ts'
 import { findCondition, type Login, readyCondition } from './login.ts'
-import { overlapEnd } from './plan-retirement.ts'
-import type { MintCause } from './step.ts'
+import { overlapEnd } from './plan/retirement.ts'
+import type { MintCause } from './plan/step.ts'
 
 /** Longer than a rollout may take by default, which is ten minutes. */
 const STUCK_SECONDS = 900

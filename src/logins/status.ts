@@ -10,7 +10,7 @@ import {
   type LoginStatus,
   nextScheduled,
 } from './login.ts'
-import type { Delivery, PasswordRef } from './secret.ts'
+import type { Delivery, PasswordRef } from './secret/secret.ts'
 
 /**
  * The reasons of the condition Ready. `waiting` ends by itself. `blocked` needs a change elsewhere, which may be on its

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createHttpsClient, type HttpsClient } from '../../src/k8s/node-https.ts'
 import { LOGIN_API_VERSION } from '../../src/logins/login.ts'
-import { LOGIN_LABEL } from '../../src/logins/secret.ts'
+import { LOGIN_LABEL } from '../../src/logins/secret/secret.ts'
 import { build } from '../support/control-plane/shipped.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import { eventually } from '../support/eventually.ts'

@@ -4,7 +4,7 @@ import { parse } from 'yaml'
 import { readAccountSet } from '../../../src/cli/check/account-set-manifest.ts'
 import { findRefusals } from '../../../src/cli/check/crd/validate.ts'
 import { decodeData } from '../../../src/core/text.ts'
-import { render } from '../../../src/logins/secret.ts'
+import { render } from '../../../src/logins/secret/secret.ts'
 import { codeOf } from '../../support/pages/code.ts'
 
 const accountSet = parse(codeOf('#tls-account-set'))

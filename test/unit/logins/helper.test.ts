@@ -2,11 +2,11 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { sleep } from '../../../src/core/time-limit.ts'
 import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../../../src/logins/helper.ts'
-import { type Memory, runPass } from '../../../src/logins/pass.ts'
+import { type Memory, runPass } from '../../../src/logins/pass/pass.ts'
 import type { State } from '../../../src/logins/status.ts'
 import { createPagedApi, times } from './paged-api.ts'
 
-vi.mock('../../../src/logins/pass.ts', () => ({ runPass: vi.fn() }))
+vi.mock('../../../src/logins/pass/pass.ts', () => ({ runPass: vi.fn() }))
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 

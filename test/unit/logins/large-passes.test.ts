@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { sleep } from '../../../src/core/time-limit.ts'
 import type { Cluster } from '../../../src/logins/cluster.ts'
-import { createLargePasses } from '../../../src/logins/large-passes.ts'
+import { createLargePasses } from '../../../src/logins/pass/large-passes.ts'
 import { times } from './paged-api.ts'
 
 beforeEach(() => void vi.useFakeTimers())

@@ -1,7 +1,7 @@
 /** Each cause of a wait has its own remedy. The node's tests follow them. */
 import { expect, test } from 'vitest'
-import { describeOldPods } from '../../../src/logins/old-pods.ts'
-import type { Consumer } from '../../../src/logins/readers.ts'
+import { describeOldPods } from '../../../src/logins/readers/old-pods.ts'
+import type { Consumer } from '../../../src/logins/readers/readers.ts'
 import { ownedBy, reader, TAKES_ALL } from './readers.ts'
 
 const pod = (metadata: object, status?: object) =>

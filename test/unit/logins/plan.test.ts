@@ -4,8 +4,9 @@ import { describe, expect, test } from 'vitest'
 import { encodeData, toTimestamp } from '../../../src/core/text.ts'
 import { type LoginAccount, outOfReach } from '../../../src/logins/accounts.ts'
 import { fullName, type Login, type LoginSpec, type LoginStatus } from '../../../src/logins/login.ts'
-import { plan } from '../../../src/logins/plan.ts'
-import { type Consumer, kubectlName, restartAnnotation } from '../../../src/logins/readers.ts'
+import { plan } from '../../../src/logins/plan/plan.ts'
+import type { LoginStep, Seen } from '../../../src/logins/plan/step.ts'
+import { type Consumer, kubectlName, restartAnnotation } from '../../../src/logins/readers/readers.ts'
 import {
   type Delivery,
   LOGIN_LABEL,
@@ -14,9 +15,8 @@ import {
   readPair,
   render,
   withClaim,
-} from '../../../src/logins/secret.ts'
+} from '../../../src/logins/secret/secret.ts'
 import { REASONS } from '../../../src/logins/status.ts'
-import type { LoginStep, Seen } from '../../../src/logins/step.ts'
 
 const NOW = Date.parse('2030-01-10T12:00:00Z')
 const HOUR_MS = 3_600_000

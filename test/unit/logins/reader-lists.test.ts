@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { CallError } from '../../../src/controller/call-error.ts'
-import { createReaderLists } from '../../../src/logins/reader-lists.ts'
-import { toReaders } from '../../../src/logins/readers.ts'
+import { createReaderLists } from '../../../src/logins/readers/reader-lists.ts'
+import { toReaders } from '../../../src/logins/readers/readers.ts'
 import { createPagedApi, times } from './paged-api.ts'
 
 beforeEach(() => void vi.useFakeTimers())

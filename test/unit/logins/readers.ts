@@ -1,5 +1,5 @@
 /** Manifests for the tests of readers. They go through `toReaders`, as the API server's objects do. */
-import { type Consumer, toReaders } from '../../../src/logins/readers.ts'
+import { type Consumer, toReaders } from '../../../src/logins/readers/readers.ts'
 import type { Anything } from '../../support/kube.ts'
 
 export const variable = (key: string) => ({ name: key, valueFrom: { secretKeyRef: { name: 'orders', key } } })

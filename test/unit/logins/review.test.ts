@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { CallError } from '../../../src/controller/call-error.ts'
 import { findCondition, readyCondition } from '../../../src/logins/login.ts'
-import type { Consumer } from '../../../src/logins/readers.ts'
+import type { Consumer } from '../../../src/logins/readers/readers.ts'
 import { Helper } from './simulation/helper.ts'
 import { World } from './simulation/world.ts'
 

@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest'
 import { readyCondition } from '../../../src/logins/login.ts'
-import { LOGIN_LABEL } from '../../../src/logins/secret.ts'
+import { LOGIN_LABEL } from '../../../src/logins/secret/secret.ts'
 import { sized } from '../../support/soak.ts'
 import { ACCOUNT_ACCIDENTS, ROUTINE, SECRET_ACCIDENTS } from './simulation/edits.ts'
 import { Helper, isWrite } from './simulation/helper.ts'

@@ -1,8 +1,8 @@
 /** test/released-builds/account-sets.test.ts runs the operator and the helper on the same samples, with real servers. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { findRefusals } from '../../../src/cli/check/crd/validate.ts'
-import { findClaim, findUnrecorded, lastDelivery } from '../../../src/logins/record.ts'
-import { readDelivery, readPair, render } from '../../../src/logins/secret.ts'
+import { findClaim, findUnrecorded, lastDelivery } from '../../../src/logins/secret/record.ts'
+import { readDelivery, readPair, render } from '../../../src/logins/secret/secret.ts'
 import { nextRotationTime } from '../../../src/logins/status.ts'
 import { summarizeSecret } from '../../../src/operator/account-secret.ts'
 import { readNote } from '../../../src/operator/servers/note.ts'

@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Answer, Minted } from '../../../../src/client/client.ts'
 import { CallError } from '../../../../src/controller/call-error.ts'
-import { type LoginServices, type Memory, runPass } from '../../../../src/logins/pass.ts'
+import { type LoginServices, type Memory, runPass } from '../../../../src/logins/pass/pass.ts'
 import type { State } from '../../../../src/logins/status.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { promise, watchWrite } from './promises.ts'

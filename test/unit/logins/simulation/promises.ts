@@ -1,7 +1,7 @@
 /** What a Login promises at every moment, and what it promises once it is ready. */
 import { decodeData } from '../../../../src/core/text.ts'
 import { readyCondition, rotationRequest } from '../../../../src/logins/login.ts'
-import { LOGIN_LABEL, readDelivery } from '../../../../src/logins/secret.ts'
+import { LOGIN_LABEL, readDelivery } from '../../../../src/logins/secret/secret.ts'
 import type { World } from './world.ts'
 
 export function promise(name: string, isKept: boolean): void {

@@ -1,10 +1,16 @@
 /** What the last rotation has shown about the workloads. The checks see only manifests, so experience overrules them. */
-import { holds, type LoginAccount } from './accounts.ts'
-import { fullName, type Login } from './login.ts'
-import { type Consumer, isReadyPod, isRestartable, kubectlName, restartAnnotation } from './readers.ts'
-import { lastDelivery } from './record.ts'
-import { type Delivery, isUnfinished } from './secret.ts'
-import type { Seen } from './step.ts'
+import { holds, type LoginAccount } from '../accounts.ts'
+import { fullName, type Login } from '../login.ts'
+import type { Seen } from '../plan/step.ts'
+import {
+  type Consumer,
+  isReadyPod,
+  isRestartable,
+  kubectlName,
+  restartAnnotation,
+} from '../readers/readers.ts'
+import { lastDelivery } from '../secret/record.ts'
+import { type Delivery, isUnfinished } from '../secret/secret.ts'
 
 export interface TrackRecord {
   /** The workloads that have come through the last rotation and are ready, as kubectl names them. */

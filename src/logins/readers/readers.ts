@@ -1,7 +1,7 @@
 /** The pods and workloads that read a login Secret, reduced to what the helper needs to know about them. */
-import { at, type Json, textAt } from '../core/json.ts'
-import { read } from '../engines/shape.ts'
-import type { Login } from './login.ts'
+import { at, type Json, textAt } from '../../core/json.ts'
+import { read } from '../../engines/shape.ts'
+import type { Login } from '../login.ts'
 import { findLiterals, findUses, type Uses } from './uses.ts'
 
 /** The kinds that the helper restarts. */

@@ -1,13 +1,13 @@
 /** The reads that come before each step of a pass. */
 import type { V1Secret } from '@kubernetes/client-node'
-import { unless } from '../controller/call-error.ts'
-import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from './accounts.ts'
-import { accountNames, fullName, type Login, type Name, secretName } from './login.ts'
-import { CHECKS_NEEDED } from './plan-sessions.ts'
-import { findClaim, findUnrecorded, lastDelivery } from './record.ts'
-import { type MintClaim, readDelivery, recordedPasswords } from './secret.ts'
+import { unless } from '../../controller/call-error.ts'
+import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from '../accounts.ts'
+import { accountNames, fullName, type Login, type Name, secretName } from '../login.ts'
+import { CHECKS_NEEDED } from '../plan/sessions.ts'
+import type { Seen } from '../plan/step.ts'
+import { findClaim, findUnrecorded, lastDelivery } from '../secret/record.ts'
+import { type MintClaim, readDelivery, recordedPasswords } from '../secret/secret.ts'
 import { type LoginServices, type Memory, unwrap, within } from './services.ts'
-import type { Seen } from './step.ts'
 
 /** What the pass has read so far. If it fails, its status is based on this. */
 export interface Known {

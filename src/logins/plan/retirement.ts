@@ -1,14 +1,14 @@
 /** The second half of a rotation: restart the workloads, wait for the old pods to end, and revoke the old passwords. */
-import { toTimestamp } from '../core/text.ts'
-import { holds, type LoginAccount, toPasswordRef } from './accounts.ts'
-import { fullName, type Login, rotationRequest } from './login.ts'
-import { describeOldPods, findOldReaders } from './old-pods.ts'
-import { awaitSessions } from './plan-sessions.ts'
-import { awaitAccounts, awaitReport } from './plan-waits.ts'
-import { isPod, isRestartable } from './readers.ts'
-import { findUnrecorded } from './record.ts'
-import { type Delivery, isUnfinished, readClaim, render } from './secret.ts'
+import { toTimestamp } from '../../core/text.ts'
+import { holds, type LoginAccount, toPasswordRef } from '../accounts.ts'
+import { fullName, type Login, rotationRequest } from '../login.ts'
+import { describeOldPods, findOldReaders } from '../readers/old-pods.ts'
+import { isPod, isRestartable } from '../readers/readers.ts'
+import { findUnrecorded } from '../secret/record.ts'
+import { type Delivery, isUnfinished, readClaim, render } from '../secret/secret.ts'
+import { awaitSessions } from './sessions.ts'
 import { type IntactDelivery, type LoginStep, rest, type Seen } from './step.ts'
+import { awaitAccounts, awaitReport } from './waits.ts'
 
 const OVERLAP_SECONDS = 300
 

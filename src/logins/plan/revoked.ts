@@ -1,7 +1,7 @@
 /** A phase of the planner: an administrator's revoke of the active account lasts until `rotation.request` changes. */
-import { hasLivePassword, holds, type LoginAccount } from './accounts.ts'
-import { fullName, hasNewRequest, type Login } from './login.ts'
-import { type Delivery, readClaim } from './secret.ts'
+import { hasLivePassword, holds, type LoginAccount } from '../accounts.ts'
+import { fullName, hasNewRequest, type Login } from '../login.ts'
+import { type Delivery, readClaim } from '../secret/secret.ts'
 import { type LoginStep, rest, type Seen } from './step.ts'
 
 export function respectRevoke(seen: Seen, last: Delivery): LoginStep | undefined {

@@ -1,27 +1,27 @@
 /**
- * Decides the next step for one Login. It is pure: `pass.ts` reads the cluster, carries the step out, and asks again.
+ * Decides the next step for one Login. It is pure: `pass/pass.ts` reads the cluster, carries the step out, and asks again.
  * A rotation takes these steps, and rests between them whenever it has to wait:
  *
- *   ask for obstacles → note (the claim) → mint → deliver       plan-delivery.ts
- *   restart → revoke → finish                                   plan-retirement.ts
+ *   ask for obstacles → note (the claim) → mint → deliver       delivery.ts
+ *   restart → revoke → finish                                   retirement.ts
  *
  * The claim is an annotation on the Secret. It says which helper is about to mint which account.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
-import { holds, isRefused } from './accounts.ts'
-import { findScheduleProblem, fullName, hasNewRequest, rotationRequest, secretName } from './login.ts'
-import { abandonRotation } from './plan-abandon.ts'
-import { deliverNewPassword } from './plan-delivery.ts'
-import { primeIdleAccount } from './plan-prime.ts'
-import { finishRotation, retireStrayPasswords } from './plan-retirement.ts'
-import { respectRevoke } from './plan-revoked.ts'
-import { refuseUnusableSecret } from './plan-unusable.ts'
-import { awaitAccounts, awaitReport } from './plan-waits.ts'
-import { lastDelivery } from './record.ts'
-import { type Delivery, readClaim, readDelivery, readPair, render } from './secret.ts'
-import { nextRotationTime } from './status.ts'
+import { holds, isRefused } from '../accounts.ts'
+import { findScheduleProblem, fullName, hasNewRequest, rotationRequest, secretName } from '../login.ts'
+import { lastDelivery } from '../secret/record.ts'
+import { type Delivery, readClaim, readDelivery, readPair, render } from '../secret/secret.ts'
+import { nextRotationTime } from '../status.ts'
+import { abandonRotation } from './abandon.ts'
+import { deliverNewPassword } from './delivery.ts'
+import { primeIdleAccount } from './prime.ts'
+import { finishRotation, retireStrayPasswords } from './retirement.ts'
+import { respectRevoke } from './revoked.ts'
 import { type IntactDelivery, type LoginStep, type MintCause, rest, type Seen } from './step.ts'
+import { refuseUnusableSecret } from './unusable.ts'
+import { awaitAccounts, awaitReport } from './waits.ts'
 
 /** The phases run in this order. Each returns a step, or undefined if it has nothing to do. */
 export function plan(seen: Seen): LoginStep {

@@ -2,8 +2,8 @@
  * A phase of the planner: an AccountSet can see who is connected. That shows what pods cannot, such as a copy of the
  * Secret, a saved password, or a client outside the cluster.
  */
-import type { LoginAccount } from './accounts.ts'
-import { fullName } from './login.ts'
+import type { LoginAccount } from '../accounts.ts'
+import { fullName } from '../login.ts'
 import { type LoginStep, rest, type Seen } from './step.ts'
 
 /** The first two checks that the helper sees may have begun before the last old pod ended. */

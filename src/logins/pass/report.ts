@@ -1,7 +1,7 @@
 /** How a pass ends: the status, Events and log lines. */
 import { isDeepStrictEqual } from 'node:util'
-import { describeError, isConflict } from '../controller/call-error.ts'
-import { type News, sendEvent } from '../controller/report.ts'
+import { describeError, isConflict } from '../../controller/call-error.ts'
+import { type News, sendEvent } from '../../controller/report.ts'
 import {
   findCondition,
   fullName,
@@ -10,16 +10,16 @@ import {
   type LoginStatus,
   readyCondition,
   rotationRequest,
-} from './login.ts'
-import type { Known } from './pass-observe.ts'
-import type { Readers } from './pass-readers.ts'
-import { requestBeforeRevoke } from './plan-revoked.ts'
-import { keepDelivering, lastDelivery } from './record.ts'
-import { findEndOfOldPassword, review } from './review.ts'
-import type { Delivery } from './secret.ts'
+} from '../login.ts'
+import { findEndOfOldPassword, review } from '../obstacles/review.ts'
+import { requestBeforeRevoke } from '../plan/revoked.ts'
+import type { Seen } from '../plan/step.ts'
+import { keepDelivering, lastDelivery } from '../secret/record.ts'
+import type { Delivery } from '../secret/secret.ts'
+import { type Finding, nextStatus, REASONS, type State, state } from '../status.ts'
+import type { Known } from './observe.ts'
 import type { LoginServices } from './services.ts'
-import { type Finding, nextStatus, REASONS, type State, state } from './status.ts'
-import type { Seen } from './step.ts'
+import type { Readers } from './workloads.ts'
 
 /** In these states the Secret has a working password, so the pass reviews whether the next rotation would work. */
 const REVIEWED: readonly State['reason'][] = [

@@ -1,9 +1,9 @@
 /** Which account gets the next password: the one whose mint does the least harm. */
-import { decodeData } from '../core/text.ts'
-import { hasLivePassword, holds, isRefused, type LoginAccount, listedAccounts } from './accounts.ts'
-import { fullName, type Name } from './login.ts'
-import { findClaim } from './record.ts'
-import { type Delivery, readDelivery } from './secret.ts'
+import { decodeData } from '../../core/text.ts'
+import { hasLivePassword, holds, isRefused, type LoginAccount, listedAccounts } from '../accounts.ts'
+import { fullName, type Name } from '../login.ts'
+import { findClaim } from '../secret/record.ts'
+import { type Delivery, readDelivery } from '../secret/secret.ts'
 import type { Seen } from './step.ts'
 
 type Preference = (account: LoginAccount) => boolean

@@ -1,12 +1,12 @@
 /** A pass's view of the pods and workloads that read the Secret: it lists them, tries their restarts, and restarts them. */
 
-import { CallError, unless } from '../controller/call-error.ts'
-import { inTurns } from '../core/concurrency.ts'
-import { type Login, secretName } from './login.ts'
-import { type Consumer, isRestartable, kubectlName, restartAnnotation } from './readers.ts'
-import { lastDelivery } from './record.ts'
+import { CallError, unless } from '../../controller/call-error.ts'
+import { inTurns } from '../../core/concurrency.ts'
+import { type Login, secretName } from '../login.ts'
+import type { Seen } from '../plan/step.ts'
+import { type Consumer, isRestartable, kubectlName, restartAnnotation } from '../readers/readers.ts'
+import { lastDelivery } from '../secret/record.ts'
 import type { LoginServices, Memory } from './services.ts'
-import type { Seen } from './step.ts'
 
 /** For the conditions of a Login at rest, a list that another Login has just asked for is recent enough. */
 const RECENT_MS = 3000

@@ -3,13 +3,20 @@
  * `check` and `doctor` ask it too. It is pure, and knows only what the manifests show.
  */
 
-import { addressTemplates } from '../core/server-address.ts'
+import { addressTemplates } from '../../core/server-address.ts'
+import type { LoginSpec } from '../login.ts'
+import {
+  type Consumer,
+  isBatch,
+  isListedController,
+  isPod,
+  isReadyPod,
+  kubectlName,
+} from '../readers/readers.ts'
+import { describeHindrance, findRestartCommand } from '../readers/remedies.ts'
+import { ALL_KEYS, allKeys, keysAtStart } from '../readers/uses.ts'
 import { adviseOnUsername, findUsernameVariable } from './fixed-username.ts'
-import type { LoginSpec } from './login.ts'
-import { type Consumer, isBatch, isListedController, isPod, isReadyPod, kubectlName } from './readers.ts'
-import { describeHindrance, findRestartCommand } from './remedies.ts'
 import type { TrackRecord } from './track-record.ts'
-import { ALL_KEYS, allKeys, keysAtStart } from './uses.ts'
 
 export const OBSTACLE_REASONS = [
   'FixedUsername',

@@ -1,7 +1,7 @@
 /** The planner's waits for accounts and for the engine. Each returns undefined when there is nothing to wait for. */
-import { findAccountProblem, type LoginAccount, listedAccounts } from './accounts.ts'
-import { fullName } from './login.ts'
-import type { Delivery } from './secret.ts'
+import { findAccountProblem, type LoginAccount, listedAccounts } from '../accounts.ts'
+import { fullName } from '../login.ts'
+import type { Delivery } from '../secret/secret.ts'
 import { type LoginStep, rest, type Seen } from './step.ts'
 
 const SETTLE_SECONDS = 10

@@ -3,17 +3,17 @@
  * the status.
  */
 
-import { CallError } from '../controller/call-error.ts'
-import type { Login } from './login.ts'
-import { carryOut, SecretRefused } from './pass-act.ts'
-import { type Known, observe } from './pass-observe.ts'
-import { createReaders, type Readers } from './pass-readers.ts'
-import { report, reportFailure, reportRest } from './pass-report.ts'
-import { plan } from './plan.ts'
-import { readDelivery } from './secret.ts'
+import { CallError } from '../../controller/call-error.ts'
+import type { Login } from '../login.ts'
+import { plan } from '../plan/plan.ts'
+import type { LoginStep, Seen } from '../plan/step.ts'
+import { readDelivery } from '../secret/secret.ts'
+import type { State } from '../status.ts'
+import { carryOut, SecretRefused } from './act.ts'
+import { type Known, observe } from './observe.ts'
+import { report, reportFailure, reportRest } from './report.ts'
 import type { LoginServices, Memory } from './services.ts'
-import type { State } from './status.ts'
-import type { LoginStep, Seen } from './step.ts'
+import { createReaders, type Readers } from './workloads.ts'
 
 export type { LoginServices, Memory }
 

@@ -1,6 +1,6 @@
 /** The placeholders in a Login's `spec.secret.data`. */
-import { parseServerAddress } from '../core/server-address.ts'
-import { percentEncode } from '../core/template.ts'
+import { parseServerAddress } from '../../core/server-address.ts'
+import { percentEncode } from '../../core/template.ts'
 import type { Pair } from './secret.ts'
 
 const PLACEHOLDER = /\{(username|password|host|port|dbname)\}/g

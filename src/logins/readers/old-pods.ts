@@ -1,9 +1,9 @@
 /** Which readers may still hold an old password, and what the status says about them. */
 import type { V1Secret } from '@kubernetes/client-node'
-import type { Login } from './login.ts'
+import type { Login } from '../login.ts'
+import type { Delivery } from '../secret/secret.ts'
 import { type Consumer, isBatch, isPod, kubectlName, restartAnnotation } from './readers.ts'
 import { describeHindrance, findRestartCommand, kubectlIn } from './remedies.ts'
-import type { Delivery } from './secret.ts'
 
 /** Only writes of a new password use this field manager, so its entry says when the last one was. */
 export const PASSWORD_MANAGER = 'mintonce-deliver'

@@ -1,10 +1,10 @@
 /** What the planner is given, and what it returns. */
 import type { V1Secret } from '@kubernetes/client-node'
-import type { Accounts, LoginAccount } from './accounts.ts'
-import type { Login } from './login.ts'
-import type { Consumer } from './readers.ts'
-import type { Delivery, Pair, PasswordRef } from './secret.ts'
-import { type State, state } from './status.ts'
+import type { Accounts, LoginAccount } from '../accounts.ts'
+import type { Login } from '../login.ts'
+import type { Consumer } from '../readers/readers.ts'
+import type { Delivery, Pair, PasswordRef } from '../secret/secret.ts'
+import { type State, state } from '../status.ts'
 
 /** What a pass has read from the cluster, and what its process remembers. */
 export interface Seen {

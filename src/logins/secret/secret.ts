@@ -1,13 +1,13 @@
 /** The login Secret: what the application reads, and the record from which the next pass continues. */
 import { hash } from 'node:crypto'
 import type { V1Secret } from '@kubernetes/client-node'
-import { CA_KEY, type ClientTls, toClientTls } from '../core/client-tls.ts'
-import { parseJson } from '../core/json.ts'
-import { addressTemplates } from '../core/server-address.ts'
-import { decodeData, encodeData, parseTimestamp } from '../core/text.ts'
-import { read } from '../engines/shape.ts'
-import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
-import { GROUP, type Login, type Name, secretName } from './login.ts'
+import { CA_KEY, type ClientTls, toClientTls } from '../../core/client-tls.ts'
+import { parseJson } from '../../core/json.ts'
+import { addressTemplates } from '../../core/server-address.ts'
+import { decodeData, encodeData, parseTimestamp } from '../../core/text.ts'
+import { read } from '../../engines/shape.ts'
+import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
+import { GROUP, type Login, type Name, secretName } from '../login.ts'
 import { fill } from './placeholders.ts'
 
 /** Names the Login that may write the Secret. */

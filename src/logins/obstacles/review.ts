@@ -1,12 +1,12 @@
 /** The conditions Rotatable and Degraded: what the readers say about the next rotation, and about the last one. */
-import { listedAccounts } from './accounts.ts'
-import { accountNames, findCondition, fullName, secretName } from './login.ts'
+import { listedAccounts } from '../accounts.ts'
+import { accountNames, findCondition, fullName, secretName } from '../login.ts'
+import type { Seen } from '../plan/step.ts'
+import { type Consumer, isBatch, isPod } from '../readers/readers.ts'
+import { kubectlIn } from '../readers/remedies.ts'
+import { type Delivery, findStaleKeys, isUnfinished } from '../secret/secret.ts'
+import type { Finding } from '../status.ts'
 import { findObstacles, type Obstacle } from './obstacles.ts'
-import { type Consumer, isBatch, isPod } from './readers.ts'
-import { kubectlIn } from './remedies.ts'
-import { type Delivery, findStaleKeys, isUnfinished } from './secret.ts'
-import type { Finding } from './status.ts'
-import type { Seen } from './step.ts'
 import { findTrackRecord } from './track-record.ts'
 
 export function findLoginObstacles(seen: Seen, readers: readonly Consumer[]): readonly Obstacle[] {

@@ -1,7 +1,7 @@
 /** A phase of the planner: it stops before any mint if the helper must not write the Secret, or cannot. */
 import type { V1Secret } from '@kubernetes/client-node'
-import { type Login, secretName } from './login.ts'
-import { LOGIN_LABEL, readDelivery } from './secret.ts'
+import { type Login, secretName } from '../login.ts'
+import { LOGIN_LABEL, readDelivery } from '../secret/secret.ts'
 import { type LoginStep, rest, type Seen } from './step.ts'
 
 const RENAME = 'choose another spec.secret.name'

@@ -2,9 +2,9 @@
  * Some engines cannot work with an account that has never had a value: a server does not start without its file, and
  * RabbitMQ's operator retries the user's permissions ever more slowly. The idle account gets a value that nobody knows.
  */
-import { type LoginAccount, listedAccounts } from './accounts.ts'
-import { fullName, type Name } from './login.ts'
-import { overlapEnd } from './plan-retirement.ts'
+import { type LoginAccount, listedAccounts } from '../accounts.ts'
+import { fullName, type Name } from '../login.ts'
+import { overlapEnd } from './retirement.ts'
 import type { IntactDelivery, LoginStep, Seen } from './step.ts'
 
 function findUnissued({ login, accounts }: Seen, except: Name | undefined): readonly LoginAccount[] {

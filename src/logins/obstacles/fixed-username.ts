@@ -1,7 +1,8 @@
 /** A workload that does not take its user name from the Secret: where it has that name, and what its owner can do. */
+
+import type { Consumer } from '../readers/readers.ts'
+import { allKeys } from '../readers/uses.ts'
 import type { Situation } from './obstacles.ts'
-import type { Consumer } from './readers.ts'
-import { allKeys } from './uses.ts'
 
 /** Such as DB_USER, PGUSER or WORDPRESS_DATABASE_USER, but not ADMIN_USER. */
 const DATABASE_USER_VARIABLE = /(DB|DATABASE|SQL|PG|POSTGRES).*USER/i

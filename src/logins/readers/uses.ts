@@ -1,6 +1,6 @@
 /** Which keys of which Secrets a pod takes. */
-import { read, type Shaped } from '../engines/shape.ts'
-import { POD } from '../engines/workloads.ts'
+import { read, type Shaped } from '../../engines/shape.ts'
+import { POD } from '../../engines/workloads.ts'
 
 /** Stands for every key, as with `envFrom`. No key can have this name. */
 export const ALL_KEYS = '*'

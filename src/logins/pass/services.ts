@@ -1,11 +1,11 @@
 /** What a pass works with. */
-import type { Answer, Client } from '../client/client.ts'
-import { CallError } from '../controller/call-error.ts'
-import type { Deps } from '../core/deps.ts'
-import { timeLimit } from '../core/time-limit.ts'
-import type { Accounts, ConsentProof } from './accounts.ts'
-import type { Cluster } from './cluster.ts'
-import type { MintCause, Seen } from './step.ts'
+import type { Answer, Client } from '../../client/client.ts'
+import { CallError } from '../../controller/call-error.ts'
+import type { Deps } from '../../core/deps.ts'
+import { timeLimit } from '../../core/time-limit.ts'
+import type { Accounts, ConsentProof } from '../accounts.ts'
+import type { Cluster } from '../cluster.ts'
+import type { MintCause, Seen } from '../plan/step.ts'
 
 export interface LoginServices extends Pick<Deps, 'now' | 'log'> {
   readonly cluster: Cluster

@@ -3,9 +3,9 @@
  * large objects at a time, and only one for each namespace. Ordinary passes never wait here.
  */
 
-import { createGate, createTurns } from '../controller/gate.ts'
-import type { Cluster } from './cluster.ts'
-import type { Name } from './login.ts'
+import { createGate, createTurns } from '../../controller/gate.ts'
+import type { Cluster } from '../cluster.ts'
+import type { Name } from '../login.ts'
 
 const LARGE_PASSES = 2
 const LARGE_OBJECT_BYTES = 64 * 1024

@@ -1,17 +1,24 @@
 /** The first half of a rotation: ask for obstacles, claim the Secret, mint the idle account, wait for the engine, and write the password. */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
-import { decodeData, toTimestamp } from '../core/text.ts'
-import { hasLivePassword, holds, isRefused, type LoginAccount, toPasswordRef } from './accounts.ts'
+import { decodeData, toTimestamp } from '../../core/text.ts'
+import { hasLivePassword, holds, isRefused, type LoginAccount, toPasswordRef } from '../accounts.ts'
+import { fullName, rotationRequest, secretName } from '../login.ts'
+import type { Obstacle } from '../obstacles/obstacles.ts'
+import { describeBlock, findLoginObstacles } from '../obstacles/review.ts'
+import { findClaim, findUnrecorded, isBeforeFirstSecret } from '../secret/record.ts'
+import {
+  type Delivery,
+  type Pair,
+  readClaim,
+  recordedPasswords,
+  render,
+  withClaim,
+} from '../secret/secret.ts'
 import { chooseIdle, chooseSameAccount } from './choose-account.ts'
-import { fullName, rotationRequest, secretName } from './login.ts'
-import type { Obstacle } from './obstacles.ts'
-import { primeFile } from './plan-prime.ts'
-import { awaitAccounts, awaitEngine, awaitUsers } from './plan-waits.ts'
-import { findClaim, findUnrecorded, isBeforeFirstSecret } from './record.ts'
-import { describeBlock, findLoginObstacles } from './review.ts'
-import { type Delivery, type Pair, readClaim, recordedPasswords, render, withClaim } from './secret.ts'
+import { primeFile } from './prime.ts'
 import { isRotation, type LoginStep, type MintCause, rest, type Seen } from './step.ts'
+import { awaitAccounts, awaitEngine, awaitUsers } from './waits.ts'
 
 /** Another helper gets this long for its next step, before this one takes over. */
 const GRACE_MS = 3000

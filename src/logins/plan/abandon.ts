@@ -1,9 +1,9 @@
 /** A phase of the planner: removing the new account from the spec gives up an unfinished rotation. */
-import { toTimestamp } from '../core/text.ts'
-import { isListed } from './accounts.ts'
-import { rotationRequest } from './login.ts'
-import { deliverNewPassword } from './plan-delivery.ts'
-import { isUnfinished, MAX_RETIRING, readClaim, render, withClaim } from './secret.ts'
+import { toTimestamp } from '../../core/text.ts'
+import { isListed } from '../accounts.ts'
+import { rotationRequest } from '../login.ts'
+import { isUnfinished, MAX_RETIRING, readClaim, render, withClaim } from '../secret/secret.ts'
+import { deliverNewPassword } from './delivery.ts'
 import type { IntactDelivery, LoginStep, Seen } from './step.ts'
 
 export const abandonRotation = (seen: Seen, intact: IntactDelivery): LoginStep | undefined =>

@@ -1,16 +1,16 @@
 /** Carries out one step of the planner. */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
-import { CallError } from '../controller/call-error.ts'
-import { type LoginAccount, toPasswordRef } from './accounts.ts'
-import { fullName, type LoginStatus, secretName } from './login.ts'
-import type { Known } from './pass-observe.ts'
-import type { Readers } from './pass-readers.ts'
-import { announce } from './pass-report.ts'
-import { isBeforeFirstSecret, keepDelivering, lastDelivery } from './record.ts'
+import { CallError } from '../../controller/call-error.ts'
+import { type LoginAccount, toPasswordRef } from '../accounts.ts'
+import { fullName, type LoginStatus, secretName } from '../login.ts'
+import { isRotation, type LoginStep, type MintCause, type Seen } from '../plan/step.ts'
+import { isBeforeFirstSecret, keepDelivering, lastDelivery } from '../secret/record.ts'
+import { type State, state } from '../status.ts'
+import type { Known } from './observe.ts'
+import { announce } from './report.ts'
 import { type LoginServices, type Memory, unwrap, within } from './services.ts'
-import { type State, state } from './status.ts'
-import { isRotation, type LoginStep, type MintCause, type Seen } from './step.ts'
+import type { Readers } from './workloads.ts'
 
 interface Context {
   readonly services: LoginServices
