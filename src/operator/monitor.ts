@@ -25,6 +25,12 @@ export function createMonitor({ sets, isReady }: Source): Hono {
     labelNames: ['namespace', 'accountset', 'state'],
     registers,
   })
+  const people = new Gauge({
+    name: 'mintonce_accountset_unapplied_people',
+    help: "A team's people whose mint or revoke is Pending or Failed, up to 20. They do not affect readiness.",
+    labelNames: ['namespace', 'accountset', 'team'],
+    registers,
+  })
   const watching = new Gauge({
     name: 'mintonce_accountset_operator_ready',
     help: '1 while the operator can watch AccountSets and their Secrets, and 0 otherwise.',
@@ -37,10 +43,12 @@ export function createMonitor({ sets, isReady }: Source): Hono {
     ready.set({ ...labels, reason: condition?.reason ?? 'NotStarted' }, Number(condition?.status === 'True'))
     for (const state of ['Applied', 'Pending', 'Failed'] as const)
       users.set({ ...labels, state }, status?.users?.filter((user) => user.state === state).length ?? 0)
+    for (const { name, unapplied = [] } of status?.teams ?? [])
+      people.set({ ...labels, team: name }, unapplied.length)
   }
 
   function measure(): void {
-    for (const gauge of [ready, users]) gauge.reset()
+    for (const gauge of [ready, users, people]) gauge.reset()
     for (const set of sets()) measureSet(set)
     watching.set(Number(isReady()))
   }

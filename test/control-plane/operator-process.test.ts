@@ -172,6 +172,47 @@ test("with clientTLS, a mint's response has the CA, and follows its Secret", asy
   await reaches('Applied')
 })
 
+test("the operator's rights are enough for a team: its Secret, a person's login, and its removal", async () => {
+  const address = { namespace: 'db', name: 'orders.analysts' }
+  const setTeams = async (teams: readonly object[]) => {
+    await place.admin.change(orders(), ({ spec }) => Object.assign(spec, { teams }))
+    await reaches('Applied')
+  }
+  const listTeamSecrets = async () =>
+    (await place.admin.get(`${SECRETS}?labelSelector=credentials.cozystack.io/team`)).items
+  await setTeams([{ name: 'analysts', role: 'app', maxTTL: '1h' }])
+  await setTeams([{ name: 'analysts', role: 'app', maxTTL: '2h' }])
+  expect(await listTeamSecrets()).toMatchObject([
+    { metadata: { annotations: { 'credentials.cozystack.io/max-ttl': '2h' } } },
+  ])
+
+  const answer: Anything = await place.mintonce.mint(address)
+  expect(answer).toMatchObject({ ok: true })
+  const { username, password } = answer.value.status
+  secrets.push(
+    password,
+    ...(await listTeamSecrets()).map(({ data }: Anything) => decode(data.password ?? '')),
+  )
+  const readApplied = async () => Object(await place.mintonce.get(address)).value.status.conditions[0]
+  await expect.poll(readApplied, SOON).toMatchObject({ status: 'True' })
+  await postgres.connect(username, password)
+
+  // The API server must store each field of the status, or every pass would write it again.
+  const before = await place.countWrites()
+  for (let round = 0; round < 2; round += 1) {
+    await postgres.asAdmin(`ALTER ROLE ${username} NOLOGIN`)
+    await expect.poll(() => isLocked(username), SOON).toBe(false)
+  }
+  expect(await place.countWrites()).toBe(before)
+
+  await setTeams([])
+  expect([await listTeamSecrets(), await isLocked(username), await hasSession(username)]).toEqual([
+    [],
+    true,
+    false,
+  ])
+})
+
 test('the probes answer, and the manual lists the metrics', async () => {
   expect([(await ask('/livez')).status, (await ask('/readyz')).status]).toEqual([200, 200])
   const metrics = await (await ask('/metrics')).text()
@@ -212,7 +253,7 @@ test.each(sized({ usual: [MARIADB], full: [MARIADB, MYSQL] }))(
 test('no password or verifier is in the log, the Events or the status', async () => {
   const events = await place.admin.get('/apis/events.k8s.io/v1/namespaces/db/events')
   expect(events.items.map(({ reason }: Anything) => reason)).toEqual(
-    expect.arrayContaining(['Applied', 'AccountRemoved', 'LoginRefused']),
+    expect.arrayContaining(['Applied', 'AccountRemoved', 'TeamRemoved', 'LoginRefused']),
   )
   const shown = [
     JSON.stringify([events, await place.admin.get(orders())]),

@@ -320,3 +320,76 @@ describe('beside the operator of d0388ec', () => {
     })
   })
 })
+
+describe('a rollback to d0388ec with a team', () => {
+  const TEAM = 'people.analysts'
+  const people = new Map<Site, Awaited<ReturnType<typeof mintOwn>>>()
+
+  const teamsOn = ({ engine }: Site) => [
+    {
+      name: 'analysts',
+      maxTTL: '1h',
+      ...(engine === 'postgresql' ? { role: 'app' } : { privileges: ['SELECT'] }),
+    },
+  ]
+  async function listTeamSecrets({ engine }: Site): Promise<readonly Anything[]> {
+    const path = `/api/v1/namespaces/${engine}/secrets?labelSelector=credentials.cozystack.io/team`
+    return (await cluster.admin.get(path)).items
+  }
+  async function mintOwn(site: Site) {
+    await expect.poll(() => listTeamSecrets(site), SOON).toHaveLength(1)
+    const password = await issue(site, 'mint', TEAM)
+    const username: string = (await cluster.admin.get(credentialPath(site, TEAM))).spec.user
+    return { username, password, session: await site.server.connect(username, password) }
+  }
+
+  test("the released function cannot mint the team's Secret", async () => {
+    await released.stop('SIGTERM')
+    today = await startOperator('today')
+    await onEachSite(async (site) => {
+      const { apiVersion, kind, spec } = await readSet(site, 'behind')
+      await cluster.admin.create(setsIn(site.engine), {
+        ...{ apiVersion, kind, metadata: { name: 'people' } },
+        spec: { server: spec.server, accounts: [], teams: teamsOn(site) },
+      })
+      people.set(site, await mintOwn(site))
+    })
+    await today.stop('SIGTERM')
+
+    await cluster.install('d0388ec')
+    await onEachSite(async (site) => {
+      const before = await listTeamSecrets(site)
+      await expect(cluster.admin.create(`${credentialPath(site, TEAM)}/mint`, {})).rejects.toThrow('format')
+      expect(await listTeamSecrets(site)).toEqual(before)
+    })
+  })
+
+  test('the released operator locks the people, ends their sessions, and deletes all Secrets of the team', async () => {
+    released = await startOperator('d0388ec')
+    await onEachSite(async (site) => {
+      const { username = '', password = '', session } = people.get(site) ?? {}
+      await expect.poll(() => listTeamSecrets(site), SOON).toEqual([])
+      expect([await site.server.admits(username, password), await isAlive(session)]).toEqual([false, false])
+      const readStatus = async () => (await readSet(site, 'people')).status
+      await expect.poll(readStatus, SOON).toMatchObject({ users: [], conditions: [{ status: 'True' }] })
+    })
+  })
+
+  test('after the next upgrade, a person gets the same user again', async () => {
+    await released.stop('SIGTERM')
+    await cluster.install('today')
+    today = await startOperator('today')
+    await onEachSite(async (site) => {
+      const path = `${setsIn(site.engine)}/people`
+      // The API server drops the field until it serves the new CRD.
+      async function restoreTeams() {
+        await cluster.admin.change(path, ({ spec }) => Object.assign(spec, { teams: teamsOn(site) }))
+        return (await cluster.admin.get(path)).spec.teams
+      }
+      await expect.poll(restoreTeams, SOON).toBeDefined()
+      const { username } = await mintOwn(site)
+      expect(username).toBe(people.get(site)?.username)
+      expect((await site.server.readNote(username)).identity).toMatchObject({ team: 'analysts' })
+    })
+  })
+})

@@ -6,7 +6,7 @@ import type { AccountSecret } from '../account-secret.ts'
 import type { AccountSet, TeamStatus } from '../account-set.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Server } from '../connection.ts'
-import type { Database, UserResult, WantedUser } from '../database.ts'
+import type { Database, Identity, UserResult, WantedUser } from '../database.ts'
 import { announce } from '../pass-report.ts'
 import type { OperatorServices } from '../services.ts'
 import type { Problem } from '../status.ts'
@@ -137,13 +137,14 @@ async function findLost(
 ): Promise<readonly Person[] | undefined> {
   const open = await database.findOpenPeople(ownerOf(set))
   if (!open) return undefined
-  const known = new Set(roster.all().map(({ user }) => user?.username))
+  // Two people's user names can collide, so only the identity tells whose Secret exists.
+  const keyOf = ({ team, person }: Identity) => `${team} ${person}`
+  const known = new Set(roster.all().map(({ user }) => user && keyOf(user.identity)))
   const lost: Person[] = []
-  for (const user of open.filter(({ username }) => !known.has(username))) {
+  for (const user of open.filter(({ identity }) => !known.has(keyOf(identity)))) {
     const person = personOfUser(set, user)
     // Another operator may have applied a first mint that this one has not seen yet.
-    const isLost = !roster.hasUser(person.credential) && !(await rereadPerson(cluster, set, person))
-    if (isLost) lost.push(person)
+    if (!(await rereadPerson(cluster, set, person))) lost.push(person)
   }
   return lost
 }

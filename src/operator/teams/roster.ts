@@ -28,7 +28,10 @@ export interface Member extends Person {
 export type Roster = ReturnType<typeof createRoster>
 
 export function createRoster(resyncMs: number) {
+  /** The people who have a Secret, by Credential. */
   let members = new Map<string, Member>()
+  /** Those whose Secret is gone, by user name. Another Secret may have taken its name. */
+  const lost = new Map<string, Member>()
   let seen: AccountSet['metadata'] | undefined
   const round = { number: 0, endsAt: 0 }
   /** When to ask the database for users that have lost their Secret. Undefined if that is done for this round. */
@@ -36,10 +39,10 @@ export function createRoster(resyncMs: number) {
   let givesWaySince: number | undefined
 
   function followSet({ metadata }: AccountSet, now: number): void {
-    if (seen?.uid !== metadata.uid) members.clear()
+    if (seen?.uid !== metadata.uid) for (const people of [members, lost]) people.clear()
     const isSameSpec = seen?.uid === metadata.uid && seen.generation === metadata.generation
     seen = metadata
-    if (!isSameSpec) for (const member of members.values()) member.round = undefined
+    if (!isSameSpec) for (const member of all()) member.round = undefined
     const isRoundOver = now >= round.endsAt && all().every((member) => member.round !== round.number - 1)
     if (isSameSpec && !isRoundOver) return
     round.number += 1
@@ -61,14 +64,15 @@ export function createRoster(resyncMs: number) {
         members.set(secret.credential, member)
       }
     }
-    for (const [credential, known] of before) {
-      if (!known.user || members.get(credential)?.user) continue
-      if (known.secret) searchAt = now
-      else members.set(credential, known)
-    }
+    for (const known of before.values()) if (known.user && !hasSecret(known)) searchAt = now
+    for (const [username, person] of lost) if (hasSecret(person)) lost.delete(username)
   }
 
-  const all = (): readonly Member[] => [...members.values()]
+  /** Whether the Secret with this person's name is still theirs. */
+  const hasSecret = ({ credential, user }: Person): boolean =>
+    members.get(credential)?.user?.identity.person === user?.identity.person
+
+  const all = (): readonly Member[] => [...members.values(), ...lost.values()]
 
   /** Somebody may be waiting for these. Revokes come first, and then the newest. */
   function findAwaited(): readonly Member[] {
@@ -108,7 +112,7 @@ export function createRoster(resyncMs: number) {
   /** How long until a pass has something to do. */
   function nextDelay(now: number): number {
     let next = Math.min(round.endsAt, searchAt ?? round.endsAt)
-    for (const member of members.values())
+    for (const member of all())
       next = Math.min(next, member.round === round.number ? (member.retry?.at ?? next) : now)
     if (next > now) givesWaySince = undefined
     return Math.max(next - now, PAUSE_MS)
@@ -122,23 +126,30 @@ export function createRoster(resyncMs: number) {
     findDue,
     record,
     nextDelay,
-    hasUser: (credential: string): boolean => members.get(credential)?.user !== undefined,
-    forget: ({ credential }: Member): void => void members.delete(credential),
+    forget({ credential, secret, user }: Member): void {
+      if (secret) members.delete(credential)
+      else lost.delete(user?.username ?? '')
+    },
     isSearchDue: (now: number): boolean => searchAt !== undefined && searchAt <= now,
     hasSearched: (): boolean => searchAt === undefined,
-    /** `lost` is undefined if the search has failed. */
-    endSearch(lost: readonly Person[] | undefined, now: number): void {
-      searchAt = lost ? undefined : now + RETRY_MS.longest
-      for (const person of lost ?? []) members.set(person.credential, { ...person })
+    /** `found` is undefined if the search has failed. */
+    endSearch(found: readonly Person[] | undefined, now: number): void {
+      searchAt = found ? undefined : now + RETRY_MS.longest
+      for (const person of found ?? []) lost.set(person.user?.username ?? '', { ...person })
     },
   }
 }
+
+const REPORTED: Finding = { state: 'Applied' }
+
+/** Only the status says that this person is applied, so their warnings are not known yet. */
+export const isOnlyReported = ({ finding }: Member): boolean => finding === REPORTED
 
 /** What another process has found. Without it, a restart would make every person urgent. */
 function reportsIn({ status }: AccountSet): (version: string) => Pick<Member, 'finding'> {
   let applied: ReadonlySet<string> | undefined
   return (version) => {
     applied ??= new Set(status?.teams?.flatMap(({ appliedVersions = '' }) => appliedVersions.split(' ')))
-    return applied.has(version) ? { finding: { state: 'Applied' } } : {}
+    return applied.has(version) ? { finding: REPORTED } : {}
   }
 }

@@ -4,7 +4,7 @@ import { teamCredential } from '../../credentials/team/names.ts'
 import type { AccountSet, TeamStatus } from '../account-set.ts'
 import type { UserResult } from '../database.ts'
 import type { Problem } from '../status.ts'
-import type { Member } from './roster.ts'
+import { isOnlyReported, type Member } from './roster.ts'
 import type { ListedTeam } from './team-secret.ts'
 
 const MAX_UNAPPLIED = 20
@@ -25,7 +25,8 @@ export function statusOfListed(
     warnings = [],
     keepsSessions,
   } = 'reason' in found ? withoutServer(set, team, found) : found
-  const allWarnings = [...new Set([...warnings, ...warnOfPeople(members)])]
+  const ofPeople = members.some(isOnlyReported) ? findLastWarningOfPeople(set, team) : warnOfPeople(members)
+  const allWarnings = [...new Set([...warnings, ...ofPeople])]
   const applied = members.filter(({ finding }) => finding?.state === 'Applied')
   return {
     name: spec.name,
@@ -87,6 +88,15 @@ function describePeople(members: readonly Member[]): Pick<TeamStatus, 'people' |
   )
   const unapplied = failedFirst.slice(0, MAX_UNAPPLIED).map((row) => ({ ...row, message: tidy(row.message) }))
   return { people: members.filter(({ secret }) => secret).length, ...(unapplied.length > 0 && { unapplied }) }
+}
+
+/** It stays until this process has checked everybody. Otherwise each restart would announce it again. */
+function findLastWarningOfPeople(
+  { status }: AccountSet,
+  { spec, credential }: ListedTeam,
+): readonly string[] {
+  const { warnings = [] } = status?.teams?.find(({ name }) => name === spec.name) ?? {}
+  return warnings.filter((warning) => warning.startsWith(`${credential}.`))
 }
 
 /** One warning stands for all that concern single people. */

@@ -173,7 +173,7 @@ async function resultOf(database: Database, owner: string, user: WantedUser): Pr
   return answer.results[0] as UserResult
 }
 
-async function admits(
+export async function admits(
   server: DatabaseServer,
   ...login: Parameters<DatabaseServer['connect']>
 ): Promise<boolean> {

@@ -13,6 +13,7 @@ import { testMysql } from './mysql.ts'
 import { testPostgresql } from './postgresql.ts'
 import { testRevokes } from './revokes.ts'
 import { testStoredCode } from './stored-code.ts'
+import { testTeams } from './teams.ts'
 import { testUsers } from './users.ts'
 import { testWarnings } from './warnings.ts'
 
@@ -38,5 +39,6 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
     else testMysql(kit)
     if (engine !== 'postgresql') testDualPassword(kit)
     testAccess(kit, isImitation)
+    testTeams(kit, isImitation)
   },
 )

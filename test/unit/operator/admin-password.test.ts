@@ -5,10 +5,10 @@ import type { Endpoint } from '../../../src/operator/database.ts'
 import { openDatabase } from '../../../src/operator/open-database.ts'
 import { pick, seeded } from '../../support/fuzz/http.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
+import { createWorld, secretWith, type World } from '../../support/in-memory/operator-world.ts'
 import { type SyncCluster, syncCluster } from '../../support/in-memory/sync-cluster.ts'
 import type { Anything } from '../../support/kube.ts'
 import { sized } from '../../support/soak.ts'
-import { createWorld, secretWith, type World } from './world.ts'
 
 const SEED = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
 const RUNS = sized({ usual: 150, full: 3000 })

@@ -6,8 +6,8 @@ import {
   SUPERUSERS,
   USUAL_KEYS,
 } from '../../../src/operator/admin-secret.ts'
+import { secretWith } from '../../support/in-memory/operator-world.ts'
 import { readText } from '../../support/pages/page.ts'
-import { secretWith } from './world.ts'
 
 type Values = Readonly<Record<string, string>>
 

@@ -1,8 +1,14 @@
 /** `spec.server.clientTLS` reaches the account Secrets, and from there the Credentials. */
 import { expect, test } from 'vitest'
 import { readCredential } from '../../../src/credentials/view/view.ts'
+import {
+  createWorld,
+  JANE,
+  RESYNC_MS,
+  secretWith,
+  type World,
+} from '../../support/in-memory/operator-world.ts'
 import { AUTHORITIES } from '../../support/samples/authorities.ts'
-import { createWorld, JANE, RESYNC_MS, secretWith, type World } from './world.ts'
 
 const { first, second } = AUTHORITIES
 const KEY = '-----BEGIN PRIVATE KEY-----\nMIIEvQIBADANBg==\n-----END PRIVATE KEY-----\n'

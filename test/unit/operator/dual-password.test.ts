@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest'
 import { CallError } from '../../../src/controller/call-error.ts'
 import type { DualAccount } from '../../../src/operator/database.ts'
+import { readyWorld, type World } from '../../support/in-memory/operator-world.ts'
 import { decode } from '../../support/kube.ts'
-import { readyWorld, type World } from './world.ts'
 
 const BLOG = { name: 'blog', username: 'wordpress', deliverTo: 'shop/blog', dualPassword: true }
 const SINGLE = { name: 'web', username: 'wordpress', deliverTo: 'shop/blog', users: 1 } as const

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { EndpointError } from '../../../src/operator/admin-secret.ts'
 import { readEndpoint, toAddress } from '../../../src/operator/endpoint.ts'
+import { secretWith } from '../../support/in-memory/operator-world.ts'
 import type { Anything } from '../../support/kube.ts'
-import { secretWith } from './world.ts'
 
 type Values = Readonly<Record<string, string>>
 

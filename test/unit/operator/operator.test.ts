@@ -3,8 +3,9 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import type { Cluster } from '../../../src/operator/cluster.ts'
 import { createMonitor } from '../../../src/operator/monitor.ts'
 import { startOperator } from '../../../src/operator/operator.ts'
+import { createWorld, JANE, RESYNC_MS, WEB, type World } from '../../support/in-memory/operator-world.ts'
 import type { Anything } from '../../support/kube.ts'
-import { createWorld, JANE, RESYNC_MS, WEB, type World } from './world.ts'
+import { createTeamPlace } from './team-place.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] }))
 afterEach(() => void vi.useRealTimers())
@@ -156,4 +157,21 @@ test('without its watch on Secrets it is not ready, and a revoke arrives with th
     'mintonce_accountset_ready{namespace="db",accountset="orders",reason="Applied"} 1',
   )
   expect(metrics).toContain('mintonce_accountset_users{namespace="db",accountset="orders",state="Applied"} 1')
+})
+
+test("a team's people need no resync for a mint or a change of rights, and their drift ends with the next one", async () => {
+  const world = createTeamPlace()
+  await start(world)
+  const people = world.crowd(150)
+  const countWith = (role: string) =>
+    people.filter((person) => person.canLogIn() && JSON.stringify(person.user()?.rights).includes(role))
+      .length
+  await wait(2000)
+  expect(countWith('readers')).toBe(150)
+  world.setTeam({ memberOf: ['writers'] })
+  await wait(2000)
+  expect([countWith('readers'), countWith('writers')]).toEqual([0, 150])
+  world.db.users.clear()
+  await wait(RESYNC_MS)
+  expect(countWith('writers')).toBe(150)
 })

@@ -2,8 +2,16 @@ import { describe, expect, test } from 'vitest'
 import { CallError } from '../../../src/controller/call-error.ts'
 import { encodeData } from '../../../src/core/text.ts'
 import { readDeclaration } from '../../../src/credentials/find/declared-by-secret.ts'
+import {
+  createWorld,
+  JANE,
+  RESYNC_MS,
+  readyWorld,
+  secretWith,
+  WEB,
+  type World,
+} from '../../support/in-memory/operator-world.ts'
 import type { Anything } from '../../support/kube.ts'
-import { createWorld, JANE, RESYNC_MS, readyWorld, secretWith, WEB, type World } from './world.ts'
 
 const PREFIX = 'credentials.cozystack.io'
 const DOWN = { reason: 'Unreachable', message: 'cannot connect' } as const

@@ -1,9 +1,16 @@
 /** A database server in memory, behind the operator's interface for connections. */
-import type { Connection, FoundUser } from '../../../src/operator/servers/connection.ts'
+import { isDeepStrictEqual } from 'node:util'
+import type { Change, Connection, FoundUser } from '../../../src/operator/servers/connection.ts'
 import { writeNote } from '../../../src/operator/servers/note.ts'
 
 export const OWNER = 'db/orders'
 let servers = 0
+
+function rightsAfter(step: Change, { rights }: FoundUser): FoundUser['rights'] {
+  if (step.do === 'grant') return [...rights, ...step.rights]
+  if (step.do !== 'takeAway') return rights
+  return rights.filter((right) => !step.rights.some((taken) => isDeepStrictEqual(taken, right)))
+}
 
 /** `live` names the users that have the password `p1`. Each of them has one session. */
 export function serverInMemory(live: readonly string[] = []) {
@@ -28,7 +35,12 @@ export function serverInMemory(live: readonly string[] = []) {
     server.writes.push(`${step.do} ${username}`)
     const before = users.get(username) ?? { isLocked: true, actsAs: [], rights: [] }
     const isLocked = step.do === 'lock' || (before.isLocked && step.do !== 'setPassword')
-    users.set(username, { ...before, isLocked, ...('note' in step && { note: step.note }) })
+    users.set(username, {
+      ...before,
+      isLocked,
+      rights: rightsAfter(step, before),
+      ...('note' in step && { note: step.note }),
+    })
   }
 
   function connect(): Connection {

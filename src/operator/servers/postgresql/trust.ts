@@ -1,4 +1,5 @@
 /** Finds the rules in pg_hba.conf that let a client in over TCP without a password. */
+import { Refusal } from '../errors.ts'
 import type { Query } from './client.ts'
 
 /** Asking without these rights would put an error into the server's log. */
@@ -14,7 +15,13 @@ const RULES = `
 export async function warnOfTrust(query: Query): Promise<readonly string[]> {
   const [rights] = await query<{ readonly mayRead: boolean }>(MAY_READ)
   if (!rights?.mayRead) return []
-  const rules = await query<{ readonly line: number; readonly address: string }>(RULES)
+  const rules = await query<{ readonly line: number; readonly address: string }>(RULES).catch(
+    (error: unknown) => {
+      // The view reads the file, which may be gone. A warning must not keep a revoke from being reported.
+      if (error instanceof Refusal) return []
+      throw error
+    },
+  )
   return rules.map(
     ({ line, address }) =>
       `Line ${line} of pg_hba.conf trusts connections from ${address} without a password. A tunnel arrives from the server's own address, so anyone who may open one may be able to log in as any user. Replace trust with scram-sha-256 in each rule for TCP.`,

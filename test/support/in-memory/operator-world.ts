@@ -20,7 +20,7 @@ import type {
 } from '../../../src/operator/database.ts'
 import { runPass, type Watched } from '../../../src/operator/pass.ts'
 import type { OperatorServices } from '../../../src/operator/services.ts'
-import { type Anything, decode } from '../../support/kube.ts'
+import { type Anything, decode } from '../kube.ts'
 
 export const WEB = { name: 'web', role: 'app', deliverTo: 'shop/orders' }
 export const JANE = { name: 'jane', memberOf: ['readers'], maxTTL: '1h' }
@@ -97,7 +97,12 @@ function createServer(now: () => number) {
 
 export type World = ReturnType<typeof createWorld>
 
-export function createWorld(accounts: readonly AccountSpec[], name = 'orders') {
+/** With `otherDatabase`, the operator uses that in place of `server`. */
+export function createWorld(
+  accounts: readonly AccountSpec[],
+  name = 'orders',
+  otherDatabase?: OperatorServices['openDatabase'],
+) {
   const clock = { aheadMs: 0 }
   const now = () => Date.now() + clock.aheadMs
   const { server, openDatabase } = createServer(now)
@@ -131,6 +136,10 @@ export function createWorld(accounts: readonly AccountSpec[], name = 'orders') {
     secrets.set(metadata.name, { ...secret, metadata })
     hooks.onChange('MODIFIED', secrets.get(metadata.name))
     return secrets.get(metadata.name)
+  }
+  function remove(secret: Anything): void {
+    secrets.delete(secret.metadata.name)
+    hooks.onChange('DELETED', secret)
   }
   function storeSet(changes: object, generation: number): AccountSet {
     set = { ...set, ...changes, metadata: { ...set.metadata, generation, resourceVersion: `${++version}` } }
@@ -176,9 +185,9 @@ export function createWorld(accounts: readonly AccountSpec[], name = 'orders') {
     async deleteSecret({ credential, version }) {
       note(`delete ${credential}.account`)
       const secret = secrets.get(`${credential}.account`)
+      if (!secret) return
       expectVersion(secret, version)
-      secrets.delete(`${credential}.account`)
-      hooks.onChange('DELETED', secret)
+      remove(secret)
     },
     async createEvent(event) {
       note('write event')
@@ -191,7 +200,7 @@ export function createWorld(accounts: readonly AccountSpec[], name = 'orders') {
     now,
     log: (...line) => void logged.push(line),
     cluster,
-    openDatabase,
+    openDatabase: otherDatabase ?? openDatabase,
     findUsernameProblem: (_engine, username) => (username.startsWith('pg_') ? 'is reserved' : undefined),
     instance: 'test',
     resyncMs: RESYNC_MS,
@@ -241,6 +250,7 @@ export function createWorld(accounts: readonly AccountSpec[], name = 'orders') {
     calls,
     services,
     store,
+    remove,
     secret,
     watched,
     startProcess,
