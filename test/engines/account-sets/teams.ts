@@ -6,6 +6,7 @@ import type { Database } from '../../../src/operator/database.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { RESYNC_MS } from '../../support/in-memory/operator-world.ts'
 import { createTeamWorld, DAY_MS } from '../../support/in-memory/team-world.ts'
+import { codeOf } from '../../support/pages/code.ts'
 import { createShop, may, startListener, superuserOf } from './access-kit.ts'
 import { admits, isAlive, type Kit } from './kit.ts'
 
@@ -170,6 +171,9 @@ function testTrust(kit: Kit): void {
         expect.stringContaining('Line 3 of pg_hba.conf trusts connections from ::1 without a password'),
       ])
       expect(await warningsWith()).toBeUndefined()
+      const grants = codeOf('#login-postgresql-rules')
+      await kit.forThisTest(grants, grants.replaceAll('GRANT', 'REVOKE').replaceAll(' TO ', ' FROM '))
+      expect(await warningsWith()).toHaveLength(1)
     })
   })
 

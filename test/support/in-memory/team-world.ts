@@ -32,8 +32,6 @@ function someVerifier(): string {
   return `SCRAM-SHA-256$4096:${randomBytes(16).toString('base64')}$${key()}:${key()}`
 }
 
-export type TeamWorld = ReturnType<typeof createTeamWorld>
-
 export function createTeamWorld({ name = 'orders', engine = 'postgresql', rights, openDatabase }: Options) {
   const world = createWorld([], name, openDatabase)
   const team = { set: name, name: 'analysts', owner: `db/${name}` }

@@ -5,7 +5,7 @@ import { createMonitor } from '../../../src/operator/monitor.ts'
 import { startOperator } from '../../../src/operator/operator.ts'
 import { createWorld, JANE, RESYNC_MS, WEB, type World } from '../../support/in-memory/operator-world.ts'
 import type { Anything } from '../../support/kube.ts'
-import { createTeamPlace } from './team-place.ts'
+import { createTeamPlace } from './teams/place.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] }))
 afterEach(() => void vi.useRealTimers())

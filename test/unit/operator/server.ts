@@ -27,7 +27,7 @@ export function serverInMemory(live: readonly string[] = []) {
     connections: { opened: 0, closed: 0 },
     otherServers: 0,
     /** Replaces calls of the connections that are opened from now on. */
-    overrides: {} as Partial<Connection>,
+    overrides: {} as { -readonly [call in keyof Connection]?: Connection[call] },
     connect,
   }
 

@@ -1,10 +1,10 @@
 /** A team's world with the operator's real planner, on a server in memory. */
-import type { TeamSpec } from '../../../src/operator/account-set.ts'
-import { openDatabase } from '../../../src/operator/open-database.ts'
-import type { Connection } from '../../../src/operator/servers/connection.ts'
-import { Outage } from '../../../src/operator/servers/errors.ts'
-import { createTeamWorld } from '../../support/in-memory/team-world.ts'
-import { serverInMemory } from './server.ts'
+import type { TeamSpec } from '../../../../src/operator/account-set.ts'
+import { openDatabase } from '../../../../src/operator/open-database.ts'
+import type { Connection } from '../../../../src/operator/servers/connection.ts'
+import { Outage } from '../../../../src/operator/servers/errors.ts'
+import { createTeamWorld } from '../../../support/in-memory/team-world.ts'
+import { serverInMemory } from '../server.ts'
 
 const ROLES = ['readers', 'writers']
 
@@ -60,3 +60,31 @@ export function createTeamPlace(rights: Partial<TeamSpec> = { memberOf: ['reader
 
   return { ...world, db, member, crowd }
 }
+
+export const TEAM_SECRET = 'orders.analysts.account'
+
+export async function readyTeam() {
+  const world = createTeamPlace()
+  await world.settle()
+  world.events.length = 0
+  return world
+}
+
+/** Both have a password and a session. */
+export async function withJaneAndJoe() {
+  const world = await readyTeam()
+  const [jane, joe] = [world.member('jane@example.org'), world.member('joe@example.org')]
+  for (const person of [jane, joe]) person.mint()
+  await world.settle()
+  for (const person of [jane, joe]) person.openSession()
+  world.db.writes.length = 0
+  return { world, jane, joe }
+}
+
+export const accessOf = (person: Member) => ({ canLogIn: person.canLogIn(), hasSession: person.hasSession() })
+export const IN = { canLogIn: true, hasSession: true }
+export const OUT = { canLogIn: false, hasSession: false }
+
+export const writesIn = (calls: readonly string[]) => calls.filter((call) => /^(write|delete) /.test(call))
+export const reasonsOf = ({ events }: TeamPlace) => events.map(({ reason }) => reason)
+export const removeTeam = (world: TeamPlace) => world.edit({ teams: [] })
