@@ -1,6 +1,7 @@
 /** How a team and a person's Secret go. The clock moves only when a test moves it. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { CallError } from '../../../../src/controller/call-error.ts'
+import { Refusal } from '../../../../src/operator/servers/errors.ts'
 import { RESYNC_MS } from '../../../support/in-memory/operator-world.ts'
 import { DAY_MS, HOUR_MS } from '../../../support/in-memory/team-world.ts'
 import {
@@ -67,6 +68,24 @@ describe('when the team leaves the list', () => {
     expect(world.team()).toMatchObject({ state: 'Pending', people: 2 })
     world.db.isDown = false
     await world.settle()
+    world.clock.aheadMs += RESYNC_MS
+    await world.settle()
+    expectGone(world, [jane, joe])
+  })
+
+  test('a person whom the server refuses to lock keeps their Secret, and the team says so', async () => {
+    const { world, jane, joe } = await withJaneAndJoe()
+    world.db.beforeCall = (call) => {
+      if (call === `change ${jane.username}`) throw new Refusal('Failed', 'The server refuses.')
+    }
+    removeTeam(world)
+    await world.settle()
+    expect([jane.secret(), joe.secret()]).toEqual([expect.anything(), undefined])
+    expect(world.ready()).toMatchObject({
+      reason: 'UserFailed',
+      message: expect.stringContaining(`${jane.credential}: The user is not locked`),
+    })
+    world.db.beforeCall = () => undefined
     world.clock.aheadMs += RESYNC_MS
     await world.settle()
     expectGone(world, [jane, joe])

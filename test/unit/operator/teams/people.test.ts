@@ -289,6 +289,16 @@ describe("a change of the team's rights", () => {
     },
   )
 
+  test('takes 20 people in one pass, so that a mint can come between', async () => {
+    const world = await readyTeam()
+    world.crowd(30)
+    await world.settle()
+    world.setTeam({ memberOf: ['writers'] })
+    world.db.writes.length = 0
+    await world.pass()
+    expect(world.db.writes.filter((step) => step.startsWith('grant'))).toHaveLength(20)
+  })
+
   test('reaches a revoked person before their next password works', async () => {
     const { world, jane } = await withJaneAndJoe()
     jane.revoke()
