@@ -5,7 +5,7 @@ import { timeLimit } from './time-limit.ts'
  * Runs `work` for each item in order, at most `limit` at a time. No new work starts after `signal` fires. `work` must
  * not throw, or the rest would continue unobserved.
  */
-export async function inTurns<T>(
+export async function forEachLimited<T>(
   items: readonly T[],
   limit: number,
   work: (item: T) => Promise<void>,

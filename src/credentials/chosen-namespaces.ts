@@ -2,7 +2,7 @@
  * In an installation for chosen namespaces, mintonce may read only some Secrets. Its lists and watches must succeed all
  * the same: Argo CD lists every kind of the cluster, and one failure stops all of its Applications.
  */
-import { inTurns } from '../core/concurrency.ts'
+import { forEachLimited } from '../core/concurrency.ts'
 import { ok, type Result } from '../core/result.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import { isForbidden, lacksRight } from '../k8s/forbidden-reads.ts'
@@ -24,7 +24,7 @@ export async function inNamespaces<T>(
   read: (namespace: string) => Promise<T | undefined>,
 ): Promise<Map<string, T>> {
   const found = new Map<string, T>()
-  await inTurns(namespaces, CONCURRENCY, async (namespace) => {
+  await forEachLimited(namespaces, CONCURRENCY, async (namespace) => {
     const result = await read(namespace)
     if (result !== undefined) found.set(namespace, result)
   })

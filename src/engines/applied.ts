@@ -1,6 +1,6 @@
 /** The condition Applied: whether the engine's operator has applied the value that an account Secret holds. */
 
-import { inTurns } from '../core/concurrency.ts'
+import { forEachLimited } from '../core/concurrency.ts'
 import type { Deps } from '../core/deps.ts'
 import { secondsBetween } from '../core/deps.ts'
 import type { Failure } from '../core/failure.ts'
@@ -101,7 +101,7 @@ export function createEngines(options: SharedReadOptions & Pick<Deps, 'metrics'>
         }
       }
       const checked: Checked<(typeof accounts)[number]>[] = []
-      await inTurns([...accounts.entries()], 16, async ([index, account]) => {
+      await forEachLimited([...accounts.entries()], 16, async ([index, account]) => {
         const { stored } = account
         const {
           engine = '',

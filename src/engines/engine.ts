@@ -8,7 +8,7 @@ import type { Secret } from '../k8s/objects.ts'
 export type Sentence = string | false | undefined
 
 /** A program that reads Secrets. */
-export interface Operator {
+export interface EngineOperator {
   /** The API groups and kinds of the objects to pass to `references`. */
   readonly groups: RegExp
   readonly kinds: readonly string[]
@@ -33,7 +33,7 @@ export interface Watcher {
 }
 
 /** An operator that reports what it has applied. */
-export interface Engine extends Operator {
+export interface Engine extends EngineOperator {
   readonly name: string
   /** One verdict for each of its objects that reads the Secret. Never infer `applied` from a general Ready. */
   readonly judge: (stored: Stored, objects: Objects) => Promise<readonly EngineVerdict[]>

@@ -1,5 +1,5 @@
 /** Applications that copy their administrator's password into a database once. Only the key identifies them. */
-import type { Operator } from './engine.ts'
+import type { EngineOperator } from './engine.ts'
 
 const READERS = new Map([
   ['HARBOR_ADMIN_PASSWORD', 'Harbor'],
@@ -8,7 +8,7 @@ const READERS = new Map([
   ['admin-password', 'Grafana'],
 ])
 
-export const firstStart: Operator = {
+export const firstStart: EngineOperator = {
   groups: /^$/,
   kinds: [],
   references: () => [],

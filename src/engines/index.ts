@@ -11,9 +11,9 @@ import { cloudNativePg } from './cloudnative-pg.ts'
 import {
   type DeclaredSecret,
   type Engine,
+  type EngineOperator,
   type EngineVerdict,
   type Objects,
-  type Operator,
   type Sentence,
   type Stored,
   unknown,
@@ -31,7 +31,7 @@ import { workloads } from './workloads.ts'
 
 /** A new operator is a file, an entry here and, if `judge` lists objects, a rule in deploy/base/rbac/engines.yaml. */
 export const ENGINES: readonly Engine[] = [cloudNativePg, mariadb, percona, clickhouse, accountSet]
-export const OPERATORS: readonly Operator[] = [
+export const OPERATORS: readonly EngineOperator[] = [
   ...ENGINES,
   perconaPostgresql,
   providerSql,

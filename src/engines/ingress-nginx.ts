@@ -1,10 +1,10 @@
 /** ingress-nginx. It reports nothing. */
-import type { Operator } from './engine.ts'
+import type { EngineOperator } from './engine.ts'
 import { read } from './shape.ts'
 
 const PREFIX = 'nginx.ingress.kubernetes.io'
 
-export const ingressNginx: Operator = {
+export const ingressNginx: EngineOperator = {
   groups: /^networking\.k8s\.io$/,
   kinds: ['Ingress'],
 

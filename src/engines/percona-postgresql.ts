@@ -1,12 +1,12 @@
 /** Percona's operator for PostgreSQL. It does not report which password it applied. */
-import type { Operator, Reference } from './engine.ts'
+import type { EngineOperator, Reference } from './engine.ts'
 import { read } from './shape.ts'
 
 const SPEC = { users: [{ name: String, secretName: String }] }
 const KEY = 'verifier'
 const SET_KEY = `the annotation credentials.cozystack.io/key: ${KEY}`
 
-export const perconaPostgresql: Operator = {
+export const perconaPostgresql: EngineOperator = {
   groups: /^pgv2\.percona\.com$/,
   kinds: ['PerconaPGCluster'],
 

@@ -1,5 +1,5 @@
 /** Crossplane's provider-sql: a PostgreSQL Role and a MySQL User. It does not report which password it applied. */
-import type { Operator } from './engine.ts'
+import type { EngineOperator } from './engine.ts'
 import { NAMED, read, SECRET_KEY } from './shape.ts'
 
 const EXTERNAL_NAME = 'crossplane.io/external-name'
@@ -14,7 +14,7 @@ const RESOURCE = {
   },
 }
 
-export const providerSql: Operator = {
+export const providerSql: EngineOperator = {
   groups: /^(postgresql|mysql)\.sql\.(m\.)?crossplane\.io$/,
   kinds: ['Role', 'User'],
 

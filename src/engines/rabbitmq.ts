@@ -1,6 +1,6 @@
 /** RabbitMQ's Messaging Topology Operator 1.20. It does not report which password it applied. */
 import { own } from '../core/json.ts'
-import type { DeclaredSecret, Operator, Sentence } from './engine.ts'
+import type { DeclaredSecret, EngineOperator, Sentence } from './engine.ts'
 import { NAMED, read } from './shape.ts'
 
 const OPERATOR = "RabbitMQ's topology operator"
@@ -9,7 +9,7 @@ const FORMAT = 'rabbitmq-sha512'
 const HASH_KEY = 'passwordHash'
 const ANNOTATION = 'the annotation credentials.cozystack.io/key'
 
-export const rabbitmq: Operator = {
+export const rabbitmq: EngineOperator = {
   groups: /^rabbitmq\.com$/,
   kinds: ['User'],
   watches: { operator: OPERATOR, label: LABEL, needsTrue: true, format: FORMAT },

@@ -1,6 +1,6 @@
 /** Traefik 3. It reports nothing. */
 import { own } from '../core/json.ts'
-import type { DeclaredSecret, Operator, Reference } from './engine.ts'
+import type { DeclaredSecret, EngineOperator, Reference } from './engine.ts'
 import { read } from './shape.ts'
 
 const BASIC_AUTH = 'kubernetes.io/basic-auth'
@@ -9,7 +9,7 @@ const USE_HTPASSWD = 'use the type Opaque and the annotation credentials.cozysta
 
 export const HASH_WOULD_LOG_IN = `Traefik takes the password in a ${BASIC_AUTH} Secret for plaintext, so the stored hash itself would log in`
 
-export const traefik: Operator = {
+export const traefik: EngineOperator = {
   groups: /^traefik\.(io|containo\.us)$/,
   kinds: ['Middleware'],
 

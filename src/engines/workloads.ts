@@ -1,5 +1,5 @@
 /** Pods, and the objects that make them. Most are clients, which need the password itself. */
-import type { Operator, Reference } from './engine.ts'
+import type { EngineOperator, Reference } from './engine.ts'
 import { NAMED, read, SECRET_KEY, type Shaped } from './shape.ts'
 
 export const HASH_CANNOT_LOG_IN =
@@ -26,7 +26,7 @@ export const POD = {
 const TEMPLATE = { template: { spec: POD } }
 const SPEC = { ...POD, ...TEMPLATE, jobTemplate: { spec: TEMPLATE } }
 
-export const workloads: Operator = {
+export const workloads: EngineOperator = {
   groups: /^(|apps|batch|serving\.knative\.dev|argoproj\.io)$/,
   kinds: [
     'Pod',

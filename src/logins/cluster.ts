@@ -10,7 +10,7 @@ import { LOGINS, type Login, type LoginStatus, type Name } from './login.ts'
 import { summarize } from './login-summary.ts'
 import { PASSWORD_MANAGER } from './readers/old-pods.ts'
 import { createReaderLists, type ReaderOptions } from './readers/reader-lists.ts'
-import type { Consumer } from './readers/readers.ts'
+import type { Reader } from './readers/readers.ts'
 
 const MANAGER = 'mintonce-logins'
 
@@ -81,7 +81,7 @@ export function createCluster(fetch: Fetch, readerOptions: ReaderOptions = {}) {
 
     async annotatePods(
       namespace: string,
-      { kind, name }: Consumer,
+      { kind, name }: Reader,
       annotations: Record<string, string>,
       { isDryRun = false } = {},
     ) {

@@ -55,7 +55,7 @@ function createPasses(options: HelperOptions) {
     [...entries.values()].filter(({ login }) => login.metadata.namespace === namespace)
   const secretsIn = (namespace: string) => entriesIn(namespace).map(({ login }) => secretName(login))
   const cluster = createCluster(options.fetch, { secretsIn })
-  const inTurn = createLargePasses(cluster)
+  const whenThereIsRoom = createLargePasses(cluster)
 
   /** Passes remember workloads by name. Forgetting a dry run only means that the next pass repeats it. */
   function trim(entry: Entry, state: State | undefined): void {
@@ -67,7 +67,7 @@ function createPasses(options: HelperOptions) {
   async function pass(entry: Entry): Promise<State | undefined> {
     const isOnlyTimer = !entry.isWoken
     entry.isWoken = false
-    const state = await inTurn(entry.login.metadata.namespace, (limited) =>
+    const state = await whenThereIsRoom(entry.login.metadata.namespace, (limited) =>
       runPass({ ...options, cluster: limited }, entry.login, entry, { isOnlyTimer }),
     )
     trim(entry, state)

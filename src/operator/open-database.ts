@@ -1,7 +1,7 @@
 /** The connections behind a `Database`, and the rule that only a new one can confirm a revoke. */
 import { describeCrash } from '../core/error-code.ts'
-import { type PassedWithAccess, runPassWithAccess } from './converge/access.ts'
-import type { Passed } from './converge/pass.ts'
+import { convergeWithAccess, type PassedWithAccess } from './converge/access.ts'
+import type { Passed } from './converge/all-users.ts'
 import { createPreparation, type Timing } from './converge/preparation.ts'
 import {
   type Converged,
@@ -43,7 +43,7 @@ export function openDatabase(
   const pass = (owner: string, users: readonly WantedUser[]): Promise<PassedWithAccess> =>
     primary.use((connection) => {
       const findReplicas = () => replicas.find(connection.serverId)
-      return runPassWithAccess(
+      return convergeWithAccess(
         { endpoint, owner, primary: connection, findReplicas },
         users,
         preparation.report(),
@@ -94,14 +94,14 @@ export function openDatabase(
   }
 
   let queue: Promise<unknown> = Promise.resolve()
-  function inTurn<T>(work: () => Promise<T>): Promise<T> {
+  function afterTheLast<T>(work: () => Promise<T>): Promise<T> {
     const answer = queue.then(work)
     queue = answer
     return answer
   }
   return {
-    converge: (owner, users, occasion) => inTurn(() => converge(owner, users, occasion)),
-    findOpenPeople: (owner) => inTurn(() => findOpenPeople(owner)),
+    converge: (owner, users, occasion) => afterTheLast(() => converge(owner, users, occasion)),
+    findOpenPeople: (owner) => afterTheLast(() => findOpenPeople(owner)),
     async close() {
       await queue
       isClosed = true

@@ -6,7 +6,7 @@ import { isFresh } from '../core/time-limit.ts'
 import { type AccountSecret, summarizeSecret } from './account-secret.ts'
 import { ACCOUNT_SET_LABEL, type AccountSet } from './account-set.ts'
 import { secretsPath, setsPath, summarizeSet } from './cluster.ts'
-import { createConnection } from './connection.ts'
+import { createKeeper } from './keeper.ts'
 import { type Memory, runPass } from './pass.ts'
 import type { OperatorServices } from './services.ts'
 
@@ -56,13 +56,13 @@ export function startOperator(options: OperatorOptions) {
   async function serve(key: string): Promise<number | undefined> {
     const set = sets.get(key)
     const entry: Entry = entries.get(key) ?? {
-      connection: createConnection(options),
+      keeper: createKeeper(options),
       retries: 0,
       overlap: { name: '', since: 0 },
     }
     if (!set) {
       entries.delete(key)
-      await entry.connection.close()
+      await entry.keeper.close()
       return undefined
     }
     entries.set(key, entry)
@@ -141,7 +141,7 @@ export function startOperator(options: OperatorOptions) {
     isReady,
     async finish(): Promise<void> {
       await queue.finishRunning()
-      await Promise.all([...entries.values()].map(({ connection }) => connection.close()))
+      await Promise.all([...entries.values()].map(({ keeper }) => keeper.close()))
     },
   }
 }

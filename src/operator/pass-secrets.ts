@@ -4,7 +4,7 @@ import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { emptySecret, fitsDeclaration, summarizeSecret, withDeclaration } from './account-secret.ts'
 import { ACCOUNT_SET_LABEL, type AccountSet, type UserStatus } from './account-set.ts'
 import type { Cluster } from './cluster.ts'
-import { type Item, type Listed, needsWrite, refuse } from './plan.ts'
+import { type Item, type Listed, needsWrite, refuse } from './match.ts'
 
 /** Creates and updates the Secrets of the listed accounts. */
 export async function writeSecrets(cluster: Cluster, set: AccountSet, planned: readonly Item[]) {

@@ -2,10 +2,10 @@
 import { describeError, isConflict } from '../controller/call-error.ts'
 import { type AccountSecret, loginOf } from './account-secret.ts'
 import type { AccountSet, UserStatus } from './account-set.ts'
-import type { Connection, Server } from './connection.ts'
+import type { Keeper, Reached } from './keeper.ts'
+import { type Item, isSettled, match } from './match.ts'
 import { announce, report } from './pass-report.ts'
 import { deleteSecret, writeSecrets } from './pass-secrets.ts'
-import { type Item, isSettled, plan } from './plan.ts'
 import type { OperatorServices } from './services.ts'
 import {
   nextStatus,
@@ -15,6 +15,7 @@ import {
   statusOfResult,
   statusWithoutServer,
 } from './status.ts'
+import { createRoster, type Roster } from './teams/roster.ts'
 import {
   type Answer,
   areTeamsSettled,
@@ -23,8 +24,7 @@ import {
   NO_TEAMS,
   type SeenTeams,
   type TeamsPass,
-} from './teams/pass.ts'
-import { createRoster, type Roster } from './teams/roster.ts'
+} from './teams/teams.ts'
 import {
   byCredential,
   findOverlapping,
@@ -50,7 +50,7 @@ export interface Watched {
 
 /** What a process remembers about an AccountSet between passes. Losing it costs only time. */
 export interface Memory {
-  readonly connection: Connection
+  readonly keeper: Keeper
   /** Passes in a row that have left something to try again. */
   retries: number
   /** Only while the AccountSet has teams. */
@@ -101,13 +101,13 @@ async function observe(
   const watchedAccounts = watched.secrets?.filter(({ team }) => team === undefined)
   const teamSecrets = await findTeamSecrets(services, watched)
   async function look(set: AccountSet, secrets: readonly AccountSecret[]): Promise<Seen> {
-    const server = await memory.connection.reach(set, isRetry)
+    const server = await memory.keeper.reach(set, isRetry)
     const findUsernameProblem = (name: string) => services.findUsernameProblem(set.spec.server.engine, name)
     return {
       set,
       server,
       teamSecrets,
-      items: plan({ set, secrets, forClients: server, findUsernameProblem }),
+      items: match({ set, secrets, forClients: server, findUsernameProblem }),
     }
   }
 
@@ -177,7 +177,7 @@ interface Statuses {
 
 /** A user that is not applied now is more urgent than a revoke that would fail, or a CA that clients lack. */
 function findLatentProblem(
-  { clientCa }: Server,
+  { clientCa }: Reached,
   { latent }: Statuses,
   rows: readonly Row[],
 ): Problem | undefined {

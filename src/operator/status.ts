@@ -4,7 +4,7 @@ import { tidy } from '../controller/report.ts'
 import { toTimestamp } from '../core/text.ts'
 import type { AccountSet, AccountSetStatus, TeamStatus, UserStatus } from './account-set.ts'
 import type { ServerProblem, UserResult } from './database.ts'
-import type { Refused } from './plan.ts'
+import type { Refused } from './match.ts'
 import type { Served } from './wanted.ts'
 
 /** Something that is wrong with the AccountSet as a whole. The message is safe to show. */

@@ -12,7 +12,7 @@ import {
 } from './account-set.ts'
 import type { Cluster } from './cluster.ts'
 import type { DualAccount, UserResult, WantedPassword, WantedUser } from './database.ts'
-import { hasDualPassword, type Item, type Listed, type Removed } from './plan.ts'
+import { hasDualPassword, type Item, type Listed, type Removed } from './match.ts'
 
 /** An item that has its Secret, so the database hears about it. */
 export type Served = (Listed | Removed) & { readonly secret: AccountSecret }
@@ -26,8 +26,11 @@ export const byCredential = (users: readonly UserStatus[] = []): Known =>
   new Map(users.map((user) => [user.credential, user]))
 
 /** It stands in the database beside each user. It has no UID, so that a restored AccountSet keeps its users. */
-export const ownerOf = ({ metadata, spec }: AccountSet): string =>
-  [spec.server.clusterName ?? [], metadata.namespace, metadata.name].flat().join('/')
+export function ownerOf({ metadata, spec }: AccountSet): string {
+  const { clusterName } = spec.server
+  const inCluster = `${metadata.namespace}/${metadata.name}`
+  return clusterName === undefined ? inCluster : `${clusterName}/${inCluster}`
+}
 
 function canLogIn({ credential, password }: AccountSecret, known: Known): boolean {
   if (password.is === 'notIssued') return known.get(credential)?.hasOtherPassword === true

@@ -1,4 +1,4 @@
-import { inTurns } from '../../src/core/concurrency.ts'
+import { forEachLimited } from '../../src/core/concurrency.ts'
 import type { Admin, Anything } from '../support/kube.ts'
 import type { FleetRelease } from './convert-fleet.ts'
 
@@ -123,7 +123,7 @@ export function startFlux(admin: Admin, fleet: readonly FleetRelease[]): Flux {
       const { items } = await admin.get(`${FLUX}/helmreleases`)
       const chosen = chosenOf(items)
       let changed = 0
-      await inTurns(
+      await forEachLimited(
         chosen,
         AT_ONCE,
         async (object) => {

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parse } from 'yaml'
-import { inTurns } from '../../src/core/concurrency.ts'
+import { forEachLimited } from '../../src/core/concurrency.ts'
 import { type RealApiServer, startRealApiServer } from '../support/backends/real-api-server.ts'
 import { build } from '../support/control-plane/shipped.ts'
 import type { ControlPlane } from '../support/control-plane/start.ts'
@@ -58,7 +58,7 @@ export async function convertPlace(fleet: readonly FleetRelease[]): Promise<Conv
     )
     return (await Promise.all(found)).every((each) => each !== undefined)
   })
-  await inTurns(fleet, AT_ONCE, (each) => install(admin, kubelet, each))
+  await forEachLimited(fleet, AT_ONCE, (each) => install(admin, kubelet, each))
   return {
     api,
     admin,

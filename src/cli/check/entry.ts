@@ -1,9 +1,9 @@
 /** Reads one object, once, and keeps what the checks need. Nothing here looks at another object. */
 import { at, type Json, textAt } from '../../core/json.ts'
 import { credentialNamedBy } from '../../credentials/naming.ts'
-import type { Operator, Reference } from '../../engines/engine.ts'
+import type { EngineOperator, Reference } from '../../engines/engine.ts'
 import { workloads } from '../../engines/workloads.ts'
-import { type Consumer, toReaders } from '../../logins/readers/readers.ts'
+import { type Reader, toReaders } from '../../logins/readers/readers.ts'
 import { type AccountSetManifest, isAccountSet, readAccountSet } from './account-set-manifest.ts'
 import { type ContainerInputs, readContainerInputs } from './container-inputs.ts'
 import { findOperator, groupOf, isKnown } from './kinds.ts'
@@ -18,12 +18,12 @@ export interface Entry {
   readonly namespace: string | undefined
   /** Of a workload, only the names are kept: there are many, and each can have a megabyte. */
   readonly object: Json
-  readonly operator: Operator | undefined
+  readonly operator: EngineOperator | undefined
   /** It has a pod's spec. */
   readonly isWorkload: boolean
   readonly references: readonly Located[]
   /** For a workload: how it reads each Secret, by the Secret's name. */
-  readonly readers: ReadonlyMap<string, Consumer>
+  readonly readers: ReadonlyMap<string, Reader>
   readonly containerInputs: ContainerInputs | undefined
   readonly login: LoginManifest | undefined
   readonly accountSet: AccountSetManifest | undefined
@@ -39,7 +39,7 @@ export interface Entry {
 export interface Located extends Reference {
   /** "<field> of <object>" */
   readonly where: string
-  readonly operator: Operator
+  readonly operator: EngineOperator
   readonly entry: Entry
 }
 

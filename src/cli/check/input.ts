@@ -3,7 +3,7 @@
  * proportion to the input.
  */
 import type { Json } from '../../core/json.ts'
-import type { Operator } from '../../engines/engine.ts'
+import type { EngineOperator } from '../../engines/engine.ts'
 import { indexBy, keyOf } from '../../engines/lookup.ts'
 import { findTargets } from '../../engines/secret-writers.ts'
 import type { Entry } from './entry.ts'
@@ -39,7 +39,7 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
     secrets,
     /** The objects of the operators, by `keyOf(kind, name)`. */
     objects: indexBy(entries, ({ operator, kind, name }) => (operator ? [keyOf(kind, name)] : [])),
-    list: (operator: Operator, kind: string): readonly Json[] => lists.get(operator)?.get(kind) ?? [],
+    list: (operator: EngineOperator, kind: string): readonly Json[] => lists.get(operator)?.get(kind) ?? [],
 
     // By the name of a Secret:
     references: indexBy(references, ({ name }) => [name]),

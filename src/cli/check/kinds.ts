@@ -1,10 +1,10 @@
 /** The kinds that the checks know. */
 import { type Json, textAt } from '../../core/json.ts'
-import type { Operator } from '../../engines/engine.ts'
+import type { EngineOperator } from '../../engines/engine.ts'
 import { OPERATORS } from '../../engines/index.ts'
 import { WRITER_KINDS } from '../../engines/secret-writers.ts'
 
-type Kinds = Pick<Operator, 'groups' | 'kinds'>
+type Kinds = Pick<EngineOperator, 'groups' | 'kinds'>
 
 const WRITERS: Kinds = {
   groups: /^(external-secrets\.io|bitnami\.com|isindir\.github\.com)$/,
@@ -26,7 +26,7 @@ export const groupOf = (object: Json): string => textAt(object, 'apiVersion')?.s
 const isOneOf = ({ groups, kinds }: Kinds, object: Json): boolean =>
   kinds.some((kind) => kind === object.kind) && groups.test(groupOf(object))
 
-export const findOperator = (object: Json): Operator | undefined =>
+export const findOperator = (object: Json): EngineOperator | undefined =>
   OPERATORS.find((operator) => isOneOf(operator, object))
 
 export const isKnown = (object: Json): boolean => KNOWN.some((known) => isOneOf(known, object))

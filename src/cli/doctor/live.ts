@@ -1,6 +1,6 @@
 /** Reads the accounts, the Logins, and the objects that name their Secrets. It keeps only what the checks need. */
 import type { KubernetesObject, V1APIGroupList, V1APIResourceList } from '@kubernetes/client-node'
-import { inTurns } from '../../core/concurrency.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
 import type { Json } from '../../core/json.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { hasAccountLabel } from '../../credentials/secret/account-secret.ts'
@@ -116,7 +116,7 @@ export async function readLive(reader: Reader, subjects: Subjects, attempt: Atte
 
   const results: (readonly Entry[])[] = []
   let hasWorkloads = kinds !== undefined
-  await inTurns([...lists.entries()], 4, async ([index, { apiVersion, name, kind, scope }]) => {
+  await forEachLimited([...lists.entries()], 4, async ([index, { apiVersion, name, kind, scope }]) => {
     const entries = await attempt(() =>
       reader.collect(`${apiVersion}/${name}`, scope, {}, (item) => keep({ ...item, apiVersion, kind })),
     )

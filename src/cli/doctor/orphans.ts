@@ -1,6 +1,6 @@
 /** Finds working passwords whose Login is gone. Deleting a Login, or its namespace, revokes nothing. */
 
-import { inTurns } from '../../core/concurrency.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
 import { shellWord } from '../../core/text.ts'
 import { DELIVER_TO, isLoginName } from '../../credentials/secret/consent.ts'
 import { readCredential, type StoredCredential } from '../../credentials/view/view.ts'
@@ -30,7 +30,7 @@ export async function checkOrphans(
   )
   // With -n, a Login is often in another namespace than its accounts.
   const others = [...byNamespace.keys()].filter((namespace) => (listed.namespace ?? namespace) !== namespace)
-  await inTurns(others, 4, async (namespace) => {
+  await forEachLimited(others, 4, async (namespace) => {
     const logins = await attempt(() => readLogins(reader, namespace))
     wasRead.set(namespace, logins !== undefined)
     for (const { metadata } of logins ?? []) existing.add(fullName(metadata))

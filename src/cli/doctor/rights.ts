@@ -1,6 +1,6 @@
 /** What the function may do, and the admission policies that limit it. */
 import type { V1ResourceAttributes } from '@kubernetes/client-node'
-import { inTurns } from '../../core/concurrency.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
 import { BINDING } from '../../credentials/chosen-namespaces.ts'
 import { ACCOUNT_SETS } from '../../operator/account-set.ts'
 import { error, orOk, type Remark, warning } from './finding.ts'
@@ -159,7 +159,7 @@ export async function checkNamespaces(
   }
 
   const found = new Map<string, Remark | undefined>()
-  await inTurns(namespaces, 8, async (namespace) => void found.set(namespace, await check(namespace)))
+  await forEachLimited(namespaces, 8, async (namespace) => void found.set(namespace, await check(namespace)))
   return orOk(
     isForChosen ? 'chosen namespaces' : 'all namespaces',
     namespaces.flatMap((namespace) => found.get(namespace) ?? []),

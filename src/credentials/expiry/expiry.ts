@@ -1,5 +1,5 @@
 /** Ends passwords at their deadline. A scan keeps no state, so any process can run one, and several can at once. */
-import { inTurns } from '../../core/concurrency.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
 import type { Deps } from '../../core/deps.ts'
 import type { Failure } from '../../core/failure.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
@@ -84,7 +84,7 @@ export function createExpiry(services: ExpiryServices): Expiry {
       else if (ended.value) expired += 1
     }
     metrics.scanned({ overdue: overdue.length, isComplete, at: kube.serverNow() })
-    await inTurns(fromRandomStart(overdue, deps), CONCURRENCY, end, signal)
+    await forEachLimited(fromRandomStart(overdue, deps), CONCURRENCY, end, signal)
     const notRevoked = failed.filter(({ name }) => name)
     metrics.scanned({ overdue: notRevoked.length, isComplete, at: kube.serverNow() })
     warn(failed)

@@ -1,6 +1,6 @@
 /** `kubectl revoke --person` and `--everyone`: lists the Credentials, and revokes each that matches under its own name. */
 import type { Credential } from '../../client/client.ts'
-import { inTurns } from '../../core/concurrency.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
 import { visible } from '../../core/text.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { type Called, createCalls } from '../calls.ts'
@@ -140,7 +140,7 @@ async function revokeListed(
   { revoked, failed }: Progress,
   { search, revoke, report }: Context,
 ): Promise<void> {
-  await inTurns(listed, AT_ONCE, async (credential) => {
+  await forEachLimited(listed, AT_ONCE, async (credential) => {
     const name = fullName(credential)
     const standing = standingOf(credential, search.whose)
     if (standing === 'delivered')

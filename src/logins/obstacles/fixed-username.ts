@@ -1,6 +1,6 @@
 /** A workload that does not take its user name from the Secret: where it has that name, and what its owner can do. */
 
-import type { Consumer } from '../readers/readers.ts'
+import type { Reader } from '../readers/readers.ts'
 import { allKeys } from '../readers/uses.ts'
 import type { Situation } from './obstacles.ts'
 
@@ -11,7 +11,7 @@ const DATABASE_USER_VARIABLE = /(DB|DATABASE|SQL|PG|POSTGRES).*USER/i
  * The variable whose literal value is one account's user name. People also write the name of an AccountSet's entry,
  * which lacks the suffix. The database often has that name too, so then the variable's own name must fit.
  */
-export function findUsernameVariable({ literals = [] }: Consumer, { accounts }: Situation) {
+export function findUsernameVariable({ literals = [] }: Reader, { accounts }: Situation) {
   const isUsername = (text: string) => accounts.some(({ username }) => username === text)
   const found =
     literals.find(([, value]) => isUsername(value)) ??
@@ -33,7 +33,7 @@ export const adviseDualPassword = (username = 'USER'): string =>
 const KEEP_ONE_ACCOUNT =
   "use one account in spec.credentials.names, and remove the other account. In an AccountSet, set users: 1, and add the -a or -b of the account that stays to the entry's name and username. Each rotation then refuses logins until the pods are replaced"
 
-export function adviseOnUsername(reader: Consumer, situation: Situation): string {
+export function adviseOnUsername(reader: Reader, situation: Situation): string {
   const { accounts } = situation
   const useSecret = adviseOnTemplate(reader, situation) ?? adviseOnVariable(reader, situation)
   if (allowsDualPassword(accounts))
@@ -43,7 +43,7 @@ export function adviseOnUsername(reader: Consumer, situation: Situation): string
   return `${useSecret}. Otherwise, ${KEEP_ONE_ACCOUNT}`
 }
 
-function adviseOnTemplate(reader: Consumer, { spec }: Situation): string | undefined {
+function adviseOnTemplate(reader: Reader, { spec }: Situation): string | undefined {
   const keys = allKeys(reader.uses)
   const [key] =
     Object.entries(spec.secret?.data ?? {}).find(
@@ -56,7 +56,7 @@ const lacksUsernameBesidePassword = (template: string): boolean =>
   template.includes('{password}') && template !== '{password}' && !template.includes('{username}')
 
 /** A variable may have only one source, so the patch removes the chart's. */
-function adviseOnVariable(reader: Consumer, situation: Situation): string {
+function adviseOnVariable(reader: Reader, situation: Situation): string {
   const secretKeyRef = { name: situation.secretName, key: 'username' }
   const literal = findUsernameVariable(reader, situation)
   const patch = literal

@@ -6,12 +6,12 @@
 import { addressTemplates } from '../../core/server-address.ts'
 import type { LoginSpec } from '../login.ts'
 import {
-  type Consumer,
   isBatch,
   isListedController,
   isPod,
   isReadyPod,
   kubectlName,
+  type Reader,
 } from '../readers/readers.ts'
 import { describeHindrance, findRestartCommand } from '../readers/remedies.ts'
 import { ALL_KEYS, allKeys, keysAtStart } from '../readers/uses.ts'
@@ -52,13 +52,13 @@ export interface Situation {
     /** Nothing is known about it, so the two accounts may share a user name, or need none. */
     readonly isUnknown?: boolean
   }[]
-  readonly readers: readonly Consumer[]
+  readonly readers: readonly Reader[]
   /** Keys that others have put into the Secret, and that contain the current password. */
   readonly staleKeys?: readonly string[]
   readonly trackRecord?: TrackRecord | undefined
 }
 
-type Rule = (reader: Consumer, context: Context) => Omit<Obstacle, 'object'> | undefined
+type Rule = (reader: Reader, context: Context) => Omit<Obstacle, 'object'> | undefined
 
 interface Context extends Situation {
   /** The keys whose values contain the password, and those that contain the user name. */
@@ -94,15 +94,15 @@ export function findObstacles(situation: Situation): readonly Obstacle[] {
     }),
   )
   const all = [...ofReaders, ...findFixedTemplates(context)]
-  return all.toSorted((one, other) => Number(other.blocks) - Number(one.blocks))
+  return [...all.filter(({ blocks }) => blocks), ...all.filter(({ blocks }) => !blocks)]
 }
 
 /** A workload that is scaled to zero at night starts again. A bare pod does not, and Knative keeps old revisions. */
-const willStartAgain = (reader: Consumer): boolean =>
+const willStartAgain = (reader: Reader): boolean =>
   !isPod(reader) && !(reader.hindrance === 'Knative' && reader.isScaledToZero)
 
 /** A pause, a refusal and a failed rollout can begin at any time, so the last rotation says nothing about them. */
-function hasOvercome(reader: Consumer, reason: Obstacle['reason'], { trackRecord }: Situation): boolean {
+function hasOvercome(reader: Reader, reason: Obstacle['reason'], { trackRecord }: Situation): boolean {
   if (!trackRecord?.workloads.has(kubectlName(reader))) return false
   if (reason === 'FixedUsername') return trackRecord.hasChangedUsername
   if (reason === 'ManualRestart') return reader.hindrance !== 'paused'
@@ -116,7 +116,7 @@ function findKeysWith(field: 'username' | 'password', { spec, accounts }: Situat
 }
 
 /** A workload speaks for its pods. One pod stands in for a controller of a kind that the helper does not list. */
-function withoutControlledPods(readers: readonly Consumer[]): readonly Consumer[] {
+function withoutControlledPods(readers: readonly Reader[]): readonly Reader[] {
   const byName = new Map(readers.filter((reader) => !isPod(reader)).map((each) => [kubectlName(each), each]))
   for (const pod of readers) {
     if (!isPod(pod) || isBatch(pod) || pod.isTerminating) continue
@@ -225,7 +225,7 @@ const findHinderedRestart: Rule = (reader, { spec, accounts, passwordKeys, names
 }
 
 /** What a person can do before the rotation, so that it is not blocked. */
-function adviseOnHindrance({ hindrance }: Consumer, replace: string): string {
+function adviseOnHindrance({ hindrance }: Reader, replace: string): string {
   if (hindrance === undefined) return 'let the helper restart it'
   if (hindrance === 'paused') return `${replace} now`
   const isStrategy = hindrance === 'OnDelete' || hindrance === 'partition'

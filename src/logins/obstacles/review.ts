@@ -2,14 +2,14 @@
 import { listedAccounts } from '../accounts.ts'
 import { accountNames, findCondition, fullName, secretName } from '../login.ts'
 import type { Seen } from '../plan/step.ts'
-import { type Consumer, isBatch, isPod } from '../readers/readers.ts'
+import { isBatch, isPod, type Reader } from '../readers/readers.ts'
 import { kubectlIn } from '../readers/remedies.ts'
 import { type Delivery, findStaleKeys, isUnfinished } from '../secret/secret.ts'
 import type { Finding } from '../status.ts'
 import { findObstacles, type Obstacle } from './obstacles.ts'
 import { findTrackRecord } from './track-record.ts'
 
-export function findLoginObstacles(seen: Seen, readers: readonly Consumer[]): readonly Obstacle[] {
+export function findLoginObstacles(seen: Seen, readers: readonly Reader[]): readonly Obstacle[] {
   const { login, secret, accounts } = seen
   return findObstacles({
     namespace: login.metadata.namespace,
@@ -28,12 +28,12 @@ export function findLoginObstacles(seen: Seen, readers: readonly Consumer[]): re
 export const describeBlock = ({ message }: Obstacle): string =>
   `${message}. To rotate anyway, set spec.rotation.skipChecks: true`
 
-export function review(seen: Seen, last: Delivery, readers: readonly Consumer[]): readonly Finding[] {
+export function review(seen: Seen, last: Delivery, readers: readonly Reader[]): readonly Finding[] {
   const findings = [judgeNextRotation(seen, last, readers), judgeLastRotation(seen, last, readers)]
   return findings.filter((finding) => finding !== undefined)
 }
 
-function judgeNextRotation(seen: Seen, last: Delivery, readers: readonly Consumer[]): Finding | undefined {
+function judgeNextRotation(seen: Seen, last: Delivery, readers: readonly Reader[]): Finding | undefined {
   if (seen.login.spec.rotation?.skipChecks) return undefined
   const type = 'Rotatable'
   const [worst, ...others] = findLoginObstacles(seen, readers)
@@ -60,12 +60,12 @@ const STARTUP_MS = 30_000
 const BLAME_MS = 3_600_000
 
 /** An application that has saved its password passes every check, and fails only when that password ends. */
-function judgeLastRotation(seen: Seen, last: Delivery, readers: readonly Consumer[]): Finding | undefined {
+function judgeLastRotation(seen: Seen, last: Delivery, readers: readonly Reader[]): Finding | undefined {
   if (last.revision < 2) return undefined
   const from = Date.parse(last.at)
   const to = findEndOfOldPassword(seen, last) + BLAME_MS
 
-  function hasFailedAfterRotation({ hasStarted, unreadySince: since }: Consumer): boolean {
+  function hasFailedAfterRotation({ hasStarted, unreadySince: since }: Reader): boolean {
     if (!hasStarted || since === undefined) return false
     const hadTimeToStart = seen.now - since >= STARTUP_MS
     return hadTimeToStart && since >= from && since <= to

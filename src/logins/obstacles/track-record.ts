@@ -2,13 +2,7 @@
 import { holds, type LoginAccount } from '../accounts.ts'
 import { fullName, type Login } from '../login.ts'
 import type { Seen } from '../plan/step.ts'
-import {
-  type Consumer,
-  isReadyPod,
-  isRestartable,
-  kubectlName,
-  restartAnnotation,
-} from '../readers/readers.ts'
+import { isReadyPod, isRestartable, kubectlName, type Reader, restartAnnotation } from '../readers/readers.ts'
 import { lastDelivery } from '../secret/record.ts'
 import { type Delivery, isUnfinished } from '../secret/secret.ts'
 
@@ -22,7 +16,7 @@ export interface TrackRecord {
 /** Undefined unless the Login has finished a rotation, and that password still works. */
 export function findTrackRecord(
   { login, secret, accounts }: Seen,
-  readers: readonly Consumer[],
+  readers: readonly Reader[],
 ): TrackRecord | undefined {
   const last = lastDelivery(login, secret)
   if (!last || last.revision < 2 || isUnfinished(last)) return undefined
@@ -43,7 +37,7 @@ export function findTrackRecord(
   }
 }
 
-function hasTakenPart(workload: Consumer, login: Login, last: Delivery): boolean {
+function hasTakenPart(workload: Reader, login: Login, last: Delivery): boolean {
   const getsRestarts = login.spec.restart !== false && isRestartable(workload)
   if (getsRestarts) return workload.annotations[restartAnnotation(login)] === last.id
   return workload.createdAt < Date.parse(last.at)

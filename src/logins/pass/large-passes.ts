@@ -27,7 +27,10 @@ export function createLargePasses(cluster: Cluster) {
   const gate = createGate(LARGE_PASSES)
 
   /** Runs `pass` with a cluster whose reads wait for a turn once they meet something large. */
-  return async function inTurn<T>(namespace: string, pass: (cluster: Cluster) => Promise<T>): Promise<T> {
+  return async function whenThereIsRoom<T>(
+    namespace: string,
+    pass: (cluster: Cluster) => Promise<T>,
+  ): Promise<T> {
     let turn: ReturnType<typeof takeTurn> | undefined
     let bytesRead = 0
 

@@ -1,10 +1,10 @@
 /** A pass's view of the pods and workloads that read the Secret: it lists them, tries their restarts, and restarts them. */
 
 import { CallError, unless } from '../../controller/call-error.ts'
-import { inTurns } from '../../core/concurrency.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
 import { type Login, secretName } from '../login.ts'
 import type { Seen } from '../plan/step.ts'
-import { type Consumer, isRestartable, kubectlName, restartAnnotation } from '../readers/readers.ts'
+import { isRestartable, kubectlName, type Reader, restartAnnotation } from '../readers/readers.ts'
 import { lastDelivery } from '../secret/record.ts'
 import type { LoginServices, Memory } from './services.ts'
 
@@ -20,7 +20,7 @@ export type Readers = ReturnType<typeof createReaders>
 /** Lives for one pass, so a refused restart is tried again in the next. */
 export function createReaders({ cluster }: LoginServices, memory: Memory) {
   /** A list that was begun after the pass had seen this delivery. */
-  let listed: { readonly id: string | undefined; readonly readers: readonly Consumer[] } | undefined
+  let listed: { readonly id: string | undefined; readonly readers: readonly Reader[] } | undefined
   /** By workload: why its restart has failed, or has failed as a dry run. */
   const failed = new Map<string, string>()
   const refused = new Map<string, string>()
@@ -29,16 +29,16 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
   const list = (login: Login, maxAgeMs: number) =>
     cluster.findReaders({ namespace: login.metadata.namespace, name: secretName(login) }, maxAgeMs)
 
-  async function listOnce({ login, secret }: Seen): Promise<readonly Consumer[]> {
+  async function listOnce({ login, secret }: Seen): Promise<readonly Reader[]> {
     const id = lastDelivery(login, secret)?.id
     if (!listed || listed.id !== id) listed = { id, readers: await list(login, 0) }
     return listed.readers
   }
 
   /** Adds the outcome of this process's restarts: failed, or undone by a controller. */
-  function withRestarts({ login }: Seen, readers: readonly Consumer[]) {
+  function withRestarts({ login }: Seen, readers: readonly Reader[]) {
     const { id, names } = memory.restarted ?? {}
-    return readers.map((reader): Consumer => {
+    return readers.map((reader): Reader => {
       const name = kubectlName(reader)
       const isUndone = names?.has(name) && reader.annotations[restartAnnotation(login)] !== id
       return { ...reader, refusal: failed.get(name), hindrance: isUndone ? 'undone' : reader.hindrance }
@@ -46,9 +46,9 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
   }
 
   /** Annotates each workload's pod template. One that fails does not hold up the others. Returns the errors. */
-  async function annotate(login: Login, workloads: readonly Consumer[], id: string, isDryRun: boolean) {
+  async function annotate(login: Login, workloads: readonly Reader[], id: string, isDryRun: boolean) {
     const errors = new Map<string, unknown>()
-    await inTurns(workloads, PATCHES_AT_ONCE, (workload) =>
+    await forEachLimited(workloads, PATCHES_AT_ONCE, (workload) =>
       cluster
         .annotatePods(login.metadata.namespace, workload, { [restartAnnotation(login)]: id }, { isDryRun })
         .catch((error) => void errors.set(kubectlName(workload), error)),
@@ -57,7 +57,7 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
   }
 
   /** Tries the restarts that have not been tried yet, and adds the refusals. */
-  async function withTrials({ login }: Seen, readers: readonly Consumer[]): Promise<readonly Consumer[]> {
+  async function withTrials({ login }: Seen, readers: readonly Reader[]): Promise<readonly Reader[]> {
     if (login.spec.restart === false || login.spec.rotation?.skipChecks) return readers
     const workloads = readers.filter(isRestartable)
     const isUntried = (name: string) => !memory.restartable?.has(name) && !refused.has(name)
@@ -72,7 +72,7 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
   }
 
   return {
-    async current(seen: Seen): Promise<readonly Consumer[]> {
+    async current(seen: Seen): Promise<readonly Reader[]> {
       // What was done for an earlier password says nothing about this one.
       if (memory.restarted?.id !== lastDelivery(seen.login, seen.secret)?.id) {
         delete memory.restarted
@@ -81,7 +81,7 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
       return withRestarts(seen, await listOnce(seen))
     },
 
-    async beforeRotation(seen: Seen): Promise<readonly Consumer[]> {
+    async beforeRotation(seen: Seen): Promise<readonly Reader[]> {
       const listing = listOnce(seen)
       // Without restarts, only the check needs the right to list workloads.
       const mayBeForbidden = seen.login.spec.restart === false
@@ -91,13 +91,13 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
       return withTrials(seen, readers ?? [])
     },
 
-    async forReview(seen: Seen): Promise<readonly Consumer[]> {
+    async forReview(seen: Seen): Promise<readonly Reader[]> {
       const readers = listed?.readers ?? (await list(seen.login, RECENT_MS))
       return withTrials(seen, readers)
     },
 
     /** Returns the workloads that were restarted. The API server's refusals show in the next list. */
-    async restart(login: Login, workloads: readonly Consumer[], id: string): Promise<readonly string[]> {
+    async restart(login: Login, workloads: readonly Reader[], id: string): Promise<readonly string[]> {
       const errors = await annotate(login, workloads, id, false)
       const done = workloads.map(kubectlName).filter((name) => !errors.has(name))
       memory.restarted = { id, names: new Set([...(memory.restarted?.names ?? []), ...done]) }

@@ -2,7 +2,7 @@
 import type { V1Secret } from '@kubernetes/client-node'
 import type { Accounts, LoginAccount } from '../accounts.ts'
 import type { Login } from '../login.ts'
-import type { Consumer } from '../readers/readers.ts'
+import type { Reader } from '../readers/readers.ts'
 import type { Delivery, Pair, PasswordRef } from '../secret/secret.ts'
 import { type State, state } from '../status.ts'
 
@@ -12,7 +12,7 @@ export interface Seen {
   readonly secret: V1Secret | undefined
   readonly accounts: Accounts
   /** Read only when a step asks for them. */
-  readonly readers?: readonly Consumer[]
+  readonly readers?: readonly Reader[]
   /** A password that this helper has minted and not delivered yet. Its account still has it. */
   readonly held: (PasswordRef & Pair & { readonly cause?: MintCause }) | undefined
   /** Identifies this process. */
@@ -62,7 +62,7 @@ export type LoginStep =
       readonly secret: V1Secret
       readonly cause: MintCause
     }
-  | { readonly do: 'restart'; readonly workloads: readonly Consumer[]; readonly id: string }
+  | { readonly do: 'restart'; readonly workloads: readonly Reader[]; readonly id: string }
   /** Both store a value that nobody knows. `prime` does it for an account that has never had one. */
   | { readonly do: 'revoke' | 'prime'; readonly account: LoginAccount }
   /** Records that the rotation is complete. `spared` lists old accounts that the helper may not revoke. */

@@ -2,7 +2,7 @@
 import type { V1Secret } from '@kubernetes/client-node'
 import type { Login } from '../login.ts'
 import type { Delivery } from '../secret/secret.ts'
-import { type Consumer, isBatch, isPod, kubectlName, restartAnnotation } from './readers.ts'
+import { isBatch, isPod, kubectlName, type Reader, restartAnnotation } from './readers.ts'
 import { describeHindrance, findRestartCommand, kubectlIn } from './remedies.ts'
 
 /** Only writes of a new password use this field manager, so its entry says when the last one was. */
@@ -23,7 +23,7 @@ interface Rollout {
 }
 
 /** The pods that may hold an earlier password, and the workloads that have not been restarted for this one. */
-export function findOldReaders(readers: readonly Consumer[], rollout: Rollout): readonly Consumer[] {
+export function findOldReaders(readers: readonly Reader[], rollout: Rollout): readonly Reader[] {
   const { login, secret, last, now } = rollout
   const written = secret.metadata?.managedFields?.find(({ manager }) => manager === PASSWORD_MANAGER)?.time
   const deliveredAt = written?.getTime() ?? Date.parse(last.at) + CLOCK_SKEW_MS
@@ -36,7 +36,7 @@ export function findOldReaders(readers: readonly Consumer[], rollout: Rollout): 
 }
 
 /** A container gets its variables when it starts. Its volumes are filled earlier, as soon as the pod has a node. */
-function hasReadNothing(reader: Consumer, isStatusCurrent: boolean): boolean {
+function hasReadNothing(reader: Reader, isStatusCurrent: boolean): boolean {
   if (!isPod(reader) || reader.hasStarted) return false
   if (!reader.isScheduled) return true
   const { files, fixedFiles } = reader.uses
@@ -54,8 +54,8 @@ const NAMED_PODS = 3
 /** Names the pods, why one of them stays, and what ends the wait. `wayBack` says how to abandon the rotation. */
 export function describeOldPods(
   namespace: string,
-  pods: readonly Consumer[],
-  readers: readonly Consumer[],
+  pods: readonly Reader[],
+  readers: readonly Reader[],
   wayBack: string | undefined,
 ): { readonly message: string; readonly waitingFor: string } {
   const workloads = new Map(readers.map((reader) => [kubectlName(reader), reader]))
@@ -76,8 +76,8 @@ export function describeOldPods(
 
 function advise(
   namespace: string,
-  pod: Consumer,
-  workload: Consumer | undefined,
+  pod: Reader,
+  workload: Reader | undefined,
   wayBack: string | undefined,
 ): Advice {
   const wait = (text: string) => ({ needsPerson: false, text })

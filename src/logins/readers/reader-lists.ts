@@ -7,7 +7,7 @@ import type { Fetch } from '../../core/deps.ts'
 import type { Json } from '../../core/json.ts'
 import { isFresh, nextTurn } from '../../core/time-limit.ts'
 import type { Name } from '../login.ts'
-import { type Consumer, toReaders } from './readers.ts'
+import { type Reader, toReaders } from './readers.ts'
 
 const KINDS = [
   { kind: 'Pod', root: '/api/v1', query: { fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' } },
@@ -79,7 +79,7 @@ export function createReaderLists(
     }
   }
 
-  function keep(survey: Survey, secret: string, reader: Consumer): void {
+  function keep(survey: Survey, secret: string, reader: Reader): void {
     const found = survey.found.get(secret)
     if (!found || found.isDropped) return
     const text = JSON.stringify(reader)
@@ -159,7 +159,7 @@ export function createReaderLists(
    * The unfinished pods, the workloads and the CronJobs that name the Secret. The lists are begun after this call, or at
    * most `maxAgeMs` before it. A revoke relies on that.
    */
-  return async function findReaders(secret: Name, maxAgeMs = 0): Promise<readonly Consumer[]> {
+  return async function findReaders(secret: Name, maxAgeMs = 0): Promise<readonly Reader[]> {
     const survey = findRecent(secret, maxAgeMs) ?? joinNext(secret)
     await survey.done
     const found = survey.found.get(secret.name)

@@ -13,7 +13,7 @@ const WORKLOADS = ['deployment', 'statefulset', 'daemonset'] as const
  */
 export type Hindrance = 'paused' | 'OnDelete' | 'partition' | 'Knative' | 'undone' | 'foreign'
 
-export interface Consumer {
+export interface Reader {
   /** As kubectl names it, such as `pod`, `deployment` or `cronjob`. */
   readonly kind: string
   readonly name: string
@@ -52,15 +52,15 @@ export interface Consumer {
   readonly unreadySince?: number | undefined
 }
 
-export const kubectlName = ({ kind, name }: Pick<Consumer, 'kind' | 'name'>): string => `${kind}/${name}`
+export const kubectlName = ({ kind, name }: Pick<Reader, 'kind' | 'name'>): string => `${kind}/${name}`
 
-export const isPod = ({ kind }: Consumer): boolean => kind === 'pod'
+export const isPod = ({ kind }: Reader): boolean => kind === 'pod'
 
-export const isReadyPod = ({ hasStarted, unreadySince }: Consumer): boolean =>
+export const isReadyPod = ({ hasStarted, unreadySince }: Reader): boolean =>
   hasStarted === true && unreadySince === undefined
 
 /** Each run of a Job starts with the current password, and ends by itself. */
-export const isBatch = ({ kind, controller }: Consumer): boolean =>
+export const isBatch = ({ kind, controller }: Reader): boolean =>
   kind === 'job' || kind === 'cronjob' || controller?.startsWith('job/') === true
 
 const isWorkloadKind = (kind: string): boolean => WORKLOADS.some((workload) => workload === kind)
@@ -70,7 +70,7 @@ export const isListedController = (controller: string | undefined): boolean =>
   isWorkloadKind(controller?.split('/')[0] ?? '')
 
 /** Knative would undo a restart of its Deployments at once. */
-export const isRestartable = ({ kind, hindrance }: Consumer): boolean =>
+export const isRestartable = ({ kind, hindrance }: Reader): boolean =>
   isWorkloadKind(kind) && hindrance !== 'Knative'
 
 const RESTART_PREFIX = 'login.credentials.cozystack.io/'
@@ -114,7 +114,7 @@ const POD_STATUS = {
  * The object as a reader of each Secret that it names, by the Secret's name. `kind` is the object's, such as Deployment,
  * because the items of a list have none. The object is plain JSON, from a manifest or from the API server.
  */
-export function toReaders(kind: string, object: Json): ReadonlyMap<string, Consumer> {
+export function toReaders(kind: string, object: Json): ReadonlyMap<string, Reader> {
   const template = findTemplate(kind, object)
   const uses = findUses(at(template, 'spec'))
   if (uses.size === 0) return new Map()

@@ -1,5 +1,5 @@
 /** For each cause that keeps old pods running: what it is, and what a person can do about it. */
-import { type Consumer, type Hindrance, kubectlName } from './readers.ts'
+import { type Hindrance, kubectlName, type Reader } from './readers.ts'
 
 /** Each continues a sentence that starts with the workload's name. */
 const HINDRANCES: Readonly<Record<Hindrance, string>> = {
@@ -12,14 +12,14 @@ const HINDRANCES: Readonly<Record<Hindrance, string>> = {
 }
 
 /** Why the helper cannot replace the workload's pods. Undefined if it can. */
-export function describeHindrance(workload: Consumer): string | undefined {
+export function describeHindrance(workload: Reader): string | undefined {
   const { hindrance, refusal } = workload
   if (hindrance) return `${kubectlName(workload)} ${HINDRANCES[hindrance]}`
   return refusal && `the API server refuses the helper's restart of ${kubectlName(workload)} (${refusal})`
 }
 
 /** The command that replaces the pods of a hindered workload. Undefined if they must be deleted. */
-export function findRestartCommand(namespace: string | undefined, workload: Consumer): string | undefined {
+export function findRestartCommand(namespace: string | undefined, workload: Reader): string | undefined {
   const { hindrance, refusal } = workload
   const name = kubectlName(workload)
   if (hindrance && hindrance !== 'paused') return undefined

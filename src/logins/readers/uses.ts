@@ -42,13 +42,16 @@ export function findUses(podSpec: unknown): ReadonlyMap<string, Uses> {
   for (const volume of pod.volumes) {
     const mounts = mountsOf.get(volume.name) ?? []
     const isFixed = mounts.length > 0 && mounts.every(({ subPath, subPathExpr }) => subPath || subPathExpr)
-    const [list, subPathMounts] = isFixed ? (['fixedFiles', mounts] as const) : (['files', []] as const)
-    for (const { name, keys } of findSources(volume, subPathMounts)) {
-      for (const key of keys.length > 0 ? keys : [ALL_KEYS]) usesOf(name)[list].push(key)
+    for (const { name, keys } of findSources(volume, isFixed ? mounts : [])) {
+      const uses = usesOf(name)
+      const list = isFixed ? uses.fixedFiles : uses.files
+      for (const key of keysOrAll(keys)) list.push(key)
     }
   }
   return found
 }
+
+const keysOrAll = (keys: readonly string[]): readonly string[] => (keys.length > 0 ? keys : [ALL_KEYS])
 
 const findVariables = ({ env, envFrom }: Container) =>
   [

@@ -4,8 +4,8 @@ import { type Endpoint, isRevoked, type UserResult, type WantedUser } from '../d
 import { type FoundAccess, isOwnDatabase, type Wish } from '../servers/access.ts'
 import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
+import { convergeUsers, type Passed } from './all-users.ts'
 import type { PassInput } from './context.ts'
-import { type Passed, runPass } from './pass.ts'
 import type { Report, Task } from './preparation.ts'
 
 type Problem = NonNullable<Report['problem']>
@@ -23,17 +23,17 @@ export interface PassedWithAccess extends Passed {
   readonly task?: Task | undefined
 }
 
-/** Like `runPass`, with the report of the last preparation. Without `access` and `createDatabase`, it sends nothing more. */
-export async function runPassWithAccess(
+/** Like `convergeUsers`, with the report of the last preparation. Without `access` and `createDatabase`, it sends nothing more. */
+export async function convergeWithAccess(
   input: PassInput,
   users: readonly WantedUser[],
   report: Report | undefined,
 ): Promise<PassedWithAccess> {
   const wish = wishOf(input, users)
-  if (wish === undefined) return runPass(input, users)
+  if (wish === undefined) return convergeUsers(input, users)
 
   const known = await ask(input, wish, report)
-  const passed = await runPass(
+  const passed = await convergeUsers(
     input,
     users.map((user) => withRights(known, user)),
   )

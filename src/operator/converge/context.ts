@@ -3,7 +3,7 @@ import { timeLimit, whenAborted } from '../../core/time-limit.ts'
 import type { Endpoint, WantedUser } from '../database.ts'
 import type { Connection } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
-import type { Server } from './rights.ts'
+import type { Target } from './rights.ts'
 import type { Hosts } from './sessions.ts'
 
 export interface PassInput {
@@ -14,7 +14,7 @@ export interface PassInput {
 }
 
 export interface Pass extends Hosts {
-  readonly server: Server
+  readonly server: Target
   readonly owner: string
   /** Asks the primary at most once. */
   readonly checkLogin: Connection['checkLogin']

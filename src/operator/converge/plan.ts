@@ -14,7 +14,7 @@ import {
 import type { Change, FoundUser, Note } from '../servers/connection.ts'
 import { findUsernameProblem, SERVERS } from '../servers/index.ts'
 import { planDualPasswords, planDualRevoke } from './dual-password.ts'
-import { findRightsProblem, planRights, type Server } from './rights.ts'
+import { findRightsProblem, planRights, type Target } from './rights.ts'
 
 /** All of a revoke that follows the lock. Until the last session has ended, the note says that it has only begun. */
 export interface Finish {
@@ -27,7 +27,7 @@ export interface Finish {
 export type Step = Change | Finish
 
 export interface Situation {
-  readonly server: Server
+  readonly server: Target
   readonly owner: string
   readonly wanted: Omit<WantedUser, 'reread' | 'secretVersion' | 'countsSessions'>
   readonly found: FoundUser | undefined
@@ -211,7 +211,7 @@ function keepPassword(found: FoundUser): Plan {
   return { steps: [], warnings: [warning], hasOtherPassword: true }
 }
 
-function planPassword(server: Server, password: Live, found: FoundUser, note: Note): Plan {
+function planPassword(server: Target, password: Live, found: FoundUser, note: Note): Plan {
   const { verifier, format } = SERVERS[server.engine]
   // PostgreSQL would take anything else as the password itself.
   if (!verifier.test(password.verifier)) {

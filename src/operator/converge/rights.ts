@@ -3,7 +3,7 @@ import type { Endpoint, WantedUser } from '../database.ts'
 import type { Change, FoundUser, Note, Right } from '../servers/connection.ts'
 import { expandPrivilege, findPrivilegeProblem, findUsernameProblem, SERVERS } from '../servers/index.ts'
 
-export type Server = Pick<Endpoint, 'engine' | 'database' | 'createDatabase'>
+export type Target = Pick<Endpoint, 'engine' | 'database' | 'createDatabase'>
 type Spec = Pick<WantedUser, 'role' | 'memberOf' | 'privileges'>
 
 export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [
@@ -11,7 +11,7 @@ export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [
 ]
 
 /** Why this server cannot give the rights of the spec. */
-export function findRightsProblem({ engine, database }: Server, spec: Spec): string | undefined {
+export function findRightsProblem({ engine, database }: Target, spec: Spec): string | undefined {
   const { roleFields, builtInRoles } = SERVERS[engine]
   if (spec.role !== undefined && !roleFields.includes('role'))
     return `${engine} does not support role. Use privileges.`
@@ -29,7 +29,7 @@ export function findRightsProblem({ engine, database }: Server, spec: Spec): str
   return undefined
 }
 
-function wantedRights({ engine, database = '' }: Server, spec: Spec): readonly Right[] {
+function wantedRights({ engine, database = '' }: Target, spec: Spec): readonly Right[] {
   const privileges = (spec.privileges ?? []).flatMap((word) =>
     expandPrivilege(SERVERS[engine].privileges, word),
   )
@@ -57,15 +57,16 @@ interface RightsPlan {
 const NAMED_RIGHTS = 3
 
 /** The note lists a right before it is granted, and until it is taken away. So a crash never loses track of one. */
-export function planRights(server: Server, spec: Spec, found: FoundUser, note: Note): RightsPlan {
+export function planRights(server: Target, spec: Spec, found: FoundUser, note: Note): RightsPlan {
   const wanted = wantedRights(server, spec)
   const noted = note.rights ?? []
   const unwanted = without(found.rights, wanted)
   const foreign = without(unwanted, noted)
   const obsolete = without(unwanted, foreign)
-  const missing = without(wanted, without(found.rights, found.inactiveRights ?? []))
-  const isNoted =
-    without(wanted, noted).length + without(noted, wanted).length === 0 && note.role === spec.role
+  const active = without(found.rights, found.inactiveRights ?? [])
+  const missing = without(wanted, active)
+  const notesSameRights = without(wanted, noted).length === 0 && without(noted, wanted).length === 0
+  const isNoted = notesSameRights && note.role === spec.role
 
   const steps: Change[] = []
   if (spec.role === undefined && note.role !== undefined && found.actsAs.length > 0) {

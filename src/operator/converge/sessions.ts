@@ -110,7 +110,8 @@ async function endOnHost(connection: Connection, username: string): Promise<void
     const own = peers.filter(
       (peer) => (peer.is === 'known' || peer.is === 'event') && peer.username === username,
     )
-    const hidden = peers.filter((peer) => peer.is !== 'known' && (earlier?.has(peer.id) ?? true))
+    const wasThereAtFirst = ({ id }: Peer) => earlier === undefined || earlier.has(id)
+    const hidden = peers.filter((peer) => peer.is !== 'known' && wasThereAtFirst(peer))
     if (own.length > 0) await connection.endSessions(own.map((peer) => peer.id))
     suspects = [...own, ...hidden]
     return suspects.length === 0

@@ -8,7 +8,7 @@ import { type Plan, plan, type Step } from './plan.ts'
 import { changeDespiteSessions, finishRevoke } from './revoke.ts'
 import { allToTheEnd, lookAtSessions } from './sessions.ts'
 
-export interface Outcome {
+export interface Visited {
   /** With the password and the version that were read last. */
   readonly wanted: WantedUser
   /** As it was read last. */
@@ -29,7 +29,7 @@ interface Latest {
 }
 
 /** Rejects only if the primary cannot be used. */
-export async function convergeUser(pass: Pass, seen: Readonly<Latest>): Promise<Outcome> {
+export async function convergeUser(pass: Pass, seen: Readonly<Latest>): Promise<Visited> {
   const latest = { wanted: seen.wanted, found: seen.found }
   try {
     return await withMutex(pass.primary, latest.wanted.username, (hasMutex) =>
@@ -41,7 +41,7 @@ export async function convergeUser(pass: Pass, seen: Readonly<Latest>): Promise<
   }
 }
 
-async function runRounds(pass: Pass, latest: Latest, hasMutex: boolean): Promise<Outcome> {
+async function runRounds(pass: Pass, latest: Latest, hasMutex: boolean): Promise<Visited> {
   const { server, owner, primary } = pass
   const { username } = latest.wanted
   let rightsRefusal: Refusal | undefined

@@ -4,12 +4,12 @@ import { isOwnDatabase } from '../servers/access.ts'
 import { warnOfBroadRole } from '../servers/broad-roles.ts'
 import type { FoundRole, Survey } from '../servers/connection.ts'
 import type { Pass } from './context.ts'
-import { findRightsProblem, rolesOf, type Server } from './rights.ts'
+import { findRightsProblem, rolesOf, type Target } from './rights.ts'
 import { describeGap, type Replica } from './sessions.ts'
-import type { Outcome } from './user.ts'
+import type { Visited } from './user.ts'
 
 export interface Surroundings {
-  readonly server: Server
+  readonly server: Target
   readonly survey: Survey
   readonly roles: readonly FoundRole[]
   readonly replicas: readonly Replica[]
@@ -40,7 +40,7 @@ export async function readSurroundings(
   }
 }
 
-export function findWarnings(around: Surroundings, outcome: Outcome): readonly string[] {
+export function findWarnings(around: Surroundings, outcome: Visited): readonly string[] {
   const warnings = [...warnOfRevoke(around, outcome), ...warnOfRights(around, outcome.wanted)]
   if (!outcome.wanted.isRemoved) warnings.push(...warnOfLogin(around, outcome))
   if (outcome.wanted.isTeam) warnings.push(...around.teamWarnings)
@@ -50,12 +50,12 @@ export function findWarnings(around: Surroundings, outcome: Outcome): readonly s
 const quoted = (name: string): string => JSON.stringify(name)
 
 /** What to do, if the user is applied now but its revoke would fail. */
-export function findRevokeProblem({ found, plan, refusal }: Outcome): string | undefined {
+export function findRevokeProblem({ found, plan, refusal }: Visited): string | undefined {
   const isApplied = refusal === undefined && plan?.refusal === undefined
   return isApplied ? found?.cannotBeLocked : undefined
 }
 
-function warnOfRevoke({ survey, replicas, endsSessions }: Surroundings, outcome: Outcome): readonly string[] {
+function warnOfRevoke({ survey, replicas, endsSessions }: Surroundings, outcome: Visited): readonly string[] {
   const warnings: string[] = []
   const remedy = findRevokeProblem(outcome)
   if (remedy !== undefined) warnings.push(`The operator's login could not revoke this user. ${remedy}`)
@@ -77,7 +77,7 @@ function warnOfRevoke({ survey, replicas, endsSessions }: Surroundings, outcome:
   return warnings
 }
 
-function warnOfLogin({ server, survey }: Surroundings, { wanted, found }: Outcome): readonly string[] {
+function warnOfLogin({ server, survey }: Surroundings, { wanted, found }: Visited): readonly string[] {
   const warnings: string[] = []
   // Only a warning: the users belong to the whole server, and the database may still be on its way.
   if (survey.isDatabaseMissing) warnings.push(warnOfMissingDatabase(server))
@@ -95,7 +95,7 @@ function warnOfLogin({ server, survey }: Surroundings, { wanted, found }: Outcom
   return warnings
 }
 
-function warnOfMissingDatabase({ database = '', createDatabase }: Server): string {
+function warnOfMissingDatabase({ database = '', createDatabase }: Target): string {
   const advice = createDatabase
     ? 'Once the operator has seen a database, it never creates it again. Restore it, or create it yourself.'
     : 'Create it, or correct server.database.'

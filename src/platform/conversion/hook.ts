@@ -1,4 +1,4 @@
-import { inTurns } from '../../core/concurrency.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
 import type { Failure } from '../../core/failure.ts'
 import { isSameJson } from '../../core/json.ts'
 import { type Failed, ok, type Result } from '../../core/result.ts'
@@ -143,7 +143,7 @@ async function recordVersions(
     if (isNew.ok && isNew.value) onNewChart.add(target.key)
     if (!isNew.ok && isNew.failure.reason === 'kube_unauthenticated') refused = isNew
   }
-  await inTurns(todo, concurrency, check, signal)
+  await forEachLimited(todo, concurrency, check, signal)
   if (refused !== undefined) return refused
 
   const changes = new Map<string, EntryChange>()
@@ -217,7 +217,7 @@ async function convertAll(services: ConvertServices, targets: readonly HookTarge
     }
     onProgress?.(reports.size, targets.length)
   }
-  await inTurns(targets, concurrency, convert, signal)
+  await forEachLimited(targets, concurrency, convert, signal)
   return { reports, fatal: fatal ?? blanketRefusal() }
 }
 

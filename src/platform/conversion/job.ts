@@ -1,4 +1,4 @@
-import { inTurns } from '../../core/concurrency.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
 import { type Failed, ok, type Result } from '../../core/result.ts'
 import { toTimestamp } from '../../core/text.ts'
 import { isFresh } from '../../core/time-limit.ts'
@@ -131,7 +131,7 @@ async function pollAll(services: JobServices, tasks: readonly Task[], options: J
 
   let waiting = tasks
   while (waiting.length > 0 && !signal.aborted) {
-    await inTurns(waiting, concurrency, poll, signal)
+    await forEachLimited(waiting, concurrency, poll, signal)
     await save()
     waiting = waiting.filter((task) => !reports.has(task))
     if (waiting.length > 0 && !signal.aborted) await services.wait(pollMs(waiting.length), signal)

@@ -1,4 +1,4 @@
-import { createOnceAtATime, inTurns } from '../../core/concurrency.ts'
+import { createOnceAtATime, forEachLimited } from '../../core/concurrency.ts'
 import type { Later } from '../../core/deps.ts'
 import type { Failure } from '../../core/failure.ts'
 import type { Result } from '../../core/result.ts'
@@ -36,7 +36,7 @@ export function createFollowAnchorHints(services: PlatformServices): FollowAncho
     const failures: Failure[] = []
     const namespacesWithDeletions = new Set<string>()
     let isStillRunning = false
-    await inTurns([...distinct], CONCURRENCY, async ([key, declaration]) => {
+    await forEachLimited([...distinct], CONCURRENCY, async ([key, declaration]) => {
       const done = await oncePerDeclaration(key, async () => {
         // Loaded on demand, because a mint never parses certificates.
         const { reconcileAndLog } = await import('../trust-anchor/reconcile.ts')
@@ -77,7 +77,7 @@ export function createFollowAnchorHints(services: PlatformServices): FollowAncho
       namespaces.add(namespace)
     }
     const passes: Hinted[] = [first]
-    await inTurns([...namespaces], CONCURRENCY, async (namespace) => {
+    await forEachLimited([...namespaces], CONCURRENCY, async (namespace) => {
       const pass = await oncePerNamespace(namespace, () => passOver(anchors, namespace))
       passes.push(pass ?? { isStillRunning: true, failures: [] })
     })

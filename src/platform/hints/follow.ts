@@ -1,4 +1,4 @@
-import { createOnceAtATime, inTurns } from '../../core/concurrency.ts'
+import { createOnceAtATime, forEachLimited } from '../../core/concurrency.ts'
 import type { Later } from '../../core/deps.ts'
 import type { Failure } from '../../core/failure.ts'
 import { ok, type Result } from '../../core/result.ts'
@@ -38,7 +38,7 @@ export function createFollowHints(services: PlatformServices): FollowHints {
     const reconciled = await followAnchorHints(later, hints)
     const failures: Failure[] = [...ticked.failures, ...reconciled.failures]
     let isStillRunning = ticked.isStillRunning || reconciled.isStillRunning
-    await inTurns([...targets], CONCURRENCY, async ([key, target]) => {
+    await forEachLimited([...targets], CONCURRENCY, async ([key, target]) => {
       const done = await once(key, async () => {
         const signal = AbortSignal.timeout(services.deadlineMs)
         const synced = await sync(syncServicesWith(services, later), target, { by: self.value, signal })

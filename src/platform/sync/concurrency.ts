@@ -1,4 +1,4 @@
-import { inTurns } from '../../core/concurrency.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
 
 /** Keeps one sweep, sync or review from flooding the API server. */
 export const CONCURRENCY = 8
@@ -13,6 +13,6 @@ export async function mapConcurrently<T, R>(
   const run = async ([index, item]: [number, T]) => {
     results[index] = await work(item)
   }
-  await inTurns([...items.entries()], CONCURRENCY, run, signal)
+  await forEachLimited([...items.entries()], CONCURRENCY, run, signal)
   return results
 }

@@ -1,4 +1,4 @@
-import { inTurns } from '../../core/concurrency.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import {
   APPLICATION_GROUP,
@@ -88,8 +88,8 @@ export async function sweep(
     const counter = await sweepOrphan(services, orphan, options)
     if (counter !== undefined) report[counter] += 1
   }
-  await inTurns(targets, CONCURRENCY, syncRelease, options.signal)
-  await inTurns(orphans, CONCURRENCY, removeOrphan, options.signal)
+  await forEachLimited(targets, CONCURRENCY, syncRelease, options.signal)
+  await forEachLimited(orphans, CONCURRENCY, removeOrphan, options.signal)
   if (options.signal?.aborted) return fail({ reason: 'caller_gone' })
   deps.log('info', 'sweep', { ...report, by })
   return ok(report)

@@ -1,4 +1,4 @@
-import { inTurns } from '../../core/concurrency.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
 import type { Failure } from '../../core/failure.ts'
 import { ok, type Result } from '../../core/result.ts'
 import {
@@ -136,7 +136,7 @@ export async function affectedBy(scope: Scope, changes: Changes) {
     }
   }
   const projections = await listProjections(scope)
-  await inTurns(secrets, CONCURRENCY, async (secret) => {
+  await forEachLimited(secrets, CONCURRENCY, async (secret) => {
     collect(projections.ok ? await usersOf(scope, secret, projections.value) : projections, { secret })
   })
   if (changes.projectionChanged) collect(projections.ok ? ok(staleRivals(projections.value)) : projections)

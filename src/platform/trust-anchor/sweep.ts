@@ -1,4 +1,4 @@
-import { inTurns } from '../../core/concurrency.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { KubeCallOptions } from '../../k8s/kube.ts'
 import type { AnchorDeclaration } from './declaration.ts'
@@ -41,7 +41,7 @@ export async function sweepAnchors(
       if (done.value.wrote) report.written += 1
     }
   }
-  await inTurns(declarations, CONCURRENCY, reconcileAndCount, options.signal)
+  await forEachLimited(declarations, CONCURRENCY, reconcileAndCount, options.signal)
   if (options.signal?.aborted) return fail({ reason: 'caller_gone' })
   services.deps.log('info', 'anchor_sweep', report)
   return ok(report)

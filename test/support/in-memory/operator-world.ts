@@ -8,7 +8,6 @@ import type { KubeEvent } from '../../../src/k8s/objects.ts'
 import { summarizeSecret } from '../../../src/operator/account-secret.ts'
 import type { AccountSet, AccountSpec } from '../../../src/operator/account-set.ts'
 import type { Cluster } from '../../../src/operator/cluster.ts'
-import { createConnection } from '../../../src/operator/connection.ts'
 import type {
   Database,
   DualPassword,
@@ -18,6 +17,7 @@ import type {
   UserResult,
   WantedUser,
 } from '../../../src/operator/database.ts'
+import { createKeeper } from '../../../src/operator/keeper.ts'
 import { runPass, type Watched } from '../../../src/operator/pass.ts'
 import type { OperatorServices } from '../../../src/operator/services.ts'
 import { type Anything, decode } from '../kube.ts'
@@ -209,7 +209,7 @@ export function createWorld(
 
   /** Each one is another process. A pass returns its calls to Kubernetes. */
   function startProcess() {
-    const memory = { connection: createConnection(services), retries: 0 }
+    const memory = { keeper: createKeeper(services), retries: 0 }
     return async (seen = watched()): Promise<readonly string[]> => {
       calls.length = 0
       await runPass(services, seen, memory)

@@ -6,8 +6,8 @@ import { addEntry, readRecord } from '../../../src/credentials/secret/record.ts'
 import { valueId } from '../../../src/credentials/secret/value-location.ts'
 import { namePerson } from '../../../src/credentials/team/names.ts'
 import type { TeamSpec } from '../../../src/operator/account-set.ts'
-import { createConnection } from '../../../src/operator/connection.ts'
 import type { Endpoint } from '../../../src/operator/database.ts'
+import { createKeeper } from '../../../src/operator/keeper.ts'
 import { type Memory, runPass } from '../../../src/operator/pass.ts'
 import type { OperatorServices } from '../../../src/operator/services.ts'
 import type { Anything } from '../kube.ts'
@@ -42,7 +42,7 @@ export function createTeamWorld({ name = 'orders', engine = 'postgresql', rights
 
   /** Each one is another process. */
   function startProcess() {
-    const memory: Memory = { connection: createConnection(world.services), retries: 0 }
+    const memory: Memory = { keeper: createKeeper(world.services), retries: 0 }
     let delay = 0
     /** Returns its calls to Kubernetes. */
     async function pass(seen = world.watched()): Promise<readonly string[]> {

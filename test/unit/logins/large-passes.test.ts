@@ -11,18 +11,18 @@ const READS = ['getLogin', 'getSecret', 'findReaders'] as const
 
 /** Each pass reads something of the given size, and holds it for a second. */
 function start(read: (typeof READS)[number]) {
-  const inTurn = createLargePasses({
+  const whenThereIsRoom = createLargePasses({
     [read]: async ({ name }: { name: string }) => ['x'.repeat(Number(name))],
   } as unknown as Cluster)
   const holding: string[] = []
   const pass = (namespace: string, bytes: number) =>
-    inTurn(namespace, async (cluster) => {
+    whenThereIsRoom(namespace, async (cluster) => {
       expect(await cluster[read]({ namespace, name: String(bytes) })).toHaveLength(1)
       holding.push(namespace)
       await sleep(1000)
       holding.splice(holding.indexOf(namespace), 1)
     })
-  return { inTurn, pass, holding }
+  return { whenThereIsRoom, pass, holding }
 }
 
 test.each(READS)(
@@ -41,10 +41,10 @@ test.each(READS)(
 )
 
 test('a namespace pauses after a large pass, and a pass that throws ends its turn', async () => {
-  const { inTurn, pass, holding } = start('getSecret')
+  const { whenThereIsRoom, pass, holding } = start('getSecret')
   const failing = (cluster: Cluster) =>
     cluster.getSecret({ namespace: 'a', name: '1000000' }).then(() => Promise.reject(new Error('bug')))
-  for (const namespace of ['a', 'b']) await expect(inTurn(namespace, failing)).rejects.toThrow('bug')
+  for (const namespace of ['a', 'b']) await expect(whenThereIsRoom(namespace, failing)).rejects.toThrow('bug')
   void pass('a', 500_000)
   await vi.advanceTimersByTimeAsync(150)
   expect(holding).toEqual([])
@@ -54,7 +54,7 @@ test('a namespace pauses after a large pass, and a pass that throws ends its tur
 
 test('a pass that has waited for its turn accepts only lists that its first call would have accepted', async () => {
   const oldestAccepted: number[] = []
-  const inTurn = createLargePasses({
+  const whenThereIsRoom = createLargePasses({
     async findReaders(_secret: unknown, maxAgeMs: number) {
       oldestAccepted.push(performance.now() - maxAgeMs)
       await sleep(700)
@@ -62,7 +62,7 @@ test('a pass that has waited for its turn accepts only lists that its first call
     },
   } as unknown as Cluster)
   const askedAt = performance.now()
-  void inTurn('a', (cluster) => cluster.findReaders({ namespace: 'a', name: 'b' }))
+  void whenThereIsRoom('a', (cluster) => cluster.findReaders({ namespace: 'a', name: 'b' }))
   await vi.runAllTimersAsync()
   expect(oldestAccepted).toEqual([askedAt, askedAt])
 })

@@ -1,7 +1,7 @@
 /** Each cause of a wait has its own remedy. The node's tests follow them. */
 import { expect, test } from 'vitest'
 import { describeOldPods } from '../../../src/logins/readers/old-pods.ts'
-import type { Consumer } from '../../../src/logins/readers/readers.ts'
+import type { Reader } from '../../../src/logins/readers/readers.ts'
 import { ownedBy, reader, TAKES_ALL } from './readers.ts'
 
 const pod = (metadata: object, status?: object) =>
@@ -9,12 +9,12 @@ const pod = (metadata: object, status?: object) =>
 const OF_DEPLOYMENT = { ...ownedBy('ReplicaSet', 'web-5d4'), labels: { 'pod-template-hash': '5d4' } }
 const OF_STATEFUL_SET = ownedBy('StatefulSet', 'web')
 const UNREADY = { conditions: [{ type: 'Ready', status: 'False' }] }
-const deployment = (more: Partial<Consumer>) => ({ ...reader('Deployment', TAKES_ALL), ...more })
+const deployment = (more: Partial<Reader>) => ({ ...reader('Deployment', TAKES_ALL), ...more })
 const ordered = { ...reader('StatefulSet', TAKES_ALL), waitsForReadyPods: true }
 const DELETE = 'kubectl -n shop delete pod/web-0'
 
 // biome-ignore format: one row on each line
-test.for<[string, Consumer, Consumer | undefined, string]>([
+test.for<[string, Reader, Reader | undefined, string]>([
   ['a rollout', pod(OF_DEPLOYMENT), deployment({}), 'do not delete the old ones. To go back, remove b from spec.credentials.names'],
   ['a pod that is stopping', pod({ deletionTimestamp: '2030-01-01T00:00:00Z' }), undefined, 'check its node and its finalizers'],
   ['a bare pod', pod({}), undefined, DELETE],

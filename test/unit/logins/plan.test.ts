@@ -6,7 +6,7 @@ import { type LoginAccount, outOfReach } from '../../../src/logins/accounts.ts'
 import { fullName, type Login, type LoginSpec, type LoginStatus } from '../../../src/logins/login.ts'
 import { plan } from '../../../src/logins/plan/plan.ts'
 import type { LoginStep, Seen } from '../../../src/logins/plan/step.ts'
-import { type Consumer, kubectlName, restartAnnotation } from '../../../src/logins/readers/readers.ts'
+import { kubectlName, type Reader, restartAnnotation } from '../../../src/logins/readers/readers.ts'
 import {
   type Delivery,
   LOGIN_LABEL,
@@ -69,7 +69,7 @@ const statusOf = (id: string, revision: number, more: Partial<LoginStatus> = {})
   ...more,
 })
 
-const reader = (kind: Consumer['kind'], id: string, more: Partial<Consumer> = {}): Consumer => ({
+const reader = (kind: Reader['kind'], id: string, more: Partial<Reader> = {}): Reader => ({
   kind,
   name: 'web',
   createdAt: NOW - 2 * HOUR_MS,
@@ -81,7 +81,7 @@ const reader = (kind: Consumer['kind'], id: string, more: Partial<Consumer> = {}
 
 interface Given extends Partial<Omit<Seen, 'login' | 'accounts' | 'readers'>> {
   /** By default, one ordinary Deployment. */
-  readonly readers?: readonly Consumer[] | 'unknown'
+  readonly readers?: readonly Reader[] | 'unknown'
   readonly spec?: Partial<LoginSpec>
   readonly status?: LoginStatus
   readonly accounts?: readonly LoginAccount[]
@@ -215,7 +215,7 @@ const AGAIN: Given = {
   accounts: [RETIRED, minted('b1')],
 }
 const ONE_AGAIN: Given = { ...ONE_REQUESTED, secret: secretOf('a1', { revision: 2 }) }
-const running = (kind: string, id: string, more: Partial<Consumer>, ofPod: Partial<Consumer> = {}) => ({
+const running = (kind: string, id: string, more: Partial<Reader>, ofPod: Partial<Reader> = {}) => ({
   readers: [reader(kind, id, more), reader('pod', id, { controller: `${kind}/web`, ...ofPod })],
 })
 const TOKEN = running('deployment', 'b1', takes('password'))

@@ -1,5 +1,5 @@
 /** Manifests for the tests of readers. They go through `toReaders`, as the API server's objects do. */
-import { type Consumer, toReaders } from '../../../src/logins/readers/readers.ts'
+import { type Reader, toReaders } from '../../../src/logins/readers/readers.ts'
 import type { Anything } from '../../support/kube.ts'
 
 export const variable = (key: string) => ({ name: key, valueFrom: { secretKeyRef: { name: 'orders', key } } })
@@ -10,7 +10,7 @@ export const ownedBy = (kind: string, name: string) => ({
 })
 
 /** `pod` is the pod's spec. The other fields are merged into the object. */
-export function reader(kind: string, pod: object, { metadata, spec, status }: Anything = {}): Consumer {
+export function reader(kind: string, pod: object, { metadata, spec, status }: Anything = {}): Reader {
   const template = { spec: pod }
   const specs: Anything = { Pod: pod, CronJob: { jobTemplate: { spec: { template } } } }
   const object = {

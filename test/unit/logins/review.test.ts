@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { CallError } from '../../../src/controller/call-error.ts'
 import { findCondition, readyCondition } from '../../../src/logins/login.ts'
-import type { Consumer } from '../../../src/logins/readers/readers.ts'
+import type { Reader } from '../../../src/logins/readers/readers.ts'
 import { Helper } from './simulation/helper.ts'
 import { World } from './simulation/world.ts'
 
@@ -19,7 +19,7 @@ async function afterRotations(count: number) {
   return { world, helper }
 }
 
-const changePods = (world: World, change: Partial<Consumer>) => {
+const changePods = (world: World, change: Partial<Reader>) => {
   world.pods = world.pods.map((pod) => ({ ...pod, ...change }))
 }
 

@@ -1,4 +1,4 @@
-import { inTurns } from '../../../core/concurrency.ts'
+import { forEachLimited } from '../../../core/concurrency.ts'
 import type { Failure } from '../../../core/failure.ts'
 import { ok, type Result } from '../../../core/result.ts'
 import { type ExistingSecret, readUsername } from '../../../credentials/secret/account-secret.ts'
@@ -179,7 +179,7 @@ export async function adoptSecrets(
   const seeding = { ...served.value, isStored: true }
   const { accounts } = nameAccounts(declared, release.metadata.name)
   const existingSecrets = await readExistingSecrets(services, seeding, accounts, options)
-  await inTurns(existingSecrets, ADOPTIONS_AT_ONCE, async ({ account, existing }) => {
+  await forEachLimited(existingSecrets, ADOPTIONS_AT_ONCE, async ({ account, existing }) => {
     const decision = existing && decide(existing, account, seeding)
     if (decision?.do !== 'adopt') return
     const written = await services.kube.updateSecret(decision.secret, options)

@@ -7,7 +7,7 @@ import { decodeData } from '../../../../src/core/text.ts'
 import type { Cluster } from '../../../../src/logins/cluster.ts'
 import type { Login, LoginSpec } from '../../../../src/logins/login.ts'
 import { PASSWORD_MANAGER } from '../../../../src/logins/readers/old-pods.ts'
-import type { Consumer } from '../../../../src/logins/readers/readers.ts'
+import type { Reader } from '../../../../src/logins/readers/readers.ts'
 import type { Pair } from '../../../../src/logins/secret/secret.ts'
 import { seeded } from '../../../support/fuzz/http.ts'
 import { createDatabase } from './database.ts'
@@ -19,7 +19,7 @@ export interface Setup {
   readonly isEngineSilent?: boolean
 }
 
-interface Pod extends Consumer {
+interface Pod extends Reader {
   /** What it has read from the Secret. */
   pair: Pair
 }
@@ -120,7 +120,7 @@ export class World {
   }
 
   /** Starts a bare pod, unless `more` names a controller. No pod starts without the Secret. */
-  startPod(more: Partial<Consumer> = {}): void {
+  startPod(more: Partial<Reader> = {}): void {
     const { pair } = this
     const pod = { kind: 'pod', name: `orders-${this.unique()}`, annotations: {}, hasStarted: true } as const
     if (pair) this.pods.push({ ...pod, uses: USES, createdAt: this.#timestamp(), pair, ...more })

@@ -58,7 +58,7 @@ export const refuse = (
   message,
 })
 
-export interface PlanInput {
+export interface MatchInput {
   readonly set: AccountSet
   readonly secrets: readonly AccountSecret[]
   readonly forClients: ForClients
@@ -66,7 +66,7 @@ export interface PlanInput {
   readonly findUsernameProblem: (username: string) => string | undefined
 }
 
-export function plan({ set, secrets, forClients, findUsernameProblem }: PlanInput): readonly Item[] {
+export function match({ set, secrets, forClients, findUsernameProblem }: MatchInput): readonly Item[] {
   const unmatched = new Map(secrets.map((secret) => [secret.credential, secret]))
   const items = new Map<string, Item>()
   for (const { account, credential, username } of listUsers(set)) {

@@ -16,7 +16,7 @@ import { beginPass, type Pass, type PassInput } from './context.ts'
 import { type Plan, plan } from './plan.ts'
 import { lockAtOnce } from './revoke.ts'
 import { type Look, lookAtSessions } from './sessions.ts'
-import { convergeUser, type Outcome } from './user.ts'
+import { convergeUser, type Visited } from './user.ts'
 import {
   findMissingRole,
   findRevokeProblem,
@@ -34,7 +34,7 @@ const MAX_ADDRESSES = 5
 
 const namesOf = (users: readonly WantedUser[]) => users.map((user) => user.username)
 
-export async function runPass(input: PassInput, users: readonly WantedUser[]): Promise<Passed> {
+export async function convergeUsers(input: PassInput, users: readonly WantedUser[]): Promise<Passed> {
   const pass = beginPass(input)
   const { server, owner } = pass
   // The plan refuses the other names, and the server might refuse a whole query for one of them.
@@ -42,7 +42,7 @@ export async function runPass(input: PassInput, users: readonly WantedUser[]): P
 
   await pass.primary.requireWritable()
   const all = await findUsers(pass, namesOf(users.filter(isValid)))
-  const outcomes: Outcome[] = users.map((wanted) => {
+  const outcomes: Visited[] = users.map((wanted) => {
     const found = all.get(wanted.username)
     return { wanted, found, plan: plan({ server, owner, wanted, found, hasSessions: false }) }
   })
@@ -91,9 +91,9 @@ async function findUsers(pass: Pass, usernames: readonly string[]): Promise<Read
 }
 
 /** Each outcome with its index. */
-function revokesFirst(outcomes: readonly Outcome[]): readonly (readonly [number, Outcome])[] {
+function revokesFirst(outcomes: readonly Visited[]): readonly (readonly [number, Visited])[] {
   const entries = [...outcomes.entries()]
-  const isUrgent = ({ wanted, plan }: Outcome) =>
+  const isUrgent = ({ wanted, plan }: Visited) =>
     isRevoked(wanted) || (wanted.password.is === 'dual' && plan?.steps.at(-1)?.do === 'finishRevoke')
   const revoked = entries.filter(([, outcome]) => isUrgent(outcome))
   const others = entries.filter(([, outcome]) => !isUrgent(outcome))
@@ -103,7 +103,7 @@ function revokesFirst(outcomes: readonly Outcome[]): readonly (readonly [number,
 const sessionsOf = (look: Look, user: WantedUser): readonly Session[] =>
   look.sessions.filter((session) => session.username === user.username)
 
-function toResult(outcome: Outcome, around: Surroundings, look: Look): UserResult {
+function toResult(outcome: Visited, around: Surroundings, look: Look): UserResult {
   const { wanted, plan, refusal } = outcome
   const message = plan?.refusal ?? (wanted.isTeam && findMissingRole(around, wanted))
   const failure = message ? { state: 'Failed' as const, message } : refusal
@@ -134,7 +134,7 @@ function summarize(look: Look, user: WantedUser): NonNullable<UserResult['sessio
   return { count: sessions.length, addresses: addresses.slice(0, MAX_ADDRESSES), checkedAt: look.checkedAt }
 }
 
-function describeRevokeProblems(outcomes: readonly Outcome[]): string | undefined {
+function describeRevokeProblems(outcomes: readonly Visited[]): string | undefined {
   // People do not decide whether the AccountSet is ready. Their team gets the warning.
   const ofAccounts = outcomes.filter(({ wanted }) => !wanted.identity)
   const [first, ...others] = ofAccounts.filter((outcome) => findRevokeProblem(outcome) !== undefined)

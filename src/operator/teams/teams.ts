@@ -5,8 +5,8 @@ import { teamCredential } from '../../credentials/team/names.ts'
 import type { AccountSecret } from '../account-secret.ts'
 import type { AccountSet, TeamStatus } from '../account-set.ts'
 import type { Cluster } from '../cluster.ts'
-import type { Server } from '../connection.ts'
 import type { Database, Identity, UserResult, WantedUser } from '../database.ts'
+import type { Reached } from '../keeper.ts'
 import { announce } from '../pass-report.ts'
 import type { OperatorServices } from '../services.ts'
 import type { Problem } from '../status.ts'
@@ -18,7 +18,7 @@ import { hasItsSecret, isTeamSecret, type ListedTeam, listTeams, writeTeamSecret
 
 export interface SeenTeams {
   readonly set: AccountSet
-  readonly server: Server
+  readonly server: Reached
   /** The Secrets of the teams and of their people. */
   readonly teamSecrets: readonly AccountSecret[]
 }

@@ -10,7 +10,7 @@ import { readEndpoint, toAddress } from './endpoint.ts'
 import type { OperatorServices } from './services.ts'
 import type { Problem } from './status.ts'
 
-export type Server =
+export type Reached =
   | { readonly database: Database; readonly address: string; readonly clientCa: PublicCa }
   | { readonly problem: Problem; readonly address?: undefined; readonly clientCa?: undefined }
 
@@ -24,9 +24,9 @@ interface Open {
   readonly readAt: number
 }
 
-export type Connection = ReturnType<typeof createConnection>
+export type Keeper = ReturnType<typeof createKeeper>
 
-export function createConnection({ cluster, openDatabase, now, resyncMs }: OperatorServices) {
+export function createKeeper({ cluster, openDatabase, now, resyncMs }: OperatorServices) {
   let open: Open | undefined
 
   async function readSecret(namespace: string, name: string, field: string) {
@@ -59,7 +59,7 @@ export function createConnection({ cluster, openDatabase, now, resyncMs }: Opera
   }
 
   /** Reads the Secrets only now and then, so that a mint does not wait for that. */
-  async function reach(set: AccountSet, mustRead: boolean): Promise<Server> {
+  async function reach(set: AccountSet, mustRead: boolean): Promise<Reached> {
     const isCurrent = isFresh(open?.readAt, resyncMs, now()) && isDeepStrictEqual(open?.spec, set.spec.server)
     if (open && isCurrent && !mustRead) return open
     try {
