@@ -1,7 +1,8 @@
-/** The namespace that the sandbox's page opens: accounts in every state, with their Logins and AccountSets. */
+/** The namespace that the sandbox's page opens: accounts in every state and a team, with their Logins and AccountSets. */
 import { DELIVERY_API } from '../core/page.ts'
 import { toTimestamp } from '../core/text.ts'
 import { binding, group } from './example.ts'
+import { teamSecret } from './team.ts'
 
 export const SHOP = 'shop'
 
@@ -12,12 +13,23 @@ const ACCOUNT_SET_LABEL = `delivery.${PREFIX}/account-set`
 export const AUTHORS = {
   jane: 'jane@example.org',
   ana: 'ana@example.org',
+  li: 'li@example.org',
+  omar: 'omar@example.org',
   pipeline: 'system:serviceaccount:ci:deploy',
   helper: 'system:serviceaccount:mintonce:mintonce-logins',
 } as const
 
 /** Her Role names one account. */
 export const analyst = { token: 'analyst', username: AUTHORS.ana, groups: ['system:authenticated'] }
+
+const TEAM = 'orders.analysts'
+
+/** Her group's Role names the team. She has no account until her first mint. */
+export const member = {
+  token: 'member',
+  username: 'mia@example.org',
+  groups: ['analysts', 'system:authenticated'],
+}
 
 const MINUTE_MS = 60_000
 const DAY_MS = 1440 * MINUTE_MS
@@ -27,7 +39,11 @@ interface PastWrite {
   readonly verb: 'mint' | 'revoke'
   readonly by: keyof typeof AUTHORS
   readonly agoMs: number
-  readonly spec?: { readonly expirationSeconds?: number; readonly deliverTo?: string }
+  readonly spec?: {
+    readonly expirationSeconds?: number
+    readonly deliverTo?: string
+    readonly reason?: string
+  }
 }
 
 const toOrders = { deliverTo: 'shop/orders' }
@@ -52,6 +68,21 @@ export const PAST_WRITES: readonly PastWrite[] = [
   { name: 'billing.export', verb: 'mint', by: 'pipeline', agoMs: 12 * MINUTE_MS },
   { name: 'cache.default', verb: 'mint', by: 'helper', agoMs: 5 * DAY_MS, spec: { deliverTo: 'shop/cache' } },
   { name: 'events.etl', verb: 'mint', by: 'jane', agoMs: 40 * DAY_MS },
+  { name: TEAM, verb: 'mint', by: 'omar', agoMs: 3 * DAY_MS, spec: { reason: 'Quarterly report' } },
+  {
+    name: TEAM,
+    verb: 'revoke',
+    by: 'omar',
+    agoMs: 3 * DAY_MS - 90 * MINUTE_MS,
+    spec: { reason: 'The report is done' },
+  },
+  {
+    name: TEAM,
+    verb: 'mint',
+    by: 'li',
+    agoMs: 25 * MINUTE_MS,
+    spec: { reason: 'INC-2041: orders are missing' },
+  },
 ]
 
 /** What other tools have done to the Secrets afterwards, as merge patches. */
@@ -85,6 +116,7 @@ export const showcaseObjects = (now: number): readonly object[] => [
   account('orders', 'reports'),
   account('orders', 'contractor'),
   account('orders', 'support'),
+  teamSecret({ namespace: SHOP, set: 'orders', name: 'analysts', address: SERVERS.orders.address }),
   account('billing', 'export'),
   account('cache', 'default', { 'deliver-to': 'shop/cache' }),
   account('events', 'etl'),
@@ -161,7 +193,13 @@ function rights(): readonly object[] {
   })
   const user = (name: string) => ({ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name })
   const readers = [group('tenant-acme-admin'), group('tenant-acme-view')]
-  const oneAccount = { apiGroups: ['core.cozystack.io', PREFIX], resourceNames: ['orders.ana'] }
+  function roleForOneName(name: string) {
+    const named = { apiGroups: ['core.cozystack.io', PREFIX], resourceNames: [name] }
+    return role(name, [
+      { ...named, resources: ['credentials'], verbs: ['get'] },
+      { ...named, resources: ['credentials/mint', 'credentials/revoke'], verbs: ['create'] },
+    ])
+  }
   return [
     bind('mintonce:view', 'ClusterRole', readers),
     bind('mintonce:mint', 'ClusterRole', [
@@ -172,10 +210,10 @@ function rights(): readonly object[] {
       { apiGroups: [`delivery.${PREFIX}`], resources: ['logins', 'accountsets'], verbs: ['get', 'list'] },
     ]),
     bind('delivery', 'Role', readers),
-    role('orders.ana', [
-      { ...oneAccount, resources: ['credentials'], verbs: ['get'] },
-      { ...oneAccount, resources: ['credentials/mint', 'credentials/revoke'], verbs: ['create'] },
-    ]),
+    roleForOneName('orders.ana'),
     bind('orders.ana', 'Role', [user(AUTHORS.ana)]),
+    roleForOneName(TEAM),
+    // The authors of past writes have no groups.
+    bind(TEAM, 'Role', [group('analysts'), user(AUTHORS.li), user(AUTHORS.omar)]),
   ]
 }

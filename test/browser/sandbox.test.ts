@@ -48,7 +48,7 @@ describe('the table', () => {
   test('shows accounts in every state, and can be searched, filtered and sorted', async () => {
     const { page, button, sees } = await open(sandbox.origin)
     const names = () => listedNames(page)
-    await sees('10 accounts')
+    await sees('13 accounts')
     for (const state of [
       'Minted',
       'Revoked',
@@ -58,6 +58,7 @@ describe('the table', () => {
       'Plaintext',
       'Works',
       'Not yet',
+      'Team',
     ])
       expect(await page.getByRole('table').textContent()).toContain(state)
     await expectAccessible(page)
@@ -96,7 +97,7 @@ describe('the table', () => {
   test('fits a phone', async () => {
     const { page, sees } = await open()
     await page.setViewportSize({ width: 360, height: 740 })
-    await sees('10 accounts')
+    await sees('13 accounts')
     expect(
       await page.evaluate(
         '[document.documentElement, document.querySelector(".sheet")].map((each) => each.scrollWidth - each.clientWidth)',
@@ -114,11 +115,11 @@ describe('the table', () => {
     await sees('Check that npm run dev is still running')
     await page.unroute(API)
     await page.evaluate('document.dispatchEvent(new Event("visibilitychange"))')
-    await sees('10 accounts')
+    await sees('13 accounts')
 
     await page.route(API, (route) => route.abort())
     await sees('What you see below may be out of date')
-    expect(await listedNames(page)).toHaveLength(10)
+    expect(await listedNames(page)).toHaveLength(13)
     await page.unroute(API)
 
     await page.getByLabel('Namespace').fill('default')
@@ -304,6 +305,25 @@ describe('a mint', () => {
     await sees('You may not mint this password')
     await sees('User "victor@example.org" cannot create resource "credentials/mint"')
   })
+})
+
+test("a member's first mint adds them to the people who have access", async () => {
+  const { page, button, sees, copy } = await open(linkTo('orders.analysts'))
+  await sees('1 of 2 people has access')
+  await sees('INC-2041')
+  await expectAccessible(page)
+
+  await page.getByLabel('Sandbox user').selectOption('member')
+  await sees('You see only your own account')
+  await button('Mint my password…').click()
+  await page.getByLabel('Reason (required)').fill('A first look')
+  await button('Mint').click()
+  expect(await copy('user')).toMatch(/^mia_analysts_/)
+  await sees('The password works')
+  await button('Done').click()
+
+  await page.getByLabel('Sandbox user').selectOption('tenant-viewer')
+  await expect.poll(() => listedNames(page), SOON).toEqual(['li@example.org', 'mia@example.org'])
 })
 
 test("a Login's account cannot be minted, and leads to the steps of its rotation", async () => {

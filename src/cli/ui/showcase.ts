@@ -5,6 +5,7 @@ import { type Config, readConfig } from '../../config/config.ts'
 import type { Deps } from '../../core/deps.ts'
 import { DELIVERY_API, type PageSettings } from '../../core/page.ts'
 import { ok } from '../../core/result.ts'
+import { readPerson, readTeam } from '../../credentials/team/secrets.ts'
 import { ACCOUNT_SET_LABEL } from '../../engines/account-set.ts'
 import { withPage } from '../../handlers/page.ts'
 import { createIssuerGet } from '../../k8s/node-issuer.ts'
@@ -16,6 +17,7 @@ import type { Sandbox } from '../../sandbox/sandbox.ts'
 import {
   AUTHORS,
   analyst,
+  member,
   OUTAGES,
   OUTSIDE_EDITS,
   PAST_WRITES,
@@ -34,6 +36,7 @@ const SANDBOX_PAGE: Omit<PageSettings, 'group'> = {
       { token: 'tenant-admin', label: 'jane, who may mint' },
       { token: 'tenant-viewer', label: 'victor, who may only read' },
       { token: analyst.token, label: 'ana, who has only orders.ana' },
+      { token: member.token, label: 'mia, who is in the team orders.analysts' },
       { token: 'stranger', label: 'mallory, who has no rights' },
     ],
   },
@@ -54,7 +57,7 @@ export async function openShowcase(config: Config, rolesFolder: URL) {
     audiences,
     moreObjects: showcaseObjects(deps.now()),
   })
-  sandbox.addToken(analyst.token, { ...analyst, audiences })
+  for (const user of [analyst, member]) sandbox.addToken(user.token, { ...user, audiences })
   await replayPast(sandbox, deps)
   for (const [name, edit] of Object.entries(OUTSIDE_EDITS)) await patch(sandbox, `${SECRETS}/${name}`, edit)
   await playOperator(sandbox)
@@ -96,15 +99,23 @@ async function playOperator(sandbox: Sandbox): Promise<void> {
     ({ metadata }) => metadata.labels?.[ACCOUNT_SET_LABEL] ?? '',
   )) {
     const outage = OUTAGES.get(set)
-    const users = secrets.map(({ metadata }) => ({
+    const report = ({ metadata }: StoredSecret) => ({
       credential: metadata.name.replace(/\.account$/, ''),
       secretVersion: metadata.resourceVersion,
       ...(outage ? { state: 'Pending', message: outage } : { state: 'Applied' }),
-    }))
+    })
+    const users = secrets.filter((secret) => !readTeam(secret) && !readPerson(secret)).map(report)
+    const teams = secrets
+      .filter(readTeam)
+      .map(report)
+      .map((team) => {
+        const people = secrets.filter((secret) => readPerson(secret)?.team === team.credential)
+        return { ...team, appliedVersions: people.map(({ metadata }) => metadata.resourceVersion).join(' ') }
+      })
     const ready = outage
       ? { status: 'False', reason: 'Unreachable', message: outage }
       : { status: 'True', reason: 'Applied', message: 'all users are applied' }
-    const status = { observedGeneration: 1, users, conditions: [{ type: 'Ready', ...ready }] }
+    const status = { observedGeneration: 1, users, teams, conditions: [{ type: 'Ready', ...ready }] }
     await patch(sandbox, `${ACCOUNT_SETS}/${set}/status`, { status })
   }
 }
@@ -120,7 +131,7 @@ const withDelivery = (app: App, sandbox: Sandbox): App => ({
     const isDeliveryRead =
       request.method === 'GET' && new URL(request.url).pathname.startsWith(`/apis/${DELIVERY_API}/`)
     const authorization = request.headers.get('Authorization')
-    const user = [...exampleUsers, analyst].find(({ token }) => authorization === `Bearer ${token}`)
+    const user = [...exampleUsers, analyst, member].find(({ token }) => authorization === `Bearer ${token}`)
     return isDeliveryRead && user
       ? sandbox.fetchAs(user)(new Request(request.url))
       : app.fetch(request, bindings)

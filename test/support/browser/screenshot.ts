@@ -8,7 +8,7 @@ const [, , path = join(ROOT, 'docs/images/page.png')] = process.argv
 
 const [sandbox, browser] = await Promise.all([serveCommand([]), launchChromium()])
 try {
-  const page = await browser.newPage({ viewport: { width: 1280, height: 790 }, deviceScaleFactor: 1.5 })
+  const page = await browser.newPage({ viewport: { width: 1280, height: 940 }, deviceScaleFactor: 1.5 })
   await page.goto(`${sandbox.origin}/ui/`)
   await page.getByRole('table').waitFor()
   await page.screenshot({ path })
