@@ -153,7 +153,12 @@ function hintFor(failure: ClientFailure, { verb, namespace, group }: Attempt): s
   if (failure.code === 400 && failure.message.includes('unknown field "spec.reason"'))
     return 'The server is too old to record a reason: upgrade mintonce, or leave out --reason.'
   // kubectl passes on only the text of a 422. The plug-in has checked any reason that it sent, so this one is missing.
-  if (failure.code === 422 && failure.message.includes('spec.reason'))
+  // The server's message may name the flag already.
+  if (
+    failure.code === 422 &&
+    failure.message.includes('spec.reason') &&
+    !failure.message.includes('--reason')
+  )
     return 'This account needs a reason for each mint: add --reason, such as --reason "INC-2041".'
   // These are kube-apiserver's words, which come without a code. They match every impersonation verb of KEP-5284.
   if (failure.code === 403 && failure.message.includes(' cannot impersonate')) {

@@ -226,6 +226,11 @@ describe('--reason', () => {
     })
     expect((await runWith(status(code, reason, 'spec.force'))).stderr).not.toContain(hint)
   })
+
+  test("has no hint that repeats the server's message", async () => {
+    const { stderr } = await runWith(status(422, 'Invalid', 'spec.reason: say why, as with --reason'))
+    expect(stderr.match(/--reason/g)).toHaveLength(1)
+  })
 })
 
 const NOT_ENDED =
