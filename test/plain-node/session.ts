@@ -8,6 +8,8 @@ import { command } from '../support/processes/command.ts'
 export interface Session {
   /** Returns what the client prints for these statements, including errors. */
   readonly run: (sql: string) => Promise<string>
+  /** Ends the client's input, and returns what it prints until it exits. */
+  readonly leave: () => Promise<string>
 }
 
 /** Starts a client that reads SQL from its input, and keeps it open until the test ends. Waits for its login. */
@@ -21,7 +23,7 @@ export async function openSession(program: string, args: readonly string[], hell
   client.stdout.on('data', (chunk) => {
     printed += chunk
   })
-  void once(client, 'close').then(() => {
+  const closed = once(client, 'close').then(() => {
     isClosed = true
   })
   const send = async (lines: string) => {
@@ -30,8 +32,17 @@ export async function openSession(program: string, args: readonly string[], hell
     await expect.poll(() => isClosed || printed.endsWith('finished\n'), { timeout: 90_000 }).toBe(true)
     return printed.replace(/finished\n$/, '').trim()
   }
-  expect(await send(hello)).toBe('hello')
-  return { run: (sql) => send(`${sql};`) }
+  // `kubectl mint` prints its notices first.
+  expect(await send(hello)).toMatch(/(^|\n)hello$/)
+  return {
+    run: (sql) => send(`${sql};`),
+    async leave() {
+      printed = ''
+      client.stdin.end()
+      await closed
+      return printed.trim()
+    },
+  }
 }
 
 export interface Login {

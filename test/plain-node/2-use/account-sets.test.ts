@@ -1,5 +1,5 @@
-/** The README, the tutorial and docs/account-sets.md. They share one example: a PostgreSQL that has no operator. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+/** The README, the tutorial, docs/teams.md and docs/account-sets.md. They share one PostgreSQL that has no operator. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
@@ -9,10 +9,11 @@ import type { Followed } from '../../support/pages/follow.ts'
 import { readObjects } from '../../support/pages/page.ts'
 import { sized } from '../../support/soak.ts'
 import { openAfterReadme, withPlugins } from '../states.ts'
-import { followTutorialForPerson, followTutorialRotation } from './tutorial.ts'
+import { testTeamsPage } from './teams.ts'
+import { followTutorialForPeople, followTutorialRotation } from './tutorial.ts'
 
 const ROTATIONS = sized({ usual: 2, full: 5 })
-const EXAMPLE = 'examples/account-sets/empty-postgresql'
+const EXAMPLE = 'examples/quick-start'
 const LOGIN = '-n shop login/orders'
 
 let page: Followed
@@ -25,9 +26,9 @@ const asSuperuser = (sql: string) => psql('postgresql://postgres@/app', sql)
 const uriOf = (user: string, password: string) => `postgresql://${user}:${password}@orders.db.svc/app`
 
 const sessionsOf = (user: string) =>
-  asSuperuser(`select count(*) from pg_stat_activity where usename = '${user}'`)
+  asSuperuser(`select count(*) from pg_stat_activity where usename like '${user}'`)
 
-/** Only the applications' users count: other tests make the server refuse jane. */
+/** Only the applications' users count: other tests make the server refuse people. */
 const refusals = async () =>
   (await kubectl('-n db logs orders-0')).match(/.*FATAL: .*(user|role) "(web|report).*/g) ?? []
 
@@ -63,23 +64,28 @@ test('one apply in the reverse order comes up', async () => {
   await rolledOut('shop')
 
   expect(await page.run('#readme-start')).toMatch(/\nweb-a\|app_owner\n$/)
-  expect(await page.run('#sets-example')).toContain(codeOf('#sets-example-output'))
-  const withoutAge = (table: string) => table.replace(/\w+\n$/, '')
-  await retry(async () =>
-    expect(withoutAge(await page.run('#sets-status'))).toBe(withoutAge(codeOf('#sets-status-output'))),
-  )
 })
 
 test('the server asks for a password on its loopback address, where a tunnel arrives', async () => {
   expect(await psql('postgresql://postgres:wrong@127.0.0.1/app')).toContain('password authentication failed')
 })
 
-test("the tutorial's steps for a person print what it shows", async () => {
-  await followTutorialForPerson(page, async () => (await sessionsOf('jane')) === '1')
+test("the tutorial's steps for people print what it shows", async () => {
+  await followTutorialForPeople(page, async () => (await sessionsOf('jane_analysts_%')) === '1')
 })
 
-test('a person gets psql without flags', async () => {
-  expect(await page.run('#readme-psql')).toBe('jane|app\n')
+test("the README's reader gets psql as their own user", async () => {
+  const [, shown] = codeOf('#readme-psql').split('# ')
+  expect(await page.run('#readme-psql')).toBe(shown)
+})
+
+describe('docs/teams.md', () => testTeamsPage(asSuperuser))
+
+test("the example of docs/account-sets.md adds a person's account, which gets psql without flags", async () => {
+  expect(await page.run('#sets-example')).toContain(codeOf('#sets-example-output'))
+  await kubectl('-n db wait --for=condition=Ready --timeout=3m accountset/orders')
+  const withoutAge = (table: string) => table.replace(/\w+\n$/, '')
+  expect(withoutAge(await page.run('#sets-status'))).toBe(withoutAge(codeOf('#sets-status-output')))
   expect(await page.run('#sets-person')).toBe(codeOf('#sets-person-output'))
 })
 

@@ -21,6 +21,7 @@ const EXAMPLE = await readExamples(
 describe('the examples', () => {
   test.each([
     [['empty-postgresql/database', 'empty-postgresql/orders', 'empty-postgresql/shop'], 4],
+    [['../quick-start/database', '../quick-start/orders', '../quick-start/shop'], 4],
     [['empty-postgresql/shop'], 1],
     [['empty-mariadb/database', 'empty-mariadb/users', 'empty-mariadb/wordpress'], 4],
     [['cloudnative-pg-18'], 2],

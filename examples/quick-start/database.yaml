@@ -1,0 +1,1 @@
+../account-sets/empty-postgresql/database.yaml

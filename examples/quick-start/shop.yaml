@@ -1,0 +1,1 @@
+../account-sets/empty-postgresql/shop.yaml
