@@ -141,17 +141,6 @@ spec:
               Mints and revokes may not reach the database.
               Run `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
-        # A team's people do not affect the AccountSet's readiness.
-        - alert: MintoncePersonNotApplied
-          expr: max by (namespace, accountset, team) (mintonce_accountset_unapplied_people) > 0
-          for: 10m
-          labels: {severity: warning}
-          annotations:
-            summary: "A mint or a revoke in team {{ $labels.namespace }}/{{ $labels.accountset }}.{{ $labels.team }} has not reached the database."
-            description: >-
-              A revoked password may still work. Read status.teams in
-              `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
-              See docs/operations.md#when-something-is-wrong.
         # Without pods, there is no series. A day after the last one, the operator counts as not installed.
         - alert: MintonceOperatorDown
           expr: |-
@@ -163,4 +152,15 @@ spec:
             summary: The operator for AccountSets is down, or cannot watch them.
             description: >-
               Mints and revokes do not reach the databases, so revoked passwords still work. Run `mintonce doctor`.
+              See docs/operations.md#when-something-is-wrong.
+        # A team's people do not affect the AccountSet's readiness.
+        - alert: MintoncePersonNotApplied
+          expr: max by (namespace, accountset, team) (mintonce_accountset_unapplied_people) > 0
+          for: 10m
+          labels: {severity: warning}
+          annotations:
+            summary: "A mint or a revoke in team {{ $labels.namespace }}/{{ $labels.accountset }}.{{ $labels.team }} has not reached the database."
+            description: >-
+              A revoked password may still work. Read status.teams in
+              `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
