@@ -228,7 +228,7 @@ function adviseOnRights({
   isForPerson,
 }: Extract<KubeFailure, { reason: 'kube_forbidden' }>): string {
   if (isForPerson)
-    return 'the right to create the Secrets of a team comes with the operator, so an administrator must apply deploy/operator again, and run "mintonce doctor"'
+    return 'a first mint in a team needs the ClusterRole mintonce:people of deploy/operator, bound in this namespace: an administrator can run "mintonce doctor" for the command'
   return closedNamespace
     ? `mintonce is not installed for namespace "${closedNamespace}"; an administrator can bind the ClusterRole mintonce:accounts to its ServiceAccount there`
     : 'check its ClusterRole and admission policies'
