@@ -165,7 +165,7 @@ function hintFor(failure: ClientFailure, { verb, namespace, group }: Attempt): s
     return 'RBAC has to let you impersonate them: the verb "impersonate" on users, and on any groups, uids and extras that you name.'
   }
   if (failure.code === 403) {
-    return `RBAC has to allow "create" on "credentials/${verb}" in ${group}, as the ClusterRole mintonce:mint does.`
+    return `RBAC has to allow "create" on "credentials/${verb}" in ${group}, as the ClusterRole mintonce:mint does for all accounts. If a Role names yours, check the name, -n, and "kubectl auth whoami".`
   }
   return failure.code === 404
     ? `kubectl -n ${namespace} get credentials.${group} shows the existing credentials.`

@@ -184,8 +184,11 @@ function replacedPasswordWarning(name: string, { spec, status: { password } }: C
   const source = password.by && password.at ? `, which ${password.by} set at ${password.at}` : ''
   // A member of a team has only one account.
   const advice = spec.person ? '' : ': use one account for each'
+  const sessions = spec.accountSet
+    ? '. Its open sessions end when the new password is revoked or expires'
+    : ''
   return visible(
-    `warning: this replaced the password of ${name}${source}. A terminal or program that still uses it cannot connect again${advice}`,
+    `warning: this replaced the password of ${name}${source}. A terminal or program that still uses it cannot connect again${advice}${sessions}`,
   )
 }
 

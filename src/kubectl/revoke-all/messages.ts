@@ -32,10 +32,12 @@ export function explainUnknownName(search: Search, listed: readonly Credential[]
   }
   const names = namesIn(listed)
   if (isKnown(whose.person, names)) return undefined
+  // A database's log has only the name of the person's user.
+  const holders = listed.flatMap(({ spec }) => (spec.user === whose.person ? (spec.person ?? []) : []))
   return [
     `error: no credential ${describePlace(search)} names ${describeWhose(search)}. Nothing was revoked`,
-    ...suggest(findNearNames(whose.person, names)),
-    `Give the whole name, as the column BY of "kubectl get credentials -o wide" shows it.${allNamespaces ? '' : ' -A searches all namespaces.'}`,
+    ...suggest([...new Set([...holders, ...findNearNames(whose.person, names)])]),
+    `Give the whole name in Kubernetes, as a Credential's spec.person or status.history shows it.${allNamespaces ? '' : ' -A searches all namespaces.'}`,
   ]
 }
 
@@ -66,3 +68,6 @@ export const explainDelivered = ({ spec }: Credential): string =>
 
 export const warnOfLogin = (credential: Credential): string =>
   `warning: Login ${credential.spec.deliverTo} uses ${fullName(credential)}. If the Login now reports Revoked, change its spec.rotation.request`
+
+export const warnOfUnapplied = (credential: Credential): string =>
+  `warning: ${fullName(credential)} was revoked earlier, but the engine has not applied that, so the password may still work. Add --wait to see why`

@@ -19,6 +19,7 @@ import {
   type Search,
   warnOfDoubts,
   warnOfLogin,
+  warnOfUnapplied,
 } from './messages.ts'
 import { waitForAll } from './wait-for-all.ts'
 
@@ -66,12 +67,14 @@ export async function revokeAll(search: Search, kubectl: Kubectl, io: Io): Promi
   const { revoked, failed } = await revokeInRounds(listed.value, context)
   for (const line of warnOfDoubts(search, listed.value)) say(line)
   if (!dryRun) for (const line of adviceAfter([...revoked.values()], waitMs)) say(line)
-  if (waitMs && !dryRun) {
-    // An earlier run may have stored a revoke that the engine has not applied.
-    const earlier = listed.value.filter((each) => standingOf(each, whose) === 'revoked' && isUnfinished(each))
-    const notRetried = earlier.filter((each) => !revoked.has(fullName(each)) && !failed.has(fullName(each)))
-    codes.push(...(await awaitEngines([...revoked.values(), ...notRetried], waitMs, context)))
-  }
+  // An earlier run may have stored a revoke that the engine has not applied.
+  const earlier = listed.value
+    .filter((each) => standingOf(each, whose) === 'revoked' && isUnfinished(each))
+    .filter((each) => !revoked.has(fullName(each)) && !failed.has(fullName(each)))
+  const unapplied = earlier.filter(isUnapplied)
+  if (waitMs && !dryRun)
+    codes.push(...(await awaitEngines([...revoked.values(), ...earlier], waitMs, context)))
+  else for (const each of unapplied) say(warnOfUnapplied(each))
   cancelWarning?.()
 
   for (const [name, { code, lines }] of failed) {
@@ -82,7 +85,7 @@ export async function revokeAll(search: Search, kubectl: Kubectl, io: Io): Promi
     code === EXIT.unknown ? [] : lines.slice(1),
   )
   for (const hint of new Set(hints)) say(hint)
-  say(summarize(search, revoked.size, failed.size))
+  say(summarize(search, revoked.size, failed.size, unapplied.length))
   return codes.toSorted((one, other) => one - other)[0] ?? EXIT.done
 }
 
@@ -187,6 +190,9 @@ function isUnfinished(credential: Credential): boolean {
   return typeof outcome === 'string' || outcome.code !== EXIT.done || outcome.keepsSessions === true
 }
 
+const isUnapplied = ({ status }: Credential): boolean =>
+  status.conditions?.some(({ type, status }) => type === 'Applied' && status === 'False') === true
+
 function adviceAfter(revoked: readonly Credential[], waitMs: number | undefined): string[] {
   const advice = revoked.filter(({ spec }) => spec.deliverTo).map(warnOfLogin)
   if (revoked.length > 0 && !waitMs) advice.push(WHAT_NEXT.revoke)
@@ -210,9 +216,12 @@ async function awaitEngines(
   return [...results.values()].map(({ code }) => code).filter((code) => code !== EXIT.done)
 }
 
-function summarize(search: Search, revoked: number, failed: number): string {
+function summarize(search: Search, revoked: number, failed: number, unapplied: number): string {
   const [whose, place] = [describeWhose(search), describePlace(search)]
-  if (revoked + failed === 0) return `Nothing to revoke: ${whose} has no live password ${place}.`
+  if (revoked + failed === 0)
+    return unapplied > 0
+      ? `Nothing new to revoke for ${whose} ${place}.`
+      : `Nothing to revoke: ${whose} has no live password ${place}.`
   const verb = search.dryRun ? 'Would revoke' : 'Revoked'
   const count = failed === 0 ? `${revoked}` : `only ${revoked} of ${revoked + failed}`
   const noun = revoked + failed === 1 ? 'password' : 'passwords'

@@ -52,6 +52,19 @@ describe('--person', () => {
     expect(stderr).toBe('Nothing to revoke: jane has no live password in the namespace db.\n')
   })
 
+  test('does not call a password dead while its revoke is pending', async () => {
+    const item = write(member('jane', 'a'), 'Revoke', 'admin')
+    item.status.conditions = [{ type: 'Applied', status: 'False', reason: 'Pending', message: 'not yet' }]
+    const { stderr } = await revokeAmong([item], JANE)
+    expect(stderr).toMatch(/^warning: db\/a was revoked earlier, .* may still work.*\nNothing new to revoke/)
+  })
+
+  test("suggests the person behind a user name from the database's log", async () => {
+    const item = mintedBy('jane', 'a', { team: TEAM, person: 'jane', user: 'jane_analysts_5d1c09e7' })
+    const { stderr, live } = await revokeAmong([item], ['--person', 'jane_analysts_5d1c09e7'])
+    expect([stderr, live]).toEqual([expect.stringContaining('Did you mean jane?'), ['a']])
+  })
+
   test('ends a password whose value was removed, and only warns of one that was overwritten', async () => {
     const [removed, overwritten] = [mintedBy('jane', 'a'), mintedBy('jane', 'b')]
     removed.status.password = { origin: 'NotIssued', changedOutside: true }
