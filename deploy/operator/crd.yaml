@@ -301,7 +301,7 @@ spec:
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches('^([0-9]{1,6}[hms])+$') && duration(self) >= duration('10s')
-                            message: must be a duration of at least 10s, such as 30m or 720h
+                            message: must be a duration of at least 10s, in h, m and s, such as 30m or 720h
                       adopt:
                         description: Takes over a user that exists already. Its password stays until the first mint or revoke.
                         type: boolean
@@ -363,7 +363,7 @@ spec:
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches('^([0-9]{1,6}[hms])+$') && duration(self) >= duration('10s')
-                            message: must be a duration of at least 10s, such as 30m or 720h
+                            message: must be a duration of at least 10s, in h, m and s, such as 30m or 720h
                       requireReason:
                         description: A mint must say why, in spec.reason. A revoke never needs a reason.
                         type: boolean

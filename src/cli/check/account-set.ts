@@ -33,6 +33,7 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
           `account ${name} has two users and no role, so PostgreSQL denies each the tables that the other creates: set role to the owner of the tables, or use access`,
       ),
       ...accounts.map(warnOfAdoptedPair),
+      ...teams.map(warnOfNoRights),
       ...(server.engine === 'postgresql'
         ? accounts.flatMap((each) => warnOfBroadRoles('account', each))
         : []),
@@ -53,6 +54,15 @@ function summarize({ spec, users, teams }: AccountSetManifest): string {
 
 /** With `access`, a user acts as the owner's role, or may not create tables. */
 const ownsItsTables = ({ role, access }: DeclaredUser['account']): boolean => role === '' && access === ''
+
+/** An account's user can get its rights by hand, but a team's users do not exist in advance. */
+function warnOfNoRights(team: AccountSetManifest['spec']['teams'][number]): Sentence {
+  const hasRights = [team.access, team.role, team.memberOf, team.privileges].some(({ length }) => length > 0)
+  return (
+    !hasRights &&
+    `team ${team.name} has no rights, so its members can read no table: set access, such as access: read`
+  )
+}
 
 function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {
   const user = account.username || account.name

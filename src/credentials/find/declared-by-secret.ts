@@ -72,7 +72,7 @@ export function howToDeclare(name: string, secret: Secret | undefined): string {
   const declared = secret && hasAccountLabel(secret) ? readDeclaration(secret) : undefined
   return declared?.ok === false
     ? `Secret "${name}${SECRET_SUFFIX}" does not declare an account: ${declared.failure.join('; ')}`
-    : `to declare an account, create a Secret "${name}${SECRET_SUFFIX}" with the label ${ACCOUNT_LABEL}=true, the annotation ${FORMAT} (such as scram-sha-256) and the key username`
+    : `to declare an account, create a Secret "${name}${SECRET_SUFFIX}" with the label ${ACCOUNT_LABEL}=true, the annotation ${FORMAT} (such as scram-sha-256) and the key username, or list the account or the team in an AccountSet`
 }
 
 /** What the Secret declares, or everything that is missing or wrong. */

@@ -90,6 +90,11 @@ describe('check', () => {
     expect(await checkObjects(objects)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) })
   })
 
+  test('warns of a team without rights', async () => {
+    const { stdout } = await checkObjects([accountSet({ access: undefined })])
+    expect(stdout).toContain('warning: team analysts has no rights')
+  })
+
   test('warns of a broad role', async () => {
     const { stdout } = await checkObjects([accountSet({ memberOf: ['pg_read_all_data'] })])
     expect(stdout).toContain('warning: team analysts: A member of pg_read_all_data')
