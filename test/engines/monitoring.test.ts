@@ -194,7 +194,10 @@ test('only the alert for a revoked Login starts, and it names the namespace of t
 
 test('the alert for an AccountSet without its admin Secret starts, and names its namespace', async () => {
   const metadata = { name: 'orders', namespace: shop.db }
-  const spec = { server: { engine: 'postgresql', adminSecret: 'missing' } }
+  const spec = {
+    server: { engine: 'postgresql', adminSecret: 'missing' },
+    teams: [{ name: 'analysts', maxTTL: '8h' }],
+  }
   await place.plane.apply([{ apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', metadata, spec }])
   await expect.poll(startedAlerts, SOON).toContain(`AccountSet ${shop.db}/orders is not ready.`)
 })
