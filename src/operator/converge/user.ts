@@ -63,7 +63,7 @@ async function runRounds(pass: Pass, latest: Latest, hasMutex: boolean): Promise
     const needsSecret = round === 0 || !hasMutex
     await (needsSecret ? allToTheEnd([readUser(), readSecret()]) : readUser())
     let next = await planNext()
-    if (next.steps.length > 0 && !needsSecret) {
+    if (!needsSecret && dependsOnSecret(next, latest.found)) {
       await readSecret()
       next = await planNext()
     }
@@ -78,6 +78,12 @@ async function runRounds(pass: Pass, latest: Latest, hasMutex: boolean): Promise
     }
   }
   throw new Refusal('Pending', 'The user changes again after each write. Check what else manages it.')
+}
+
+/** Rights let nobody in while the user is locked, and the step that unlocks it reads the Secret again. */
+function dependsOnSecret({ steps, isForRights }: Plan, found: FoundUser | undefined): boolean {
+  const isHarmless = isForRights === true && found?.isLocked === true
+  return steps.length > 0 && !isHarmless
 }
 
 async function hasSessionsToEnd(pass: Pass, { wanted, found }: Latest): Promise<boolean> {
