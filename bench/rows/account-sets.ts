@@ -25,23 +25,21 @@ async function installAccountSet(bench: Bench): Promise<void> {
     database: 'app',
     tls: { caSecret: 'orders-ca' },
   }
+  const accountSet = (name: string, lists: object) => ({
+    apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
+    kind: 'AccountSet',
+    metadata: { name },
+    spec: { server, ...lists },
+  })
   await retry(() =>
     apply([
       { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'bench-admin' }, stringData },
-      {
-        apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
-        kind: 'AccountSet',
-        metadata: { name: 'bench' },
-        spec: {
-          server,
-          accounts: [{ name: 'client', role: 'app' }],
-          teams: [{ name: 'people', role: 'app', maxTTL: '1h' }],
-        },
-      },
+      accountSet('bench', { accounts: [{ name: 'client', role: 'app' }] }),
+      accountSet('bench-team', { teams: [{ name: 'people', role: 'app', maxTTL: '1h' }] }),
     ]),
   )
   await rolledOut('mintonce')
-  await kubectl('wait --for=condition=Ready --timeout=3m accountset/bench')
+  await kubectl('wait --for=condition=Ready --timeout=3m accountset/bench accountset/bench-team')
 }
 
 /** Returns a mint of the team's name. Each call is the first one of another member, whose connection is open. */
@@ -58,7 +56,7 @@ async function prepareNewcomers(bench: Bench): Promise<() => Promise<Login>> {
   for (const send of members) await send('GET', GROUP)
   return async () => {
     const send = members.pop() as BareSend
-    return (await send('POST', `${GROUP}/namespaces/default/credentials/bench.people/mint`, {})).status
+    return (await send('POST', `${GROUP}/namespaces/default/credentials/bench-team.people/mint`, {})).status
   }
 }
 
