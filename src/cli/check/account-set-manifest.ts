@@ -6,6 +6,7 @@ import type { Sentence } from '../../engines/engine.ts'
 import { read, type Shaped } from '../../engines/shape.ts'
 import { listCredentials } from '../../operator/account-set.ts'
 import { findPrivilegeProblem, SERVERS, type ServerKind } from '../../operator/servers/index.ts'
+import { asApplied } from './crd/as-applied.ts'
 import { findRefusals } from './crd/validate.ts'
 import { readNamespace } from './namespaces.ts'
 import { distinct, quote } from './outcome.ts'
@@ -95,7 +96,7 @@ export function readAccountSet(object: Json) {
     accountSet: name,
   }))
   const problems = distinct([
-    ...findRefusals('AccountSet', object),
+    ...findRefusals('AccountSet', asApplied(object)),
     ...findPrivilegeProblems(spec.server.engine, 'spec.accounts', spec.accounts),
     ...findPrivilegeProblems(spec.server.engine, 'spec.teams', spec.teams),
     ...findDuplicates(users, 'credential', 'choose another name'),
