@@ -12,13 +12,14 @@ import { toRemarks } from './remarks.ts'
 
 /** `installation` is undefined if the user may not see it. */
 export function checkAccountSets(
-  { accountSets, accounts, input }: Live,
+  { accountSets, accounts, input, entries }: Live,
   installation: Installation | undefined,
 ): readonly Remark[] {
+  const manifestOf = (set: AccountSet) => entries.get(set)?.accountSet ?? readAccountSet({ ...set })
   const found = [
     ...accountSets.flatMap((set) => [
       ...checkProgress(set, installation),
-      ...toRemarks('accountset', set.metadata, checkAccountSet(readAccountSet({ ...set }), input)),
+      ...toRemarks('accountset', set.metadata, checkAccountSet(manifestOf(set), input)),
     ]),
     ...findMissingSets(accounts, accountSets),
   ]

@@ -25,6 +25,8 @@ export interface Live {
   /** The workloads that matter, and the objects of the operators. */
   readonly neighbors: readonly Entry[]
   readonly input: Input
+  /** What the checks have read from each Login and AccountSet. Validating one is too slow to do twice. */
+  readonly entries: ReadonlyMap<Login | AccountSet, Entry>
 }
 
 /** Reports a failure and returns undefined, so that one closed kind does not hide the others. */
@@ -123,10 +125,19 @@ export async function readLive(reader: Reader, subjects: Subjects, attempt: Atte
     results[index] = entries ?? []
     if (!entries && READER_KINDS.includes(kind)) hasWorkloads = false
   })
-  const neighbors = [...results.flat(), ...accountSets.map((set) => toEntry({ ...set }))]
-  const own = [...accounts, ...names, ...logins].map((object) => toEntry({ ...object }))
+  const ofSets = new Map(accountSets.map((set) => [set, toEntry({ ...set })]))
+  const ofLogins = new Map(logins.map((login) => [login, toEntry({ ...login })]))
+  const neighbors = [...results.flat(), ...ofSets.values()]
+  const own = [...[...accounts, ...names].map((object) => toEntry({ ...object })), ...ofLogins.values()]
   const input = indexInput([...own, ...neighbors], { isLive: true, hasWorkloads })
-  return { accounts, logins, accountSets, neighbors, input }
+  return {
+    accounts,
+    logins,
+    accountSets,
+    neighbors,
+    input,
+    entries: new Map<Login | AccountSet, Entry>([...ofSets, ...ofLogins]),
+  }
 }
 
 /** The kinds that the cluster serves, and that can name a Secret. */

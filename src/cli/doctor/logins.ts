@@ -2,7 +2,6 @@
 import { shellWord } from '../../core/text.ts'
 import { findCondition, type Login, type LoginCondition, readyCondition } from '../../logins/login.ts'
 import { REASONS } from '../../logins/status.ts'
-import type { Input } from '../check/input.ts'
 import { checkLogin } from '../check/login.ts'
 import { readLogin } from '../check/login-manifest.ts'
 import { error, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
@@ -13,11 +12,9 @@ import { toRemark } from './remarks.ts'
 import { SERVING } from './serving.ts'
 
 /** `installation` is undefined if the user may not see it. */
-export function checkLogins(
-  { logins, input }: Live,
-  installation: Installation | undefined,
-): readonly Remark[] {
-  const found = logins.flatMap((login) => examineLogin(login, input, installation))
+export function checkLogins(live: Live, installation: Installation | undefined): readonly Remark[] {
+  const { logins } = live
+  const found = logins.flatMap((login) => examineLogin(login, live, installation))
   return logins.length > 0 ? orOk(`Logins: ${logins.length}`, found) : []
 }
 
@@ -30,8 +27,12 @@ interface Said {
 /** The checks find these causes too, and give a more exact remedy than the status. */
 const EXPLAINED_BY_CHECKS = ['WaitingForAccount', 'SecretUnusable', 'Invalid']
 
-function examineLogin(login: Login, input: Input, installation: Installation | undefined): readonly Remark[] {
-  const { problems, warnings } = checkLogin(readLogin({ ...login }), input)
+function examineLogin(
+  login: Login,
+  { entries, input }: Live,
+  installation: Installation | undefined,
+): readonly Remark[] {
+  const { problems, warnings } = checkLogin(entries.get(login)?.login ?? readLogin({ ...login }), input)
   const ready = readyCondition(login)
   const isExplained = problems.length > 0 && EXPLAINED_BY_CHECKS.includes(ready?.reason ?? '')
   const progress = isExplained ? [] : checkProgress(login, installation)
