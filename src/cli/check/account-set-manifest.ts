@@ -11,24 +11,8 @@ import { findRefusals } from './crd/validate.ts'
 import { readNamespace } from './namespaces.ts'
 import { distinct, quote } from './outcome.ts'
 
-const TLS = { mode: String, caSecret: String }
-const SERVER = {
-  engine: String,
-  adminSecret: String,
-  adminSecretKeys: Object,
-  adminUser: String,
-  host: String,
-  port: Number,
-  database: String,
-  createDatabase: Boolean,
-  adminDatabase: String,
-  clientHost: String,
-  replicas: [String],
-  clusterName: String,
-  allowOpenSessions: Boolean,
-  tls: TLS,
-  clientTLS: TLS,
-}
+/** Only the fields that the checks read. The CRD has all of them. */
+const SERVER = { engine: String, adminSecret: String, clientTLS: { mode: String } }
 const ACCOUNT = {
   name: String,
   username: String,
@@ -41,17 +25,8 @@ const ACCOUNT = {
   maxTTL: String,
   adopt: Boolean,
   dualPassword: Boolean,
-  requireReason: Boolean,
 }
-const TEAM = {
-  name: String,
-  access: String,
-  role: String,
-  memberOf: [String],
-  privileges: [String],
-  maxTTL: String,
-  requireReason: Boolean,
-}
+const TEAM = { name: String, access: String, role: String, memberOf: [String], privileges: [String] }
 const SPEC = { server: SERVER, accounts: [ACCOUNT], teams: [TEAM] }
 
 type Account = Shaped<typeof ACCOUNT>

@@ -318,16 +318,7 @@ describe('doctor', () => {
       /^skipped account-sets your rights: you may not list accountsets/,
     ],
   ]
-  check(
-    'apiserver',
-    cases.map(
-      ([what, change, ...expected]): Case => [
-        what,
-        (cluster) => [useAccountSet(cluster), change(cluster)],
-        ...expected,
-      ],
-    ),
-  )
+  check('apiserver', cases, useAccountSet)
 })
 
 describe('check of dualPassword', async () => {

@@ -49,9 +49,11 @@ export async function complaints(cluster: Cluster, namespace?: string): Promise<
 /** A change, and everything that `doctor` then says. */
 export type Case = readonly [string, (cluster: Cluster) => unknown, ...RegExp[]]
 
-export const check = (way: Parameters<typeof createCluster>[0], cases: readonly Case[]) =>
+/** `prepare` runs before each change. */
+export const check = (way: Parameters<typeof createCluster>[0], cases: readonly Case[], prepare?: Case[1]) =>
   test.for(cases)('%s', async ([, change, ...expected]) => {
     const cluster = createCluster(way)
+    prepare?.(cluster)
     change(cluster)
     expect(await complaints(cluster)).toEqual(expected.map((each) => expect.stringMatching(each)))
   })

@@ -163,14 +163,5 @@ describe('doctor', () => {
       /^error accounts credential\/reports.analysts.jane-\w+ in db: the password is not applied: .*why/,
     ],
   ]
-  check(
-    'apiserver',
-    cases.map(
-      ([what, change, ...expected]): Case => [
-        what,
-        (cluster) => [addTeam(cluster), change(cluster)],
-        ...expected,
-      ],
-    ),
-  )
+  check('apiserver', cases, addTeam)
 })
