@@ -126,7 +126,7 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     expect(log).toContain('INC-2041')
   })
 
-  test('a reviewer sees who may mint, and who has a password', async () => {
+  test('a reviewer sees the groups that may mint, and the people who have a password', async () => {
     expectSample(await page.run('#teams-review-bindings'), '#teams-review-bindings-output')
     await page.run('#teams-reviewer')
     const review = await retry(() => runAs('auditor', '#teams-review'))
