@@ -16,11 +16,6 @@ const ACCOUNT_SETS = {
   plural: 'accountsets',
 }
 
-/** On an account Secret that the operator has created. It names the AccountSet. */
-export const ACCOUNT_SET_LABEL = 'delivery.credentials.cozystack.io/account-set'
-/** On a team's Secret, and on those of its people. It has the team's name in `spec.teams`. */
-export const TEAM_LABEL = 'credentials.cozystack.io/team'
-
 const USER = {
   credential: String,
   secretVersion: String,

@@ -1,11 +1,12 @@
 /** The questions that a mint, the condition Applied and `definition check` ask about operators. A new one is a file and a line here. */
 import type { Failure } from '../core/failure.ts'
 import { own } from '../core/json.ts'
+import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { cutBytes, visible } from '../core/text.ts'
 import type { Format, NamedFormat } from '../formats/format.ts'
 import { formats } from '../formats/index.ts'
 import type { Secret } from '../k8s/objects.ts'
-import { ACCOUNT_SET_LABEL, accountSet } from './account-set.ts'
+import { accountSet } from './account-set.ts'
 import { clickhouse } from './clickhouse.ts'
 import { cloudNativePg } from './cloudnative-pg.ts'
 import {

@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto'
 import type { PublicCa } from '../core/client-tls.ts'
 import { textAt } from '../core/json.ts'
+import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../core/labels.ts'
 import { cutBytes, encodeData, utf8 } from '../core/text.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../credentials/naming.ts'
 import {
@@ -22,13 +23,7 @@ import { shortDigest, valueId } from '../credentials/secret/value-location.ts'
 import { MAX_PERSON_BYTES } from '../credentials/team/names.ts'
 import { PERSON, TEAM_FORMAT, TEAM_OWNER } from '../credentials/team/secrets.ts'
 import type { Secret, StoredSecret } from '../k8s/objects.ts'
-import {
-  ACCOUNT_SET_LABEL,
-  type AccountSet,
-  type AccountSpec,
-  DUAL_PASSWORD,
-  TEAM_LABEL,
-} from './account-set.ts'
+import { type AccountSet, type AccountSpec, DUAL_PASSWORD } from './account-set.ts'
 import type { WantedPassword } from './database.ts'
 import { SERVERS } from './servers/index.ts'
 

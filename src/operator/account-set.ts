@@ -5,11 +5,6 @@ const GROUP = 'delivery.credentials.cozystack.io'
 export const ACCOUNT_SETS = { group: GROUP, version: 'v1alpha1', plural: 'accountsets' } as const
 export const ACCOUNT_SET_API_VERSION = `${GROUP}/${ACCOUNT_SETS.version}`
 
-/** On an account Secret that the operator has created. It names the AccountSet. */
-export const ACCOUNT_SET_LABEL = `${GROUP}/account-set`
-/** On the Secrets of a team and of its people: the team's name in `spec.teams`. */
-export const TEAM_LABEL = 'credentials.cozystack.io/team'
-
 /** On an account Secret that shares its user with another one. It outlasts the account's entry in the list. */
 export const DUAL_PASSWORD = `${GROUP}/dual-password`
 

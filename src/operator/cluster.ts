@@ -3,6 +3,7 @@ import { unless } from '../controller/call-error.ts'
 import { call, createApis } from '../controller/client.ts'
 import { readList } from '../controller/responses.ts'
 import type { Fetch } from '../core/deps.ts'
+import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../core/labels.ts'
 import { encodeData } from '../core/text.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { joinPath, toScopeSegments } from '../k8s/names.ts'
@@ -10,11 +11,9 @@ import type { KubeEvent, Secret, StoredSecret } from '../k8s/objects.ts'
 import { type AccountSecret, summarizeSecret } from './account-secret.ts'
 import {
   ACCOUNT_SET_API_VERSION,
-  ACCOUNT_SET_LABEL,
   ACCOUNT_SETS,
   type AccountSet,
   type AccountSetStatus,
-  TEAM_LABEL,
 } from './account-set.ts'
 
 interface Name {

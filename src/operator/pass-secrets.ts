@@ -1,8 +1,9 @@
 /** A pass's writes to account Secrets. One that fails holds up no other account. */
 import { CallError } from '../controller/call-error.ts'
+import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { emptySecret, fitsDeclaration, summarizeSecret, withDeclaration } from './account-secret.ts'
-import { ACCOUNT_SET_LABEL, type AccountSet, type UserStatus } from './account-set.ts'
+import type { AccountSet, UserStatus } from './account-set.ts'
 import type { Cluster } from './cluster.ts'
 import { type Item, type Listed, needsWrite, refuse } from './match.ts'
 

@@ -1,4 +1,5 @@
 /** The namespace that the sandbox's page opens: accounts in every state and a team, with their Logins and AccountSets. */
+import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { DELIVERY_API } from '../core/page.ts'
 import { toTimestamp } from '../core/text.ts'
 import { binding, group } from './example.ts'
@@ -7,7 +8,6 @@ import { teamSecret } from './team.ts'
 export const SHOP = 'shop'
 
 const PREFIX = 'credentials.cozystack.io'
-const ACCOUNT_SET_LABEL = `delivery.${PREFIX}/account-set`
 
 /** The people and programs in the accounts' histories. */
 export const AUTHORS = {

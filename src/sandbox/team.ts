@@ -1,4 +1,6 @@
 /** The objects of a team. No operator runs in the sandbox, so it gets the Secret that the operator would make. */
+import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../core/labels.ts'
+
 const KEY = 'credentials.cozystack.io/'
 
 interface ExampleTeam {
@@ -15,7 +17,7 @@ export const teamSecret = ({ namespace, set, name, address }: ExampleTeam): obje
   metadata: {
     name: `${set}.${name}.account`,
     namespace,
-    labels: { [`${KEY}account`]: 'true', [`delivery.${KEY}account-set`]: set, [`${KEY}team`]: name },
+    labels: { [`${KEY}account`]: 'true', [ACCOUNT_SET_LABEL]: set, [TEAM_LABEL]: name },
     annotations: {
       [`${KEY}team-owner`]: `${namespace}/${set}`,
       [`${KEY}team-format`]: 'scram-sha-256',

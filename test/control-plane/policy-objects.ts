@@ -1,6 +1,6 @@
 /** What the tests of the operator's admission policies share. */
 import { expect } from 'vitest'
-import { ACCOUNT_SET_LABEL } from '../../src/operator/account-set.ts'
+import { ACCOUNT_SET_LABEL } from '../../src/core/labels.ts'
 import type { Anything } from '../support/kube.ts'
 
 export const SECRETS = '/api/v1/namespaces/db/secrets'

@@ -1,8 +1,8 @@
 /** An account's Secret and its Login must name each other. */
 import { textAt } from '../../core/json.ts'
+import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { DELIVER_TO, isLoginName, readDeliverTo } from '../../credentials/secret/consent.ts'
-import { ACCOUNT_SET_LABEL } from '../../engines/account-set.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import type { Input } from './input.ts'

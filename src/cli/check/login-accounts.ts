@@ -1,11 +1,11 @@
 /** What the input says about the accounts of a Login. */
 import { textAt } from '../../core/json.ts'
+import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { ADDRESS } from '../../credentials/secret/address.ts'
 import { declaredLocation } from '../../credentials/secret/origin.ts'
 import { FORMAT } from '../../credentials/secret/ownership.ts'
 import { readTls } from '../../credentials/secret/tls.ts'
-import { ACCOUNT_SET_LABEL } from '../../operator/account-set.ts'
 import type { DeclaredUser } from './account-set-manifest.ts'
 import type { Located } from './entry.ts'
 import type { Input } from './input.ts'

@@ -1,7 +1,8 @@
 /** Runs the checks of `check` on the live AccountSets, and adds what their status says. */
 import { textAt } from '../../core/json.ts'
+import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
-import { ACCOUNT_SET_LABEL, type AccountSet } from '../../operator/account-set.ts'
+import type { AccountSet } from '../../operator/account-set.ts'
 import { checkAccountSet } from '../check/account-set.ts'
 import { readAccountSet } from '../check/account-set-manifest.ts'
 import { error, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'

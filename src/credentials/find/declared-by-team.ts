@@ -1,8 +1,8 @@
 /** A team's Secret declares one account for each member. The member's first mint creates its Secret. */
 import { textAt } from '../../core/json.ts'
+import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../core/labels.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { encodeData } from '../../core/text.ts'
-import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../engines/account-set.ts'
 import { formats } from '../../formats/index.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import type { Account } from '../account.ts'

@@ -1,8 +1,8 @@
 /** An account's Secret can name the Login that gets its password. A request must then name the same Login. */
 import { textAt } from '../../core/json.ts'
+import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { cutBytes } from '../../core/text.ts'
-import { ACCOUNT_SET_LABEL } from '../../engines/account-set.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { SECRET_SUFFIX } from '../naming.ts'

@@ -3,7 +3,7 @@
  * mint makes a person's Secret, which is an ordinary account Secret that also names its team and its person.
  */
 import { textAt } from '../../core/json.ts'
-import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../engines/account-set.ts'
+import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../core/labels.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { SECRET_SUFFIX } from '../naming.ts'
 import { hasAccountLabel } from '../secret/account-secret.ts'

@@ -1,6 +1,6 @@
 import type { ClientTls } from '../../core/client-tls.ts'
 import { textAt } from '../../core/json.ts'
-import { ACCOUNT_SET_LABEL } from '../../engines/account-set.ts'
+import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import type { Applied } from '../../engines/applied.ts'
 import type { DatabaseReport, Stored } from '../../engines/engine.ts'
 import { formatObstacle } from '../../engines/index.ts'

@@ -1,5 +1,6 @@
 /** A team's own Secret. It tells the function that the team exists, and how to mint for its people. */
 import { CallError } from '../../controller/call-error.ts'
+import { TEAM_LABEL } from '../../core/labels.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { MAX_TTL } from '../../credentials/secret/deadline.ts'
 import { FORMAT } from '../../credentials/secret/ownership.ts'
@@ -17,7 +18,7 @@ import {
   summarizeSecret,
   withDeclaration,
 } from '../account-secret.ts'
-import { type AccountSet, TEAM_LABEL, type TeamSpec, type TeamStatus } from '../account-set.ts'
+import type { AccountSet, TeamSpec, TeamStatus } from '../account-set.ts'
 import type { Cluster } from '../cluster.ts'
 import { SERVERS } from '../servers/index.ts'
 import { ownerOf } from '../wanted.ts'

@@ -1,7 +1,7 @@
 /** What `check` and `doctor` say about AccountSets, and that the examples agree with the manual. */
 import { describe, expect, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
-import { ACCOUNT_SET_LABEL } from '../../../src/operator/account-set.ts'
+import { ACCOUNT_SET_LABEL } from '../../../src/core/labels.ts'
 import type { Anything } from '../../support/kube.ts'
 import { readObjects, readText } from '../../support/pages/page.ts'
 import { checkObjects } from '../../support/processes/check.ts'

@@ -1,7 +1,8 @@
 /** What `check` and `doctor` say about teams. */
 import { describe, expect, test } from 'vitest'
+import { ACCOUNT_SET_LABEL } from '../../../src/core/labels.ts'
 import { namePerson } from '../../../src/credentials/team/names.ts'
-import { ACCOUNT_SET_API_VERSION, ACCOUNT_SET_LABEL } from '../../../src/operator/account-set.ts'
+import { ACCOUNT_SET_API_VERSION } from '../../../src/operator/account-set.ts'
 import type { Anything } from '../../support/kube.ts'
 import { checkObjects } from '../../support/processes/check.ts'
 import { login } from '../../support/samples/login-cases.ts'

@@ -1,7 +1,7 @@
 /** What a Credential says about an account that the operator serves. */
 import { expect, test } from 'vitest'
+import { ACCOUNT_SET_LABEL } from '../../../src/core/labels.ts'
 import { completeView, readCredential, type StoredCredential } from '../../../src/credentials/view/view.ts'
-import { ACCOUNT_SET_LABEL } from '../../../src/engines/account-set.ts'
 import { judge } from '../../../src/engines/index.ts'
 import type { StoredSecret } from '../../../src/k8s/objects.ts'
 import type { Anything } from '../../support/kube.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { ACCOUNT_SET_LABEL } from '../../../../src/core/labels.ts'
 import { checkConsent, DELIVER_TO } from '../../../../src/credentials/secret/consent.ts'
-import { ACCOUNT_SET_LABEL } from '../../../../src/engines/account-set.ts'
 import { callOver } from '../../../support/in-memory/app-over.ts'
 import { withFaults } from '../../../support/in-memory/faults.ts'
 import { syncCluster, TENANT } from '../../../support/in-memory/sync-cluster.ts'

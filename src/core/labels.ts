@@ -1,0 +1,6 @@
+/** The labels that the operator sets, and that the function reads. */
+
+/** On an account Secret that the operator has created. It names the AccountSet. */
+export const ACCOUNT_SET_LABEL = 'delivery.credentials.cozystack.io/account-set'
+/** On a team's Secret, and on those of its people. It has the team's name in `spec.teams`. */
+export const TEAM_LABEL = 'credentials.cozystack.io/team'
