@@ -23,11 +23,12 @@ test('the function has the rights that the threat model lists, and no other', as
 
 const coded = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ')
 
-test('what is cached is kept for as long as the threat model says', async () => {
-  const row = (what: string) => security.split('\n').find((line) => line.startsWith(`| ${what} |`))
+test('what is cached is kept for as long as docs/architecture.md says', async () => {
+  const page = await readText('docs/architecture.md')
+  const row = (what: string) => page.split('\n').find((line) => line.startsWith(`| ${what} |`))
   const { definitionsMaxAgeMs, requestHeaderMaxAgeMs } = await readConfig({})
   expect(row("the front proxy's CA and names")).toContain(`${requestHeaderMaxAgeMs / 1000} seconds`)
-  expect(onPlatform).toContain(`caches definitions for ${definitionsMaxAgeMs / 1000} seconds`)
+  expect(row("a platform's definitions")).toContain(`${definitionsMaxAgeMs / 1000} seconds`)
   expect(row("an issuer's keys")).toContain(`${MAX_AGE_MS / 60_000} minutes`)
   expect(row("an issuer's keys")).toContain(`every ${UNKNOWN_KEY_COOL_DOWN_MS / 1000} seconds`)
   expect(row('that an issuer failed')).toContain(`${FAILURE_COOL_DOWN_MS / 1000} seconds`)
