@@ -2,6 +2,7 @@
  * In PostgreSQL, a table belongs to the role that created it. So two accounts that take turns must act as one role
  * (docs/postgresql-roles.md).
  */
+import { textAt } from '../../core/json.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { keyOf } from '../../engines/lookup.ts'
 import type { Entry } from './entry.ts'
@@ -12,6 +13,9 @@ import { distinct, failed, type Outcome, quote } from './outcome.ts'
 import { ANY, SELF } from './role-statements.ts'
 
 const PAGE = '(docs/postgresql-roles.md)'
+
+/** On a Login: the users whose role was set where no manifest shows it, with commas between them. */
+const ROLE_SET_FOR = 'delivery.credentials.cozystack.io/role-set-for'
 
 export function checkTableOwner(login: LoginManifest, accounts: readonly Account[], input: Input): Outcome {
   const unset = accounts.filter(
@@ -69,7 +73,12 @@ function hasDefaultRole({ username, roles }: Account, login: LoginManifest, inpu
   const isSetByApplication = input
     .workloads(login.secretName, login.namespace)
     .some(({ alteredRoles }) => alteredRoles.has(SELF))
-  return isSetByOperator || isSetByScript || isSetByApplication
+  return isSetByOperator || isSetByScript || isSetByApplication || readRoleSetFor(login).includes(username)
+}
+
+function readRoleSetFor({ object }: LoginManifest): readonly string[] {
+  const list = textAt(object, 'metadata', 'annotations', ROLE_SET_FOR) ?? ''
+  return list.split(',').map((username) => username.trim())
 }
 
 const POSTGRES_URL = /^(?:jdbc:)?postgres(?:ql)?(?:\+\w+)?:\/\/(?:[^/?]*@)?([^/?]*)/

@@ -1,6 +1,8 @@
 /** Each row changes examples/logins, and lists everything that `check` then says besides "ok". */
 import { describe, expect, test } from 'vitest'
+import { parse } from 'yaml'
 import type { Anything } from '../../support/kube.ts'
+import { codeOf } from '../../support/pages/code.ts'
 import { readObjects } from '../../support/pages/page.ts'
 import { checkObjects } from '../../support/processes/check.ts'
 import {
@@ -109,6 +111,10 @@ const script = (text: string, namespace = 'db') => ({
   metadata: { name: 'sql', namespace },
   data: { text },
 })
+const ROLE_IS_SET = parse(codeOf('#roles-set-by-hand')).metadata
+const roleSetFor = (users: string) => ({
+  annotations: { 'delivery.credentials.cozystack.io/role-set-for': users },
+})
 const FOR_ITSELF = 'psql -c "alter role current_user set role to app"'
 const pooled = (data: object) => (e: Example) => [e.setSql(), e.add(POOLER), e.setData(data)]
 
@@ -119,6 +125,12 @@ describe('the owner of new tables', () =>
     [
       'only one account has it',
       (e) => e.setSql('ALTER USER "web-a" IN DATABASE app SET ROLE TO app'),
+      /run ALTER ROLE "web-b" SET role = "app" \(/,
+    ],
+    ["the manual's annotation", (e) => [e.setSql(), set(e.login.metadata, ROLE_IS_SET)]],
+    [
+      'an annotation that names only one of the users',
+      (e) => [e.setSql(), set(e.login.metadata, roleSetFor('web, web-a'))],
       /run ALTER ROLE "web-b" SET role = "app" \(/,
     ],
     ['another setting', (e) => e.setSql('ALTER ROLE ALL SET search_path = app'), NO_ROLE],

@@ -190,6 +190,13 @@ describe('PostgreSQL roles', () =>
       /^warning logins .* no object in the cluster shows .* Unless the database has that setting.* => run ALTER ROLE "web-a"/,
     ],
     [
+      "the Login's annotation that names the users",
+      (c) => {
+        delete database(c).bootstrap
+        login(c).metadata.annotations = { 'delivery.credentials.cozystack.io/role-set-for': 'web-a,web-b' }
+      },
+    ],
+    [
       'the statement in the comments of the roles',
       (c) => {
         delete database(c).bootstrap
