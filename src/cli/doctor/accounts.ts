@@ -63,10 +63,10 @@ async function checkCredential(
   const found = note ? [toRemark(warning, 'credential', view.metadata, note)] : []
   const { reason, message } = await judge(stored, { ...objects, failures: [] })
   if (reason === 'Failed') {
-    const remedy = 'correct the object that this message names (docs/applied.md)'
+    const remedy = 'correct the object that this message names (docs/credentials.md#the-condition)'
     found.push(error(object, `the password is not applied: ${message}`, remedy))
   } else if (reason === 'Pending' && stored.at && age(stored.at) > PATIENCE_MS) {
-    const remedy = 'see that the operator and the database run (docs/applied.md)'
+    const remedy = 'see that the operator and the database run (docs/credentials.md#the-condition)'
     found.push(warning(object, `since ${stored.at}, ${message}`, remedy))
   }
   return found

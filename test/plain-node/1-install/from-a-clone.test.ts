@@ -164,7 +164,7 @@ test('uninstalling leaves the account Secret, and nothing of mintonce', async ()
   expect(names).toContain('Secret trial/web.account')
   expect(names.match(/.*(mintonce|cozystack).*/g)).toBeNull()
   await expectStored(minted)
-  expect(page.left()).toEqual([])
+  expect(page.left('install')).toEqual([])
 })
 
 // Only the test node has the release's image.

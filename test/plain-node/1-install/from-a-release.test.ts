@@ -1,4 +1,4 @@
-/** docs/install-release.md on an ordinary cluster. test/platform-node/release.test.ts installs the files for platforms. */
+/** The files and the chart of docs/install.md, on an ordinary cluster. test/platform-node/release.test.ts installs the files for platforms. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { createAuthority } from '../../support/certificates.ts'
@@ -6,21 +6,19 @@ import { ASSIGNED_USER, REFUSES_FIXED_USERS } from '../../support/control-plane/
 import { buildOverlay, objectsIn } from '../../support/control-plane/shipped.ts'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, passwordsIn, retry, rolledOut } from '../../support/node/cluster.ts'
-import { API_PODS, everything, open, openRelease } from '../../support/node/install.ts'
+import { API_PODS, everything, openRelease } from '../../support/node/install.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { accepts } from '../../support/passwords/verify.ts'
 import { command, succeed } from '../../support/processes/command.ts'
 import { withoutMintonce } from '../states.ts'
 
 let page: Followed
-let trial: Followed
 
 beforeAll(async () => {
   page = await openRelease()
-  trial = await open('docs/install.md')
   await withoutMintonce()
 })
-afterAll(() => Promise.all([page?.remove(), trial?.remove()]))
+afterAll(() => page?.remove())
 
 async function upgradeAndRollBack(): Promise<void> {
   const images = async () =>
@@ -37,25 +35,15 @@ async function upgradeAndRollBack(): Promise<void> {
 }
 
 test.each([
-  [
-    '#release-with-kubectl',
-    '#release-helper-from-file',
-    '#release-operator-from-file',
-    ['#release-helper-file', '#release-operator-file', '#release-install-file'],
-  ],
-  [
-    '#release-with-helm',
-    '#release-helper-from-chart',
-    '#release-operator-from-chart',
-    ['#release-chart', '#release-logins-too'],
-  ],
+  ['#release-with-kubectl', '#release-controllers-from-files', ['#release-delete-files']],
+  ['#release-with-helm', '#release-controllers-from-chart', ['#release-chart', '#release-logins-too']],
 ] as const)(
   '%s: it installs, mints, and leaves the account Secret until asked',
-  async (install, helper, operator, uninstall) => {
+  async (install, controllers, uninstall) => {
     onTestFinished(async () => void (await kubectl('delete namespace trial --ignore-not-found')))
     const start = performance.now()
     await page.run(install)
-    const [password = ''] = passwordsIn(await trial.run('#install-try-it'))
+    const [password = ''] = passwordsIn(await page.run('#install-try-it'))
     console.log(`${install}: ${Math.round((performance.now() - start) / 1000)} s to the first password`)
 
     const ca = async () => (await get('-n mintonce secret mintonce-ca')).data['ca.crt']
@@ -63,8 +51,9 @@ test.each([
     await page.run(install)
     expect(await ca()).toBe(before)
 
-    expect(await page.run(helper)).toContain('deployment.apps/mintonce-logins condition met')
-    expect(await page.run(operator)).toContain('deployment.apps/mintonce-operator condition met')
+    const available = await page.run(controllers)
+    for (const name of ['logins', 'operator'])
+      expect(available).toContain(`deployment.apps/mintonce-${name} condition met`)
     if (install === '#release-with-helm') await upgradeAndRollBack()
 
     for (const id of uninstall) await page.run(id)

@@ -1,4 +1,4 @@
-/** docs/applied.md with the real CloudNativePG. */
+/** "When the new password works" in docs/credentials.md, with the real CloudNativePG. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { KubeConfig } from '@kubernetes/client-node'
@@ -50,11 +50,12 @@ const mint = (...flags: readonly string[]) =>
 const isApplied = () => kubectl('wait --for=condition=Applied --timeout=3m credential/orders.web')
 
 test('the page', async () => {
-  const page = await openAfterReadme('docs/applied.md')
+  const page = await openAfterReadme('docs/credentials.md')
   onTestFinished(page.remove)
-  expect(await page.run('#applied-waiting')).toContain('"applied":true')
+  await page.run('#applied-waiting')
+  expect(await post({ waitSeconds: 30 })).toMatchObject({ applied: true })
   expect(await page.run('#applied-watching')).toMatch(/condition met\n.*APPLIED\n.*orders.web .* True\n/)
-  expect(page.left()).toEqual([])
+  expect(page.left('applied')).toEqual([])
 })
 
 test(`after each of ${MINTS} mints with --wait, the first login works`, { timeout: 900_000 }, async () => {

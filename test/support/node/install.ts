@@ -30,10 +30,10 @@ export function open(path: string, replace = (block: string) => block): Promise<
   ])
 }
 
-/** The page about the install files and the chart, with both built. */
+/** The installation page, with a release's files and chart built. */
 export async function openRelease(replace = (block: string) => block): Promise<Followed> {
   const helm = dirname(await program('helm'))
-  const page = await open('docs/install-release.md', (block) => `PATH=$PATH:${helm}\n${replace(block)}`)
+  const page = await open('docs/install.md', (block) => `PATH=$PATH:${helm}\n${replace(block)}`)
   await page.run('#release-files')
   return page
 }

@@ -39,11 +39,26 @@ test.each(PAGES)('%s: the command is spelled mintonce', async (page) => {
   expect(lines.filter((line) => otherSpelling.test(line))).toEqual([])
 })
 
+/** Released builds name these pages, so each stays as a link to its new place. */
+const MOVED = ['applied.md', 'converting.md', 'install-release.md', 'restore.md']
+
 test('the table of contents links to every page', async () => {
   const contents = await readText('docs/README.md')
-  for (const folder of ['', 'platform/'])
-    for (const name of await readdir(join(ROOT, 'docs', folder)))
-      if (name !== 'platform' && name !== 'images') expect(contents).toContain(`${folder}${name})`)
+  const unlisted = ['platform', 'images', ...MOVED]
+  const names = (await readdir(join(ROOT, 'docs'))).filter((name) => !unlisted.includes(name))
+  const onPlatform = (await readdir(join(ROOT, 'docs/platform'))).map((name) => `platform/${name}`)
+  for (const name of [...names, ...onPlatform]) expect(contents).toContain(`${name})`)
+})
+
+test.each(MOVED)('docs/%s says where it has moved, and no page links to it', async (name) => {
+  expect(await readText(`docs/${name}`)).toMatch(/This page has moved\. Read \[/)
+  for (const page of PAGES) {
+    const links = [...(await readText(page)).matchAll(/\]\(([^)#]+)/g)]
+    expect(
+      links.map(([, path = '']) => join(dirname(page), path)),
+      page,
+    ).not.toContain(`docs/${name}`)
+  }
 })
 
 test('the npm scripts that pages name exist', async () => {
