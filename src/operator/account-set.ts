@@ -26,7 +26,7 @@ export interface AccountSet {
 
 export interface ServerSpec {
   readonly engine: 'postgresql' | 'mysql' | 'mariadb'
-  /** The Secret with the administrator's login, in the AccountSet's namespace. */
+  /** The Secret with the operator's login, in the AccountSet's namespace. */
   readonly adminSecret: string
   /** The keys in that Secret, if they do not have the usual names. */
   readonly adminSecretKeys?: Readonly<

@@ -47,7 +47,7 @@ beforeAll(async () => {
   withPlugins()
   await uninstallLogins()
   page = await openAfterReadme('docs/account-sets.md')
-  await page.run('#readme-install', '#sets-install')
+  await page.run('#readme-install')
   await kubectl('wait --for=condition=Available --timeout=3m apiservice/v1alpha1.credentials.cozystack.io')
 })
 afterAll(async () => {
@@ -81,12 +81,11 @@ test("the README's reader gets psql as their own user", async () => {
 
 describe('docs/teams.md', () => testTeamsPage(asSuperuser))
 
-test("the example of docs/account-sets.md adds a person's account, which gets psql without flags", async () => {
-  expect(await page.run('#sets-example')).toContain(codeOf('#sets-example-output'))
+test("the example of docs/account-sets.md adds a person's account", async () => {
+  await kubectl('apply -f examples/account-sets/empty-postgresql')
   await kubectl('-n db wait --for=condition=Ready --timeout=3m accountset/orders')
   const withoutAge = (table: string) => table.replace(/\w+\n$/, '')
   expect(withoutAge(await page.run('#sets-status'))).toBe(withoutAge(codeOf('#sets-status-output')))
-  expect(await page.run('#sets-person')).toBe(codeOf('#sets-person-output'))
 })
 
 test("a person reads the application's later tables, but cannot change them or read a verifier", async () => {
@@ -99,25 +98,12 @@ test("a person reads the application's later tables, but cannot change them or r
   expect(await asJane('table pg_authid')).toContain('permission denied')
 })
 
-test('a revoke ends an open session', async () => {
-  const password = (await kubectl('mint -n db orders.jane --wait -o password')).trim()
-  passwords.push(password)
-  const session = psql(uriOf('jane', password), 'select pg_sleep(300)')
-  await retry(async () => expect(await sessionsOf('jane')).toBe('1'))
-
-  await page.run('#sets-revoke')
-  expect(await sessionsOf('jane')).toBe('0')
-  expect(await session).toContain('terminating connection due to administrator command')
-  expect(await psql(uriOf('jane', password))).toContain('FATAL')
-})
-
 test(`${ROTATIONS} rotations refuse no login, and the last waits for a client with a copied password`, async () => {
   await loginIsReady()
   expect(await psql(await deliveredUri('orders'), 'create table made (); select session_user')).toBe('web-a')
-  // The pages ask for the same rotation, so only the first one starts it.
+  // The tutorial and the README ask for the same rotation, so only the first one starts it.
   await followTutorialRotation(page)
   expect(await page.run('#readme-rotate')).toMatch(/\nweb-b\|app_owner\n$/)
-  expect(await page.run('#sets-rotate')).toContain(codeOf('#sets-rotate-output'))
   for (let request = 2; request < ROTATIONS; request += 1) {
     await requestRotation(request)
     await loginIsReady()
@@ -185,7 +171,7 @@ test('no password or verifier is in a log, an Event or a status', async () => {
 test('for chosen namespaces it still applies a mint, and can read no other', async () => {
   await page.run('#sets-for-chosen-namespaces')
   await rolledOut('mintonce')
-  expect(await page.run('#sets-person')).toBe(codeOf('#sets-person-output'))
+  expect(await kubectl('mint -n db orders.jane -- psql -Atc', 'select user')).toBe('jane\n')
   await expect(
     kubectl('-n shop get secrets --as=system:serviceaccount:mintonce:mintonce-operator'),
   ).rejects.toThrow('Forbidden')

@@ -1,4 +1,4 @@
-/** The steps of docs/tutorial.md. account-sets.test.ts calls them, because both pages use the same example. */
+/** The steps of docs/tutorial.md. account-sets.test.ts calls them, because that file has the example's database. */
 import { expect } from 'vitest'
 import { retry } from '../../support/node/cluster.ts'
 import type { Followed } from '../../support/pages/follow.ts'

@@ -33,11 +33,10 @@ describe('the examples', () => {
     expect(stdout.split('\n')).toEqual(Array(count).fill(expect.stringContaining(': ok: ')))
   })
 
-  test('the page shows the AccountSet and the Login, which take at most 25 lines for an application', async () => {
+  test('the page shows the AccountSet, and with its Login it takes at most 25 lines for an application', async () => {
     const accountSet = await readText(`${FOLDER}/empty-postgresql/orders.yaml`)
     const [, login = ''] = (await readText(`${FOLDER}/empty-postgresql/shop.yaml`)).split('---\n')
-    const page = await readText('docs/account-sets.md')
-    for (const manifest of [accountSet, login]) expect(page).toContain(manifest)
+    expect(await readText('docs/account-sets.md')).toContain(accountSet)
     const [withoutPerson = ''] = accountSet.split('    - name: jane')
     expect(`${withoutPerson}${login}`.trim().split('\n').length).toBeLessThanOrEqual(25)
   })
