@@ -19,7 +19,7 @@ export function createGate(limit: number) {
 }
 
 /** Parsing this much takes about a tenth of a core. */
-const BYTES_PER_SECOND = 5_000_000
+export const BYTES_PER_SECOND = 5_000_000
 
 /**
  * Gives each namespace one turn at a time. A turn ends with the number of bytes that it has read, and the namespace

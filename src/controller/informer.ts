@@ -1,13 +1,11 @@
 /** Lists and watches one kind of object, and keeps a summary of each. */
-import { createInterface } from 'node:readline'
-import { Readable } from 'node:stream'
 import { isDeepStrictEqual } from 'node:util'
 import type { Fetch, Log } from '../core/deps.ts'
 import { textAt } from '../core/json.ts'
-import { sleep, timeLimit } from '../core/time-limit.ts'
-import { KUBE_ORIGIN } from '../k8s/send.ts'
+import { sleep } from '../core/time-limit.ts'
 import { CallError, describeError } from './call-error.ts'
-import { discard, readList } from './responses.ts'
+import { readList } from './responses.ts'
+import { SilentWatch, type WatchEvent, watchOnce } from './watch.ts'
 
 interface Options<T, Kept> {
   readonly path: string
@@ -23,14 +21,6 @@ interface Options<T, Kept> {
   readonly onExcess: (kept: Kept) => void
 }
 
-/**
- * A dead connection looks like a quiet one, and bookmarks are optional. So the server must end each watch after this
- * time, and a watch that outlives its grace counts as broken. Together they bound how long a revoke can go unseen.
- */
-const WATCH_SECONDS = 25
-const GRACE_SECONDS = 10
-/** A server that ends every watch at once must not be asked in a tight loop. */
-const SHORTEST_WATCH_MS = 1000
 const RETRY_MS = { first: 250, longest: 15_000 }
 const HINTS: Readonly<Record<number, string>> = {
   403: ': check its roles, and --namespace',
@@ -66,48 +56,25 @@ export function startInformer<T, Kept>(
     store.endList()
   }
 
-  async function follow(limit: AbortSignal): Promise<void> {
-    const search = new URLSearchParams({
-      ...query,
-      watch: 'true',
-      resourceVersion: version,
-      allowWatchBookmarks: 'true',
-      timeoutSeconds: String(WATCH_SECONDS),
-    })
-    const headers = { Accept: accept('PartialObjectMetadata') }
-    const response = await fetch(new Request(`${KUBE_ORIGIN}${path}?${search}`, { headers, signal: limit }))
-    if (!response.ok) {
-      await discard(response)
-      throw new CallError('refused', response.status)
-    }
+  function onOpen(): void {
     isConnected = !wasSilent
-    // The stream may fail after this loop has ended, which would otherwise crash the process.
-    const lines = createInterface({ input: Readable.from(response.body ?? []) }).on('error', () => undefined)
-    for await (const line of lines) {
-      const { type, object } = JSON.parse(line)
-      if (type === 'ERROR') throw new CallError('ended', object.code)
-      onSignOfLife()
-      version = object.metadata.resourceVersion
-      if (type === 'DELETED') store.remove(object)
-      else if (type !== 'BOOKMARK') store.put(object)
-    }
+  }
+
+  function onEvent(event: WatchEvent<T>): void {
     onSignOfLife()
+    version = event.version
+    if (event.type === 'DELETED') store.remove(event.object)
+    else if (event.type !== 'BOOKMARK') store.put(event.object)
   }
 
   async function watch(): Promise<void> {
-    const limit = timeLimit((WATCH_SECONDS + GRACE_SECONDS) * 1000, signal)
-    try {
-      await Promise.all([follow(limit.signal), sleep(SHORTEST_WATCH_MS)])
-    } catch (error) {
-      if (!limit.signal.aborted) throw error
-      wasSilent = true
-      throw new CallError('the watch has gone silent: check the network and any proxy before the API server')
-    } finally {
-      limit.release()
-    }
+    const request = { path, query, accept: accept('PartialObjectMetadata'), version, signal }
+    await watchOnce(fetch, { ...request, onOpen, onEvent })
+    onSignOfLife()
   }
 
   async function recover(error: unknown): Promise<void> {
+    if (error instanceof SilentWatch) wasSilent = true
     const status = error instanceof CallError ? error.status : undefined
     // Versions expire in normal operation. Only a repeat is a fault.
     if (status !== EXPIRED || failures > 0) {

@@ -10,6 +10,7 @@ import { LOGINS, type Login, type LoginStatus, type Name } from './login.ts'
 import { summarize } from './login-summary.ts'
 import { PASSWORD_MANAGER } from './readers/old-pods.ts'
 import { createReaderLists, type ReaderOptions } from './readers/reader-lists.ts'
+import { readPodsVersion } from './readers/reader-watches.ts'
 import type { Reader } from './readers/readers.ts'
 
 const MANAGER = 'mintonce-logins'
@@ -77,7 +78,9 @@ export function createCluster(fetch: Fetch, readerOptions: ReaderOptions = {}) {
       await call(`write Secret ${name}`, write, [secret, before ?? {}])
     },
 
-    findReaders: createReaderLists(fetch, readerOptions),
+    ...createReaderLists(fetch, readerOptions),
+
+    readPodsVersion: (namespace: string) => call('list pods', readPodsVersion(fetch, namespace)),
 
     async annotatePods(
       namespace: string,

@@ -5,7 +5,7 @@ import type { Credential } from '../client/client.ts'
 import { startInformer } from '../controller/informer.ts'
 import { createQueue } from '../controller/queue.ts'
 import type { Fetch } from '../core/deps.ts'
-import { isFresh, whenAborted } from '../core/time-limit.ts'
+import { isFresh, releasable, whenAborted } from '../core/time-limit.ts'
 import { joinPath, toScopeSegments } from '../k8s/names.ts'
 import { createCluster, loginsPath } from './cluster.ts'
 import { accountNames, fullName, type Login, secretName } from './login.ts'
@@ -54,7 +54,7 @@ function createPasses(options: HelperOptions) {
   const entriesIn = (namespace: string) =>
     [...entries.values()].filter(({ login }) => login.metadata.namespace === namespace)
   const secretsIn = (namespace: string) => entriesIn(namespace).map(({ login }) => secretName(login))
-  const cluster = createCluster(options.fetch, { secretsIn })
+  const cluster = createCluster(options.fetch, { secretsIn, signal: options.signal })
   const whenThereIsRoom = createLargePasses(cluster)
 
   /** Passes remember workloads by name. Forgetting a dry run only means that the next pass repeats it. */
@@ -218,7 +218,9 @@ const isWorthWaiting = ({ held, failures = 0 }: Entry, { reason }: State): boole
 /** `--once`: follows each Login until it is ready or needs help, or `signal` fires. Returns where each one stands. */
 export async function runOnce(options: HelperOptions): Promise<ReadonlyMap<string, State | undefined>> {
   const { namespaces, now, signal } = options
-  const { entries, cluster, pass } = createPasses(options)
+  // Open watches would keep the process alive.
+  const watches = releasable(signal)
+  const { entries, cluster, pass } = createPasses({ ...options, signal: watches.signal })
   const logins = (await Promise.all(scopes(namespaces).map(cluster.listLogins))).flat()
   for (const login of logins) entries.set(fullName(login.metadata), { login })
   const states = new Map<string, State | undefined>([...entries.keys()].map((key) => [key, undefined]))
@@ -240,5 +242,6 @@ export async function runOnce(options: HelperOptions): Promise<ReadonlyMap<strin
   for (const key of entries.keys()) queue.add(key)
   if (entries.size > 0 && !signal.aborted)
     await Promise.race([allDone, whenAborted(signal).catch(queue.finishRunning)])
+  watches.release()
   return states
 }

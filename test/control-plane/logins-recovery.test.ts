@@ -1,5 +1,5 @@
 /** What the helper does when a password is lost or revoked. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import {
   createHelper,
   type Place,
@@ -7,6 +7,7 @@ import {
   type Shop,
   startPlace,
 } from '../support/control-plane/logins-place.ts'
+import { eventually } from '../support/eventually.ts'
 import type { Anything } from '../support/kube.ts'
 import { account, expectNoLeak, expectOnly, ready, request } from './logins-checks.ts'
 
@@ -161,3 +162,34 @@ describe.concurrent('an administrator revokes the active account', () => {
 })
 
 test('no password is in a log, an Event, a status or any other Secret', () => expectNoLeak(place))
+
+test('in a large namespace, a rotation follows its pods with watches, and the shipped role allows that', async () => {
+  const { shop } = await runningShop(place)
+  const containers = [{ name: 'app', image: 'app', args: ['x'.repeat(600_000)] }]
+  for (const name of ['large-1', 'large-2'])
+    await place.admin.create(shop.paths.pods, {
+      metadata: { name },
+      spec: { containers, serviceAccountName: 'app' },
+    })
+  const stop = new AbortController()
+  onTestFinished(() => stop.abort())
+  const lists: string[] = []
+  function noteLists(call: () => Promise<Response>, { url }: Request) {
+    if (url.includes('/deployments?limit=')) lists.push(url)
+    return call()
+  }
+  const helper = createHelper(place, shop, noteLists, stop.signal)
+  shop.controls.isRolloutOn = false
+  await request(shop, 1)
+  await helper.until('WaitingForPods')
+  expect(lists.splice(0)).not.toEqual([])
+  expect(await helper.idle()).toEqual(['WaitingForPods'])
+  expect(await shop.lockedOut()).toEqual([])
+
+  shop.controls.isRolloutOn = true
+  await shop.tick()
+  await shop.tick()
+  await eventually('the old pod is gone', async () => (await helper.pass()).reason !== 'WaitingForPods')
+  await helper.until()
+  expect([await shop.origins(), await shop.lockedOut(), lists]).toEqual([['Revoked', 'Minted'], [], []])
+})

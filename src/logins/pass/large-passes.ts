@@ -57,6 +57,7 @@ export function createLargePasses(cluster: Cluster) {
         getLogin: (name) => limited(LARGE_OBJECT_BYTES, () => cluster.getLogin(name)),
         getSecret: (name) => limited(LARGE_OBJECT_BYTES, () => cluster.getSecret(name)),
         findReaders,
+        findWatchedReaders: (name) => limited(LARGE_READERS_BYTES, () => cluster.findWatchedReaders(name)),
       })
     } finally {
       if (turn) {

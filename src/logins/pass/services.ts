@@ -25,6 +25,8 @@ export interface Memory {
   mints?: { readonly count: number; readonly at: number } | undefined
   /** The workloads restarted for the current password. An operator that undoes the restart must not start a fight. */
   restarted?: { readonly id: string; readonly names: Set<string> }
+  /** A resourceVersion that the namespace's pods had after the delivery of the password with this id. */
+  podsAfterDelivery?: { readonly id: string; readonly version: string }
   /** The workloads whose restart has passed a dry run. Each rotation tries them again. */
   restartable?: ReadonlySet<string>
   /** `Seen.sessionChecks`, and the delivery that they are for. It starts when a pass first waits for sessions. */

@@ -6,6 +6,7 @@ import { type Login, secretName } from '../login.ts'
 import type { Seen } from '../plan/step.ts'
 import { isRestartable, kubectlName, type Reader, restartAnnotation } from '../readers/readers.ts'
 import { lastDelivery } from '../secret/record.ts'
+import { findRolloutReaders } from './rollout-watch.ts'
 import type { LoginServices, Memory } from './services.ts'
 
 /** For the conditions of a Login at rest, a list that another Login has just asked for is recent enough. */
@@ -26,8 +27,10 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
   const refused = new Map<string, string>()
   let hasTriedAll = false
 
-  const list = (login: Login, maxAgeMs: number) =>
-    cluster.findReaders({ namespace: login.metadata.namespace, name: secretName(login) }, maxAgeMs)
+  const secretOf = (login: Login) => ({ namespace: login.metadata.namespace, name: secretName(login) })
+  const list = (login: Login, maxAgeMs: number) => cluster.findReaders(secretOf(login), maxAgeMs)
+  /** For the checks, a watch is recent enough: a workload may also change just after a list. */
+  const watched = async (login: Login) => (await cluster.findWatchedReaders(secretOf(login)))?.readers
 
   async function listOnce({ login, secret }: Seen): Promise<readonly Reader[]> {
     const id = lastDelivery(login, secret)?.id
@@ -78,11 +81,13 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
         delete memory.restarted
         failed.clear()
       }
-      return withRestarts(seen, await listOnce(seen))
+      const hasListed = listed !== undefined && listed.id === lastDelivery(seen.login, seen.secret)?.id
+      const fromWatches = hasListed ? undefined : await findRolloutReaders(cluster, seen, memory)
+      return withRestarts(seen, fromWatches ?? (await listOnce(seen)))
     },
 
     async beforeRotation(seen: Seen): Promise<readonly Reader[]> {
-      const listing = listOnce(seen)
+      const listing = watched(seen.login).then((found) => found ?? listOnce(seen))
       // Without restarts, only the check needs the right to list workloads.
       const mayBeForbidden = seen.login.spec.restart === false
       const readers = await (mayBeForbidden ? listing.catch(unless(403)) : listing)
@@ -92,7 +97,7 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
     },
 
     async forReview(seen: Seen): Promise<readonly Reader[]> {
-      const readers = listed?.readers ?? (await list(seen.login, RECENT_MS))
+      const readers = (await watched(seen.login)) ?? listed?.readers ?? (await list(seen.login, RECENT_MS))
       return withTrials(seen, readers)
     },
 

@@ -5,177 +5,109 @@ import { createTurns } from '../../controller/gate.ts'
 import { readList } from '../../controller/responses.ts'
 import type { Fetch } from '../../core/deps.ts'
 import type { Json } from '../../core/json.ts'
-import { isFresh, nextTurn } from '../../core/time-limit.ts'
+import { isFresh } from '../../core/time-limit.ts'
 import type { Name } from '../login.ts'
-import { type Reader, toReaders } from './readers.ts'
-
-const KINDS = [
-  { kind: 'Pod', root: '/api/v1', query: { fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' } },
-  { kind: 'Deployment', root: '/apis/apps/v1', query: {} },
-  { kind: 'StatefulSet', root: '/apis/apps/v1', query: {} },
-  { kind: 'DaemonSet', root: '/apis/apps/v1', query: {} },
-  { kind: 'CronJob', root: '/apis/batch/v1', query: {} },
-]
-
-const MIB = 2 ** 20
-/** An ordinary reader takes about 350 bytes. */
-const MAX_BYTES = { ofSecret: 4 * MIB, ofAll: 16 * MIB }
-const SMALL_BYTES = 64 * 1024
-/** Longer than any caller's `maxAgeMs`. */
-const KEPT_MS = 30_000
-
-/** The readers of one Secret. They are kept as JSON, which is compact and has a known size. */
-interface Found {
-  texts: string[]
-  bytes: number
-  /** They did not fit into the budget. */
-  isDropped: boolean
-}
-
-/** One round of the five lists in one namespace. */
-interface Survey {
-  /** By the Secret's name. Readers of other Secrets are not kept. */
-  readonly found: Map<string, Found>
-  readonly done: Promise<void>
-  bytes: number
-  begunAt?: number
-}
+import { createKeptLists, type Round, type WatchedReaders } from './kept-lists.ts'
+import { readerKindsIn } from './kinds.ts'
+import type { Reader } from './readers.ts'
+import { createSurvey, fitsAll, largest, MAX_MIB } from './survey.ts'
 
 export interface ReaderOptions {
   /** The Secrets of a namespace's Logins. Their passes can then use lists that another Login has asked for. */
   readonly secretsIn?: (namespace: string) => readonly string[]
+  /** Ends the watches. Without it, there are none. */
+  readonly signal?: AbortSignal
   readonly now?: () => number
 }
 
 export function createReaderLists(
   fetch: Fetch,
-  { secretsIn = () => [], now = () => performance.now() }: ReaderOptions,
+  { secretsIn = () => [], signal, now = () => performance.now() }: ReaderOptions,
 ) {
   const takeTurn = createTurns()
-  /** By namespace. A survey is in one of these, or it has failed or been forgotten. */
-  const waiting = new Map<string, Survey>()
-  const running = new Map<string, Survey>()
-  const finished = new Map<string, Survey>()
-  /** Of the running and the finished surveys. */
-  let allBytes = 0
+  /** By namespace. A round is in one of these, or it has failed or been forgotten. */
+  const waiting = new Map<string, Round>()
+  const running = new Map<string, Round>()
+  const finished = createKeptLists(fetch, signal, makeRoom)
 
-  function forget(namespace: string): void {
-    allBytes -= finished.get(namespace)?.bytes ?? 0
-    finished.delete(namespace)
-  }
-
-  function drop(survey: Survey, found: Found): void {
-    allBytes -= found.bytes
-    survey.bytes -= found.bytes
-    Object.assign(found, { texts: [], bytes: 0, isDropped: true })
-  }
+  const surveysOf = (rounds: Iterable<Round>) => [...rounds].map(({ survey }) => survey)
+  const hasRoom = () => fitsAll(surveysOf([...running.values(), ...finished.rounds()]))
 
   /** Finished lists go first, because they can be read again. Then the namespace that takes the most loses a Secret. */
   function makeRoom(): void {
-    for (const namespace of finished.keys()) if (allBytes > MAX_BYTES.ofAll) forget(namespace)
-    while (allBytes > MAX_BYTES.ofAll) {
-      const survey = largest(running.values())
-      drop(survey, largest(survey.found.values()))
+    for (const namespace of finished.namespaces()) {
+      if (hasRoom()) return
+      finished.forget(namespace)
     }
+    while (!hasRoom()) largest(surveysOf(running.values()), (survey) => survey.bytes()).dropLargestSecret()
   }
 
-  function keep(survey: Survey, secret: string, reader: Reader): void {
-    const found = survey.found.get(secret)
-    if (!found || found.isDropped) return
-    const text = JSON.stringify(reader)
-    found.texts.push(text)
-    found.bytes += text.length
-    survey.bytes += text.length
-    allBytes += text.length
-    if (found.bytes > MAX_BYTES.ofSecret) drop(survey, found)
-    if (allBytes > MAX_BYTES.ofAll) makeRoom()
-  }
-
-  async function listKinds(namespace: string, survey: Survey, onBytes: (bytes: number) => void) {
-    for (const { kind, root, query } of KINDS) {
-      const what = `${kind.toLowerCase()}s`
-      const onItem = (object: Json) => {
-        for (const [secret, reader] of toReaders(kind, object)) keep(survey, secret, reader)
-      }
-      const list = readList(fetch, {
-        what,
-        path: `${root}/namespaces/${namespace}/${what}`,
-        query,
-        onItem,
-        onBytes,
-      })
+  async function listKinds(namespace: string, { survey, versions }: Round, onBytes: (bytes: number) => void) {
+    for (const { kind, plural, path, query } of readerKindsIn(namespace)) {
+      const onItem = (object: Json) => survey.put(kind, object, makeRoom)
+      const list = readList(fetch, { what: plural, path, query, onItem, onBytes })
       // The roles of earlier versions do not have this right, and CronJobs only matter for the checks.
-      await (kind === 'CronJob' ? list.catch(unless(403)) : list)
+      const version = await (kind === 'CronJob' ? list.catch(unless(403)) : list)
+      if (version !== undefined) versions.set(kind, version)
     }
   }
 
-  async function run(namespace: string, survey: Survey): Promise<void> {
+  async function run(namespace: string, round: Round): Promise<void> {
     const endTurn = await takeTurn(namespace)
     waiting.delete(namespace)
-    forget(namespace)
-    running.set(namespace, survey)
-    survey.begunAt = now()
-    for (const secret of secretsIn(namespace)) want(survey, secret)
+    finished.forget(namespace)
+    running.set(namespace, round)
+    round.begunAt = now()
+    for (const secret of secretsIn(namespace)) round.survey.want(secret)
     let bytesRead = 0
     try {
-      await listKinds(namespace, survey, (bytes) => {
+      await listKinds(namespace, round, (bytes) => {
         bytesRead += bytes
       })
-      finished.set(namespace, survey)
-      setTimeout(forgetIfOld, KEPT_MS, namespace, survey.begunAt).unref()
-    } catch (error) {
-      allBytes -= survey.bytes
-      throw error
+      finished.add(namespace, round, bytesRead)
     } finally {
       running.delete(namespace)
       endTurn(bytesRead)
     }
   }
 
-  /** Gets a time and not the survey, so that the timer does not keep a forgotten survey in memory. */
-  function forgetIfOld(namespace: string, begunAt: number): void {
-    if (finished.get(namespace)?.begunAt === begunAt) forget(namespace)
-  }
-
-  function findRecent({ namespace, name }: Name, maxAgeMs: number): Survey | undefined {
+  function findRecent({ namespace, name }: Name, maxAgeMs: number): Round | undefined {
     const latest = running.get(namespace) ?? finished.get(namespace)
-    return latest?.found.has(name) && isFresh(latest.begunAt, maxAgeMs, now()) ? latest : undefined
+    return latest?.survey.wants(name) && isFresh(latest.begunAt, maxAgeMs, now()) ? latest : undefined
   }
 
-  /** The survey that has not begun yet. */
-  function joinNext({ namespace, name }: Name): Survey {
-    let survey = waiting.get(namespace)
-    if (!survey) {
+  /** The round that has not begun yet. */
+  function joinNext({ namespace, name }: Name): Round {
+    let round = waiting.get(namespace)
+    if (!round) {
       const { promise: done, resolve, reject } = Promise.withResolvers<void>()
-      survey = { found: new Map(), done, bytes: 0 }
-      waiting.set(namespace, survey)
-      run(namespace, survey).then(resolve, reject)
+      round = { survey: createSurvey(), versions: new Map(), done }
+      waiting.set(namespace, round)
+      run(namespace, round).then(resolve, reject)
     }
-    want(survey, name)
-    return survey
+    round.survey.want(name)
+    return round
   }
 
-  /**
-   * The unfinished pods, the workloads and the CronJobs that name the Secret. The lists are begun after this call, or at
-   * most `maxAgeMs` before it. A revoke relies on that.
-   */
-  return async function findReaders(secret: Name, maxAgeMs = 0): Promise<readonly Reader[]> {
-    const survey = findRecent(secret, maxAgeMs) ?? joinNext(secret)
-    await survey.done
-    const found = survey.found.get(secret.name)
-    if (!found || found.isDropped)
+  return {
+    /**
+     * The unfinished pods, the workloads and the CronJobs that name the Secret. The lists are begun after this call, or at
+     * most `maxAgeMs` before it. A revoke relies on that.
+     */
+    async findReaders(secret: Name, maxAgeMs = 0): Promise<readonly Reader[]> {
+      const round = findRecent(secret, maxAgeMs) ?? joinNext(secret)
+      await round.done
+      const readers = await round.survey.readersOf(secret.name)
+      if (readers) return readers
       throw new CallError(
-        `too many or too large pods and workloads name Secret ${secret.name}: the helper keeps at most ${MAX_BYTES.ofSecret / MIB} MiB about them, and less while other Logins need the room. Delete those that you do not need, or divide them among several Logins`,
+        `too many or too large pods and workloads name Secret ${secret.name}: the helper keeps at most ${MAX_MIB.ofSecret} MiB about them, and less while other Logins need the room. Delete those that you do not need, or divide them among several Logins`,
       )
-    // All callers wake up together. A large result waits, so that they do not all parse theirs at once.
-    if (found.bytes > SMALL_BYTES) await nextTurn()
-    return found.texts.map((text) => JSON.parse(text))
+    },
+
+    /** The same readers, as far as the watches have come. They may be behind. Undefined if the namespace has no watches. */
+    async findWatchedReaders(secret: Name): Promise<WatchedReaders | undefined> {
+      await running.get(secret.namespace)?.done
+      return finished.findWatched(secret)
+    },
   }
 }
-
-function want({ found }: Survey, secret: string): void {
-  if (!found.has(secret)) found.set(secret, { texts: [], bytes: 0, isDropped: false })
-}
-
-const largest = <T extends { readonly bytes: number }>(all: Iterable<T>): T =>
-  [...all].reduce((most, other) => (other.bytes > most.bytes ? other : most))

@@ -271,12 +271,13 @@ export async function openShop(
 
 /**
  * A helper in this process, for one Login, on a clock that skips every wait. `around` sees each of its calls.
- * A new one is a restarted process: it remembers nothing.
+ * A new one is a restarted process: it remembers nothing. With a `signal`, it watches large namespaces until that fires.
  */
 export function createHelper(
   place: Place,
   shop: Shop,
   around = (call: () => Promise<Response>, _request: Request) => call(),
+  signal?: AbortSignal,
 ) {
   const memory: Memory = {}
   const writes: string[] = []
@@ -289,7 +290,7 @@ export function createHelper(
   const services = {
     now,
     log: createLog('debug', now, (line) => place.logged.push(line)),
-    cluster: createCluster(fetch),
+    cluster: createCluster(fetch, signal && { signal }),
     mintonce: createClient({ baseUrl: KUBE_ORIGIN, fetch, group: GROUP }),
     consent: 'annotation',
     helper: `helper-${++count}`,

@@ -1,4 +1,4 @@
-/** An API server that only lists. It pages as kube-apiserver does, and counts what the client reads. */
+/** An API server that only lists and watches. It pages as kube-apiserver does, and counts what the client reads. */
 import type { Fetch } from '../../../src/core/deps.ts'
 
 const CHUNK_BYTES = 64 * 1024
@@ -18,14 +18,48 @@ export function streamed(text: string, onChunk: (bytes: number) => void): Respon
   return new Response(new ReadableStream({ pull }, { highWaterMark: 0 }), { headers })
 }
 
+type Watch = ReturnType<typeof openWatch>['watch']
+
+function openWatch(from: string | null, signal: AbortSignal, onEnd: () => void) {
+  let stream: ReadableStreamDefaultController
+  let isOpen = true
+  function start(controller: ReadableStreamDefaultController): void {
+    stream = controller
+  }
+  const response = new Response(new ReadableStream({ start }))
+  function end(error?: Error): void {
+    if (!isOpen) return
+    isOpen = false
+    onEnd()
+    if (error) stream.error(error)
+    else stream.close()
+  }
+  signal.addEventListener('abort', () => end(new Error('aborted')))
+  function send(type: string, object: { metadata?: object; code?: number }, resourceVersion: string): void {
+    const event = { type, object: { ...object, metadata: { ...object.metadata, resourceVersion } } }
+    stream.enqueue(Buffer.from(`${JSON.stringify(event)}\n`))
+  }
+  return { response, watch: { from, send, end } }
+}
+
 /** `lists` has the objects, or an HTTP status, by the end of the path, such as `shop/pods`. */
 export function createPagedApi(lists: Record<string, readonly object[] | number>) {
   const calls: { readonly list: string; readonly limit: number; bytes: number }[] = []
   /** A response has its content at once, and arrives after this. */
-  const controls = { delay: Promise.resolve() }
-  const fetch: Fetch = async ({ url }) => {
+  const controls = { delay: Promise.resolve(), refusesWatches: false }
+  /** The open watches, by the end of their path. */
+  const watches = new Map<string, Watch>()
+  const fetch: Fetch = async ({ url, signal }) => {
     const { pathname, searchParams } = new URL(url)
     const list = pathname.split('/').slice(-2).join('/')
+    if (searchParams.has('watch')) {
+      if (controls.refusesWatches) return Response.json({}, { status: 403 })
+      const { response, watch } = openWatch(searchParams.get('resourceVersion'), signal, () =>
+        watches.delete(list),
+      )
+      watches.set(list, watch)
+      return response
+    }
     const call = { list, limit: Number(searchParams.get('limit')), bytes: 0 }
     calls.push(call)
     const all = lists[list] ?? []
@@ -39,7 +73,7 @@ export function createPagedApi(lists: Record<string, readonly object[] | number>
       call.bytes += bytes
     })
   }
-  return { fetch, calls, controls, lists }
+  return { fetch, calls, controls, lists, watches }
 }
 
 export const times = <T>(count: number, make: (index: number) => T): T[] =>

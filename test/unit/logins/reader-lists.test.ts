@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { CallError } from '../../../src/controller/call-error.ts'
 import { createReaderLists } from '../../../src/logins/readers/reader-lists.ts'
 import { toReaders } from '../../../src/logins/readers/readers.ts'
@@ -23,7 +23,7 @@ function heavyPod(name: string, ...secrets: readonly string[]) {
 
 function start(lists: Parameters<typeof createPagedApi>[0], secrets: readonly string[] = []) {
   const api = createPagedApi(lists)
-  const findReaders = createReaderLists(api.fetch, { secretsIn: () => secrets })
+  const { findReaders } = createReaderLists(api.fetch, { secretsIn: () => secrets })
   const find = (name: string, maxAgeMs = 0, namespace = 'shop') =>
     findReaders({ namespace, name }, maxAgeMs).then(
       (readers) => readers.map((reader) => reader.name),
@@ -168,4 +168,129 @@ test('finished and failed lists give their room back', async () => {
   expect(await soon(Promise.all(secrets.map((secret) => find(secret, 0, 'three'))))).toEqual(
     secrets.map(() => ['p']),
   )
+})
+
+describe('watches', () => {
+  const filler = { metadata: { name: 'filler', annotations: { large: 'x'.repeat(1_100_000) } } }
+
+  async function startLarge(
+    more: Parameters<typeof createPagedApi>[0] = {},
+    { refusesWatches = false } = {},
+  ) {
+    const api = createPagedApi({ 'shop/pods': [filler, pod('p', 'a'), pod('q', 'a')], ...more })
+    api.controls.refusesWatches = refusesWatches
+    const stop = new AbortController()
+    onTestFinished(() => stop.abort())
+    const lists = createReaderLists(api.fetch, { secretsIn: () => ['a', 'b'], signal: stop.signal })
+    await soon(lists.findReaders({ namespace: 'shop', name: 'a' }))
+    async function watched(name = 'a', namespace = 'shop') {
+      await vi.advanceTimersByTimeAsync(10)
+      const found = await soon(lists.findWatchedReaders({ namespace, name }))
+      return found && [found.podsVersion, ...found.readers.map((reader) => reader.name)]
+    }
+    return { ...api, ...lists, watched, stop, pods: () => api.watches.get('shop/pods') }
+  }
+
+  test('they bring every change of a large namespace, without another list', async () => {
+    const { watched, pods, watches, calls } = await startLarge()
+    const listed = calls.length
+    expect([...watches.values()].map(({ from }) => from)).toEqual(times(5, () => '1'))
+    pods()?.send('MODIFIED', pod('p', 'a', 'b'), '2')
+    pods()?.send('ADDED', pod('r', 'a'), '3')
+    expect([await watched('a'), await watched('b')]).toEqual([
+      ['3', 'p', 'q', 'r'],
+      ['3', 'p'],
+    ])
+
+    pods()?.send('DELETED', pod('p', 'a', 'b'), '4')
+    pods()?.send('BOOKMARK', {}, '5')
+    watches.get('shop/deployments')?.send('ADDED', workload('q', 'a'), '6')
+    watches.get('shop/deployments')?.send('MODIFIED', workload('q', 'b'), '7')
+    expect([await watched('a'), await watched('b')]).toEqual([
+      ['5', 'q', 'r'],
+      ['5', 'q'],
+    ])
+    expect(calls).toHaveLength(listed)
+  })
+
+  test('a watch that the server ends goes on from its last event', async () => {
+    const { watched, pods } = await startLarge()
+    pods()?.send('DELETED', pod('p', 'a'), '8')
+    pods()?.end()
+    expect([await watched(), pods()?.from]).toEqual([['8', 'q'], '8'])
+  })
+
+  test('a caller who comes during the lists waits for them, and starts no others', async () => {
+    const { findReaders, findWatchedReaders, controls, calls } = await startLarge()
+    const listed = calls.length
+    const { promise, resolve } = Promise.withResolvers<void>()
+    controls.delay = promise
+    await soon(Promise.resolve(void findReaders({ namespace: 'shop', name: 'a' })))
+    const late = findWatchedReaders({ namespace: 'shop', name: 'a' })
+    resolve()
+    expect((await soon(late))?.readers).toHaveLength(2)
+    expect(calls).toHaveLength(2 * listed)
+  })
+
+  type Api = Awaited<ReturnType<typeof startLarge>>
+  test.each<[string, (api: Api) => unknown]>([
+    ['its version has expired', ({ pods }) => pods()?.send('ERROR', { code: 410 }, '')],
+    ['one connection breaks', ({ watches }) => watches.get('shop/cronjobs')?.end(new Error('reset'))],
+    [
+      'the changes cost more than lists',
+      ({ pods }) => times(25, () => pods()?.send('MODIFIED', filler, '2')),
+    ],
+    ['the helper stops', ({ stop }) => stop.abort()],
+    [
+      'the server is silent, although passes use them',
+      async ({ watched }) => {
+        for (let seconds = 0; seconds < 36; seconds += 1) await watched()
+      },
+    ],
+    [
+      'no pass uses them',
+      async ({ watches }) => {
+        for (let rounds = 0; rounds < 2; rounds += 1) {
+          expect(watches.size).toBe(5)
+          for (const watch of [...watches.values()]) watch.end()
+          await vi.advanceTimersByTimeAsync(21_000)
+        }
+      },
+    ],
+  ])('all five end if %s', async (_, happen) => {
+    const api = await startLarge()
+    expect(await api.watched()).toEqual(['1', 'p', 'q'])
+    await happen(api)
+    expect([await api.watched(), api.watches.size]).toEqual([undefined, 0])
+  })
+
+  test('a small namespace has none', async () => {
+    const { watched, watches } = await startLarge({ 'shop/pods': [pod('p', 'a')] })
+    expect([await watched(), watches.size]).toEqual([undefined, 0])
+  })
+
+  test('with the role of 0.3.0, which cannot watch, lists still work', async () => {
+    const { watched, findReaders } = await startLarge({}, { refusesWatches: true })
+    expect(await watched()).toBeUndefined()
+    expect(await soon(findReaders({ namespace: 'shop', name: 'a' }))).toHaveLength(2)
+  })
+
+  test('they say nothing of a Secret that the lists did not look for, or whose readers outgrow its limit', async () => {
+    const { watched, pods } = await startLarge()
+    for (const name of times(5, String)) pods()?.send('ADDED', heavyPod(name, 'b'), '2')
+    expect([await watched('c'), await watched('b'), await watched('a')]).toEqual([
+      undefined,
+      undefined,
+      ['2', 'p', 'q'],
+    ])
+  })
+
+  test('at most eight namespaces have them', async () => {
+    const namespaces = times(10, (index) => `large-${index}`)
+    const { findReaders, watches } = await startLarge(
+      Object.fromEntries(namespaces.map((namespace) => [`${namespace}/pods`, [filler]])),
+    )
+    await soon(Promise.all(namespaces.map((namespace) => findReaders({ namespace, name: 'a' }))))
+    expect(watches.size).toBe(8 * 5)
+  })
 })

@@ -71,7 +71,9 @@ test('after a rotation it looks again, ever less often, and without calling mint
   expect(pauses[0]).toBeLessThanOrEqual(5000)
   expect(pauses.slice(4, 10), 'the first minutes').toEqual(Array(6).fill(30_000))
   expect(pauses.at(-1)).toBeGreaterThan(5 * MINUTE_MS)
-  expect(new Set(helper.calls)).toEqual(new Set(['getSecret', 'getLogin', 'findReaders']))
+  expect(new Set(helper.calls)).toEqual(
+    new Set(['getSecret', 'getLogin', 'findWatchedReaders', 'findReaders']),
+  )
 })
 
 test('a timer that finds a rotation due reads the accounts again', async () => {

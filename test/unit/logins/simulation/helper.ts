@@ -137,6 +137,7 @@ export class Helper {
     world.wait(Math.max(until - world.now, 100))
     world.runEngine()
     world.roll()
+    world.catchUpWatch()
   }
 }
 

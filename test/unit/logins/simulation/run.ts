@@ -8,6 +8,7 @@ import { type Setup, World } from './world.ts'
 const SETUPS: readonly Setup[] = [
   {},
   {},
+  { isWatched: true },
   { isEngineSilent: true },
   { accounts: ['a'] },
   { spec: { restart: false } },
@@ -41,6 +42,7 @@ export class Run {
       if (random() < 0.4) world.wait(oneOf(random, [100, 1000, 4000]))
       if (random() < 0.4) world.runEngine()
       if (random() < 0.4) world.roll()
+      if (random() < 0.2) world.catchUpWatch()
       if (edits && random() < 0.12) await this.edit(edits)
     }
   }

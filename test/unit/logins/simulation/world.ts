@@ -1,4 +1,5 @@
 /** A model of the application's namespace: a Login, its Secret, a Deployment and pods, on a clock that the test moves. */
+import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
 import type { Minted } from '../../../../src/client/client.ts'
 import { CallError } from '../../../../src/controller/call-error.ts'
@@ -17,6 +18,8 @@ export interface Setup {
   readonly spec?: Partial<LoginSpec>
   /** The engine applies a password within `settleSeconds`, and never reports it. */
   readonly isEngineSilent?: boolean
+  /** The namespace is so large that the helper watches it. The watch of pods is often behind. */
+  readonly isWatched?: boolean
 }
 
 interface Pod extends Reader {
@@ -53,15 +56,20 @@ export class World {
   readonly database: ReturnType<typeof createDatabase>
 
   readonly #isEngineSilent: boolean
+  readonly #isWatched: boolean
+  /** The pods at their last change, and the pods that the watch has shown. */
+  #changedPods = { pods: [] as readonly Pod[], version: '0' }
+  #watchedPods = this.#changedPods
   readonly #createdAt = this.now
   #template: Record<string, string> = {}
   #counter = 0
 
-  constructor({ accounts = ['a', 'b'], spec, isEngineSilent = false }: Setup = {}) {
+  constructor({ accounts = ['a', 'b'], spec, isEngineSilent = false, isWatched = false }: Setup = {}) {
     const random = seeded(1)
     const randomBytes = (length: number) => Uint8Array.from({ length }, () => random() * 256)
     this.database = createDatabase({ now: () => this.now, randomBytes, log: this.log }, isEngineSilent)
     this.#isEngineSilent = isEngineSilent
+    this.#isWatched = isWatched
     this.login = {
       metadata: { namespace: 'shop', name: 'orders', uid: 'uid', generation: 1, resourceVersion: '0' },
       spec: { credentials: { namespace: 'db', names: accounts }, ...spec },
@@ -126,6 +134,21 @@ export class World {
     if (pair) this.pods.push({ ...pod, uses: USES, createdAt: this.#timestamp(), pair, ...more })
   }
 
+  catchUpWatch(): void {
+    this.#notePods()
+    this.#watchedPods = this.#changedPods
+  }
+
+  #notePods(): void {
+    if (isDeepStrictEqual(this.pods, this.#changedPods.pods)) return
+    this.#changedPods = { pods: [...this.pods], version: this.unique() }
+  }
+
+  #readers(pods: readonly Pod[]): readonly Reader[] {
+    const deployment = { kind: 'deployment', name: 'orders', createdAt: this.#createdAt, uses: USES }
+    return [...pods.map(({ pair: _pair, ...pod }) => pod), { ...deployment, annotations: this.#template }]
+  }
+
   /** The API server rounds its times down to seconds. */
   #timestamp(): number {
     return this.now - (this.now % 1000)
@@ -158,16 +181,15 @@ export class World {
       this.backups.push(this.putSecret({ ...secret, metadata: { ...secret.metadata, managedFields } }))
       if (hasNewPassword && this.pair) this.delivered.push(this.pair)
     },
-    findReaders: async () => [
-      ...this.pods.map(({ pair: _pair, ...pod }) => pod),
-      {
-        kind: 'deployment',
-        name: 'orders',
-        createdAt: this.#createdAt,
-        annotations: this.#template,
-        uses: USES,
-      },
-    ],
+    findReaders: async () => this.#readers(this.pods),
+    findWatchedReaders: async () => {
+      const { pods, version } = this.#watchedPods
+      return this.#isWatched ? { readers: this.#readers(pods), podsVersion: version } : undefined
+    },
+    readPodsVersion: async () => {
+      this.#notePods()
+      return this.unique()
+    },
     annotatePods: async (_namespace, _workload, annotations, { isDryRun = false } = {}) => {
       if (this.isRestartRefused) throw new CallError('a webhook denied the request', 422)
       if (!isDryRun) this.#template = { ...this.#template, ...annotations }

@@ -1,0 +1,59 @@
+/** Follows the changes to a namespace's pods and workloads after they were listed, and tells how far it has come. */
+import { CallError } from '../../controller/call-error.ts'
+import { BYTES_PER_SECOND } from '../../controller/gate.ts'
+import { readPath } from '../../controller/responses.ts'
+import { WATCH_SECONDS, type WatchEvent, watchOnce } from '../../controller/watch.ts'
+import type { Fetch } from '../../core/deps.ts'
+import { type Json, parseJson, textAt } from '../../core/json.ts'
+import { releasable } from '../../core/time-limit.ts'
+import { podsIn, readerKindsIn } from './kinds.ts'
+
+/** A watch cannot pause as lists do. So the five of them may only read as much as lists would in the same time. */
+const MAX_BYTES_OF_WATCH = (BYTES_PER_SECOND * WATCH_SECONDS) / 5
+
+interface Options {
+  readonly namespace: string
+  /** By kind: the resourceVersion of its list, and then of its last event. A kind that was not listed is not watched. */
+  readonly versions: Map<string, string>
+  readonly signal: AbortSignal
+  readonly onChange: (kind: string, object: Json, isDeleted: boolean) => void
+}
+
+/**
+ * Runs until `signal` fires, or one of the watches fails. It never rejects, and repairs nothing: the helper goes back to
+ * lists, which report their own failures. It also does that if its role is older than 0.4.0, and cannot watch.
+ */
+export async function watchReaders(fetch: Fetch, options: Options): Promise<void> {
+  const { namespace, versions, onChange } = options
+  const { signal, release } = releasable(options.signal)
+  const listedKinds = readerKindsIn(namespace).filter(({ kind }) => versions.has(kind))
+
+  const watches = listedKinds.map(async ({ kind, path, query }) => {
+    while (!signal.aborted) {
+      let bytesRead = 0
+      const onEvent = ({ type, object, version, bytes }: WatchEvent<Json>) => {
+        bytesRead += bytes
+        if (bytesRead > MAX_BYTES_OF_WATCH) throw new CallError('too many changes')
+        if (signal.aborted) return
+        if (type !== 'BOOKMARK') onChange(kind, object, type === 'DELETED')
+        versions.set(kind, version)
+      }
+      await watchOnce(fetch, { path, query, version: versions.get(kind) ?? '', signal, onEvent })
+    }
+  })
+  await Promise.race(watches).catch(() => undefined)
+  release()
+}
+
+/** The version that a list of the namespace's pods would have now. It reads the metadata of one pod. */
+export async function readPodsVersion(fetch: Fetch, namespace: string): Promise<string> {
+  const accept = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1'
+  const list = await readPath(fetch, `${podsIn(namespace).path}?limit=1`, accept)
+  return textAt(parseJson(list), 'metadata', 'resourceVersion') ?? ''
+}
+
+/** The resourceVersions of one kind are numbers that only grow. Any other text proves nothing. */
+export function hasReached(version: string, wanted: string): boolean {
+  const areNumbers = /^\d+$/.test(version) && /^\d+$/.test(wanted)
+  return areNumbers && BigInt(version) >= BigInt(wanted)
+}
