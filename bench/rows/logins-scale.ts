@@ -113,7 +113,7 @@ export async function measureCrowd({ isQuick, doing }: Bench, place: Place): Pro
     await crowd.addPod(name, podSpec(name))
   })
   const what = `${rotations} rotations at once, beside ${size} pods and ${size} Deployments`
-  return { what, against: 'without them', ours: [await rotateAll()], baseline }
+  return { what, against: 'without them', goal: 2, ours: [await rotateAll()], baseline }
 }
 
 /** One Login rotates again and again: while a namespace with huge workloads has a rotation, and alone before and after. */
