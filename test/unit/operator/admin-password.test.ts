@@ -159,7 +159,7 @@ test.each<Engine>(['postgresql', 'mysql'])(
         endpoint: world.server.opened.map(({ password: _password, ...shown }) => shown),
         status: world.set().status,
         events: world.events,
-        log: [...world.logged, ...cluster.logged],
+        log: [...world.logged, ...cluster.logged.splice(0)],
         accountSecret: world.secret('jane'),
         ...(await askFunction(cluster, `run-${run}`, world)),
       }
