@@ -1,4 +1,5 @@
 /** The page on a real API server, with the operator and PostgreSQL: through `mintonce ui`, and behind oauth2-proxy. */
+
 import { once } from 'node:events'
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer, get, type RequestListener } from 'node:http'
@@ -19,12 +20,12 @@ import { eventually } from '../support/eventually.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { readText } from '../support/pages/page.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
-import { ROOT } from '../support/root.ts'
 import { sized } from '../support/soak.ts'
+import { builtFile } from '../support/tools/own-build.ts'
 import { type Issuer, startIssuer, startLoginProxy } from './login-proxy.ts'
 
 const SOON = { timeout: PATIENCE_MS, interval: 100 }
-const CLI = [process.execPath, join(ROOT, 'src/cli.ts')] as const
+const CLI = [process.execPath, await builtFile('cli.js')] as const
 const ACCOUNTS = `/apis/${GROUP}/v1alpha1/namespaces/db/credentials`
 
 let place: AccountSetPlace

@@ -1,4 +1,5 @@
 /** Expiry on a real API server, with the rights and the admission policy of `knative/standalone`. */
+
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -13,6 +14,7 @@ import { type Anything, adminOf, decode } from '../support/kube.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { command } from '../support/processes/command.ts'
 import { startEntry } from '../support/processes/entry.ts'
+import { builtFile } from '../support/tools/own-build.ts'
 
 const AS_SHIPPED = { MINTONCE_EXPIRY: '' }
 const SOON = { timeout: 60_000 }
@@ -45,14 +47,14 @@ async function serve(settings: Record<string, string> = {}) {
 }
 
 /** As the CronJob runs it. */
-const expire = () =>
+const expire = async () =>
   command('env', [
     `MINTONCE_KUBE_URL=${access.url}`,
     `MINTONCE_KUBE_CA_FILE=${access.caFile}`,
     `MINTONCE_KUBE_TOKEN_FILE=${access.tokenFile}`,
     ...Object.entries(PATIENT).map((pair) => pair.join('=')),
     process.execPath,
-    'src/cli.ts',
+    await builtFile('cli.js'),
     'expire',
   ])
 

@@ -15,7 +15,7 @@ import {
 } from '../support/network/loopback.ts'
 import { type Ended, ended } from '../support/processes/cli.ts'
 import { bareEnv } from '../support/processes/program.ts'
-import { ROOT } from '../support/root.ts'
+import { builtFile } from '../support/tools/own-build.ts'
 import { program } from '../support/tools/programs.ts'
 
 // The plug-in and the real kubectl, in front of a scripted server.
@@ -54,7 +54,7 @@ async function server(answer: Answer = (response) => answerJson(response, ISSUED
     })
     if (isUtf16) await writeFile(file, `\ufeff${await readFile(file, 'utf8')}`, 'utf16le')
     const PATH = [dirname(kubectl), process.env.PATH].join(delimiter)
-    const command = [join(ROOT, 'src/kubectl/kubectl-mint.ts'), 'web', '-o=password', ...args]
+    const command = [await builtFile('kubectl-mint.js'), 'web', '-o=password', ...args]
     return ended(
       spawn(process.execPath, command, { env: bareEnv({ PATH, HOME: folder, KUBECONFIG: file, ...env }) }),
     )

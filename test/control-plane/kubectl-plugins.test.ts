@@ -205,8 +205,9 @@ describe('docs/kubectl.md', () => {
   beforeAll(async () => {
     const [account] = await readObjects('examples/any-cluster/postgres.yaml')
     await admin.create(SECRETS, account)
+    // This page really builds. The other pages get a copy of the tests' own build.
     page = await follow('docs/kubectl.md', aggregated.plane, (block) =>
-      block.replace('npm ci && ', '').replace(/^/, 'PATH="$PWD/bin:$PATH"\n'),
+      block.replace('npm ci && ', '').replace(/^/, 'unset -f npm\nPATH="$PWD/bin:$PATH"\n'),
     )
   })
   afterAll(async () => {

@@ -15,7 +15,7 @@ import { answerJson, serve, sharedCertificates, temporaryFolder } from '../suppo
 import { ended } from '../support/processes/cli.ts'
 import { command } from '../support/processes/command.ts'
 import { bareEnv } from '../support/processes/program.ts'
-import { ROOT } from '../support/root.ts'
+import { builtFile } from '../support/tools/own-build.ts'
 import { program } from '../support/tools/programs.ts'
 
 // The plug-in and the real `kubectl proxy`, in front of a scripted server. test/plain-node/2-use/connect.test.ts has a real kubelet.
@@ -97,7 +97,7 @@ async function start(
     VERB=$1 exec '${await program('kubectl')}' "$@"`
   await writeFile(join(cwd, 'kubectl'), counting, { mode: 0o755 })
   await writeFile(join(cwd, 'token'), 'first')
-  const child = spawn(process.execPath, [join(ROOT, 'src/kubectl/kubectl-mint.ts'), 'web', ...args], {
+  const child = spawn(process.execPath, [await builtFile('kubectl-mint.js'), 'web', ...args], {
     cwd,
     detached: true,
     env: bareEnv({ PATH: [cwd, process.env.PATH].join(delimiter), KUBECONFIG, HOME: cwd, TMPDIR: cwd }),

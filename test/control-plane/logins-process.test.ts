@@ -1,4 +1,5 @@
 /** `mintonce deliver` as a process, with its watches and timers. */
+
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -18,8 +19,8 @@ import type { Anything } from '../support/kube.ts'
 import { keysOf, readPage } from '../support/pages/page.ts'
 import { runCommand } from '../support/processes/cli.ts'
 import { startProgram } from '../support/processes/program.ts'
-import { ROOT } from '../support/root.ts'
 import { sized } from '../support/soak.ts'
+import { builtFile } from '../support/tools/own-build.ts'
 
 const SOON = { timeout: 60_000, interval: 200 }
 
@@ -33,7 +34,7 @@ async function start(flags: readonly string[] = [], kubeconfig = place.kubeconfi
   const helper = await startProgram(
     [
       process.execPath,
-      join(ROOT, 'src/cli.ts'),
+      await builtFile('cli.js'),
       'deliver',
       `--kubeconfig=${kubeconfig}`,
       '--port=0',

@@ -1,9 +1,9 @@
 /** `mintonce operator` as a process, between a real API server and real databases. The tests build on each other. */
-import { mkdtemp, rm } from 'node:fs/promises'
+
+import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { bundle } from '../../dev/bundles.ts'
 import {
   type AccountSetPlace,
   setsIn,
@@ -15,9 +15,9 @@ import type { DatabaseServer } from '../support/databases/server.ts'
 import { type Anything, decode } from '../support/kube.ts'
 import { keysOf, readPage } from '../support/pages/page.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
-import { ROOT } from '../support/root.ts'
 import { AUTHORITIES } from '../support/samples/authorities.ts'
 import { sized } from '../support/soak.ts'
+import { builtFile, ownBuild } from '../support/tools/own-build.ts'
 
 const SOON = { timeout: 60_000, interval: 100 }
 const SECRETS = '/api/v1/namespaces/db/secrets'
@@ -40,7 +40,9 @@ afterAll(async () => {
   await Promise.all([place?.stop(), postgres?.stop()])
 })
 
-async function start(resync: string, namespace = 'db', file = join(ROOT, 'src/cli.ts')): Promise<Running> {
+const CLI = await builtFile('cli.js')
+
+async function start(resync: string, namespace = 'db', file = CLI): Promise<Running> {
   const flags = [
     `--kubeconfig=${place.kubeconfig}`,
     '--port=0',
@@ -230,14 +232,14 @@ test.each(sized({ usual: [MARIADB], full: [MARIADB, MYSQL] }))(
     // The folder has no node_modules above it, as in the image.
     const folder = await mkdtemp(join(tmpdir(), 'mintonce-cli.'))
     onTestFinished(() => rm(folder, { recursive: true }))
-    await bundle('cli', folder, { entryPoints: ['src/cli.ts'], outExtension: { '.js': '.mjs' } })
+    await cp(dirname(await ownBuild()), folder, { recursive: true })
     const server = await startServer()
     onTestFinished(server.stop)
     secrets.push(server.endpoint.password ?? '')
 
     await place.createNamespace(engine, server.endpoint)
     await place.createSet(engine, 'cart', [{ name: 'jane', privileges: ['SELECT'] }], { engine })
-    const operator = await start('24h', engine, join(folder, 'cli.mjs'))
+    const operator = await start('24h', engine, join(folder, 'dist/cli.js'))
     const readSecret = () => place.admin.find(`/api/v1/namespaces/${engine}/secrets/cart.jane.account`)
     await expect.poll(readSecret, SOON).toBeDefined()
 

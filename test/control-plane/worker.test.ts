@@ -121,7 +121,9 @@ describe('workerd with what deploy/workerd configures', () => {
     const lines = codeOf(id)
     expect(lines).toContain('npx workerd serve ')
     const elsewhere = lines.replace('npx workerd serve ', 'npx workerd serve -s http=127.0.0.1:8080 ')
-    return startListening(await project(kubeconfig), elsewhere)
+    // workerd needs only this one of the bundles.
+    const quicker = elsewhere.replace('npm run build', 'npm run build -- worker')
+    return startListening(await project(kubeconfig), quicker)
   }
 
   test('mints with the token of the ServiceAccount', async () => {

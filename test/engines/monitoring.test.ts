@@ -1,4 +1,5 @@
 /** A real Prometheus scrapes two replicas, the helper, the operator and kube-apiserver, and answers the chart's queries. */
+
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -23,7 +24,7 @@ import { type RunningEntry, startEntry } from '../support/processes/entry.ts'
 import { inPlaceAsCurrentUser } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { startProgram } from '../support/processes/program.ts'
-import { ROOT } from '../support/root.ts'
+import { builtFile } from '../support/tools/own-build.ts'
 import { alertsIn, buildChart, EVERYTHING, installPrometheus, jobsIn, ofKind } from './prometheus.ts'
 
 const SOON = { timeout: 60_000, interval: 250 }
@@ -67,7 +68,7 @@ async function startSelfSigned(tokenFile: string): Promise<RunningEntry> {
 /** Starts the helper or the operator, and returns the port of its metrics. */
 async function startController(command: string, kubeconfig: string) {
   const program = await startProgram(
-    [process.execPath, join(ROOT, 'src/cli.ts'), command, `--kubeconfig=${kubeconfig}`, '--port=0'],
+    [process.execPath, await builtFile('cli.js'), command, `--kubeconfig=${kubeconfig}`, '--port=0'],
     { ready: /"event":"started".*"port":(\d+)/, env: { MINTONCE_LISTEN_ADDRESS: '127.0.0.1' } },
   )
   running.adopt(program, async () => void (await program.stop()))

@@ -13,6 +13,7 @@ import { type Admin, type Anything, adminOf } from '../support/kube.ts'
 import { onProcessEnd } from '../support/processes/daemon.ts'
 import { bareEnv } from '../support/processes/program.ts'
 import { ROOT } from '../support/root.ts'
+import { builtFile } from '../support/tools/own-build.ts'
 import { type FleetRelease, fleetNamespaces } from './convert-fleet.ts'
 import { OLD, releasePath, rolePath, secretPath, statusOf } from './convert-flux.ts'
 import { type Kubelet, startKubelet } from './convert-kubelet.ts'
@@ -142,7 +143,7 @@ export async function startPart(
   const args: readonly string[] = command
     .slice(2)
     .map((arg: string) => arg.replace('/etc/mintonce/definitions/definitions.yaml', definitions))
-  const child = spawn(process.execPath, [join(ROOT, 'src/cli.ts'), ...args, ...more], {
+  const child = spawn(process.execPath, [await builtFile('cli.js'), ...args, ...more], {
     env: bareEnv({
       ...Object.fromEntries(env.map(({ name, value }: Anything) => [name, value])),
       MINTONCE_KUBE_URL: url,

@@ -1,10 +1,12 @@
-/** The global setup of this suite: installs CloudNativePG, and builds the plug-ins in a clone that all files share. */
+/** The global setup of this suite: installs CloudNativePG, and puts the plug-ins into a clone that all files share. */
+import { cp } from 'node:fs/promises'
+import { join } from 'node:path'
 import type { TestProject } from 'vitest/node'
 import { kubectl, retry } from '../support/node/cluster.ts'
 import { uninstallLogins } from '../support/node/logins.ts'
 import { installCloudNativePg } from '../support/node/platform.ts'
 import { makeClone } from '../support/pages/follow.ts'
-import { succeed } from '../support/processes/command.ts'
+import { ownBuild } from '../support/tools/own-build.ts'
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -16,7 +18,7 @@ declare module 'vitest' {
 export async function setup(project: TestProject): Promise<() => Promise<void>> {
   await installCloudNativePg()
   const { folder, remove } = await makeClone()
-  await succeed('npm', ['run', 'build', '--', 'cli'], { cwd: folder })
+  await cp(await ownBuild(), join(folder, 'dist'), { recursive: true })
   project.provide('clone', folder)
   // The operator's webhook becomes reachable a moment after its pod is ready.
   await retry(() => kubectl('apply --dry-run=server -f examples/any-cluster/postgres.yaml'))

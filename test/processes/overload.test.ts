@@ -1,13 +1,13 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { bundle } from '../../dev/bundles.ts'
 import { createHttpsClient } from '../../src/k8s/node-https.ts'
 import { createAuthority, type KeyPair } from '../support/certificates.ts'
 import { startApiProxy } from '../support/network/api-proxy.ts'
 import { ADMIN_TOKEN, EXAMPLE_MINT, startExampleApiServer } from '../support/network/example-api-server.ts'
 import { startEntry } from '../support/processes/entry.ts'
+import { builtFile } from '../support/tools/own-build.ts'
 import { type Storm, startStorm } from './storm.ts'
 
 /** The Dockerfile's flags, and a heap limit: outside a container, V8 sizes its heap for the whole machine. */
@@ -31,8 +31,6 @@ let certificate: KeyPair
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'mintonce-overload.'))
   certificate = await (await createAuthority(folder, 'serving')).serverFor(['localhost'])
-  await writeFile(join(folder, 'package.json'), '{"type":"module"}')
-  await bundle('node', folder)
 })
 afterAll(() => rm(folder, { recursive: true }))
 
@@ -56,7 +54,7 @@ async function start({ isTls = false } = {}) {
         MINTONCE_ADMISSION_PORT: '0',
       }),
     },
-    { file: join(folder, 'node.js'), flags: FLAGS },
+    { file: await builtFile('node.js'), flags: FLAGS },
   )
   onTestFinished(stop)
   const storm = (connections: number, bytes: string, more: Partial<Storm> = {}) => {

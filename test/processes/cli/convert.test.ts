@@ -5,7 +5,7 @@ import { beforeEach, expect, test, vi } from 'vitest'
 import { Cluster, FILES, ORDERS, PLATFORM } from '../../support/in-memory/conversion-cluster.ts'
 import { serve, temporaryFolder } from '../../support/network/loopback.ts'
 import { ended } from '../../support/processes/cli.ts'
-import { ROOT } from '../../support/root.ts'
+import { builtFile } from '../../support/tools/own-build.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -34,7 +34,7 @@ async function run(
   await writeFile(join(cwd, 'config'), JSON.stringify(kubeconfig))
   await writeFile(join(cwd, 'all.yaml'), JSON.stringify({ items }))
   const args = `convert ${part} --kubeconfig config --definitions all.yaml --platform-namespace ${PLATFORM}`
-  const child = spawn(process.execPath, [join(ROOT, 'src/cli.ts'), ...args.split(' ')], { cwd })
+  const child = spawn(process.execPath, [await builtFile('cli.js'), ...args.split(' ')], { cwd })
   return ended(child)
 }
 

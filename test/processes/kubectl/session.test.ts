@@ -12,7 +12,7 @@ import { temporaryFolder } from '../../support/network/loopback.ts'
 import { ended } from '../../support/processes/cli.ts'
 import { freePorts } from '../../support/processes/ports.ts'
 import { bareEnv } from '../../support/processes/program.ts'
-import { ROOT } from '../../support/root.ts'
+import { builtFile } from '../../support/tools/own-build.ts'
 
 // The real plug-in, with a small server for the API and a script for kubectl. test/plain-node/2-use/connect.test.ts has the real ones.
 // The server is http://, so no proxy starts: test/control-plane/kubectl-proxy.test.ts has that.
@@ -45,7 +45,7 @@ async function start(args: readonly string[], api = account(), env: Record<strin
   for (const [name, script] of Object.entries(scripts))
     await writeFile(join(cwd, name), `#!/bin/sh\n${script}`, { mode: 0o755 })
   await writeFile(join(cwd, 'forward.cjs'), PORT_FORWARD)
-  const child = spawn(process.execPath, [join(ROOT, 'src/kubectl/kubectl-mint.ts'), 'web', ...args], {
+  const child = spawn(process.execPath, [await builtFile('kubectl-mint.js'), 'web', ...args], {
     cwd,
     detached: true,
     env: bareEnv({ PATH: `${cwd}:${process.env.PATH}`, KUBECONFIG, HOME: cwd, TMPDIR: cwd, ...env }),

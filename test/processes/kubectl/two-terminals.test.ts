@@ -10,7 +10,7 @@ import { kubeconfig } from '../../support/network/kubeconfig-file.ts'
 import { socketFolder } from '../../support/network/socket-folder.ts'
 import { ended } from '../../support/processes/cli.ts'
 import { bareEnv } from '../../support/processes/program.ts'
-import { ROOT } from '../../support/root.ts'
+import { builtFile } from '../../support/tools/own-build.ts'
 
 // Real plug-ins that share a TMPDIR. test/unit/kubectl/terminals.test.ts has the races.
 
@@ -32,7 +32,7 @@ async function machine() {
   /** Resolves when the command runs. */
   async function start(...flags: readonly string[]) {
     const command = ['--', '/bin/sh', '-c', 'echo running; read line']
-    const plugin = [join(ROOT, 'src/kubectl/kubectl-mint.ts'), 'web', ...flags, ...command]
+    const plugin = [await builtFile('kubectl-mint.js'), 'web', ...flags, ...command]
     const env = bareEnv({ PATH: folder, KUBECONFIG, HOME: folder, TMPDIR: folder })
     const child = spawn(process.execPath, plugin, { env })
     onTestFinished(() => {

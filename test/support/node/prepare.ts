@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { fromDebian, unpackedFromDebian } from '../tools/debian.ts'
+import { ownBuild } from '../tools/own-build.ts'
 import { controlPlanePrograms, installed, program } from '../tools/programs.ts'
 import { watchClients } from '../tools/watch-clients.ts'
 import { type Archive, buildImages } from './images.ts'
@@ -18,6 +19,7 @@ export async function prepareNode(): Promise<readonly Archive[]> {
     await program(name)
   await downloadManifests()
   await watchClients()
+  await ownBuild()
   await unpackedFromDebian('mariadb-client')
   return buildImages()
 }

@@ -2,9 +2,10 @@ import { cp, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { CURL } from '../processes/cli.ts'
-import { command } from '../processes/command.ts'
+import { command, succeed } from '../processes/command.ts'
 import { ROOT } from '../root.ts'
 import { BUILD_FILES } from '../tools/build-files.ts'
+import { ownBuild } from '../tools/own-build.ts'
 import { type BlockId, codeOf, fencesIn } from './code.ts'
 import { readPage } from './page.ts'
 
@@ -22,14 +23,22 @@ export interface Followed {
   readonly remove: () => Promise<void>
 }
 
-const COPIED = ['deploy', 'knative', 'docs', 'bin', 'examples', 'src', 'dev', ...BUILD_FILES]
+const FOLDERS = ['deploy', 'knative', 'docs', 'bin', 'examples', 'src', 'dev']
 
 export async function makeClone(): Promise<Pick<Followed, 'folder' | 'remove'>> {
   const folder = await mkdtemp(join(tmpdir(), 'mintonce-clone.'))
-  for (const name of COPIED) await cp(join(ROOT, name), join(folder, name), { recursive: true })
+  // Node's own `cp` takes seven times the CPU time for these many files.
+  await succeed('cp', ['-R', ...FOLDERS, folder], { cwd: ROOT })
+  for (const name of BUILD_FILES) await cp(join(ROOT, name), join(folder, name))
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
   return { folder, remove: () => rm(folder, { recursive: true, force: true, maxRetries: 3 }) }
 }
+
+/** Makes `npm run build` copy the tests' own build. After `unset -f npm`, it really builds. */
+const npmStandIn = async (): Promise<string> => `npm() {
+  if [ "$*" != 'run build' ]; then command npm "$@"; return; fi
+  rm -rf dist && cp -R '${await ownBuild()}' dist
+}\n`
 
 /** `replace`: changes what a block says, where this machine has something else in its place. */
 export async function follow(
@@ -54,10 +63,15 @@ export async function follow(
     folder,
     run: async (...ids) => {
       const script = replace(codeOf(...ids))
-      const { code, stdout, stderr } = await command('bash', ['-euo', 'pipefail', '-c', `${CURL}${script}`], {
-        cwd: folder,
-        env,
-      })
+      const standIns = script.includes('npm run build') ? `${CURL}${await npmStandIn()}` : CURL
+      const { code, stdout, stderr } = await command(
+        'bash',
+        ['-euo', 'pipefail', '-c', `${standIns}${script}`],
+        {
+          cwd: folder,
+          env,
+        },
+      )
       if (code !== 0) throw new Error(`${ids} ended with ${code}:\n${script}\n${stdout}${stderr}`)
       for (const id of ids) left.delete(id)
       return stdout

@@ -11,7 +11,8 @@ async function filesIn(...folders: readonly string[]): Promise<readonly string[]
   const found = await Promise.all(
     folders.map((folder) => readdir(join(ROOT, folder), { recursive: true, withFileTypes: true })),
   )
-  const files = found.flat().filter((entry) => entry.isFile())
+  // The type check leaves its cache in `src/ui`, which is no reason to build again.
+  const files = found.flat().filter((entry) => entry.isFile() && !entry.name.endsWith('.tsbuildinfo'))
   return files.map(({ parentPath, name }) => join(parentPath, name)).toSorted()
 }
 
@@ -46,4 +47,5 @@ export function ownBuild(): Promise<string> {
   return found
 }
 
-export const builtFile = async (name: 'node.js' | 'cli.js'): Promise<string> => join(await ownBuild(), name)
+export const builtFile = async (name: 'node.js' | 'cli.js' | 'kubectl-mint.js'): Promise<string> =>
+  join(await ownBuild(), name)
