@@ -11,9 +11,9 @@ import {
   shippedFolders,
 } from '../support/control-plane/shipped.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
-import type { Anything } from '../support/kube.ts'
+import { type Anything, APPLY_INPUT } from '../support/kube.ts'
 
-const DRY_RUN = ['apply', '--server-side', '--dry-run=server', '--validate=strict', '-f', '-']
+const DRY_RUN = [...APPLY_INPUT, '--dry-run=server']
 const HELPERS = ['deploy/logins', 'knative/logins']
 
 const folders = await shippedFolders()

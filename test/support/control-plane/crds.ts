@@ -36,7 +36,12 @@ export async function applyForeignCrds({
 }: Pick<ControlPlane, 'apply' | 'kubectl'>): Promise<void> {
   const serving = await goSource('knative', 'knative.dev/serving', 'config/core/300-resources')
   await apply(
-    await readManifests(serving, await certManagerCrds(), await fluxNotificationCrds(), KNATIVE_EVENTING),
+    await readManifests(
+      serving,
+      ...(await certManagerCrds()),
+      await fluxNotificationCrds(),
+      KNATIVE_EVENTING,
+    ),
   )
   const operator = await released(PROMETHEUS_OPERATOR, PROMETHEUS_OPERATOR_SUM)
   const monitoring = ['servicemonitors', 'prometheusrules'].map((name) =>
@@ -46,8 +51,11 @@ export async function applyForeignCrds({
   await definitionsAreServed({ kubectl })
 }
 
-export const certManagerCrds = async (): Promise<string> =>
-  join(await released(CERT_MANAGER, CERT_MANAGER_SUM), 'deploy/crds')
+/** The files of the two kinds that our manifests use. kube-apiserver would need seconds for the others. */
+export async function certManagerCrds(): Promise<readonly string[]> {
+  const folder = join(await released(CERT_MANAGER, CERT_MANAGER_SUM), 'deploy/crds')
+  return ['certificates', 'issuers'].map((name) => join(folder, `cert-manager.io_${name}.yaml`))
+}
 
 /** YAML files, and the YAML files in folders, as one text. */
 export async function readManifests(...paths: readonly string[]): Promise<string> {

@@ -13,6 +13,8 @@ import { buildInputs } from '../tools/own-build.ts'
 import { installed } from '../tools/programs.ts'
 import { buildRelease, UPGRADED_RELEASE } from '../tools/releases.ts'
 
+const KNATIVE_PARTS = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
+
 /** The test node builds these images itself. They carry their public names, so that any other cluster can pull them instead. */
 export const IMAGES = {
   node: 'docker.io/library/node:24',
@@ -47,6 +49,21 @@ export const IMAGES = {
   mintonce: `registry.example.org/mintonce:${VERSION}`,
 } as const
 
+/** The images that a suite never starts, and neither do the rows of the benchmark that CI runs after it. */
+export const UNUSED_BY: Readonly<Record<string, readonly string[]>> = {
+  'plain-node': [IMAGES.helmController, ...KNATIVE_PARTS.map(IMAGES.knative)],
+  'platform-node': [
+    IMAGES.postgres18,
+    IMAGES.pgbouncer,
+    IMAGES.traefik,
+    IMAGES.clickhouse,
+    IMAGES.valkey,
+    IMAGES.wordpress,
+    IMAGES.django,
+    IMAGES.released,
+  ],
+}
+
 export interface Archive {
   readonly file: string
   /** The archive holds the first name; the others are tags of the same image. */
@@ -61,7 +78,6 @@ export async function buildImages(): Promise<readonly Archive[]> {
   const archives = [base, await mintonce(base), await traefik(), await clickhouse(), await valkey()]
   archives.push(await postgres18(), await pgbouncer(), await released(base))
   archives.push(await wordpress(), await django())
-  const knative = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
   const programs: readonly (readonly [image: string, module: string, tool: string, ...paths: string[]])[] = [
     [IMAGES.pause, 'small', 'pause'],
     [IMAGES.smallest, 'small', 'ok'],
@@ -73,7 +89,7 @@ export async function buildImages(): Promise<readonly Archive[]> {
     ],
     [IMAGES.helmController, 'helm-controller', 'helm-controller'],
     [IMAGES.mariadbOperator, 'mariadb-operator', 'controller'],
-    ...knative.map((part) => [IMAGES.knative(part), 'knative', part] as const),
+    ...KNATIVE_PARTS.map((part) => [IMAGES.knative(part), 'knative', part] as const),
   ]
   for (const [image, module, tool, ...paths] of programs) {
     archives.push(await ofProgram(image, join(await goTools(module), tool), paths))

@@ -1,4 +1,5 @@
 /** Started by `run.ts` in new namespaces: brings the node up, and runs the command. Nothing is stopped: it all ends with this process. */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
@@ -8,6 +9,7 @@ import { succeed } from '../processes/command.ts'
 import { type Daemon, startDaemon } from '../processes/daemon.ts'
 import { sized } from '../soak.ts'
 import { report } from '../tools/cache.ts'
+import { postgresqlFolders } from '../tools/debian.ts'
 import { program } from '../tools/programs.ts'
 import { type Archive, IMAGES } from './images.ts'
 
@@ -149,6 +151,8 @@ const env = {
     dirname(process.execPath),
     dirname(plane.binaries.kubectl),
     dirname(await program('helm')),
+    // Debian's /usr/bin/psql is a Perl script, which takes five times as long to start.
+    ...(await postgresqlFolders()),
     process.env.PATH,
   ].join(':'),
 }

@@ -53,7 +53,7 @@ export async function installCloudNativePg(): Promise<void> {
 export async function installPlatform(): Promise<void> {
   await installCloudNativePg()
   const { platform, certManager } = await downloadManifests()
-  await apply([platform, await readManifests(certManager)].join('\n---\n'))
+  await apply([platform, await readManifests(...certManager)].join('\n---\n'))
   // source-controller does not run, so the tests write the status of its objects.
   const sources = ['OCIRepository', 'HelmChart', 'ExternalArtifact'].map((kind) =>
     crdWithoutSchema('source.toolkit.fluxcd.io/v1', kind),

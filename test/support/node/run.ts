@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { report } from '../tools/cache.ts'
 import { createCgroup, removeCgroups } from './cgroups.ts'
-import { type Archive, CONTAINED, IMAGES } from './images.ts'
+import { type Archive, CONTAINED, IMAGES, UNUSED_BY } from './images.ts'
 import { prepareNode } from './prepare.ts'
 
 /**
@@ -32,8 +32,10 @@ async function run([name = '', ...args]: readonly string[], signal: NodeJS.Signa
   process.exitCode = code ?? 1
 }
 
-/** `TEST_NODE_IMAGES` may list the images to load, separated by spaces. Loading all of them is most of the node's start. */
+/** `TEST_NODE_IMAGES` may list the images to load, or name a suite. Loading all of them is most of the node's start. */
 function isWanted({ names }: Archive): boolean {
+  const unused = UNUSED_BY[process.env.TEST_NODE_IMAGES ?? '']
+  if (unused) return !unused.includes(names[0])
   const wanted = process.env.TEST_NODE_IMAGES?.split(' ')
   return wanted === undefined || names.some((name) => name === IMAGES.pause || wanted.includes(name))
 }

@@ -75,12 +75,15 @@ async function find(): Promise<Found> {
  * PATH is a wrapper that only root and RabbitMQ's user can run.
  */
 async function programFolders(): Promise<readonly string[]> {
+  const path = (process.env.PATH ?? '').split(delimiter).filter((folder) => folder !== '')
+  return [...(await postgresqlFolders()), '/usr/lib/rabbitmq/bin', ...path, '/usr/sbin', '/usr/bin']
+}
+
+/** Debian's folders of PostgreSQL's programs, the newest version first. */
+export async function postgresqlFolders(): Promise<readonly string[]> {
   const root = '/usr/lib/postgresql'
   const versions = await readdir(root).catch(() => [])
-  const newestFirst = versions.toSorted((a, b) => Number(b) - Number(a))
-  const path = (process.env.PATH ?? '').split(delimiter).filter((folder) => folder !== '')
-  const versioned = newestFirst.map((version) => join(root, version, 'bin'))
-  return [...versioned, '/usr/lib/rabbitmq/bin', ...path, '/usr/sbin', '/usr/bin']
+  return versions.toSorted((a, b) => Number(b) - Number(a)).map((version) => join(root, version, 'bin'))
 }
 
 const missing = (found: Found): readonly (keyof Programs)[] =>
