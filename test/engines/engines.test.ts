@@ -1,5 +1,11 @@
+/**
+ * The tests' own engines and verifiers are right. No code of mintonce takes part, and minted.test.ts starts the same
+ * engines, so this needs `SOAK=1`.
+ */
+
 import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { IS_SOAK } from '../support/soak.ts'
 import { chain, EXPECTED_LOGINS, type Minting } from './chain.ts'
 import { startClickhouse } from './clickhouse.ts'
 import type { Engine } from './engine.ts'
@@ -129,7 +135,7 @@ const CASES: readonly Case[] = [
   { name: 'NATS', start: startNats, username: 'web', verifierOf: bcrypt, published: BCRYPT },
 ]
 
-describe.each(CASES)('$name', ({ start, username, verifierOf, published }) => {
+describe.runIf(IS_SOAK).each(CASES)('$name', ({ start, username, verifierOf, published }) => {
   let engine: Engine
   beforeAll(async () => {
     engine = await start()

@@ -7,6 +7,7 @@ import { eventually } from '../support/eventually.ts'
 import { type Admin, adminOf, decode } from '../support/kube.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { readPage } from '../support/pages/page.ts'
+import { sized } from '../support/soak.ts'
 import { operatorOf, storedFor } from './operator.ts'
 import { startPods } from './pods.ts'
 import { type Postgres, startPostgres } from './postgres.ts'
@@ -213,23 +214,34 @@ test('nothing is minted until the old login is drained, and then the rotation re
   expect(pods.counts.refused).toEqual({})
 })
 
-test('if two rotations overlap, the later one succeeds and the earlier one fails', async () => {
-  await rotate()
-  const [earlier, later] = [gate('earlier'), gate('later')]
-  const first = rotate(earlier.settings)
-  await eventually('the first one has minted', earlier.isReached)
-  const second = rotate(later.settings)
-  await eventually('the second one has minted', later.isReached)
-  await earlier.open()
-  // The engine may or may not have applied the second mint by now.
-  await expect(first).rejects.toThrow(/somebody else has written it|the engine still refuses web-a/)
-  await later.open()
-  expect(await second).toMatch(/^revoked /m)
-  await pods.round()
-  expect(pods.counts.refused).toEqual({})
-  const { username, password } = await given()
-  expect(await engine.login(username, password)).toBe(true)
-})
+const BEFORE_THE_ENGINE = ['before', /somebody else has written it/] as const
+/** The earlier one tries to log in for a minute. test/unit/docs/rotation.test.ts has that case in memory. */
+const AFTER_THE_ENGINE = ['after', /the engine still refuses web-a/] as const
+const OVERLAPS = sized({ usual: [BEFORE_THE_ENGINE], full: [BEFORE_THE_ENGINE, AFTER_THE_ENGINE] })
+
+test.each(OVERLAPS)(
+  'of two rotations, the earlier one fails if it goes on %s the engine has the later mint',
+  async (when, error) => {
+    await rotate()
+    const [earlier, later] = [gate('earlier'), gate('later')]
+    const first = rotate(earlier.settings)
+    await eventually('the first one has minted', earlier.isReached)
+    await operator.end()
+    await applyStored('web-a')
+    const second = rotate(later.settings)
+    await eventually('the second one has minted', later.isReached)
+    if (when === 'after') await applyStored('web-a')
+    await earlier.open()
+    await expect(first).rejects.toThrow(error)
+    operator = operatorOf(engine, admin, USERS)
+    await later.open()
+    expect(await second).toMatch(/^revoked /m)
+    await pods.round()
+    expect(pods.counts.refused).toEqual({})
+    const { username, password } = await given()
+    expect(await engine.login(username, password)).toBe(true)
+  },
+)
 
 test('an account that is not one of the two is left alone', async () => {
   await rotate()
@@ -259,9 +271,11 @@ test('with a single account, pods are refused between the mint and the switch', 
   expect(pods.counts.refused.web).toBeGreaterThanOrEqual(PODS)
 })
 
+const applyStored = async (user: string) => engine.apply(user, await storedFor(admin, user))
+
 /** Makes sure that the last revoke has been applied. */
 async function engineHasWhatIsStored(): Promise<void> {
   await operator.end()
-  for (const user of ['web-a', 'web-b']) await engine.apply(user, await storedFor(admin, user))
+  for (const user of ['web-a', 'web-b']) await applyStored(user)
   operator = operatorOf(engine, admin, USERS)
 }
