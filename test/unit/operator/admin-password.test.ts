@@ -155,13 +155,15 @@ test.each<Engine>(['postgresql', 'mysql'])(
       connectTo(world, port)
       await world.pass()
 
+      const linesBefore = cluster.logged.length
+      const responses = await askFunction(cluster, `run-${run}`, world)
       const outputs = {
         endpoint: world.server.opened.map(({ password: _password, ...shown }) => shown),
         status: world.set().status,
         events: world.events,
-        log: [...world.logged, ...cluster.logged.splice(0)],
+        log: [...world.logged, ...cluster.logged.slice(linesBefore)],
         accountSecret: world.secret('jane'),
-        ...(await askFunction(cluster, `run-${run}`, world)),
+        ...responses,
       }
       for (const [where, output] of Object.entries(outputs)) {
         const text = JSON.stringify(output).replace(/"(uid|id|resourceVersion)":"[^"]*"/g, '')
