@@ -12,11 +12,17 @@ interface BareMint {
   readonly listsDefinitions?: boolean
 }
 
+/** Behind the APIService, kube-apiserver names the caller. */
+const CALLER: User = {
+  username: 'system:serviceaccount:default:bench',
+  groups: ['system:serviceaccounts', 'system:serviceaccounts:default', 'system:authenticated'],
+}
+
 /** Makes a mint's API calls in the same order, each as early as possible. Returns the password. */
 export async function mintBare(send: BareSend, mint: BareMint): Promise<string> {
   const { namespace, credential, token } = mint
   const [release] = credential.split('.')
-  const user = token ? await reviewed(send, token) : { username: 'bench', groups: [] }
+  const user = token ? await reviewed(send, token) : CALLER
   const secretPath = `/api/v1/namespaces/${namespace}/secrets/${credential}.account`
   const [secret] = await Promise.all([
     send('GET', secretPath),
@@ -51,7 +57,7 @@ async function reviewed(send: BareSend, token: string): Promise<User> {
   return review.status.user
 }
 
-const accessReviewOf = ({ namespace, credential }: BareMint, { username, groups }: User) => ({
+const accessReviewOf = ({ namespace, credential, token }: BareMint, { username, groups }: User) => ({
   apiVersion: 'authorization.k8s.io/v1',
   kind: 'SubjectAccessReview',
   spec: {
@@ -60,7 +66,7 @@ const accessReviewOf = ({ namespace, credential }: BareMint, { username, groups 
     resourceAttributes: {
       namespace,
       verb: 'create',
-      group: 'core.cozystack.io',
+      group: token ? 'core.cozystack.io' : 'credentials.cozystack.io',
       resource: 'credentials',
       subresource: 'mint',
       name: credential,

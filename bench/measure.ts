@@ -60,25 +60,33 @@ interface Plan {
   readonly beforeRound?: () => Promise<unknown>
 }
 
-/** Samples both sides in each round. They take turns to go first, because each affects the timing of the next. */
-export async function inPairs<Sample>(
+/** Samples every side in each round. They take turns to go first, because each affects the timing of the next. */
+export async function inRounds<Side extends string, Sample>(
   { isQuick, doing }: Bench,
   { rounds, warmUp = 1, pauseMs = 0, beforeRound }: Plan,
-  sides: Readonly<Record<keyof Pairs, () => Promise<Sample>>>,
-): Promise<Pairs<Sample>> {
+  sides: Readonly<Record<Side, () => Promise<Sample>>>,
+): Promise<Record<Side, Sample[]>> {
   const [skipped, count] = isQuick ? [Math.min(1, warmUp), 1] : [warmUp, rounds]
-  const pairs = { ours: [] as Sample[], baseline: [] as Sample[] }
+  const names = Object.keys(sides) as Side[]
+  const samples = Object.fromEntries(names.map((side) => [side, [] as Sample[]])) as Record<Side, Sample[]>
   for (let round = 1 - skipped; round <= count; round += 1) {
     doing(round < 1 ? 'warming up' : `round ${round} of ${count}`)
     await beforeRound?.()
-    for (const side of round % 2 ? (['ours', 'baseline'] as const) : (['baseline', 'ours'] as const)) {
+    const first = (round - 1) % names.length
+    for (const side of [...names.slice(first), ...names.slice(0, first)]) {
       const sample = await sides[side]()
-      if (round >= 1) pairs[side].push(sample)
+      if (round >= 1) samples[side].push(sample)
       await sleep(pauseMs)
     }
   }
-  return pairs
+  return samples
 }
+
+export const inPairs = <Sample>(
+  bench: Bench,
+  plan: Plan,
+  { ours, baseline }: Readonly<Record<keyof Pairs, () => Promise<Sample>>>,
+): Promise<Pairs<Sample>> => inRounds(bench, plan, { ours, baseline })
 
 /** One field of every sample. */
 export const field = <Key extends string>(

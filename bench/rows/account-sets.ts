@@ -1,21 +1,31 @@
-/** An AccountSet beside Vault, on the README's database. This row runs on the test node. */
+/** An AccountSet beside Vault and beside its floor, on the README's database. This row runs on the test node. */
 import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
+import pg from 'pg'
 import { apply, kubectl, retry, rolledOut } from '../../test/support/node/cluster.ts'
 import { installEngines } from '../../test/support/tools/debian.ts'
 import type { BareSend } from '../bare-client.ts'
-import { type Bench, field, inPairs, numbered, type Row, timed } from '../measure.ts'
-import { clientAs, GROUP, readmeInstallation } from './pods.ts'
-import { compareWithVault, LOGIN_PLAN, type Login } from './vault.ts'
+import type { BareOperator } from '../bare-operator.ts'
+import { type Bench, field, inPairs, inRounds, numbered, type Row, timed } from '../measure.ts'
+import { accessAs, bareMint, clientAs, GROUP, readmeInstallation } from './pods.ts'
+import { compareWithVault, LOGIN_PLAN, type Login, type Sample } from './vault.ts'
 
-async function installAccountSet(bench: Bench): Promise<void> {
+/** A tenth is a small difference, so this needs more rounds than the comparison with Vault. */
+const FLOOR_PLAN = { ...LOGIN_PLAN, rounds: 60 }
+const FLOOR = { namespace: 'default', credential: 'bare.floor' }
+const FLOOR_SECRET = `${FLOOR.credential}.account`
+
+async function installAccountSet(bench: Bench, password: string): Promise<void> {
   bench.doing('installing the operator')
-  const password = randomUUID()
   await kubectl('apply -k deploy/operator')
   await kubectl(
     'exec orders-1 -c postgres -- psql -c',
     `create user bench_operator createrole password '${password}' in role pg_signal_backend, pg_read_all_stats`,
+    '-c',
+    `create user bench_observer superuser password '${password}'`,
+    '-c',
+    'create user floor in role app; alter role floor set role = app',
   )
   const stringData = { username: 'bench_operator', password }
   const server = {
@@ -31,15 +41,62 @@ async function installAccountSet(bench: Bench): Promise<void> {
     metadata: { name },
     spec: { server, ...lists },
   })
+  // It lacks the label of an AccountSet, so the operator does not see it.
+  const floorSecret = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: {
+      name: FLOOR_SECRET,
+      labels: { 'credentials.cozystack.io/account': 'true' },
+      annotations: { 'credentials.cozystack.io/format': 'scram-sha-256' },
+    },
+    stringData: { username: 'floor' },
+  }
   await retry(() =>
     apply([
       { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'bench-admin' }, stringData },
+      floorSecret,
       accountSet('bench', { accounts: [{ name: 'client', role: 'app' }] }),
       accountSet('bench-team', { teams: [{ name: 'people', role: 'app', maxTTL: '1h' }] }),
     ]),
   )
   await rolledOut('mintonce')
   await kubectl('wait --for=condition=Ready --timeout=3m accountset/bench accountset/bench-team')
+}
+
+/**
+ * Returns the floor's mint. The bare operator is a separate process, like the real one. In this process, it would have to
+ * wait while psql is started.
+ */
+async function startFloor(bench: Bench, send: BareSend, database: pg.ClientConfig) {
+  const kube = await accessAs('-n mintonce create token mintonce-operator')
+  const settings: BareOperator = { kube, database, namespace: FLOOR.namespace, secret: FLOOR_SECRET }
+  const operator = spawn(process.execPath, ['bench/bare-operator.ts'], {
+    env: { OPERATOR: JSON.stringify(settings) },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  bench.atEnd(() => operator.kill())
+  await once(operator.stdout, 'readable')
+  if (operator.stdout.read() === null) throw new Error('the bare operator has ended')
+  return bareMint(() => send('GET', GROUP), FLOOR)
+}
+
+const COMMITTED_AT = `
+  SELECT extract(epoch FROM pg_xact_commit_timestamp(xmin))::float8 * 1000 AS at FROM pg_authid WHERE rolname = $1`
+
+/**
+ * The start of psql hides a short wait, and a refused attempt exaggerates a longer one. So each sample also gets the time
+ * at which PostgreSQL has committed the password. It is read after the login, so reading it disturbs nothing.
+ */
+async function observeCommits(bench: Bench, database: pg.ClientConfig) {
+  const observer = new pg.Client(database)
+  await observer.connect()
+  bench.atEnd(() => observer.end())
+  return (takeSample: () => Promise<Sample>) => async () => {
+    const sample = await takeSample()
+    const { rows } = await observer.query(COMMITTED_AT, [sample.username])
+    return { ...sample, commit: rows[0].at - sample.sentAt }
+  }
 }
 
 /** Returns a mint of the team's name. Each call is the first one of another member, whose connection is open. */
@@ -63,15 +120,27 @@ async function prepareNewcomers(bench: Bench): Promise<() => Promise<Login>> {
 export const sets: Row = async (bench) => {
   const { send } = await readmeInstallation(bench)
   bench.atEnd(() => kubectl('delete --ignore-not-found -k deploy/operator'))
-  await installAccountSet(bench)
+  const adminPassword = randomUUID()
+  await installAccountSet(bench, adminPassword)
   const post = async (verb: string, spec = {}) =>
     (await send('POST', `${GROUP}/namespaces/default/credentials/bench.client/${verb}`, { spec })).status
-  const { compare, vault, host } = await compareWithVault(
+  const { compare, measure, vault, host } = await compareWithVault(
     bench,
     { namespace: 'default', cluster: 'orders' },
     'https',
   )
-  const logins = await compare(() => post('mint'))
+  const database = { host, database: 'postgres', password: adminPassword, ssl: { rejectUnauthorized: false } }
+  const [mintOnFloor, withCommit] = await Promise.all([
+    startFloor(bench, send, { ...database, user: 'bench_operator' }),
+    observeCommits(bench, { ...database, user: 'bench_observer' }),
+  ])
+  const mints = await inRounds(bench, FLOOR_PLAN, {
+    ours: withCommit(measure(() => post('mint'))),
+    floor: withCommit(measure(mintOnFloor)),
+    vault: withCommit(measure(vault.issue)),
+  })
+  const besideVault = { ours: mints.ours, baseline: mints.vault }
+  const besideFloor = { ours: mints.ours, baseline: mints.floor }
   const newcomers = await compare(await prepareNewcomers(bench))
 
   const { psql } = await installEngines()
@@ -107,7 +176,15 @@ export const sets: Row = async (bench) => {
       what: 'with an AccountSet, to the first login',
       against: 'Vault',
       goal: 1.5,
-      ...field(logins, 'login'),
+      ...field(besideVault, 'login'),
+    },
+    { what: 'to the first login', against: 'the floor', goal: 1.1, ...field(besideFloor, 'login') },
+    { what: 'part: to the answer', against: 'the floor', ...field(besideFloor, 'answer') },
+    { what: "part: to PostgreSQL's commit", against: 'the floor', ...field(besideFloor, 'commit') },
+    {
+      what: 'floor: to the first login',
+      against: 'Vault',
+      ...field({ ours: mints.floor, baseline: mints.vault }, 'login'),
     },
     {
       what: "a team member's first mint, to the first login",

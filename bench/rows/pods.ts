@@ -21,14 +21,16 @@ import { addressOf, compareWithVault, type Login, type Sample } from './vault.ts
 const EXAMPLE = 'examples/any-cluster/postgres.yaml'
 export const GROUP = '/apis/credentials.cozystack.io/v1alpha1'
 
-/** A client of kube-apiserver, with the token that this kubectl command prints. */
-export async function clientAs(createToken: string) {
+/** The way to kube-apiserver, with the token that this kubectl command prints. */
+export async function accessAs(createToken: string) {
   const config = new KubeConfig()
   config.loadFromDefault()
   const { server: url = '', caFile = '', caData } = config.getCurrentCluster() ?? {}
   const ca = caData ? atob(caData) : await readFile(caFile, 'utf8')
-  return createBareClient({ url, ca, token: (await kubectl(createToken)).trim() })
+  return { url, ca, token: (await kubectl(createToken)).trim() }
 }
+
+export const clientAs = async (createToken: string) => createBareClient(await accessAs(createToken))
 
 /** Installs what the README installs. Returns a mint through kube-apiserver, by a ServiceAccount with `mintonce:mint`. */
 export const readmeInstallation = shared(async ({ doing }) => {
@@ -36,6 +38,8 @@ export const readmeInstallation = shared(async ({ doing }) => {
   await installCloudNativePg()
   await kubectl('apply -k deploy/standalone')
   await retry(() => kubectl(`apply -f ${EXAMPLE}`))
+  // The row `sets` asks when a password was stored. The server has not started yet, so it needs no restart.
+  await patch('cluster orders', { spec: { postgresql: { parameters: { track_commit_timestamp: 'on' } } } })
   await kubectl('create serviceaccount bench')
   await kubectl('create rolebinding bench --clusterrole=mintonce:mint --serviceaccount=default:bench')
   await Promise.all([
@@ -75,9 +79,10 @@ export const standalone: Row = async (bench) => {
 }
 
 /** The least that a mint can take: `hop` carries a request, and a bare client with mintonce's rights does the work. */
-async function bareMint(hop: () => Promise<unknown>, order: Parameters<typeof mintBare>[1]) {
+export async function bareMint(hop: () => Promise<unknown>, order: Parameters<typeof mintBare>[1]) {
+  const [, username = ''] = order.credential.split('.')
   const send = await clientAs('-n mintonce create token mintonce')
-  return async () => ({ hop: await timed(hop), username: 'web', password: await mintBare(send, order) })
+  return async () => ({ hop: await timed(hop), username, password: await mintBare(send, order) })
 }
 
 /** How long the last mints took inside mintonce, by its log. */

@@ -18,7 +18,11 @@ export interface Login {
   readonly hop?: number
 }
 
-export type Sample = Record<'hop' | 'answer' | 'login', number>
+export interface Sample extends Record<'hop' | 'answer' | 'login', number> {
+  readonly username: string
+  /** When the request was sent, in milliseconds since 1970. */
+  readonly sentAt: number
+}
 
 export const LOGIN_PLAN = { rounds: 27, warmUp: 9, pauseMs: 300 }
 
@@ -40,13 +44,13 @@ export async function compareWithVault(bench: Bench, database: Database, scheme:
     const answer = performance.now() - start
     const args = ['-h', host, '-U', username, 'app', '-c', 'select 1']
     await retry(() => succeed(psql, args, { env: { PGPASSWORD: password } }), 10)
-    return { hop, answer, login: performance.now() - start }
+    return { hop, answer, login: performance.now() - start, username, sentAt: performance.timeOrigin + start }
   }
   const vault = await startVault(bench, { ...database, host }, scheme)
   const baseline = measure(vault.issue)
   const compare = (mint: () => Promise<Login>) =>
     inPairs(bench, LOGIN_PLAN, { ours: measure(mint), baseline })
-  return { compare, vault, host }
+  return { compare, measure, vault, host }
 }
 
 /** Vault's database engine in dev mode: a process on the node, with its storage in memory. Each call creates a role. */
