@@ -53,6 +53,8 @@ export function startOperator(options: OperatorOptions) {
   const entries = new Map<string, Entry>()
   /** The AccountSets that have had a person's Secret beyond `MAX_SECRETS`. */
   const crowded = new Set<string>()
+  /** The AccountSets that are about to be queued, and whether that is urgent. */
+  const waking = new Map<string, boolean>()
 
   async function serve(key: string): Promise<number | undefined> {
     const set = sets.get(key)
@@ -97,12 +99,17 @@ export function startOperator(options: OperatorOptions) {
     if (sets.has(setKeyOf(secret))) wake(setKeyOf(secret), true)
   }
 
-  /** The informer reports the old object just before the new one. The pass must start after both. */
+  /** The informer reports the old object just before the new one. One pass must start after both. */
   function wake(key: string, isUrgent: boolean): void {
-    queueMicrotask(() => {
-      entries.get(key)?.outdated?.abort()
-      queue.add(key, isUrgent)
-    })
+    if (!waking.has(key)) queueMicrotask(() => enqueue(key))
+    waking.set(key, isUrgent || waking.get(key) === true)
+  }
+
+  function enqueue(key: string): void {
+    const isUrgent = waking.get(key)
+    waking.delete(key)
+    entries.get(key)?.outdated?.abort()
+    queue.add(key, isUrgent)
   }
 
   function onExcessSecret(secret: AccountSecret): void {

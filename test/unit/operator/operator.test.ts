@@ -73,6 +73,14 @@ test('a mint and an edit need no resync, and drift ends with the next one', asyn
   expect(world.held().jane).toBe('live')
 })
 
+test('a mint gets one pass, although the watch reports the old Secret and the new one', async () => {
+  const world = createWorld([JANE])
+  const { countPasses } = await start(world)
+  world.mint('jane')
+  expect(await countPasses(1000)).toBe(1)
+  expect(world.held()).toEqual({ jane: 'live' })
+})
+
 test('a revoke hurries the running pass and its own, but no later one', async () => {
   const world = createWorld([JANE])
   const { countPasses } = await start(world)
