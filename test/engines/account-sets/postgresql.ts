@@ -1,14 +1,17 @@
 /** What only PostgreSQL has. */
 import { expect, onTestFinished, test } from 'vitest'
 import { toTimestamp } from '../../../src/core/text.ts'
+import { openClient } from '../../../src/operator/servers/postgresql/client.ts'
 import type { Client } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { type Account, isAlive, type Kit, OWNER } from './kit.ts'
+import { startProxy } from './proxy.ts'
 
 export function testPostgresql(kit: Kit): void {
   testRoles(kit)
   testDeadlinesAndSettings(kit)
   testBlockedRevokes(kit)
+  testPlans(kit)
 }
 
 const roleOf = async (session: Client) => (await session.query('SELECT current_user AS name'))[0]?.name
@@ -171,5 +174,34 @@ function testBlockedRevokes({ account, asAdmin }: Kit): void {
     expect(await isIn()).toBe(false)
     const session = await login
     expect(session !== undefined && (await isAlive(session))).toBe(false)
+  })
+}
+
+function testPlans({ account, open, server }: Kit): void {
+  test('a later mint does not send the queries of the catalog again', async () => {
+    const proxy = await startProxy(server().endpoint.port)
+    let sent = ''
+    proxy.edit = (data) => {
+      sent += data.toString('latin1')
+      return data
+    }
+    const user = account({ role: 'app' }, open({ port: proxy.port, tls: { mode: 'disable' } }))
+    const catalogQueries = () => sent.match(/pg_auth_members|pg_stat_replication/g) ?? []
+    await user.live()
+    expect(catalogQueries()).toHaveLength(2)
+    expect(await user.admits(await user.live())).toBe(true)
+    expect(catalogQueries()).toHaveLength(2)
+  })
+
+  test('the server plans a query with parameters once, and keeps no statement that has a verifier', async () => {
+    const { endpoint } = server()
+    const { query, close } = await openClient(endpoint, endpoint, { keepsPlans: true })
+    onTestFinished(close)
+    const statement = 'SELECT rolname FROM pg_roles WHERE rolname = $1'
+    for (const rolname of ['app', 'mintonce'])
+      expect(await query(statement, [rolname])).toEqual([{ rolname }])
+    await query("SELECT 'a verifier'", [], 'a verifier')
+    const kept = await query('SELECT statement, custom_plans::int FROM pg_prepared_statements')
+    expect(kept).toEqual([{ statement, custom_plans: 0 }])
   })
 }

@@ -3,6 +3,7 @@ import { inspect } from 'node:util'
 import mysql2 from 'mysql2/promise'
 import pg from 'pg'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { textAt } from '../../../src/core/json.ts'
 import type { Endpoint } from '../../../src/operator/database.ts'
 import { SERVERS } from '../../../src/operator/servers/index.ts'
 import { serve } from '../../support/network/loopback.ts'
@@ -22,7 +23,9 @@ function answer(sql: string, fields: object): readonly object[] {
 function fakeDrivers(fields: object): void {
   const spies = [
     vi.spyOn(pg.Client.prototype, 'connect').mockResolvedValue(undefined as never),
-    vi.spyOn(pg.Client.prototype, 'query').mockImplementation(async (sql) => ({ rows: answer(sql, fields) })),
+    vi
+      .spyOn(pg.Client.prototype, 'query')
+      .mockImplementation(async (query) => ({ rows: answer(textAt(query, 'text') ?? '', fields) })),
     vi.spyOn(mysql2, 'createConnection').mockResolvedValue({
       ...{ on: () => undefined, end: async () => undefined },
       query: async (sql: string) => [answer(sql, fields)],

@@ -41,7 +41,17 @@ function tlsOf({ tls: { mode, ...pem } }: Endpoint, { host }: HostAndPort): Clie
   }
 }
 
-function configOf(endpoint: Endpoint, host: HostAndPort): ClientConfig {
+interface Options {
+  /**
+   * The server plans each query with parameters only once. Planning a query of the catalog takes longer than running it,
+   * and a mint waits for several. Use this only if the text of those queries never varies.
+   */
+  readonly keepsPlans?: boolean
+}
+
+function configOf(endpoint: Endpoint, host: HostAndPort, { keepsPlans }: Options): ClientConfig {
+  // By default, the server would plan the first five runs anew, and few connections live to see a sixth.
+  const settings = keepsPlans ? { ...SETTINGS, plan_cache_mode: 'force_generic_plan' } : SETTINGS
   return {
     host: host.address ?? host.host,
     port: host.port,
@@ -50,16 +60,20 @@ function configOf(endpoint: Endpoint, host: HostAndPort): ClientConfig {
     password: () => endpoint.password ?? '',
     database: endpoint.adminDatabase ?? 'postgres',
     application_name: 'mintonce-operator',
-    options: Object.entries(SETTINGS)
+    options: Object.entries(settings)
       .map(([name, value]) => `-c ${name}=${value}`)
       .join(' '),
     ssl: tlsOf(endpoint, host),
   }
 }
 
-export async function openClient(endpoint: Endpoint, host: HostAndPort): Promise<Client> {
+export async function openClient(
+  endpoint: Endpoint,
+  host: HostAndPort,
+  options: Options = {},
+): Promise<Client> {
   const { default: pg } = await import('pg')
-  const client = new pg.Client(configOf(endpoint, host))
+  const client = new pg.Client(configOf(endpoint, host, options))
   // The next query reports a broken connection.
   client.on('error', () => undefined)
 
@@ -69,9 +83,18 @@ export async function openClient(endpoint: Endpoint, host: HostAndPort): Promise
     client.connection.stream.destroy()
   }
 
+  const names = new Map<string, string>()
+  function nameOf(sql: string): string {
+    const name = names.get(sql) ?? `mintonce_${names.size}`
+    names.set(sql, name)
+    return name
+  }
+
   const query: Query = async (sql, values = [], verifier = undefined) => {
+    const isPrepared = options.keepsPlans && values.length > 0
+    const statement = { text: sql, values: [...values], ...(isPrepared && { name: nameOf(sql) }) }
     try {
-      return (await inTime(host, QUERY_MS, client.query(sql, [...values]))).rows
+      return (await inTime(host, QUERY_MS, client.query(statement))).rows
     } catch (error) {
       throw explain(POSTGRESQL_ERRORS, error, { endpoint, host, isLogin: false, secrets: [verifier] })
     }

@@ -28,7 +28,7 @@ export const postgresql: Driver = {
 }
 
 async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connection> {
-  const { query, close } = await openClient(endpoint, host)
+  const { query, close } = await openClient(endpoint, host, { keepsPlans: true })
   const login = await readLogin(query).catch((error: unknown) => {
     close()
     throw error
