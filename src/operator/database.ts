@@ -132,12 +132,14 @@ export interface Converged {
   readonly lacksDatabase?: string | undefined
 }
 
-/** What only `access` and `createDatabase` need to know about a pass. */
+/** Why a pass runs. This changes what it waits for, but not what the server holds in the end. */
 export interface Occasion {
   /** The AccountSet's. When it changes, the operator looks into the database again. */
   readonly generation?: number
   /** Fires when a mint or a revoke may be waiting. The pass then does not wait for work within the database. */
   readonly hurry?: AbortSignal | undefined
+  /** The name of a user, if its new password seems to be the only news. */
+  readonly minted?: string | undefined
 }
 
 export interface Database {

@@ -27,6 +27,7 @@ import {
 } from './teams/teams.ts'
 import {
   byCredential,
+  findOnlyMint,
   findOverlapping,
   isAwaited,
   isInUse,
@@ -196,7 +197,8 @@ async function converge(
   const known = byCredential(set.status?.users)
   const isUrgent = teams.isAwaited || served.some((item) => isAwaited(item, known))
   const hurry = isUrgent ? AbortSignal.abort() : outdated
-  const occasion = { generation: set.metadata.generation, hurry }
+  const minted = teams.isAwaited ? undefined : findOnlyMint(served, known)
+  const occasion = { generation: set.metadata.generation, hurry, minted }
   const wanted = toWantedUsers(cluster, served, known)
   const answer =
     'problem' in server

@@ -1,12 +1,12 @@
 /** What the steps of one pass share. */
 import { timeLimit, whenAborted } from '../../core/time-limit.ts'
-import type { Endpoint, WantedUser } from '../database.ts'
+import type { Endpoint, Occasion, WantedUser } from '../database.ts'
 import type { Connection } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import type { Target } from './rights.ts'
 import type { Hosts } from './sessions.ts'
 
-export interface PassInput {
+export interface PassInput extends Pick<Occasion, 'minted'> {
   readonly endpoint: Endpoint
   readonly owner: string
   readonly primary: Connection
@@ -16,7 +16,8 @@ export interface PassInput {
 export interface Pass extends Hosts {
   readonly server: Target
   readonly owner: string
-  /** Asks the primary at most once. */
+  /** These two ask the primary at most once. */
+  readonly requireWritable: Connection['requireWritable']
   readonly checkLogin: Connection['checkLogin']
 }
 
@@ -24,7 +25,14 @@ export function beginPass({ endpoint, owner, primary, findReplicas }: PassInput)
   const { engine, createDatabase } = endpoint
   const database = primary.lowersDatabaseNames ? endpoint.database?.toLowerCase() : endpoint.database
   const server = { engine, database, createDatabase }
-  return { server, owner, primary, replicas: once(findReplicas), checkLogin: once(primary.checkLogin) }
+  return {
+    server,
+    owner,
+    primary,
+    replicas: once(findReplicas),
+    requireWritable: once(primary.requireWritable),
+    checkLogin: once(primary.checkLogin),
+  }
 }
 
 function once<T>(call: () => Promise<T>): () => Promise<T> {

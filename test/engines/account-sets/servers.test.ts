@@ -9,6 +9,7 @@ import { testDualPassword } from './dual-password.ts'
 import { createKit } from './kit.ts'
 import { testLockFirst } from './lock-first.ts'
 import { testLogin } from './login.ts'
+import { testMint } from './mint.ts'
 import { testMysql } from './mysql.ts'
 import { testPostgresql } from './postgresql.ts'
 import { testRevokes } from './revokes.ts'
@@ -29,6 +30,7 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
 
     testCopies(kit, start)
     testUsers(kit)
+    testMint(kit)
     testRevokes(kit)
     testLockFirst(kit)
     testStoredCode(kit)

@@ -1,0 +1,32 @@
+/** A pass that knows of one mint sets that password first. test/unit/operator/mint.test.ts has the order of its calls. */
+import { expect, test } from 'vitest'
+import { isAlive, type Kit, OWNER } from './kit.ts'
+
+export function testMint({ account, open }: Kit): void {
+  test('a pass for one mint reads the Secret once, and never sets a password that a later mint has replaced', async () => {
+    const database = open()
+    const user = account({}, database)
+    const first = await user.live()
+    const session = await user.connect(first)
+    const occasion = { minted: user.username }
+    let reads = 0
+    user.spec = {
+      async reread() {
+        reads++
+        return user.secret.read()
+      },
+    }
+
+    const second = await user.mint()
+    const behind = user.wanted()
+    expect(await database.converge(OWNER, [behind], occasion)).toMatchObject({
+      results: [{ state: 'Applied' }],
+    })
+    expect([reads, await user.admits(first), await user.admits(second)]).toEqual([1, false, true])
+
+    const third = await user.live()
+    await database.converge(OWNER, [behind], occasion)
+    expect([await user.admits(second), await user.admits(third)]).toEqual([false, true])
+    expect(await isAlive(session)).toBe(true)
+  })
+}
