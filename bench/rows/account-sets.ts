@@ -35,12 +35,16 @@ async function installAccountSet(bench: Bench, password: string): Promise<void> 
     database: 'app',
     tls: { caSecret: 'orders-ca' },
   }
-  const accountSet = (name: string, lists: object) => ({
+  const accountSet = {
     apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
     kind: 'AccountSet',
-    metadata: { name },
-    spec: { server, ...lists },
-  })
+    metadata: { name: 'bench' },
+    spec: {
+      server,
+      accounts: [{ name: 'client', role: 'app' }],
+      teams: [{ name: 'people', role: 'app', maxTTL: '1h' }],
+    },
+  }
   // It lacks the label of an AccountSet, so the operator does not see it.
   const floorSecret = {
     apiVersion: 'v1',
@@ -56,12 +60,11 @@ async function installAccountSet(bench: Bench, password: string): Promise<void> 
     apply([
       { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'bench-admin' }, stringData },
       floorSecret,
-      accountSet('bench', { accounts: [{ name: 'client', role: 'app' }] }),
-      accountSet('bench-team', { teams: [{ name: 'people', role: 'app', maxTTL: '1h' }] }),
+      accountSet,
     ]),
   )
   await rolledOut('mintonce')
-  await kubectl('wait --for=condition=Ready --timeout=3m accountset/bench accountset/bench-team')
+  await kubectl('wait --for=condition=Ready --timeout=3m accountset/bench')
 }
 
 /**
@@ -113,7 +116,7 @@ async function prepareNewcomers(bench: Bench): Promise<() => Promise<Login>> {
   for (const send of members) await send('GET', GROUP)
   return async () => {
     const send = members.pop() as BareSend
-    return (await send('POST', `${GROUP}/namespaces/default/credentials/bench-team.people/mint`, {})).status
+    return (await send('POST', `${GROUP}/namespaces/default/credentials/bench.people/mint`, {})).status
   }
 }
 
