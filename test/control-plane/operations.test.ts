@@ -17,7 +17,7 @@ import { startProgram } from '../support/processes/program.ts'
 import { buildPlugins, type Plugins } from './plugins.ts'
 
 const SOON = { timeout: 60_000, interval: 200 }
-const DEPLOYMENTS = ['mintonce-apiserver', 'mintonce-logins']
+const DEPLOYMENTS = ['mintonce-apiserver', 'mintonce-logins', 'mintonce-operator']
 
 let plane: ControlPlane
 let page: Followed
@@ -101,8 +101,16 @@ async function readManifests(): Promise<string> {
   const files = ['any-cluster/postgres', 'logins/database', 'logins/shop']
   const objects = (await Promise.all(files.map((file) => readObjects(`examples/${file}.yaml`)))).flat()
   const [web] = objects
-  const guest = { ...web, metadata: { ...web.metadata, name: 'orders.guest.account' } }
-  const items = [...objects, guest]
+  const [jane, guest] = ['jane', 'guest'].map((name) => ({
+    ...web,
+    metadata: { ...web.metadata, name: `orders.${name}.account` },
+  }))
+  const accountSet = (await readObjects('examples/quick-start/orders.yaml')).find(
+    ({ kind }) => kind === 'AccountSet',
+  )
+  const metadata = { name: 'orders-admin', namespace: 'db' }
+  const adminSecret = { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { password: 'by hand' } }
+  const items = [...objects, jane, guest, accountSet, adminSecret]
     .filter(({ kind }) => kind !== 'Cluster' && kind !== 'Deployment')
     // No engine reports here, and the default would only make the test wait.
     .map((each) => (each.kind === 'Login' ? { ...each, spec: { ...each.spec, settleSeconds: 0 } } : each))
@@ -118,7 +126,8 @@ beforeAll(async () => {
   ])
   page = await follow('docs/operations.md', plane, (block) => `PATH=${plugins.bin}:$PATH\n${block}`)
   await onLoopback(page.folder, port)
-  for (const folder of ['standalone', 'logins']) await kubectl(`apply -k ${page.folder}/deploy/${folder}`)
+  for (const folder of ['standalone', 'logins', 'operator'])
+    await kubectl(`apply -k ${page.folder}/deploy/${folder}`)
   kubelet = reportPods()
 })
 
@@ -149,11 +158,19 @@ test('an upgrade brings the new image and the APIService, and a rollback the old
     '  newTag: next\n',
   )
   await page.run('#operations-upgrade')
-  expect(await images()).toEqual(['next', 'next'])
+  expect(await images()).toEqual(['next', 'next', 'next'])
   await startFunction()
   await kubectl('-n mintonce rollout status deployment/mintonce-logins --timeout=60s')
   await page.run('#operations-roll-back')
-  expect(await images()).toEqual([VERSION, VERSION])
+  expect(await images()).toEqual([VERSION, VERSION, VERSION])
+})
+
+test('before a rollback, mintonce loses the right to create Secrets', async () => {
+  const question = 'auth can-i -n db create secrets --as=system:serviceaccount:mintonce:mintonce'
+  const mayCreate = async () => (await plane.kubectl(question.split(' '))).stdout
+  expect(await mayCreate()).toBe('yes\n')
+  await page.run('#operations-remove-right')
+  await expect.poll(mayCreate, SOON).toBe('no\n')
 })
 
 /** The passwords at the time of the backup. */
@@ -162,7 +179,7 @@ let saved: { person: string; guest: string; application: Awaited<ReturnType<type
 test('the backup has the password of the Login, and not that of a person', async () => {
   await startHelper()
   await kubectl('apply -f -', manifests)
-  const [person, application] = await Promise.all([mint('orders.web'), delivered()])
+  const [person, application] = await Promise.all([mint('orders.jane'), delivered()])
   saved = { person, application, guest: await mint('orders.guest', '--ttl=10s') }
   await page.run('#operations-back-up')
   const file = (name: string) => readFile(join(page.folder, `backup/${name}.yaml`), 'utf8')
@@ -171,9 +188,9 @@ test('the backup has the password of the Login, and not that of a person', async
 })
 
 test("a person's leaked password ends, and the history says who minted it", async () => {
-  expect(await works(saved.person, 'orders.web')).toBe(true)
+  expect(await works(saved.person, 'orders.jane')).toBe(true)
   const printed = await page.run('#operations-leak-of-person')
-  expect(await works(saved.person, 'orders.web')).toBe(false)
+  expect(await works(saved.person, 'orders.jane')).toBe(false)
   const { username } = JSON.parse(await kubectl('auth whoami -o json')).status.userInfo
   expect(JSON.parse(printed.slice(printed.indexOf('[{')))).toMatchObject([
     { operation: 'Revoke' },
@@ -189,9 +206,9 @@ test("a Login's leaked password ends, and the application gets another", async (
 })
 
 test('a restore over newer Secrets brings a revoked password back, and the Login recovers', async () => {
-  const later = await mint('orders.web')
+  const later = await mint('orders.jane')
   await page.run('#operations-restore')
-  expect([await works(saved.person, 'orders.web'), await works(later, 'orders.web')]).toEqual([true, false])
+  expect([await works(saved.person, 'orders.jane'), await works(later, 'orders.jane')]).toEqual([true, false])
   await expect.poll(async () => works(...(await delivered())), SOON).toBe(true)
 })
 
@@ -199,13 +216,16 @@ async function loseEverything(): Promise<void> {
   await kubectl('delete logins --all -A')
   await kubectl('delete secrets -A -l credentials.cozystack.io/account')
   await kubectl('-n shop delete secret orders-login')
+  await kubectl('-n db delete accountset/orders secret/orders-admin')
 }
 
 test('after a loss, the passwords of the backup work again', async () => {
   await loseEverything()
   await page.run('#operations-restore')
-  expect(await works(saved.person, 'orders.web')).toBe(true)
+  expect(await works(saved.person, 'orders.jane')).toBe(true)
   expect(await delivered()).toEqual(saved.application)
+  const { adminSecret } = (await get('-n db accountset orders')).spec.server
+  expect((await get(`-n db secret ${adminSecret}`)).data).toHaveProperty('password')
   expect(await works(...saved.application)).toBe(true)
 })
 
@@ -213,11 +233,11 @@ test('a restore fills the Secrets that GitOps has created, and later applies kee
   await loseEverything()
   await kubectl('apply --server-side -f -', manifests)
   await delivered()
-  expect(await works(saved.person, 'orders.web')).toBe(false)
+  expect(await works(saved.person, 'orders.jane')).toBe(false)
   await page.run('#operations-restore')
   for (const apply of ['apply --server-side --force-conflicts', 'apply']) {
     await kubectl(`${apply} -f -`, manifests)
-    expect(await works(saved.person, 'orders.web'), apply).toBe(true)
+    expect(await works(saved.person, 'orders.jane'), apply).toBe(true)
   }
   await expect.poll(async () => works(...(await delivered())), SOON).toBe(true)
 })
@@ -229,7 +249,7 @@ test('a restored password still ends at its deadline', async () => {
 })
 
 test('a restore is not taken for a manifest', async () => {
-  expect((await plugin('revoke', 'orders.web')).stderr).not.toContain('manifest')
+  expect((await plugin('revoke', 'orders.jane')).stderr).not.toContain('manifest')
 })
 
 test('all of it was run', () => {

@@ -172,10 +172,6 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     expect(await unlockedUsers()).toBe('')
     expect(await li.run('select user')).toContain('terminating connection due to administrator command')
     expect(await kubectl('-n db get credentials -o name')).not.toContain('analysts')
-
-    await page.run('#teams-remove-right')
-    const canCreate = 'auth can-i -n db create secrets --as=system:serviceaccount:mintonce:mintonce'
-    await retry(async () => expect((await command('kubectl', canCreate.split(' '))).stdout).toBe('no\n'))
     expect(page.left()).toEqual([])
   })
 }
