@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
-import { sized } from './test/support/soak.ts'
+import { sized, timeFor } from './test/support/soak.ts'
 import { cacheFolder } from './test/support/tools/cache.ts'
 import { Sequencer } from './test/support/vitest/sequencer.ts'
 
@@ -17,7 +17,7 @@ const SHARED = { isolate: false, setupFiles: ['test/support/vitest/restore-globa
 const REAL = { hookTimeout: 900_000 }
 
 /** All files use the same cluster, one after the other. */
-const ON_NODE = { ...REAL, fileParallelism: false, testTimeout: 400_000 }
+const ON_NODE = { ...REAL, fileParallelism: false, testTimeout: timeFor(400_000) }
 
 /** Runs with the newest kubectl, which alone has a policy for credential plug-ins. `SOAK=1` adds the older one. */
 const KUBECTL_LOGIN = 'test/control-plane/kubectl-login.test.ts'
@@ -29,7 +29,7 @@ export default defineConfig({
     // Much of what is tested waits: a second worker uses the time on a machine with two cores.
     maxWorkers: 2,
     // Generous, so that a busy machine passes too.
-    testTimeout: sized({ usual: 180_000, full: 600_000 }),
+    testTimeout: timeFor(180_000),
     hookTimeout: 180_000,
     expect: { poll: { timeout: 90_000 } },
     env: {
@@ -49,7 +49,7 @@ export default defineConfig({
         include: ['test/newest-control-plane/*.test.ts', KUBECTL_LOGIN],
         env: { TEST_KUBERNETES: 'newest' },
       }),
-      suite('engines', { ...REAL, testTimeout: 600_000 }),
+      suite('engines', { ...REAL, testTimeout: timeFor(600_000) }),
       suite('browser', REAL),
       suite('plain-node', { ...ON_NODE, globalSetup: 'test/plain-node/setup.ts' }),
       suite('platform-node', { ...ON_NODE, globalSetup: 'test/platform-node/setup.ts' }),

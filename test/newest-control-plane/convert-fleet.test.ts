@@ -12,7 +12,7 @@ import { BY, syncServicesOver } from '../support/in-memory/sync-cluster.ts'
 import { type Admin, type Anything, decode } from '../support/kube.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { ROOT } from '../support/root.ts'
-import { IS_SOAK, sized } from '../support/soak.ts'
+import { IS_SOAK, sized, timeFor } from '../support/soak.ts'
 import { type FleetRelease, fleetOf, keptIn, leftOutIn, PLATFORM_MARK, TENANT_MARK } from './convert-fleet.ts'
 import { releasePath, secretPath, startFlux } from './convert-flux.ts'
 import { startMeter } from './convert-meter.ts'
@@ -34,7 +34,7 @@ const ended: { calm?: FleetState; killed?: FleetState } = {}
 
 describe(`a fleet of ${RELEASES} releases (MINTONCE_FLEET_SEED=${SEED})`, () => {
   test('is converted without a client noticing, and nothing that tenants could read is left', {
-    timeout: 10 * MINUTES,
+    timeout: timeFor(10 * MINUTES),
   }, async () => {
     const place = await startPlace()
     const { printed } = await convert(place, async (part, more) => finish(await place.start(part, more)))
@@ -58,7 +58,7 @@ describe(`a fleet of ${RELEASES} releases (MINTONCE_FLEET_SEED=${SEED})`, () => 
   test.runIf(IS_SOAK)(
     `ends the same when both commands are killed at ${KILLS.hook + KILLS.job} random points`,
     {
-      timeout: 10 * MINUTES,
+      timeout: timeFor(10 * MINUTES),
     },
     async () => {
       const random = seeded(SEED)
