@@ -4,8 +4,9 @@
  */
 import { readFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { inject } from 'vitest'
-import { apply, kubectl, retry, rolledOut } from '../support/node/cluster.ts'
+import { apply, get, kubectl, retry, rolledOut } from '../support/node/cluster.ts'
 import { open } from '../support/node/install.ts'
 import { installHelper, uninstallLogins } from '../support/node/logins.ts'
 import { crdWithoutSchema, installMariadbOperator } from '../support/node/platform.ts'
@@ -71,6 +72,20 @@ export async function withLogins(): Promise<void> {
   await installHelper('deploy/logins')
   if (!(await exists('-n shop login orders'))) await kubectl('apply -f examples/logins')
   await kubectl('-n shop wait --for=condition=Ready --timeout=5m login/orders')
+}
+
+/**
+ * Waits until the Cluster in the namespace `db` has a ready standby. A new standby waits for a checkpoint, which
+ * PostgreSQL spreads over a minute or more unless it is asked for another.
+ */
+export async function standbyIsReady(cluster: string): Promise<void> {
+  const deadline = performance.now() + 300_000
+  while ((await get(`-n db cluster ${cluster}`)).status?.readyInstances !== 2) {
+    if (performance.now() > deadline) throw new Error(`the Cluster ${cluster} has no ready standby`)
+    // The primary may not be running yet.
+    await kubectl(`-n db exec ${cluster}-1 -c postgres -- psql -c checkpoint`).catch(() => {})
+    await sleep(3000)
+  }
 }
 
 /** A page, for a reader who has followed the README and is still in that shell. */

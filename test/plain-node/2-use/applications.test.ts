@@ -8,7 +8,7 @@ import { succeed } from '../../support/processes/command.ts'
 import { sized } from '../../support/soak.ts'
 import { unpackedFromDebian } from '../../support/tools/debian.ts'
 import { request, underLoad, urlOf } from '../load.ts'
-import { withPlugins } from '../states.ts'
+import { standbyIsReady, withPlugins } from '../states.ts'
 
 /** An odd number, so that the second account is active at the end. */
 const ROTATIONS = sized({ usual: 1, full: 5 })
@@ -168,6 +168,7 @@ describe('Django on CloudNativePG, with verified TLS', () => {
   }
 
   test("the example comes up on PostgreSQL 18, and the operator's login is not a superuser", async () => {
+    await standbyIsReady('billing')
     await kubectl(`wait --for=condition=Ready --timeout=5m ${CLUSTER}`)
     await loginIsReady('billing')
     const uri = uriOf('web-a', await passwordIn('-n shop secret billing'))

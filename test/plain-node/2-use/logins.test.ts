@@ -10,7 +10,8 @@ import { readObjects } from '../../support/pages/page.ts'
 import { sized } from '../../support/soak.ts'
 import { openAfterReadme, withMariadb, withReadmeCluster } from '../states.ts'
 
-const ROTATIONS = sized({ usual: 2, full: 5 })
+/** postgresql-roles.test.ts always rotates there and back. */
+const ROTATIONS = sized({ usual: 1, full: 5 })
 
 /** An application that connects five times a second, and goes on for six seconds after it is told to stop. */
 function slowToStop(metadata: Anything, image: string, connect: string, from: object) {
@@ -70,6 +71,8 @@ afterAll(async () => {
 })
 
 test("the README's application comes up, logs in, and is rotated", async () => {
+  // Only the last test needs its pods again, and their logins and probes keep the node busy.
+  onTestFinished(async () => void (await kubectl('-n shop scale --replicas=0 deployment orders')))
   expect((await page.run('#readme-for-application')).match(/^web-.$/gm)).toEqual(['web-a', 'web-b'])
   expect(await refusals('db')).toEqual([])
   await delivered('-n shop secret orders-login')
@@ -79,7 +82,7 @@ test("the README's application comes up, logs in, and is rotated", async () => {
   expect(await page.run('#logins-check')).toMatch(/^(.*: ok: .*\n){3}$/)
 })
 
-test(`applied in the reverse order, then rotated ${ROTATIONS} times: PostgreSQL refuses no login`, async () => {
+test('applied in the reverse order, and then rotated: PostgreSQL refuses no login', async () => {
   const examples = await Promise.all(
     ['database', 'shop'].map((name) => readObjects(`examples/logins/${name}.yaml`)),
   )
@@ -195,7 +198,9 @@ test('no password is in a log, an Event, a status or an account Secret', async (
 })
 
 test('for chosen namespaces it still rotates, and can read no other; --once agrees', async () => {
+  await kubectl('-n shop scale --replicas=1 deployment orders')
   await page.run('#logins-for-chosen-namespaces')
+  await kubectl('-n shop rollout status deployment/orders --timeout=3m')
   await kubectl('-n mintonce rollout status deployment/mintonce-logins --timeout=3m')
   await rotate('-n shop login/orders', 3)
   expect(await kubectl('-n shop logs deployment/orders --tail=1')).toBe('web-a\n')

@@ -9,7 +9,7 @@ import type { Followed } from '../../support/pages/follow.ts'
 import { command } from '../../support/processes/command.ts'
 import { sized } from '../../support/soak.ts'
 import { hostOf, type Login, openPsql, openSession, query, uriOf } from '../session.ts'
-import { openAfterReadme, withLogins, withMariadb, withReadmeCluster } from '../states.ts'
+import { openAfterReadme, standbyIsReady, withLogins, withMariadb, withReadmeCluster } from '../states.ts'
 
 /** PgBouncer says "no such user" about a role that cannot log in. */
 const REFUSED = /authentication failed|not permitted to log in|no such user/
@@ -174,7 +174,7 @@ describe("the README's Login", () => {
   })
 
   test('after the recipe for a leak, a holder who resists is out, and the application gets back in', async () => {
-    await kubectl('-n db wait --for=jsonpath={.status.readyInstances}=2 --timeout=5m cluster/orders')
+    await standbyIsReady('orders')
     const [primary, standby] = [await instance('primary'), await instance('replica')]
     const stolen = await delivered()
     const { username } = stolen

@@ -1,10 +1,12 @@
 /** After each thing that people and tools do to an account Secret, a revoke ends the login. */
+
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeAll, expect, test } from 'vitest'
 import { get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import { inTemporaryFolder } from '../../support/node/platform.ts'
 import { command, succeed } from '../../support/processes/command.ts'
+import { sized } from '../../support/soak.ts'
 import { curl, psql, traefikAddress } from '../clients.ts'
 import { withReadmeCluster, withWiki } from '../states.ts'
 
@@ -58,16 +60,23 @@ afterEach(async () => {
   await succeed('kubectl', ['replace', '-f', '-'], { stdin })
 })
 
-test.each<[string, string, (name: string) => Promise<unknown>]>([
-  [WIKI, 'a misspelt format', annotate('format=bcrpyt')],
+type Edit = readonly [account: string, what: string, edit: (name: string) => Promise<unknown>]
+
+const EDITS: readonly Edit[] = [
   [WIKI, 'a renamed user', annotate('username=root')],
+  [ORDERS, 'a format that CloudNativePG cannot take', annotate('format=sha256')],
+  [ORDERS, 'a removed username', (name) => patch(`secret ${name}.account`, { data: { username: null } })],
+]
+/** The contract has these too, and checks what the revoke stores. */
+const MORE_EDITS: readonly Edit[] = [
+  [WIKI, 'a misspelt format', annotate('format=bcrpyt')],
   [WIKI, 'another key', annotate('htpasswd-key=auth')],
   [WIKI, 'a removed label', unlabel],
   [ORDERS, 'a misspelt format', annotate('format=scram-sha256')],
-  [ORDERS, 'a format that CloudNativePG cannot take', annotate('format=sha256')],
-  [ORDERS, 'a removed username', (name) => patch(`secret ${name}.account`, { data: { username: null } })],
   [ORDERS, 'a removed label', unlabel],
-])('%s with %s', async (name, _, edit) => {
+]
+
+test.each(sized({ usual: EDITS, full: [...EDITS, ...MORE_EDITS] }))('%s with %s', async (name, _, edit) => {
   const { password } = await mint(name)
   await edit(name)
   await revoke(name, password)

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { apply, get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
 import { command } from '../../support/processes/command.ts'
@@ -80,6 +80,10 @@ let host = ''
 const plugin = (verb: string, ...args: readonly string[]) => command(`kubectl-${verb}`, args)
 const change = (spec: object) => patch('cluster settings', { spec })
 
+/** The answers to first logins that failed. `retry` would hide an assertion. */
+const refusedLogins: string[] = []
+afterEach(() => expect(refusedLogins.splice(0)).toEqual([]))
+
 /** Mints, and logs in at once. Whatever the setting, exit code 0 promises that this works. */
 async function mint(user: string, wait: string) {
   const { code, stdout, stderr } = await plugin('mint', user, '-o', 'password', `--wait=${wait}`)
@@ -91,7 +95,10 @@ async function mint(user: string, wait: string) {
     ])
     return (psql.stdout + psql.stderr).trim()
   }
-  if (code === 0) expect.soft(await logIn()).toBe(user)
+  if (code === 0) {
+    const answer = await logIn()
+    if (answer !== user) refusedLogins.push(`${user}: ${answer}`)
+  }
   return { code, stderr, logIn }
 }
 const succeeds = async (user: string) => expect(await mint(user, '2m')).toMatchObject({ code: 0 })
@@ -116,9 +123,10 @@ beforeAll(async () => {
 })
 afterAll(() => kubectl('delete --wait=false databaseroles,clusters,secrets -l test=role-settings'))
 
-test.each(Object.keys(GOOD))('%s: --wait succeeds, and the first login works', succeeds)
+// Each row has its own role, so the rows can wait for the operator together.
+test.concurrent.each(Object.keys(GOOD))('%s: --wait succeeds, and the first login works', succeeds)
 
-test.each(LOCKED_OUT)(
+test.concurrent.each(LOCKED_OUT)(
   '%s: --wait names the field, and a revoke is applied',
   async (user, _, ours, theirs) => {
     await answers(await endsWith(8, user, ours), theirs)
@@ -126,7 +134,7 @@ test.each(LOCKED_OUT)(
   },
 )
 
-test.each(NOT_CREATED)('%s: --wait says why there is no such role', async (user, _, words) => {
+test.concurrent.each(NOT_CREATED)('%s: --wait says why there is no such role', async (user, _, words) => {
   await answers(await endsWith(8, user, words), 'authentication failed')
 })
 
