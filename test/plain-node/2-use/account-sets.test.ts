@@ -79,6 +79,11 @@ test("the README's reader gets psql as their own user", async () => {
   expect(await page.run('#readme-psql')).toBe(shown)
 })
 
+test("the README's member of a group gets psql as her own user", async () => {
+  const [, shown] = codeOf('#readme-team').split('# ')
+  expect(await page.run('#readme-team')).toContain(`\n${shown}`)
+})
+
 describe('docs/teams.md', () => testTeamsPage(asSuperuser))
 
 test("the example of docs/account-sets.md adds a person's account", async () => {
