@@ -37,8 +37,8 @@ export async function runDemo(
 }
 
 /** Ignores the environment, so that every run is the same. */
-export async function openSandboxFor({ objects, users }: Story, rolesFolder: URL) {
-  const config = await readConfig({ PORT: '0', MINTONCE_LOG_LEVEL: 'error' })
+export async function openSandboxFor({ apiGroup, objects, users }: Story, rolesFolder: URL) {
+  const config = await readConfig({ PORT: '0', MINTONCE_LOG_LEVEL: 'error', MINTONCE_API_GROUP: apiGroup })
   const { audiences } = config
   const sandbox = await openExample({
     deps: createDeps(config),

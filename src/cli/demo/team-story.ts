@@ -1,6 +1,7 @@
 /** The README's story: the members of a team get their own passwords. It prints what the kubectl plug-ins would. */
 import { type Answer, createClient, type Issued } from '../../client/client.ts'
 import { namePerson } from '../../credentials/team/names.ts'
+import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
 import { renderText } from '../../kubectl/output.ts'
 import { group } from '../../sandbox/example.ts'
 import { teamSecret } from '../../sandbox/team.ts'
@@ -40,6 +41,7 @@ teams:
   - { name: analysts, access: read, maxTTL: 8h, requireReason: true }
 
 # In a Role that is bound to the group "analysts":
+apiGroups: [${AGGREGATED_GROUP}]
 resources: [credentials, credentials/mint, credentials/revoke]
 resourceNames: [orders.analysts]
 verbs: [get, create]
@@ -54,6 +56,7 @@ const bind = (kind: string, name: string, groupName: string) => ({
 })
 
 export const teamStory: Story = {
+  apiGroup: AGGREGATED_GROUP,
   objects: [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } },
     teamSecret({ ...ANALYSTS, namespace: NAMESPACE, address: 'postgresql://orders.db.svc:5432/app' }),
@@ -63,7 +66,7 @@ export const teamStory: Story = {
       metadata: { name: TEAM.name, namespace: NAMESPACE },
       rules: [
         {
-          apiGroups: ['core.cozystack.io'],
+          apiGroups: [AGGREGATED_GROUP],
           resources: ['credentials', 'credentials/mint', 'credentials/revoke'],
           resourceNames: [TEAM.name],
           verbs: ['get', 'create'],
@@ -82,7 +85,7 @@ const accountOf = (person: Person) => ({ namespace: NAMESPACE, name: namesOf(per
 
 function stepsOn(stage: Stage): readonly Step[] {
   const { baseUrl, fetch, print } = stage
-  const as = (token: Person) => createClient({ baseUrl, token, fetch })
+  const as = (token: Person) => createClient({ baseUrl, token, fetch, group: AGGREGATED_GROUP })
   const passwords = { jane: '', li: '' }
 
   function show(person: Person, verb: 'mint' | 'revoke', flags: string, answer: Answer<Issued>): void {
