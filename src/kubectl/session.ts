@@ -122,7 +122,8 @@ export async function prepareSession(
       for (const signal of SIGNALS) process.on(signal, onSignal)
       if (before && isInUse(before)) say(replacedPasswordWarning(command.name, before))
       const { expiresAt } = minted.status
-      if (expiresAt) say(`The password expires at ${visible(expiresAt)}.`)
+      const earlierEnd = revokes ? ' It is revoked earlier, when the command exits.' : ''
+      if (expiresAt) say(`The password expires at ${visible(expiresAt)}.${earlierEnd}`)
       const leave = await announce(minted, keep, context)
       const code = (await awaitPassword(minted, before)) ?? (await runCommand(minted))
       tunnel?.close()
