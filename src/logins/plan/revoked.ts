@@ -1,6 +1,7 @@
 /** A phase of the planner: an administrator's revoke of the active account lasts until `rotation.request` changes. */
 import { hasLivePassword, holds, type LoginAccount } from '../accounts.ts'
 import { fullName, hasNewRequest, type Login } from '../login.ts'
+import { findUnrecorded } from '../secret/record.ts'
 import { type Delivery, readClaim } from '../secret/secret.ts'
 import { type LoginStep, rest, type Seen } from './step.ts'
 
@@ -23,16 +24,22 @@ export function requestBeforeRevoke({ status }: Login, last: Delivery): string {
 /**
  * A restored Secret and status can name an account that the helper itself has retired since the backup. That is not an
  * administrator's revoke. The sign is that one user did all three: minted the account, revoked it, and minted another
- * account that the backup does not know about.
+ * account that the backup does not know about. If the status shows that a helper was delivering that other password, it
+ * does not matter who minted the revoked one.
  */
-function isHelpersOwnRevoke({ secret, accounts }: Seen, last: Delivery, active: LoginAccount): boolean {
+function isHelpersOwnRevoke(
+  { login, secret, accounts }: Seen,
+  last: Delivery,
+  active: LoginAccount,
+): boolean {
   const [revoke, mint] = active.history
-  if (revoke?.by !== mint?.by) return false
+  const hasRevokedOwnMint = revoke?.by === mint?.by
   return [...accounts.values()].some((other) => {
     const isMintedBySameUser = other.origin === 'Minted' && other.history[0]?.by === revoke?.by
     const isBeingDelivered = other.name === readClaim(secret)?.name
     const isRetiring = last.retiring.some((old) => holds(other, old))
-    return isMintedBySameUser && !isBeingDelivered && !isRetiring
+    const isUnrecorded = findUnrecorded(login, last).some((password) => holds(other, password))
+    return (hasRevokedOwnMint || isUnrecorded) && isMintedBySameUser && !isBeingDelivered && !isRetiring
   })
 }
 

@@ -167,3 +167,23 @@ test('a seed always gives the same run', async () => {
   }
   expect(await play()).toEqual(await play())
 })
+
+test("the helper's own revoke of a forced password does not stop a Login whose Secret was deleted meanwhile", async () => {
+  const run = new Run(1, {})
+  const {
+    world,
+    helpers: [helper],
+  } = run
+  await run.becomeReady()
+  world.pods = []
+  world.isRolloutStuck = true
+  await world.database.asAdministrator.mint({ namespace: 'db', name: 'a' }, { force: true })
+  await helper.until('WaitingForEngine')
+  world.runEngine()
+  for (let steps = 0; steps < 100 && helper.calls.at(-1) !== 'revoke'; steps += 1) await helper.step()
+  expect(helper.calls.at(-1)).toBe('revoke')
+  expect(world.login.status?.active?.name).toBe('a')
+  world.secret = undefined
+  world.mayLockOut = true
+  await run.becomeReady()
+})
