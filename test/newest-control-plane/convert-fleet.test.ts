@@ -200,9 +200,12 @@ function startSweeping({ api }: ConvertPlace) {
     randomBytes: (length) => new Uint8Array(randomBytes(length)),
     graceMs: 1000,
   })
-  const once = async () => {
+  /** On a busy machine, the lists of a large fleet can time out. The next sweep then does the work. */
+  async function once(triesLeft = 5): Promise<void> {
     const swept = await sweep(services, { by: BY })
-    if (!swept.ok) throw new Error(swept.failure.reason)
+    if (swept.ok) return
+    if (swept.failure.reason !== 'kube_timeout' || triesLeft === 1) throw new Error(swept.failure.reason)
+    await once(triesLeft - 1)
   }
   let isOn = true
   const running = (async () => {
