@@ -45,8 +45,10 @@ export async function startLimitedHelper(
     : [process.execPath]
   // The manifest's command replaces the image's entry point, so only the image's variables count.
   const [imageOptions = ''] = await imageFlags()
+  // A resync would open the helper's watches at a random point of the row.
+  const flags = component === 'logins' ? ['--resync=1h'] : []
   const helper = await startProgram(
-    [...node, ...command.slice(1), `--kubeconfig=${kubeconfig}`, '--port=0'],
+    [...node, ...command.slice(1), `--kubeconfig=${kubeconfig}`, '--port=0', ...flags],
     {
       cwd: await workFolder(bench),
       env: {

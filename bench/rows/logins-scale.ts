@@ -88,8 +88,11 @@ async function openNamespace({ admin }: Place, namespace: string) {
   }
 }
 
+/** For five minutes after a rotation, the helper's reviews keep its watches open. They end within a further 70 seconds. */
+const UNTIL_WATCHES_END_MS = 380_000
+
 /** Many rotations at once, before and after their namespace fills up. */
-export async function measureCrowd({ isQuick, doing }: Bench, place: Place): Promise<Figure> {
+export async function measureCrowd({ isQuick, doing }: Bench, place: Place): Promise<readonly Figure[]> {
   const [rotations, size] = isQuick ? [3, 60] : [30, 5000]
   const pollMs = isQuick ? 100 : 1000
   const crowd = await openNamespace(place, 'crowd')
@@ -107,13 +110,20 @@ export async function measureCrowd({ isQuick, doing }: Bench, place: Place): Pro
   }
 
   const baseline = [await rotateAll()]
+  const watchesEndAt = performance.now() + (isQuick ? 0 : UNTIL_WATCHES_END_MS)
   doing(`creating ${size} pods and Deployments`)
   await inParallel(numbered('other-', size), async (name) => {
     await crowd.addWorkload('deployments', name, podSpec(name))
     await crowd.addPod(name, podSpec(name))
   })
+  doing('waiting until the helper has no watch open')
+  await sleep(Math.max(watchesEndAt - performance.now(), 0))
   const what = `${rotations} rotations at once, beside ${size} pods and ${size} Deployments`
-  return { what, against: 'without them', goal: 2, ours: [await rotateAll()], baseline }
+  const comparison = { against: 'without them', goal: 2, baseline }
+  return [
+    { what, ...comparison, ours: [await rotateAll()] },
+    { what: 'the same again, while the watches are open', ...comparison, ours: [await rotateAll()] },
+  ]
 }
 
 /** One Login rotates again and again: while a namespace with huge workloads has a rotation, and alone before and after. */

@@ -20,7 +20,7 @@ export const logins: Row = async (bench) => {
     const figures = [
       await measureDelivery(bench, place),
       ...(await measureNeighbour(bench, place)),
-      await measureCrowd(bench, place),
+      ...(await measureCrowd(bench, place)),
     ]
     await deliverLargeLogins(bench, place)
     return [...figures, await helper.measureMemory()]

@@ -62,7 +62,7 @@ function describeFailedReview(login: Login, error: unknown): readonly Finding[] 
   return [{ type: 'Rotatable', status: 'Unknown', reason: 'NotChecked', message: describeError(error) }]
 }
 
-/** The helper does not watch workloads. It reviews them soon after a change, and then at growing intervals. */
+/** A change of a workload starts no pass. So the helper reviews them soon after a change, and then at growing intervals. */
 function findNextReview(seen: Seen, last: Delivery, { conditions = [] }: LoginStatus): number {
   const transitions = conditions.map(({ lastTransitionTime }) => Date.parse(lastTransitionTime))
   const endedAt = findEndOfOldPassword(seen, last)
