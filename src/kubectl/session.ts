@@ -122,8 +122,8 @@ export async function prepareSession(
       for (const signal of SIGNALS) process.on(signal, onSignal)
       if (before && isInUse(before)) say(replacedPasswordWarning(command.name, before))
       const { expiresAt } = minted.status
-      const earlierEnd = revokes ? ' It is revoked earlier, when the command exits.' : ''
-      if (expiresAt) say(`The password expires at ${visible(expiresAt)}.${earlierEnd}`)
+      if (expiresAt) say(`The password expires at ${visible(expiresAt)}.`)
+      if (expiresAt && revokes) say('It is revoked earlier, when the command exits.')
       const leave = await announce(minted, keep, context)
       const code = (await awaitPassword(minted, before)) ?? (await runCommand(minted))
       tunnel?.close()
