@@ -8,6 +8,8 @@ import { CallError, describeError } from './call-error.ts'
 import { createGate } from './gate.ts'
 
 export const TIMEOUT_MS = 30_000
+/** As `Accept`, this asks for a list that has only the metadata of its objects. */
+export const METADATA_LIST = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1'
 
 const KIB = 1024
 const MIB = 1024 * KIB

@@ -149,3 +149,9 @@ function fires(rotation: LoginSpec['rotation']): boolean {
     return false
   }
 }
+
+/** The Login's Secret. */
+export const secretOf = (login: Login): Name => ({
+  namespace: login.metadata.namespace,
+  name: secretName(login),
+})

@@ -1,7 +1,7 @@
 /** All calls that `doctor` makes: GETs and access reviews. */
 import type * as k8s from '@kubernetes/client-node'
 import { CallError, describeError } from '../../controller/call-error.ts'
-import { readPages, readPath } from '../../controller/responses.ts'
+import { METADATA_LIST, readPages, readPath } from '../../controller/responses.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { parseJson } from '../../core/json.ts'
 import { joinPath, toScopeSegments } from '../../k8s/names.ts'
@@ -47,8 +47,6 @@ export class Unread extends Error {
     this.right = status === 403 ? right : undefined
   }
 }
-
-const METADATA_ONLY = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1'
 
 export const age = (time: Date | string | undefined): number => Date.now() - new Date(time ?? 0).getTime()
 
@@ -106,7 +104,7 @@ export function createReader(fetch: Fetch) {
       const value = keep(item)
       if (value !== undefined) kept.push(value)
     }
-    const request = { path, query: selectors, onItem, ...(isMetadataOnly && { accept: METADATA_ONLY }) }
+    const request = { path, query: selectors, onItem, ...(isMetadataOnly && { accept: METADATA_LIST }) }
     await orUnread(right, readPages(fetch, request))
     return kept
   }

@@ -4,7 +4,7 @@
  */
 import { sleep } from '../../core/time-limit.ts'
 import type { Cluster } from '../cluster.ts'
-import { secretName } from '../login.ts'
+import { type Login, secretOf } from '../login.ts'
 import type { Seen } from '../plan/step.ts'
 import type { WatchedReaders } from '../readers/kept-lists.ts'
 import { findOldReaders } from '../readers/old-pods.ts'
@@ -45,18 +45,21 @@ export async function findRolloutReaders(
 /** It may have read the old password, which only a later status would show. */
 const isStarting = ({ isScheduled, hasStarted }: Reader): boolean => isScheduled === true && !hasStarted
 
+/** This process has restarted the workload, but the workload does not show it. */
+export function lacksRestart(reader: Reader, login: Login, { restarted }: Memory): boolean {
+  if (!restarted?.names.has(kubectlName(reader))) return false
+  return reader.annotations[restartAnnotation(login)] !== restarted.id
+}
+
 /** A restart that the watch has not shown yet would look like one that a controller has undone. */
 async function awaitOwnRestarts(
   cluster: Cluster,
   { login }: Seen,
-  { restarted }: Memory,
+  memory: Memory,
 ): Promise<WatchedReaders | undefined> {
-  const secret = { namespace: login.metadata.namespace, name: secretName(login) }
-  const lacksRestart = (reader: Reader) =>
-    restarted?.names.has(kubectlName(reader)) && reader.annotations[restartAnnotation(login)] !== restarted.id
   for (let tries = 0; tries < CATCH_UP.tries; tries += 1) {
-    const watched = await cluster.findWatchedReaders(secret)
-    if (!watched?.readers.some(lacksRestart)) return watched
+    const watched = await cluster.findWatchedReaders(secretOf(login))
+    if (!watched?.readers.some((reader) => lacksRestart(reader, login, memory))) return watched
     await sleep(CATCH_UP.pauseMs)
   }
   return undefined

@@ -2,11 +2,11 @@
 
 import { CallError, unless } from '../../controller/call-error.ts'
 import { forEachLimited } from '../../core/concurrency.ts'
-import { type Login, secretName } from '../login.ts'
+import { type Login, secretOf } from '../login.ts'
 import type { Seen } from '../plan/step.ts'
 import { isRestartable, kubectlName, type Reader, restartAnnotation } from '../readers/readers.ts'
 import { lastDelivery } from '../secret/record.ts'
-import { findRolloutReaders } from './rollout-watch.ts'
+import { findRolloutReaders, lacksRestart } from './rollout-watch.ts'
 import type { LoginServices, Memory } from './services.ts'
 
 /** For the conditions of a Login at rest, a list that another Login has just asked for is recent enough. */
@@ -27,7 +27,6 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
   const refused = new Map<string, string>()
   let hasTriedAll = false
 
-  const secretOf = (login: Login) => ({ namespace: login.metadata.namespace, name: secretName(login) })
   const list = (login: Login, maxAgeMs: number) => cluster.findReaders(secretOf(login), maxAgeMs)
   /** For the checks, a watch is recent enough: a workload may also change just after a list. */
   const watched = async (login: Login) => (await cluster.findWatchedReaders(secretOf(login)))?.readers
@@ -40,11 +39,9 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
 
   /** Adds the outcome of this process's restarts: failed, or undone by a controller. */
   function withRestarts({ login }: Seen, readers: readonly Reader[]) {
-    const { id, names } = memory.restarted ?? {}
     return readers.map((reader): Reader => {
-      const name = kubectlName(reader)
-      const isUndone = names?.has(name) && reader.annotations[restartAnnotation(login)] !== id
-      return { ...reader, refusal: failed.get(name), hindrance: isUndone ? 'undone' : reader.hindrance }
+      const hindrance = lacksRestart(reader, login, memory) ? 'undone' : reader.hindrance
+      return { ...reader, refusal: failed.get(kubectlName(reader)), hindrance }
     })
   }
 
@@ -76,12 +73,13 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
 
   return {
     async current(seen: Seen): Promise<readonly Reader[]> {
+      const id = lastDelivery(seen.login, seen.secret)?.id
       // What was done for an earlier password says nothing about this one.
-      if (memory.restarted?.id !== lastDelivery(seen.login, seen.secret)?.id) {
+      if (memory.restarted?.id !== id) {
         delete memory.restarted
         failed.clear()
       }
-      const hasListed = listed !== undefined && listed.id === lastDelivery(seen.login, seen.secret)?.id
+      const hasListed = listed !== undefined && listed.id === id
       const fromWatches = hasListed ? undefined : await findRolloutReaders(cluster, seen, memory)
       return withRestarts(seen, fromWatches ?? (await listOnce(seen)))
     },

@@ -1,11 +1,10 @@
 /** Follows the changes to a namespace's pods and workloads after they were listed, and tells how far it has come. */
 import { CallError } from '../../controller/call-error.ts'
 import { BYTES_PER_SECOND } from '../../controller/gate.ts'
-import { readPath } from '../../controller/responses.ts'
+import { METADATA_LIST, readPath } from '../../controller/responses.ts'
 import { WATCH_SECONDS, type WatchEvent, watchOnce } from '../../controller/watch.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { type Json, parseJson, textAt } from '../../core/json.ts'
-import { releasable } from '../../core/time-limit.ts'
 import { podsIn, readerKindsIn } from './kinds.ts'
 
 /** A watch cannot pause as lists do. So the five of them may only read as much as lists would in the same time. */
@@ -20,12 +19,12 @@ interface Options {
 }
 
 /**
- * Runs until `signal` fires, or one of the watches fails. It never rejects, and repairs nothing: the helper goes back to
- * lists, which report their own failures. It also does that if its role is older than 0.4.0, and cannot watch.
+ * Runs until `signal` fires, or one of the watches fails. The caller must then fire `signal` to end the others. It never
+ * rejects, and repairs nothing: the helper goes back to lists, which report their own failures. It also does that if its
+ * role is older than 0.4.0, and cannot watch.
  */
 export async function watchReaders(fetch: Fetch, options: Options): Promise<void> {
-  const { namespace, versions, onChange } = options
-  const { signal, release } = releasable(options.signal)
+  const { namespace, versions, signal, onChange } = options
   const listedKinds = readerKindsIn(namespace).filter(({ kind }) => versions.has(kind))
 
   const watches = listedKinds.map(async ({ kind, path, query }) => {
@@ -42,13 +41,11 @@ export async function watchReaders(fetch: Fetch, options: Options): Promise<void
     }
   })
   await Promise.race(watches).catch(() => undefined)
-  release()
 }
 
 /** The version that a list of the namespace's pods would have now. It reads the metadata of one pod. */
 export async function readPodsVersion(fetch: Fetch, namespace: string): Promise<string> {
-  const accept = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1'
-  const list = await readPath(fetch, `${podsIn(namespace).path}?limit=1`, accept)
+  const list = await readPath(fetch, `${podsIn(namespace).path}?limit=1`, METADATA_LIST)
   return textAt(parseJson(list), 'metadata', 'resourceVersion') ?? ''
 }
 
