@@ -84,8 +84,11 @@ async function startFloor(bench: Bench, send: BareSend, database: pg.ClientConfi
   return bareMint(() => send('GET', GROUP), FLOOR)
 }
 
+/** Reads the write-ahead log. `track_commit_timestamp` would need a restart, and the server may already be running. */
 const COMMITTED_AT = `
-  SELECT extract(epoch FROM pg_xact_commit_timestamp(xmin))::float8 * 1000 AS at FROM pg_authid WHERE rolname = $1`
+  SELECT extract(epoch FROM split_part(description, ';', 1)::timestamptz)::float8 * 1000 AS at
+  FROM pg_get_wal_records_info($2, pg_current_wal_flush_lsn()) wal JOIN pg_authid role ON role.xmin = wal.xid
+  WHERE record_type = 'COMMIT' AND rolname = $1`
 
 /**
  * The start of psql hides a short wait, and a refused attempt exaggerates a longer one. So each sample also gets the time
@@ -95,9 +98,11 @@ async function observeCommits(bench: Bench, database: pg.ClientConfig) {
   const observer = new pg.Client(database)
   await observer.connect()
   bench.atEnd(() => observer.end())
+  await observer.query('CREATE EXTENSION IF NOT EXISTS pg_walinspect')
+  const [{ start }] = (await observer.query('SELECT pg_current_wal_flush_lsn() AS start')).rows
   return (takeSample: () => Promise<Sample>) => async () => {
     const sample = await takeSample()
-    const { rows } = await observer.query(COMMITTED_AT, [sample.username])
+    const { rows } = await observer.query(COMMITTED_AT, [sample.username, start])
     return { ...sample, commit: rows[0].at - sample.sentAt }
   }
 }

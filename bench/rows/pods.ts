@@ -38,8 +38,6 @@ export const readmeInstallation = shared(async ({ doing }) => {
   await installCloudNativePg()
   await kubectl('apply -k deploy/standalone')
   await retry(() => kubectl(`apply -f ${EXAMPLE}`))
-  // The row `sets` asks when a password was stored. The server has not started yet, so it needs no restart.
-  await patch('cluster orders', { spec: { postgresql: { parameters: { track_commit_timestamp: 'on' } } } })
   await kubectl('create serviceaccount bench')
   await kubectl('create rolebinding bench --clusterrole=mintonce:mint --serviceaccount=default:bench')
   await Promise.all([
