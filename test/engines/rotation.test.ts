@@ -223,7 +223,7 @@ test.each(OVERLAPS)(
   'of two rotations, the earlier one fails if it goes on %s the engine has the later mint',
   async (when, error) => {
     await rotate()
-    const [earlier, later] = [gate('earlier'), gate('later')]
+    const [earlier, later] = [gate(`earlier-${when}`), gate(`later-${when}`)]
     const first = rotate(earlier.settings)
     await eventually('the first one has minted', earlier.isReached)
     await operator.end()
