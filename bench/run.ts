@@ -51,9 +51,14 @@ function hear(report: Report): void {
     return
   }
   steps.delete(row)
-  if ('error' in report) failed.add(row)
-  else results.set(row, report.figures)
-  say('error' in report ? `${row} failed: ${report.error}` : `${row} is done`)
+  if ('error' in report) {
+    failed.add(row)
+    // `.ci/run` repeats the lines with this prefix at its end.
+    for (const line of `the row ${row}: ${report.error}`.split('\n')) console.error(`failure: ${line}`)
+  } else {
+    results.set(row, report.figures)
+    say(`${row} is done`)
+  }
 }
 
 /** Only the node's own processes reach its network, so one process runs all these rows there. It needs root. */
