@@ -199,13 +199,12 @@ function startSweeping({ api }: ConvertPlace) {
     now: () => Date.now(),
     randomBytes: (length) => new Uint8Array(randomBytes(length)),
     graceMs: 1000,
+    // The conversion and Flux's stand-in keep the API server busy, so on a slow machine a list takes long.
+    timeoutMs: 2 * MINUTES,
   })
-  /** On a busy machine, the lists of a large fleet can time out. The next sweep then does the work. */
-  async function once(triesLeft = 5): Promise<void> {
+  async function once(): Promise<void> {
     const swept = await sweep(services, { by: BY })
-    if (swept.ok) return
-    if (swept.failure.reason !== 'kube_timeout' || triesLeft === 1) throw new Error(swept.failure.reason)
-    await once(triesLeft - 1)
+    if (!swept.ok) throw new Error(JSON.stringify(swept.failure))
   }
   let isOn = true
   const running = (async () => {

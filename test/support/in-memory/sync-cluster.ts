@@ -57,12 +57,16 @@ export interface Watched {
 
 interface WatchedOptions extends Pick<Deps, 'now' | 'randomBytes'> {
   readonly graceMs: number
+  /** The time limit of each call. */
+  readonly timeoutMs?: number
 }
 
 /** What syncs and sweeps work with, in front of this API. Events are kept, and not sent. */
-export function syncServicesOver(fetch: Fetch, { graceMs, ...deps }: WatchedOptions): Watched {
+export function syncServicesOver(
+  fetch: Fetch,
+  { graceMs, timeoutMs = 5000, ...deps }: WatchedOptions,
+): Watched {
   const { now } = deps
-  const timeoutMs = 5000
   const kube = createKube({
     send: sendOver(fetch),
     timeoutMs,
