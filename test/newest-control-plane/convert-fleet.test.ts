@@ -158,12 +158,15 @@ async function convert(place: ConvertPlace, run: Convert): Promise<{ readonly pr
   }
 }
 
-/** Repeats the job while rotations miss their deadline, as they do on a busy machine. */
+/** Repeats the job while upgrades or rotations miss its deadline, as they do on a busy machine. */
 async function untilInTime<T>(admin: Admin, run: () => Promise<T>, runsLeft = 5): Promise<T> {
   const done = await run()
   const { record } = await stateOf(admin, fleet)
-  const late = Object.values(record).filter((entry) => ((entry as Anything).skipped ?? []).some(isLate))
-  return late.length === 0 || runsLeft === 1 ? done : untilInTime(admin, run, runsLeft - 1)
+  const hasLateRelease = fleet.some((release) => {
+    const { skipped = [] }: Anything = record[`${release.namespace}.${release.name}`] ?? {}
+    return skipped.some((skip: string) => isLate(skip, release))
+  })
+  return hasLateRelease && runsLeft > 1 ? untilInTime(admin, run, runsLeft - 1) : done
 }
 
 const lastOf = ({ output }: { readonly output: string }) => output.slice(-1500)

@@ -41,7 +41,11 @@ export async function stateOf(admin: Admin, fleet: readonly FleetRelease[]): Pro
       ...new Set<string>(
         events.items
           // What did not end in time says how fast this machine is.
-          .filter(({ reason, note }: Anything) => reason === 'ConversionSkipped' && !isLate(note))
+          .filter(({ reason }: Anything) => reason === 'ConversionSkipped')
+          .filter(
+            ({ regarding, note }: Anything) =>
+              !isLate(note, byRelease.get(`${regarding.namespace}/${regarding.name}`)),
+          )
           .map(
             ({ regarding, note, type }: Anything) =>
               `${type} ${regarding.namespace}/${regarding.name}: ${note}`,
@@ -120,8 +124,13 @@ function entryState(entry: Anything, uid: string | undefined) {
   }
 }
 
-/** A rotation that its run did not wait for any longer: another one goes on with it. */
-export const isLate = (said: string): boolean => /^RotationFailed: .* in time\)/.test(said)
+const NEVER_SWITCHED = ['never deployed', 'seeded before', 'never switches']
+
+/** Whether the job has skipped a release only because its deadline came before a rotation or an upgrade. The next run goes on. */
+export function isLate(skip: string, release: FleetRelease | undefined): boolean {
+  if (skip.startsWith('NotSwitched:')) return !NEVER_SWITCHED.includes(release?.oddity ?? '')
+  return /^RotationFailed: .* in time\)/.test(skip)
+}
 
 export const isSuspendedByUs = (object: Anything): boolean =>
   'credentials.cozystack.io/suspended-for-rotation' in (object.metadata.annotations ?? {})
