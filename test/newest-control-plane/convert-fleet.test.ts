@@ -17,7 +17,7 @@ import { type FleetRelease, fleetOf, keptIn, leftOutIn, PLATFORM_MARK, TENANT_MA
 import { releasePath, secretPath, startFlux } from './convert-flux.ts'
 import { startMeter } from './convert-meter.ts'
 import { type ConvertPlace, convertPlace, putCredentials } from './convert-place.ts'
-import { type FleetState, isLate, isSuspendedByUs, stateOf } from './convert-state.ts'
+import { CAUSES, type FleetState, isLate, isSuspendedByUs, stateOf } from './convert-state.ts'
 
 /** The first thirty include every oddity. */
 const RELEASES = sized({ usual: 30, full: 500 })
@@ -96,22 +96,6 @@ describe(`a fleet of ${RELEASES} releases (MINTONCE_FLEET_SEED=${SEED})`, () => 
     )
   })
 })
-
-const CAUSES: Readonly<Record<string, string>> = {
-  'no Secret': 'CredentialsMissing',
-  'an empty key': 'PasswordMissing',
-  'a foreign Secret': 'SecretForeign',
-  'names that collide': 'NamesCollide',
-  'a reserved name': 'NameReserved',
-  // Flux had tried no chart for them when they were recorded.
-  'never deployed': 'NotSwitched',
-  'seeded before': 'NotSwitched',
-  'never switches': 'NotSwitched',
-  'a Role stays': 'StillTenantReadable',
-  'a label stays': 'StillTenantReadable',
-  suspended: 'SuspendedElsewhere',
-  'no pod': 'RotationFailed',
-}
 
 async function startPlace(): Promise<ConvertPlace> {
   const place = await convertPlace(fleet)

@@ -40,8 +40,8 @@ export async function stateOf(admin: Admin, fleet: readonly FleetRelease[]): Pro
     events: [
       ...new Set<string>(
         events.items
-          // What did not end in time says how fast this machine is.
           .filter(({ reason }: Anything) => reason === 'ConversionSkipped')
+          // A late skip shows only how slow this machine is.
           .filter(
             ({ regarding, note }: Anything) =>
               !isLate(note, byRelease.get(`${regarding.namespace}/${regarding.name}`)),
@@ -124,11 +124,26 @@ function entryState(entry: Anything, uid: string | undefined) {
   }
 }
 
-const NEVER_SWITCHED = ['never deployed', 'seeded before', 'never switches']
+/** Why a conversion skips a release with each oddity. */
+export const CAUSES: Readonly<Record<string, string>> = {
+  'no Secret': 'CredentialsMissing',
+  'an empty key': 'PasswordMissing',
+  'a foreign Secret': 'SecretForeign',
+  'names that collide': 'NamesCollide',
+  'a reserved name': 'NameReserved',
+  // Flux had tried no chart for them when they were recorded.
+  'never deployed': 'NotSwitched',
+  'seeded before': 'NotSwitched',
+  'never switches': 'NotSwitched',
+  'a Role stays': 'StillTenantReadable',
+  'a label stays': 'StillTenantReadable',
+  suspended: 'SuspendedElsewhere',
+  'no pod': 'RotationFailed',
+}
 
 /** Whether the job has skipped a release only because its deadline came before a rotation or an upgrade. The next run goes on. */
 export function isLate(skip: string, release: FleetRelease | undefined): boolean {
-  if (skip.startsWith('NotSwitched:')) return !NEVER_SWITCHED.includes(release?.oddity ?? '')
+  if (skip.startsWith('NotSwitched:')) return CAUSES[release?.oddity ?? ''] !== 'NotSwitched'
   return /^RotationFailed: .* in time\)/.test(skip)
 }
 
