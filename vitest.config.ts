@@ -1,13 +1,21 @@
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { IS_USUAL_RUN, usualFilesOf } from './test/sizes.ts'
 import { sized, timeFor } from './test/support/soak.ts'
 import { cacheFolder } from './test/support/tools/cache.ts'
 import { Sequencer } from './test/support/vitest/sequencer.ts'
 
+interface Suite {
+  readonly name: string
+  readonly include: string[]
+  readonly exclude?: string[]
+}
+
 /** A suite is a folder of `test/`. docs/testing.md says what each one needs. */
-const suite = (name: string, options: object = {}) => ({
-  extends: true as const,
-  test: { name, include: [`test/${name}/**/*.test.ts`], ...options },
+const suite = (name: string, options: object = {}): Suite => ({
+  name,
+  include: [`test/${name}/**/*.test.ts`],
+  ...options,
 })
 
 /** Files share a worker and its modules, so a test must undo what it changes globally. */
@@ -22,9 +30,29 @@ const ON_NODE = { ...REAL, fileParallelism: false, testTimeout: timeFor(400_000)
 /** Runs with the newest kubectl, which alone has a policy for credential plug-ins. `SOAK=1` adds the older one. */
 const KUBECTL_LOGIN = 'test/control-plane/kubectl-login.test.ts'
 
+export const SUITES: readonly Suite[] = [
+  suite('unit', SHARED),
+  suite('sandbox'),
+  suite('processes'),
+  suite('released-builds', { globalSetup: 'test/support/tools/releases.ts' }),
+  suite('control-plane', { ...REAL, exclude: sized({ usual: [KUBECTL_LOGIN], full: [] }) }),
+  suite('newest-control-plane', {
+    ...REAL,
+    include: ['test/newest-control-plane/*.test.ts', KUBECTL_LOGIN],
+    env: { TEST_KUBERNETES: 'newest' },
+  }),
+  suite('engines', { ...REAL, testTimeout: timeFor(600_000) }),
+  suite('browser', REAL),
+  suite('plain-node', { ...ON_NODE, globalSetup: 'test/plain-node/setup.ts' }),
+  suite('platform-node', { ...ON_NODE, globalSetup: 'test/platform-node/setup.ts' }),
+  suite('real-node', { testTimeout: 1_800_000 }),
+  suite('release-tools', { ...REAL, testTimeout: 900_000 }),
+]
+
 export default defineConfig({
   test: {
     reporters: ['default', './test/support/vitest/tally.ts'],
+    setupFiles: process.env.TEST_TIMES ? ['test/support/vitest/cpu-time.ts'] : [],
     sequence: { sequencer: Sequencer },
     // Much of what is tested waits: a second worker uses the time on a machine with two cores.
     maxWorkers: 2,
@@ -38,23 +66,9 @@ export default defineConfig({
       // A call of kubectl takes a third less CPU time when it collects garbage less often.
       GOGC: '400',
     },
-    projects: [
-      suite('unit', SHARED),
-      suite('sandbox'),
-      suite('processes'),
-      suite('released-builds', { globalSetup: 'test/support/tools/releases.ts' }),
-      suite('control-plane', { ...REAL, exclude: sized({ usual: [KUBECTL_LOGIN], full: [] }) }),
-      suite('newest-control-plane', {
-        ...REAL,
-        include: ['test/newest-control-plane/*.test.ts', KUBECTL_LOGIN],
-        env: { TEST_KUBERNETES: 'newest' },
-      }),
-      suite('engines', { ...REAL, testTimeout: timeFor(600_000) }),
-      suite('browser', REAL),
-      suite('plain-node', { ...ON_NODE, globalSetup: 'test/plain-node/setup.ts' }),
-      suite('platform-node', { ...ON_NODE, globalSetup: 'test/platform-node/setup.ts' }),
-      suite('real-node', { testTimeout: 1_800_000 }),
-      suite('release-tools', { ...REAL, testTimeout: 900_000 }),
-    ],
+    projects: SUITES.map((whole) => ({
+      extends: true,
+      test: IS_USUAL_RUN ? { ...whole, include: usualFilesOf(whole.name) } : whole,
+    })),
   },
 })

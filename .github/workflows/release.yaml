@@ -17,6 +17,7 @@ jobs:
   test:
     uses: ./.github/workflows/test.yaml
     with:
+      size: full
       soak: true # sets SOAK=1
 
   release:

@@ -1,14 +1,26 @@
-# The suites that need no root. .ci/run runs all of them.
+# A push or a pull request gets the usual run. The full one runs every night, and before a release. See docs/testing.md.
 name: test
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+    inputs:
+      size:
+        description: The size of the run
+        type: choice
+        options: [full, usual]
   workflow_call:
     inputs:
+      size:
+        description: The size of the run, usual or full
+        type: string
+        default: usual
       soak:
-        description: Run the tests at their full sizes (docs/testing.md)
+        description: Repeat things more often (SOAK=1)
         type: boolean
         default: false
 
@@ -23,22 +35,28 @@ defaults:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        suite: [test, "test:processes", "test:released-builds", "test:control-plane", "test:newest-control-plane"]
+    timeout-minutes: 360
+    # The tests install Debian 12's packages, and the test node needs root with its own namespaces and cgroups.
+    container:
+      image: docker.io/library/node:24-bookworm
+      options: --privileged --cgroupns=host --shm-size=8g --init
+    env:
+      SIZE: ${{ github.event_name == 'schedule' && 'full' || inputs.size || 'usual' }}
+      SOAK: ${{ inputs.soak && '1' || '' }}
+      # The modules under test may ask for a newer Go than conda-forge has.
+      GOTOOLCHAIN: auto
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-          # test:released-builds builds the released commits.
+          # The tests build the released commits.
           fetch-depth: 0
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           environment-file: .github/tools.yaml
-      - run: npm ci
-      # The modules under test may ask for a newer Go than conda-forge has.
-      - run: GOTOOLCHAIN=auto npm run ${{ matrix.suite }}
-        env:
-          SOAK: ${{ inputs.soak && '1' || '' }}
+          # The tests look for it on the PATH.
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: apt-get update && apt-get install --yes --no-install-recommends python3-venv
+      # The checkout belongs to the runner's user, and the container runs as root.
+      - run: git config --system --add safe.directory '*'
+      - run: .ci/run "$SIZE"

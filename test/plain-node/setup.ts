@@ -2,9 +2,10 @@
 import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { TestProject } from 'vitest/node'
+import { IS_USUAL_RUN } from '../sizes.ts'
 import { kubectl, retry } from '../support/node/cluster.ts'
 import { uninstallLogins } from '../support/node/logins.ts'
-import { installCloudNativePg } from '../support/node/platform.ts'
+import { installCloudNativePg, requireDisposableCluster } from '../support/node/platform.ts'
 import { makeClone } from '../support/pages/follow.ts'
 import { ownBuild } from '../support/tools/own-build.ts'
 
@@ -15,13 +16,19 @@ declare module 'vitest' {
   }
 }
 
-export async function setup(project: TestProject): Promise<() => Promise<void>> {
+async function withCloudNativePg(): Promise<void> {
   await installCloudNativePg()
+  // The operator's webhook becomes reachable a moment after its pod is ready.
+  await retry(() => kubectl('apply --dry-run=server -f examples/any-cluster/postgres.yaml'))
+}
+
+export async function setup(project: TestProject): Promise<() => Promise<void>> {
+  // The usual run has no file that needs CloudNativePG, and so does not compile it.
+  if (IS_USUAL_RUN) await requireDisposableCluster()
+  else await withCloudNativePg()
   const { folder, remove } = await makeClone()
   await cp(await ownBuild(), join(folder, 'dist'), { recursive: true })
   project.provide('clone', folder)
-  // The operator's webhook becomes reachable a moment after its pod is ready.
-  await retry(() => kubectl('apply --dry-run=server -f examples/any-cluster/postgres.yaml'))
   return async () => {
     await remove()
     await uninstallLogins()

@@ -1,4 +1,4 @@
-/** The summary of `.ci/run`. A script stands in for npm, so that no suite runs. */
+/** The sizes and the summary of `.ci/run`. A script stands in for npm, so that no suite runs. */
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
@@ -10,31 +10,69 @@ import { ROOT } from '../support/root.ts'
  * In this run, `npm test` passes two tests, and `script` is what `npm run test:<suite>` does.
  * The file `$OUTPUT` holds what the run has shown so far.
  */
-async function runCi(suite: string, script: string) {
+async function runCi(suite: string, script: string, commandLine = '.ci/run full') {
   await using bin = await mkdtempDisposable(join(tmpdir(), 'mintonce-ci.'))
   const standIn = `#!/bin/sh
     case "$*" in
-      test) echo '2 passed, 0 failed'; seq 1 30 | sed 's/.*/& file-&/' >> "$TEST_TIMES" ;;
+      test) echo '2 passed, 0 failed'; seq 1 30 | sed 's/.*/7 & file-&/' >> "$TEST_TIMES" ;;
       'run node -- '*) shift 3; exec "$@" ;;
       'run test:${suite}') ${script} ;;
     esac`
   for (const name of ['npm', 'npx', 'node', 'openssl', 'curl', 'jq'])
     await writeFile(join(bin.path, name), standIn, { mode: 0o755 })
-  const env = { PATH: [bin.path, process.env.PATH].join(delimiter) }
+  const times = join(bin.path, 'times')
+  const env = { PATH: [bin.path, process.env.PATH].join(delimiter), SOAK: '', CI_TIMES_FILE: times }
   const output = join(bin.path, 'output')
-  const { code } = await command('bash', ['-c', '.ci/run > "$OUTPUT"'], {
+  const { code } = await command('bash', ['-c', `${commandLine} > "$OUTPUT" 2>&1`], {
     cwd: ROOT,
     env: { ...env, OUTPUT: output },
   })
   const stdout = await readFile(output, 'utf8')
-  return { code, stdout, lastLine: stdout.trim().split('\n').at(-1) }
+  const allFiles = await readFile(times, 'utf8').catch(() => '')
+  return { code, stdout, allFiles, lastLine: stdout.trim().split('\n').at(-1) }
 }
 
-test('it adds up the tests, and shows the time of each step and the twenty slowest files', async () => {
-  const { code, stdout, lastLine } = await runCi('plain-node', "echo '3 passed, 0 failed'")
+const USE_A_SECOND = 'while (process.cpuUsage().user + process.cpuUsage().system < 1.05e6);'
+const VITEST_SUPPORT = join(ROOT, 'test/support/vitest')
+
+/** A script that runs the real vitest in a folder, with our reporter. */
+function vitestIn(folder: string): string {
+  const vitest = `'${process.execPath}' '${ROOT}/node_modules/vitest/vitest.mjs'`
+  return `cd '${folder}' && ${vitest} run --globals --reporter='${join(VITEST_SUPPORT, 'tally.ts')}'`
+}
+
+test('it adds up the tests, and shows the time of each step and the twenty costliest files', async () => {
+  const { code, stdout, allFiles, lastLine } = await runCi('plain-node', "echo '3 passed, 0 failed'")
   expect([code, lastLine]).toEqual([0, '5 passed, 0 failed'])
   expect(stdout).toMatch(/^ +\d+ +\d+ +npm run test:plain-node$/m)
   expect(stdout.match(/file-\d+/g)).toEqual(Array.from({ length: 20 }, (_, index) => `file-${30 - index}`))
+  expect(allFiles.match(/^ +7 +(\d+) +file-\1$/gm)).toHaveLength(30)
+})
+
+test('the CPU time of the whole run includes what its steps have used', async () => {
+  const { stdout } = await runCi('engines', `'${process.execPath}' -e '${USE_A_SECOND}'`, '.ci/run engines')
+  expect(stdout).toMatch(/, and [1-9]\d* s of CPU time$/m)
+})
+
+test.each([
+  { commandLine: '.ci/run', size: 'usual', runsOthers: true, runsPlatform: false },
+  { commandLine: '.ci/run full', size: 'full', runsOthers: true, runsPlatform: true },
+  { commandLine: 'SOAK=1 .ci/run', size: 'full', runsOthers: true, runsPlatform: true },
+  { commandLine: '.ci/run plain_node', size: 'full', runsOthers: false, runsPlatform: false },
+  { commandLine: '.ci/run usual plain_node', size: 'usual', runsOthers: false, runsPlatform: false },
+])('$commandLine runs the $size size', async ({ commandLine, size, runsOthers, runsPlatform }) => {
+  const { code, stdout } = await runCi('plain-node', 'echo "size: $TEST_SIZE"', commandLine)
+  expect(code).toBe(0)
+  expect(stdout).toContain(`size: ${size}\n`)
+  expect(stdout.includes('=== npm test\n')).toBe(runsOthers)
+  expect(stdout.includes('=== npm run test:platform-node\n')).toBe(runsPlatform)
+  expect(stdout.includes('bench')).toBe(size === 'full')
+})
+
+test.each(['ful', 'usual platform_node', 'engines browser'])('.ci/run %s is refused', async (words) => {
+  const { code, stdout } = await runCi('engines', 'true', `.ci/run ${words}`)
+  expect(code).toBe(2)
+  expect(stdout).toMatch(/^usage: .* plain_node /)
 })
 
 test.each([
@@ -65,8 +103,26 @@ test('it shows a failed test while its file is still running, and counts each fa
       await expectShown('failure:   no gas')
     })`
   await writeFile(join(project.path, 'kitchen.test.js'), tests)
-  const vitest = `'${process.execPath}' '${ROOT}/node_modules/vitest/vitest.mjs'`
-  const reporter = join(ROOT, 'test/support/vitest/tally.ts')
-  const script = `cd '${project.path}' && ${vitest} run --globals --reporter='${reporter}'`
-  expect(await runCi('engines', script)).toMatchObject({ code: 1, lastLine: '3 passed, 2 failed' })
+  expect(await runCi('engines', vitestIn(project.path))).toMatchObject({
+    code: 1,
+    lastLine: '3 passed, 2 failed',
+  })
+})
+
+test("a file's CPU time includes the programs that it has started, also those that still run", async () => {
+  await using project = await mkdtempDisposable(join(tmpdir(), 'mintonce-ci-project.'))
+  const tests = `
+    import { execFileSync, spawn } from 'node:child_process'
+    import { once } from 'node:events'
+    const BURN = '${USE_A_SECOND} console.log("done"); process.stdin.resume()'
+    test('one has ended', () => void execFileSync(process.execPath, ['-e', BURN]))
+    test('one still runs', () => once(spawn(process.execPath, ['-e', BURN]).stdout, 'data'))`
+  await writeFile(join(project.path, 'burn.test.js'), tests)
+  const options = { testTimeout: 150_000, setupFiles: [join(VITEST_SUPPORT, 'cpu-time.ts')] }
+  await writeFile(
+    join(project.path, 'vitest.config.mjs'),
+    `export default ${JSON.stringify({ test: options })}`,
+  )
+  const { allFiles } = await runCi('engines', vitestIn(project.path), '.ci/run engines')
+  expect(allFiles).toMatch(/ [2-9] +burn\.test\.js$/m)
 })

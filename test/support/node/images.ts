@@ -13,7 +13,7 @@ import { buildInputs } from '../tools/own-build.ts'
 import { installed } from '../tools/programs.ts'
 import { buildRelease, UPGRADED_RELEASE } from '../tools/releases.ts'
 
-const KNATIVE_PARTS = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
+export const KNATIVE_PARTS = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
 
 /** The test node builds these images itself. They carry their public names, so that any other cluster can pull them instead. */
 export const IMAGES = {
@@ -49,21 +49,6 @@ export const IMAGES = {
   mintonce: `registry.example.org/mintonce:${VERSION}`,
 } as const
 
-/** The images that a suite never starts, and neither do the rows of the benchmark that CI runs after it. */
-export const UNUSED_BY: Readonly<Record<string, readonly string[]>> = {
-  'plain-node': [IMAGES.helmController, ...KNATIVE_PARTS.map(IMAGES.knative)],
-  'platform-node': [
-    IMAGES.postgres18,
-    IMAGES.pgbouncer,
-    IMAGES.traefik,
-    IMAGES.clickhouse,
-    IMAGES.valkey,
-    IMAGES.wordpress,
-    IMAGES.django,
-    IMAGES.released,
-  ],
-}
-
 export interface Archive {
   readonly file: string
   /** The archive holds the first name; the others are tags of the same image. */
@@ -72,46 +57,72 @@ export interface Archive {
 
 const SCRATCH = ['/dev/shm', 'mintonce-image.'] as const
 
-/** Builds every image that is not in the cache yet. */
-export async function buildImages(): Promise<readonly Archive[]> {
-  const base = await debian()
-  const archives = [base, await mintonce(base), await traefik(), await clickhouse(), await valkey()]
-  archives.push(await postgres18(), await pgbouncer(), await released(base))
-  archives.push(await wordpress(), await django())
-  const programs: readonly (readonly [image: string, module: string, tool: string, ...paths: string[]])[] = [
-    [IMAGES.pause, 'small', 'pause'],
-    [IMAGES.smallest, 'small', 'ok'],
-    [
-      IMAGES.cloudNativePg,
-      'cloudnative-pg',
-      'manager',
-      `/operator/manager_${process.arch.replace('x64', 'amd64')}`,
-    ],
-    [IMAGES.helmController, 'helm-controller', 'helm-controller'],
-    [IMAGES.mariadbOperator, 'mariadb-operator', 'controller'],
-    ...KNATIVE_PARTS.map((part) => [IMAGES.knative(part), 'knative', part] as const),
-  ]
-  for (const [image, module, tool, ...paths] of programs) {
-    archives.push(await ofProgram(image, join(await goTools(module), tool), paths))
-  }
+const OF_DEBIAN = [
+  IMAGES.node,
+  IMAGES.postgres,
+  IMAGES.releasedPostgres,
+  IMAGES.plainPostgres,
+  IMAGES.mariadb,
+  IMAGES.nginx,
+] as const
+const OF_MINTONCE = [IMAGES.mintonce, `ghcr.io/mintonce/mintonce:${VERSION}`] as const
+const OF_POSTGRES_18 = [IMAGES.postgres18, IMAGES.plainPostgres18] as const
+
+type Recipe = readonly [names: Archive['names'], build: () => Promise<Archive>]
+
+/** An image of one tool of a Go module. */
+const compiled = (image: string, module: string, tool: string, ...paths: readonly string[]): Recipe => [
+  [image],
+  async () => ofProgram(image, join(await goTools(module), tool), paths),
+]
+
+const GO_ARCH = process.arch.replace('x64', 'amd64')
+
+const RECIPES: readonly Recipe[] = [
+  [OF_DEBIAN, debian],
+  [OF_MINTONCE, mintonce],
+  [[IMAGES.traefik], traefik],
+  [[IMAGES.clickhouse], clickhouse],
+  [[IMAGES.valkey], valkey],
+  [OF_POSTGRES_18, postgres18],
+  [[IMAGES.pgbouncer], pgbouncer],
+  [[IMAGES.released], released],
+  [[IMAGES.wordpress], wordpress],
+  [[IMAGES.django], django],
+  compiled(IMAGES.pause, 'small', 'pause'),
+  compiled(IMAGES.smallest, 'small', 'ok'),
+  compiled(IMAGES.cloudNativePg, 'cloudnative-pg', 'manager', `/operator/manager_${GO_ARCH}`),
+  compiled(IMAGES.helmController, 'helm-controller', 'helm-controller'),
+  compiled(IMAGES.mariadbOperator, 'mariadb-operator', 'controller'),
+  ...KNATIVE_PARTS.map((part) => compiled(IMAGES.knative(part), 'knative', part)),
+]
+
+/** Returns the wanted images, and builds those that are not in the cache yet. */
+export async function buildImages(
+  isWanted: (names: Archive['names']) => boolean,
+): Promise<readonly Archive[]> {
+  const archives: Archive[] = []
+  for (const [names, buildIt] of RECIPES) if (isWanted(names)) archives.push(await buildIt())
   return archives
 }
 
 /** The project's own Dockerfile, on the base that was made here. */
-async function mintonce(base: Archive): Promise<Archive> {
+async function mintonce(): Promise<Archive> {
   const inputs = [join(ROOT, 'Dockerfile'), ...(await buildInputs())]
-  const image = await build([IMAGES.mintonce, `ghcr.io/mintonce/mintonce:${VERSION}`], inputs, (scratch) =>
-    onBase(scratch, base, ROOT),
-  )
+  const image = await build(OF_MINTONCE, inputs, (scratch) => onDebian(scratch, ROOT))
   await removeStale('image-mintonce-*-*', dirname(image.file))
   return image
 }
 
 /** An earlier release, from its own Dockerfile. */
-const released = (base: Archive): Promise<Archive> =>
-  build([IMAGES.released], [], async (scratch) => onBase(scratch, base, await buildRelease(UPGRADED_RELEASE)))
+function released(): Promise<Archive> {
+  return build([IMAGES.released], [], async (scratch) =>
+    onDebian(scratch, await buildRelease(UPGRADED_RELEASE)),
+  )
+}
 
-async function onBase(scratch: string, base: Archive, checkout: string): Promise<readonly string[]> {
+async function onDebian(scratch: string, checkout: string): Promise<readonly string[]> {
+  const base = await debian()
   await buildah(scratch, 'pull', `docker-archive:${base.file}`)
   return ['--build-arg', `NODE=${IMAGES.node}`, checkout]
 }
@@ -120,9 +131,7 @@ export function debian(): Promise<Archive> {
   const recipe = join(import.meta.dirname, 'debian.Containerfile')
   const entrypoint = join(import.meta.dirname, 'mariadb-entrypoint.sh')
   const inputs = [recipe, entrypoint, process.execPath]
-  const postgres = [IMAGES.postgres, IMAGES.releasedPostgres, IMAGES.plainPostgres]
-  const names = [IMAGES.node, ...postgres, IMAGES.mariadb, IMAGES.nginx] as const
-  return build(names, inputs, async (scratch) => {
+  return build(OF_DEBIAN, inputs, async (scratch) => {
     const root = join(scratch, 'context/root')
     await contained('debootstrap', '--variant=minbase', 'bookworm', root)
     await rm(join(root, 'dev'), { recursive: true })
@@ -193,12 +202,12 @@ async function postgres18(): Promise<Archive> {
     const needed = (await listCondaFiles(prefix, name)).filter((path) => MODULE_OR_DATA.test(path))
     for (const path of needed) files[join(prefix, path)] = join(prefix, path)
   }
-  return withLibraries([IMAGES.postgres18, IMAGES.plainPostgres18], programs, files, ['STOPSIGNAL SIGINT'])
+  return withLibraries(OF_POSTGRES_18, programs, files, ['STOPSIGNAL SIGINT'])
 }
 
 /** From Debian 13, because Debian 12's PgBouncer does not know `auth_dbname`, which CloudNativePG sets. */
-const pgbouncer = (): Promise<Archive> =>
-  build([IMAGES.pgbouncer], [], async (scratch) => {
+function pgbouncer(): Promise<Archive> {
+  return build([IMAGES.pgbouncer], [], async (scratch) => {
     const root = join(scratch, 'context/root')
     await mkdir(join(root, 'etc'), { recursive: true })
     const download = ['--download-only', '--variant=minbase', '--include=pgbouncer']
@@ -214,6 +223,7 @@ const pgbouncer = (): Promise<Archive> =>
     await writeFile(join(dirname(root), 'Containerfile'), 'FROM scratch\nCOPY root /')
     return [dirname(root)]
   })
+}
 
 function wordpress(): Promise<Archive> {
   const folder = join(import.meta.dirname, 'wordpress')

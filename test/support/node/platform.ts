@@ -72,7 +72,7 @@ export async function installPlatform(): Promise<void> {
   await order('Postgres', 'orders', ['web'])
 }
 
-async function requireDisposableCluster(): Promise<void> {
+export async function requireDisposableCluster(): Promise<void> {
   const { TEST_IMAGE: image, KUBECONFIG: kubeconfig } = process.env
   if (!image || !kubeconfig)
     throw new Error('no test cluster: use npm run test:platform-node, or the shell of npm run node')

@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { report } from '../tools/cache.ts'
 import { createCgroup, removeCgroups } from './cgroups.ts'
-import { type Archive, CONTAINED, IMAGES, UNUSED_BY } from './images.ts'
+import { CONTAINED } from './images.ts'
 import { prepareNode } from './prepare.ts'
 
 /**
@@ -32,20 +32,12 @@ async function run([name = '', ...args]: readonly string[], signal: NodeJS.Signa
   process.exitCode = code ?? 1
 }
 
-/** `TEST_NODE_IMAGES` may list the images to load, or name a suite. Loading all of them is most of the node's start. */
-function isWanted({ names }: Archive): boolean {
-  const unused = UNUSED_BY[process.env.TEST_NODE_IMAGES ?? '']
-  if (unused) return !unused.includes(names[0])
-  const wanted = process.env.TEST_NODE_IMAGES?.split(' ')
-  return wanted === undefined || names.some((name) => name === IMAGES.pause || wanted.includes(name))
-}
-
 async function onOwnNode(): Promise<void> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) {
     throw new Error('the test node needs root on Linux. For another cluster, set KUBECONFIG and TEST_IMAGE')
   }
   if (process.env.KUBECONFIG) report('KUBECONFIG is ignored without TEST_IMAGE: starting the test node')
-  const archives = (await prepareNode()).filter(isWanted)
+  const archives = await prepareNode()
   const settings = JSON.stringify({ archives, cgroup: await createCgroup() })
   const inside = [process.execPath, join(import.meta.dirname, 'inside.ts'), settings, ...command]
   await run(['setpriv', ...CONTAINED, '--net', ...INIT, ...inside], 'SIGKILL').finally(removeCgroups)

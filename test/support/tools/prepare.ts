@@ -2,7 +2,9 @@
  * Compiles and builds what takes minutes on a new machine. `.ci/run` does this first, so that no test's time limit has
  * to cover it. A suite that runs alone builds what it needs by itself.
  */
+import { IS_USUAL_RUN } from '../../sizes.ts'
 import { findChromium } from '../browser/chromium.ts'
+import { platformCrds } from '../control-plane/crds.ts'
 import { installFieldServers } from '../databases/field.ts'
 import { prepareNode } from '../node/prepare.ts'
 import { installEngines } from './debian.ts'
@@ -19,7 +21,10 @@ async function forNodeAndEngines(): Promise<void> {
 }
 
 async function forOtherSuites(): Promise<void> {
+  await platformCrds()
   for (const release of RELEASES) await buildRelease(release)
+  if (IS_USUAL_RUN) return
+
   for (const module of ['external-secrets', 'flux-values', 'oauth2-proxy', 'terraform-provider-caller'])
     await goTools(module)
   await fluxNotificationCrds()
@@ -27,5 +32,7 @@ async function forOtherSuites(): Promise<void> {
 
 // Two at once, so that one compiles while the other downloads.
 await Promise.all([forNodeAndEngines(), forOtherSuites()])
-process.env.TEST_KUBERNETES = 'newest'
-await controlPlanePrograms()
+if (!IS_USUAL_RUN) {
+  process.env.TEST_KUBERNETES = 'newest'
+  await controlPlanePrograms()
+}

@@ -8,13 +8,15 @@ function inShort(name: string, error: SerializedError | undefined): readonly str
   return [name, ...[places.join(' '), ...kept].map((line) => `  ${line.slice(0, 300)}`)]
 }
 
-/** `.ci/run` names a file in `TEST_TIMES`, and prints the slowest test files of all its steps from it. */
+/** `.ci/run` names a file in `TEST_TIMES`, and prints from it what the test files of all its steps cost. */
 function recordTimes(modules: readonly TestModule[]): void {
   const { TEST_TIMES: file } = process.env
   if (!file) return
   const lines = modules.map((module) => {
     const { collectDuration, duration } = module.diagnostic()
-    return `${Math.round((collectDuration + duration) / 1000)} ${module.relativeModuleId}\n`
+    const wall = Math.round((collectDuration + duration) / 1000)
+    const cpu = Math.round(module.meta().cpuSeconds ?? 0)
+    return `${wall} ${cpu} ${module.relativeModuleId}\n`
   })
   appendFileSync(file, lines.join(''))
 }

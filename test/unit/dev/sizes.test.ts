@@ -1,0 +1,44 @@
+/** Every test file belongs to one of CI's two sizes. */
+import { globSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
+import { SUITES } from '../../../vitest.config.ts'
+import { USUAL_FILES, usualFilesOf } from '../../sizes.ts'
+import { includesCommand, runByCi } from '../../support/pages/ci-steps.ts'
+import { readText } from '../../support/pages/page.ts'
+import { ROOT } from '../../support/root.ts'
+
+const { scripts } = JSON.parse(await readText('package.json'))
+
+const find = (patterns: readonly string[], exclude: readonly string[] = []) =>
+  globSync(patterns, { cwd: ROOT, exclude })
+
+function isRunAt(size: 'usual' | 'full', suite: string): boolean {
+  const command = scripts.test.includes(`--project ${suite}`) ? 'npm test' : `npm run test:${suite}`
+  return includesCommand(runByCi(size), command)
+}
+
+const inFullRun = SUITES.filter(({ name }) => isRunAt('full', name)).flatMap(({ include, exclude }) =>
+  find(include, exclude),
+)
+
+test('the full run has every test file', () => {
+  const files = find(['**/*.{test,spec}.{ts,tsx,mts,js,mjs}'], ['**/node_modules', 'dist'])
+  expect(files).toContain('test/unit/dev/sizes.test.ts')
+  expect(
+    files.filter((file) => !inFullRun.includes(file)),
+    'CI never runs these files. Name them NAME.test.ts, and put them into a suite of vitest.config.ts',
+  ).toEqual([])
+})
+
+describe('the usual run', () => {
+  test.each(Object.keys(USUAL_FILES).flatMap(usualFilesOf))('%s names files of the full run', (pattern) => {
+    const files = find([pattern])
+    expect(files, 'test/sizes.ts names a file that does not exist').not.toEqual([])
+    expect(inFullRun).toEqual(expect.arrayContaining(files))
+  })
+
+  test('has a job for each suite that test/sizes.ts names, and for no other', () => {
+    const withJob = SUITES.map(({ name }) => name).filter((name) => isRunAt('usual', name))
+    expect(withJob.toSorted()).toEqual(Object.keys(USUAL_FILES).toSorted())
+  })
+})
