@@ -3,7 +3,7 @@ import type { Hono } from 'hono'
 import { Gauge, Registry } from 'prom-client'
 import { createProbes } from '../controller/probes.ts'
 import type { AccountSet } from './account-set.ts'
-import { readyCondition } from './status.ts'
+import { readyCondition } from './pass/status.ts'
 
 interface Source {
   readonly sets: () => readonly AccountSet[]

@@ -4,12 +4,12 @@ import { createQueue } from '../controller/queue.ts'
 import type { Fetch } from '../core/deps.ts'
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { isFresh } from '../core/time-limit.ts'
-import { type AccountSecret, summarizeSecret } from './account-secret.ts'
 import type { AccountSet } from './account-set.ts'
-import { secretsPath, setsPath, summarizeSet } from './cluster.ts'
-import { createKeeper } from './keeper.ts'
-import { type Memory, runPass } from './pass.ts'
-import type { OperatorServices } from './services.ts'
+import { type AccountSecret, summarizeSecret } from './kubernetes/account-secret.ts'
+import { secretsPath, setsPath, summarizeSet } from './kubernetes/cluster.ts'
+import { createKeeper } from './pass/keeper.ts'
+import { type Memory, runPass } from './pass/pass.ts'
+import type { OperatorServices } from './pass/services.ts'
 
 export interface OperatorOptions extends OperatorServices {
   /** Calls the Kubernetes API, for the watches. */

@@ -2,6 +2,8 @@
 import { randomBytes } from 'node:crypto'
 import { expect, onTestFinished } from 'vitest'
 import { formats } from '../../../src/formats/index.ts'
+import { openDatabase } from '../../../src/operator/connections/open-database.ts'
+import type { Resolve } from '../../../src/operator/connections/replicas.ts'
 import type { Timing } from '../../../src/operator/converge/preparation.ts'
 import type {
   Database,
@@ -10,8 +12,6 @@ import type {
   WantedPassword,
   WantedUser,
 } from '../../../src/operator/database.ts'
-import { openDatabase } from '../../../src/operator/open-database.ts'
-import type { Resolve } from '../../../src/operator/replicas.ts'
 import type { Driver } from '../../../src/operator/servers/connection.ts'
 import { SERVERS } from '../../../src/operator/servers/index.ts'
 import {

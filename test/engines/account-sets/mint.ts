@@ -1,4 +1,4 @@
-/** A pass that knows of one mint sets that password first. test/unit/operator/mint.test.ts has the order of its calls. */
+/** A pass that knows of one mint sets that password first. test/unit/operator/converge/mint.test.ts has the order of its calls. */
 import { expect, test } from 'vitest'
 import { isAlive, type Kit, OWNER } from './kit.ts'
 

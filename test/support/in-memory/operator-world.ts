@@ -5,9 +5,7 @@ import { encodeData } from '../../../src/core/text.ts'
 import { addEntry, readRecord, writeRecord } from '../../../src/credentials/secret/record.ts'
 import { valueId } from '../../../src/credentials/secret/value-location.ts'
 import type { KubeEvent } from '../../../src/k8s/objects.ts'
-import { summarizeSecret } from '../../../src/operator/account-secret.ts'
 import type { AccountSet, AccountSpec } from '../../../src/operator/account-set.ts'
-import type { Cluster } from '../../../src/operator/cluster.ts'
 import type {
   Database,
   DualPassword,
@@ -17,9 +15,11 @@ import type {
   UserResult,
   WantedUser,
 } from '../../../src/operator/database.ts'
-import { createKeeper } from '../../../src/operator/keeper.ts'
-import { runPass, type Watched } from '../../../src/operator/pass.ts'
-import type { OperatorServices } from '../../../src/operator/services.ts'
+import { summarizeSecret } from '../../../src/operator/kubernetes/account-secret.ts'
+import type { Cluster } from '../../../src/operator/kubernetes/cluster.ts'
+import { createKeeper } from '../../../src/operator/pass/keeper.ts'
+import { runPass, type Watched } from '../../../src/operator/pass/pass.ts'
+import type { OperatorServices } from '../../../src/operator/pass/services.ts'
 import { type Anything, decode } from '../kube.ts'
 
 export const WEB = { name: 'web', role: 'app', deliverTo: 'shop/orders' }

@@ -1,0 +1,149 @@
+/** The connections behind a `Database`, and the rule that only a new one can confirm a revoke. */
+import { describeCrash } from '../../core/error-code.ts'
+import { convergeWithAccess, type PassedWithAccess } from '../converge/access.ts'
+import type { Passed } from '../converge/all-users.ts'
+import { createPreparation, type Timing } from '../converge/preparation.ts'
+import {
+  type Converged,
+  type Database,
+  type Endpoint,
+  type HostAndPort,
+  passwordsOf,
+  type ServerProblem,
+  type WantedPassword,
+  type WantedUser,
+} from '../database.ts'
+import type { Driver } from '../servers/connection.ts'
+import { nameOf, notPrepared, Outage, Refusal } from '../servers/errors.ts'
+import { SERVERS } from '../servers/index.ts'
+import { listOpenPeople } from '../servers/note.ts'
+import { createLink } from './link.ts'
+import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
+
+/** Calls of `converge` and `close` run one after the other, because a lock in the database belongs to a connection. */
+export function openDatabase(
+  endpoint: Endpoint,
+  connect: Driver['connect'] = SERVERS[endpoint.engine].connect,
+  resolve: Resolve = resolveHost,
+  timing?: Timing,
+): Database {
+  const primary = createLink(() => connect(endpoint, endpoint))
+  const replicas = createReplicas(endpoint.replicas, (host) => connect(endpoint, host), resolve)
+  const preparation = createPreparation(timing)
+  /** By user: the revokes that a pass on a new connection has found applied. A pass has only some of a team's people. */
+  const confirmed = new Map<string, readonly string[]>()
+  let isClosed = false
+
+  function closeAll(): void {
+    primary.close()
+    replicas.close()
+    preparation.close()
+  }
+
+  const pass = (owner: string, users: readonly WantedUser[], minted?: string): Promise<PassedWithAccess> =>
+    primary.use((connection) => {
+      const findReplicas = () => replicas.find(connection.serverId)
+      return convergeWithAccess(
+        { endpoint, owner, primary: connection, findReplicas, minted },
+        users,
+        preparation.report(),
+      )
+    })
+
+  /**
+   * A kept connection stays with the old server when the host's name moves, as in a blue/green switch. So after a revoke,
+   * and from time to time, the pass runs again on a new connection. If that leads to the same server, it writes nothing.
+   */
+  async function passAndConfirm(
+    owner: string,
+    users: readonly WantedUser[],
+    minted?: string,
+  ): Promise<PassedWithAccess> {
+    const kept = primary.current()
+    let passed = await pass(owner, users, minted)
+    const hasNewRevoke = appliedRevokes(passed).some(({ username, ids }) =>
+      ids.some((id) => !confirmed.get(username)?.includes(id)),
+    )
+    if (primary.current() === kept && (hasNewRevoke || primary.isOld())) {
+      await primary.renew()
+      passed = await pass(owner, passed.users)
+    }
+    for (const { username, ids } of appliedRevokes(passed)) confirmed.set(username, ids)
+    return passed
+  }
+
+  const converge: Database['converge'] = async (owner, users, occasion = {}) => {
+    try {
+      const passed = await passAndConfirm(owner, users, occasion.minted)
+      if (passed.task === undefined) return toConverged(passed)
+      preparation.startIfDue(passed.task, occasion)
+      const hasNews = await preparation.wait(occasion)
+      return toConverged(hasNews ? await passAndConfirm(owner, passed.users) : passed)
+    } catch (error) {
+      return { problem: toProblem(error, endpoint) }
+    } finally {
+      if (isClosed) closeAll()
+    }
+  }
+
+  const findOpenPeople: Database['findOpenPeople'] = async (owner) => {
+    try {
+      return listOpenPeople(owner, await primary.use((connection) => connection.findOpenNotes()))
+    } catch {
+      // The pass that follows meets the same problem, and reports it.
+      return undefined
+    } finally {
+      if (isClosed) closeAll()
+    }
+  }
+
+  let queue: Promise<unknown> = Promise.resolve()
+  function afterTheLast<T>(work: () => Promise<T>): Promise<T> {
+    const answer = queue.then(work)
+    queue = answer
+    return answer
+  }
+  return {
+    converge: (owner, users, occasion) => afterTheLast(() => converge(owner, users, occasion)),
+    findOpenPeople: (owner) => afterTheLast(() => findOpenPeople(owner)),
+    async close() {
+      await queue
+      isClosed = true
+      closeAll()
+    },
+  }
+}
+
+const toConverged = ({ results, cannotRevoke, lacksDatabase }: Passed): Converged => ({
+  results,
+  ...(cannotRevoke && { cannotRevoke }),
+  ...(lacksDatabase && { lacksDatabase }),
+})
+
+/** Names each user's last revoke, also if a mint has followed it. */
+function appliedRevokes({ users, results }: Passed) {
+  return users.map((user, index) => {
+    const passwords = results[index]?.state === 'Applied' ? passwordsOf(user) : []
+    return { username: user.username, ids: passwords.flatMap((password) => lastRevokeOf(password) ?? []) }
+  })
+}
+
+function lastRevokeOf(password: WantedPassword): string | undefined {
+  if (password.is === 'notIssued') return undefined
+  return password.is === 'revoked' ? password.id : password.lastRevokeId
+}
+
+function toProblem(error: unknown, host: HostAndPort): ServerProblem {
+  if (error instanceof Outage) return { reason: error.reason, message: error.message }
+  if (error instanceof Refusal && error.state === 'Pending') {
+    return { reason: 'TimedOut', message: `The server ${nameOf(host)} is busy. ${error.message}` }
+  }
+  if (error instanceof Refusal) return toProblem(notPrepared(host, error.message), host)
+  // The message of an unknown error could quote a secret.
+  const { error: name, at } = describeCrash(error)
+  const where = at[0]?.trim() ?? 'at an unknown place'
+  return {
+    reason: 'Unreachable',
+    message: `The operator failed with ${name} ${where}. Please report this as a bug.`,
+  }
+}

@@ -1,0 +1,148 @@
+/** Finds the servers behind the names in `server.replicas`, and keeps a connection to each. */
+import { lookup } from 'node:dns/promises'
+import { isIPv4 } from 'node:net'
+import type { Replica } from '../converge/sessions.ts'
+import type { HostAndPort } from '../database.ts'
+import type { Connection } from '../servers/connection.ts'
+import { connectionFailed, inTime, nameOf, notPrepared, Outage, Refusal } from '../servers/errors.ts'
+import { createLink } from './link.ts'
+
+export type Resolve = (host: string) => Promise<readonly string[]>
+
+/** A host with both kinds of address is one server, which may listen on only one of them. */
+export async function resolveHost(host: string): Promise<readonly string[]> {
+  const addresses = (await lookup(host, { all: true })).map(({ address }) => address)
+  return addresses.some(isIPv4) ? addresses.filter(isIPv4) : addresses
+}
+
+/** How long a pass waits for a replica. The next revoke waits behind that pass, so a second wait is short. */
+export const REPLICA_WAIT_MS = { usual: 5000, afterOutage: 250 }
+
+export function createReplicas(
+  hosts: readonly HostAndPort[],
+  connect: (host: HostAndPort) => Promise<Connection>,
+  resolve: Resolve,
+) {
+  const names = hosts.map((host) => ({ host, resolve: patiently(host, () => addressesOf(host, resolve)) }))
+  const servers = new Map<string, ReturnType<typeof createServer>>()
+
+  async function reach(host: HostAndPort): Promise<Replica> {
+    const server = servers.get(nameOf(host)) ?? createServer(host, connect)
+    servers.set(nameOf(host), server)
+    return server.reach()
+  }
+
+  function closeExcept(replicas: readonly Replica[]): void {
+    for (const [name, server] of servers) {
+      if (replicas.some((replica) => replica.name === name)) continue
+      server.close()
+      servers.delete(name)
+    }
+  }
+
+  /** For one pass. Each server appears once, and the primary never, whichever names lead to them. */
+  async function find(primaryId: string): Promise<readonly Replica[]> {
+    const reaching = names.map(({ host, resolve }) =>
+      resolve().then(
+        (addresses) => Promise.all(addresses.map((address) => reach({ ...host, address }))),
+        (error: unknown) => [unreachable(host, error)],
+      ),
+    )
+    const replicas = (await Promise.all(reaching)).flat()
+    closeExcept(replicas)
+    const isFirst = (id: string, index: number) =>
+      replicas.findIndex(({ serverId }) => serverId === id) === index
+    return replicas.filter(
+      ({ serverId: id }, index) => id === undefined || (id !== primaryId && isFirst(id, index)),
+    )
+  }
+
+  return { find, close: () => closeExcept([]) }
+}
+
+async function addressesOf(host: HostAndPort, resolve: Resolve): Promise<readonly string[]> {
+  try {
+    return [...new Set(await resolve(host.host))].sort()
+  } catch (error) {
+    throw connectionFailed(host, error, '')
+  }
+}
+
+function createServer(host: HostAndPort, connect: (host: HostAndPort) => Promise<Connection>) {
+  const link = createLink(() => connect(host))
+  let isClosed = false
+
+  const check = patiently(host, async () => {
+    try {
+      // If no new connection is to be had, the old one can still end sessions.
+      if (link.isOld()) await link.renew().catch(() => undefined)
+      return await link.use((connection) => connection.checkLogin().then(() => connection.serverId))
+    } finally {
+      if (isClosed) link.close()
+    }
+  })
+
+  async function reach(): Promise<Replica> {
+    let serverId: string
+    try {
+      serverId = await check()
+    } catch (error) {
+      return unreachable(host, error)
+    }
+    // A replica that fails during the pass costs its time limit only once.
+    let outage: Outage | undefined
+    const use: Replica['use'] = async (work) => {
+      if (outage !== undefined) throw outage
+      try {
+        // The link may have a new connection, which must learn how to end sessions.
+        return await link.use((connection) => connection.checkLogin().then(() => work(connection)))
+      } catch (error) {
+        if (error instanceof Outage) outage = error
+        throw error
+      }
+    }
+    return { name: nameOf(host), serverId, use }
+  }
+
+  function close(): void {
+    isClosed = true
+    link.close()
+  }
+  return { reach, close }
+}
+
+function unreachable(host: HostAndPort, error: unknown): Replica {
+  const outage = error instanceof Refusal ? notPrepared(host, error.message) : error
+  if (!(outage instanceof Outage)) throw error
+  return { name: nameOf(host), outage, use: () => Promise.reject(outage) }
+}
+
+/** Gives up on a slow call, but lets it go on. The next call joins it, and waits only briefly if the last one failed. */
+function patiently<T>(host: HostAndPort, call: () => Promise<T>): () => Promise<T> {
+  let running: Promise<T> | undefined
+  let failure: unknown
+
+  async function run(): Promise<T> {
+    try {
+      const result = await call()
+      failure = undefined
+      return result
+    } catch (error) {
+      failure = error
+      throw error
+    } finally {
+      running = undefined
+    }
+  }
+
+  return async () => {
+    const waitMs = failure === undefined ? REPLICA_WAIT_MS.usual : REPLICA_WAIT_MS.afterOutage
+    running ??= run()
+    try {
+      return await inTime(host, waitMs, running)
+    } catch (error) {
+      failure ??= error
+      throw failure
+    }
+  }
+}

@@ -1,0 +1,75 @@
+/** Keeps one AccountSet's database open between passes, and follows changes of its admin Secret. */
+import { isDeepStrictEqual } from 'node:util'
+import type { PublicCa } from '../../core/client-tls.ts'
+import { isFresh } from '../../core/time-limit.ts'
+import type { AccountSet } from '../account-set.ts'
+import type { Database, Endpoint } from '../database.ts'
+import { EndpointError } from '../kubernetes/admin-secret.ts'
+import { readClientCa } from '../kubernetes/client-ca.ts'
+import { readEndpoint, toAddress } from '../kubernetes/endpoint.ts'
+import type { OperatorServices } from './services.ts'
+import type { Problem } from './status.ts'
+
+export type Reached =
+  | { readonly database: Database; readonly address: string; readonly clientCa: PublicCa }
+  | { readonly problem: Problem; readonly address?: undefined; readonly clientCa?: undefined }
+
+interface Open {
+  readonly database: Database
+  readonly address: string
+  readonly clientCa: PublicCa
+  readonly endpoint: Endpoint
+  /** The spec that `endpoint` comes from, and when its Secrets were read. */
+  readonly spec: AccountSet['spec']['server']
+  readonly readAt: number
+}
+
+export type Keeper = ReturnType<typeof createKeeper>
+
+export function createKeeper({ cluster, openDatabase, now, resyncMs }: OperatorServices) {
+  let open: Open | undefined
+
+  async function readSecret(namespace: string, name: string, field: string) {
+    const secret = await cluster.getSecret({ namespace, name })
+    if (secret) return secret
+    throw new EndpointError(
+      `Secret "${name}" does not exist in namespace ${namespace}: create it, or correct spec.server.${field}`,
+    )
+  }
+
+  async function reopen(set: AccountSet): Promise<Open> {
+    const { namespace } = set.metadata
+    const spec = set.spec.server
+    const readAt = now()
+    const admin = await readSecret(namespace, spec.adminSecret, 'adminSecret')
+    const ca = spec.tls?.caSecret ? await readSecret(namespace, spec.tls.caSecret, 'tls.caSecret') : undefined
+    const endpoint = readEndpoint(set, admin, ca)
+    const address = toAddress(set, endpoint)
+    const clientCa = await readClientCa(spec, ca ?? admin, (name) => cluster.getSecret({ namespace, name }))
+    if (!isDeepStrictEqual(endpoint, open?.endpoint)) await close()
+    open = { database: open?.database ?? openDatabase(endpoint), address, clientCa, endpoint, spec, readAt }
+    return open
+  }
+
+  async function close(): Promise<void> {
+    const database = open?.database
+    open = undefined
+    // A broken connection may also fail to close.
+    await database?.close().catch(() => undefined)
+  }
+
+  /** Reads the Secrets only now and then, so that a mint does not wait for that. */
+  async function reach(set: AccountSet, mustRead: boolean): Promise<Reached> {
+    const isCurrent = isFresh(open?.readAt, resyncMs, now()) && isDeepStrictEqual(open?.spec, set.spec.server)
+    if (open && isCurrent && !mustRead) return open
+    try {
+      return await reopen(set)
+    } catch (error) {
+      if (!(error instanceof EndpointError)) throw error
+      await close()
+      return { problem: { reason: 'AdminSecretUnusable', message: error.message } }
+    }
+  }
+
+  return { reach, close }
+}

@@ -1,0 +1,64 @@
+/** How a pass ends: the status, Events and log lines. */
+import { isDeepStrictEqual } from 'node:util'
+import { type News, sendEvent } from '../../controller/report.ts'
+import { ACCOUNT_SET_API_VERSION, type AccountSet, type AccountSetStatus } from '../account-set.ts'
+import type { OperatorServices } from './services.ts'
+import { type Row, readyCondition } from './status.ts'
+
+/** One mistake can fail every user of an AccountSet. The status lists them all. */
+const MAX_EVENTS = 10
+
+/** Writes the status, if it has changed. Returns the AccountSet as it is then. */
+export async function report(
+  services: OperatorServices,
+  set: AccountSet,
+  status: AccountSetStatus,
+): Promise<AccountSet> {
+  if (isDeepStrictEqual(JSON.parse(JSON.stringify(status)), set.status)) return set
+  const written = await services.cluster.setStatus(set, status)
+  for (const news of findNews(set.status, status).slice(0, MAX_EVENTS)) await announce(services, set, news)
+  return written
+}
+
+/** A reason, a failure or a warning gets an Event when it appears. */
+function findNews(before: AccountSetStatus | undefined, status: AccountSetStatus): readonly News[] {
+  const known = new Map(rowsOf(before).map((row) => [row.credential, row]))
+  const ofUsers = rowsOf(status).flatMap((user) => findUserNews(known.get(user.credential), user))
+  const ready = readyCondition(status)
+  // A failed user has its own Event, and a pending one needs nobody's attention.
+  const isAboutUsers = ready?.reason === 'UserFailed' || ready?.reason === 'UserPending'
+  if (!ready || isAboutUsers || ready.reason === readyCondition(before)?.reason) return ofUsers
+  return [{ reason: ready.reason, note: ready.message, isWarning: ready.status === 'False' }, ...ofUsers]
+}
+
+function rowsOf(status: AccountSetStatus | undefined): readonly Row[] {
+  const { users = [], teams = [] } = status ?? {}
+  return [...users, ...teams, ...teams.flatMap(({ unapplied = [] }) => unapplied)]
+}
+
+function findUserNews(before: Row | undefined, user: Row): readonly News[] {
+  const warn = (reason: string, text = ''): News => ({
+    reason,
+    note: `${user.credential}: ${text}`,
+    isWarning: true,
+  })
+  const hasNewFailure =
+    user.state === 'Failed' && (before?.state !== 'Failed' || before.message !== user.message)
+  const newWarnings = (user.warnings ?? []).filter((warning) => !before?.warnings?.includes(warning))
+  return [
+    ...(hasNewFailure ? [warn('UserFailed', user.message)] : []),
+    ...newWarnings.map((warning) => warn('UserWarning', warning)),
+  ]
+}
+
+/** Logs the news, and makes its Event. */
+export async function announce(services: OperatorServices, set: AccountSet, news: News): Promise<void> {
+  const { namespace, name, uid } = set.metadata
+  services.log(news.isWarning ? 'warn' : 'info', 'account_set', {
+    accountSet: `${namespace}/${name}`,
+    reason: news.reason,
+    message: news.note,
+  })
+  const regarding = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', namespace, name, uid }
+  await sendEvent(services, services.instance, { action: 'Apply', regarding }, news)
+}

@@ -1,0 +1,76 @@
+/** A pass's writes to account Secrets. One that fails holds up no other account. */
+import { CallError } from '../../controller/call-error.ts'
+import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
+import { SECRET_SUFFIX } from '../../credentials/naming.ts'
+import type { AccountSet, UserStatus } from '../account-set.ts'
+import {
+  emptySecret,
+  fitsDeclaration,
+  summarizeSecret,
+  withDeclaration,
+} from '../kubernetes/account-secret.ts'
+import type { Cluster } from '../kubernetes/cluster.ts'
+import { type Item, type Listed, needsWrite, refuse } from './match.ts'
+
+/** Creates and updates the Secrets of the listed accounts. */
+export async function writeSecrets(cluster: Cluster, set: AccountSet, planned: readonly Item[]) {
+  const items: Item[] = []
+  const failures: CallError[] = []
+  for (const item of planned) {
+    try {
+      items.push(item.is === 'listed' && needsWrite(item) ? await writeSecret(cluster, set, item) : item)
+    } catch (error) {
+      if (!(error instanceof CallError)) throw error
+      failures.push(error)
+      // A revoke must reach the database even if the Secret's annotations cannot be updated.
+      items.push(item.secret ? item : refuse(item, 'Pending', error.message))
+    }
+  }
+  return { items, failures }
+}
+
+async function writeSecret(cluster: Cluster, set: AccountSet, item: Listed): Promise<Item> {
+  const empty = emptySecret(set, item.credential)
+  const { name } = empty.metadata
+  const stored = await cluster.getSecret({ namespace: set.metadata.namespace, name })
+  const found = stored && summarizeSecret(stored)
+  if (found && found.set !== set.metadata.name) {
+    const message = `Secret "${name}" exists, and this AccountSet did not create it: rename the account, delete the Secret, or hand it over with the label ${ACCOUNT_SET_LABEL}=${set.metadata.name}`
+    return refuse({ ...item, secret: undefined }, 'Failed', message)
+  }
+  if (found?.team !== undefined) {
+    const message = `Secret "${name}" belongs to the team ${found.team}: this account starts when that Secret is gone`
+    return refuse({ ...item, secret: undefined }, 'Pending', message)
+  }
+  if (found?.username !== undefined && found.username !== item.username)
+    throw new CallError(`Secret "${name}" has just changed`, 409)
+  if (found && fitsDeclaration(found, item.declaration)) return { ...item, secret: found }
+  const written = await cluster.writeSecret(withDeclaration(stored ?? empty, item.declaration))
+  return { ...item, secret: summarizeSecret(written) }
+}
+
+/**
+ * Deletes the Secret of a removed account whose user the database has locked. Returns undefined when it is gone, and
+ * otherwise the user's status. That is never `Applied`, because the Secret may hold a password that no longer works.
+ */
+export async function deleteSecret(
+  cluster: Cluster,
+  { secret, credential }: Item,
+  locked: UserStatus,
+): Promise<UserStatus | undefined> {
+  const pending = (why: string): UserStatus => ({
+    ...locked,
+    state: 'Pending',
+    message: `the account has left the list, and its user is locked, but ${why}`,
+  })
+  const name = `Secret "${credential}${SECRET_SUFFIX}"`
+  if (!secret || secret.version !== locked.secretVersion) return pending(`${name} has just changed`)
+  if (secret.isDeleted) return pending(`a finalizer keeps ${name}`)
+  try {
+    await cluster.deleteSecret(secret)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    return pending(`the operator ${error.message}`)
+  }
+}

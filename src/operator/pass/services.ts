@@ -1,0 +1,16 @@
+/** What a pass works with. */
+import type { Deps } from '../../core/deps.ts'
+import type { ServerSpec } from '../account-set.ts'
+import type { Database, Endpoint } from '../database.ts'
+import type { Cluster } from '../kubernetes/cluster.ts'
+
+export interface OperatorServices extends Pick<Deps, 'now' | 'log'> {
+  readonly cluster: Cluster
+  readonly openDatabase: (endpoint: Endpoint) => Database
+  /** Says why the server would refuse or cut this name. The text follows the name. */
+  readonly findUsernameProblem: (engine: ServerSpec['engine'], username: string) => string | undefined
+  /** Differs in each process. */
+  readonly instance: string
+  /** The longest time between two passes over an AccountSet, and between two reads of its admin Secret. */
+  readonly resyncMs: number
+}

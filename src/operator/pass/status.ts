@@ -1,0 +1,111 @@
+/** How an AccountSet's status says what a pass has found. */
+
+import { tidy } from '../../controller/report.ts'
+import { toTimestamp } from '../../core/text.ts'
+import type { AccountSet, AccountSetStatus, TeamStatus, UserStatus } from '../account-set.ts'
+import type { ServerProblem, UserResult } from '../database.ts'
+import type { Refused } from './match.ts'
+import type { Served } from './wanted.ts'
+
+/** Something that is wrong with the AccountSet as a whole. The message is safe to show. */
+export interface Problem {
+  readonly reason: ServerProblem['reason'] | 'AdminSecretUnusable' | 'CallFailed'
+  readonly message: string
+}
+
+export type Condition = NonNullable<AccountSetStatus['conditions']>[number]
+
+export const readyCondition = (status: AccountSetStatus | undefined): Condition | undefined =>
+  status?.conditions?.find(({ type }) => type === 'Ready')
+
+export function statusOfRefused({ credential, username, secret, state, message }: Refused): UserStatus {
+  return { credential, username, ...(secret && { secretVersion: secret.version }), state, message }
+}
+
+export function statusOfResult(
+  { credential, secret }: Served,
+  before: UserStatus | undefined,
+  result: UserResult,
+): UserStatus {
+  // Only a user that is applied has been examined to the end. Forgetting its other password could lock an application out.
+  const keepsPassword =
+    result.state !== 'Applied' && secret.password.is === 'notIssued' && before?.hasOtherPassword
+  return { credential, ...result, ...(keepsPassword && { hasOtherPassword: true }) }
+}
+
+/** A user's status while the server cannot be used. What was applied stays applied, but sessions are unknown. */
+export function statusWithoutServer(
+  item: Served,
+  before: UserStatus | undefined,
+  { message }: Problem,
+): UserStatus {
+  const { is, username, secret } = item
+  if (is === 'listed' && before?.state === 'Applied' && before.secretVersion === secret.version) {
+    const { sessions: _sessions, ...applied } = before
+    return applied
+  }
+  return statusOfResult(item, before, { username, secretVersion: secret.version, state: 'Pending', message })
+}
+
+export function nextStatus(
+  set: AccountSet,
+  found: readonly UserStatus[],
+  problem: Problem | undefined,
+  now: number,
+  foundTeams: readonly TeamStatus[] = [],
+): AccountSetStatus {
+  const users = found.map(tidyRow)
+  const teams = foundTeams.map(tidyRow)
+  const observedGeneration = set.metadata.generation
+  const { reason, message } = problem ?? summarize(users, teams)
+  const status = reason === 'Applied' ? 'True' : 'False'
+
+  function toCondition(type: Condition['type'], status: Condition['status']): Condition {
+    const before = set.status?.conditions?.find((condition) => condition.type === type)
+    const lastTransitionTime = before?.status === status ? before.lastTransitionTime : toTimestamp(now)
+    return { type, status, reason, message: tidy(message), observedGeneration, lastTransitionTime }
+  }
+  // Stalled tells GitOps tools to stop waiting. A server or an admin Secret may still be on its way.
+  const stalled = reason === 'UserFailed' ? [toCondition('Stalled', 'True')] : []
+  return {
+    observedGeneration,
+    users,
+    ...(teams.length > 0 && { teams }),
+    conditions: [toCondition('Ready', status), ...stalled],
+  }
+}
+
+/** What a user and a team have in common. */
+export type Row = Pick<UserStatus, 'credential' | 'state' | 'message' | 'warnings'>
+
+const count = ({ length }: readonly Row[], noun: string): string =>
+  `${length} ${noun}${length === 1 ? '' : 's'}`
+
+function summarize(
+  users: readonly Row[],
+  teams: readonly Row[],
+): { readonly reason: string; readonly message: string } {
+  const rows = [...users, ...teams]
+  const failed = rows.filter(({ state }) => state === 'Failed')
+  if (failed.length > 0) return { reason: 'UserFailed', message: quoteFirst(failed, failed[0]?.message) }
+  const pending = rows.filter(({ state }) => state === 'Pending')
+  if (pending.length > 0) return { reason: 'UserPending', message: quoteFirst(pending, pending[0]?.message) }
+
+  const andTeams = teams.length > 0 ? ` and ${count(teams, 'team')}` : ''
+  const applied = `the database has ${count(users, 'user')}${andTeams} of this AccountSet`
+  const warned = rows.filter(({ warnings = [] }) => warnings.length > 0)
+  const warning = warned.length > 0 ? `. Warning for ${quoteFirst(warned, warned[0]?.warnings?.[0])}` : ''
+  return { reason: 'Applied', message: `${applied}${warning}` }
+}
+
+function quoteFirst([first, ...others]: readonly Row[], text = 'not applied yet'): string {
+  const where = others.some((row) => 'people' in row) ? 'the status' : 'status.users'
+  const more = others.length > 0 ? ` (and ${others.length} more in ${where})` : ''
+  return `${first?.credential}${more}: ${text}`
+}
+
+const tidyRow = <T extends Row>({ message, warnings = [], ...row }: T) => ({
+  ...row,
+  ...(message && { message: tidy(message) }),
+  ...(warnings.length > 0 && { warnings: warnings.map(tidy) }),
+})

@@ -1,0 +1,213 @@
+/** The teams' part of a pass: their Secrets before the database is asked, and their people and their status after it. */
+import { CallError } from '../../../controller/call-error.ts'
+import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
+import { teamCredential } from '../../../credentials/team/names.ts'
+import type { AccountSet, TeamStatus } from '../../account-set.ts'
+import type { Database, Identity, UserResult, WantedUser } from '../../database.ts'
+import type { AccountSecret } from '../../kubernetes/account-secret.ts'
+import type { Cluster } from '../../kubernetes/cluster.ts'
+import type { Reached } from '../keeper.ts'
+import { announce } from '../report.ts'
+import type { OperatorServices } from '../services.ts'
+import type { Problem } from '../status.ts'
+import { ownerOf, rightsOf } from '../wanted.ts'
+import { isLeaving, type Person, personOfUser, rereadPerson, toWantedPerson } from './person.ts'
+import type { Finding, Member, Roster } from './roster.ts'
+import { statusOfListed, statusOfRemoved } from './status.ts'
+import { hasItsSecret, isTeamSecret, type ListedTeam, listTeams, writeTeamSecret } from './team-secret.ts'
+
+export interface SeenTeams {
+  readonly set: AccountSet
+  readonly server: Reached
+  /** The Secrets of the teams and of their people. */
+  readonly teamSecrets: readonly AccountSecret[]
+}
+
+/** A team that has left the list stays in the status until its last person is locked. */
+export const hasTeams = ({ spec, status }: AccountSet): boolean =>
+  Boolean(spec.teams?.length || status?.teams?.length)
+
+/** Whether no team's Secret needs a write, and no team has left. */
+export function areTeamsSettled({ set, server, teamSecrets }: SeenTeams): boolean {
+  const listed = new Set(set.spec.teams?.map(({ name }) => name))
+  return (
+    teamSecrets.every(({ team = '' }) => listed.has(team)) &&
+    (set.status?.teams ?? []).every(({ name }) => listed.has(name)) &&
+    listTeams(set, teamSecrets, server).every(hasItsSecret)
+  )
+}
+
+/** The results for `TeamsPass.users`, in their order, or why there are none. */
+export type Answer = { readonly results: readonly UserResult[] } | { readonly problem: Problem }
+
+export interface TeamsPass {
+  /** What the database hears: each team's rights, and the people whose turn it is. */
+  readonly users: readonly WantedUser[]
+  /** Somebody may be waiting for a person's mint or revoke. */
+  readonly isAwaited: boolean
+  readonly finish: (answer: Answer) => Promise<readonly TeamStatus[]>
+}
+
+export const NO_TEAMS: TeamsPass = { users: [], isAwaited: false, finish: async () => [] }
+
+interface Context extends OperatorServices {
+  readonly set: AccountSet
+  readonly roster: Roster
+}
+
+export async function beginTeams(
+  services: OperatorServices,
+  { set, server, teamSecrets }: SeenTeams,
+  roster: Roster,
+): Promise<TeamsPass> {
+  const { cluster } = services
+  const context = { ...services, set, roster }
+  const obstacles = await deleteRemovedTeams(context, teamSecrets)
+  const teams: ListedTeam[] = []
+  for (const team of listTeams(set, teamSecrets, server))
+    teams.push(await writeTeamSecret(cluster, set, team))
+
+  const now = services.now()
+  roster.update(set, teamSecrets, now)
+  const hasTime = roster.hasTimeForMore(now)
+  if (hasTime && roster.isSearchDue(now) && 'database' in server)
+    roster.endSearch(await findLost(context, server.database), now)
+  const awaited = roster.findAwaited()
+  const turns = [...awaited, ...(hasTime ? roster.findDue(set, now) : [])].map((member) => ({
+    member,
+    wanted: toWantedPerson(cluster, set, member, now),
+    isLeaving: isLeaving(set, member, now),
+  }))
+  const ofTeams = teams.map(toWantedTeam)
+  const users = [...ofTeams, ...turns.flatMap(({ wanted }) => wanted ?? [])]
+
+  async function finish(answer: Answer): Promise<readonly TeamStatus[]> {
+    if ('problem' in answer)
+      return report(context, teams, () => answer.problem, obstacles, answer.problem.message)
+    const resultOf = (user: WantedUser | undefined) => user && answer.results[users.indexOf(user)]
+    const resultOfTeam = (name: string) =>
+      resultOf(ofTeams[teams.findIndex(({ spec }) => spec.name === name)])
+    for (const turn of turns)
+      await finishTurn(context, turn, resultOf(turn.wanted), resultOfTeam(turn.member.team))
+    return report(context, teams, (name) => resultOfTeam(name) as UserResult, obstacles)
+  }
+  return { users, isAwaited: awaited.length > 0, finish }
+}
+
+const toWantedTeam = ({ spec }: ListedTeam): WantedUser => ({
+  ...rightsOf(spec),
+  isTeam: true,
+  username: '',
+  password: { is: 'notIssued' },
+  secretVersion: '',
+  countsSessions: false,
+  reread: async () => undefined,
+})
+
+/** By the name of each team whose Secret this pass has tried to delete: why that Secret is still there, if it is. */
+type Obstacles = ReadonlyMap<string, string | undefined>
+
+/** This comes first, so that no further mint begins while the people are locked. */
+async function deleteRemovedTeams({ cluster, set }: Context, secrets: readonly AccountSecret[]) {
+  const obstacles = new Map<string, string | undefined>()
+  for (const secret of secrets.filter(isTeamSecret)) {
+    const { team = '' } = secret
+    if (!set.spec.teams?.some(({ name }) => name === team))
+      obstacles.set(team, await tryDelete(cluster, secret))
+  }
+  return obstacles
+}
+
+/** Returns why the Secret is still there. */
+async function tryDelete(cluster: Cluster, secret: AccountSecret): Promise<string | undefined> {
+  if (secret.isDeleted) return `a finalizer keeps Secret "${secret.credential}${SECRET_SUFFIX}"`
+  try {
+    await cluster.deleteSecret(secret)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    return `the operator ${error.message}`
+  }
+}
+
+/** The people whose password works although their Secret is gone. Nothing else would ever end it. */
+async function findLost(
+  { cluster, set, roster }: Context,
+  database: Database,
+): Promise<readonly Person[] | undefined> {
+  const open = await database.findOpenPeople(ownerOf(set))
+  if (!open) return undefined
+  // Two people's user names can collide, so only the identity tells whose Secret exists.
+  const keyOf = ({ team, person }: Identity) => `${team} ${person}`
+  const known = new Set(roster.all().map(({ user }) => user && keyOf(user.identity)))
+  const lost: Person[] = []
+  for (const user of open.filter(({ identity }) => !known.has(keyOf(identity)))) {
+    const person = personOfUser(set, user)
+    // Another operator may have applied a first mint that this one has not seen yet.
+    if (!(await rereadPerson(cluster, set, person))) lost.push(person)
+  }
+  return lost
+}
+
+const NOT_GENUINE: Finding = {
+  state: 'Failed',
+  message:
+    "The Secret's name or user name does not follow from its person, so the operator applies nothing of it. Delete the Secret, and mint the team's Credential.",
+}
+
+/** `result` is undefined for a person without a user, and `ofTeam` if the team has left the list. */
+async function finishTurn(
+  { cluster, roster, now }: Context,
+  { member, isLeaving }: { readonly member: Member; readonly isLeaving: boolean },
+  result: UserResult | undefined,
+  ofTeam: UserResult | undefined,
+): Promise<void> {
+  const isLocked = isLeaving && (result === undefined || result.state === 'Applied')
+  if (!isLocked) {
+    roster.record(member, result ? toFinding(member, result, ofTeam) : NOT_GENUINE, now())
+    return
+  }
+  const obstacle = member.secret && (await tryDelete(cluster, member.secret))
+  if (obstacle)
+    roster.record(member, { state: 'Pending', message: `the user is locked, but ${obstacle}` }, now())
+  else roster.forget(member)
+}
+
+function toFinding(member: Member, result: UserResult, ofTeam: UserResult | undefined): Finding {
+  if (result.secretVersion !== member.version)
+    return { state: 'Pending', message: 'its Secret has just changed' }
+  const { state, message, warnings = [] } = result
+  // The team's own warnings and problems would come again for each of its people.
+  const own = ofTeam?.state === 'Applied' ? warnings.filter((each) => !ofTeam.warnings?.includes(each)) : []
+  return { state, ...(message && { message }), warnings: own }
+}
+
+async function report(
+  context: Context,
+  teams: readonly ListedTeam[],
+  findResult: (team: string) => UserResult | Problem,
+  obstacles: Obstacles,
+  serverProblem?: string,
+): Promise<readonly TeamStatus[]> {
+  const { set, roster } = context
+  const byTeam = Map.groupBy(roster.all(), ({ team }) => team)
+  const rows = teams.map((team) =>
+    statusOfListed(set, team, findResult(team.spec.name), byTeam.get(team.spec.name) ?? []),
+  )
+
+  const reported = (set.status?.teams ?? []).map(({ name }) => name)
+  const removed = new Set([...reported, ...obstacles.keys(), ...byTeam.keys()])
+  for (const { spec } of teams) removed.delete(spec.name)
+  for (const name of [...removed].sort()) {
+    const members = byTeam.get(name) ?? []
+    const obstacle = obstacles.get(name) ?? serverProblem
+    const isGone = members.length === 0 && obstacle === undefined && roster.hasSearched()
+    if (!isGone) rows.push(statusOfRemoved(set, name, members, obstacle))
+    else if (reported.includes(name)) {
+      const team = teamCredential({ set: set.metadata.name, name })
+      const note = `${team} has left the list. Its people are locked, and their Secrets are deleted.`
+      await announce(context, set, { reason: 'TeamRemoved', note, isWarning: false })
+    }
+  }
+  return rows
+}

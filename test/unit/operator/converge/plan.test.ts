@@ -1,0 +1,167 @@
+import { describe, expect, test } from 'vitest'
+import { plan, type Situation } from '../../../../src/operator/converge/plan.ts'
+import type { FoundUser, Note } from '../../../../src/operator/servers/connection.ts'
+
+const owner = 'db/orders'
+const SCRAM = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`
+const NATIVE = `*${'A'.repeat(40)}`
+const NEVER = Number.POSITIVE_INFINITY
+
+const notIssued = { is: 'notIssued' } as const
+const revoked = { is: 'revoked', id: 'r1' } as const
+const live = { is: 'live', id: 'p1', verifier: SCRAM } as const
+const MARIADB = { engine: 'mariadb', database: 'shop' } as const
+const onMariadb = { ...live, verifier: NATIVE }
+
+const user = (note: Partial<Note> | undefined, more: Partial<FoundUser> = {}): FoundUser => ({
+  ...{ isLocked: false, validUntil: NEVER, actsAs: [], rights: [], ...more },
+  note: note && { owner, ...note },
+})
+const locked = (note: Partial<Note> = {}) => user(note, { isLocked: true })
+const serving = (note: Partial<Note> = {}, more: Partial<FoundUser> = {}) =>
+  user({ passwordId: 'p1', ...note }, more)
+const foreign = user(undefined)
+const app = { memberOf: 'app' }
+const select = { privilege: 'SELECT', database: 'shop' }
+const asApp = { rights: [app], actsAs: [{ role: 'app' }] }
+const notedApp = { role: 'app', rights: [app] }
+
+type Wanted = Partial<Situation['wanted']>
+const planFor = (wanted: Wanted, found: FoundUser | undefined, more: Partial<Situation> = {}) =>
+  plan({
+    ...{ server: { engine: 'postgresql' }, owner, hasSessions: false, found, ...more },
+    wanted: { username: 'jane', password: live, ...wanted },
+  })
+
+const FINISH = 'finishRevoke'
+const REVOKE = `lock ${FINISH}`
+type Row = [
+  name: string,
+  wanted: Wanted,
+  found: FoundUser | undefined,
+  expected: string,
+  more?: Partial<Situation>,
+]
+
+// biome-ignore format: a table
+const STEPS: readonly Row[] = [
+  ['a new account', { password: notIssued }, undefined, 'create'],
+  ['a dropped user', {}, undefined, 'create'],
+  ['a revoke before the user exists', { password: revoked }, undefined, 'create'],
+  ['not issued, and locked', { password: notIssued }, locked(), ''],
+  ['a lost Secret', { password: notIssued }, serving(), ''],
+  ['a first mint', {}, locked(), 'setPassword'],
+  ['nothing has changed', {}, serving(), ''],
+  ['another password', {}, serving({ passwordId: 'p0' }), 'setPassword'],
+  ['locked by hand', {}, serving({}, { isLocked: true }), 'setPassword'],
+  ['a deadline set by hand', {}, serving({}, { validUntil: 5 }), 'setPassword'],
+  ['a deadline removed by hand', { password: { ...live, expiresAt: '1970-01-01T00:00:01Z' } }, serving(), 'setPassword'],
+  ['the same deadline', { password: { ...live, expiresAt: '1970-01-01T00:00:01Z' } }, serving({}, { validUntil: 1000 }), ''],
+  ['a server without deadlines', { password: { ...live, expiresAt: '1970-01-01T00:00:01Z' } }, serving({}, { validUntil: undefined }), ''],
+  ['a verifier changed by hand', { password: onMariadb }, serving({}, { verifier: '*B' }), 'setPassword', { server: MARIADB }],
+  ['a second password', { password: onMariadb }, serving({}, { verifier: '' }), 'setPassword', { server: MARIADB }],
+  ['the same verifier', { password: onMariadb }, serving({}, { verifier: NATIVE }), '', { server: MARIADB }],
+
+  ['a revoke', { password: revoked }, serving(), REVOKE],
+  ['a finished revoke', { password: revoked }, locked({ revokeId: 'r1' }), ''],
+  ['an interrupted revoke', { password: revoked }, locked(), FINISH],
+  ['a second revoke', { password: revoked }, locked({ revokeId: 'r0' }), FINISH],
+  ['revoked, but unlocked by hand', { password: revoked }, user({ revokeId: 'r1' }), REVOKE],
+  ['revoked, but with a session', { password: revoked }, locked({ revokeId: 'r1' }), FINISH, { hasSessions: true }],
+  ['a revoke does not wait for rights', { password: revoked, role: 'app', privileges: ['X'] }, serving(), REVOKE],
+  ['a revoked user gets no rights', { password: revoked, role: 'app' }, locked({ revokeId: 'r1' }), ''],
+  ['a revoke and a mint together', { password: { ...live, lastRevokeId: 'r1' } }, serving({ passwordId: 'p0' }), REVOKE],
+  ['a revoke before a malformed verifier', { password: { ...live, verifier: 'x', lastRevokeId: 'r1' } }, serving({ passwordId: 'p0' }), REVOKE],
+  ['a mint after a finished revoke', { password: { ...live, lastRevokeId: 'r1' } }, locked({ revokeId: 'r1' }), 'setPassword'],
+  ['a revoke that is older than the applied password', { password: { ...live, lastRevokeId: 'r1' } }, serving(), ''],
+  ['a history that has lost its revoke', {}, serving({ passwordId: 'p0', revokeId: 'r1' }), 'setPassword'],
+
+  ['a revoke of an own user that has become a superuser', { password: revoked }, serving({}, { unfit: 'superuser' }), REVOKE],
+  ['a revoke of an own user whose name is also at another host', { password: revoked }, serving({}, { unfit: 'otherHost' }), REVOKE],
+  ['a revoke and a mint of such a user', { password: { ...live, lastRevokeId: 'r1' } }, serving({ passwordId: 'p0' }, { unfit: 'superuser' }), REVOKE],
+  ['removed, but now a superuser', { isRemoved: true, password: revoked }, serving({}, { unfit: 'superuser' }), REVOKE],
+  ['an own user that manages users is still served', {}, serving({ passwordId: 'p0' }, { managesUsers: true }), 'setPassword'],
+  ['a password that the server would expire', {}, serving({}, { hasLifetime: true }), 'removeLifetime'],
+  ["an adopted user's own lifetime", { password: notIssued }, user({}, { hasLifetime: true }), ''],
+
+  ['adopt', { adopt: true }, foreign, 'note'],
+  ['adopt from another AccountSet', { adopt: true }, user({ owner: 'db/other' }), 'note'],
+  ['removed', { isRemoved: true, password: revoked }, serving(), REVOKE],
+  ['removed, and never created', { isRemoved: true, password: revoked }, undefined, ''],
+  ['removed after a refusal', { isRemoved: true, adopt: true, password: revoked }, foreign, ''],
+  ['removed, but still served', { isRemoved: true }, serving(notedApp, asApp), ''],
+
+  ['a role comes before the password', { role: 'app' }, locked(), 'note grant actAs'],
+  ['a role that is set', { role: 'app', memberOf: ['app'] }, serving(notedApp, asApp), ''],
+  ['a role revoked by hand', { role: 'app' }, serving(notedApp, { ...asApp, rights: [] }), 'grant'],
+  ['another role in one database', { role: 'app' }, serving(notedApp, { ...asApp, actsAs: [{ role: 'app' }, { role: 'x', database: 'd' }] }), 'actAs'],
+  ['a role leaves the spec', {}, serving(notedApp, asApp), 'actAs takeAway note'],
+  ['a role that was never granted leaves the spec', {}, serving(notedApp), 'note'],
+  ["an adopted user's own role", {}, serving({}, asApp), ''],
+  ['an inactive role', { memberOf: ['app'] }, serving({ rights: [app] }, { rights: [app], inactiveRights: [app] }), 'grant'],
+  ['refused rights do not hold up a mint', { role: 'app' }, locked(), 'setPassword', { skipsRights: true }],
+  ['an unknown privilege does not hold up a mint', { password: onMariadb, privileges: ['X'] }, locked(), 'setPassword', { server: MARIADB }],
+  ['a privilege in lower case', { password: onMariadb, privileges: ['select'] }, serving({ rights: [select] }, { rights: [select] }), '', { server: MARIADB }],
+  ['another database', { password: onMariadb, privileges: ['SELECT'] }, serving({ rights: [select] }, { rights: [select] }), 'takeAway note grant', { server: { ...MARIADB, database: 'new' } }],
+]
+
+// biome-ignore format: a table
+const REFUSALS: readonly Row[] = [
+  ['an existing user', {}, foreign, 'adopt: true'],
+  ['a revoke of an existing user', { password: revoked }, foreign, 'adopt: true'],
+  ["another AccountSet's user is not offered for adoption", {}, user({ owner: 'db/other' }), 'would lose its login'],
+  ["another AccountSet's user", {}, user({ owner: 'db/other' }), 'belongs to the AccountSet db/other'],
+  ['adopting back', { adopt: true }, user({ owner: 'db/other', formerOwner: owner }), 'was adopted by'],
+  ['a superuser', { adopt: true }, user(undefined, { unfit: 'superuser' }), 'can administer'],
+  ['the own login', { adopt: true }, user(undefined, { unfit: 'ownLogin' }), 'own login'],
+  ['another host', {}, serving({}, { unfit: 'otherHost' }), 'another host'],
+  ['a user that manages users', { adopt: true }, user(undefined, { managesUsers: true }), 'never adopts'],
+  ['a revoke of the own login, also with a note', { password: revoked }, serving({}, { unfit: 'ownLogin' }), 'own login'],
+  ['a mint of an own user that has become a superuser', {}, user({}, { isLocked: true, unfit: 'superuser' }), 'gives it no password'],
+  ['a finished revoke of such a user', { password: revoked }, user({ revokeId: 'r1' }, { isLocked: true, unfit: 'superuser' }), 'is locked, but it can administer'],
+  ['to end the sessions of another host for ever', { password: revoked }, user({ revokeId: 'r1' }, { isLocked: true, unfit: 'otherHost' }), 'another host', { hasSessions: true }],
+  ['a reserved name', { username: 'pg_jane' }, undefined, 'is reserved'],
+  ['a malformed verifier', { password: { ...live, verifier: `${SCRAM}'` } }, locked(), 'well-formed'],
+  ["another server's verifier", { password: onMariadb }, locked(), 'well-formed'],
+  ['a malformed deadline', { password: { ...live, expiresAt: 'soon' } }, locked(), 'deadline'],
+  ['a role whose name would be cut', { role: 'x'.repeat(64) }, serving(), '63 bytes'],
+  ['privileges on PostgreSQL', { privileges: ['SELECT'] }, serving(), 'use role or memberOf'],
+  ['role on MariaDB', { password: onMariadb, role: 'app' }, serving(), 'does not support role', { server: MARIADB }],
+  ['memberOf on MariaDB', { password: onMariadb, memberOf: ['app'] }, serving(), 'does not support memberOf', { server: MARIADB }],
+  ['privileges without a database', { password: onMariadb, privileges: ['ALL'] }, serving(), 'server.database', { server: { engine: 'mariadb' } }],
+]
+
+describe('the plan for a user', () => {
+  test.each(STEPS)('%s', (...[, wanted, found, expected, more]) => {
+    const { steps, refusal } = planFor(wanted, found, more)
+    expect(steps.map((step) => step.do).join(' ')).toBe(expected)
+    if (expected === '') expect(refusal).toBeUndefined()
+  })
+
+  test.each(REFUSALS)('refuses %s', (...[, wanted, found, expected, more]) => {
+    expect(planFor(wanted, found, more)).toMatchObject({
+      steps: [],
+      refusal: expect.stringContaining(expected),
+    })
+  })
+
+  test('names a revoke in the note only after the sessions have ended', () => {
+    expect(planFor({ password: revoked }, serving({ revokeId: 'r1', ...notedApp })).steps).toEqual([
+      { do: 'lock' },
+      {
+        do: 'finishRevoke',
+        removal: { do: 'removePassword', note: { owner, unfinishedRevokeId: 'r1', ...notedApp } },
+        finished: { owner, revokeId: 'r1', ...notedApp },
+      },
+    ])
+  })
+
+  test('says that a user without a minted password can log in', () => {
+    expect(planFor({ password: notIssued }, user({}))).toMatchObject({ hasOtherPassword: true })
+    expect(planFor({ password: notIssued }, locked())).not.toHaveProperty('hasOtherPassword')
+  })
+
+  test('warns about a right that the operator did not grant', () => {
+    expect(planFor({}, serving({}, asApp)).warnings).toEqual([expect.stringContaining('the role "app"')])
+  })
+})

@@ -1,0 +1,264 @@
+/** The order of a revoke, and what it waits for, with servers in memory and a clock that the test moves. */
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { MAX_AGE_MS } from '../../../../src/operator/connections/link.ts'
+import { openDatabase } from '../../../../src/operator/connections/open-database.ts'
+import { REPLICA_WAIT_MS } from '../../../../src/operator/connections/replicas.ts'
+import type {
+  Endpoint,
+  HostAndPort,
+  UserResult,
+  WantedPassword,
+  WantedUser,
+} from '../../../../src/operator/database.ts'
+import type { Connection } from '../../../../src/operator/servers/connection.ts'
+import { LoginLimit, Outage, Refusal } from '../../../../src/operator/servers/errors.ts'
+import { OWNER, serverInMemory } from '../server.ts'
+
+const verifier = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`
+const LIVE = { is: 'live', id: 'p1', verifier } as const
+const MINTED = { ...LIVE, id: 'p2' } as const
+const REVOKED = { is: 'revoked', id: 'r1' } as const
+const never = () => new Promise<never>(() => undefined)
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }))
+afterEach(() => void vi.useRealTimers())
+
+function user(username: string, password: WantedPassword, more: Partial<WantedUser> = {}): WantedUser {
+  const secret = { password, secretVersion: '1' }
+  return { username, ...secret, countsSessions: false, reread: async () => secret, ...more }
+}
+
+/** `hosts` says what each name or address leads to. `addresses` are those of the replicas' names. */
+function open(
+  hosts: Record<string, () => Connection | Promise<Connection>>,
+  addresses: Record<string, string[]> = {},
+) {
+  const endpoint: Endpoint = {
+    ...{ engine: 'postgresql', host: 'primary', port: 5432, username: 'mintonce', tls: { mode: 'disable' } },
+    replicas: Object.keys(addresses).map((host) => ({ host, port: 5432 })),
+  }
+  const connect = async (_: Endpoint, { host, address = host }: HostAndPort) => (hosts[address] ?? never)()
+  const { converge } = openDatabase(endpoint, connect, async (host) => addresses[host] ?? [])
+
+  /** Moves the clock until the pass has ended. */
+  async function pass(...users: WantedUser[]) {
+    let answer: Awaited<ReturnType<typeof converge>> | undefined
+    void converge(OWNER, users).then((ended) => (answer = ended))
+    const start = performance.now()
+    await vi.advanceTimersByTimeAsync(0)
+    while (answer === undefined) await vi.advanceTimersByTimeAsync(50)
+    const results: readonly UserResult[] = 'results' in answer ? answer.results : []
+    return {
+      results,
+      problem: 'problem' in answer ? answer.problem : undefined,
+      took: performance.now() - start,
+    }
+  }
+  return { pass, start: (...users: WantedUser[]) => void converge(OWNER, users) }
+}
+
+describe('the lock comes first', () => {
+  test('every revoked user is locked before any other write, and revokes finish before mints', async () => {
+    const server = serverInMemory(['web', 'jane', 'joe'])
+    await open({ primary: server.connect }).pass(
+      user('web', MINTED),
+      user('jane', REVOKED),
+      user('joe', REVOKED),
+    )
+    expect(server.writes).toEqual([
+      ...['lock jane', 'lock joe', 'removePassword jane', 'note jane', 'removePassword joe', 'note joe'],
+      'setPassword web',
+    ])
+  })
+
+  test.each<[string, Partial<Connection>]>([
+    ['a silent replica', {}],
+    ['another operator', { tryMutex: async () => ({ is: 'held' }) }],
+    ['the search for stored code', { findStoredCode: never }],
+  ])('it does not wait for %s', async (_, overrides) => {
+    const server = Object.assign(serverInMemory(['jane', 'joe']), { overrides })
+    open({ primary: server.connect }, { replica: ['silent'] }).start(
+      user('jane', REVOKED),
+      user('joe', REVOKED),
+    )
+    await vi.advanceTimersByTimeAsync(0)
+    expect([server.writes.slice(0, 2), server.sessions]).toEqual([['lock jane', 'lock joe'], []])
+  })
+
+  test('it waits only a second for the Kubernetes API', async () => {
+    const server = serverInMemory(['jane'])
+    open({ primary: server.connect }).start(user('jane', REVOKED, { reread: never }))
+    await vi.advanceTimersByTimeAsync(1000)
+    expect(server.writes).toEqual(['lock jane'])
+  })
+
+  test('a login that lacks another right still locks, and sets no password', async () => {
+    const server = serverInMemory(['web', 'jane'])
+    server.overrides = { checkLogin: () => Promise.reject(new Outage('NotPrepared', 'grant it')) }
+    const { problem } = await open({ primary: server.connect }).pass(
+      user('web', MINTED),
+      user('jane', REVOKED),
+    )
+    expect([problem?.reason, server.writes]).toEqual(['NotPrepared', ['lock jane']])
+  })
+
+  test.each<[string, Partial<Connection>, WantedUser['reread']]>([
+    ['the Secret says so', {}, async () => ({ password: LIVE, secretVersion: '2' })],
+    ['the Secret cannot be read', {}, () => Promise.reject(new Error('down'))],
+  ])('a stale watch does not lock a user that has been minted since: %s', async (_, overrides, reread) => {
+    const server = Object.assign(serverInMemory(['jane']), { overrides })
+    const note = { owner: OWNER, passwordId: 'p1', revokeId: 'r1' }
+    server.users.set('jane', { isLocked: false, note, actsAs: [], rights: [] })
+    await open({ primary: server.connect }).pass(user('jane', REVOKED, { reread }))
+    expect([server.writes, server.sessions.length]).toEqual([[], 1])
+  })
+
+  test('a session that cannot be ended leaves the user locked, and the revoke unfinished', async () => {
+    const server = serverInMemory(['jane'])
+    server.overrides = { endSessions: () => Promise.reject(new Refusal('Failed', 'not yours')) }
+    const { results } = await open({ primary: server.connect }).pass(user('jane', REVOKED))
+    expect(results).toMatchObject([{ state: 'Failed', message: 'not yours' }])
+    expect(server.users.get('jane')).toMatchObject({ isLocked: true, note: { unfinishedRevokeId: 'r1' } })
+  })
+})
+
+describe('a new connection confirms', () => {
+  function blueAndGreen() {
+    const [blue, green] = [serverInMemory(['jane']), serverInMemory(['jane'])]
+    const hosts = { primary: blue.connect }
+    return { blue, green, hosts, ...open(hosts) }
+  }
+
+  test.each([
+    ['a revoke', REVOKED],
+    ['a revoke that a mint has followed', { ...MINTED, lastRevokeId: 'r1' }],
+  ])('%s, on the server that the name leads to now', async (_, password) => {
+    const { blue, green, hosts, pass } = blueAndGreen()
+    await pass(user('jane', LIVE))
+    hosts.primary = green.connect
+    expect((await pass(user('jane', password))).results).toMatchObject([{ state: 'Applied' }])
+    expect([blue.sessions, green.sessions, green.writes[0]]).toEqual([[], [], 'lock jane'])
+
+    await pass(user('jane', password))
+    await pass(user('jane', { ...LIVE, id: 'p3', lastRevokeId: 'r1' }))
+    expect(green.connections, 'once for each revoke').toEqual({ opened: 1, closed: 0 })
+  })
+
+  test('also a revoke that another operator has applied to the old server', async () => {
+    const { blue, green, hosts, pass } = blueAndGreen()
+    await pass(user('jane', LIVE))
+    await open({ primary: blue.connect }).pass(user('jane', REVOKED))
+    hosts.primary = green.connect
+    await pass(user('jane', REVOKED))
+    expect(green.users.get('jane')?.isLocked).toBe(true)
+  })
+
+  test('without one, the revoke is not applied, and the old connection still locks', async () => {
+    const server = serverInMemory(['jane', 'joe'])
+    const hosts = { primary: (): Connection | Promise<Connection> => server.connect() }
+    const { pass } = open(hosts)
+    await pass()
+    hosts.primary = () => Promise.reject(new Outage('Unreachable', 'too many clients'))
+    for (const name of ['jane', 'joe']) {
+      expect((await pass(user(name, REVOKED))).problem?.message).toContain('too many clients')
+      expect(server.users.get(name)?.isLocked).toBe(true)
+    }
+  })
+
+  test('a login that may have only one connection gives up the old one', async () => {
+    const server = serverInMemory(['jane'])
+    const isFull = () => server.connections.opened > server.connections.closed
+    const { pass } = open({
+      primary: () => (isFull() ? Promise.reject(new LoginLimit('LoginRefused', '')) : server.connect()),
+    })
+    await pass()
+    expect((await pass(user('jane', REVOKED))).results).toMatchObject([{ state: 'Applied' }])
+  })
+
+  test('no connection lives long, so a mint reaches the new server too', async () => {
+    const { blue, green, hosts, pass } = blueAndGreen()
+    await pass(user('jane', LIVE))
+    hosts.primary = green.connect
+    await vi.advanceTimersByTimeAsync(MAX_AGE_MS + 1)
+    await pass(user('jane', MINTED))
+    expect([green.writes, blue.connections.closed]).toEqual([['setPassword jane'], 1])
+  })
+})
+
+describe('replicas', () => {
+  function cluster(addresses: Record<string, string[]>) {
+    const [primary, one, two] = [serverInMemory(['jane']), serverInMemory(['jane']), serverInMemory(['jane'])]
+    primary.otherServers = 2
+    for (const replica of [one, two]) replica.overrides = { findUsers: async () => primary.users }
+    const hosts = {
+      primary: primary.connect,
+      '10.0.0.1': one.connect,
+      '10.0.0.2': two.connect,
+      '10.0.0.9': primary.connect,
+    }
+    return { primary, one, two, ...open(hosts, addresses) }
+  }
+
+  test('a name means all its addresses, and each server counts once', async () => {
+    const { one, two, pass } = cluster({
+      headless: ['10.0.0.1', '10.0.0.2', '10.0.0.9'],
+      again: ['10.0.0.1'],
+    })
+    const { results } = await pass(user('jane', LIVE, { countsSessions: true }))
+    expect([results[0]?.sessions?.count, results[0]?.warnings]).toEqual([3, undefined])
+    await pass(user('jane', REVOKED))
+    expect([one.sessions, two.sessions]).toEqual([[], []])
+  })
+
+  test('a name that leads to fewer servers than the primary knows gets a warning', async () => {
+    const { results } = await cluster({ balanced: ['10.0.0.1'] }).pass(user('jane', LIVE))
+    expect(results[0]?.warnings).toEqual([expect.stringMatching(/knows of 2 .* leads to 1/)])
+  })
+
+  test('an address that has left the name loses its connection', async () => {
+    const addresses = { headless: ['10.0.0.1', '10.0.0.2'] }
+    const { two, pass } = cluster(addresses)
+    await pass()
+    addresses.headless.pop()
+    await pass()
+    expect(two.connections).toEqual({ opened: 1, closed: 1 })
+  })
+
+  test('a silent one delays no mint, holds up one pass, and the next ones only briefly', async () => {
+    const { primary, pass, start } = cluster({ headless: ['10.0.0.1', 'silent'] })
+    start(user('jane', MINTED))
+    await vi.advanceTimersByTimeAsync(0)
+    expect(primary.writes).toEqual(['setPassword jane'])
+    await vi.advanceTimersByTimeAsync(REPLICA_WAIT_MS.usual)
+
+    const { results, took } = await pass(user('jane', REVOKED))
+    expect(results).toMatchObject([
+      { state: 'Pending', message: expect.stringContaining('headless:5432 (silent)') },
+    ])
+    expect(took).toBeLessThan(1000)
+  })
+})
+
+describe('the mutex', () => {
+  test.each([
+    [14, 'Pending'],
+    [15, 'Applied'],
+  ])('of a connection that has been silent for %i seconds', async (silentSeconds, state) => {
+    const server = serverInMemory(['jane', 'mintonce'])
+    const holder = () => server.sessions.find(({ username }) => username === 'mintonce')
+    server.overrides = {
+      tryMutex: async () => (holder() ? { is: 'held', by: { id: 1, silentSeconds } } : { is: 'taken' }),
+    }
+    expect((await open({ primary: server.connect }).pass(user('jane', MINTED))).results).toMatchObject([
+      { state },
+    ])
+  })
+
+  test('where there is none, the Secret is read again after the write', async () => {
+    const server = serverInMemory(['jane'])
+    server.overrides = { tryMutex: async () => ({ is: 'unavailable' }) }
+    const reread = async () => ({ password: server.writes.length > 0 ? REVOKED : MINTED, secretVersion: '2' })
+    await open({ primary: server.connect }).pass(user('jane', MINTED, { reread }))
+    expect(server.writes.slice(0, 2)).toEqual(['setPassword jane', 'lock jane'])
+  })
+})

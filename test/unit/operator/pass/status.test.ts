@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest'
+import { parse } from 'yaml'
+import { nextStatus, type Problem } from '../../../../src/operator/pass/status.ts'
+import { codeOf } from '../../../support/pages/code.ts'
+import { keysOf, readObjects, readPage } from '../../../support/pages/page.ts'
+
+test("the manual's sample status is what the operator writes for those users", async () => {
+  const { status } = parse(codeOf('#sets-status-yaml'))
+  const [example] = await readObjects('examples/account-sets/empty-postgresql/orders.yaml')
+  const set = { ...example, metadata: { ...example.metadata, generation: 1 } }
+  const now = Date.parse(status.conditions[0].lastTransitionTime)
+  expect(nextStatus(set, status.users, undefined, now)).toEqual(status)
+})
+
+test('the manual explains every reason of the condition Ready', async () => {
+  // The compiler demands a key for each reason of a problem.
+  const problems: Record<Problem['reason'], true> = {
+    AdminSecretUnusable: true,
+    Unreachable: true,
+    TimedOut: true,
+    CertificateRefused: true,
+    LoginRefused: true,
+    ReadOnly: true,
+    NotPrepared: true,
+    CallFailed: true,
+  }
+  const [example] = await readObjects('examples/account-sets/empty-postgresql/orders.yaml')
+  const ofUsers = (['Applied', 'Pending', 'Failed'] as const).map((state) => {
+    const user = { credential: 'orders.jane', username: 'jane', state }
+    return nextStatus(example, [user], undefined, 0).conditions?.[0]?.reason
+  })
+  const explained = keysOf(await readPage('docs/account-sets.md'), 'reason', 'meaning')
+  expect(explained).toEqual([...ofUsers, ...Object.keys(problems)])
+})
