@@ -127,7 +127,7 @@ async function checkDefinitions(command: Pick<DefinitionCommand, 'files' | 'rele
   const read = createVariableReader(process.env)
   const hosts = readWebhookHosts(read)
   read.throwIfRefused()
-  const { runDefinitionCheck } = await import('./cli/definition-check.ts')
+  const { runDefinitionCheck } = await import('./cli/check/check.ts')
   return runDefinitionCheck({ ...command, readDocuments, hosts, print, complain })
 }
 

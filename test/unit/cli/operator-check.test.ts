@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { runDefinitionCheck } from '../../../src/cli/definition-check.ts'
+import { runDefinitionCheck } from '../../../src/cli/check/check.ts'
 import { check } from '../../support/processes/check.ts'
 import { malformed } from '../malformed.ts'
 
