@@ -8,7 +8,7 @@ export interface ServerAddress {
   readonly port: number | undefined
   /** Empty if the address names none. */
   readonly database: string
-  /** What follows "://". */
+  /** What follows "://", without any option that holds a password. */
   readonly rest: string
 }
 
@@ -18,8 +18,7 @@ export const ADDRESS_FORM =
 /** Only characters that are text in a URI, a variable and a client's option file. */
 const ADDRESS =
   /^([a-z][a-z0-9+]*):\/\/((?:([A-Za-z0-9][-.\w]*)|\[([0-9A-Fa-f:.]+)\])(?::(\d{1,5}))?(?:\/([-.~%\w]*))?(?:\?[-.~%=&+/:,\w]+)?)$/
-/** Every reader of the Credential sees the address, so it must not hold a password. */
-const PASSWORD_OPTION = /[?&](password|pwd)=/i
+const PASSWORD_OPTION = /^(password|pwd)=/i
 const MAX_LENGTH = 1024
 const HIGHEST_PORT = 65_535
 const DEFAULT_PORTS = new Map([
@@ -32,12 +31,19 @@ const DEFAULT_PORTS = new Map([
 /** Undefined if the text is missing or does not have `ADDRESS_FORM`. */
 export function parseServerAddress(text: string | undefined): ServerAddress | undefined {
   const match = text !== undefined && text.length <= MAX_LENGTH && ADDRESS.exec(text)
-  if (!match || PASSWORD_OPTION.test(match[0])) return undefined
+  if (!match) return undefined
   const [, scheme = '', rest = '', name, ipv6, digits, path = ''] = match
   const port = digits === undefined ? DEFAULT_PORTS.get(scheme) : Number(digits)
   const database = decodeDatabase(path)
   if (database === undefined || port === 0 || (port ?? 0) > HIGHEST_PORT) return undefined
-  return { scheme, host: name ?? ipv6 ?? '', port, database, rest }
+  return { scheme, host: name ?? ipv6 ?? '', port, database, rest: withoutPassword(rest) }
+}
+
+/** Every reader of the Credential sees the address. And a client would prefer such an option to the minted password. */
+function withoutPassword(rest: string): string {
+  const [place = '', query] = rest.split('?')
+  const options = query?.split('&').filter((option) => !PASSWORD_OPTION.test(option))
+  return options?.length ? `${place}?${options.join('&')}` : place
 }
 
 function decodeDatabase(path: string): string | undefined {

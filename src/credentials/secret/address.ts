@@ -7,8 +7,14 @@ export const ADDRESS = 'credentials.cozystack.io/address'
 
 /** Undefined if the annotation is missing or invalid. An invalid one is never shown, because it may hold a password. */
 export function readAddress({ metadata }: Secret): string | undefined {
-  const text = textAt(metadata.annotations, ADDRESS)
-  return parseServerAddress(text) && text
+  const address = parseServerAddress(textAt(metadata.annotations, ADDRESS))
+  return address && `${address.scheme}://${address.rest}`
+}
+
+export function warnOfPasswordOption(secret: Secret): string | undefined {
+  const address = readAddress(secret)
+  if (address === undefined || address === textAt(secret.metadata.annotations, ADDRESS)) return undefined
+  return `the annotation ${ADDRESS} has the option password or pwd, which is left out: remove that option, and change the password that it holds`
 }
 
 export function findAddressProblem(secret: Secret): string | undefined {

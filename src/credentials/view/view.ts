@@ -8,7 +8,7 @@ import type { StoredSecret } from '../../k8s/objects.ts'
 import { readDeclaration } from '../find/declared-by-secret.ts'
 import { credentialNamedBy, credentialOfSecret, toAccountName } from '../naming.ts'
 import { ACCOUNT_LABEL, hasAccountLabel, readUsername } from '../secret/account-secret.ts'
-import { findAddressProblem, readAddress } from '../secret/address.ts'
+import { findAddressProblem, readAddress, warnOfPasswordOption } from '../secret/address.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from '../secret/application.ts'
 import { readDeliverTo } from '../secret/consent.ts'
 import { describeLimit, hasPassed, readDeadline, readMaxTtl } from '../secret/deadline.ts'
@@ -95,7 +95,15 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
   const expiresAt = readDeadline(secret, record)
   const limit = describeLimit(secret, origin, record?.history[0]?.at, expiresAt)
   const { tls, problems: tlsProblems } = readTls(secret)
-  const remarks = [problem, finding, rename, limit, findAddressProblem(secret), ...tlsProblems]
+  const remarks = [
+    problem,
+    finding,
+    rename,
+    limit,
+    findAddressProblem(secret),
+    warnOfPasswordOption(secret),
+    ...tlsProblems,
+  ]
   const message = remarks.filter(Boolean).join('; ')
   const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
   // A password that somebody chose may look like a hash. A generated one never does.

@@ -5,6 +5,8 @@ test.each([
   ['postgresql://orders.db.svc:6432/app', { host: 'orders.db.svc', port: 6432, database: 'app' }],
   ['mariadb://shop/my%20app?ssl=true', { host: 'shop', port: 3306, database: 'my app' }],
   ['mysql://[fd00::1]', { host: 'fd00::1', port: 3306, database: '' }],
+  ['postgresql://orders/app?password=secret', { database: 'app', rest: 'orders/app' }],
+  ['mysql://orders/app?PWD=secret&ssl=true&password=&a=b', { rest: 'orders/app?ssl=true&a=b' }],
   ['rediss://cache', { host: 'cache', port: undefined, database: '' }],
 ])('%s is an address', (text, parts) => {
   expect(parseServerAddress(text)).toMatchObject(parts)
@@ -15,8 +17,7 @@ test.each([
   'orders:5432',
   'postgresql://web:secret@orders/app',
   'postgresql://web:12/secret@orders/app',
-  'postgresql://orders/app?password=secret',
-  'mysql://orders/app?ssl=true&PWD=secret',
+  'postgresql://web:12?password=secret@orders/app',
   'postgresql://-oProxyCommand/app',
   'postgresql://orders:0',
   'postgresql://orders:65536',

@@ -526,6 +526,12 @@ test("an address adds keys to the Secret, and the Login's own data wins", () => 
   expect(Object.keys(without.data ?? {}).sort()).toEqual(['password', 'username'])
 })
 
+test('an address with a password in its options gives the same keys as one without', () => {
+  const dataFor = (address: string) =>
+    (planFor({ accounts: [minted('a1', { address }), unused('b')] }) as { secret: V1Secret }).secret.data
+  expect(dataFor(`${ADDRESS.address}?password=x&ssl=true`)).toEqual(dataFor(`${ADDRESS.address}?ssl=true`))
+})
+
 test('a key with a part of the address is filled, and stays as it is if the address goes', () => {
   const accounts = [minted('a1', ADDRESS), unused('b', ADDRESS)]
   const { secret } = planFor({ spec: DSN, accounts }) as { secret: V1Secret }

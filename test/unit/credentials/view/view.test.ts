@@ -48,6 +48,14 @@ test('a password from before the first mint is not changedOutside', async () => 
   expect((await read()).status.password).toEqual({ origin: 'Migrated' })
 })
 
+test("a password in the address's options is left out, and the rest stays", async () => {
+  const { read } = await createAccount({ address: 'mysql://db/app?password=hunter2&ssl=true' })
+  const credential = await read()
+  expect(credential.spec.address).toBe('mysql://db/app?ssl=true')
+  expect(credential.status.password.message).toContain('remove that option')
+  expect(JSON.stringify(credential)).not.toContain('hunter2')
+})
+
 test('an edit that leaves the value alone is not changedOutside', async () => {
   const { mint, edit, read } = await createAccount()
   await mint()
