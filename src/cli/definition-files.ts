@@ -14,8 +14,8 @@ export interface Found {
   readonly object: Json
 }
 
-export const ENCRYPTED = 'is encrypted by SOPS: pass the output of "sops --decrypt" instead'
-export const isEncrypted = (value: unknown): boolean =>
+const ENCRYPTED = 'is encrypted by SOPS: pass the output of "sops --decrypt" instead'
+const isEncrypted = (value: unknown): boolean =>
   typeof value === 'string' && value.startsWith('ENC[AES256_GCM,')
 
 /** Reads the objects of the files, including list items. */

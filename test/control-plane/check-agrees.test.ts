@@ -60,7 +60,11 @@ const SPECS = {
       overlapSeconds: 60,
       readyDuringOverlap: true,
     },
-    { credentials: { names: ['orders.web'] }, settleSeconds: 5 },
+    {
+      credentials: { names: ['orders.web'] },
+      settleSeconds: 5,
+      rotation: { request: 1_767_000_000_000_000_000 },
+    },
   ],
 }
 type Kind = keyof typeof SPECS

@@ -6,8 +6,9 @@ import type { Sentence } from '../../engines/engine.ts'
 import { read, type Shaped } from '../../engines/shape.ts'
 import { listCredentials } from '../../operator/account-set.ts'
 import { findPrivilegeProblem, SERVERS, type ServerKind } from '../../operator/servers/index.ts'
-import { asApplied } from './crd/as-applied.ts'
 import { findRefusals } from './crd/validate.ts'
+import { asFinished } from './draft/draft.ts'
+import { hasPlaceholder } from './draft/placeholder.ts'
 import { readNamespace } from './namespaces.ts'
 import { distinct, quote } from './outcome.ts'
 
@@ -48,12 +49,13 @@ export const isAccountSet = (object: Json): boolean =>
   object.kind === 'AccountSet' &&
   /^((delivery\.)?credentials\.cozystack\.io(\/|$)|$)/.test(textAt(object, 'apiVersion') ?? '')
 
-export function readAccountSet(object: Json) {
+export function readAccountSet(object: Json, { known, isPatch } = asFinished(object)) {
   const name = textAt(object, 'metadata', 'name') ?? ''
   const namespace = readNamespace(object)
   const spec = read(SPEC, object.spec)
   const server = new Map(Object.entries(SERVERS)).get(spec.server.engine)
-  const users = spec.accounts.flatMap((account) =>
+  const tlsMode = spec.server.clientTLS.mode
+  const allUsers = spec.accounts.flatMap((account) =>
     listCredentials(name, account).map(
       (names): DeclaredUser => ({
         namespace,
@@ -61,25 +63,34 @@ export function readAccountSet(object: Json) {
         accountSet: name,
         account,
         server,
-        mayHaveCa: checksCertificate(spec.server.clientTLS.mode),
+        mayHaveCa: checksCertificate(tlsMode) || hasPlaceholder(tlsMode),
       }),
     ),
   )
+  const uncounted = findUncounted(object, spec.accounts)
+  const users = allUsers.filter(({ account }) => !uncounted.includes(account))
   const teams = spec.teams.map((team) => ({
     namespace,
     credential: teamCredential({ set: name, name: team.name }),
     accountSet: name,
   }))
   const problems = distinct([
-    ...findRefusals('AccountSet', asApplied(object)),
+    ...findRefusals('AccountSet', known, isPatch),
     ...findPrivilegeProblems(spec.server.engine, 'spec.accounts', spec.accounts),
     ...findPrivilegeProblems(spec.server.engine, 'spec.teams', spec.teams),
     ...findDuplicates(users, 'credential', 'choose another name'),
     ...findDuplicates(users, 'username', 'choose another name or username'),
   ])
-  return { name, namespace, spec, users, teams, problems }
+  const credentials = allUsers.map(({ credential }) => credential)
+  return { name, namespace, spec, credentials, users, teams, problems }
 }
 export type AccountSetManifest = ReturnType<typeof readAccountSet>
+
+/** The accounts where a placeholder decides whether there are one or two Credentials, and so their names. */
+function findUncounted(object: Json, accounts: readonly Account[]): readonly Account[] {
+  const asText = read({ accounts: [{ users: String, dualPassword: String }] }, object.spec).accounts
+  return accounts.filter((_, index) => Object.values(asText[index] ?? {}).some(hasPlaceholder))
+}
 
 function findPrivilegeProblems(
   engine: string,
@@ -89,7 +100,7 @@ function findPrivilegeProblems(
   if (engine !== 'mysql' && engine !== 'mariadb') return []
   return entries.flatMap(({ privileges }, index) =>
     privileges.map((privilege) => {
-      const problem = findPrivilegeProblem(engine, privilege)
+      const problem = !hasPlaceholder(privilege) && findPrivilegeProblem(engine, privilege)
       return problem && `${path}[${index}].privileges: ${quote(privilege)} ${problem}`
     }),
   )

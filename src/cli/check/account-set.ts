@@ -5,8 +5,9 @@ import type { Sentence } from '../../engines/engine.ts'
 import { hasTwoUsers } from '../../operator/account-set.ts'
 import { warnOfBroadRole } from '../../operator/servers/broad-roles.ts'
 import type { AccountSetManifest, DeclaredUser } from './account-set-manifest.ts'
+import { mayEqual } from './draft/placeholder.ts'
 import type { Input } from './input.ts'
-import { fullName, type LoginManifest } from './login-manifest.ts'
+import { fullName, isNamedBy, type LoginManifest } from './login-manifest.ts'
 import { warnOfManagedLogin } from './managed-login.ts'
 import { mayBeSame } from './namespaces.ts'
 import { distinct, failed, type Outcome, quote } from './outcome.ts'
@@ -44,12 +45,9 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
   }
 }
 
-function summarize({ spec, users, teams }: AccountSetManifest): string {
-  const credentials = [
-    ...users.map(({ credential }) => credential),
-    ...teams.map(({ credential }) => `${credential} (team)`),
-  ]
-  return `${spec.server.engine}, credentials ${credentials.join(', ') || 'none'}`
+function summarize({ spec, credentials, teams }: AccountSetManifest): string {
+  const all = [...credentials, ...teams.map(({ credential }) => `${credential} (team)`)]
+  return `${spec.server.engine}, credentials ${all.join(', ') || 'none'}`
 }
 
 /** With `access`, a user acts as the owner's role, or may not create tables. */
@@ -102,7 +100,7 @@ function findUnlisted({ credential, namespace, account }: DeclaredUser, input: I
   const [login] = input.loginsByName(name, loginNamespace, 1)
   if (!login) return undefined
   const where = `account ${account.name} names Login "${account.deliverTo}"`
-  if (!login.accounts.includes(credential))
+  if (!login.accounts.some((listed) => mayEqual(listed, credential)))
     return `${where}, which does not list ${credential}: add it to spec.credentials.names`
   return (
     !mayBeSame(namespace, login.accountNamespace ?? loginNamespace) &&
@@ -124,12 +122,8 @@ export function findDeclarationProblem(login: LoginManifest, credential: string,
       `account ${first.account.name} of AccountSet ${quote(first.accountSet)} has two ${first.account.dualPassword ? 'passwords' : 'users'}: use ${credential}-a and ${credential}-b in spec.credentials.names`
     )
   }
-  const consents = ({ account }: DeclaredUser) => {
-    const [loginNamespace, name] = account.deliverTo.split('/')
-    return name === login.name && mayBeSame(login.namespace, loginNamespace)
-  }
   return (
-    !users.some(consents) &&
+    !users.some(({ account }) => isNamedBy(login, account.deliverTo)) &&
     `account ${user.account.name} of AccountSet ${quote(user.accountSet)} does not name this Login: set its deliverTo to ${fullName(login, 'NAMESPACE')}`
   )
 }

@@ -23,12 +23,14 @@ import {
 import { formatColumns } from '../table.ts'
 import { checkAccountSet } from './account-set.ts'
 import { isAccountSet } from './account-set-manifest.ts'
+import { asFinished, type Draft, readDraft, warnOfDraft } from './draft/draft.ts'
+import { readSecretDraft } from './draft/secret.ts'
 import { type Entry, toEntry } from './entry.ts'
-import { indexInput } from './input.ts'
+import { type Input, indexInput } from './input.ts'
 import { findIntendedKind, NEIGHBORS } from './kinds.ts'
 import { checkLogin } from './login.ts'
 import { isLogin } from './login-manifest.ts'
-import { failed, type Outcome } from './outcome.ts'
+import { distinct, failed, type Outcome } from './outcome.ts'
 import { checkSecret, checkWriter, writesAccountSecret } from './secret.ts'
 import { isMeantAsAccount } from './secret-manifest.ts'
 
@@ -54,7 +56,8 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
   const read = await readInput(options, files)
   const releases = release === undefined ? [] : await readAll(options, [release], 'HelmRelease')
   if (read === undefined || releases === undefined) return 2
-  const entries = read.map(({ entry }) => entry)
+  // A patch says too little about its object to compare others with it.
+  const entries = read.filter(({ draft }) => !draft.isPatch).map(({ entry }) => entry)
   const input = indexInput(entries, {
     isLive: false,
     hasWorkloads: entries.some((entry) => entry.isWorkload),
@@ -83,19 +86,53 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
   }
   for (const each of found) {
     const note = (text: string) => print(`${locate(each)}: ${text}`)
-    report(each, failed(await checkDefinition(each.object, definitions, note)))
+    report(each, excusePlaceholder(each, await checkDefinition(each.object, definitions, note)))
   }
-  for (const each of secretsToCheck(read))
-    report(each, (each.object.kind === 'Secret' ? checkSecret : checkWriter)(each.object, input))
-  for (const each of read)
-    if (each.entry.accountSet) report(each, checkAccountSet(each.entry.accountSet, input))
-  for (const each of read) if (each.entry.login) report(each, checkLogin(each.entry.login, input))
+  const accountSets = read.filter(({ entry }) => entry.accountSet)
+  const logins = read.filter(({ entry }) => entry.login)
+  for (const each of [...secretsToCheck(read), ...accountSets, ...logins]) {
+    const outcome = checkObject(each, input)
+    report(each, { ...outcome, warnings: distinct([...warnOfDraft(each.draft), ...outcome.warnings]) })
+  }
   for (const each of releases) report(each, failed(await checkRelease(each.object, definitions, print)))
   return code
 }
 
 interface Read extends Found {
+  readonly draft: Draft
   readonly entry: Entry
+}
+
+function toRead(found: Found): Read {
+  const draft = draftOf(found.object)
+  return { ...found, draft, entry: toEntry(found.object, draft) }
+}
+
+/** Of any other kind, the checks read only the fields that name a Secret. */
+function draftOf(object: Json): Draft {
+  if (object.kind === 'Secret') return readSecretDraft(object)
+  return isLogin(object) || isAccountSet(object) ? readDraft(object) : asFinished(object)
+}
+
+function checkObject({ object, draft, entry }: Read, input: Input): Outcome {
+  const { accountSet, login } = entry
+  if (object.kind === 'Secret') return checkSecret(object, input, draft)
+  if (draft.isPatch) return failed((accountSet ?? login)?.problems ?? [])
+  if (accountSet) return checkAccountSet(accountSet, input)
+  return login ? checkLogin(login, input) : checkWriter(object, input)
+}
+
+/** A definition's check ends at its first problem. If that is about a placeholder, the rest stays unknown. */
+function excusePlaceholder({ object }: Read, [problem]: readonly string[]): Outcome {
+  const withDots = (path: string) => path.replaceAll(/\["(.*?)"\]/g, '.$1')
+  // Elsewhere, "$" and "{{" belong to the platform's own syntax.
+  const paths = readDraft(object).placeholders.filter((path) =>
+    /^(metadata\.name|spec\.credentials)/.test(path),
+  )
+  const path = paths.find((each) => withDots(problem ?? '').startsWith(`${withDots(each)}: `))
+  if (path === undefined) return failed([problem])
+  const warning = `${path} still has a placeholder, so the check ended there: check the rendered or decrypted manifest too`
+  return { problems: [], warnings: [warning] }
 }
 
 /** Complains and returns undefined if a file is unreadable, or has nothing that the check can use. */
@@ -104,7 +141,7 @@ async function readInput(
   files: readonly string[],
 ): Promise<readonly Read[] | undefined> {
   const { all, areAllUsed } = await readFiles(options, files)
-  const read = all.map((found) => ({ ...found, entry: toEntry(found.object) }))
+  const read = all.map(toRead)
   const used = read.some(isSubject) ? read.filter((each) => isSubject(each) || isRelated(each)) : []
   return areAllUsed(used, 'ApplicationDefinition or Secret') ? used : undefined
 }
@@ -121,7 +158,7 @@ const isRelated = ({ entry: { kind, mentions, alteredRoles } }: Read): boolean =
   NEIGHBORS.some(({ kinds }) => kinds.includes(kind)) || mentions.size > 0 || alteredRoles.size > 0
 
 /** Ordinary Secrets are checked only when there is nothing else: the answer then says what they lack. */
-function secretsToCheck(read: readonly Found[]): readonly Found[] {
+function secretsToCheck(read: readonly Read[]): readonly Read[] {
   const secrets = read.filter(({ object }) => object.kind === 'Secret')
   const accounts = read.filter(({ object }) =>
     object.kind === 'Secret' ? isMeantAsAccount(object) : writesAccountSecret(object),

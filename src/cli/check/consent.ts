@@ -5,16 +5,12 @@ import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { DELIVER_TO, isLoginName, readDeliverTo } from '../../credentials/secret/consent.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import type { Secret } from '../../k8s/objects.ts'
+import { mayEqual } from './draft/placeholder.ts'
 import type { Input } from './input.ts'
-import { fullName, type LoginManifest } from './login-manifest.ts'
+import { fullName, isNamedBy, type LoginManifest } from './login-manifest.ts'
 import { mayBeSame, readNamespace } from './namespaces.ts'
 import { quote } from './outcome.ts'
 import { belongsToTeam, toSecret } from './secret-manifest.ts'
-
-function isNamedBy(login: LoginManifest, deliverTo: string): boolean {
-  const [namespace, name] = deliverTo.split('/')
-  return name === login.name && mayBeSame(login.namespace, namespace)
-}
 
 /** The problem of one of a Login's accounts, if its Secret is in the input. */
 export function findConsentProblem(login: LoginManifest, account: string, input: Input): Sentence {
@@ -44,10 +40,10 @@ export function findDeliverToProblem(secret: Secret, input: Input): Sentence {
   const annotation = `the annotation ${DELIVER_TO}`
   if (!isLoginName(deliverTo))
     return `${annotation} must be the NAMESPACE/NAME of a Login, not ${quote(deliverTo)}: correct or remove it`
-  const account = credentialNamedBy(secret.metadata.name) ?? ''
+  const account = credentialNamedBy(secret.metadata.name) ?? secret.metadata.name
   const [namespace, name = ''] = deliverTo.split('/')
   const named = input.loginsByName(name, namespace)
-  const listing = named.filter(({ accounts }) => accounts.includes(account))
+  const listing = named.filter(({ accounts }) => accounts.some((listed) => mayEqual(listed, account)))
   const isListed = listing.some(({ accountNamespace }) =>
     mayBeSame(readNamespace(secret), accountNamespace ?? namespace),
   )

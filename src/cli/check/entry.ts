@@ -6,6 +6,7 @@ import { workloads } from '../../engines/workloads.ts'
 import { type Reader, toReaders } from '../../logins/readers/readers.ts'
 import { type AccountSetManifest, isAccountSet, readAccountSet } from './account-set-manifest.ts'
 import { type ContainerInputs, readContainerInputs } from './container-inputs.ts'
+import { asFinished } from './draft/draft.ts'
 import { findOperator, groupOf, isKnown } from './kinds.ts'
 import { isLogin, type LoginManifest, readLogin } from './login-manifest.ts'
 import { readNamespace } from './namespaces.ts'
@@ -43,7 +44,7 @@ export interface Located extends Reference {
   readonly entry: Entry
 }
 
-export function toEntry(object: Json): Entry {
+export function toEntry(object: Json, draft = asFinished(object)): Entry {
   const apiVersion = textAt(object, 'apiVersion') ?? ''
   const kind = textAt(object, 'kind') ?? ''
   const name = textAt(object, 'metadata', 'name') ?? ''
@@ -63,8 +64,8 @@ export function toEntry(object: Json): Entry {
     references,
     readers: isWorkload && !isSpokenFor(object) ? toReaders(kind, object) : new Map(),
     containerInputs: isWorkload ? readContainerInputs(kind, object) : undefined,
-    login: isLogin(object) ? readLogin(object) : undefined,
-    accountSet: isAccountSet(object) ? readAccountSet(object) : undefined,
+    login: isLogin(object) ? readLogin(object, draft) : undefined,
+    accountSet: isAccountSet(object) ? readAccountSet(object, draft) : undefined,
     mentions: new Set(mayReadSecrets(object) ? texts.flatMap(findAccountSecret) : []),
     alteredRoles: new Set(texts.flatMap(findAlteredRoles)),
     hookWeight: findHookWeight(object),

@@ -5,8 +5,9 @@ import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { ADDRESS } from '../../credentials/secret/address.ts'
 import { declaredLocation } from '../../credentials/secret/origin.ts'
 import { FORMAT } from '../../credentials/secret/ownership.ts'
-import { readTls } from '../../credentials/secret/tls.ts'
+import { readTls, TLS_CA } from '../../credentials/secret/tls.ts'
 import type { DeclaredUser } from './account-set-manifest.ts'
+import { hasPlaceholder } from './draft/placeholder.ts'
 import type { Located } from './entry.ts'
 import type { Input } from './input.ts'
 import type { LoginManifest } from './login-manifest.ts'
@@ -37,23 +38,28 @@ export const findAccounts = (
     if (declared && !secret) return fromAccountSet(declared)
     const references = input.references(name + SECRET_SUFFIX, accountNamespace)
     const roles = references.filter(({ postgres }) => postgres)
+    const annotation = (key: string) => textAt(secret, 'metadata', 'annotations', key)
+    const isPending = (key: string) => !input.isLive && hasPlaceholder(annotation(key))
     return {
       username: (secret && declaredLocation(toSecret(secret)).username) || roles[0]?.username || name,
       isUnknown: !secret && roles.length === 0,
-      format: textAt(secret, 'metadata', 'annotations', FORMAT),
-      address: textAt(secret, 'metadata', 'annotations', ADDRESS),
-      hasCa: secret !== undefined && readTls(toSecret(secret)).tls?.ca !== undefined,
+      format: annotation(FORMAT),
+      address: isPending(ADDRESS) ? anyAddress('postgresql') : annotation(ADDRESS),
+      hasCa: isPending(TLS_CA) || (secret !== undefined && readTls(toSecret(secret)).tls?.ca !== undefined),
       isOfAccountSet: textAt(secret, 'metadata', 'labels', ACCOUNT_SET_LABEL) !== undefined,
       roles,
     }
   })
 
-/** The real address may be in the admin Secret. Any address shows which keys the Login adds. */
+/** Any address shows which keys the Login adds. */
+const anyAddress = (scheme: string): string => `${scheme}://host/database`
+
+/** The real address may be in the admin Secret. */
 const fromAccountSet = ({ username, server, mayHaveCa }: DeclaredUser): Account => ({
   username,
   isUnknown: false,
   format: server?.format,
-  address: server && `${server.scheme}://host/database`,
+  address: server && anyAddress(server.scheme),
   hasCa: mayHaveCa,
   isOfAccountSet: true,
   roles: [],

@@ -4,7 +4,9 @@ import { read } from '../../engines/shape.ts'
 import { findScheduleProblem } from '../../logins/login.ts'
 import { findLabelProblems } from './crd/metadata.ts'
 import { findRefusals } from './crd/validate.ts'
-import { readNamespace } from './namespaces.ts'
+import { asFinished } from './draft/draft.ts'
+import { hasPlaceholder, mayEqual } from './draft/placeholder.ts'
+import { mayBeSame, readNamespace } from './namespaces.ts'
 import { distinct } from './outcome.ts'
 
 const METADATA = { name: String, labels: Object, annotations: Object }
@@ -26,15 +28,10 @@ export const isLogin = (object: Json): boolean =>
   /^((delivery\.)?credentials\.cozystack\.io(\/|$)|$)/.test(textAt(object, 'apiVersion') ?? '')
 
 /** A manifest with its defaults filled in. An undefined namespace could be any. */
-export function readLogin(object: Json) {
+export function readLogin(object: Json, { known, placeholders, isPatch } = asFinished(object)) {
   const { metadata, spec } = read({ metadata: METADATA, spec: SPEC }, object)
-  const { schedule, timeZone } = spec.rotation
   const namespace = readNamespace(object)
-  const refused = findRefusals('Login', object)
-  const findOthers = () => [
-    ...findLabelProblems('spec.secret', spec.secret),
-    findScheduleProblem({ schedule, timeZone }),
-  ]
+  const refused = findRefusals('Login', known, isPatch)
   // The API server drops a key whose value is null.
   const templates = Object.entries(spec.secret.data).filter(([, text]) => text !== null)
   return {
@@ -46,10 +43,25 @@ export function readLogin(object: Json) {
     accountNamespace: spec.credentials.namespace || namespace,
     secretName: spec.secret.name || metadata.name,
     data: Object.fromEntries(templates.map(([key, text]) => [key, read(String, text)])),
-    problems: refused.length > 0 ? refused : distinct(findOthers()),
+    placeholders,
+    problems: refused.length > 0 ? refused : findUnworkable(known),
   }
 }
 export type LoginManifest = ReturnType<typeof readLogin>
+
+/** What the API server accepts, and the helper cannot use. */
+function findUnworkable(login: Json): readonly string[] {
+  const { secret, rotation } = read(SPEC, login.spec)
+  const { schedule, timeZone } = rotation
+  return distinct([...findLabelProblems('spec.secret', secret), findScheduleProblem({ schedule, timeZone })])
+}
+
+/** Whether an account's `deliverTo` can be this Login. */
+export function isNamedBy(login: LoginManifest, deliverTo: string): boolean {
+  if (hasPlaceholder(deliverTo)) return true
+  const [namespace, name] = deliverTo.split('/')
+  return name !== undefined && mayEqual(name, login.name) && mayBeSame(login.namespace, namespace)
+}
 
 export const fullName = ({ namespace, name }: LoginManifest, fallback?: string): string =>
   [namespace ?? fallback, name].filter(Boolean).join('/')

@@ -10,6 +10,7 @@ import { describeBlock } from '../../logins/obstacles/review.ts'
 import { findAddressProblem } from '../../logins/secret/placeholders.ts'
 import { findDeclarationProblem } from './account-set.ts'
 import { findConsentProblem } from './consent.ts'
+import { hasPlaceholder, mayEqual } from './draft/placeholder.ts'
 import { type Entry, findHookWeight, type Located } from './entry.ts'
 import { FEW, type Input } from './input.ts'
 import { type Account, findAccounts } from './login-accounts.ts'
@@ -28,7 +29,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
   const tableOwner = checkTableOwner(login, accounts, input)
   const obstacles = findRotationObstacles(login, accounts, input)
   const isScheduled = spec.rotation.schedule !== '' && !spec.rotation.suspend
-  const blocksFail = isScheduled && !isClearedByHelper(login)
+  const blocksFail = isScheduled && !isClearedByHelper(login) && !mayClearObstacles(login)
 
   const problems = distinct([
     ...names.map((account) => findConsentProblem(login, account, input)),
@@ -48,6 +49,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
     summary: `${credentials}, Secret ${secretName}, keys ${keys.join(', ')}`,
     warnings: distinct([
       spec.rotation.schedule && names.length === 1 && warnOfOneAccount(login, accounts, input),
+      warnOfLargeRequest(login),
       ...tableOwner.warnings,
       ...obstacles.map(({ message }) => message),
       // Of a cluster's other Secrets, `doctor` does not know the keys.
@@ -58,17 +60,33 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
   }
 }
 
+/** The real value of a placeholder in one of these fields could let the rotation go on. */
+const mayClearObstacles = ({ placeholders }: LoginManifest): boolean =>
+  placeholders.some((path) => /^spec\.(restart|rotation\.(suspend|skipChecks)|secret\.data)/.test(path))
+
+/** The helper reads the number from JSON, where JavaScript rounds it. */
+function warnOfLargeRequest({ object }: LoginManifest): Sentence {
+  const request = at(object, 'spec', 'rotation', 'request')
+  return (
+    typeof request === 'number' &&
+    !Number.isSafeInteger(request) &&
+    'spec.rotation.request is so large that the helper rounds it, and may not see a change in its last four digits: use quotes around the next value'
+  )
+}
+
 /** The keys that `render` in `logins/secret.ts` writes. */
 function findKeys({ spec, data }: LoginManifest, [account]: readonly Account[]): readonly string[] {
   const ofAddress = Object.keys(addressTemplates(account?.address))
   const ca = account?.hasCa ? [CA_KEY] : []
-  const binding = spec.secret.type.startsWith('servicebinding.io/') ? ['type'] : []
+  const { type } = spec.secret
+  const binding = type.startsWith('servicebinding.io/') || hasPlaceholder(type) ? ['type'] : []
   return distinct(['username', 'password', ...binding, ...ofAddress, ...ca, ...Object.keys(data)])
 }
 
 /** An account that is not in the input may have an address and a CA. */
 const mayWrite = (key: string, keys: readonly string[], [account]: readonly Account[]): boolean =>
-  keys.includes(key) || (account?.format === undefined && [...ADDRESS_KEYS, CA_KEY].includes(key))
+  keys.some((written) => mayEqual(written, key)) ||
+  (account?.format === undefined && [...ADDRESS_KEYS, CA_KEY].includes(key))
 
 function findMissingKey(
   { where, key, optional }: Located,

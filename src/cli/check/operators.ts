@@ -6,6 +6,7 @@ import { askForLabel, findWatcher, OPERATORS } from '../../engines/index.ts'
 import { keyOf } from '../../engines/lookup.ts'
 import { HASH_CANNOT_LOG_IN } from '../../engines/workloads.ts'
 import type { Secret } from '../../k8s/objects.ts'
+import { hasPlaceholder, mayEqual } from './draft/placeholder.ts'
 import type { Located } from './entry.ts'
 import { FEW, type Input } from './input.ts'
 import { readNamespace } from './namespaces.ts'
@@ -23,7 +24,8 @@ export function compareWithOperators(
   guesses: readonly string[],
 ): Outcome {
   const { secret } = account
-  const references = findReferences(account, input)
+  const written = findReferences(account, input)
+  const references = input.isLive ? written : written.map((each) => resolvePlaceholders(each, account))
   const servers = references.filter(({ client }) => !client)
   const isRead = servers.length > 0
   const hasServer = isRead || findWatcher(secret) !== undefined
@@ -68,6 +70,19 @@ function findReferences(account: DeclaredSecret, input: Input): readonly Located
   })
 }
 
+/** Assumes that a placeholder for the user or the key, on either side, will get the right value. */
+function resolvePlaceholders(reference: Located, account: DeclaredSecret): Located {
+  const { username, key, client, warning } = reference
+  const mayBeSameUser = username !== undefined && mayEqual(username, account.username)
+  const hasOwnPlaceholder = hasPlaceholder(username) || hasPlaceholder(key)
+  return {
+    ...reference,
+    ...(mayBeSameUser && { username: account.username }),
+    ...(hasPlaceholder(key) && !client && { key: account.key }),
+    warning: warning || (hasOwnPlaceholder && 'still has a placeholder, which was not checked'),
+  }
+}
+
 /** The references to missing Secrets that were meant for this account. */
 function findMisnamings(
   { secret, username }: DeclaredSecret,
@@ -78,9 +93,12 @@ function findMisnamings(
   const namespace = readNamespace(secret)
   // In a cluster, another namespace belongs to another application.
   const anywhere = input.isLive ? namespace : undefined
+  // A placeholder may become the other one's namespace.
+  const isCertain = (reference: Located) =>
+    reference.namespace === namespace || ![reference.namespace, namespace].some(hasPlaceholder)
   function describe(missing: string, scope: string | undefined, users: Users, problem: string) {
     const references = users.flatMap((user) => input.dangling(keyOf(missing, user), scope, FEW))
-    return references.map(({ where }) => `${where} ${problem}`)
+    return references.filter(isCertain).map(({ where }) => `${where} ${problem}`)
   }
   const thisOrNoUser = [username, undefined]
 

@@ -5,7 +5,7 @@ import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { readPerson, readTeam } from '../../credentials/team/secrets.ts'
 import { read } from '../../engines/shape.ts'
 import type { Secret } from '../../k8s/objects.ts'
-import { ENCRYPTED, isEncrypted, metadataOf } from '../definition-files.ts'
+import { metadataOf } from '../definition-files.ts'
 
 export const entriesAt = (object: Json, ...path: readonly string[]) => {
   const map = at(object, ...path)
@@ -32,7 +32,6 @@ export function findSyntaxProblems(object: Json): readonly string[] {
   const values = ['metadata.labels', 'metadata.annotations', 'stringData', 'data'].flatMap((map) =>
     entriesAt(object, ...map.split('.')).map(([key, value]) => ({ map, key, value: value ?? '' })),
   )
-  if (values.some(({ value }) => isEncrypted(value))) return [`it ${ENCRYPTED}`]
   return values.flatMap(({ map, key, value }) => {
     const field = `${map}[${JSON.stringify(key)}]`
     if (typeof value !== 'string') return `${field} must be a string: quote it`

@@ -1,8 +1,8 @@
 /** Checks Secrets that declare themselves, and the objects that write them. */
-import { type Json, own } from '../../core/json.ts'
+import { type Json, own, textAt } from '../../core/json.ts'
 import { readDeclaration, warningsAbout } from '../../credentials/find/declared-by-secret.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
-import { findAddressProblem } from '../../credentials/secret/address.ts'
+import { findAddressProblem, warnOfPasswordOption } from '../../credentials/secret/address.ts'
 import { readMaxTtl } from '../../credentials/secret/deadline.ts'
 import { readTls } from '../../credentials/secret/tls.ts'
 import { teamCredential } from '../../credentials/team/names.ts'
@@ -11,6 +11,8 @@ import { formatObstacle, refusedByEngine } from '../../engines/index.ts'
 import { findTargets } from '../../engines/secret-writers.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { findDeliverToProblem } from './consent.ts'
+import { asFinished } from './draft/draft.ts'
+import { knowsStorage, knowsUser } from './draft/secret.ts'
 import type { Input } from './input.ts'
 import { readNamespace } from './namespaces.ts'
 import { compareWithOperators, describeUnknownReaders } from './operators.ts'
@@ -20,22 +22,25 @@ import { entriesAt, findSyntaxProblems, toSecret } from './secret-manifest.ts'
 const SUFFIXED =
   'if kustomize has added the ending, leave out nameSuffix, and set disableNameSuffixHash in a secretGenerator'
 
-export function checkSecret(object: Json, input: Input): Outcome {
-  const unreadable = findSyntaxProblems(object)
-  if (unreadable.length > 0) return failed(unreadable)
-  const secret = toSecret(object)
+export function checkSecret(object: Json, input: Input, draft = asFinished(object)): Outcome {
+  const unreadable = findSyntaxProblems(draft.known)
+  if (unreadable.length > 0 || draft.isPatch) return failed(unreadable)
+  const judged = toSecret(draft.known)
+  // Other objects find the Secret by its name as it is written, also if that has a placeholder.
+  const name = textAt(object, 'metadata', 'name') ?? ''
+  const secret = { ...judged, metadata: { ...judged.metadata, name } }
   // Such a Secret was read from a cluster. It declares nothing, because its AccountSet does.
   const team = readTeam(secret)
   if (team) return { problems: [], summary: `credential ${teamCredential(team)} (team)`, warnings: [] }
-  const declared = readDeclaration(secret)
-  if (!declared.ok)
-    return failed([...declared.failure, secret.metadata.name.includes(`${SECRET_SUFFIX}-`) && SUFFIXED])
+  const declared = readDeclaration(judged)
+  if (!declared.ok) return failed([...declared.failure, name.includes(`${SECRET_SUFFIX}-`) && SUFFIXED])
 
   const { username, format, key } = declared.value
-  const obstacle = formatObstacle(secret, format)
-  const undoing = findUndoing(object, secret, key)
+  const isComparable = knowsStorage(draft)
+  const obstacle = isComparable && formatObstacle(secret, format)
+  const undoing = findUndoing(draft.known, secret, key)
   const problem =
-    refusedByEngine(username, format, secret.metadata.labels) ||
+    (isComparable && refusedByEngine(username, format, secret.metadata.labels)) ||
     (secret.immutable === true && 'it is immutable: remove "immutable", so that a mint can write it') ||
     (obstacle && `${obstacle.why}: ${obstacle.advice}`) ||
     (undoing && `${undoing}: applying the manifest again would undo every mint`) ||
@@ -44,18 +49,23 @@ export function checkSecret(object: Json, input: Input): Outcome {
     readTls(secret).problems[0] ||
     findDeliverToProblem(secret, input)
   if (problem) return failed([problem])
+  const credential = `credential ${credentialNamedBy(name) ?? name}`
+  const ofAnnotations = distinct([...findUnknown(secret), warnOfPasswordOption(secret)])
+  if (!isComparable) return { problems: [], summary: credential, warnings: ofAnnotations }
 
   const { problems, warnings } = compareWithOperators(
-    { ...declared.value, secret, format: format.name },
+    // A placeholder for the user matches the user of any operator's object.
+    { ...declared.value, username: knowsUser(draft) ? username : '$USER', secret, format: format.name },
     input,
     warningsAbout(secret, declared.value),
   )
   if (problems.length > 0) return failed(problems)
-  const summary = `credential ${credentialNamedBy(secret.metadata.name)}, user ${JSON.stringify(username)}, format ${format.name}, key ${key}`
+  const user = knowsUser(draft) ? JSON.stringify(username) : 'unknown'
+  const summary = `${credential}, user ${user}, format ${format.name}, key ${key}`
   return {
     problems: [],
     summary: distinct([summary, describeUnknownReaders(secret, input)]).join('; '),
-    warnings: distinct([...findUnknown(secret), ...warnings]),
+    warnings: distinct([...ofAnnotations, ...warnings]),
   }
 }
 

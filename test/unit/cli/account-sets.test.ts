@@ -152,27 +152,6 @@ describe('check', () => {
     expect([code, stdout.match(/warning.*/g)]).toEqual([0, null])
   })
 
-  const variable = (name: string) => `$${`{${name}}`}`
-
-  test("accepts Flux's variables and the block of SOPS, as version 0.3.0 does", async () => {
-    const checked = await checkChanged(({ accountSet, server, accounts }) => {
-      set(accountSet, { sops: { version: '3.9.0' } })
-      set(accountSet.metadata, { labels: { port: variable('PORT') } })
-      set(server, { adminSecret: `${variable('APP')}-admin`, host: variable('DB_HOST') })
-      set(server, { port: variable('DB_PORT:=5432'), replicas: [variable('ONE'), variable('TWO')] })
-      accounts.push({ name: 'joe', maxTTL: variable('TTL') })
-    })
-    expect(checked).toMatchObject({ code: 0, stderr: '' })
-  })
-
-  test.each<Row>([
-    ['role is only for PostgreSQL', ({ server }) => set(server, { engine: 'mysql', host: variable('HOST') })],
-    ['name: must be a name', ({ web }) => set(web, { name: variable('NAME') })],
-    ['deliverTo: must be the', ({ web }) => set(web, { deliverTo: `${variable('NS')}/orders` })],
-  ])('with a variable, it still refuses: %s', async (text, change) => {
-    expect(await checkChanged(change)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) })
-  })
-
   test('with clientTLS, the Login writes the key ca.crt', async () => {
     const { stdout } = await checkChanged(({ server }) => set(server, { clientTLS: { mode: 'verify-full' } }))
     expect(stdout).toContain('uri, jdbc-uri, ca.crt')

@@ -31,6 +31,21 @@ describe('accounts and Logins', () =>
       /^error accounts .* => kubectl -n db label secret orders.web-a.account \S+account=true/,
     ],
     [
+      "a placeholder in an account's annotation",
+      (c) => set(account(c).metadata.annotations, { [`${PREFIX}address`]: '$ADDRESS' }),
+      /^error accounts .*address is ignored/,
+    ],
+    [
+      "a placeholder in a Login's time zone",
+      (c) => set(login(c).spec, { rotation: { schedule: '@daily', timeZone: '$ZONE' } }),
+      /^error logins .* is not a time zone/,
+    ],
+    [
+      'a request of 64 bits',
+      (c) => set(login(c).spec, { rotation: { request: 1_767_000_000_000_000_000 } }),
+      /^warning logins .* the helper rounds it.* => use quotes/,
+    ],
+    [
       'a password written by hand',
       (c) => [mint(c), set(account(c).data, { password: btoa('hunter2') })],
       /^warning accounts .* replaced from outside/,

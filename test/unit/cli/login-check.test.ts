@@ -95,6 +95,13 @@ test.each(RIGHT)('a Login may have %s', async (_, object) => {
   expect(await checkAll(object)).toEqual({ code: 0, stdout, stderr: '' })
 })
 
+test('a request may have 64 bits, with a warning that the helper rounds it', async () => {
+  const withRequest = (request: number) => checkAll(login({ rotation: { request } }))
+  const stdout = expect.stringMatching(/: ok: .*\n.*warning: spec.rotation.request is so large/)
+  expect(await withRequest(1_767_000_000_000_000_000)).toEqual({ code: 0, stdout, stderr: '' })
+  expect(await withRequest(1e19)).toMatchObject({ code: 1 })
+})
+
 test.each([
   ...WRONG.map(([what, object, server, own = server]) => [what, object, own] as const),
   ...UNWORKABLE,

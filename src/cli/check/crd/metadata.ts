@@ -3,6 +3,7 @@ import type { Json } from '../../../core/json.ts'
 import type { Sentence } from '../../../engines/engine.ts'
 import { read } from '../../../engines/shape.ts'
 import { isDnsLabel, isDnsSubdomain, isLabelKey, isLabelValue } from '../../../k8s/names.ts'
+import { Unknown } from '../draft/placeholder.ts'
 import { distinct, quote } from '../outcome.ts'
 import { findProblems, type Schema } from './schema.ts'
 
@@ -37,7 +38,9 @@ export function findMetadataProblems(metadata: Json): readonly string[] {
     metadata,
   )
   return distinct([
-    !isDnsSubdomain(name) && 'metadata.name: must be a name, in lower-case letters, digits, "-" and "."',
+    !(metadata.name instanceof Unknown) &&
+      !isDnsSubdomain(name) &&
+      'metadata.name: must be a name, in lower-case letters, digits, "-" and "."',
     namespace !== '' &&
       !isDnsLabel(namespace) &&
       'metadata.namespace: must be a namespace, in lower-case letters, digits and "-"',

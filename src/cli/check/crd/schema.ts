@@ -1,6 +1,7 @@
 /** Holds a value against a part of a CRD's schema. Its messages name the field, and never quote a value. */
 import { at, isObject, type Json, own } from '../../../core/json.ts'
 import type { Sentence } from '../../../engines/engine.ts'
+import { Unknown } from '../draft/placeholder.ts'
 import { distinct, quote } from '../outcome.ts'
 import { explainPattern } from './patterns.ts'
 import { findBrokenRules, type Rule } from './rules.ts'
@@ -34,6 +35,7 @@ const join = (path: string, field: string): string => (path ? `${path}.${field}`
 
 /** `path` is empty for a whole object. */
 export function findProblems(schema: Schema, value: unknown, path: string): readonly string[] {
+  if (value instanceof Unknown) return []
   const problems = findProblemsOfForm(schema, value, path)
   // A rule relies on the types and the limits of all that is below it.
   if (problems.length > 0) return problems
@@ -103,9 +105,11 @@ function findRepeatedItems(schema: Schema, items: readonly unknown[], path: stri
 function checkScalar(schema: Schema, value: unknown, path: string): Sentence {
   if (schema.type === 'boolean') return typeof value !== 'boolean' && 'must be true or false, without quotes'
   if (schema.type === 'integer') return checkInteger(schema, value)
-  if (schema['x-kubernetes-int-or-string'] && Number.isSafeInteger(value)) return undefined
+  if (schema['x-kubernetes-int-or-string'] && isInt64(value)) return undefined
   return checkText(schema, value, path)
 }
+
+const isInt64 = (value: unknown): boolean => Number.isInteger(value) && Math.abs(Number(value)) <= 2 ** 63
 
 /** Each integer in our CRDs has both limits. */
 function checkInteger({ minimum = 0, maximum = 0 }: Schema, value: unknown): Sentence {

@@ -2,10 +2,11 @@
 import { isObject, type Json } from '../../../core/json.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../operator/account-set.ts'
 import { findMetadataProblems } from './metadata.ts'
+import { relaxForPatch } from './patch.ts'
 import { findProblems } from './schema.ts'
 import { SCHEMAS } from './shipped.ts'
 
-export function findRefusals(kind: keyof typeof SCHEMAS, object: Json): readonly string[] {
+export function findRefusals(kind: keyof typeof SCHEMAS, object: Json, isPatch = false): readonly string[] {
   // Both kinds are in one API group.
   if (object.apiVersion !== ACCOUNT_SET_API_VERSION) return [`apiVersion: must be ${ACCOUNT_SET_API_VERSION}`]
   const metadata = object.metadata ?? {}
@@ -15,5 +16,6 @@ export function findRefusals(kind: keyof typeof SCHEMAS, object: Json): readonly
   // The API server ignores the status of a new object. Of the metadata, a CRD's rules see only the name.
   const { status: _, ...rest } = object
   const name = ofMetadata.length === 0 ? metadata.name : 'unknown'
-  return [...ofMetadata, ...findProblems(SCHEMAS[kind], { ...rest, metadata: { name } }, '')]
+  const schema = isPatch ? relaxForPatch(SCHEMAS[kind], rest) : SCHEMAS[kind]
+  return [...ofMetadata, ...findProblems(schema, { ...rest, metadata: { name } }, '')]
 }
