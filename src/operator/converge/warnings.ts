@@ -86,6 +86,8 @@ function warnOfLogin({ server, survey }: Surroundings, { wanted, found }: Visite
   const shutOut = isRevoked(wanted) ? undefined : survey.shutOut?.get(wanted.username)
   if (shutOut !== undefined) warnings.push(shutOut)
 
+  if (found?.lifetimeWarning !== undefined) warnings.push(found.lifetimeWarning)
+
   if (found?.otherPlugin !== undefined && wanted.password.is === 'notIssued') {
     const replaced = `The user logs in with the plug-in ${quoted(found.otherPlugin)}, which its first mint replaces.`
     const advice =

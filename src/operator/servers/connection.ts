@@ -67,8 +67,10 @@ export interface FoundUser {
   readonly lacksPasswordSettings?: boolean | undefined
   /** The user's authentication plug-in, if a mint would replace it. */
   readonly otherPlugin?: string | undefined
-  /** The server would expire its password by age. */
+  /** The server's default would expire its password by age. */
   readonly hasLifetime?: boolean | undefined
+  /** It has its own lifetime for passwords, which stays. The text has the harm and a remedy. */
+  readonly lifetimeWarning?: string | undefined
   /** In milliseconds, or infinite. Absent if the server has no deadlines. */
   readonly validUntil?: number | undefined
   /** The roles that its sessions start as. The one for all databases has no `database`. */

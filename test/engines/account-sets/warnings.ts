@@ -1,5 +1,6 @@
 /** The user is applied, but its login or a right would fail. Each test shows the harm, and follows the advice. */
 import { expect, test } from 'vitest'
+import { newPassword } from '../../support/databases/server.ts'
 import { type Account, type Kit, sqlIn } from './kit.ts'
 
 export function testWarnings(kit: Kit): void {
@@ -69,7 +70,7 @@ function testPostgresqlWarnings({ account, asAdmin, forThisTest }: Kit): void {
   })
 }
 
-function testMysqlWarnings({ account, asAdmin, engine, forThisTest, open }: Kit): void {
+function testMysqlWarnings({ account, asAdmin, createUser, engine, forThisTest, open }: Kit): void {
   test('an anonymous user at localhost', async () => {
     const user = account()
     const password = await user.live()
@@ -99,6 +100,27 @@ function testMysqlWarnings({ account, asAdmin, engine, forThisTest, open }: Kit)
         : `UPDATE mysql.global_priv SET Priv = JSON_SET(Priv, '$.password_last_changed', 978307200) WHERE User = '${username}'; FLUSH PRIVILEGES`,
     )
   const works = async (user: Account, password: string) => (await user.connect(password)).query('SELECT 1')
+
+  test('an adopted user keeps its own interval for passwords, which does end them', async () => {
+    const user = account({ adopt: true })
+    await asAdmin(`${createUser(user.sql, newPassword())} PASSWORD EXPIRE INTERVAL 90 DAY`)
+    expect((await user.apply()).warnings).toContainEqual(expect.stringContaining('INTERVAL 90 DAY'))
+    await user.live()
+    user.revoke()
+    await user.apply()
+    const password = await user.live()
+    const warning = await warningOf(user, 'INTERVAL 90 DAY')
+    expect(JSON.stringify(await asAdmin(`SHOW CREATE USER ${user.sql}`))).toContain(
+      'PASSWORD EXPIRE INTERVAL 90 DAY',
+    )
+    await works(user, password)
+    await age(user)
+    await expect(works(user, password)).rejects.toThrow(/password/i)
+
+    await asAdmin(sqlIn(warning, 'ALTER USER'))
+    await expectNoWarning(user)
+    await works(user, password)
+  })
 
   test("default_password_lifetime ends no user's password, and would end the login's", async () => {
     const [minted, earlier] = [account(), account()]

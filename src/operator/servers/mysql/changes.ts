@@ -35,12 +35,13 @@ function verifiersIn(change: Change): readonly string[] {
   return 'verifier' in change ? [change.verifier] : []
 }
 
+/** A new password leaves PASSWORD EXPIRE as it is, because an administrator may have given the user an interval. */
 function statementOf(dialect: Dialect, account: string, change: Change): string | undefined {
   const setVerifier = (verifier: string) =>
     `ALTER USER ${account} ${dialect.identified(verifier)}${dialect.discardOthers(account)}`
   switch (change.do) {
     case 'create':
-      return `CREATE USER ${account} ${dialect.identified(dialect.noPassword)} ACCOUNT LOCK`
+      return `CREATE USER ${account} ${dialect.identified(dialect.noPassword)} PASSWORD EXPIRE NEVER ACCOUNT LOCK`
     case 'lock':
       return `ALTER USER ${account} ACCOUNT LOCK`
     case 'removePassword':
@@ -48,11 +49,11 @@ function statementOf(dialect: Dialect, account: string, change: Change): string 
     case 'removeLifetime':
       return `ALTER USER ${account} PASSWORD EXPIRE NEVER`
     case 'setPassword':
-      return `${setVerifier(change.verifier)} PASSWORD EXPIRE NEVER ACCOUNT UNLOCK`
+      return `${setVerifier(change.verifier)} ACCOUNT UNLOCK`
     case 'setPasswords': {
       const [newer = dialect.noPassword, older] = change.verifiers.toReversed()
       const lock = change.isLocked ? 'LOCK' : 'UNLOCK'
-      return `ALTER USER ${dialect.setBoth(account, newer, older)} PASSWORD EXPIRE NEVER ACCOUNT ${lock}`
+      return `ALTER USER ${dialect.setBoth(account, newer, older)} ACCOUNT ${lock}`
     }
     case 'unlock':
       return `ALTER USER ${account} ACCOUNT UNLOCK`

@@ -55,6 +55,7 @@ const DIALECT: Dialect = {
       (User, Host) IN (SELECT User, Host FROM administrators) AS isSuperuser, JSON_VALUE(Priv, '$.plugin') AS plugin,
       COALESCE(NULLIF(CAST(JSON_VALUE(Priv, '$.password_lifetime') AS SIGNED), -1), @@global.default_password_lifetime) > 0
         AS hasLifetime,
+      GREATEST(COALESCE(CAST(JSON_VALUE(Priv, '$.password_lifetime') AS SIGNED), 0), 0) AS ownLifetimeDays,
       NOT JSON_VALUE(Priv, '$.password_last_changed') <=> '0' AS hasSettings,
       JSON_VALUE(Priv, '$.authentication_string') AS firstVerifier,
       CASE WHEN NOT JSON_EXISTS(Priv, '$.auth_or[1]') THEN NULL

@@ -32,6 +32,7 @@ const DIALECT: Dialect = {
     SELECT User AS name, Host AS host, account_locked = 'Y' AS isLocked,
       (User, Host) IN (SELECT User, Host FROM administrators) AS isSuperuser,
       plugin, COALESCE(password_lifetime, @@global.default_password_lifetime) > 0 AS hasLifetime,
+      COALESCE(password_lifetime, 0) AS ownLifetimeDays,
       password_expired = 'N' AND Password_require_current <=> 'Y' AS hasSettings,
       CONCAT('0x', HEX(authentication_string)) AS firstVerifier,
       CONCAT('0x', HEX(JSON_UNQUOTE(JSON_EXTRACT(User_attributes, '$.additional_password')))) AS secondVerifier

@@ -9,7 +9,10 @@ interface UserRow {
   readonly host: string
   readonly isSuperuser: number
   readonly isLocked: number
+  /** The server expires its password by age, through its own interval or through `default_password_lifetime`. */
   readonly hasLifetime: number
+  /** Zero unless it has its own PASSWORD EXPIRE INTERVAL. */
+  readonly ownLifetimeDays: number
   readonly plugin: string
   /** The password has not expired, and the user has the settings that come with a mint. */
   readonly hasSettings: number
@@ -54,7 +57,7 @@ export async function findUsers(
       isLocked: own === undefined || Boolean(own.isLocked),
       ...readPasswords(server, own),
       otherPlugin: own?.plugin === dialect.plugin ? undefined : own?.plugin,
-      hasLifetime: Boolean(own?.hasLifetime),
+      ...readLifetime(own),
       note: withStoredNames(server, readNote(own?.note)),
       actsAs: [],
       rights: [...memberships.map(toRight), ...privileges],
@@ -62,6 +65,17 @@ export async function findUsers(
     })
   }
   return found
+}
+
+/** The operator overrides the server's default, but not what an administrator has set for this user. */
+function readLifetime(row: UserRow | undefined): Pick<FoundUser, 'hasLifetime' | 'lifetimeWarning'> {
+  if (!row?.ownLifetimeDays) return { hasLifetime: Boolean(row?.hasLifetime) }
+  const cause = `The user has its own PASSWORD EXPIRE INTERVAL ${row.ownLifetimeDays} DAY.`
+  const harm = 'The server ends each password at that age, and its Credential does not show this.'
+  const sql = `ALTER USER ${accountOf(row.name)} PASSWORD EXPIRE NEVER;`
+  return {
+    lifetimeWarning: `${cause} ${harm} Mint or rotate before then, or run as an administrator: ${sql}`,
+  }
 }
 
 type Passwords = Pick<FoundUser, 'verifier' | 'verifiers' | 'whyUnkeepable' | 'lacksPasswordSettings'>
