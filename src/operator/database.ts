@@ -15,6 +15,8 @@ export interface Endpoint extends HostAndPort {
   readonly password?: string | undefined
   /** A likely cause if the server refuses the password. It is a whole sentence, and safe to show. */
   readonly passwordHint?: string | undefined
+  /** The operator tries these if the server refuses `password`. */
+  readonly otherPasswords?: readonly string[] | undefined
   /** The application's database. */
   readonly database?: string | undefined
   readonly createDatabase?: boolean | undefined

@@ -18,12 +18,13 @@ import { nameOf, notPrepared, Outage, Refusal } from '../servers/errors.ts'
 import { SERVERS } from '../servers/index.ts'
 import { listOpenPeople } from '../servers/note.ts'
 import { createLink } from './link.ts'
+import { tryEachPassword } from './other-passwords.ts'
 import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
 
 /** Calls of `converge` and `close` run one after the other, because a lock in the database belongs to a connection. */
 export function openDatabase(
   endpoint: Endpoint,
-  connect: Driver['connect'] = SERVERS[endpoint.engine].connect,
+  connect: Driver['connect'] = tryEachPassword(SERVERS[endpoint.engine].connect),
   resolve: Resolve = resolveHost,
   timing?: Timing,
 ): Database {

@@ -77,6 +77,8 @@ export interface AdminLogin {
   readonly username: string
   readonly password: string | undefined
   readonly passwordHint: string | undefined
+  /** Only for the superuser, if other keys may hold its password too. */
+  readonly otherPasswords: readonly string[] | undefined
   /** HOST or HOST:PORT. */
   readonly host: string
   readonly port: string | undefined
@@ -102,10 +104,17 @@ export function readAdminLogin(server: ServerSpec, admin: Secret, hasCertificate
   const missing = findMissing(fields)
   if (missing) throw new EndpointError(describeMissing(server, admin, missing))
 
+  const username = server.adminUser ?? readName(server, fields, 'username') ?? ''
+  const others = findOtherPasswords(server, values, username, fields.password, found.password)
+  const hints = [
+    describeTriedKeys(fields.password, others),
+    fields.password && findPasswordHint(server, fields.password),
+  ]
   return {
-    username: server.adminUser ?? readName(server, fields, 'username') ?? '',
+    username,
     password: fields.password?.value,
-    passwordHint: fields.password && findPasswordHint(server, fields.password),
+    passwordHint: hints.filter(Boolean).join(' ') || undefined,
+    otherPasswords: others.length > 0 ? others.map(({ value }) => value) : undefined,
     host: server.host ?? fields.host?.value.trim() ?? '',
     port: fields.port?.value,
     database: server.database ?? readDatabase(server, fields),
@@ -124,6 +133,32 @@ function withSuperuser(server: ServerSpec, values: Values, fields: Fields): Fiel
   const isAnyUsers = OTHER_KEYS.password.includes(password.key)
   if (isAnyUsers && fields.password?.value !== password.value) return fields
   return { ...fields, username: { value: name, key: password.key }, password }
+}
+
+/**
+ * `password` may be another user's, or the superuser's present one beside the one that a chart generated. So every key
+ * that could be the superuser's counts, unless the AccountSet names one. `usual` is the password of any other login.
+ */
+function findOtherPasswords(
+  server: ServerSpec,
+  values: Values,
+  username: string,
+  first: Found | undefined,
+  usual: Found | undefined,
+): readonly Found[] {
+  const { name, keys } = SUPERUSERS[server.engine]
+  if (username !== name || server.adminSecretKeys?.password !== undefined) return []
+  const others: Found[] = []
+  for (const candidate of [...(usual ? [usual] : []), ...findAll(values, keys)]) {
+    const isNew = ![first, ...others].some((each) => each?.value === candidate.value)
+    if (isNew) others.push(candidate)
+  }
+  return others
+}
+
+function describeTriedKeys(first: Found | undefined, others: readonly Found[]): string | undefined {
+  if (!first || others.length === 0) return undefined
+  return `The operator has tried the keys ${[first, ...others].map(({ key }) => key).join(' and ')}.`
 }
 
 /** Only a password can consist of white space. */

@@ -52,14 +52,22 @@ export function readLenientUri(text: string, knownPassword?: string): UriReading
   return { parts: { ...reading.parts, username, password } }
 }
 
-/** These options often have an "@" in their value, and no password contains their names by chance. */
-const OPTION_WITH_AT = /^(user|password|options|ssl\w+|application_?name)=[^@]*@[^/]*$/i
+/** A password hardly ever has "?" or "&", then a word of six letters or more, and then "=". An option's name does. */
+const OPTION_NAME = /^(user|host|role|ssl\w+|[a-z][-a-z_.]{5,}\d*)$/i
+
+/** Whether an "@" in this part of the query belongs to the option's value, and does not end the password. */
+function isOption(text: string): boolean {
+  const [, name = '', value = ''] = /^([^=]*)=(.*)$/s.exec(text) ?? []
+  const isFile = value.startsWith('/')
+  const looksLikeHostAndDatabase = /@.*\//s.test(value)
+  return OPTION_NAME.test(name) && (isFile || !looksLikeHostAndDatabase)
+}
 
 /** Whether the password could end at a later "@" than the one that the URL parser chose. */
 function mayHaveLongerPassword(text: string, { pathname, search, hash }: URL): boolean {
   const hasRoomForPassword = /:.*@/s.test(text.replace(/^[^:]*:\/\//, ''))
   const options = search.slice(1).split('&')
-  const otherOptions = options.filter((option) => !OPTION_WITH_AT.test(option))
+  const otherOptions = options.filter((option) => !isOption(option))
   return hasRoomForPassword && [pathname, ...otherOptions, hash].some((part) => part.includes('@'))
 }
 

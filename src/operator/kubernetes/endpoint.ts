@@ -13,7 +13,7 @@ export function readEndpoint(
 ): Endpoint {
   const tls = readTls(server, admin, ca)
   const login = readAdminLogin(server, admin, Boolean(tls.cert))
-  const { username, password, passwordHint, host, database } = login
+  const { username, password, passwordHint, otherPasswords, host, database } = login
 
   const where = `Secret "${server.adminSecret}"`
   const named = parseHost(host, metadata.namespace, server.host ? 'spec.server.host' : `the host in ${where}`)
@@ -30,6 +30,7 @@ export function readEndpoint(
     username,
     password,
     passwordHint,
+    otherPasswords,
     database,
     createDatabase: server.createDatabase,
     adminDatabase,

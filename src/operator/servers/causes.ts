@@ -13,6 +13,7 @@ import {
   Refusal,
   readOnly,
   safeMessage,
+  WrongPassword,
 } from './errors.ts'
 
 /** One row of such a table. The first row that fits an error wins. */
@@ -57,7 +58,10 @@ const refusedLogin = ({ host, said, remedy }: Parts): string =>
 const ERRORS = {
   wrongPassword(parts: Parts) {
     const remedy = ['Check the Secret in server.adminSecret.', parts.endpoint.passwordHint, parts.remedy]
-    return new Outage('LoginRefused', refusedLogin({ ...parts, remedy: remedy.filter(Boolean).join(' ') }))
+    return new WrongPassword(
+      'LoginRefused',
+      refusedLogin({ ...parts, remedy: remedy.filter(Boolean).join(' ') }),
+    )
   },
   loginRefused: (parts: Parts) => new Outage('LoginRefused', refusedLogin(parts)),
   loginLimit: (parts: Parts) => new LoginLimit('LoginRefused', refusedLogin(parts)),

@@ -34,6 +34,9 @@ export class Outage extends Error {
   }
 }
 
+/** The server has refused the login's password. */
+export class WrongPassword extends Outage {}
+
 /** The login may not have another connection. */
 export class LoginLimit extends Outage {}
 

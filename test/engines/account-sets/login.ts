@@ -5,6 +5,15 @@ import { codeOf } from '../../support/pages/code.ts'
 import { isAlive, type Kit, OWNER, sqlIn } from './kit.ts'
 
 export function testLogin(kit: Kit, isImitation: boolean): void {
+  test('of two passwords for the login, either one may be the current one', async () => {
+    const { password = '' } = kit.server().endpoint
+    const [old, older] = [newPassword(), newPassword()]
+    expect(await kit.problemOf({ password: old, otherPasswords: [password] })).toBeUndefined()
+    expect(await kit.problemOf({ password, otherPasswords: [old] })).toBeUndefined()
+    expect(await kit.problemOf({ password: old, otherPasswords: [older] })).toMatchObject({
+      reason: 'LoginRefused',
+    })
+  })
   testWithoutKill(kit)
   if (kit.isPostgresql) testPostgresqlLogin(kit)
   else testMysqlLogin(kit)

@@ -57,6 +57,9 @@ describe('a URI', () => {
 
   test.each<[Values, object]>([
     [{ uri: uriWith('hunter2', '/app?application_name=me@work&sslmode=require') }, ALL],
+    [{ uri: uriWith('hunter2', '/app?fallback_application_name=me@ci') }, ALL],
+    [{ uri: uriWith('hunter2', '?connectionAttributes=by:me@ci&role=a@b') }, { port: '6000' }],
+    [{ uri: uriWith('hunter2', '/app?sslrootcert=/home/me@corp/ca.crt') }, ALL],
     [{ uri: uriWith('hunter2', '/app#note') }, ALL],
     [{ uri: `${uriWith('hunter2')}\n` }, ALL],
     [{ uri: uriWith('hunter2', '/my%40app') }, { database: 'my@app' }],
@@ -67,6 +70,13 @@ describe('a URI', () => {
   ])('is read from %j', (values, expected) => {
     expect(read(values)).toMatchObject({ ...LOGIN, ...expected })
   })
+
+  test.each(['12?ab=Zk29', 'a@b/c?d=Zk29'])(
+    'is refused without a database, and with the password %j',
+    (password) => {
+      expect(() => read({ uri: uriWith(password, '') })).toThrow('the end of its password is not clear')
+    },
+  )
 
   test('can have the login in its options', () => {
     const uri = 'postgresql://pg.test:6000/app?user=admin&password=a@b%26+#c&ssl=true'
@@ -134,6 +144,34 @@ describe("a superuser's Secret", () => {
     ],
   ])('for %s, %j stays the login of %s', (engine, values, username, server?) => {
     expect(read(values, { engine, host: 'db', ...server })).toMatchObject({ username, password: 'other' })
+  })
+
+  test.each<[string, Values, object, readonly string[]]>([
+    ['postgresql', BITNAMI, { adminUser: 'postgres' }, ['hunter2', 'other']],
+    ['postgresql', { ...BITNAMI, username: 'postgres' }, {}, ['other', 'hunter2']],
+    [
+      'postgresql',
+      { uri: 'postgresql://:a@db', 'postgres-password': 'b' },
+      { adminUser: 'postgres' },
+      ['b', 'a'],
+    ],
+    ['mysql', { password: 'a', 'mysql-root-password': 'b' }, { adminUser: 'root' }, ['b', 'a']],
+    [
+      'mariadb',
+      { password: 'a', MARIADB_ROOT_PASSWORD: 'b', MYSQL_ROOT_PASSWORD: 'c' },
+      { adminUser: 'root' },
+      ['b', 'a', 'c'],
+    ],
+    ['mysql', { password: 'a', MYSQL_ROOT_PASSWORD: 'a' }, { adminUser: 'root' }, ['a']],
+    ['postgresql', BITNAMI, { adminUser: 'app' }, ['other']],
+    ['postgresql', BITNAMI, { adminUser: 'postgres', adminSecretKeys: { password: 'password' } }, ['other']],
+  ])('for %s, %j and %j give the passwords %j', (engine, values, server, expected) => {
+    const { password, otherPasswords = [] } = read(values, { engine, host: 'db', ...server })
+    expect([password, ...otherPasswords]).toEqual(expected)
+  })
+
+  test('the hint for a refused login names each key that was tried', () => {
+    expect(read(BITNAMI, { host: 'db' }).passwordHint).toContain('the keys postgres-password and password')
   })
 
   test('the manual lists its keys', async () => {

@@ -29,6 +29,12 @@ test.each<[string, Values, object, object]>([
     { ...LOGIN, host: 'orders-rw.db.svc', port: 5432, database: undefined, tls: { mode: 'verify-full' } },
   ],
   [
+    "a superuser's two keys",
+    { password: 'current', 'postgres-password': 'old' },
+    { adminUser: 'postgres', host: 'pg.test' },
+    { password: 'old', otherPasswords: ['current'] },
+  ],
+  [
     'Crossplane',
     { ...LOGIN, endpoint: 'rds.test', port: '3307' },
     { engine: 'mysql' },
