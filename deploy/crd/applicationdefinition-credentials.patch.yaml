@@ -14,8 +14,9 @@
   path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/credentials
   value:
     description: >-
-      How the passwords of this kind of application are minted, and which accounts it has. mintonce serves the kind when
-      this block is here, and refuses every mint of the kind while anything in it is unknown or wrong.
+      The accounts of this kind of application, and how their passwords are stored. mintonce serves the kind if this block
+      is present. It refuses every mint of the kind while anything in the block is unknown or wrong. See
+      docs/platform/definitions.md.
     type: object
     x-kubernetes-preserve-unknown-fields: true
     required: [accounts, format]
@@ -37,7 +38,7 @@
         fieldPath: .valuesPath
     properties:
       format:
-        description: What is stored for a password, so that the engine can check it.
+        description: The format of the verifiers, which is what mintonce stores so that the engine can check a password.
         type: object
         x-kubernetes-preserve-unknown-fields: true
         required: [name]
@@ -47,28 +48,30 @@
             fieldPath: .webhook
         properties:
           kind:
-            description: BuiltIn when left out. Webhook asks an HTTPS server for each stored value.
+            description: >-
+              With `BuiltIn`, the default, mintonce computes each verifier. With `Webhook`, it asks an HTTPS server for it.
             type: string
             enum: [BuiltIn, Webhook]
           name:
             description: >-
-              Of a built-in format: scram-sha-256 (PostgreSQL), mysql-native (MariaDB), caching_sha2_password (MySQL), sha256
-              (ClickHouse), rabbitmq-sha256 (RabbitMQ), rabbitmq-sha512 (its topology operator), redis-acl (Redis, without valuesPath),
-              htpasswd-sha1 (Envoy Gateway, without valuesPath), bcrypt, sha512-crypt or apr1
-              (basic authentication; bcrypt for NATS as well), or plaintext, for an engine that takes nothing else and whose password the platform can then
-              read. Of a webhook: what it is sent.
+              The format's name. A webhook receives it in each request. The built-in formats are `scram-sha-256` (PostgreSQL),
+              `mysql-native` (MariaDB), `caching_sha2_password` (MySQL), `sha256` (ClickHouse), `rabbitmq-sha256` (RabbitMQ),
+              `rabbitmq-sha512` (its topology operator), `redis-acl` (Redis, without `valuesPath`), `htpasswd-sha1` (Envoy
+              Gateway, without `valuesPath`), `bcrypt` (basic authentication and NATS), `sha512-crypt` and `apr1` (basic
+              authentication), and `plaintext`. The last is for an engine that takes nothing else, and it lets the platform read
+              the password. See docs/accounts.md.
             type: string
             minLength: 1
           webhook:
             description: >-
-              Who derives the stored value. It is sent the password, and so is part of what keeps it. Any failure of it fails
-              the mint, and nothing is written.
+              The server that computes the verifiers. It receives each password, so you must trust it. If it fails, the mint
+              fails, and nothing is written.
             type: object
             x-kubernetes-preserve-unknown-fields: true
             required: [clientConfig]
             properties:
               clientConfig: &clientConfig
-                description: Where the webhook is, as in admissionregistration.k8s.io/v1. Give either service or url.
+                description: Where the webhook is, as in `admissionregistration.k8s.io/v1`. Give either `service` or `url`.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
                 x-kubernetes-validations:
@@ -76,57 +79,57 @@
                     message: exactly one of service and url is required
                 properties:
                   service:
-                    description: A Service of the cluster.
+                    description: The webhook's Service in the cluster.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                     required: [name, namespace]
                     properties:
                       name:
-                        description: Name of the Service.
+                        description: The Service's name.
                         type: string
                         maxLength: 63
                         pattern: &label ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       namespace:
-                        description: Namespace of the Service.
+                        description: The Service's namespace.
                         type: string
                         maxLength: 63
                         pattern: *label
                       port:
-                        description: 443 when left out.
+                        description: The Service's port. The default is 443.
                         type: integer
                         minimum: 1
                         maximum: 65535
                       path:
-                        description: The path of the request, / when left out, without a query.
+                        description: The path of the request, without a query. The default is `/`.
                         type: string
                         pattern: ^/[^?#\s\\]*$
                   url:
                     description: >-
-                      Its address, without user, query or fragment. Redirects are not followed. Only hosts that the configuration of
-                      mintonce allows (MINTONCE_WEBHOOK_HOSTS) are called.
+                      The webhook's HTTPS address, without a user, a query or a fragment. mintonce follows no redirects, and calls
+                      only the hosts that `MINTONCE_WEBHOOK_HOSTS` allows.
                     type: string
                     pattern: ^https://[^/?#@\s\\]+(/[^?#@\s\\]*)?$
                   caBundle:
                     description: >-
-                      The authorities that may have signed its certificate, PEM in base64. The system's own when left out. Where
-                      mintonce runs as a worker it cannot check them: kinds with a webhook are not served there.
+                      The CAs that may have signed the webhook's certificate, as PEM in base64. The default is the system's CAs. A
+                      worker cannot check them, so it does not serve a kind that has a webhook.
                     type: string
                     minLength: 1
                     format: byte
               timeoutSeconds: &timeoutSeconds
-                description: How long one answer may take, 5 when left out.
+                description: How long one call may take. The default is 5.
                 type: integer
                 minimum: 1
                 maximum: 10
               storesPlaintext:
                 description: >-
-                  Whether the value that it answers may contain the password. When it may not, such a value fails the mint.
+                  If true, the value that the webhook returns may contain the password. Otherwise such a value fails the mint.
                 type: boolean
       secretLabels:
         description: >-
-          Labels of every account Secret, by which the engine's operator notices a new password, such as
-          cnpg.io/reload "true". Labels under internal.cozystack.io, apps.cozystack.io, credentials.cozystack.io,
-          helm.toolkit.fluxcd.io, kubernetes.io and k8s.io are refused.
+          Labels for each account Secret, such as `cnpg.io/reload: "true"`, which makes the engine's operator notice a new
+          password. Labels under `internal.cozystack.io`, `apps.cozystack.io`, `credentials.cozystack.io`,
+          `helm.toolkit.fluxcd.io`, `kubernetes.io` and `k8s.io` are refused. See docs/engines.md.
         type: object
         additionalProperties:
           type: string
@@ -134,19 +137,19 @@
           pattern: ^([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9])?)?$
       valuesPath:
         description: >-
-          Dotted name of a Helm value under which the chart finds the stored values, when it takes them as values. The first
-          character is an underscore: tenants cannot set such a value.
+          Passes the verifiers to the chart as Helm values, under this dotted name. It must start with an underscore, because
+          tenants cannot set such a value.
         type: string
         pattern: ^_[A-Za-z0-9_-]*(\.[A-Za-z_][A-Za-z0-9_-]*)*$
       chartNamesSecrets:
         description: >-
-          The chart does not derive the names of account Secrets from Helm's release name. A HelmRelease may then set
-          releaseName, targetNamespace or kubeConfig, or have a long name.
+          If true, the chart finds its account Secrets in its own way, and not by Helm's release name. A HelmRelease may then set
+          `releaseName`, `targetNamespace` or `kubeConfig`, or have a long name.
         type: boolean
       accounts:
         description: >-
-          Where the accounts of an application come from. The accounts of all sources count; one that any source calls the
-          platform's is the platform's.
+          The sources of an application's usernames. An application has the accounts of all of them. If any source gives an
+          account to the platform, it is the platform's.
         type: array
         minItems: 1
         maxItems: 64
@@ -179,50 +182,51 @@
               fieldPath: .webhook
           properties:
             kind:
-              description: |-
-                ValuesMap - the keys of a map in the application's values.
-                ValuesList - a field of each entry of a list in the application's values, or the entries of a list of usernames.
-                Static - one account of every application.
-                Expression - what a CEL expression returns.
-                Webhook - what an HTTPS server answers. It is sent the values that are listed, and nothing else.
+              description: >-
+                The kind of source. `ValuesMap` takes the keys of a map in the application's values. `ValuesList` takes the
+                entries of a list there, or one field of each. `Static` gives every application the same account. `Expression`
+                takes what a CEL expression returns. `Webhook` takes what an HTTPS server returns.
               type: string
               enum: [ValuesMap, ValuesList, Static, Expression, Webhook]
             path:
-              description: Dotted name of the map or list in the application's values, such as users.
+              description: >-
+                For `ValuesMap` and `ValuesList`, the dotted name of the map or list in the application's values, such as `users`.
               type: string
               pattern: &dotted ^[A-Za-z_][A-Za-z0-9_-]*(\.[A-Za-z_][A-Za-z0-9_-]*)*$
             nameField:
-              description: The field of a list's entry that holds the username. When left out, the list holds the usernames themselves.
+              description: >-
+                For `ValuesList`, the field of an entry that holds the username. Without it, the entries are the usernames
+                themselves.
               type: string
               minLength: 1
             name:
-              description: The username.
+              description: For `Static`, the username.
               type: string
               minLength: 1
               maxLength: 63
             owner:
               description: >-
-                tenant when left out. Accounts of the platform are never minted, and keep a tenant from minting one of the
-                same name.
+                Who owns the accounts. The default is `tenant`. An account of the platform is never minted, and keeps a tenant
+                from minting one with the same name.
               type: string
               enum: [tenant, platform]
             when:
               description: >-
-                Dotted name of a setting in the application's values. The account is there while the setting is true; an absent
-                setting takes the default of openAPISchema, or true where that has none.
+                For `Static`, the dotted name of a setting in the application's values. The account exists while that setting is
+                true. An absent setting takes its default from `openAPISchema`, and counts as true if it has none.
               type: string
               pattern: *dotted
             expression:
               description: >-
-                In CEL. Sees `spec`, the application's values, and `metadata` (namespace, name, labels), and returns a list of
-                usernames or of {name, username, owner}; the username is the name when left out, and the owner tenant. A field
-                that an application lacks is an error: ask with has() first. An expression that takes more than 10000 steps
-                is stopped.
+                For `Expression`, the expression in CEL. It sees the application's values as `spec`, and its namespace, name and
+                labels as `metadata`. It returns a list of usernames, or of objects with `name` and optionally `username` and
+                `owner`. Their defaults are the name and `tenant`. A field that an application lacks is an error, so guard it with
+                `has()`. An expression is stopped after 10,000 steps.
               type: string
               minLength: 1
               maxLength: 4096
             webhook:
-              description: Who answers with the accounts of an application.
+              description: For `Webhook`, the server that returns an application's accounts.
               type: object
               x-kubernetes-preserve-unknown-fields: true
               required: [clientConfig]
@@ -230,20 +234,22 @@
                 clientConfig: *clientConfig
                 timeoutSeconds: *timeoutSeconds
                 values:
-                  description: Dotted names of the application's values that it is sent. None when left out.
+                  description: >-
+                    The dotted names of the application's values that the webhook receives. It receives no others, and by default
+                    none.
                   type: array
                   items:
                     type: string
                     pattern: *dotted
       legacy:
         description: >-
-          Where the passwords of applications from before the conversion are. When left out, in the Secret
-          {release}-credentials, with the username as the key.
+          Where an older chart keeps its passwords, so that a conversion can read them. The default is the Secret
+          `{release}-credentials`, with each username as a key. See docs/platform/converting.md.
         type: object
         x-kubernetes-preserve-unknown-fields: true
         properties:
           secretName:
-            description: Name of that Secret; {release} stands for the name of the application's release.
+            description: That Secret's name, in which `{release}` stands for the name of the application's release.
             type: string
             maxLength: 253
             pattern: ^[a-z0-9.{}-]+$
@@ -253,6 +259,6 @@
             maxLength: 253
             pattern: ^[-._a-zA-Z0-9]+$
       status:
-        description: Reserved for the engine's word that a password is in use. Refused for now.
+        description: Reserved for the engine's report that a password is in use. It is refused for now.
         type: object
         x-kubernetes-preserve-unknown-fields: true

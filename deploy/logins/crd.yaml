@@ -32,7 +32,9 @@ spec:
         - {name: Rotatable, type: string, priority: 1, jsonPath: '.status.conditions[?(@.type=="Rotatable")].status'}
       schema:
         openAPIV3Schema:
-          description: A Login puts a working password into a Secret for an application, and rotates it.
+          description: >-
+            A Login puts a working password into a Secret for an application, and rotates it. Its name has at most 63 characters,
+            because it becomes a label. See docs/logins.md.
           type: object
           required: [spec]
           x-kubernetes-validations:
@@ -50,6 +52,7 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
+              description: The accounts, the Secret that gets their password, and when and how it rotates.
               type: object
               required: [credentials]
               x-kubernetes-validations:
@@ -60,18 +63,20 @@ spec:
               properties:
                 credentials:
                   description: >-
-                    The accounts. The Secret of each must name this Login in the annotation
-                    credentials.cozystack.io/deliver-to.
+                    The accounts whose passwords the Login delivers. The Secret of each must name this Login in the annotation
+                    `credentials.cozystack.io/deliver-to`.
                   type: object
                   required: [names]
                   properties:
                     namespace:
-                      description: Defaults to the Login's namespace.
+                      description: The namespace of the Credentials. The default is the Login's.
                       type: string
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     names:
-                      description: One Credential, or two that take turns. Only two can rotate without a refused login.
+                      description: >-
+                        One Credential, or two that take turns. Only two can rotate without a refused login. A Credential has the
+                        name of its account's Secret, without `.account`.
                       type: array
                       minItems: 1
                       maxItems: 2
@@ -88,31 +93,48 @@ spec:
                           - rule: "!self.endsWith('.account')"
                             message: must name a Credential, not its Secret. Leave out .account
                 secret:
-                  description: The Secret that the application reads. It always has the keys username and password.
+                  description: >-
+                    The Secret that the application reads. It always has the keys `username` and `password`. If the account has an
+                    address, it also gets `host`, `port`, `dbname`, `uri` and `jdbc-uri`. If the account has a CA, that becomes
+                    the key `ca.crt`.
                   type: object
                   properties:
                     name:
-                      description: Defaults to the Login's name. It cannot change after the first delivery.
+                      description: >-
+                        The Secret's name. The default is the Login's. It cannot change after the first delivery, because pods may
+                        still read that Secret.
                       type: string
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                     type:
-                      description: Opaque (the default), kubernetes.io/basic-auth or servicebinding.io/TYPE.
+                      description: >-
+                        The Secret's type, which is `Opaque` (the default), `kubernetes.io/basic-auth` or
+                        `servicebinding.io/TYPE`. The last also adds the key `type`, which the Service Binding specification
+                        requires.
                       type: string
                       maxLength: 253
                       pattern: ^(Opaque|kubernetes\.io/basic-auth|servicebinding\.io/[-\w.]+)$
-                    labels: &metadata
+                    labels:
+                      description: >-
+                        Labels for the Secret. Keys under `credentials.cozystack.io` belong to mintonce, and are refused.
                       type: object
                       maxProperties: 32
                       additionalProperties: {type: string, maxLength: 4096}
-                      x-kubernetes-validations:
+                      x-kubernetes-validations: &notOurs
                         - rule: self.all(key, !key.matches('^(\\w+\\.)?credentials\\.cozystack\\.io/'))
                           message: keys under credentials.cozystack.io belong to mintonce
-                    annotations: *metadata
+                    annotations:
+                      description: >-
+                        Annotations for the Secret. Keys under `credentials.cozystack.io` belong to mintonce, and are refused.
+                      type: object
+                      maxProperties: 32
+                      additionalProperties: {type: string, maxLength: 4096}
+                      x-kubernetes-validations: *notOurs
                     data:
                       description: >-
-                        More keys. {username} and {password} are replaced, and so are {host}, {port} and {dbname}, from
-                        the account's address. They are percent-encoded, unless the placeholder is the whole value.
+                        More keys for the Secret. In their values, the helper replaces `{username}` and `{password}`, and also
+                        `{host}`, `{port}` and `{dbname}` from the account's address. It percent-encodes them, unless the
+                        placeholder is the whole value.
                       type: object
                       maxProperties: 32
                       x-kubernetes-validations:
@@ -130,21 +152,24 @@ spec:
                             message: write a placeholder without "$"
                     caFile:
                       description: >-
-                        The path at which the application's pods mount the key ca.crt. If the account has a TLS mode
-                        that checks the certificate, uri and jdbc-uri name this file.
+                        The path at which the application's pods mount the key `ca.crt`. If the account has a TLS mode that checks
+                        the certificate, the keys `uri` and `jdbc-uri` name this file. See docs/tls.md.
                       type: string
                       maxLength: 256
                       x-kubernetes-validations:
                         - rule: self.matches('^/[-./\\w]+$')
                           message: must be an absolute path, in letters, digits, "/", "-", "_" and "."
                 rotation:
+                  description: When the Login rotates. Without this field, it delivers one password and keeps it.
                   type: object
                   x-kubernetes-validations:
                     - rule: "!has(self.timeZone) || has(self.schedule)"
                       message: timeZone needs a schedule
                   properties:
                     schedule:
-                      description: When to rotate, as in a CronJob. Missed times cause one rotation.
+                      description: >-
+                        When to rotate, as in a CronJob. It has five fields, or is a macro such as `@monthly`. If several times
+                        are missed, the Login rotates once.
                       type: string
                       maxLength: 256
                       x-kubernetes-validations:
@@ -152,91 +177,138 @@ spec:
                             self.trim().matches('^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[-0-9*?,/]+( +[-0-9*?,/]+){2}( +[-0-9A-Za-z*?,/]+){2})$')
                           message: must have five fields, such as "0 3 1 * *", or be a macro such as @monthly. L, W, @every and CRON_TZ are not supported; a time zone belongs in timeZone
                     timeZone:
-                      description: The time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
+                      description: The schedule's time zone, such as `Europe/Berlin`. The default is UTC.
                       type: string
                       maxLength: 64
                     suspend:
-                      description: Pauses the schedule. A request still rotates.
+                      description: If true, the schedule is paused. A request still rotates.
                       type: boolean
                     request:
-                      description: A new value asks for one rotation. Removing it asks for none.
+                      description: >-
+                        Change this value to rotate now, even while the schedule is paused. Removing it does not rotate.
                       x-kubernetes-int-or-string: true
                       x-kubernetes-validations:
                         - rule: type(self) == int || self.size() <= 128
                           message: must have at most 128 characters
                     skipChecks:
                       description: >-
-                        Rotates without asking whether the rotation can finish. The condition Rotatable and its
-                        warnings are left out.
+                        If true, the helper rotates without asking whether the rotation can finish. It then leaves out the
+                        condition `Rotatable` and its warnings. See docs/rotation-problems.md.
                       type: boolean
                 restart:
                   description: >-
-                    Whether to roll the Deployments, StatefulSets and DaemonSets that name the Secret. Defaults to true.
+                    Whether the helper restarts the Deployments, StatefulSets and DaemonSets that name the Secret. The default is
+                    true.
                   type: boolean
                 overlapSeconds:
-                  description: "With restart: false, how long the old password keeps working. Defaults to 300."
+                  description: >-
+                    With `restart: false`, how long the old password keeps working. The default is 300, and the limit is 30 days.
                   type: integer
                   minimum: 0
                   maximum: 2592000
                 settleSeconds:
-                  description: How long a new password needs to work, if the engine does not report it. Defaults to 10.
+                  description: >-
+                    How long a new password needs to work, if the engine does not report that. The default is 10. See
+                    docs/engines.md.
                   type: integer
                   minimum: 0
                   maximum: 3600
                 readyDuringOverlap:
-                  description: "With restart: false, makes Ready true as soon as the Secret has the new password."
+                  description: >-
+                    With `restart: false`, true makes the Login ready as soon as the Secret has the new password.
                   type: boolean
                 standbyLagSeconds:
-                  description: How much longer to wait after the engine has a new password, so that standbys get it too. Defaults to 0.
+                  description: >-
+                    How much longer to wait before the Secret is written, after the engine has the new password, so that a standby
+                    has it too. The default is 0. See docs/rotation-problems.md.
                   type: integer
                   minimum: 0
                   maximum: 3600
             status:
+              description: >-
+                What the helper has delivered, and what it is waiting for. `retiring`, `claim` and `delivering` appear only during
+                a delivery or a rotation. They let the helper go on after a crash, or after the Secret is lost.
               type: object
               # GitOps tools would take a Login without a status for ready.
               default: {observedGeneration: -1}
               properties:
-                observedGeneration: {type: integer, format: int64}
+                observedGeneration:
+                  description: The `metadata.generation` that the status describes. It is -1 until the helper has seen the Login.
+                  type: integer
+                  format: int64
                 active:
-                  description: The Credential whose password was delivered last.
+                  description: The password that was delivered last.
                   type: object
                   required: [namespace, name, id, revision]
                   properties:
-                    namespace: {type: string}
-                    name: {type: string}
-                    id: {type: string, description: The Credential's status.password.id at that time.}
-                    revision: {type: integer, description: Counts the deliveries.}
+                    namespace:
+                      description: The namespace of its Credential.
+                      type: string
+                    name:
+                      description: The name of its Credential.
+                      type: string
+                    id:
+                      description: The password's id, as in the Credential's `status.password.id` at that time. It is not secret.
+                      type: string
+                    revision:
+                      description: The number of deliveries so far.
+                      type: integer
                 retiring:
-                  description: The earlier passwords that are still to be revoked.
+                  description: >-
+                    The old passwords that the helper has yet to revoke. It does not revoke a newer password in place of one of
+                    them.
                   type: array
                   items: &password
                     type: object
                     required: [namespace, name, id]
                     properties:
-                      namespace: {type: string}
-                      name: {type: string}
-                      id: {type: string}
+                      namespace:
+                        description: The namespace of the password's Credential.
+                        type: string
+                      name:
+                        description: The name of the password's Credential.
+                        type: string
+                      id:
+                        description: The password's id, as in the Credential's `status.password.id`.
+                        type: string
                 claim:
-                  description: Before the first Secret exists, which helper is about to mint which Credential.
+                  description: >-
+                    Before the first Secret exists, the Credential that a helper is about to mint. The claim keeps a second helper
+                    from minting it too.
                   type: object
                   required: [namespace, name, helper]
                   properties:
-                    namespace: {type: string}
-                    name: {type: string}
-                    helper: {type: string}
+                    namespace:
+                      description: The Credential's namespace.
+                      type: string
+                    name:
+                      description: The Credential's name.
+                      type: string
+                    helper:
+                      description: The helper process that has made the claim.
+                      type: string
                 delivering:
-                  description: Passwords that the helper is writing to the Secret. They are noted here first, in case the Secret is lost.
+                  description: >-
+                    The passwords that the helper is about to write to the Secret. If the Secret is lost, the helper still knows
+                    that it must revoke them.
                   type: array
                   items: *password
                 observedRequest:
-                  description: The last rotation.request seen while the active password was not revoked.
+                  description: The last `spec.rotation.request` that the helper saw while the active password was not revoked.
                   type: string
-                lastRotationTime: {type: string, format: date-time}
-                nextRotationTime: {type: string, format: date-time}
+                lastRotationTime:
+                  description: The time of the last delivery.
+                  type: string
+                  format: date-time
+                nextRotationTime:
+                  description: The next time in the schedule.
+                  type: string
+                  format: date-time
                 waitingFor:
-                  description: The object that the helper is waiting for, such as pod/orders-1.
+                  description: The object that the helper is waiting for, such as `pod/orders-1`.
                   type: string
                 conditions:
+                  description: The state of the Login, and of its next rotation.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
@@ -244,9 +316,26 @@ spec:
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
-                      type: {type: string}
-                      status: {type: string, enum: ["True", "False", Unknown]}
-                      reason: {type: string}
-                      message: {type: string}
-                      observedGeneration: {type: integer, format: int64}
-                      lastTransitionTime: {type: string, format: date-time}
+                      type:
+                        description: >-
+                          `Ready`, `Stalled`, `Rotatable` or `Degraded`. See docs/reference/login.md#conditions.
+                        type: string
+                      status:
+                        description: Whether the condition holds.
+                        type: string
+                        enum: ["True", "False", Unknown]
+                      reason:
+                        description: >-
+                          The cause in one word, such as `Delivered` or `WaitingForPods`. See docs/reference/login.md#conditions.
+                        type: string
+                      message:
+                        description: The cause for people, and what to do.
+                        type: string
+                      observedGeneration:
+                        description: The `metadata.generation` that the condition describes.
+                        type: integer
+                        format: int64
+                      lastTransitionTime:
+                        description: The time at which the condition's `status` last changed.
+                        type: string
+                        format: date-time

@@ -27,7 +27,9 @@ spec:
         - {name: Message, type: string, priority: 1, jsonPath: '.status.conditions[?(@.type=="Ready")].message'}
       schema:
         openAPIV3Schema:
-          description: An AccountSet keeps users in a PostgreSQL, MySQL or MariaDB server, and gives each one a Credential.
+          description: >-
+            An AccountSet keeps users in a PostgreSQL, MySQL or MariaDB server, and gives each one a Credential. Its name has at
+            most 63 characters. See docs/account-sets.md.
           type: object
           required: [spec]
           x-kubernetes-validations:
@@ -38,6 +40,7 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
+              description: The server, and the users that it should have.
               type: object
               required: [server]
               x-kubernetes-validations:
@@ -84,7 +87,8 @@ spec:
                   fieldPath: .teams
               properties:
                 server:
-                  description: The server, and how the operator logs in to it.
+                  description: >-
+                    The database server, and how the operator logs in to it. A field that is set here wins over the admin Secret.
                   type: object
                   required: [engine, adminSecret]
                   x-kubernetes-validations:
@@ -102,60 +106,86 @@ spec:
                         - rule: self == oldSelf
                           message: cannot change, because the stored verifiers fit only one engine. Create another AccountSet
                     adminSecret:
-                      description: The Secret with the administrator's login, in this namespace.
+                      description: >-
+                        The name of the admin Secret, which holds the operator's login. It must be in the AccountSet's namespace.
+                        The operator reads it again every 30 seconds and after any failure, so a change needs no restart.
                       type: string
                       maxLength: 253
                       pattern: &subdomain ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                     adminSecretKeys:
-                      description: The keys in that Secret, if they do not have the usual names.
+                      description: The keys in the admin Secret, if they do not have the usual names.
                       type: object
                       properties:
-                        username: &key {type: string, pattern: '^[-._a-zA-Z0-9]{1,253}$'}
-                        password: *key
-                        host: *key
-                        port: *key
-                        database: *key
+                        username:
+                          description: The key that holds the user name.
+                          type: string
+                          pattern: &key '^[-._a-zA-Z0-9]{1,253}$'
+                        password:
+                          description: The key that holds the password.
+                          type: string
+                          pattern: *key
+                        host:
+                          description: The key that holds the host.
+                          type: string
+                          pattern: *key
+                        port:
+                          description: The key that holds the port.
+                          type: string
+                          pattern: *key
+                        database:
+                          description: The key that holds the database's name.
+                          type: string
+                          pattern: *key
                     adminUser:
-                      description: The administrator's user name, for a Secret that has none.
+                      description: The user name of the operator's login. Set it if the admin Secret holds only a password.
                       type: string
                       minLength: 1
                       maxLength: 128
                     host:
-                      description: The primary server, never a pooler. Defaults to the host in the admin Secret.
+                      description: >-
+                        The primary server. It must never be a connection pooler, such as PgBouncer. The default is the admin
+                        Secret's host. A name without a dot means a Service in the AccountSet's namespace, so in the namespace
+                        `db`, `orders-rw` becomes `orders-rw.db.svc`. The exception is `localhost`.
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
                         - rule: self.matches('^([-.\\w]+|[0-9a-fA-F.]*(:[0-9a-fA-F.]*){2,})$')
                           message: must be a host name or an IP address. The port belongs in spec.server.port
                     port:
-                      description: Defaults to the port in the admin Secret, or else to the engine's usual port.
+                      description: >-
+                        The server's port. The default is the admin Secret's port, or else 5432 for PostgreSQL and 3306 for the
+                        others.
                       type: integer
                       minimum: 1
                       maximum: 65535
                     database:
-                      description: The application's database. Defaults to the one in the admin Secret.
+                      description: >-
+                        The application's database. The default is the admin Secret's. The status warns if this database does not
+                        exist. On MySQL and MariaDB, the operator can tell that only if its login has a privilege on that name.
                       type: string
                       minLength: 1
                       maxLength: 64
                     createDatabase:
                       description: >-
-                        Creates the database if it is missing. Once the operator has seen it, it never creates it again,
-                        and it never alters or drops it.
+                        If true, the operator creates `spec.server.database` if it is missing. Once the operator has seen that
+                        database, it never creates it again. It never alters or drops it. See docs/access.md.
                       type: boolean
                     adminDatabase:
-                      description: On PostgreSQL, the database that the operator connects to. Defaults to postgres.
+                      description: On PostgreSQL, the database that the operator connects to. The default is `postgres`.
                       type: string
                       minLength: 1
                       maxLength: 63
                     clientHost:
-                      description: HOST or HOST:PORT for the accounts' address, such as a pooler's.
+                      description: >-
+                        The `HOST` or `HOST:PORT` that clients should connect to, such as a pooler's. It goes into the accounts'
+                        address. The default is the server itself.
                       type: string
                       maxLength: 260
                       pattern: &hostAndPort ^([-.\w]+|\[[0-9a-fA-F:.]+\])(:[1-9][0-9]{0,4})?$
                     replicas:
                       description: >-
-                        Further servers, as HOST or HOST:PORT. A name stands for all its addresses. Their sessions count,
-                        and a revoke ends them too.
+                        The server's replicas, each as `HOST` or `HOST:PORT`. A name stands for all its IP addresses, and the
+                        primary may be among them. The operator counts the sessions there too, and a revoke ends them.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: set
@@ -165,17 +195,18 @@ spec:
                         pattern: *hostAndPort
                     clusterName:
                       description: >-
-                        Tells this cluster's AccountSets from those of another cluster that uses the same server. It
-                        cannot change.
+                        A name for this Kubernetes cluster. If two clusters use one server, give each a different name, so that
+                        they do not take each other's users. It cannot change.
                       type: string
                       maxLength: 63
                       pattern: &label ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     allowOpenSessions:
                       description: >-
-                        Lets the operator go on if its login has no way to end sessions. A revoke then locks the user,
-                        and its open sessions stay.
+                        If true, the operator goes on although its login cannot end sessions. A revoke then only locks the user,
+                        and its open sessions stay. See docs/account-sets-login.md.
                       type: boolean
                     tls:
+                      description: How the operator uses TLS when it connects to the server.
                       type: object
                       x-kubernetes-validations:
                         - rule: "!has(self.caSecret) || self.?mode.orValue('verify-full') in ['verify-full', 'verify-ca']"
@@ -183,20 +214,24 @@ spec:
                       properties:
                         mode:
                           description: >-
-                            verify-full (the default) checks the server's certificate and name. verify-ca checks only its
-                            CA. require encrypts without a check. disable does not encrypt.
+                            With `verify-full`, the default, the operator checks the server's certificate and name. With
+                            `verify-ca`, it checks only that your CA has signed the certificate. That is for a certificate that
+                            does not name the host, such as the one that MySQL generates, and it needs a `ca.crt`. With `require`,
+                            it encrypts without a check. With `disable`, it does not encrypt.
                           type: string
                           maxLength: 16
                           enum: [verify-full, require, disable, verify-ca]
                         caSecret:
-                          description: A Secret in this namespace whose key ca.crt has the server's CA.
+                          description: >-
+                            The name of a Secret in this namespace whose key `ca.crt` holds the certificate of the server's CA.
+                            The default is that key of the admin Secret. It needs the mode `verify-full` or `verify-ca`.
                           type: string
                           maxLength: 253
                           pattern: *subdomain
                     clientTLS:
                       description: >-
-                        How the accounts' clients use TLS. Logins, kubectl mint and the page pass the mode and the CA
-                        on to them.
+                        How the accounts' clients use TLS. Logins, `kubectl mint` and the page pass the mode and the CA on to
+                        them. Without this field, each client follows its own default. See docs/tls.md.
                       type: object
                       required: [mode]
                       x-kubernetes-validations:
@@ -204,19 +239,22 @@ spec:
                           message: caSecret needs the mode verify-full or verify-ca. The other modes do not check the certificate
                       properties:
                         mode:
-                          description: One of the modes of spec.server.tls.mode.
+                          description: What a client checks. The modes mean the same as in `spec.server.tls.mode`.
                           type: string
                           maxLength: 16
                           enum: [verify-full, verify-ca, require, disable]
                         caSecret:
                           description: >-
-                            A Secret in this namespace whose key ca.crt has the clients' CA, such as a pooler's. Defaults
-                            to the CA that the operator itself uses.
+                            The name of a Secret in this namespace whose key `ca.crt` holds the clients' CA, such as a pooler's.
+                            The default is the CA that the operator uses. It needs the mode `verify-full` or `verify-ca`.
                           type: string
                           maxLength: 253
                           pattern: *subdomain
                 accounts:
-                  description: An account that leaves this list is locked in the database, and its Secret is deleted.
+                  description: >-
+                    The users to keep. An entry for a person makes one account, and an entry for an application makes two. Each
+                    account has its own Secret and Credential. When an entry leaves this list, the operator locks its users, and
+                    deletes their Secrets.
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: map
@@ -250,29 +288,40 @@ spec:
                         message: dualPassword and users do not combine, because dualPassword means one user with two passwords
                     properties:
                       name:
-                        description: The Credential is SET.NAME, or with two users SET.NAME-a and SET.NAME-b.
+                        description: >-
+                          The entry's name, in lower-case letters, digits and `-`. In the AccountSet `orders`, the entry `jane`
+                          has the Credential `orders.jane` and the user `jane`. With two users, these names end with `-a` and
+                          `-b`.
                         type: string
                         maxLength: 63
                         pattern: *label
                       username:
-                        description: The user's name in the database. Defaults to name. Two users get -a and -b after it. It cannot change.
+                        description: >-
+                          The user's name in the database, if it should differ from `name`. Use it for a name such as `app_user`,
+                          which cannot be part of a Credential's name. Two users get `-a` and `-b` after it. It cannot change.
                         type: string
                         minLength: 1
                         maxLength: 128
                       users:
-                        description: Two users take turns, so that a Login rotates without a refused login. Defaults to 2 with deliverTo, and otherwise to 1.
+                        description: >-
+                          The number of users. The default is 2 with `deliverTo`, so that two users take turns and a rotation
+                          refuses no login. Otherwise it is 1. On PostgreSQL, set it to 1 for an application that needs a fixed
+                          user name. See docs/rotation-problems.md.
                         type: integer
                         minimum: 1
                         maximum: 2
                       access:
                         description: >-
-                          What the user may do in the database. read reads it, also the tables that come later. write
-                          also changes rows. owner also changes the schema.
+                          What the user may do in `spec.server.database`. With `read`, it reads the tables, also those that come
+                          later. With `write`, it also changes rows. With `owner`, it also changes the schema. It does not combine
+                          with `role` or `privileges`. See docs/access.md.
                         type: string
                         maxLength: 8
                         enum: [read, write, owner]
                       role:
-                        description: On PostgreSQL, the role that the user acts as. That role owns what the user creates.
+                        description: >-
+                          On PostgreSQL, the role that the user acts as in every session, also through a pooler. That role owns
+                          what the user creates.
                         type: string
                         minLength: 1
                         maxLength: 63
@@ -283,40 +332,48 @@ spec:
                         x-kubernetes-list-type: set
                         items: {type: string, minLength: 1, maxLength: 63}
                       privileges:
-                        description: On MySQL and MariaDB, the privileges on the database, such as SELECT or ALL.
+                        description: >-
+                          On MySQL and MariaDB, the user's privileges on `spec.server.database`, such as `SELECT` or `ALL`.
                         type: array
                         maxItems: 32
                         x-kubernetes-list-type: set
                         items: {type: string, maxLength: 32, pattern: '^[A-Za-z]+( [A-Za-z]+)*$'}
                       deliverTo:
-                        description: The Login that gets the password, as NAMESPACE/NAME.
+                        description: The Login that may get the passwords, as `NAMESPACE/NAME`.
                         type: string
                         maxLength: 127
                         x-kubernetes-validations:
                           - rule: self.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?/[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                             message: must be the NAMESPACE/NAME of a Login
                       maxTTL:
-                        description: The longest life of a minted password, such as 30m or 720h.
+                        description: >-
+                          The longest lifetime of a minted password, such as `30m` or `720h`, and at least `10s`. An entry cannot
+                          have both this and `deliverTo`. See docs/expiry.md.
                         type: string
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches('^([0-9]{1,6}[hms])+$') && duration(self) >= duration('10s')
                             message: must be a duration of at least 10s, in h, m and s, such as 30m or 720h
                       adopt:
-                        description: Takes over a user that exists already. Its password stays until the first mint or revoke.
+                        description: >-
+                          If true, the operator takes over a user that exists already. The user keeps its password until the first
+                          mint or revoke.
                         type: boolean
                       dualPassword:
                         description: >-
-                          On MySQL and MariaDB, SET.NAME-a and SET.NAME-b are two passwords of one user, so a rotation
-                          keeps the user name. It cannot change.
+                          On MySQL and MariaDB, true makes the Credentials that end with `-a` and `-b` two passwords of one user,
+                          so a rotation keeps the user name. It cannot change, and does not combine with `users`. See
+                          docs/dual-password.md.
                         type: boolean
                       requireReason:
-                        description: A mint must say why, in spec.reason. A revoke and a Login never need a reason.
+                        description: >-
+                          If true, a mint must say why, as with `kubectl mint --reason`. A revoke and a Login never need a reason.
                         type: boolean
                 teams:
                   description: >-
-                    Everyone who mints a team's Credential gets a user of their own. When a team leaves this list, its
-                    people are locked in the database, and their Secrets are deleted.
+                    Groups of people. Everyone who mints a team's Credential gets a user of their own, with the team's rights. An
+                    AccountSet may have teams and no accounts. When a team leaves this list, the operator locks its people, and
+                    deletes their Secrets. See docs/teams.md.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: map
@@ -329,12 +386,16 @@ spec:
                         message: access does not combine with role or privileges. Keep one of them
                     properties:
                       name:
-                        description: The Credential is SET.NAME. No account may have the same name.
+                        description: >-
+                          The team's name, in lower-case letters, digits and `-`. In the AccountSet `orders`, the team `analysts`
+                          has the Credential `orders.analysts`. No entry of `spec.accounts` may have the same name.
                         type: string
                         maxLength: 63
                         pattern: *label
                       access:
-                        description: What each person may do in the database, as for an account.
+                        description: >-
+                          What each person may do in `spec.server.database`, as for an account. It does not combine with `role` or
+                          `privileges`. See docs/access.md.
                         type: string
                         maxLength: 8
                         enum: [read, write, owner]
@@ -350,110 +411,168 @@ spec:
                         x-kubernetes-list-type: set
                         items: {type: string, minLength: 1, maxLength: 63}
                       privileges:
-                        description: On MySQL and MariaDB, each person's privileges on the database, such as SELECT.
+                        description: On MySQL and MariaDB, each person's privileges on `spec.server.database`, such as `SELECT`.
                         type: array
                         maxItems: 32
                         x-kubernetes-list-type: set
                         items: {type: string, maxLength: 32, pattern: '^[A-Za-z]+( [A-Za-z]+)*$'}
                       maxTTL:
                         description: >-
-                          The longest life of a person's password, such as 8h. It is required, because Kubernetes cannot
-                          tell who has left a group.
+                          The longest lifetime of a person's password, such as `8h`, and at least `10s`. It is required, because
+                          Kubernetes cannot tell who has left a group. See docs/expiry.md.
                         type: string
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches('^([0-9]{1,6}[hms])+$') && duration(self) >= duration('10s')
                             message: must be a duration of at least 10s, in h, m and s, such as 30m or 720h
                       requireReason:
-                        description: A mint must say why, in spec.reason. A revoke never needs a reason.
+                        description: If true, a mint must say why, as with `kubectl mint --reason`. A revoke never needs a reason.
                         type: boolean
             status:
+              description: What the operator has found in the database, and what it has applied.
               type: object
               # GitOps tools would take an AccountSet without a status for ready.
               default: {observedGeneration: -1}
               properties:
-                observedGeneration: {type: integer, format: int64}
+                observedGeneration:
+                  description: >-
+                    The `metadata.generation` that the status describes. It is -1 until the operator has seen the AccountSet.
+                  type: integer
+                  format: int64
                 users:
-                  description: What the database holds for each Credential.
+                  description: The state of each account's user in the database.
                   type: array
                   items:
                     type: object
                     required: [credential, username, state]
                     properties:
-                      credential: {type: string}
-                      username: {type: string}
+                      credential:
+                        description: The name of the user's Credential.
+                        type: string
+                      username:
+                        description: The user's name in the database.
+                        type: string
                       secretVersion:
-                        description: The resourceVersion of the account Secret that state is about.
+                        description: The `resourceVersion` of the account Secret that `state` describes.
                         type: string
                       state:
-                        description: Pending means that the operator tries again. Failed means that a person must act.
+                        description: >-
+                          `Applied` means that the database matches the account Secret. `Pending` means that the operator will try
+                          again by itself, as when the server is down. `Failed` means that you must act. While the operator cannot
+                          use the server, a user that was applied stays `Applied` until its account Secret changes.
                         type: string
                         enum: [Applied, Pending, Failed]
-                      message: {type: string}
+                      message:
+                        description: >-
+                          Why the user is not applied, and what to do. For example, it prints the `GRANT` that the operator's
+                          login lacks.
+                        type: string
                       warnings:
+                        description: >-
+                          Problems that do not keep the user from being applied. A login, a query or a revoke may still not do
+                          what you expect.
                         type: array
                         items: {type: string}
                       hasOtherPassword:
-                        description: The Secret has no password yet, but the user can log in with one from elsewhere.
+                        description: >-
+                          True if nothing has been minted yet, but the user can log in with a password from elsewhere, as after
+                          `adopt`.
                         type: boolean
                       keepsSessions:
-                        description: A revoke does not end the user's sessions, as allowOpenSessions permits.
+                        description: >-
+                          True if a revoke does not end the user's sessions, as `spec.server.allowOpenSessions` permits.
                         type: boolean
                       afterRevoke:
-                        description: With dualPassword, the password is revoked, but the user has another one and is not locked.
+                        description: >-
+                          It appears with `dualPassword`, if the password is revoked but the user has another one, and so is not
+                          locked. It says what became of the user's sessions. See docs/dual-password.md.
                         type: string
                         enum: [SessionsEnded, SessionsKept]
                       sessions:
-                        description: The user's sessions, while both users of a Login's account have a live password.
+                        description: The user's open sessions. They appear only while both users of a Login can log in.
                         type: object
                         required: [count, addresses, checkedAt]
                         properties:
-                          count: {type: integer}
+                          count:
+                            description: The number of the user's sessions.
+                            type: integer
                           addresses:
+                            description: Up to five addresses that those sessions come from.
                             type: array
                             items: {type: string}
-                          checkedAt: {type: string, format: date-time}
+                          checkedAt:
+                            description: The time at which the operator counted them.
+                            type: string
+                            format: date-time
                 teams:
-                  description: The state of each team. Its people have no rows in users, and do not decide whether the AccountSet is ready.
+                  description: >-
+                    The state of each team. A team has one row, however many people it has. Its people have no rows in
+                    `status.users`, and do not decide whether the AccountSet is ready.
                   type: array
                   items:
                     type: object
                     required: [name, credential, state, people]
                     properties:
-                      name: {type: string}
-                      credential: {type: string}
+                      name:
+                        description: >-
+                          The team's name. A team that has left `spec.teams` stays here until its last person is locked.
+                        type: string
+                      credential:
+                        description: The name of the team's Credential.
+                        type: string
                       secretVersion:
-                        description: The resourceVersion of the team's Secret that state is about.
+                        description: The `resourceVersion` of the team's Secret that `state` describes.
                         type: string
                       state:
-                        description: About the team's Secret and its rights. Pending means that the operator tries again. Failed means that a person must act.
+                        description: >-
+                          The state of the team's Secret and its rights. One person's trouble does not change it. `Pending` means
+                          that the operator will try again by itself. `Failed` means that you must act.
                         type: string
                         enum: [Applied, Pending, Failed]
-                      message: {type: string}
+                      message:
+                        description: Why the team is not applied, and what to do.
+                        type: string
                       warnings:
+                        description: >-
+                          Problems that do not keep the team from being applied. Each appears once, however many people it
+                          concerns. One more warning names the first person who has a problem of their own, and counts the others.
                         type: array
                         items: {type: string}
                       keepsSessions:
-                        description: A revoke does not end a person's sessions, as allowOpenSessions permits.
+                        description: >-
+                          True if a revoke does not end a person's sessions, as `spec.server.allowOpenSessions` permits.
                         type: boolean
                       people:
-                        description: How many people have an account.
+                        description: The number of people who have an account. `kubectl get credentials` lists them.
                         type: integer
                       appliedVersions:
-                        description: The resourceVersion of each person's Secret that is applied, with spaces between them.
+                        description: >-
+                          The `resourceVersion` of each person's Secret that is applied, with spaces between them. mintonce reads
+                          it for the condition `Applied` of their Credentials.
                         type: string
                       unapplied:
-                        description: Up to 20 people whose mint or revoke is not applied.
+                        description: Up to 20 people whose mint or revoke is not applied, the failed ones first.
                         type: array
                         items:
                           type: object
                           required: [credential, state]
                           properties:
-                            credential: {type: string}
-                            secretVersion: {type: string}
-                            state: {type: string, enum: [Pending, Failed]}
-                            message: {type: string}
+                            credential:
+                              description: The name of the person's Credential.
+                              type: string
+                            secretVersion:
+                              description: The `resourceVersion` of the person's Secret.
+                              type: string
+                            state:
+                              description: >-
+                                `Pending` means that the operator will try again by itself. `Failed` means that you must act.
+                              type: string
+                              enum: [Pending, Failed]
+                            message:
+                              description: Why the person is not applied, and what to do.
+                              type: string
                 conditions:
+                  description: The state of the AccountSet as a whole.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
@@ -461,9 +580,28 @@ spec:
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
-                      type: {type: string}
-                      status: {type: string, enum: ["True", "False", Unknown]}
-                      reason: {type: string}
-                      message: {type: string}
-                      observedGeneration: {type: integer, format: int64}
-                      lastTransitionTime: {type: string, format: date-time}
+                      type:
+                        description: >-
+                          `Ready`, or `Stalled`. `Stalled` appears only while a user or a team is `Failed`, so that GitOps tools
+                          stop waiting.
+                        type: string
+                      status:
+                        description: Whether the condition holds. The operator writes only `True` or `False`.
+                        type: string
+                        enum: ["True", "False", Unknown]
+                      reason:
+                        description: >-
+                          The cause in one word, such as `Applied` or `Unreachable`. See docs/reference/accountset.md#reasons.
+                        type: string
+                      message:
+                        description: >-
+                          What is wrong and what to do. If nothing is wrong, it has the number of users and the first warning.
+                        type: string
+                      observedGeneration:
+                        description: The `metadata.generation` that the condition describes.
+                        type: integer
+                        format: int64
+                      lastTransitionTime:
+                        description: The time at which the condition's `status` last changed.
+                        type: string
+                        format: date-time
