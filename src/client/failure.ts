@@ -88,7 +88,7 @@ export const NOTHING_STORED = [
   'WriteRefused',
 ] as const
 
-/** The stable name of a failure, as listed in docs/errors.md. A newer server may send others. */
+/** The stable name of a failure, as listed in docs/reference/failure-codes.md. A newer server may send others. */
 export type FailureCode =
   | (typeof NOTHING_STORED)[number]
   | 'InternalError'

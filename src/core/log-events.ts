@@ -1,65 +1,59 @@
-/** The events that `Log` accepts, by the page that explains them. Add a new one here and on that page. */
-export const LOG_EVENTS = {
-  'docs/operations.md': [
-    'access_review_error',
-    'account_set',
-    'ca_created',
-    'ca_injected',
-    'ca_renewed',
-    'certificate_upkeep_failed',
-    'client_certificate_untrusted',
-    'crashed',
-    'credential',
-    'draining',
-    'event_failed',
-    'event_lost',
-    'expired',
-    'expiry_failed',
-    'front_proxy_not_allowed',
-    'issuer_keys_read',
-    'issuer_slash_differs',
-    'issuer_unavailable',
-    'kube_refused',
-    'listening',
-    'login',
-    'metrics_failed',
-    'metrics_listening',
-    'pass_failed',
-    'refused',
-    'request_header_read',
-    'request_header_refused',
-    'request_header_unread',
-    'serving_certificate_read',
-    'serving_certificate_unread',
-    'started',
-    'stopped',
-    'token_review_error',
-    'watch_failed',
-  ],
-  'docs/expiry.md': ['clock_differs'],
-  'docs/platform/keeping-in-step.md': [
-    'account_secret',
-    'admission',
-    'admission_listening',
-    'adoption_failed',
-    'client_ca_unread',
-    'hinted',
-    'sweep',
-    'sweep_failed',
-    'sweep_skipped',
-    'sync',
-    'sync_failed',
-  ],
-  'docs/platform/trust-anchor.md': ['anchor_failed', 'anchor_secret', 'anchor_sweep', 'anchor_sweep_failed'],
-  'docs/platform/converting.md': [
-    'conversion_end',
-    'conversion_failed',
-    'conversion_not_rotated',
-    'conversion_note',
-    'conversion_progress',
-    'conversion_release',
-    'conversion_skipped',
-  ],
-} as const
-
-export type LogEvent = (typeof LOG_EVENTS)[keyof typeof LOG_EVENTS][number]
+/** The events that `Log` accepts. The compiler asks for a description of each in dev/reference/tables/log-events.ts. */
+export type LogEvent =
+  | 'access_review_error'
+  | 'account_secret'
+  | 'account_set'
+  | 'admission'
+  | 'admission_listening'
+  | 'adoption_failed'
+  | 'anchor_failed'
+  | 'anchor_secret'
+  | 'anchor_sweep'
+  | 'anchor_sweep_failed'
+  | 'ca_created'
+  | 'ca_injected'
+  | 'ca_renewed'
+  | 'certificate_upkeep_failed'
+  | 'client_ca_unread'
+  | 'client_certificate_untrusted'
+  | 'clock_differs'
+  | 'conversion_end'
+  | 'conversion_failed'
+  | 'conversion_not_rotated'
+  | 'conversion_note'
+  | 'conversion_progress'
+  | 'conversion_release'
+  | 'conversion_skipped'
+  | 'crashed'
+  | 'credential'
+  | 'draining'
+  | 'event_failed'
+  | 'event_lost'
+  | 'expired'
+  | 'expiry_failed'
+  | 'front_proxy_not_allowed'
+  | 'hinted'
+  | 'issuer_keys_read'
+  | 'issuer_slash_differs'
+  | 'issuer_unavailable'
+  | 'kube_refused'
+  | 'listening'
+  | 'login'
+  | 'metrics_failed'
+  | 'metrics_listening'
+  | 'pass_failed'
+  | 'refused'
+  | 'request_header_read'
+  | 'request_header_refused'
+  | 'request_header_unread'
+  | 'serving_certificate_read'
+  | 'serving_certificate_unread'
+  | 'started'
+  | 'stopped'
+  | 'sweep'
+  | 'sweep_failed'
+  | 'sweep_skipped'
+  | 'sync'
+  | 'sync_failed'
+  | 'token_review_error'
+  | 'watch_failed'

@@ -83,7 +83,7 @@ export async function openMetrics(options: MetricsOptions): Promise<MetricsServi
   }
 }
 
-/** Creates the counters and histograms of docs/metrics.md. */
+/** Creates the counters and histograms of docs/reference/metrics.md. */
 function requestMetrics(registry: Registry): Pick<Metrics, 'request' | 'applied' | 'kubeCall'> {
   const registers = [registry]
   const requests = new Counter({
@@ -134,7 +134,7 @@ function requestMetrics(registry: Registry): Pick<Metrics, 'request' | 'applied'
   }
 }
 
-/** Creates the gauges of docs/metrics.md. */
+/** Creates the gauges of docs/reference/metrics.md. */
 function stateMetrics(
   registry: Registry,
   { version, expiry }: MetricsOptions,

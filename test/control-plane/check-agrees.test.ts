@@ -156,3 +156,14 @@ test.each(['AccountSet', 'Login'] as const)(
     expect(Math.min(refused, ROUNDS - refused)).toBeGreaterThan(ROUNDS / 5)
   },
 )
+
+test.each([
+  ['accountset.spec.server.host', 'The primary server.'],
+  ['accountset.status.teams.unapplied', "The name of the person's Credential."],
+  ['login.status.claim', 'The helper process that has made the claim.'],
+])('kubectl explain %s prints the descriptions', async (field, description) => {
+  const explain = async () => (await plane.kubectl(['explain', field])).stdout.replace(/\s+/g, ' ')
+  // The API server publishes a CRD's schema a moment after the CRD is established.
+  await expect.poll(explain, { timeout: 60_000 }).toContain(description)
+  expect(await explain()).not.toContain('<no description>')
+})

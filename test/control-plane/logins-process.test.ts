@@ -16,7 +16,7 @@ import {
   startPlace,
 } from '../support/control-plane/logins-place.ts'
 import type { Anything } from '../support/kube.ts'
-import { keysOf, readPage } from '../support/pages/page.ts'
+import { describedMetrics, metricsIn } from '../support/pages/metrics.ts'
 import { runCommand } from '../support/processes/cli.ts'
 import { startProgram } from '../support/processes/program.ts'
 import { sized } from '../support/soak.ts'
@@ -136,9 +136,7 @@ test('its watches notice a deleted Secret, a forced mint and a revoke; wrong Log
   expect(metrics).toContain('mintonce_login_rotations_total{cause="repair"} 2\n')
   expect(metrics).toContain('\nmintonce_login_helper_ready 1\n')
   expect(metrics).not.toContain('reason="WaitingForAccount"')
-  expect([...metrics.matchAll(/^# TYPE (mintonce\w+)/gm)].map(([, name]) => name).sort()).toEqual(
-    keysOf(await readPage('docs/metrics.md'), 'metric of the helper', 'labels', 'what it is').toSorted(),
-  )
+  expect(metricsIn(metrics)).toEqual(describedMetrics('helper'))
   expect(await helper.stop('SIGTERM')).toBe(0)
   for (const line of helper.output().trim().split('\n'))
     expect(JSON.parse(line)).toMatchObject({

@@ -13,7 +13,7 @@ import { startMariadb, startMysql } from '../support/databases/mysql.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import type { DatabaseServer } from '../support/databases/server.ts'
 import { type Anything, decode } from '../support/kube.ts'
-import { keysOf, readPage } from '../support/pages/page.ts'
+import { describedMetrics, metricsIn } from '../support/pages/metrics.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import { AUTHORITIES } from '../support/samples/authorities.ts'
 import { sized } from '../support/soak.ts'
@@ -218,9 +218,7 @@ test("the operator's rights are enough for a team: its Secret, a person's login,
 test('the probes answer, and the manual lists the metrics', async () => {
   expect([(await ask('/livez')).status, (await ask('/readyz')).status]).toEqual([200, 200])
   const metrics = await (await ask('/metrics')).text()
-  expect([...metrics.matchAll(/^# TYPE (mintonce\w+)/gm)].map(([, name]) => name).sort()).toEqual(
-    keysOf(await readPage('docs/metrics.md'), 'metric of the operator', 'labels', 'what it is').toSorted(),
-  )
+  expect(metricsIn(metrics)).toEqual(describedMetrics('operator'))
 })
 
 const MARIADB = ['mariadb', startMariadb] as const

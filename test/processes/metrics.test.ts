@@ -88,8 +88,8 @@ describe('a scrape of the server', async () => {
     expect(text).toContain('\nprocess_start_time_seconds ')
   })
 
-  test('has exactly the metrics and labels of docs/metrics.md', async () => {
-    const [page = ''] = (await readText('docs/metrics.md')).split('## The helper')
+  test('has exactly the metrics and labels of docs/reference/metrics.md', async () => {
+    const [page = ''] = (await readText('docs/reference/metrics.md')).split('## The helper')
     for (const [verb] of text.matchAll(/(?<=verb=")\w+/g))
       expect(codesIn(page.match(/^\| `verb` .*/m)?.[0])).toContain(verb)
     const rows = [...page.matchAll(/^\| `(mintonce_\w+)` \| (\w+) \| (.+?) \|/gm)]

@@ -68,8 +68,8 @@ test('causes about fields get no further cause', () => {
   expect(details.causes).toEqual(causes)
 })
 
-test('the server, the client and docs/errors.md have the same codes', async () => {
-  const page = await readPage('docs/errors.md')
+test('the server, the client and the reference have the same codes', async () => {
+  const page = await readPage('docs/reference/failure-codes.md')
   expect(keysOf(page, 'failure code', 'why the outcome is unknown')).toEqual(MAY_BE_STORED)
   expect(keysOf(page, 'failure code', 'why nothing was stored').toSorted()).toEqual(NOTHING_STORED)
   const ours = (codes: readonly string[]) => new Set(codes.filter((code) => !code.startsWith('FieldValue')))

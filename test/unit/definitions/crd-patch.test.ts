@@ -35,11 +35,6 @@ describe('its schema', () => {
     expect(schemas.filter(({ schema }) => own(schema, 'default') !== undefined)).toEqual([])
   })
 
-  test('explains every field', () => {
-    const silent = schemas.filter(({ path, schema }) => !path.endsWith('[]') && !own(schema, 'description'))
-    expect(silent.map(({ path }) => path)).toEqual([])
-  })
-
   test('knows every source and its fields', () => {
     const { properties } = add.value.properties.accounts.items
     expect(properties.kind.enum).toEqual(expect.arrayContaining([...sourceKinds.keys()]))

@@ -1,15 +1,10 @@
 import { expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { MAX_ENTRIES, RECORD_NAMES } from '../../../src/platform/conversion/record-store.ts'
-import { CAUSES } from '../../../src/platform/conversion/skip-causes.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
-import { keysOf, readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
+import { readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
 
 const page = await readPage('docs/platform/converting.md')
-
-test('the table of causes has every cause', () => {
-  expect(keysOf(page, 'cause', 'meaning').toSorted()).toEqual(Object.keys(CAUSES).toSorted())
-})
 
 test('the blocks that are shipped are those that the engines are tested with', async () => {
   const configMap = parse(await readText('deploy/convert/common/definitions.yaml'))

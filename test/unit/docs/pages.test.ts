@@ -2,20 +2,9 @@ import { access, readdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { LOG_EVENTS } from '../../../src/core/log-events.ts'
-import { OBSTACLE_REASONS } from '../../../src/logins/obstacles/obstacles.ts'
-import { REASONS } from '../../../src/logins/status.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { fencesOf, PAGES } from '../../support/pages/code.ts'
-import {
-  anchorOf,
-  codesIn,
-  keysOf,
-  readObjects,
-  readPage,
-  readText,
-  scriptsIn,
-} from '../../support/pages/page.ts'
+import { anchorOf, readObjects, readPage, readText, scriptsIn } from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
 
 /** The anchors that a page has: its headings, as GitHub makes them. */
@@ -126,30 +115,6 @@ test('the rotation example only adds to that Cluster', async () => {
   const { managed } = cluster.spec
   managed.roles = managed.roles.filter(({ name }: { name: string }) => !['web-a', 'web-b'].includes(name))
   expect(cluster).toEqual((await readObjects('examples/any-cluster/postgres.yaml')).at(-1))
-})
-
-test('docs/logins.md explains every reason of a Login', async () => {
-  expect(keysOf(await readPage('docs/logins.md'), 'reason', 'meaning', 'what to do').toSorted()).toEqual(
-    Object.keys(REASONS).sort(),
-  )
-})
-
-test('docs/rotation-problems.md explains every obstacle', async () => {
-  const page = await readPage('docs/rotation-problems.md')
-  expect(keysOf(page, 'reason', 'what the helper has seen', 'blocks', 'what to do')).toEqual([
-    ...OBSTACLE_REASONS,
-    'NotChecked',
-  ])
-})
-
-test('docs/operations.md explains the log events of a plain cluster, and no others', async () => {
-  const explained = keysOf(await readPage('docs/operations.md'), 'event', 'level', 'meaning')
-  expect(explained.toSorted()).toEqual(LOG_EVENTS['docs/operations.md'].toSorted())
-})
-
-test.each(Object.entries(LOG_EVENTS))('%s names its log events', async (page, events) => {
-  const named = (await readText(page)).split('\n').flatMap((line) => codesIn(line))
-  expect(events.filter((event) => !named.includes(event))).toEqual([])
 })
 
 test('an overlay that a page shows names the version that there is', async () => {

@@ -29,6 +29,6 @@ test('the manual explains every reason of the condition Ready', async () => {
     const user = { credential: 'orders.jane', username: 'jane', state }
     return nextStatus(example, [user], undefined, 0).conditions?.[0]?.reason
   })
-  const explained = keysOf(await readPage('docs/account-sets.md'), 'reason', 'meaning')
+  const explained = keysOf(await readPage('docs/reference/accountset.md'), 'reason', 'meaning')
   expect(explained).toEqual([...ofUsers, ...Object.keys(problems)])
 })

@@ -1,14 +1,12 @@
-/** Builds docs/commands.md from the help of the commands. `npm run docs:commands` writes the file. */
-import { writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+/** Builds docs/commands.md from the help of the commands. */
 import { Command } from 'commander'
-import { parseCommandLine } from '../src/cli/command-line.ts'
-import { declareCommands } from '../src/cli/commands.ts'
-import { helpOf } from '../src/kubectl/help.ts'
+import { parseCommandLine } from '../../src/cli/command-line.ts'
+import { declareCommands } from '../../src/cli/commands.ts'
+import { helpOf } from '../../src/kubectl/help.ts'
 
 const INTRODUCTION = `# Commands
 
-<!-- Do not edit: "npm run docs:commands" generates this page from the help of the commands. -->
+<!-- Do not edit: "npm run docs:reference" generates this page from the help of the commands. -->
 
 This page shows the \`--help\` of every command. [Installing](install.md#the-commands) puts the commands on your \`PATH\`, and
 [the kubectl page](kubectl.md) explains the usual tasks.`
@@ -35,10 +33,4 @@ export function commandsPage(): string {
   const contents = commands.map(({ name }) => `- [\`${name}\`](#${name.replaceAll(' ', '-')})`).join('\n')
   const sections = commands.map(({ name, help }) => `## ${name}\n\n\`\`\`text\n${help.trim()}\n\`\`\``)
   return `${[INTRODUCTION, contents, ...sections].join('\n\n')}\n`
-}
-
-if (import.meta.main) {
-  // In a terminal, commander would wrap the help at the window's width.
-  process.stdout.isTTY = false
-  await writeFile(join(import.meta.dirname, '../docs/commands.md'), commandsPage())
 }

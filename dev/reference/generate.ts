@@ -1,0 +1,41 @@
+/** `npm run docs:reference` writes the generated pages of the manual. A test fails if they are stale. */
+import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { commandsPage } from './commands-page.ts'
+import { KIND_PAGES } from './kind-pages.ts'
+import { type Page, render, table } from './markdown.ts'
+import { TABLE_PAGES } from './table-pages.ts'
+
+export const FOLDER = 'docs/reference'
+
+const PAGES = [...KIND_PAGES, ...TABLE_PAGES]
+
+const CONTENTS: Omit<Page, 'subject'> = {
+  file: 'README.md',
+  title: 'Reference',
+  sources: ['dev/reference'],
+  blocks: [
+    table(
+      ['page', 'has'],
+      PAGES.map(({ file, title, subject }) => [`[${title}](${file})`, subject]),
+    ),
+    '`kubectl explain` shows the same descriptions of fields, as in `kubectl explain accountset.spec.server.host`.',
+    'You can also look up [the commands](../commands.md), [the routes of the API](../api.md), [the settings](../settings.md), and [the fields of an account Secret](../accounts.md#the-fields).',
+  ],
+}
+
+/** The text of each page, by its path in the repository. */
+export function generatePages(): ReadonlyMap<string, string> {
+  const reference = [CONTENTS, ...PAGES].map((page) => [`${FOLDER}/${page.file}`, render(page)] as const)
+  return new Map([...reference, ['docs/commands.md', commandsPage()]])
+}
+
+if (import.meta.main) {
+  // In a terminal, commander would wrap the help at the window's width.
+  process.stdout.isTTY = false
+  const pages = generatePages()
+  const root = join(import.meta.dirname, '../..')
+  await rm(join(root, FOLDER), { recursive: true, force: true })
+  await mkdir(join(root, FOLDER))
+  for (const [path, text] of pages) await writeFile(join(root, path), text)
+}

@@ -1,0 +1,104 @@
+/** A page for each kind: its fields, and the reasons of its conditions. */
+import { REASONS } from '../../src/logins/status.ts'
+import { childrenOf, fieldSections, fieldsOf, fieldTable } from './fields.ts'
+import { code, fromPlainText, listOf, type Page, tableByName } from './markdown.ts'
+import { KINDS, type Kind } from './schemas.ts'
+import { ACCOUNT_SET_REASONS } from './tables/account-set.ts'
+import { APPLIED_REASONS } from './tables/credential.ts'
+import { DEGRADED_REASONS, LOGIN_CONDITIONS, READY_REASONS, ROTATABLE_REASONS } from './tables/login.ts'
+
+const CRD_VERSION = 'Its `apiVersion` is `delivery.credentials.cozystack.io/v1alpha1`.'
+const API_VERSION =
+  'Its `apiVersion` is `credentials.cozystack.io/v1alpha1`, unless [a setting](../settings.md#the-server) gives the API another group.'
+const REQUIRED = 'A field that is marked *required* must be present wherever the object that holds it is.'
+
+const describe = ({ schema }: Kind): string => fromPlainText(schema.description ?? '')
+
+const accountSet: Page = {
+  file: 'accountset.md',
+  title: 'AccountSet',
+  subject: 'the fields of an AccountSet, and the reasons of its conditions',
+  sources: [KINDS.AccountSet.source, 'dev/reference/tables/account-set.ts'],
+  blocks: [
+    describe(KINDS.AccountSet),
+    `${CRD_VERSION} ${REQUIRED}`,
+    ...fieldSections(KINDS.AccountSet.schema),
+    '## Reasons',
+    'The condition `Ready` has one of these reasons. `UserFailed` also sets the condition `Stalled`.',
+    tableByName(['reason', 'meaning'], ACCOUNT_SET_REASONS),
+  ],
+}
+
+const stallingReasons = Object.entries(REASONS)
+  .filter(([, state]) => state === 'stalled')
+  .map(([reason]) => code(reason))
+
+const login: Page = {
+  file: 'login.md',
+  title: 'Login',
+  subject: 'the fields of a Login, its conditions, and what to do for each reason',
+  sources: [KINDS.Login.source, 'dev/reference/tables/login.ts'],
+  blocks: [
+    describe(KINDS.Login),
+    `${CRD_VERSION} ${REQUIRED}`,
+    ...fieldSections(KINDS.Login.schema),
+    '## Conditions',
+    tableByName(['condition', 'meaning'], LOGIN_CONDITIONS),
+    '### Reasons of Ready',
+    `${listOf(stallingReasons, 'conjunction')} also set the condition \`Stalled\`.`,
+    tableByName(['reason', 'meaning', 'what to do'], READY_REASONS),
+    '### Reasons of Rotatable',
+    'An obstacle that blocks makes the condition `False`. Any other is a warning, and makes it `Unknown`. [Some that would block are only warnings](../rotation-problems.md#what-the-helper-checks) if the workload has come through a rotation before.',
+    tableByName(['reason', 'what the helper has seen', 'blocks', 'what to do'], ROTATABLE_REASONS),
+    '### Reasons of Degraded',
+    tableByName(['reason', 'meaning', 'what to do'], DEGRADED_REASONS),
+  ],
+}
+
+/** The entries of `items` are Credentials, which the page has described already. */
+const listFields = childrenOf(KINDS.CredentialList.schema).flatMap((field) =>
+  field.path === 'items' ? [field] : [field, ...fieldsOf(field.schema, field.path)],
+)
+
+const credential: Page = {
+  file: 'credential.md',
+  title: 'Credential',
+  subject: 'the fields of a Credential, and the reasons of its condition `Applied`',
+  sources: [KINDS.Credential.source, 'dev/reference/tables/credential.ts'],
+  blocks: [
+    describe(KINDS.Credential),
+    `${API_VERSION} ${REQUIRED}`,
+    ...fieldSections(KINDS.Credential.schema),
+    '## The condition Applied',
+    'The condition says [whether the new password works yet](../credentials.md#when-the-new-password-works).',
+    tableByName(['reason', 'status', 'meaning'], APPLIED_REASONS),
+    '## CredentialList',
+    describe(KINDS.CredentialList),
+    fieldTable(listFields),
+  ],
+}
+
+const credentialRequest: Page = {
+  file: 'credentialrequest.md',
+  title: 'CredentialRequest',
+  subject: 'the fields of a mint or revoke, and of its response',
+  sources: [KINDS.CredentialRequest.source],
+  blocks: [
+    describe(KINDS.CredentialRequest),
+    `${API_VERSION} ${REQUIRED}`,
+    ...fieldSections(KINDS.CredentialRequest.schema),
+  ],
+}
+
+const applicationDefinition: Page = {
+  file: 'applicationdefinition.md',
+  title: 'ApplicationDefinition',
+  subject: "the fields that mintonce adds to a platform's definitions",
+  sources: [KINDS.ApplicationDefinition.source],
+  blocks: [
+    `ApplicationDefinition is a kind of the platform, to which mintonce adds one field. An ordinary cluster does not need it. ${REQUIRED}`,
+    ...fieldSections(KINDS.ApplicationDefinition.schema),
+  ],
+}
+
+export const KIND_PAGES = [accountSet, login, credential, credentialRequest, applicationDefinition]

@@ -1,0 +1,52 @@
+/** The Markdown of a page in docs/reference. */
+import { posix } from 'node:path'
+
+export interface Page {
+  readonly file: string
+  readonly title: string
+  /** What the page has, for the table of contents. */
+  readonly subject: string
+  /** The paths in the repository from which the page is generated. */
+  readonly sources: readonly string[]
+  /** Headings, paragraphs and tables. */
+  readonly blocks: readonly string[]
+}
+
+export const code = (text: string): string => `\`${text}\``
+
+export const listOf = (items: readonly string[], type: 'conjunction' | 'disjunction'): string =>
+  new Intl.ListFormat('en-GB', { type }).format(items)
+
+export function render({ title, sources, blocks }: Omit<Page, 'subject'>): string {
+  const from = listOf(sources.map(code), 'conjunction')
+  const notice = `> \`npm run docs:reference\` generates this page from ${from}. Do not edit it.`
+  return `${[`# ${title}`, notice, ...blocks].join('\n\n')}\n`
+}
+
+export function table(columns: readonly string[], rows: readonly (readonly string[])[]): string {
+  // A bar ends a cell even inside a code span.
+  const line = (cells: readonly string[]) =>
+    `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
+  return [line(columns), `|${'---|'.repeat(columns.length)}`, ...rows.map(line)].join('\n')
+}
+
+/** A table with a row for each key. A key's value is the rest of its row. */
+export function tableByName(
+  columns: readonly string[],
+  entries: Readonly<Record<string, string | readonly string[]>>,
+): string {
+  const rows = Object.entries(entries).map(([name, cells]) => [code(name), cells].flat())
+  return table(columns, rows)
+}
+
+const CODE_SPAN = /(`[^`]*`)/
+const MARKUP = /[\\<*_[]/g
+const PAGE_PATH = /docs\/[\w/-]+\.md(#[\w-]+)?/g
+
+/** Converts text that is written for a terminal. Code spans stay, and the path of a page becomes a link. */
+export function fromPlainText(text: string): string {
+  const link = (path: string) => `[${path}](${posix.relative('docs/reference', path)})`
+  const convert = (part: string) => part.replace(MARKUP, '\\$&').replace(PAGE_PATH, link)
+  const parts = text.replaceAll('\n', ' ').split(CODE_SPAN)
+  return parts.map((part) => (CODE_SPAN.test(part) ? part : convert(part))).join('')
+}

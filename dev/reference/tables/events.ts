@@ -1,0 +1,129 @@
+/** The reasons of Kubernetes Events. test/unit/docs/reference.test.ts compares them with those in the source. */
+
+type Row = readonly [type: 'Normal' | 'Warning', meaning: string, whatToDo?: string]
+
+export const EVENTS = {
+  credential: {
+    CredentialIssued: ['Normal', 'Somebody has minted a password.'],
+    CredentialRevoked: ['Normal', 'Somebody has revoked a password, or it has expired.'],
+  },
+  login: {
+    Minted: ['Normal', 'The helper has minted a password for an account.'],
+    MintWarning: ['Warning', 'mintonce has returned a warning with that mint.'],
+    Delivered: ['Normal', 'The helper has written a new password to the Secret. The message says why.'],
+    Restarted: ['Normal', 'The helper has restarted a workload.'],
+    Retired: ['Normal', 'The helper has revoked an old password.'],
+    NotRetired: [
+      'Warning',
+      'An old account is gone, or no longer names this Login. Make sure that its password is revoked.',
+    ],
+    Finished: ['Normal', 'The rotation is complete.'],
+    Abandoned: [
+      'Normal',
+      'The helper has [given up the rotation](../rotation-problems.md#giving-up-a-rotation), and kept the password.',
+    ],
+    Rendered: ['Normal', 'The helper has updated the Secret, and kept its password.'],
+    Prepared: [
+      'Normal',
+      'The helper has given the idle account [a first password](../logins.md#the-idle-accounts-first-password) that nobody knows.',
+    ],
+  },
+  accountSet: {
+    UserFailed: ['Warning', 'A user, a team or a person is `Failed`. The message says what to do.'],
+    UserWarning: ['Warning', 'A user or a team has a new [warning](../account-sets.md#warnings).'],
+    AccountRemoved: [
+      'Normal',
+      'An account has left the list, and its Secret is deleted. The message says what became of its user.',
+    ],
+    TeamRemoved: [
+      'Normal',
+      'A team has left the list. Its people are locked, and their Secrets are deleted.',
+    ],
+  },
+  sync: {
+    AccountSecretReplaced: ['Warning', 'A mint or revoke has replaced a leftover.', 'Nothing.'],
+    AccountSecretMissing: [
+      'Warning',
+      'A user of a deployed release has no Secret.',
+      'Mint, [convert](../platform/converting.md) or [seed](../platform/keeping-in-step.md#seeding-without-admission).',
+    ],
+    AccountSecretUnsound: ['Warning', "The Secret's value is not a valid verifier.", 'Mint.'],
+    AccountSecretLeftover: [
+      'Warning',
+      "A Secret of an earlier release has the account's name.",
+      'Mint or revoke. After a restore, [adopt it](../platform/restore.md#without-the-mark).',
+    ],
+    AccountSecretForeign: [
+      'Warning',
+      'A Secret that mintonce did not write has that name.',
+      'Delete that Secret, or rename the user.',
+    ],
+    AccountSecretKept: [
+      'Warning',
+      'The account is no longer declared, but its Secret is not safe to delete.',
+      'Delete it when the user is gone from the engine.',
+    ],
+    AccountSecretOrphaned: [
+      'Warning',
+      'The release is gone, and somebody may know the password.',
+      'Delete the Secret, or [adopt it](../platform/restore.md).',
+    ],
+    ValuesNotWired: [
+      'Warning',
+      '`spec.valuesFrom` does not match the accounts, because the release has missed admission.',
+      '[Add the kind to the webhooks](../platform/keeping-in-step.md#a-new-kind), and update the release.',
+    ],
+    AccountRefused: [
+      'Warning',
+      'A username or a value is invalid. Nothing of this release is deleted meanwhile.',
+      'Correct the values.',
+    ],
+  },
+  trustAnchor: {
+    CACertProjected: ['Normal', 'mintonce has published a CA that a label or a name declares.'],
+    CACertNoRelease: ['Warning', 'The label that names the release is missing or wrong.'],
+    CACertPrivateKeyRefused: ['Warning', 'The source is refused, because it holds a private key.'],
+    CACertInvalid: [
+      'Warning',
+      'The source is refused, because it holds something that is not a certificate.',
+    ],
+    CACertExpired: [
+      'Warning',
+      'The certificate is published, but clients may refuse it, because it has expired.',
+    ],
+    CACertNotYetValid: [
+      'Warning',
+      'The certificate is published, but clients may refuse it, because it is not valid yet.',
+    ],
+    CACertNotAuthority: [
+      'Warning',
+      "The certificate is published, but is not a CA's. OpenSSL accepts it as a trust anchor only if it is self-signed.",
+    ],
+    CACertSecretCollision: [
+      'Warning',
+      "The Secret with the copy's name is somebody else's. The condition's reason is `ProjectionCollision`.",
+    ],
+    CACertProjectionImmutable: [
+      'Warning',
+      "The Secret with the copy's name is immutable. The condition's reason is `ProjectionImmutable`.",
+    ],
+    CACertCanonicalNameOccupied: [
+      'Warning',
+      "The source itself has the copy's name, and holds a private key. The condition's reason is `CanonicalNameOccupied`.",
+    ],
+    CACertCanonicalNameContract: [
+      'Warning',
+      "The source itself has the copy's name, and holds no key. mintonce leaves it alone.",
+    ],
+  },
+  conversion: {
+    ConversionSkipped: [
+      'Warning',
+      'A conversion has left something out. The message starts with [the cause](platform-reasons.md#why-a-conversion-leaves-something-out).',
+    ],
+    NotRotated: [
+      'Warning',
+      "A conversion cannot rotate the password of one of the platform's accounts. The message says what to do.",
+    ],
+  },
+} satisfies Record<string, Record<string, Row>>

@@ -1,0 +1,81 @@
+/** The failure codes of the API. test/unit/client/failure-codes.test.ts compares them with the server's and the client's. */
+
+export const FAILURE_CODES = {
+  unknown: {
+    OutcomeUnknown:
+      "Kubernetes' response to the write was lost, and mintonce could not find out afterwards what had happened.",
+    ValueAltered:
+      'An admission plug-in changed the stored value or its deadline, so mintonce does not show the password.',
+    InternalError:
+      'mintonce has a bug, its log broke during the call, or it runs as a worker with wrong settings.',
+  },
+  request: {
+    BadRequest:
+      'The request is not valid HTTP, is ambiguous, has too many headers, or took too long to arrive.',
+    RequestMalformed: "The request's path, query, headers or body are malformed.",
+    RouteUnknown: 'The API has no such path.',
+    MethodNotAllowed: 'The path does not take this method.',
+    NotAcceptable: 'The header `Accept` is wrong.',
+    MediaTypeUnsupported: 'The header `Content-Type` is wrong.',
+    BodyTooLarge: 'The body is too large.',
+    FieldValueInvalid: 'A value is invalid, or a precondition has failed.',
+    FieldValueRequired: 'A required value is missing.',
+    FieldValueDuplicate: 'A value occurs twice.',
+    FieldValueTooLong: 'A value is too long.',
+    FieldValueTooMany: 'A field has too many entries.',
+    FieldValueTypeInvalid: 'A value has the wrong type.',
+    Unauthenticated: 'The token is missing, or was rejected.',
+    IssuerUnavailable: "The token's OIDC issuer did not answer.",
+    Forbidden:
+      'RBAC does not allow the call, or [a browser sent it from another origin](../errors.md#a-browser-on-another-origin).',
+    ImpersonationUnknown: 'The request has an `Impersonate-*` header that mintonce does not know.',
+    CallerGone: 'The caller disconnected, or time ran out before the write.',
+  },
+  account: {
+    CredentialNotFound: 'No account has this name.',
+    CredentialChanged: 'Another write to the account was faster.',
+    DeliveryMismatch:
+      "The request and the account's Secret [do not name the same Login](../logins.md#consent). Trying again does not help.",
+    ExpiryUnavailable:
+      'The password would have a deadline, but [nothing would end it](../expiry.md#when-a-deadline-is-refused).',
+    SecretForeign: "The account's Secret belongs to something else.",
+    SecretImmutable: "The account's Secret is immutable.",
+    SecretTerminating: "The account's Secret is being deleted.",
+    ValueNotCanonical: 'The format produced a malformed verifier.',
+    ValueWouldBeAltered: 'In a dry run, an admission plug-in changed the value.',
+  },
+  trouble: {
+    Overloaded: 'mintonce is at [its limits](../security.md#limits-under-load).',
+    ServiceUnavailable:
+      'mintonce cannot write its log. To the sender of an event, it means that the event must be sent again.',
+    WriteRefused: 'Kubernetes refused the write, or never received it.',
+    KubeUnreachable: 'The Kubernetes API is unreachable.',
+    KubeTimeout: 'The Kubernetes API did not answer in time.',
+    KubeOverloaded: 'The Kubernetes API is overloaded.',
+    KubeError: 'The Kubernetes API is failing.',
+    KubeUnauthenticated: "Kubernetes rejects mintonce's own token.",
+    KubeForbidden:
+      'mintonce lacks a right. [An API server that has just restarted](../adr/0012-expiry.md#when-the-api-server-restarts) also refuses calls for a moment.',
+    KubeNotServed: 'The cluster lacks an API group that mintonce needs.',
+    KubeExpired: 'The position of a list or watch is too old.',
+    KubeInvalid: 'Kubernetes refused a call as invalid.',
+    KubeConflict: 'Kubernetes refused a call, because the object has changed.',
+    KubeExists: 'Kubernetes refused a call, because the object exists already.',
+    KubeAbsent: 'Kubernetes refused a call, because the object does not exist.',
+    KubeImmutable: 'Kubernetes refused a call, because the object is immutable.',
+    KubeQuotaExceeded: 'Kubernetes refused a call, because a quota is used up.',
+    KubeNamespaceTerminating: 'Kubernetes refused a call, because the namespace is being deleted.',
+  },
+  platform: {
+    ReleaseNotFound: 'There is no such HelmRelease.',
+    ProjectionNotFound: 'There is no such TenantProjection.',
+    ReleaseTerminating: 'The HelmRelease is being deleted.',
+    AccountsCollide: 'Two usernames map to the name of one Credential.',
+    DefinitionWrong: 'An ApplicationDefinition is invalid.',
+    DefinitionsAmbiguous: 'Several ApplicationDefinitions define the same kind.',
+    WebhookFailed: "A definition's webhook has failed.",
+    SyncRefused: 'Kubernetes refused a write during the sync of a HelmRelease, which may be partly done.',
+    AnchorRefused:
+      'Kubernetes refused a write during the sync of a TenantProjection, which may be partly done.',
+  },
+}

@@ -1,0 +1,34 @@
+/** The reasons of a TenantProjection's condition Ready. */
+import type { AnchorReason } from '../../../src/platform/trust-anchor/outcome.ts'
+
+type Advice = readonly [meaning: string, whatToDo: string]
+
+export const ANCHOR_REASONS: Readonly<Record<AnchorReason, Advice>> = {
+  Projected: ['The CA is published.', 'Nothing.'],
+  Superseded: ['A stronger declaration counts for this release.', 'Nothing.'],
+  NoRelease: ['The label that names the release is missing or wrong.', 'Correct the declaration.'],
+  SourceInvalid: ["The source's name or key is invalid.", 'Correct the declaration.'],
+  UnsupportedProjectionType: ["An entry's type is not `CACert`.", 'Correct the declaration.'],
+  MultipleCACertProjections: ['The declaration has more than one entry of the type `CACert`.', 'Keep one.'],
+  ReleaseContested: ['The release has two declarations of the same kind.', 'Keep one.'],
+  SourceNotFound: [
+    'The source does not exist.',
+    'Wait for the operator, or check the name. An ACME issuer provides no CA.',
+  ],
+  SourceNotReady: [
+    "The source's key is missing or empty.",
+    'Wait for the operator, or check the name. An ACME issuer provides no CA.',
+  ],
+  SourceRejected: [
+    'mintonce [refuses the value](../platform/trust-anchor.md#what-is-published).',
+    "Read the source's Event.",
+  ],
+  ProjectionCollision: ["The Secret with the copy's name is somebody else's.", 'Delete that Secret.'],
+  ProjectionImmutable: ["The Secret with the copy's name is immutable.", 'Delete that Secret.'],
+  ProjectionTerminating: ["The Secret with the copy's name is being deleted.", 'Delete that Secret.'],
+  WriteRefused: ['Kubernetes refused to write the copy.', "Check quotas, policies and mintonce's rights."],
+  CanonicalNameOccupied: [
+    "The source itself has the copy's name, and holds a private key, which tenants can read.",
+    '**Rename it, and replace the CA now.**',
+  ],
+}

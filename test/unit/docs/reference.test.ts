@@ -1,0 +1,130 @@
+/** The generated pages are current, and describe all that the code has, and nothing else. */
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, expectTypeOf, test } from 'vitest'
+import { fieldsOf, fieldTable } from '../../../dev/reference/fields.ts'
+import { FOLDER, generatePages } from '../../../dev/reference/generate.ts'
+import { KINDS, type Schema } from '../../../dev/reference/schemas.ts'
+import { ACCOUNT_SET_REASONS } from '../../../dev/reference/tables/account-set.ts'
+import { APPLIED_REASONS } from '../../../dev/reference/tables/credential.ts'
+import { EVENTS } from '../../../dev/reference/tables/events.ts'
+import { FAILURE_CODES } from '../../../dev/reference/tables/failure-codes.ts'
+import { LOG_EVENTS } from '../../../dev/reference/tables/log-events.ts'
+import { DEGRADED_REASONS, READY_REASONS, ROTATABLE_REASONS } from '../../../dev/reference/tables/login.ts'
+import { METRICS } from '../../../dev/reference/tables/metrics.ts'
+import { ANCHOR_REASONS } from '../../../dev/reference/tables/trust-anchor.ts'
+import type { LogEvent } from '../../../src/core/log-events.ts'
+import { readText } from '../../support/pages/page.ts'
+import { ROOT } from '../../support/root.ts'
+
+const pages = generatePages()
+
+describe('the pages', () => {
+  const STALE = 'this is stale: run "npm run docs:reference"'
+
+  test.each([...pages.keys()])('%s is current', async (path) => {
+    expect(await readText(path).catch(() => ''), STALE).toBe(pages.get(path))
+  })
+
+  test(`${FOLDER} has no other file`, () => {
+    const others = globSync(`${FOLDER}/*`, { cwd: ROOT }).filter((path) => !pages.has(path))
+    expect(others, STALE).toEqual([])
+  })
+})
+
+describe.each(Object.entries(KINDS))('the fields of %s', (_name, { source, schema }) => {
+  test('have descriptions', () => {
+    const silent = fieldsOf(schema).filter((field) => !field.schema.description?.trim().endsWith('.'))
+    expect(
+      silent.map(({ path }) => path),
+      `describe them in ${source}, in whole sentences`,
+    ).toEqual([])
+  })
+})
+
+test("a field's row has its whole name and its limits, and Markdown leaves its text alone", () => {
+  const name: Schema = {
+    description: 'Not <a>|*b*, but `<c>|*`. See docs/tls.md.',
+    type: 'string',
+    maxLength: 9,
+  }
+  const users: Schema = {
+    description: 'The users.',
+    type: 'array',
+    minItems: 1,
+    maxItems: 2,
+    items: { type: 'object', required: ['name'], properties: { name } },
+  }
+  const [, , ...rows] = fieldTable(fieldsOf({ properties: { users } }, 'spec')).split('\n')
+  expect(rows).toEqual([
+    '| `spec.users` | list of objects, 1 to 2 entries | The users. |',
+    '| `spec.users[].name` | string, required, up to 9 characters | Not \\<a>\\|\\*b\\*, but `<c>\\|*`. See [docs/tls.md](../tls.md). |',
+  ])
+})
+
+/** The source in these folders, without the list of log events, which would name even those that nothing logs. */
+const sourceOf = (folders: string): string =>
+  globSync(`${folders}/**/*.ts`, { cwd: ROOT, exclude: ['src/core/log-events.ts'] })
+    .map((path) => readFileSync(join(ROOT, path), 'utf8'))
+    .join('\n')
+
+const namesIn = (...tables: readonly object[]): readonly string[] => tables.flatMap(Object.keys)
+
+const unusedIn = (source: string, names: readonly string[]): readonly string[] =>
+  names.filter((name) => !source.includes(`'${name}'`))
+
+const source = sourceOf('src')
+
+test('the log events are those that the code logs', () => {
+  type Groups = typeof LOG_EVENTS
+  type Described = { [Group in keyof Groups]: keyof Groups[Group] }[keyof Groups]
+  // If the compiler stops here, describe the new event in dev/reference/tables/log-events.ts.
+  expectTypeOf<Exclude<LogEvent, Described>>().toBeNever()
+  expect(unusedIn(source, namesIn(...Object.values(LOG_EVENTS))), 'nothing logs these').toEqual([])
+})
+
+test('the metrics are those that the code creates', () => {
+  const created = sourceOf('src/{node,controller,logins,operator}').match(/(?<=')mintonce_\w+(?=')/g)
+  expect(new Set(namesIn(...Object.values(METRICS))), 'correct dev/reference/tables/metrics.ts').toEqual(
+    new Set(created),
+  )
+})
+
+/** An Event takes any text as its reason, so the compiler cannot list them. These are the ways in which the code gives one. */
+const GIVES_REASON = /\breason: [^,\n]+|\b(?:say|warn|reject|secretEvent)\(\s*(?:\w+, )?'\w+'/g
+/** An admission webhook's refusal has one of Kubernetes' own reasons. */
+const OF_KUBERNETES = ['Conflict', 'Forbidden', 'Invalid']
+
+const { login, accountSet, ...serverEvents } = EVENTS
+
+describe.each([
+  {
+    folders: 'src/{credentials,platform}',
+    own: namesIn(...Object.values(serverEvents)),
+    others: [...namesIn(ANCHOR_REASONS, ...Object.values(FAILURE_CODES)), ...OF_KUBERNETES],
+  },
+  {
+    folders: 'src/logins',
+    own: namesIn(login, READY_REASONS, ROTATABLE_REASONS, DEGRADED_REASONS),
+    others: namesIn(APPLIED_REASONS),
+  },
+  // NotStarted is only the value of a metric's label.
+  { folders: 'src/operator', own: namesIn(accountSet, ACCOUNT_SET_REASONS), others: ['NotStarted'] },
+])('the reasons in $folders', ({ folders, own, others }) => {
+  const text = sourceOf(folders)
+
+  test('have descriptions', () => {
+    const places = text.match(GIVES_REASON) ?? []
+    const given = places.flatMap((place) => place.match(/(?<!=== ')(?<=')[A-Z]\w+(?=')/g) ?? [])
+    const described = new Set([...own, ...others])
+    expect(given).not.toEqual([])
+    expect(
+      given.filter((reason) => !described.has(reason)),
+      'describe them in dev/reference/tables',
+    ).toEqual([])
+  })
+
+  test('include all that are described', () => {
+    expect(unusedIn(text, own), 'remove them from dev/reference/tables').toEqual([])
+  })
+})
