@@ -55,7 +55,7 @@ export const EVENTS = {
     ],
     AccountSecretForeign: [
       'Warning',
-      'A Secret that mintonce did not write has that name.',
+      'A Secret that mintonce did not write has the name of an account Secret.',
       'Delete that Secret, or rename the user.',
     ],
     AccountSecretKept: [
