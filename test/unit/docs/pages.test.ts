@@ -29,7 +29,16 @@ test.each(PAGES)('%s: the command is spelled mintonce', async (page) => {
 })
 
 /** Released builds name these pages, so each stays as a link to its new place. */
-const MOVED = ['applied.md', 'converting.md', 'install-release.md', 'restore.md']
+const MOVED = [
+  'admission.md',
+  'applied.md',
+  'converting.md',
+  'install-apiservice.md',
+  'install-release.md',
+  'keeping-in-step.md',
+  'restore.md',
+  'trust-anchor.md',
+]
 
 test('the table of contents links to every page', async () => {
   const contents = await readText('docs/README.md')
