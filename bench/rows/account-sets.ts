@@ -186,7 +186,7 @@ export const sets: Row = async (bench) => {
       goal: 1.5,
       ...field(besideVault, 'login'),
     },
-    { what: 'to the first login', against: 'the floor', goal: 1.1, ...field(besideFloor, 'login') },
+    { what: 'to the first login', against: 'the floor', goal: 1.25, ...field(besideFloor, 'login') },
     { what: 'part: to the answer', against: 'the floor', ...field(besideFloor, 'answer') },
     { what: "part: to PostgreSQL's commit", against: 'the floor', ...field(besideFloor, 'commit') },
     {

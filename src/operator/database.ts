@@ -138,8 +138,6 @@ export interface Occasion {
   readonly generation?: number
   /** Fires when a mint or a revoke may be waiting. The pass then does not wait for work within the database. */
   readonly hurry?: AbortSignal | undefined
-  /** The name of a user, if its new password seems to be the only news. */
-  readonly minted?: string | undefined
 }
 
 export interface Database {

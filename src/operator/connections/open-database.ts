@@ -40,11 +40,11 @@ export function openDatabase(
     preparation.close()
   }
 
-  const pass = (owner: string, users: readonly WantedUser[], minted?: string): Promise<PassedWithAccess> =>
+  const pass = (owner: string, users: readonly WantedUser[]): Promise<PassedWithAccess> =>
     primary.use((connection) => {
       const findReplicas = () => replicas.find(connection.serverId)
       return convergeWithAccess(
-        { endpoint, owner, primary: connection, findReplicas, minted },
+        { endpoint, owner, primary: connection, findReplicas },
         users,
         preparation.report(),
       )
@@ -54,13 +54,9 @@ export function openDatabase(
    * A kept connection stays with the old server when the host's name moves, as in a blue/green switch. So after a revoke,
    * and from time to time, the pass runs again on a new connection. If that leads to the same server, it writes nothing.
    */
-  async function passAndConfirm(
-    owner: string,
-    users: readonly WantedUser[],
-    minted?: string,
-  ): Promise<PassedWithAccess> {
+  async function passAndConfirm(owner: string, users: readonly WantedUser[]): Promise<PassedWithAccess> {
     const kept = primary.current()
-    let passed = await pass(owner, users, minted)
+    let passed = await pass(owner, users)
     const hasNewRevoke = appliedRevokes(passed).some(({ username, ids }) =>
       ids.some((id) => !confirmed.get(username)?.includes(id)),
     )
@@ -74,7 +70,7 @@ export function openDatabase(
 
   const converge: Database['converge'] = async (owner, users, occasion = {}) => {
     try {
-      const passed = await passAndConfirm(owner, users, occasion.minted)
+      const passed = await passAndConfirm(owner, users)
       if (passed.task === undefined) return toConverged(passed)
       preparation.startIfDue(passed.task, occasion)
       const hasNews = await preparation.wait(occasion)

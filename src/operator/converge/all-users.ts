@@ -13,7 +13,6 @@ import type { FoundUser, Session } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
 import { beginPass, type Pass, type PassInput } from './context.ts'
-import { setPasswordAtOnce } from './mint.ts'
 import { type Plan, plan } from './plan.ts'
 import { lockAtOnce } from './revoke.ts'
 import { type Look, lookAtSessions } from './sessions.ts'
@@ -41,19 +40,12 @@ export async function convergeUsers(input: PassInput, users: readonly WantedUser
   // The plan refuses the other names, and the server might refuse a whole query for one of them.
   const isValid = (user: WantedUser) => findUsernameProblem(server.engine, user.username) === undefined
 
-  async function planAll(): Promise<Visited[]> {
-    await pass.requireWritable()
-    const all = await findUsers(pass, namesOf(users.filter(isValid)))
-    return users.map((wanted) => {
-      const found = all.get(wanted.username)
-      return { wanted, found, plan: plan({ server, owner, wanted, found, hasSessions: false }) }
-    })
-  }
-
-  const minted = users.find((user) => user.username === input.minted)
-  if (minted) await setPasswordAtOnce(pass, minted, planAll)
-
-  const outcomes = await planAll()
+  await pass.primary.requireWritable()
+  const all = await findUsers(pass, namesOf(users.filter(isValid)))
+  const outcomes = users.map((wanted): Visited => {
+    const found = all.get(wanted.username)
+    return { wanted, found, plan: plan({ server, owner, wanted, found, hasSessions: false }) }
+  })
   for (const outcome of outcomes) {
     if (outcome.plan?.steps[0]?.do === 'lock') await lockAtOnce(pass, outcome.wanted)
   }

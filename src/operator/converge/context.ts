@@ -1,12 +1,12 @@
 /** What the steps of one pass share. */
 import { timeLimit, whenAborted } from '../../core/time-limit.ts'
-import type { Endpoint, Occasion, WantedUser } from '../database.ts'
+import type { Endpoint, WantedUser } from '../database.ts'
 import type { Connection } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import type { Target } from './rights.ts'
 import type { Hosts } from './sessions.ts'
 
-export interface PassInput extends Pick<Occasion, 'minted'> {
+export interface PassInput {
   readonly endpoint: Endpoint
   readonly owner: string
   readonly primary: Connection
@@ -16,8 +16,7 @@ export interface PassInput extends Pick<Occasion, 'minted'> {
 export interface Pass extends Hosts {
   readonly server: Target
   readonly owner: string
-  /** These two ask the primary at most once. */
-  readonly requireWritable: Connection['requireWritable']
+  /** Asks the primary at most once. */
   readonly checkLogin: Connection['checkLogin']
 }
 
@@ -30,7 +29,6 @@ export function beginPass({ endpoint, owner, primary, findReplicas }: PassInput)
     owner,
     primary,
     replicas: once(findReplicas),
-    requireWritable: once(primary.requireWritable),
     checkLogin: once(primary.checkLogin),
   }
 }

@@ -27,7 +27,6 @@ import {
 } from './teams/teams.ts'
 import {
   byCredential,
-  findOnlyMint,
   findOverlapping,
   isAwaited,
   isInUse,
@@ -197,8 +196,7 @@ async function converge(
   const known = byCredential(set.status?.users)
   const isUrgent = teams.isAwaited || served.some((item) => isAwaited(item, known))
   const hurry = isUrgent ? AbortSignal.abort() : outdated
-  const minted = teams.isAwaited ? undefined : findOnlyMint(served, known)
-  const occasion = { generation: set.metadata.generation, hurry, minted }
+  const occasion = { generation: set.metadata.generation, hurry }
   const wanted = toWantedUsers(cluster, served, known)
   const answer =
     'problem' in server

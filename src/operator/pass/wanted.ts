@@ -45,14 +45,6 @@ export function isAwaited({ is, credential, secret }: Served, known: Known): boo
   return secret.password.is !== 'notIssued' && !isReported
 }
 
-/** The name of a user, if the status lacks its new password and awaits nothing else. A retry does not count. */
-export function findOnlyMint(items: readonly Served[], known: Known): string | undefined {
-  const [only, ...others] = items.filter((item) => isAwaited(item, known))
-  if (only?.is !== 'listed' || others.length > 0 || hasDualPassword(only)) return undefined
-  const isNew = known.get(only.credential)?.secretVersion !== only.secret.version
-  return isNew && only.secret.password.is === 'live' ? only.username : undefined
-}
-
 /** A Login's application may still use the password, so removing the account does not end it. */
 export const isInUse = (secret: AccountSecret, known: Known): boolean =>
   loginOf(secret) !== undefined && canLogIn(secret, known)

@@ -1,4 +1,4 @@
-/** A pass that knows of one mint sets that password first. test/unit/operator/converge/mint.test.ts has the order of its calls. */
+/** A mint on a real server. test/unit/operator/converge/mint.test.ts has the order of its calls. */
 import { expect, test } from 'vitest'
 import { isAlive, type Kit, OWNER } from './kit.ts'
 
@@ -8,7 +8,6 @@ export function testMint({ account, open }: Kit): void {
     const user = account({}, database)
     const first = await user.live()
     const session = await user.connect(first)
-    const occasion = { minted: user.username }
     let reads = 0
     user.spec = {
       async reread() {
@@ -19,13 +18,13 @@ export function testMint({ account, open }: Kit): void {
 
     const second = await user.mint()
     const behind = user.wanted()
-    expect(await database.converge(OWNER, [behind], occasion)).toMatchObject({
+    expect(await database.converge(OWNER, [behind])).toMatchObject({
       results: [{ state: 'Applied' }],
     })
     expect([reads, await user.admits(first), await user.admits(second)]).toEqual([1, false, true])
 
     const third = await user.live()
-    await database.converge(OWNER, [behind], occasion)
+    await database.converge(OWNER, [behind])
     expect([await user.admits(second), await user.admits(third)]).toEqual([false, true])
     expect(await isAlive(session)).toBe(true)
   })

@@ -1,10 +1,9 @@
-/** The calls before a mint's statement, and the cases in which the mint must take the long way. */
+/** The calls before a mint's statement, and what must happen first. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { openDatabase } from '../../../../src/operator/connections/open-database.ts'
 import type { Endpoint, WantedPassword, WantedUser } from '../../../../src/operator/database.ts'
 import type { Connection } from '../../../../src/operator/servers/connection.ts'
 import { Outage, Refusal } from '../../../../src/operator/servers/errors.ts'
-import { JANE, readyWorld, WEB } from '../../../support/in-memory/operator-world.ts'
 import { readyTeam } from '../pass/teams/place.ts'
 import { OWNER, serverInMemory } from '../server.ts'
 
@@ -39,7 +38,7 @@ function open(overrides: Partial<Connection> = {}) {
   }
   const { converge } = openDatabase(ENDPOINT, async () => new Proxy(server.connect(), record))
   const mint = (jane: Partial<WantedUser> = {}, ...others: WantedUser[]) =>
-    converge(OWNER, [user('jane', MINTED, jane), ...others], { minted: 'jane' })
+    converge(OWNER, [user('jane', MINTED, jane), ...others])
   return { server, calls, mint }
 }
 
@@ -51,11 +50,18 @@ test('under the mutex, the server is checked while the Secret is read, and the w
     return answer.promise.then(holding(MINTED))
   }
   const passing = mint({ reread })
-  await vi.waitFor(() => expect(calls).toContain('checkLogin'))
-  expect(calls.splice(0)).toEqual(['tryMutex', 'reread', 'requireWritable', 'findUsers', 'checkLogin'])
+  await vi.waitFor(() => expect(calls).toContain('reread'))
+  expect(calls.splice(0)).toEqual([
+    'requireWritable',
+    'findUsers',
+    'checkLogin',
+    'tryMutex',
+    'findUsers',
+    'reread',
+  ])
   answer.resolve()
   expect(await passing).toMatchObject({ results: [{ state: 'Applied' }] })
-  expect(calls).toEqual(['change', 'releaseMutex', 'findUsers', 'survey'])
+  expect(calls).toEqual(['change', 'findUsers', 'releaseMutex', 'survey'])
 })
 
 describe('the watch is behind', () => {
@@ -127,20 +133,6 @@ test("a refused statement is the user's failure, and not the server's", async ()
   expect(await mint()).toMatchObject({ results: [{ state: 'Failed', message: 'too weak' }] })
 })
 
-test('a pass names a mint only once, and only if nothing else is awaited', async () => {
-  const world = await readyWorld([JANE, WEB])
-  async function mintedAfter(change: () => unknown) {
-    change()
-    await world.pass()
-    return world.server.occasion?.minted
-  }
-  world.server.remarks.set('jane', { state: 'Pending' })
-  expect(await mintedAfter(() => world.mint('jane'))).toBe('jane')
-  expect(await mintedAfter(() => world.server.remarks.clear())).toBeUndefined()
-  expect(await mintedAfter(() => [world.mint('jane'), world.revoke('web-a')])).toBeUndefined()
-  expect(await mintedAfter(() => world.revoke('jane'))).toBeUndefined()
-})
-
 test("a team adds no call before an account's statement", async () => {
   const world = await readyTeam()
   world.crowd(3)
@@ -152,11 +144,12 @@ test("a team adds no call before an account's statement", async () => {
   world.store({ ...secret, data: { ...secret.data, password: btoa(verifier) } })
   world.db.calls.length = 0
   await world.pass()
-  expect(world.db.calls.slice(0, 5)).toEqual([
-    'tryMutex',
+  expect(world.db.calls.slice(0, 6)).toEqual([
     'requireWritable',
     'findUsers',
     'checkLogin',
+    'tryMutex',
+    'findUsers',
     'change',
   ])
 })
