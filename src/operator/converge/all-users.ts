@@ -50,12 +50,11 @@ export async function convergeUsers(input: PassInput, users: readonly WantedUser
     if (outcome.plan?.steps[0]?.do === 'lock') await lockAtOnce(pass, outcome.wanted)
   }
 
-  // No password is set that the login could not revoke.
-  const { endsSessions } = await pass.checkLogin()
   for (const [index, outcome] of revokesFirst(outcomes)) {
     if (outcome.plan?.steps.length) outcomes[index] = await convergeUser(pass, outcome)
   }
 
+  const { endsSessions } = await pass.checkLogin()
   const valid = outcomes.map((outcome) => outcome.wanted).filter(isValid)
   const look = await lookAtSessions(
     pass,

@@ -32,9 +32,7 @@ interface Latest {
 export async function convergeUser(pass: Pass, seen: Readonly<Latest>): Promise<Visited> {
   const latest = { wanted: seen.wanted, found: seen.found }
   try {
-    return await withMutex(pass.primary, latest.wanted.username, (hasMutex) =>
-      runRounds(pass, latest, hasMutex),
-    )
+    return await withMutex(pass, latest.wanted.username, (hasMutex) => runRounds(pass, latest, hasMutex))
   } catch (error) {
     if (error instanceof Refusal) return { ...latest, refusal: error }
     throw error
@@ -49,6 +47,8 @@ async function runRounds(pass: Pass, latest: Latest, hasMutex: boolean): Promise
 
   async function readUser(): Promise<void> {
     latest.found = (await primary.findUsers([username])).get(username)
+    // No password is set that the login could not revoke. The check costs no time here, while the Secret is read.
+    await pass.checkLogin()
   }
   async function readSecret(): Promise<void> {
     latest.wanted = await reread(latest.wanted, REREAD_MS)

@@ -50,14 +50,14 @@ test('under the mutex, the server is checked while the Secret is read, and the w
     return answer.promise.then(holding(MINTED))
   }
   const passing = mint({ reread })
-  await vi.waitFor(() => expect(calls).toContain('reread'))
+  await vi.waitFor(() => expect(calls).toContain('checkLogin'))
   expect(calls.splice(0)).toEqual([
     'requireWritable',
     'findUsers',
-    'checkLogin',
     'tryMutex',
     'findUsers',
     'reread',
+    'checkLogin',
   ])
   answer.resolve()
   expect(await passing).toMatchObject({ results: [{ state: 'Applied' }] })
@@ -147,9 +147,9 @@ test("a team adds no call before an account's statement", async () => {
   expect(world.db.calls.slice(0, 6)).toEqual([
     'requireWritable',
     'findUsers',
-    'checkLogin',
     'tryMutex',
     'findUsers',
+    'checkLogin',
     'change',
   ])
 })
