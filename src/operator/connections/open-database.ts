@@ -1,8 +1,8 @@
 /** The connections behind a `Database`, and the rule that only a new one can confirm a revoke. */
 import { describeCrash } from '../../core/error-code.ts'
-import { convergeWithAccess, type PassedWithAccess } from '../converge/access.ts'
-import type { Passed } from '../converge/all-users.ts'
+import { type SweptWithAccess, sweepWithAccess } from '../converge/access.ts'
 import { createPreparation, type Timing } from '../converge/preparation.ts'
+import type { Swept } from '../converge/sweep.ts'
 import {
   type Converged,
   type Database,
@@ -30,7 +30,7 @@ export function openDatabase(
   const primary = createLink(() => connect(endpoint, endpoint))
   const replicas = createReplicas(endpoint.replicas, (host) => connect(endpoint, host), resolve)
   const preparation = createPreparation(timing)
-  /** By user: the revokes that a pass on a new connection has found applied. A pass has only some of a team's people. */
+  /** By user: the revokes that a sweep on a new connection has found applied. A pass has only some of a team's people. */
   const confirmed = new Map<string, readonly string[]>()
   let isClosed = false
 
@@ -40,41 +40,43 @@ export function openDatabase(
     preparation.close()
   }
 
-  const pass = (owner: string, users: readonly WantedUser[]): Promise<PassedWithAccess> =>
+  const sweep = (owner: string, users: readonly WantedUser[]): Promise<SweptWithAccess> =>
     primary.use((connection) => {
       const findReplicas = () => replicas.find(connection.serverId)
-      return convergeWithAccess(
-        { endpoint, owner, primary: connection, findReplicas },
-        users,
-        preparation.report(),
-      )
+      const input = { endpoint, owner, primary: connection, findReplicas }
+      return sweepWithAccess(input, users, preparation.report())
     })
 
   /**
    * A kept connection stays with the old server when the host's name moves, as in a blue/green switch. So after a revoke,
-   * and from time to time, the pass runs again on a new connection. If that leads to the same server, it writes nothing.
+   * and from time to time, a second sweep runs on a new connection. If that leads to the same server, it writes nothing.
    */
-  async function passAndConfirm(owner: string, users: readonly WantedUser[]): Promise<PassedWithAccess> {
+  async function sweepAndConfirm(owner: string, users: readonly WantedUser[]): Promise<SweptWithAccess> {
     const kept = primary.current()
-    let passed = await pass(owner, users)
-    const hasNewRevoke = appliedRevokes(passed).some(({ username, ids }) =>
+    let swept = await sweep(owner, users)
+    const usedKeptConnection = primary.current() === kept
+    if (usedKeptConnection && (hasUnconfirmedRevoke(swept) || primary.isOld())) {
+      await primary.renew()
+      swept = await sweep(owner, swept.users)
+    }
+    for (const { username, ids } of appliedRevokes(swept)) confirmed.set(username, ids)
+    return swept
+  }
+
+  const hasUnconfirmedRevoke = (swept: Swept): boolean =>
+    appliedRevokes(swept).some(({ username, ids }) =>
       ids.some((id) => !confirmed.get(username)?.includes(id)),
     )
-    if (primary.current() === kept && (hasNewRevoke || primary.isOld())) {
-      await primary.renew()
-      passed = await pass(owner, passed.users)
-    }
-    for (const { username, ids } of appliedRevokes(passed)) confirmed.set(username, ids)
-    return passed
-  }
 
   const converge: Database['converge'] = async (owner, users, occasion = {}) => {
     try {
-      const passed = await passAndConfirm(owner, users)
-      if (passed.task === undefined) return toConverged(passed)
-      preparation.startIfDue(passed.task, occasion)
-      const hasNews = await preparation.wait(occasion)
-      return toConverged(hasNews ? await passAndConfirm(owner, passed.users) : passed)
+      const swept = await sweepAndConfirm(owner, users)
+      if (swept.task === undefined) return toConverged(swept)
+
+      // `access` or `createDatabase` may need work within the database. If that ends in time, the users get its rights now.
+      preparation.startIfDue(swept.task, occasion)
+      const hasEnded = await preparation.wait(occasion)
+      return toConverged(hasEnded ? await sweepAndConfirm(owner, swept.users) : swept)
     } catch (error) {
       return { problem: toProblem(error, endpoint) }
     } finally {
@@ -86,7 +88,7 @@ export function openDatabase(
     try {
       return listOpenPeople(owner, await primary.use((connection) => connection.findOpenNotes()))
     } catch {
-      // The pass that follows meets the same problem, and reports it.
+      // The call of `converge` that follows meets the same problem, and reports it.
       return undefined
     } finally {
       if (isClosed) closeAll()
@@ -110,14 +112,14 @@ export function openDatabase(
   }
 }
 
-const toConverged = ({ results, cannotRevoke, lacksDatabase }: Passed): Converged => ({
+const toConverged = ({ results, cannotRevoke, lacksDatabase }: Swept): Converged => ({
   results,
   ...(cannotRevoke && { cannotRevoke }),
   ...(lacksDatabase && { lacksDatabase }),
 })
 
 /** Names each user's last revoke, also if a mint has followed it. */
-function appliedRevokes({ users, results }: Passed) {
+function appliedRevokes({ users, results }: Swept) {
   return users.map((user, index) => {
     const passwords = results[index]?.state === 'Applied' ? passwordsOf(user) : []
     return { username: user.username, ids: passwords.flatMap((password) => lastRevokeOf(password) ?? []) }

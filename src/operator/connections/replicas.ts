@@ -15,7 +15,7 @@ export async function resolveHost(host: string): Promise<readonly string[]> {
   return addresses.some(isIPv4) ? addresses.filter(isIPv4) : addresses
 }
 
-/** How long a pass waits for a replica. The next revoke waits behind that pass, so a second wait is short. */
+/** How long a sweep waits for a replica. The next revoke waits behind that sweep, so a second wait is short. */
 export const REPLICA_WAIT_MS = { usual: 5000, afterOutage: 250 }
 
 export function createReplicas(
@@ -40,7 +40,7 @@ export function createReplicas(
     }
   }
 
-  /** For one pass. Each server appears once, and the primary never, whichever names lead to them. */
+  /** For one sweep. Each server appears once, and the primary never, whichever names lead to them. */
   async function find(primaryId: string): Promise<readonly Replica[]> {
     const reaching = names.map(({ host, resolve }) =>
       resolve().then(
@@ -89,7 +89,7 @@ function createServer(host: HostAndPort, connect: (host: HostAndPort) => Promise
     } catch (error) {
       return unreachable(host, error)
     }
-    // A replica that fails during the pass costs its time limit only once.
+    // A replica that fails during the sweep costs its time limit only once.
     let outage: Outage | undefined
     const use: Replica['use'] = async (work) => {
       if (outage !== undefined) throw outage

@@ -1,16 +1,16 @@
-/** Turns `access` into roles or privileges before a pass, and adds what is known of the database to its results. */
+/** Turns `access` into roles or privileges before a sweep, and adds what is known of the database to its results. */
 import { ACCESS_LEVELS, type Access } from '../account-set.ts'
 import { type Endpoint, isRevoked, type UserResult, type WantedUser } from '../database.ts'
 import { type FoundAccess, isOwnDatabase, type Wish } from '../servers/access.ts'
 import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
-import { convergeUsers, type Passed } from './all-users.ts'
-import type { PassInput } from './context.ts'
+import type { SweepInput } from './context.ts'
 import type { Report, Task } from './preparation.ts'
+import { type Swept, sweepUsers } from './sweep.ts'
 
 type Problem = NonNullable<Report['problem']>
 
-/** What is known about the database when a pass begins. */
+/** What is known about the database when a sweep begins. */
 interface Known {
   readonly wish: Wish
   /** Absent if the operator must not or cannot ask. `problem` then says why. */
@@ -19,38 +19,38 @@ interface Known {
   readonly problem?: Problem | undefined
 }
 
-export interface PassedWithAccess extends Passed {
+export interface SweptWithAccess extends Swept {
   readonly task?: Task | undefined
 }
 
-/** Like `convergeUsers`, with the report of the last preparation. Without `access` and `createDatabase`, it sends nothing more. */
-export async function convergeWithAccess(
-  input: PassInput,
+/** Like `sweepUsers`, with the report of the last preparation. Without `access` and `createDatabase`, it sends nothing more. */
+export async function sweepWithAccess(
+  input: SweepInput,
   users: readonly WantedUser[],
   report: Report | undefined,
-): Promise<PassedWithAccess> {
+): Promise<SweptWithAccess> {
   const wish = wishOf(input, users)
-  if (wish === undefined) return convergeUsers(input, users)
+  if (wish === undefined) return sweepUsers(input, users)
 
   const known = await ask(input, wish, report)
-  const passed = await convergeUsers(
+  const swept = await sweepUsers(
     input,
     users.map((user) => withRights(known, user)),
   )
 
   const latest = users.map((user, index) => {
-    const { password, secretVersion } = passed.users[index] ?? user
+    const { password, secretVersion } = swept.users[index] ?? user
     return { ...user, password, secretVersion }
   })
-  const results = passed.results.map((result, index) => {
+  const results = swept.results.map((result, index) => {
     const user = latest[index]
     return user && !user.isRemoved ? toResult(known, user, result) : result
   })
   const task = known.found && { server: input.primary, wish, found: known.found }
-  return { ...passed, users: latest, results, task, lacksDatabase: findDatabaseProblem(known)?.message }
+  return { ...swept, users: latest, results, task, lacksDatabase: findDatabaseProblem(known)?.message }
 }
 
-function wishOf({ endpoint, primary }: PassInput, users: readonly WantedUser[]): Wish | undefined {
+function wishOf({ endpoint, primary }: SweepInput, users: readonly WantedUser[]): Wish | undefined {
   const { engine, database = '', createDatabase = false } = endpoint
   const levels = ACCESS_LEVELS.filter((level) => users.some((user) => user.access === level))
   if (levels.length === 0 && !createDatabase) return undefined
@@ -71,7 +71,11 @@ function findNameProblem({ database }: Endpoint): string | undefined {
   return `access and createDatabase are not for ${JSON.stringify(database)}, which is one of the server's own databases. Set server.database to the application's.`
 }
 
-async function ask({ endpoint, primary }: PassInput, wish: Wish, report: Report | undefined): Promise<Known> {
+async function ask(
+  { endpoint, primary }: SweepInput,
+  wish: Wish,
+  report: Report | undefined,
+): Promise<Known> {
   const nameProblem = findNameProblem(endpoint)
   if (nameProblem !== undefined) return { wish, problem: { state: 'Failed', message: nameProblem } }
   try {

@@ -1,4 +1,4 @@
-/** What the steps of one pass share. */
+/** What the steps of one sweep share. */
 import { timeLimit, whenAborted } from '../../core/time-limit.ts'
 import type { Endpoint, WantedUser } from '../database.ts'
 import type { Connection } from '../servers/connection.ts'
@@ -6,21 +6,21 @@ import { Refusal } from '../servers/errors.ts'
 import type { Target } from './rights.ts'
 import type { Hosts } from './sessions.ts'
 
-export interface PassInput {
+export interface SweepInput {
   readonly endpoint: Endpoint
   readonly owner: string
   readonly primary: Connection
   readonly findReplicas: Hosts['replicas']
 }
 
-export interface Pass extends Hosts {
+export interface Sweep extends Hosts {
   readonly server: Target
   readonly owner: string
   /** Asks the primary at most once. */
   readonly checkLogin: Connection['checkLogin']
 }
 
-export function beginPass({ endpoint, owner, primary, findReplicas }: PassInput): Pass {
+export function beginSweep({ endpoint, owner, primary, findReplicas }: SweepInput): Sweep {
   const { engine, createDatabase } = endpoint
   const database = primary.lowersDatabaseNames ? endpoint.database?.toLowerCase() : endpoint.database
   const server = { engine, database, createDatabase }

@@ -1,7 +1,7 @@
 /** The lock in the database that keeps two operators from changing one user at the same time. */
 import type { Connection, MutexAnswer } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
-import type { Pass } from './context.ts'
+import type { Sweep } from './context.ts'
 import { waitUntil } from './sessions.ts'
 
 /** An operator that works on a user pauses for less than this. A holder that pauses longer has lost its connection. */
@@ -14,14 +14,14 @@ type Work<T> = (hasMutex: boolean) => Promise<T>
  * Any session can take a named lock, so a user could hold up its own revoke with it. The operator therefore waits
  * only for its own login. While another login has the lock, no other operator has it.
  */
-export async function withMutex<T>(pass: Pass, username: string, work: Work<T>): Promise<T> {
-  const connection = pass.primary
+export async function withMutex<T>(sweep: Sweep, username: string, work: Work<T>): Promise<T> {
+  const connection = sweep.primary
   let answer: MutexAnswer = { is: 'held' }
   const isFree = await waitUntil(async () => {
     answer = await connection.tryMutex(username)
     if (answer.is !== 'held') return true
     // The check also finds out how this login ends a session.
-    await pass.checkLogin()
+    await sweep.checkLogin()
     // This is safe even if the holder lives, because it writes only on the connection that has the lock.
     if (answer.by && answer.by.silentSeconds >= ABANDONED_SECONDS)
       await connection.endSessions([answer.by.id])

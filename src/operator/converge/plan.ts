@@ -87,7 +87,7 @@ function planOwnUser(situation: Situation, found: FoundUser, note: Note): Plan {
   if (isRevoked(wanted)) return { steps: [] }
 
   const rightsProblem = wanted.isRemoved ? undefined : findRightsProblem(server, wanted)
-  // `access` becomes roles or privileges before the pass, as soon as the database is prepared for that level.
+  // `access` becomes roles or privileges before the sweep, as soon as the database is prepared for that level.
   const hasUnknownRights = wanted.isRemoved || wanted.access !== undefined
   const keepsRights = hasUnknownRights || situation.skipsRights || rightsProblem !== undefined
   const rights = keepsRights ? { steps: [], warnings: [] } : planRights(server, wanted, found, note)

@@ -18,7 +18,7 @@ export interface Timing {
 
 const TIMING: Timing = { now: () => performance.now(), waitMs: 2000 }
 
-/** What a pass has asked of the database, and what it has found. */
+/** What a sweep has asked of the database, and what it has found. */
 export interface Task {
   readonly server: AccessCalls
   readonly wish: Wish

@@ -2,7 +2,7 @@
 import type { WantedUser } from '../database.ts'
 import type { Change, FoundUser } from '../servers/connection.ts'
 import { Blocked, Outage, PartlyPrepared, Refusal, refusalOf } from '../servers/errors.ts'
-import { type Pass, reread } from './context.ts'
+import { reread, type Sweep } from './context.ts'
 import { findNewRevoke } from './dual-password.ts'
 import { withMutexIfFree } from './mutex.ts'
 import { type Finish, plan } from './plan.ts'
@@ -14,10 +14,10 @@ const ATTEMPTS = 4
 
 /**
  * Locks a revoked user and signals its sessions. It waits for no replica, no other operator and no other right, and it
- * reports no refusal: the rest of the pass tries again.
+ * reports no refusal: the rest of the sweep tries again.
  */
-export async function lockAtOnce(pass: Pass, watched: WantedUser): Promise<void> {
-  const { server, owner, primary } = pass
+export async function lockAtOnce(sweep: Sweep, watched: WantedUser): Promise<void> {
+  const { server, owner, primary } = sweep
   const { username } = watched
   const locking = withMutexIfFree(primary, username, async (hasMutex) => {
     const [users, current] = await Promise.all([
@@ -31,8 +31,8 @@ export async function lockAtOnce(pass: Pass, watched: WantedUser): Promise<void>
     // Without the mutex or the Secret, the user may already have the password of a later mint.
     const isCertain = hasMutex && current !== undefined
     if (!isCertain && !isNewRevoke(wanted, found)) return
-    await changeDespiteSessions(pass, username, { do: 'lock' })
-    await trySignal(pass, username)
+    await changeDespiteSessions(sweep, username, { do: 'lock' })
+    await trySignal(sweep, username)
   })
   await refusalOf(locking)
 }
@@ -44,13 +44,13 @@ function isNewRevoke({ password }: WantedUser, found: FoundUser | undefined): bo
 }
 
 /** A session that has altered its user and not committed blocks the change. So each further try first ends the sessions. */
-export async function changeDespiteSessions(pass: Pass, username: string, change: Change): Promise<void> {
+export async function changeDespiteSessions(sweep: Sweep, username: string, change: Change): Promise<void> {
   for (let attempt = 1; ; attempt++) {
-    const refusal = await refusalOf(pass.primary.change(username, change))
+    const refusal = await refusalOf(sweep.primary.change(username, change))
     if (refusal === undefined) return
-    await trySignal(pass, username)
-    const mayPass = refusal instanceof Blocked && refusal.state === 'Pending'
-    if (!mayPass || attempt === ATTEMPTS) throw change.do === 'lock' ? notLocked(refusal) : refusal
+    await trySignal(sweep, username)
+    const mayClear = refusal instanceof Blocked && refusal.state === 'Pending'
+    if (!mayClear || attempt === ATTEMPTS) throw change.do === 'lock' ? notLocked(refusal) : refusal
   }
 }
 
@@ -58,13 +58,13 @@ const notLocked = ({ state, message }: Refusal): Refusal =>
   new Refusal(state, `The user is not locked, so its password still works. ${message}`)
 
 /** A missing right is reported later, when every revoked user is locked. */
-async function trySignal(pass: Pass, username: string): Promise<void> {
-  if (await maySignal(pass)) await refusalOf(signalSessions(pass.primary, username))
+async function trySignal(sweep: Sweep, username: string): Promise<void> {
+  if (await maySignal(sweep)) await refusalOf(signalSessions(sweep.primary, username))
 }
 
-async function maySignal(pass: Pass): Promise<boolean> {
+async function maySignal(sweep: Sweep): Promise<boolean> {
   try {
-    return (await pass.checkLogin()).endsSessions
+    return (await sweep.checkLogin()).endsSessions
   } catch (error) {
     const lacksRight = error instanceof Outage && error.reason === 'NotPrepared'
     if (!lacksRight && !(error instanceof Refusal)) throw error
@@ -74,18 +74,18 @@ async function maySignal(pass: Pass): Promise<boolean> {
 
 /** The user must be locked. Until this has succeeded, the revoke stays unfinished, and no mint unlocks the user. */
 export async function finishRevoke(
-  pass: Pass,
+  sweep: Sweep,
   username: string,
   { removal, finished }: Finish,
 ): Promise<void> {
-  const { primary } = pass
-  const { endsSessions } = await pass.checkLogin()
+  const { primary } = sweep
+  const { endsSessions } = await sweep.checkLogin()
   const state = endsSessions ? 'The user is locked and has no session.' : 'The user is locked.'
-  const refusal = await refusalOf(changeDespiteSessions(pass, username, removal))
+  const refusal = await refusalOf(changeDespiteSessions(sweep, username, removal))
 
   // An event can delete itself and keep running, and a session can store code until it ends. So look twice.
   const before = await primary.findStoredCode(username)
-  if (endsSessions) await endAllSessions(pass, username)
+  if (endsSessions) await endAllSessions(sweep, username)
   const [code, ...others] = before.length > 0 ? before : await primary.findStoredCode(username)
 
   if (refusal !== undefined)

@@ -3,7 +3,7 @@ import { sleep } from '../../core/time-limit.ts'
 import type { Connection, Peer, Session } from '../servers/connection.ts'
 import { Outage, Refusal, refusalOf } from '../servers/errors.ts'
 
-/** The connections of one pass. */
+/** The connections of one sweep. */
 export interface Hosts {
   readonly primary: Connection
   /** Connects to them when it is first called. */
@@ -19,7 +19,7 @@ export interface Replica {
   readonly use: <T>(work: (connection: Connection) => Promise<T>) => Promise<T>
 }
 
-/** How long one pass waits for a session, a replica or another operator. Then the user is `Pending`. */
+/** How long one sweep waits for a session, a replica or another operator. Then the user is `Pending`. */
 const PATIENCE_MS = 4000
 const MAX_PAUSE_MS = 100
 

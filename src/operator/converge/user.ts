@@ -2,7 +2,7 @@
 import { isRevoked, type WantedUser } from '../database.ts'
 import type { FoundUser } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
-import { type Pass, reread } from './context.ts'
+import { reread, type Sweep } from './context.ts'
 import { ABANDONED_SECONDS, withMutex } from './mutex.ts'
 import { type Plan, plan, type Step } from './plan.ts'
 import { changeDespiteSessions, finishRevoke } from './revoke.ts'
@@ -29,18 +29,18 @@ interface Latest {
 }
 
 /** Rejects only if the primary cannot be used. */
-export async function convergeUser(pass: Pass, seen: Readonly<Latest>): Promise<Visited> {
+export async function convergeUser(sweep: Sweep, seen: Readonly<Latest>): Promise<Visited> {
   const latest = { wanted: seen.wanted, found: seen.found }
   try {
-    return await withMutex(pass, latest.wanted.username, (hasMutex) => runRounds(pass, latest, hasMutex))
+    return await withMutex(sweep, latest.wanted.username, (hasMutex) => runRounds(sweep, latest, hasMutex))
   } catch (error) {
     if (error instanceof Refusal) return { ...latest, refusal: error }
     throw error
   }
 }
 
-async function runRounds(pass: Pass, latest: Latest, hasMutex: boolean): Promise<Visited> {
-  const { server, owner, primary } = pass
+async function runRounds(sweep: Sweep, latest: Latest, hasMutex: boolean): Promise<Visited> {
+  const { server, owner, primary } = sweep
   const { username } = latest.wanted
   let rightsRefusal: Refusal | undefined
   let rightsRounds = 0
@@ -48,13 +48,13 @@ async function runRounds(pass: Pass, latest: Latest, hasMutex: boolean): Promise
   async function readUser(): Promise<void> {
     latest.found = (await primary.findUsers([username])).get(username)
     // No password is set that the login could not revoke. The check costs no time here, while the Secret is read.
-    await pass.checkLogin()
+    await sweep.checkLogin()
   }
   async function readSecret(): Promise<void> {
     latest.wanted = await reread(latest.wanted, REREAD_MS)
   }
   async function planNext(): Promise<Plan> {
-    const hasSessions = await hasSessionsToEnd(pass, latest)
+    const hasSessions = await hasSessionsToEnd(sweep, latest)
     return plan({ server, owner, ...latest, hasSessions, skipsRights: rightsRefusal !== undefined })
   }
 
@@ -71,7 +71,7 @@ async function runRounds(pass: Pass, latest: Latest, hasMutex: boolean): Promise
 
     try {
       if (next.isForRights && ++rightsRounds > 2) throw new Refusal('Failed', RIGHTS_DO_NOT_STAY)
-      for (const step of next.steps) await runStep(pass, username, step)
+      for (const step of next.steps) await runStep(sweep, username, step)
     } catch (error) {
       if (!(next.isForRights && error instanceof Refusal)) throw error
       rightsRefusal = error
@@ -86,19 +86,19 @@ function dependsOnSecret({ steps, isForRights }: Plan, found: FoundUser | undefi
   return steps.length > 0 && !isHarmless
 }
 
-async function hasSessionsToEnd(pass: Pass, { wanted, found }: Latest): Promise<boolean> {
+async function hasSessionsToEnd(sweep: Sweep, { wanted, found }: Latest): Promise<boolean> {
   const { password } = wanted
   const isNoted = password.is === 'revoked' ? found?.note?.revokeId === password.id : found?.isLocked
   const seemsDone = isRevoked(wanted) && isNoted
-  if (!seemsDone || !(await pass.checkLogin()).endsSessions) return false
-  return (await lookAtSessions(pass, [wanted.username])).sessions.length > 0
+  if (!seemsDone || !(await sweep.checkLogin()).endsSessions) return false
+  return (await lookAtSessions(sweep, [wanted.username])).sessions.length > 0
 }
 
 const RIGHTS_DO_NOT_STAY =
   "The server accepted the user's rights, but does not show them. Check the spelling and the length of each name."
 
-function runStep(pass: Pass, username: string, step: Step): Promise<void> {
-  if (step.do === 'finishRevoke') return finishRevoke(pass, username, step)
-  if (step.do === 'lock') return changeDespiteSessions(pass, username, step)
-  return pass.primary.change(username, step)
+function runStep(sweep: Sweep, username: string, step: Step): Promise<void> {
+  if (step.do === 'finishRevoke') return finishRevoke(sweep, username, step)
+  if (step.do === 'lock') return changeDespiteSessions(sweep, username, step)
+  return sweep.primary.change(username, step)
 }

@@ -3,7 +3,7 @@ import { isRevoked, type WantedUser } from '../database.ts'
 import { isOwnDatabase } from '../servers/access.ts'
 import { warnOfBroadRole } from '../servers/broad-roles.ts'
 import type { FoundRole, Survey } from '../servers/connection.ts'
-import type { Pass } from './context.ts'
+import type { Sweep } from './context.ts'
 import { findRightsProblem, rolesOf, type Target } from './rights.ts'
 import { describeGap, type Replica } from './sessions.ts'
 import type { Visited } from './user.ts'
@@ -19,11 +19,11 @@ export interface Surroundings {
 
 /** The names of `users` must be valid. */
 export async function readSurroundings(
-  pass: Pass,
+  sweep: Sweep,
   users: readonly WantedUser[],
   teams: readonly WantedUser[],
 ): Promise<Surroundings> {
-  const { server, primary } = pass
+  const { server, primary } = sweep
   const withUsableRights = [...users, ...teams].filter(
     (user) => findRightsProblem(server, user) === undefined,
   )
@@ -34,8 +34,8 @@ export async function readSurroundings(
     server,
     roles: roleNames.length > 0 ? await primary.findRoles(roleNames) : [],
     survey: await primary.survey(server.database, usernames, rotating),
-    replicas: await pass.replicas(),
-    endsSessions: (await pass.checkLogin()).endsSessions,
+    replicas: await sweep.replicas(),
+    endsSessions: (await sweep.checkLogin()).endsSessions,
     teamWarnings: teams.length > 0 ? ((await primary.warnOfTeams?.()) ?? []) : [],
   }
 }

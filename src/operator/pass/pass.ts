@@ -23,7 +23,7 @@ import {
   hasTeams,
   NO_TEAMS,
   type SeenTeams,
-  type TeamsPass,
+  type TeamWork,
 } from './teams/teams.ts'
 import {
   byCredential,
@@ -139,11 +139,11 @@ async function apply(
   const { set } = seen
   const needsRoster = hasTeams(set) || seen.teamSecrets.length > 0
   memory.roster = needsRoster ? (memory.roster ?? createRoster(services.resyncMs)) : undefined
-  const teamsPass = memory.roster ? await beginTeams(services, seen, memory.roster) : NO_TEAMS
+  const teamWork = memory.roster ? await beginTeams(services, seen, memory.roster) : NO_TEAMS
   const { items, failures } = await writeSecrets(services.cluster, set, seen.items)
   const served = items.filter(isServed)
-  const converged = await converge(services, seen, served, teamsPass, outdated)
-  const teams = await teamsPass.finish(converged.forTeams)
+  const converged = await converge(services, seen, served, teamWork, outdated)
+  const teams = await teamWork.finish(converged.forTeams)
 
   const users: UserStatus[] = []
   const results = byCredential(converged.users)
@@ -190,7 +190,7 @@ async function converge(
   { cluster }: OperatorServices,
   { set, server }: Seen,
   served: readonly Served[],
-  teams: TeamsPass,
+  teams: TeamWork,
   outdated: AbortSignal | undefined,
 ): Promise<Statuses> {
   const known = byCredential(set.status?.users)

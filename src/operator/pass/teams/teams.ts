@@ -37,10 +37,10 @@ export function areTeamsSettled({ set, server, teamSecrets }: SeenTeams): boolea
   )
 }
 
-/** The results for `TeamsPass.users`, in their order, or why there are none. */
+/** The results for `TeamWork.users`, in their order, or why there are none. */
 export type Answer = { readonly results: readonly UserResult[] } | { readonly problem: Problem }
 
-export interface TeamsPass {
+export interface TeamWork {
   /** What the database hears: each team's rights, and the people whose turn it is. */
   readonly users: readonly WantedUser[]
   /** Somebody may be waiting for a person's mint or revoke. */
@@ -48,7 +48,7 @@ export interface TeamsPass {
   readonly finish: (answer: Answer) => Promise<readonly TeamStatus[]>
 }
 
-export const NO_TEAMS: TeamsPass = { users: [], isAwaited: false, finish: async () => [] }
+export const NO_TEAMS: TeamWork = { users: [], isAwaited: false, finish: async () => [] }
 
 interface Context extends OperatorServices {
   readonly set: AccountSet
@@ -59,7 +59,7 @@ export async function beginTeams(
   services: OperatorServices,
   { set, server, teamSecrets }: SeenTeams,
   roster: Roster,
-): Promise<TeamsPass> {
+): Promise<TeamWork> {
   const { cluster } = services
   const context = { ...services, set, roster }
   const obstacles = await deleteRemovedTeams(context, teamSecrets)

@@ -1,6 +1,6 @@
 /**
- * One pass over the users of an AccountSet. It reads all of them together, and visits only those that need a write.
- * The most urgent work comes first: lock the revoked users, apply everything else, look at sessions, and find warnings.
+ * A sweep goes over the users of an AccountSet once, on one connection. A pass usually needs one sweep.
+ * It reads all users together, and visits only those that need a write.
  */
 import {
   type Converged,
@@ -12,7 +12,7 @@ import {
 import type { FoundUser, Session } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
-import { beginPass, type Pass, type PassInput } from './context.ts'
+import { beginSweep, type Sweep, type SweepInput } from './context.ts'
 import { type Plan, plan } from './plan.ts'
 import { lockAtOnce } from './revoke.ts'
 import { type Look, lookAtSessions } from './sessions.ts'
@@ -25,7 +25,7 @@ import {
   type Surroundings,
 } from './warnings.ts'
 
-export interface Passed extends Converged {
+export interface Swept extends Converged {
   /** With the passwords that the results are about. */
   readonly users: readonly WantedUser[]
 }
@@ -34,40 +34,40 @@ const MAX_ADDRESSES = 5
 
 const namesOf = (users: readonly WantedUser[]) => users.map((user) => user.username)
 
-export async function convergeUsers(input: PassInput, users: readonly WantedUser[]): Promise<Passed> {
-  const pass = beginPass(input)
-  const { server, owner } = pass
+export async function sweepUsers(input: SweepInput, users: readonly WantedUser[]): Promise<Swept> {
+  const sweep = beginSweep(input)
+  const { server, owner } = sweep
   // The plan refuses the other names, and the server might refuse a whole query for one of them.
   const isValid = (user: WantedUser) => findUsernameProblem(server.engine, user.username) === undefined
 
-  await pass.primary.requireWritable()
-  const all = await findUsers(pass, namesOf(users.filter(isValid)))
+  await sweep.primary.requireWritable()
+  const all = await findUsers(sweep, namesOf(users.filter(isValid)))
   const outcomes = users.map((wanted): Visited => {
     const found = all.get(wanted.username)
     return { wanted, found, plan: plan({ server, owner, wanted, found, hasSessions: false }) }
   })
   for (const outcome of outcomes) {
-    if (outcome.plan?.steps[0]?.do === 'lock') await lockAtOnce(pass, outcome.wanted)
+    if (outcome.plan?.steps[0]?.do === 'lock') await lockAtOnce(sweep, outcome.wanted)
   }
 
   for (const [index, outcome] of revokesFirst(outcomes)) {
-    if (outcome.plan?.steps.length) outcomes[index] = await convergeUser(pass, outcome)
+    if (outcome.plan?.steps.length) outcomes[index] = await convergeUser(sweep, outcome)
   }
 
-  const { endsSessions } = await pass.checkLogin()
+  const { endsSessions } = await sweep.checkLogin()
   const valid = outcomes.map((outcome) => outcome.wanted).filter(isValid)
   const look = await lookAtSessions(
-    pass,
+    sweep,
     namesOf(valid.filter((user) => isRevoked(user) || user.countsSessions)),
   )
   for (const [index, outcome] of outcomes.entries()) {
     const hasStraySessions = isRevoked(outcome.wanted) && sessionsOf(look, outcome.wanted).length > 0
     if (endsSessions && hasStraySessions && !outcome.refusal)
-      outcomes[index] = await convergeUser(pass, outcome)
+      outcomes[index] = await convergeUser(sweep, outcome)
   }
 
   const around = await readSurroundings(
-    pass,
+    sweep,
     valid,
     users.filter((user) => user.isTeam),
   )
@@ -78,13 +78,16 @@ export async function convergeUsers(input: PassInput, users: readonly WantedUser
   }
 }
 
-async function findUsers(pass: Pass, usernames: readonly string[]): Promise<ReadonlyMap<string, FoundUser>> {
+async function findUsers(
+  sweep: Sweep,
+  usernames: readonly string[],
+): Promise<ReadonlyMap<string, FoundUser>> {
   if (usernames.length === 0) return new Map()
   try {
-    return await pass.primary.findUsers(usernames)
+    return await sweep.primary.findUsers(usernames)
   } catch (error) {
     // The check knows which GRANT is missing.
-    if (error instanceof Refusal) await pass.checkLogin()
+    if (error instanceof Refusal) await sweep.checkLogin()
     throw error
   }
 }
