@@ -1,5 +1,5 @@
 /** What the operator asks of a database. Nothing behind this interface knows Kubernetes. */
-import type { AccountSpec, ServerSpec, UserStatus } from './account-set.ts'
+import type { AccountSpec, Rights, ServerSpec, UserStatus } from './account-set.ts'
 
 export interface HostAndPort {
   readonly host: string
@@ -82,13 +82,10 @@ export interface OpenUser {
   readonly id: string
 }
 
-export interface WantedUser
-  extends Pick<AccountSpec, 'access' | 'role' | 'memberOf' | 'privileges' | 'adopt'> {
+export interface WantedUser extends Rights, Pick<AccountSpec, 'adopt'> {
   readonly username: string
   /** Only for one of a team's people. */
   readonly identity?: Identity
-  /** It stands for a team, and has no user name. Its result says what would be wrong for each of the team's people. */
-  readonly isTeam?: true
   readonly password: WantedPassword | DualPassword
   /** The version of the Secret that `password` comes from. Empty with `dualPassword`, whose accounts have their own. */
   readonly secretVersion: string
@@ -101,14 +98,34 @@ export interface WantedUser
   readonly reread: () => Promise<Pick<WantedUser, 'password' | 'secretVersion'> | undefined>
 }
 
+/** A team has no user. The database only checks whether it could give these rights to the team's people. */
+export interface WantedTeam extends Rights {
+  readonly name: string
+}
+
 /** What is true of only one account of a user with `dualPassword`. */
 export type AccountResult = Partial<
   Pick<UserStatus, 'secretVersion' | 'state' | 'message' | 'warnings' | 'hasOtherPassword' | 'afterRevoke'>
 >
 
-export interface UserResult extends Omit<UserStatus, 'credential'> {
+export interface UserResult extends Omit<UserStatus, 'credential'>, Pick<WantedUser, 'identity'> {
   /** With `dualPassword`, by Credential. */
   readonly accounts?: ReadonlyMap<string, AccountResult>
+}
+
+/** What would be wrong for each of the team's people. */
+export type TeamResult = Pick<UserStatus, 'state' | 'message' | 'warnings' | 'keepsSessions'>
+
+type Named = Pick<WantedUser, 'username' | 'identity'>
+
+/** The user name is not enough: two people, or a person and an account, can ask for the same one. Only one gets it. */
+const fullName = ({ username, identity }: Named): string =>
+  JSON.stringify([username, identity?.team, identity?.person])
+
+/** Returns a function that finds the entry for a user. */
+export function indexByUser<T extends Named>(entries: readonly T[]): (user: Named) => T | undefined {
+  const byName = new Map(entries.map((entry) => [fullName(entry), entry]))
+  return (user) => byName.get(fullName(user))
 }
 
 /** Why the whole server cannot be used. The message is safe to show, and says what to do. */
@@ -124,8 +141,10 @@ export interface ServerProblem {
 }
 
 export interface Converged {
-  /** In the order of the users. */
+  /** One for each user. Find it with `indexByUser`. */
   readonly results: readonly UserResult[]
+  /** By the team's name. Absent without teams. */
+  readonly teams?: ReadonlyMap<string, TeamResult> | undefined
   /** Every password may work, but the operator's login could not revoke one of them. It says what to do. */
   readonly cannotRevoke?: string | undefined
   /** Why the database of `createDatabase` is not there yet. */
@@ -148,6 +167,7 @@ export interface Database {
   readonly converge: (
     owner: string,
     users: readonly WantedUser[],
+    teams?: readonly WantedTeam[],
     occasion?: Occasion,
   ) => Promise<Converged | { readonly problem: ServerProblem }>
   /** Among the people of this AccountSet. Undefined if the server does not answer. Never rejects. */

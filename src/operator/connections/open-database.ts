@@ -2,16 +2,16 @@
 import { describeCrash } from '../../core/error-code.ts'
 import { type SweptWithAccess, sweepWithAccess } from '../converge/access.ts'
 import { createPreparation, type Timing } from '../converge/preparation.ts'
-import type { Swept } from '../converge/sweep.ts'
+import type { Swept, Wanted } from '../converge/sweep.ts'
 import {
   type Converged,
   type Database,
   type Endpoint,
   type HostAndPort,
+  indexByUser,
   passwordsOf,
   type ServerProblem,
   type WantedPassword,
-  type WantedUser,
 } from '../database.ts'
 import type { Driver } from '../servers/connection.ts'
 import { nameOf, notPrepared, Outage, Refusal } from '../servers/errors.ts'
@@ -40,24 +40,24 @@ export function openDatabase(
     preparation.close()
   }
 
-  const sweep = (owner: string, users: readonly WantedUser[]): Promise<SweptWithAccess> =>
+  const sweep = (owner: string, wanted: Wanted): Promise<SweptWithAccess> =>
     primary.use((connection) => {
       const findReplicas = () => replicas.find(connection.serverId)
       const input = { endpoint, owner, primary: connection, findReplicas }
-      return sweepWithAccess(input, users, preparation.report())
+      return sweepWithAccess(input, wanted, preparation.report())
     })
 
   /**
    * A kept connection stays with the old server when the host's name moves, as in a blue/green switch. So after a revoke,
    * and from time to time, a second sweep runs on a new connection. If that leads to the same server, it writes nothing.
    */
-  async function sweepAndConfirm(owner: string, users: readonly WantedUser[]): Promise<SweptWithAccess> {
+  async function sweepAndConfirm(owner: string, wanted: Wanted): Promise<SweptWithAccess> {
     const kept = primary.current()
-    let swept = await sweep(owner, users)
+    let swept = await sweep(owner, wanted)
     const usedKeptConnection = primary.current() === kept
     if (usedKeptConnection && (hasUnconfirmedRevoke(swept) || primary.isOld())) {
       await primary.renew()
-      swept = await sweep(owner, swept.users)
+      swept = await sweep(owner, { ...wanted, users: swept.users })
     }
     for (const { username, ids } of appliedRevokes(swept)) confirmed.set(username, ids)
     return swept
@@ -68,15 +68,15 @@ export function openDatabase(
       ids.some((id) => !confirmed.get(username)?.includes(id)),
     )
 
-  const converge: Database['converge'] = async (owner, users, occasion = {}) => {
+  const converge: Database['converge'] = async (owner, users, teams = [], occasion = {}) => {
     try {
-      const swept = await sweepAndConfirm(owner, users)
+      const swept = await sweepAndConfirm(owner, { users, teams })
       if (swept.task === undefined) return toConverged(swept)
 
       // `access` or `createDatabase` may need work within the database. If that ends in time, the users get its rights now.
       preparation.startIfDue(swept.task, occasion)
       const hasEnded = await preparation.wait(occasion)
-      return toConverged(hasEnded ? await sweepAndConfirm(owner, swept.users) : swept)
+      return toConverged(hasEnded ? await sweepAndConfirm(owner, { users: swept.users, teams }) : swept)
     } catch (error) {
       return { problem: toProblem(error, endpoint) }
     } finally {
@@ -102,7 +102,7 @@ export function openDatabase(
     return answer
   }
   return {
-    converge: (owner, users, occasion) => afterTheLast(() => converge(owner, users, occasion)),
+    converge: (owner, users, teams, occasion) => afterTheLast(() => converge(owner, users, teams, occasion)),
     findOpenPeople: (owner) => afterTheLast(() => findOpenPeople(owner)),
     async close() {
       await queue
@@ -112,16 +112,18 @@ export function openDatabase(
   }
 }
 
-const toConverged = ({ results, cannotRevoke, lacksDatabase }: Swept): Converged => ({
+const toConverged = ({ results, teams, cannotRevoke, lacksDatabase }: Swept): Converged => ({
   results,
+  ...(teams && { teams }),
   ...(cannotRevoke && { cannotRevoke }),
   ...(lacksDatabase && { lacksDatabase }),
 })
 
 /** Names each user's last revoke, also if a mint has followed it. */
 function appliedRevokes({ users, results }: Swept) {
-  return users.map((user, index) => {
-    const passwords = results[index]?.state === 'Applied' ? passwordsOf(user) : []
+  const resultOf = indexByUser(results)
+  return users.map((user) => {
+    const passwords = resultOf(user)?.state === 'Applied' ? passwordsOf(user) : []
     return { username: user.username, ids: passwords.flatMap((password) => lastRevokeOf(password) ?? []) }
   })
 }

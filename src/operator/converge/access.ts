@@ -1,12 +1,20 @@
 /** Turns `access` into roles or privileges before a sweep, and adds what is known of the database to its results. */
-import { ACCESS_LEVELS, type Access } from '../account-set.ts'
-import { type Endpoint, isRevoked, type UserResult, type WantedUser } from '../database.ts'
+import { ACCESS_LEVELS, type Access, type Rights } from '../account-set.ts'
+import {
+  type Endpoint,
+  indexByUser,
+  isRevoked,
+  type TeamResult,
+  type UserResult,
+  type WantedTeam,
+  type WantedUser,
+} from '../database.ts'
 import { type FoundAccess, isOwnDatabase, type Wish } from '../servers/access.ts'
 import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
 import type { SweepInput } from './context.ts'
 import type { Report, Task } from './preparation.ts'
-import { type Swept, sweepUsers } from './sweep.ts'
+import { type Swept, sweepUsers, type Wanted } from './sweep.ts'
 
 type Problem = NonNullable<Report['problem']>
 
@@ -26,35 +34,46 @@ export interface SweptWithAccess extends Swept {
 /** Like `sweepUsers`, with the report of the last preparation. Without `access` and `createDatabase`, it sends nothing more. */
 export async function sweepWithAccess(
   input: SweepInput,
-  users: readonly WantedUser[],
+  wanted: Wanted,
   report: Report | undefined,
 ): Promise<SweptWithAccess> {
-  const wish = wishOf(input, users)
-  if (wish === undefined) return sweepUsers(input, users)
+  const wish = wishOf(input, wanted)
+  if (wish === undefined) return sweepUsers(input, wanted)
 
   const known = await ask(input, wish, report)
-  const swept = await sweepUsers(
-    input,
-    users.map((user) => withRights(known, user)),
-  )
+  const swept = await sweepUsers(input, {
+    users: wanted.users.map((user) => withRights(known, user)),
+    teams: wanted.teams.map((team) => withRights(known, team)),
+  })
 
-  const latest = users.map((user, index) => {
-    const { password, secretVersion } = swept.users[index] ?? user
-    return { ...user, password, secretVersion }
-  })
-  const results = swept.results.map((result, index) => {
-    const user = latest[index]
-    return user && !user.isRemoved ? toResult(known, user, result) : result
-  })
-  const task = known.found && { server: input.primary, wish, found: known.found }
-  return { ...swept, users: latest, results, task, lacksDatabase: findDatabaseProblem(known)?.message }
+  const users = withLatestPasswords(wanted.users, swept)
+  const findUser = indexByUser(users)
+  return {
+    ...swept,
+    users,
+    results: swept.results.map((result) => toUserResult(known, findUser(result), result)),
+    teams: swept.teams && toTeamResults(known, wanted.teams, swept.teams),
+    task: known.found && { server: input.primary, wish, found: known.found },
+    lacksDatabase: findDatabaseProblem(known)?.message,
+  }
 }
 
-function wishOf({ endpoint, primary }: SweepInput, users: readonly WantedUser[]): Wish | undefined {
+/** The users keep their `access`, because its rights may be different in the next sweep. */
+function withLatestPasswords(users: readonly WantedUser[], swept: Swept): readonly WantedUser[] {
+  const findLatest = indexByUser(swept.users)
+  return users.map((user) => {
+    const { password, secretVersion } = findLatest(user) ?? user
+    return { ...user, password, secretVersion }
+  })
+}
+
+function wishOf({ endpoint, primary }: SweepInput, { users, teams }: Wanted): Wish | undefined {
   const { engine, database = '', createDatabase = false } = endpoint
-  const levels = ACCESS_LEVELS.filter((level) => users.some((user) => user.access === level))
+  // People have their team's rights. The wish must not change with whose turn it is.
+  const rights: readonly Rights[] = [...users.filter(({ identity }) => !identity), ...teams]
+  const levels = ACCESS_LEVELS.filter((level) => rights.some(({ access }) => access === level))
   if (levels.length === 0 && !createDatabase) return undefined
-  const roles = new Set(users.flatMap((user) => user.role ?? []))
+  const roles = new Set(rights.flatMap(({ role }) => role ?? []))
   return {
     database: primary.lowersDatabaseNames ? database.toLowerCase() : database,
     createsDatabase: createDatabase,
@@ -92,7 +111,7 @@ const reportOn = ({ report }: Known, level: Access): Report | undefined =>
   report?.wish.levels.includes(level) ? report : undefined
 
 /** A user that still has `access` afterwards keeps the rights that it has: see `plan`. */
-function withRights(known: Known, user: WantedUser): WantedUser {
+function withRights<T extends Rights>(known: Known, user: T): T | Omit<T, 'access'> {
   const { access, ...others } = user
   const level = access && known.found?.levels[access]
   if (!access || !level) return user
@@ -132,17 +151,36 @@ function findLevelWarnings(known: Known, access: Access): readonly string[] {
   return report?.problem ? [report.problem.message] : (report?.levels[access]?.warnings ?? [])
 }
 
-function toResult(known: Known, user: WantedUser, result: UserResult): UserResult {
-  const { access } = user
-  const problem = findDatabaseProblem(known) ?? (access && findLevelProblem(known, access))
-  if (!problem) return withWarnings(result, access ? findLevelWarnings(known, access) : [])
+function toUserResult(known: Known, user: WantedUser | undefined, result: UserResult): UserResult {
+  if (user === undefined || user.isRemoved) return result
+  const problem = findProblem(known, user)
   // A revoke is complete without any rights.
-  if (isRevoked(user)) return withWarnings(result, problem.state === 'Failed' ? [problem.message] : [])
+  if (problem && isRevoked(user))
+    return withWarnings(result, problem.state === 'Failed' ? [problem.message] : [])
+  return withLevel(known, user, result)
+}
+
+function toTeamResults(known: Known, teams: readonly WantedTeam[], results: ReadonlyMap<string, TeamResult>) {
+  const withLevels = new Map<string, TeamResult>()
+  for (const team of teams) {
+    const result = results.get(team.name)
+    if (result) withLevels.set(team.name, withLevel(known, team, result))
+  }
+  return withLevels
+}
+
+const findProblem = (known: Known, { access }: Rights): Problem | undefined =>
+  findDatabaseProblem(known) ?? (access && findLevelProblem(known, access))
+
+/** Adds what is known of the database and of the level. */
+function withLevel<T extends UserResult | TeamResult>(known: Known, rights: Rights, result: T): T {
+  const problem = findProblem(known, rights)
+  if (!problem) return withWarnings(result, rights.access ? findLevelWarnings(known, rights.access) : [])
   if (result.state !== 'Applied') return result
   // The warnings would be about the database and the rights that are still to come.
   const { warnings: _warnings, ...others } = result
-  return { ...others, state: problem.state, message: problem.message }
+  return { ...others, state: problem.state, message: problem.message } as T
 }
 
-const withWarnings = (result: UserResult, warnings: readonly string[]): UserResult =>
+const withWarnings = <T extends UserResult | TeamResult>(result: T, warnings: readonly string[]): T =>
   warnings.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...warnings] }

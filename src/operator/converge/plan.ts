@@ -53,9 +53,8 @@ type Live = Extract<WantedPassword, { is: 'live' }>
 const refuse = (refusal: string): Plan => ({ steps: [], refusal })
 
 export function plan(situation: Situation): Plan {
-  const { server, owner, wanted, found } = situation
+  const { owner, wanted, found } = situation
   const { identity } = wanted
-  if (wanted.isTeam) return { steps: [], refusal: findRightsProblem(server, wanted) }
   const isLeaving = wanted.isRemoved === true && !passwordsOf(wanted).some(({ is }) => is === 'live')
 
   const refusal = findRefusal(situation)

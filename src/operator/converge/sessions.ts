@@ -41,6 +41,9 @@ export interface Look {
   readonly checkedAt: string
 }
 
+export const sessionsOf = (look: Look, username: string): readonly Session[] =>
+  look.sessions.filter((session) => session.username === username)
+
 export async function lookAtSessions(hosts: Hosts, usernames: readonly string[]): Promise<Look> {
   const checkedAt = new Date().toISOString()
   if (usernames.length === 0) return { sessions: [], isComplete: true, checkedAt }

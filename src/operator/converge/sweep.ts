@@ -2,80 +2,47 @@
  * A sweep goes over the users of an AccountSet once, on one connection. A pass usually needs one sweep.
  * It reads all users together, and visits only those that need a write.
  */
-import {
-  type Converged,
-  type DualPassword,
-  isRevoked,
-  type UserResult,
-  type WantedUser,
-} from '../database.ts'
-import type { FoundUser, Session } from '../servers/connection.ts'
+import { type Converged, isRevoked, type WantedTeam, type WantedUser } from '../database.ts'
+import type { FoundUser } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
 import { beginSweep, type Sweep, type SweepInput } from './context.ts'
-import { type Plan, plan } from './plan.ts'
+import { plan } from './plan.ts'
+import { describeRevokeProblems, toTeamResult, toUserResult } from './results.ts'
 import { lockAtOnce } from './revoke.ts'
-import { type Look, lookAtSessions } from './sessions.ts'
+import { type Look, lookAtSessions, sessionsOf } from './sessions.ts'
 import { convergeUser, type Visited } from './user.ts'
-import {
-  findMissingRole,
-  findRevokeProblem,
-  findWarnings,
-  readSurroundings,
-  type Surroundings,
-} from './warnings.ts'
+import { readSurroundings } from './warnings.ts'
+
+export interface Wanted {
+  readonly users: readonly WantedUser[]
+  readonly teams: readonly WantedTeam[]
+}
 
 export interface Swept extends Converged {
   /** With the passwords that the results are about. */
   readonly users: readonly WantedUser[]
 }
 
-const MAX_ADDRESSES = 5
-
-const namesOf = (users: readonly WantedUser[]) => users.map((user) => user.username)
-
-export async function sweepUsers(input: SweepInput, users: readonly WantedUser[]): Promise<Swept> {
+/** The phases run in this order, the most urgent first. The last one only reads. */
+export async function sweepUsers(input: SweepInput, { users, teams }: Wanted): Promise<Swept> {
   const sweep = beginSweep(input)
-  const { server, owner } = sweep
-  // The plan refuses the other names, and the server might refuse a whole query for one of them.
-  const isValid = (user: WantedUser) => findUsernameProblem(server.engine, user.username) === undefined
+  const planned = await readAndPlan(sweep, users)
+  await lockRevokedUsers(sweep, planned)
+  const written = await writeUsers(sweep, planned)
+  const look = await findSessions(sweep, written)
+  const finished = await endStraySessions(sweep, written, look)
+  return report(sweep, finished, teams, look)
+}
 
-  await sweep.primary.requireWritable()
-  const all = await findUsers(sweep, namesOf(users.filter(isValid)))
-  const outcomes = users.map((wanted): Visited => {
-    const found = all.get(wanted.username)
+async function readAndPlan(sweep: Sweep, users: readonly WantedUser[]): Promise<readonly Visited[]> {
+  const { server, owner, primary } = sweep
+  await primary.requireWritable()
+  const onServer = await findUsers(sweep, namesOf(withValidNames(sweep, users)))
+  return users.map((wanted) => {
+    const found = onServer.get(wanted.username)
     return { wanted, found, plan: plan({ server, owner, wanted, found, hasSessions: false }) }
   })
-  for (const outcome of outcomes) {
-    if (outcome.plan?.steps[0]?.do === 'lock') await lockAtOnce(sweep, outcome.wanted)
-  }
-
-  for (const [index, outcome] of revokesFirst(outcomes)) {
-    if (outcome.plan?.steps.length) outcomes[index] = await convergeUser(sweep, outcome)
-  }
-
-  const { endsSessions } = await sweep.checkLogin()
-  const valid = outcomes.map((outcome) => outcome.wanted).filter(isValid)
-  const look = await lookAtSessions(
-    sweep,
-    namesOf(valid.filter((user) => isRevoked(user) || user.countsSessions)),
-  )
-  for (const [index, outcome] of outcomes.entries()) {
-    const hasStraySessions = isRevoked(outcome.wanted) && sessionsOf(look, outcome.wanted).length > 0
-    if (endsSessions && hasStraySessions && !outcome.refusal)
-      outcomes[index] = await convergeUser(sweep, outcome)
-  }
-
-  const around = await readSurroundings(
-    sweep,
-    valid,
-    users.filter((user) => user.isTeam),
-  )
-  return {
-    users: outcomes.map((outcome) => outcome.wanted),
-    results: outcomes.map((outcome) => toResult(outcome, around, look)),
-    cannotRevoke: describeRevokeProblems(outcomes),
-  }
 }
 
 async function findUsers(
@@ -92,56 +59,77 @@ async function findUsers(
   }
 }
 
-/** Each outcome with its index. */
-function revokesFirst(outcomes: readonly Visited[]): readonly (readonly [number, Visited])[] {
-  const entries = [...outcomes.entries()]
-  const isUrgent = ({ wanted, plan }: Visited) =>
-    isRevoked(wanted) || (wanted.password.is === 'dual' && plan?.steps.at(-1)?.do === 'finishRevoke')
-  const revoked = entries.filter(([, outcome]) => isUrgent(outcome))
-  const others = entries.filter(([, outcome]) => !isUrgent(outcome))
-  return [...revoked, ...others]
-}
-
-const sessionsOf = (look: Look, user: WantedUser): readonly Session[] =>
-  look.sessions.filter((session) => session.username === user.username)
-
-function toResult(outcome: Visited, around: Surroundings, look: Look): UserResult {
-  const { wanted, plan, refusal } = outcome
-  const message = plan?.refusal ?? (wanted.isTeam && findMissingRole(around, wanted))
-  const failure = message ? { state: 'Failed' as const, message } : refusal
-  const warnings = [...(plan?.warnings ?? []), ...findWarnings(around, outcome)]
-  return {
-    username: wanted.username,
-    secretVersion: wanted.secretVersion,
-    ...(failure === undefined ? { state: 'Applied' } : { state: failure.state, message: failure.message }),
-    ...(warnings.length > 0 && { warnings }),
-    ...(plan?.hasOtherPassword && { hasOtherPassword: true }),
-    ...(wanted.password.is === 'dual' && { accounts: toAccountResults(wanted.password, plan) }),
-    ...(!around.endsSessions && { keepsSessions: true }),
-    ...(wanted.countsSessions && look.isComplete && { sessions: summarize(look, wanted) }),
+/** Every revoked user is locked before anything can wait or fail. */
+async function lockRevokedUsers(sweep: Sweep, users: readonly Visited[]): Promise<void> {
+  for (const { wanted, plan } of users) {
+    if (plan?.steps[0]?.do === 'lock') await lockAtOnce(sweep, wanted)
   }
 }
 
-const toAccountResults = ({ accounts }: DualPassword, plan: Plan | undefined) =>
-  new Map(
-    accounts.map(({ credential, secretVersion }) => [
-      credential,
-      { ...plan?.accounts?.get(credential), secretVersion },
-    ]),
-  )
-
-function summarize(look: Look, user: WantedUser): NonNullable<UserResult['sessions']> {
-  const sessions = sessionsOf(look, user)
-  const addresses = [...new Set(sessions.map((session) => session.address))].sort()
-  return { count: sessions.length, addresses: addresses.slice(0, MAX_ADDRESSES), checkedAt: look.checkedAt }
+function writeUsers(sweep: Sweep, users: readonly Visited[]): Promise<readonly Visited[]> {
+  const due = users.filter(({ plan }) => plan?.steps.length)
+  const revokesFirst = [...due.filter(isRevoke), ...due.filter((user) => !isRevoke(user))]
+  return visit(sweep, users, revokesFirst)
 }
 
-function describeRevokeProblems(outcomes: readonly Visited[]): string | undefined {
-  // People do not decide whether the AccountSet is ready. Their team gets the warning.
-  const ofAccounts = outcomes.filter(({ wanted }) => !wanted.identity)
-  const [first, ...others] = ofAccounts.filter((outcome) => findRevokeProblem(outcome) !== undefined)
-  if (first === undefined) return undefined
-  const more = others.length > 0 ? ` (and ${others.length} more in status.users)` : ''
-  const user = JSON.stringify(first.wanted.username)
-  return `The operator's login could not revoke the user ${user}${more}. ${findRevokeProblem(first)}`
+function isRevoke({ wanted, plan }: Visited): boolean {
+  const endsOneOfTwoPasswords = wanted.password.is === 'dual' && plan?.steps.at(-1)?.do === 'finishRevoke'
+  return isRevoked(wanted) || endsOneOfTwoPasswords
 }
+
+/** The sessions of revoked users, and those that a Login waits for. */
+async function findSessions(sweep: Sweep, users: readonly Visited[]): Promise<Look> {
+  // A login that could not revoke is reported even if nothing needs a write.
+  await sweep.checkLogin()
+  const watched = wantedOf(users).filter((user) => isRevoked(user) || user.countsSessions)
+  return lookAtSessions(sweep, namesOf(withValidNames(sweep, watched)))
+}
+
+/** A revoked user that has a session gets its revoke again. */
+async function endStraySessions(
+  sweep: Sweep,
+  users: readonly Visited[],
+  look: Look,
+): Promise<readonly Visited[]> {
+  const { endsSessions } = await sweep.checkLogin()
+  if (!endsSessions) return users
+  const hasStraySessions = ({ wanted, refusal }: Visited) =>
+    isRevoked(wanted) && !refusal && sessionsOf(look, wanted.username).length > 0
+  return visit(sweep, users, users.filter(hasStraySessions))
+}
+
+/** Converges the `due` users, one after the other. Returns all `users` as they are afterwards. */
+async function visit(
+  sweep: Sweep,
+  users: readonly Visited[],
+  due: readonly Visited[],
+): Promise<readonly Visited[]> {
+  const after = new Map<Visited, Visited>()
+  for (const user of due) after.set(user, await convergeUser(sweep, user))
+  return users.map((user) => after.get(user) ?? user)
+}
+
+/** Asks the server what else a person should know, and makes the results. */
+async function report(
+  sweep: Sweep,
+  users: readonly Visited[],
+  teams: readonly WantedTeam[],
+  look: Look,
+): Promise<Swept> {
+  const around = await readSurroundings(sweep, withValidNames(sweep, wantedOf(users)), teams)
+  const ofTeams = new Map(teams.map((team) => [team.name, toTeamResult(team, around)]))
+  return {
+    users: wantedOf(users),
+    results: users.map((user) => toUserResult(user, around, look)),
+    teams: teams.length > 0 ? ofTeams : undefined,
+    cannotRevoke: describeRevokeProblems(users),
+  }
+}
+
+/** The plan refuses the other names, and the server might refuse a whole query for one of them. */
+const withValidNames = ({ server }: Sweep, users: readonly WantedUser[]): readonly WantedUser[] =>
+  users.filter(({ username }) => findUsernameProblem(server.engine, username) === undefined)
+
+const wantedOf = (users: readonly Visited[]): readonly WantedUser[] => users.map(({ wanted }) => wanted)
+
+const namesOf = (users: readonly WantedUser[]): readonly string[] => users.map(({ username }) => username)

@@ -1,5 +1,6 @@
 /** What may go wrong for a user although the database holds what was asked for. */
-import { isRevoked, type WantedUser } from '../database.ts'
+import type { Rights } from '../account-set.ts'
+import { isRevoked, type WantedTeam, type WantedUser } from '../database.ts'
 import { isOwnDatabase } from '../servers/access.ts'
 import { warnOfBroadRole } from '../servers/broad-roles.ts'
 import type { FoundRole, Survey } from '../servers/connection.ts'
@@ -21,7 +22,7 @@ export interface Surroundings {
 export async function readSurroundings(
   sweep: Sweep,
   users: readonly WantedUser[],
-  teams: readonly WantedUser[],
+  teams: readonly WantedTeam[],
 ): Promise<Surroundings> {
   const { server, primary } = sweep
   const withUsableRights = [...users, ...teams].filter(
@@ -43,8 +44,19 @@ export async function readSurroundings(
 export function findWarnings(around: Surroundings, outcome: Visited): readonly string[] {
   const warnings = [...warnOfRevoke(around, outcome), ...warnOfRights(around, outcome.wanted)]
   if (!outcome.wanted.isRemoved) warnings.push(...warnOfLogin(around, outcome))
-  if (outcome.wanted.isTeam) warnings.push(...around.teamWarnings)
   return [...warnings, ...warnOfStoredCode(around, outcome.wanted), ...around.survey.warnings]
+}
+
+/** What may go wrong for each of the team's people. */
+export function findTeamWarnings(around: Surroundings, team: WantedTeam): readonly string[] {
+  const { server, survey, endsSessions } = around
+  return [
+    ...(endsSessions ? [...warnOfReplicaOutage(around), ...warnOfUnlistedReplicas(around)] : []),
+    ...warnOfListedRights(around, team),
+    ...(survey.isDatabaseMissing ? [warnOfMissingDatabase(server)] : []),
+    ...around.teamWarnings,
+    ...survey.warnings,
+  ]
 }
 
 const quoted = (name: string): string => JSON.stringify(name)
@@ -55,26 +67,32 @@ export function findRevokeProblem({ found, plan, refusal }: Visited): string | u
   return isApplied ? found?.cannotBeLocked : undefined
 }
 
-function warnOfRevoke({ survey, replicas, endsSessions }: Surroundings, outcome: Visited): readonly string[] {
+function warnOfRevoke(around: Surroundings, outcome: Visited): readonly string[] {
   const warnings: string[] = []
   const remedy = findRevokeProblem(outcome)
   if (remedy !== undefined) warnings.push(`The operator's login could not revoke this user. ${remedy}`)
 
-  if (!endsSessions) {
+  if (!around.endsSessions) {
     const stay =
       "The user is locked, but its open sessions stay, because the operator's login cannot end them."
     const isLocked = isRevoked(outcome.wanted) && outcome.found?.isLocked
     return isLocked ? [...warnings, `${stay} End them by other means, or restart the server.`] : warnings
   }
 
+  if (outcome.refusal === undefined) warnings.push(...warnOfReplicaOutage(around))
+  return [...warnings, ...warnOfUnlistedReplicas(around)]
+}
+
+function warnOfReplicaOutage({ replicas }: Surroundings): readonly string[] {
   const outage = replicas.find((replica) => replica.outage)?.outage
-  if (outage !== undefined && outcome.refusal === undefined) warnings.push(describeGap(outage))
-  if (survey.otherServers > replicas.length) {
-    const counts = `The server knows of ${survey.otherServers} replica or cluster node${survey.otherServers === 1 ? '' : 's'}, and server.replicas leads to ${replicas.length}.`
-    const advice = 'List each one, or a headless Service that has them all.'
-    warnings.push(`${counts} A revoke does not end sessions on the others. ${advice}`)
-  }
-  return warnings
+  return outage === undefined ? [] : [describeGap(outage)]
+}
+
+function warnOfUnlistedReplicas({ survey, replicas }: Surroundings): readonly string[] {
+  if (survey.otherServers <= replicas.length) return []
+  const counts = `The server knows of ${survey.otherServers} replica or cluster node${survey.otherServers === 1 ? '' : 's'}, and server.replicas leads to ${replicas.length}.`
+  const advice = 'List each one, or a headless Service that has them all.'
+  return [`${counts} A revoke does not end sessions on the others. ${advice}`]
 }
 
 function warnOfLogin({ server, survey }: Surroundings, { wanted, found }: Visited): readonly string[] {
@@ -118,7 +136,7 @@ function warnOfStoredCode({ survey }: Surroundings, { username, rotates }: Wante
   })
 }
 
-function warnOfRights({ server, roles }: Surroundings, user: WantedUser): readonly string[] {
+function warnOfListedRights({ server, roles }: Surroundings, user: Rights): readonly string[] {
   const findRole = (name: string | undefined) => roles.find((role) => role.name === name)
   const warnings = rolesOf(user).flatMap((name) => {
     const role = findRole(name)
@@ -126,16 +144,22 @@ function warnOfRights({ server, roles }: Surroundings, user: WantedUser): readon
   })
   const { database = '' } = server
   if (user.privileges?.length && isOwnDatabase(database)) warnings.push(warnOfOwnDatabase(database))
+  return warnings
+}
+
+function warnOfRights(around: Surroundings, user: WantedUser): readonly string[] {
+  const { server, roles } = around
+  const warnings = warnOfListedRights(around, user)
   if (!isRevoked(user) || user.isRemoved) return warnings
 
   // A revoked user gets its rights only at the next mint, so until then nothing else would report a mistake in them.
-  const missing = rolesOf(user).find((name) => !findRole(name))
+  const missing = rolesOf(user).find((name) => !roles.some((role) => role.name === name))
   const problem = findRightsProblem(server, user) ?? (missing && warnOfMissingRole(missing))
   return problem ? [problem, ...warnings] : warnings
 }
 
 /** A team has no user, so no GRANT would fail before the first mint. */
-export function findMissingRole({ roles }: Surroundings, team: WantedUser): string | undefined {
+export function findMissingRole({ roles }: Surroundings, team: WantedTeam): string | undefined {
   const missing = rolesOf(team).find((name) => !roles.some((role) => role.name === name))
   return missing && `The role ${quoted(missing)} does not exist. Create it, or correct the team.`
 }
@@ -144,7 +168,7 @@ const warnOfMissingRole = (role: string): string =>
   `The role ${quoted(role)} does not exist, so the next mint will fail. Create it, or correct the account.`
 
 /** `actsAs` is the account's `role`. */
-function warnOfRole(user: WantedUser, role: FoundRole, actsAs: FoundRole | undefined): readonly string[] {
+function warnOfRole(user: Rights, role: FoundRole, actsAs: FoundRole | undefined): readonly string[] {
   const name = quoted(role.name)
   const warnings: string[] = []
   if (role.canLogIn) {

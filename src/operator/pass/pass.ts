@@ -1,6 +1,7 @@
 /** One pass over one AccountSet: read, write the Secrets, converge the database, delete what has left, and report. */
 import { describeError, isConflict } from '../../controller/call-error.ts'
 import type { AccountSet, UserStatus } from '../account-set.ts'
+import { indexByUser } from '../database.ts'
 import { type AccountSecret, loginOf } from '../kubernetes/account-secret.ts'
 import type { Keeper, Reached } from './keeper.ts'
 import { type Item, isSettled, match } from './match.ts'
@@ -201,7 +202,7 @@ async function converge(
   const answer =
     'problem' in server
       ? server
-      : await server.database.converge(ownerOf(set), [...wanted, ...teams.users], occasion)
+      : await server.database.converge(ownerOf(set), [...wanted, ...teams.people], teams.teams, occasion)
   if ('problem' in answer) {
     const { problem } = answer
     return {
@@ -210,15 +211,14 @@ async function converge(
       users: served.map((item) => statusWithoutServer(item, known.get(item.credential), problem)),
     }
   }
-  const results = new Map(answer.results.slice(0, wanted.length).map((result) => [result.username, result]))
+  const results = indexByUser(answer.results)
   const users = served.flatMap((item) => {
-    const result = results.get(item.username)
+    const result = results({ username: item.username })
     return result
       ? [statusOfResult(item, known.get(item.credential), resultFor(item.credential, result))]
       : []
   })
-  const forTeams = { results: answer.results.slice(wanted.length) }
-  return { users, forTeams, latent: answer.cannotRevoke ?? answer.lacksDatabase }
+  return { users, forTeams: answer, latent: answer.cannotRevoke ?? answer.lacksDatabase }
 }
 
 /** Returns the status of a removed account, or undefined if its Secret is gone now. */

@@ -102,6 +102,7 @@ export async function createShop(kit: Kit, changes: Partial<Endpoint> = {}) {
       other.converge(
         OWNER,
         accounts.map((account) => account.wanted()),
+        [],
         { generation: shop.generation, ...occasion },
       ),
     async pass(other = operator, occasion: Occasion = {}): Promise<Converged> {

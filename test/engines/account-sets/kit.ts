@@ -62,13 +62,14 @@ export function createKit(engine: Endpoint['engine'], server: () => DatabaseServ
     return {
       close,
       findOpenPeople,
-      async converge(owner, users, occasion) {
-        const answer = await converge(owner, users, occasion)
+      async converge(owner, users, teams, occasion) {
+        const answer = await converge(owner, users, teams, occasion)
         const secrets = [
           ...verifiers.map((verifier) => verifier.slice(-24)),
           endpoint.password || 'no password',
         ]
-        expect(secrets.filter((secret) => JSON.stringify(answer).includes(secret))).toEqual([])
+        const text = JSON.stringify(answer, (_, value) => (value instanceof Map ? [...value] : value))
+        expect(secrets.filter((secret) => text.includes(secret))).toEqual([])
         return answer
       },
     }

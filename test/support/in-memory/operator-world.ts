@@ -81,12 +81,19 @@ function createServer(now: () => number) {
   function openDatabase(endpoint: Endpoint): Database {
     server.opened.push(endpoint)
     return {
-      async converge(owner, users, occasion) {
+      async converge(owner, users, teams = [], occasion) {
         Object.assign(server, { owner, asked: users, occasion })
         await server.beforeConverge(endpoint)
         if (server.problem) return { problem: server.problem }
         const { cannotRevoke, lacksDatabase } = server
-        return { results: await Promise.all(users.map(convergeUser)), cannotRevoke, lacksDatabase }
+        const results = await Promise.all(
+          users.map(async (user) => ({
+            ...(await convergeUser(user)),
+            ...(user.identity && { identity: user.identity }),
+          })),
+        )
+        const ofTeams = new Map(teams.map(({ name }) => [name, { state: 'Applied' as const }]))
+        return { results, teams: ofTeams, cannotRevoke, lacksDatabase }
       },
       findOpenPeople: async () => [],
       close: async () => void server.closed++,

@@ -2,7 +2,7 @@
 import { tidy } from '../../../controller/report.ts'
 import { teamCredential } from '../../../credentials/team/names.ts'
 import type { AccountSet, TeamStatus } from '../../account-set.ts'
-import type { UserResult } from '../../database.ts'
+import type { TeamResult } from '../../database.ts'
 import type { Problem } from '../status.ts'
 import { isOnlyReported, type Member } from './roster.ts'
 import type { ListedTeam } from './team-secret.ts'
@@ -15,7 +15,7 @@ type OwnStatus = Omit<TeamStatus, 'name' | 'credential' | 'people'>
 export function statusOfListed(
   set: AccountSet,
   team: ListedTeam,
-  found: UserResult | Problem,
+  found: TeamResult | Problem,
   members: readonly Member[],
 ): TeamStatus {
   const { spec, credential, secret, problem } = team

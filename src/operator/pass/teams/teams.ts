@@ -3,7 +3,16 @@ import { CallError } from '../../../controller/call-error.ts'
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import { teamCredential } from '../../../credentials/team/names.ts'
 import type { AccountSet, TeamStatus } from '../../account-set.ts'
-import type { Database, Identity, UserResult, WantedUser } from '../../database.ts'
+import {
+  type Converged,
+  type Database,
+  type Identity,
+  indexByUser,
+  type TeamResult,
+  type UserResult,
+  type WantedTeam,
+  type WantedUser,
+} from '../../database.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import type { Cluster } from '../../kubernetes/cluster.ts'
 import type { Reached } from '../keeper.ts'
@@ -37,18 +46,27 @@ export function areTeamsSettled({ set, server, teamSecrets }: SeenTeams): boolea
   )
 }
 
-/** The results for `TeamWork.users`, in their order, or why there are none. */
-export type Answer = { readonly results: readonly UserResult[] } | { readonly problem: Problem }
+/** What the database has said, or why it could not be asked. */
+export type Answer = Converged | { readonly problem: Problem }
 
 export interface TeamWork {
-  /** What the database hears: each team's rights, and the people whose turn it is. */
-  readonly users: readonly WantedUser[]
+  readonly teams: readonly WantedTeam[]
+  /** The people whose turn it is. */
+  readonly people: readonly WantedUser[]
   /** Somebody may be waiting for a person's mint or revoke. */
   readonly isAwaited: boolean
   readonly finish: (answer: Answer) => Promise<readonly TeamStatus[]>
 }
 
-export const NO_TEAMS: TeamWork = { users: [], isAwaited: false, finish: async () => [] }
+export const NO_TEAMS: TeamWork = { teams: [], people: [], isAwaited: false, finish: async () => [] }
+
+/** One person's part in this pass. */
+interface Turn {
+  readonly member: Member
+  /** Undefined if the person has no user. */
+  readonly wanted: WantedUser | undefined
+  readonly isLeaving: boolean
+}
 
 interface Context extends OperatorServices {
   readonly set: AccountSet
@@ -78,31 +96,17 @@ export async function beginTeams(
     wanted: toWantedPerson(cluster, set, member, now),
     isLeaving: isLeaving(set, member, now),
   }))
-  const ofTeams = teams.map(toWantedTeam)
-  const users = [...ofTeams, ...turns.flatMap(({ wanted }) => wanted ?? [])]
 
-  async function finish(answer: Answer): Promise<readonly TeamStatus[]> {
-    if ('problem' in answer)
-      return report(context, teams, () => answer.problem, obstacles, answer.problem.message)
-    const resultOf = (user: WantedUser | undefined) => user && answer.results[users.indexOf(user)]
-    const resultOfTeam = (name: string) =>
-      resultOf(ofTeams[teams.findIndex(({ spec }) => spec.name === name)])
-    for (const turn of turns)
-      await finishTurn(context, turn, resultOf(turn.wanted), resultOfTeam(turn.member.team))
-    return report(context, teams, (name) => resultOfTeam(name) as UserResult, obstacles)
+  return {
+    teams: teams.map(({ spec }) => ({ name: spec.name, ...rightsOf(spec) })),
+    people: turns.flatMap(({ wanted }) => wanted ?? []),
+    isAwaited: awaited.length > 0,
+    async finish(answer) {
+      if ('results' in answer) await finishTurns(context, turns, answer)
+      return report(context, teams, answer, obstacles)
+    },
   }
-  return { users, isAwaited: awaited.length > 0, finish }
 }
-
-const toWantedTeam = ({ spec }: ListedTeam): WantedUser => ({
-  ...rightsOf(spec),
-  isTeam: true,
-  username: '',
-  password: { is: 'notIssued' },
-  secretVersion: '',
-  countsSessions: false,
-  reread: async () => undefined,
-})
 
 /** By the name of each team whose Secret this pass has tried to delete: why that Secret is still there, if it is. */
 type Obstacles = ReadonlyMap<string, string | undefined>
@@ -155,12 +159,22 @@ const NOT_GENUINE: Finding = {
     "The Secret's name or user name does not follow from its person, so the operator applies nothing of it. Delete the Secret, and mint the team's Credential.",
 }
 
+async function finishTurns(
+  context: Context,
+  turns: readonly Turn[],
+  { results, teams }: Converged,
+): Promise<void> {
+  const resultOf = indexByUser(results)
+  for (const turn of turns)
+    await finishTurn(context, turn, turn.wanted && resultOf(turn.wanted), teams?.get(turn.member.team))
+}
+
 /** `result` is undefined for a person without a user, and `ofTeam` if the team has left the list. */
 async function finishTurn(
   { cluster, roster, now }: Context,
-  { member, isLeaving }: { readonly member: Member; readonly isLeaving: boolean },
+  { member, isLeaving }: Turn,
   result: UserResult | undefined,
-  ofTeam: UserResult | undefined,
+  ofTeam: TeamResult | undefined,
 ): Promise<void> {
   const isLocked = isLeaving && (result === undefined || result.state === 'Applied')
   if (!isLocked) {
@@ -173,7 +187,7 @@ async function finishTurn(
   else roster.forget(member)
 }
 
-function toFinding(member: Member, result: UserResult, ofTeam: UserResult | undefined): Finding {
+function toFinding(member: Member, result: UserResult, ofTeam: TeamResult | undefined): Finding {
   if (result.secretVersion !== member.version)
     return { state: 'Pending', message: 'its Secret has just changed' }
   const { state, message, warnings = [] } = result
@@ -182,17 +196,24 @@ function toFinding(member: Member, result: UserResult, ofTeam: UserResult | unde
   return { state, ...(message && { message }), warnings: own }
 }
 
+function findResult(answer: Answer, team: string): TeamResult | Problem {
+  if ('problem' in answer) return answer.problem
+  const result = answer.teams?.get(team)
+  if (!result) throw new Error(`the database has not answered for the team ${team}`)
+  return result
+}
+
 async function report(
   context: Context,
   teams: readonly ListedTeam[],
-  findResult: (team: string) => UserResult | Problem,
+  answer: Answer,
   obstacles: Obstacles,
-  serverProblem?: string,
 ): Promise<readonly TeamStatus[]> {
   const { set, roster } = context
+  const serverProblem = 'problem' in answer ? answer.problem.message : undefined
   const byTeam = Map.groupBy(roster.all(), ({ team }) => team)
   const rows = teams.map((team) =>
-    statusOfListed(set, team, findResult(team.spec.name), byTeam.get(team.spec.name) ?? []),
+    statusOfListed(set, team, findResult(answer, team.spec.name), byTeam.get(team.spec.name) ?? []),
   )
 
   const reported = (set.status?.teams ?? []).map(({ name }) => name)

@@ -45,7 +45,7 @@ function createShop(changes: Partial<Endpoint> = {}, waitMs = 600_000) {
         reread: async () => user,
         ...spec,
       }
-      return ((await database.converge(OWNER, [user], occasion)) as Converged).results[0]
+      return ((await database.converge(OWNER, [user], [], occasion)) as Converged).results[0]
     },
     close: () => database.close(),
   }
