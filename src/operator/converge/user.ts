@@ -1,11 +1,12 @@
-/** Puts one user right, under a lock in the database. */
+/** Puts one user right, under a mutex in the database. Apart from the early lock of a revoke, every write starts here. */
 import { isRevoked, type WantedUser } from '../database.ts'
 import type { FoundUser } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import { reread, type Sweep } from './context.ts'
 import { ABANDONED_SECONDS, withMutex } from './mutex.ts'
 import { type Plan, plan, type Step } from './plan.ts'
-import { changeDespiteSessions, finishRevoke } from './revoke.ts'
+import { changeDespiteSessions } from './lock.ts'
+import { finishRevoke } from './revoke.ts'
 import { allToTheEnd, lookAtSessions } from './sessions.ts'
 
 export interface Visited {
