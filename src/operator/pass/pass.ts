@@ -1,53 +1,26 @@
 /** One pass over one AccountSet: read, write the Secrets, converge the database, delete what has left, and report. */
 import { describeError, isConflict } from '../../controller/call-error.ts'
 import type { AccountSet, UserStatus } from '../account-set.ts'
-import { indexByUser } from '../database.ts'
-import { type AccountSecret, loginOf } from '../kubernetes/account-secret.ts'
-import type { Keeper, Reached } from './keeper.ts'
-import { type Item, isSettled, match } from './match.ts'
-import { announce, report } from './report.ts'
-import { deleteSecret, writeSecrets } from './secrets.ts'
+import type { Keeper } from './keeper.ts'
+import type { Item } from './match.ts'
+import { observe, type Seen, type Watched } from './observe.ts'
+import { finishRemoval } from './removal.ts'
+import { report } from './report.ts'
+import { writeSecrets } from './secrets.ts'
 import type { OperatorServices } from './services.ts'
-import {
-  nextStatus,
-  type Problem,
-  type Row,
-  statusOfRefused,
-  statusOfResult,
-  statusWithoutServer,
-} from './status.ts'
+import { type Answer, nextStatus, type Problem, type Row, statusOfRefused, statusOfServed } from './status.ts'
 import { createRoster, type Roster } from './teams/roster.ts'
-import {
-  type Answer,
-  areTeamsSettled,
-  beginTeams,
-  hasTeams,
-  NO_TEAMS,
-  type SeenTeams,
-  type TeamWork,
-} from './teams/teams.ts'
+import { beginTeams, hasTeams, NO_TEAMS, type TeamWork } from './teams/teams.ts'
 import {
   byCredential,
   findOverlapping,
   isAwaited,
-  isInUse,
   isServed,
+  type Known,
   ownerOf,
-  resultFor,
   type Served,
   toWantedUsers,
 } from './wanted.ts'
-
-/** What the watches have seen. It may be out of date. */
-export interface Watched {
-  readonly set: AccountSet
-  /** Undefined while the watches do not work. */
-  readonly secrets: readonly AccountSecret[] | undefined
-  /** Some of its people's Secrets are missing there, because their namespace has too many. */
-  readonly lacksPeople?: boolean
-  /** Fires when the watches have seen something newer, so that another pass is waiting. */
-  readonly outdated?: AbortSignal
-}
 
 /** What a process remembers about an AccountSet between passes. Losing it costs only time. */
 export interface Memory {
@@ -77,7 +50,7 @@ export async function runPass(
   memory: Memory,
 ): Promise<Outcome> {
   try {
-    const seen = await observe(services, watched, memory)
+    const seen = await observe(services, watched, memory.keeper, memory.retries > 0)
     return seen ? await apply(services, seen, memory, watched.outdated) : { set: undefined, overlap: '' }
   } catch (error) {
     memory.retries += 1
@@ -85,52 +58,7 @@ export async function runPass(
   }
 }
 
-interface Seen extends SeenTeams {
-  readonly items: readonly Item[]
-}
-
-/**
- * The watches are enough for a mint or a revoke, because the database reads the Secret again before it writes. They are
- * not enough to write a Secret or to remove an account: another operator may have seen a newer AccountSet.
- */
-async function observe(
-  services: OperatorServices,
-  watched: Watched,
-  memory: Memory,
-): Promise<Seen | undefined> {
-  const isRetry = memory.retries > 0
-  const watchedAccounts = watched.secrets?.filter(({ team }) => team === undefined)
-  const teamSecrets = await findTeamSecrets(services, watched)
-  async function look(set: AccountSet, secrets: readonly AccountSecret[]): Promise<Seen> {
-    const server = await memory.keeper.reach(set, isRetry)
-    const findUsernameProblem = (name: string) => services.findUsernameProblem(set.spec.server.engine, name)
-    return {
-      set,
-      server,
-      teamSecrets,
-      items: match({ set, secrets, forClients: server, findUsernameProblem }),
-    }
-  }
-
-  if (watchedAccounts && !isRetry) {
-    const seen = await look(watched.set, watchedAccounts)
-    if (isSettled(seen.items) && areTeamsSettled(seen)) return seen
-  }
-  // The Secrets come first. Otherwise the Secret of an account that was added in between would look removed.
-  // A list scans every Secret in the namespace. A new AccountSet needs none, because each write reads its Secret first.
-  const isNew = watched.secrets?.length === 0 && watched.set.status?.users === undefined && !isRetry
-  const secrets = isNew ? [] : await services.cluster.listSecrets(watched.set.metadata)
-  const set = await services.cluster.getSet(watched.set.metadata)
-  return set && look(set, secrets)
-}
-
-/** A list of them all would slow each mint. So the watch must do if it can, and each write reads its Secret first. */
-async function findTeamSecrets({ cluster }: OperatorServices, { set, secrets, lacksPeople }: Watched) {
-  const mustList = lacksPeople || (secrets === undefined && hasTeams(set))
-  if (mustList) return cluster.listTeamSecrets(set.metadata)
-  return secrets?.filter(({ team }) => team !== undefined) ?? []
-}
-
+/** The phases run in this order: the Secrets, the database, what has left the list, and the status. */
 async function apply(
   services: OperatorServices,
   seen: Seen,
@@ -138,110 +66,80 @@ async function apply(
   outdated?: AbortSignal,
 ): Promise<Outcome> {
   const { set } = seen
-  const needsRoster = hasTeams(set) || seen.teamSecrets.length > 0
-  memory.roster = needsRoster ? (memory.roster ?? createRoster(services.resyncMs)) : undefined
-  const teamWork = memory.roster ? await beginTeams(services, seen, memory.roster) : NO_TEAMS
+  const teamWork = await beginTeamsIfAny(services, seen, memory)
   const { items, failures } = await writeSecrets(services.cluster, set, seen.items)
   const served = items.filter(isServed)
-  const converged = await converge(services, seen, served, teamWork, outdated)
-  const teams = await teamWork.finish(converged.forTeams)
 
-  const users: UserStatus[] = []
-  const results = byCredential(converged.users)
-  for (const item of items) {
-    const result = item.is === 'refused' ? statusOfRefused(item) : results.get(item.credential)
-    const user = result && item.is === 'removed' ? await finishRemoval(services, set, item, result) : result
-    if (user) users.push(user)
-  }
+  const answer = await askDatabase(services, seen, served, teamWork, outdated)
+  const statuses = statusOfServed(set, served, answer)
 
+  const teams = await teamWork.finish(answer)
+  const users = await finishAccounts(services, set, items, statuses)
+
+  const rows = [...users, ...teams]
   const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
-  const problem =
-    converged.problem ??
-    (failure && toProblem(failure)) ??
-    findLatentProblem(seen.server, converged, [...users, ...teams])
+  const problem = findProblem(seen, answer, failure, rows)
   const written = await report(services, set, nextStatus(set, users, problem, services.now(), teams))
-  const mustRetry =
-    problem || failures.length > 0 || [...users, ...teams].some(({ state }) => state === 'Pending')
+
+  const mustRetry = problem || failures.length > 0 || rows.some(({ state }) => state === 'Pending')
   memory.retries = mustRetry ? memory.retries + 1 : 0
   // While the server cannot be used, the people wait for the next retry.
-  const peopleDelay = converged.problem ? undefined : memory.roster?.nextDelay(services.now())
-  return { set: written, overlap: nameOverlap(findOverlapping(served, results)), peopleDelay }
+  const peopleDelay = 'problem' in answer ? undefined : memory.roster?.nextDelay(services.now())
+  return { set: written, overlap: nameOverlap(findOverlapping(served, statuses)), peopleDelay }
 }
 
-interface Statuses {
-  readonly users: readonly UserStatus[]
-  readonly forTeams: Answer
-  readonly problem?: Problem
-  /** What is wrong although every user may be applied. */
-  readonly latent?: string | undefined
+async function beginTeamsIfAny(services: OperatorServices, seen: Seen, memory: Memory): Promise<TeamWork> {
+  const needsRoster = hasTeams(seen.set) || seen.teamSecrets.length > 0
+  memory.roster = needsRoster ? (memory.roster ?? createRoster(services.resyncMs)) : undefined
+  return memory.roster ? beginTeams(services, seen, memory.roster) : NO_TEAMS
 }
 
-/** A user that is not applied now is more urgent than a revoke that would fail, or a CA that clients lack. */
-function findLatentProblem(
-  { clientCa }: Reached,
-  { latent }: Statuses,
-  rows: readonly Row[],
-): Problem | undefined {
-  if (rows.some(({ state }) => state !== 'Applied')) return undefined
-  if (latent) return { reason: 'NotPrepared', message: latent }
-  return clientCa?.problem ? { reason: 'AdminSecretUnusable', message: clientCa.problem } : undefined
-}
-
-async function converge(
+async function askDatabase(
   { cluster }: OperatorServices,
   { set, server }: Seen,
   served: readonly Served[],
-  teams: TeamWork,
+  teamWork: TeamWork,
   outdated: AbortSignal | undefined,
-): Promise<Statuses> {
+): Promise<Answer> {
+  if ('problem' in server) return server
   const known = byCredential(set.status?.users)
-  const isUrgent = teams.isAwaited || served.some((item) => isAwaited(item, known))
-  const hurry = isUrgent ? AbortSignal.abort() : outdated
-  const occasion = { generation: set.metadata.generation, hurry }
-  const wanted = toWantedUsers(cluster, served, known)
-  const answer =
-    'problem' in server
-      ? server
-      : await server.database.converge(ownerOf(set), [...wanted, ...teams.people], teams.teams, occasion)
-  if ('problem' in answer) {
-    const { problem } = answer
-    return {
-      problem,
-      forTeams: { problem },
-      users: served.map((item) => statusWithoutServer(item, known.get(item.credential), problem)),
-    }
-  }
-  const results = indexByUser(answer.results)
-  const users = served.flatMap((item) => {
-    const result = results({ username: item.username })
-    return result
-      ? [statusOfResult(item, known.get(item.credential), resultFor(item.credential, result))]
-      : []
-  })
-  return { users, forTeams: answer, latent: answer.cannotRevoke ?? answer.lacksDatabase }
+  const users = [...toWantedUsers(cluster, served, known), ...teamWork.people]
+  const isUrgent = teamWork.isAwaited || served.some((item) => isAwaited(item, known))
+  const occasion = { generation: set.metadata.generation, hurry: isUrgent ? AbortSignal.abort() : outdated }
+  return server.database.converge(ownerOf(set), users, teamWork.teams, occasion)
 }
 
-/** Returns the status of a removed account, or undefined if its Secret is gone now. */
-async function finishRemoval(
+/** Returns the rows of `status.users`. A removed account has none once its Secret is gone. */
+async function finishAccounts(
   services: OperatorServices,
   set: AccountSet,
-  item: Served,
-  user: UserStatus,
-): Promise<UserStatus | undefined> {
-  if (isInUse(item.secret, byCredential(set.status?.users))) {
-    const warning = `the account has left the list, but Login "${loginOf(item.secret)}" may still use its password: it stays until the Login or kubectl revoke ends that password`
-    return { ...user, warnings: [warning, ...(user.warnings ?? [])] }
+  items: readonly Item[],
+  statuses: Known,
+): Promise<readonly UserStatus[]> {
+  const users: UserStatus[] = []
+  for (const item of items) {
+    const status = item.is === 'refused' ? statusOfRefused(item) : statuses.get(item.credential)
+    const user = status && item.is === 'removed' ? await finishRemoval(services, set, item, status) : status
+    if (user) users.push(user)
   }
-  if (user.state !== 'Applied') return user
-  const remaining = await deleteSecret(services.cluster, item, user)
-  if (remaining) return remaining
-  const state = user.afterRevoke
-    ? 'The user keeps its other password.'
-    : 'The user is locked, and has no session.'
-  const outcome = user.warnings?.[0] ?? state
-  const note = `${item.credential} has left the list, and its Secret is deleted. ${outcome}`
-  await announce(services, set, { reason: 'AccountRemoved', note, isWarning: false })
-  return undefined
+  return users
+}
+
+/** The most urgent problem of the AccountSet as a whole. `failure` is that of a write to a Secret. */
+function findProblem(
+  { server }: Seen,
+  answer: Answer,
+  failure: Error | undefined,
+  rows: readonly Row[],
+): Problem | undefined {
+  if ('problem' in answer) return answer.problem
+  if (failure) return toProblem(failure)
+  // A user that is not applied now is more urgent than a revoke that would fail, or a CA that clients lack.
+  if (rows.some(({ state }) => state !== 'Applied')) return undefined
+  const unprepared = answer.cannotRevoke ?? answer.lacksDatabase
+  if (unprepared) return { reason: 'NotPrepared', message: unprepared }
+  const caProblem = server.clientCa?.problem
+  return caProblem ? { reason: 'AdminSecretUnusable', message: caProblem } : undefined
 }
 
 const nameOverlap = (items: readonly Served[]): string =>

@@ -1,8 +1,7 @@
 /** A pass's writes to account Secrets. One that fails holds up no other account. */
 import { CallError } from '../../controller/call-error.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
-import { SECRET_SUFFIX } from '../../credentials/naming.ts'
-import type { AccountSet, UserStatus } from '../account-set.ts'
+import type { AccountSet } from '../account-set.ts'
 import {
   emptySecret,
   fitsDeclaration,
@@ -47,30 +46,4 @@ async function writeSecret(cluster: Cluster, set: AccountSet, item: Listed): Pro
   if (found && fitsDeclaration(found, item.declaration)) return { ...item, secret: found }
   const written = await cluster.writeSecret(withDeclaration(stored ?? empty, item.declaration))
   return { ...item, secret: summarizeSecret(written) }
-}
-
-/**
- * Deletes the Secret of a removed account whose user the database has locked. Returns undefined when it is gone, and
- * otherwise the user's status. That is never `Applied`, because the Secret may hold a password that no longer works.
- */
-export async function deleteSecret(
-  cluster: Cluster,
-  { secret, credential }: Item,
-  locked: UserStatus,
-): Promise<UserStatus | undefined> {
-  const pending = (why: string): UserStatus => ({
-    ...locked,
-    state: 'Pending',
-    message: `the account has left the list, and its user is locked, but ${why}`,
-  })
-  const name = `Secret "${credential}${SECRET_SUFFIX}"`
-  if (!secret || secret.version !== locked.secretVersion) return pending(`${name} has just changed`)
-  if (secret.isDeleted) return pending(`a finalizer keeps ${name}`)
-  try {
-    await cluster.deleteSecret(secret)
-    return undefined
-  } catch (error) {
-    if (!(error instanceof CallError)) throw error
-    return pending(`the operator ${error.message}`)
-  }
 }

@@ -3,15 +3,18 @@
 import { tidy } from '../../controller/report.ts'
 import { toTimestamp } from '../../core/text.ts'
 import type { AccountSet, AccountSetStatus, TeamStatus, UserStatus } from '../account-set.ts'
-import type { ServerProblem, UserResult } from '../database.ts'
+import { type Converged, indexByUser, type ServerProblem, type UserResult } from '../database.ts'
 import type { Refused } from './match.ts'
-import type { Served } from './wanted.ts'
+import { byCredential, type Known, type Served } from './wanted.ts'
 
 /** Something that is wrong with the AccountSet as a whole. The message is safe to show. */
 export interface Problem {
   readonly reason: ServerProblem['reason'] | 'AdminSecretUnusable' | 'CallFailed'
   readonly message: string
 }
+
+/** What the database has said, or why it could not be asked. */
+export type Answer = Converged | { readonly problem: Problem }
 
 export type Condition = NonNullable<AccountSetStatus['conditions']>[number]
 
@@ -22,7 +25,37 @@ export function statusOfRefused({ credential, username, secret, state, message }
   return { credential, username, ...(secret && { secretVersion: secret.version }), state, message }
 }
 
-export function statusOfResult(
+/** The status of each account that the database was to hear about, by Credential. */
+export function statusOfServed(set: AccountSet, served: readonly Served[], answer: Answer): Known {
+  const before = byCredential(set.status?.users)
+  if ('problem' in answer)
+    return byCredential(
+      served.map((item) => statusWithoutServer(item, before.get(item.credential), answer.problem)),
+    )
+
+  const resultOf = indexByUser(answer.results)
+  const users = served.flatMap((item) => {
+    const { credential, username } = item
+    const result = resultOf({ username })
+    return result ? statusOfResult(item, before.get(credential), resultFor(credential, result)) : []
+  })
+  return byCredential(users)
+}
+
+/** The part of a user's result that is about one of its Credentials. */
+function resultFor(credential: string, { accounts, ...user }: UserResult): Omit<UserStatus, 'credential'> {
+  const { state, message, warnings = [], afterRevoke, ...own } = accounts?.get(credential) ?? {}
+  const allWarnings = [...warnings, ...(user.warnings ?? [])]
+  return {
+    ...user,
+    ...own,
+    ...(state && message && { state, message }),
+    ...(allWarnings.length > 0 && { warnings: allWarnings }),
+    ...(afterRevoke && { afterRevoke: user.keepsSessions ? 'SessionsKept' : afterRevoke }),
+  }
+}
+
+function statusOfResult(
   { credential, secret }: Served,
   before: UserStatus | undefined,
   result: UserResult,
@@ -34,11 +67,7 @@ export function statusOfResult(
 }
 
 /** A user's status while the server cannot be used. What was applied stays applied, but sessions are unknown. */
-export function statusWithoutServer(
-  item: Served,
-  before: UserStatus | undefined,
-  { message }: Problem,
-): UserStatus {
+function statusWithoutServer(item: Served, before: UserStatus | undefined, { message }: Problem): UserStatus {
   const { is, username, secret } = item
   if (is === 'listed' && before?.state === 'Applied' && before.secretVersion === secret.version) {
     const { sessions: _sessions, ...applied } = before

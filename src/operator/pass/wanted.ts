@@ -9,7 +9,7 @@ import {
   type Rights,
   type UserStatus,
 } from '../account-set.ts'
-import type { DualAccount, UserResult, WantedPassword, WantedUser } from '../database.ts'
+import type { DualAccount, WantedPassword, WantedUser } from '../database.ts'
 import { type AccountSecret, loginOf, summarizeSecret } from '../kubernetes/account-secret.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
 import { hasDualPassword, type Item, type Listed, type Removed } from './match.ts'
@@ -134,20 +134,4 @@ function readAccount({ is, credential, secret }: Served, known: Known): DualAcco
   const removal: WantedPassword = { is: 'revoked', id: shortDigest('removal', secret.uid) }
   // Without a password, the account has no session, and those of a shared user can stay.
   return { ...account, password: removal, fullRevokeId: canLogIn(secret, known) ? removal.id : undefined }
-}
-
-/** The part of a user's result that is about one of its Credentials. */
-export function resultFor(
-  credential: string,
-  { accounts, ...user }: UserResult,
-): Omit<UserStatus, 'credential'> {
-  const { state, message, warnings = [], afterRevoke, ...own } = accounts?.get(credential) ?? {}
-  const allWarnings = [...warnings, ...(user.warnings ?? [])]
-  return {
-    ...user,
-    ...own,
-    ...(state && message && { state, message }),
-    ...(allWarnings.length > 0 && { warnings: allWarnings }),
-    ...(afterRevoke && { afterRevoke: user.keepsSessions ? 'SessionsKept' : afterRevoke }),
-  }
 }

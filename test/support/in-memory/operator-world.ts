@@ -18,7 +18,8 @@ import type {
 import { summarizeSecret } from '../../../src/operator/kubernetes/account-secret.ts'
 import type { Cluster } from '../../../src/operator/kubernetes/cluster.ts'
 import { createKeeper } from '../../../src/operator/pass/keeper.ts'
-import { runPass, type Watched } from '../../../src/operator/pass/pass.ts'
+import type { Watched } from '../../../src/operator/pass/observe.ts'
+import { runPass } from '../../../src/operator/pass/pass.ts'
 import type { OperatorServices } from '../../../src/operator/pass/services.ts'
 import { type Anything, decode } from '../kube.ts'
 

@@ -18,7 +18,7 @@ import type { Cluster } from '../../kubernetes/cluster.ts'
 import type { Reached } from '../keeper.ts'
 import { announce } from '../report.ts'
 import type { OperatorServices } from '../services.ts'
-import type { Problem } from '../status.ts'
+import type { Answer, Problem } from '../status.ts'
 import { ownerOf, rightsOf } from '../wanted.ts'
 import { isLeaving, type Person, personOfUser, rereadPerson, toWantedPerson } from './person.ts'
 import type { Finding, Member, Roster } from './roster.ts'
@@ -45,9 +45,6 @@ export function areTeamsSettled({ set, server, teamSecrets }: SeenTeams): boolea
     listTeams(set, teamSecrets, server).every(hasItsSecret)
   )
 }
-
-/** What the database has said, or why it could not be asked. */
-export type Answer = Converged | { readonly problem: Problem }
 
 export interface TeamWork {
   readonly teams: readonly WantedTeam[]

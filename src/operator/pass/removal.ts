@@ -1,0 +1,59 @@
+/** The end of an account that has left the list: once the database has locked its user, its Secret goes. */
+import { CallError } from '../../controller/call-error.ts'
+import { SECRET_SUFFIX } from '../../credentials/naming.ts'
+import type { AccountSet, UserStatus } from '../account-set.ts'
+import { loginOf } from '../kubernetes/account-secret.ts'
+import type { Cluster } from '../kubernetes/cluster.ts'
+import type { Item } from './match.ts'
+import { announce } from './report.ts'
+import type { OperatorServices } from './services.ts'
+import { byCredential, isInUse, type Served } from './wanted.ts'
+
+/** Returns the status of a removed account, or undefined if its Secret is gone now. */
+export async function finishRemoval(
+  services: OperatorServices,
+  set: AccountSet,
+  item: Served,
+  user: UserStatus,
+): Promise<UserStatus | undefined> {
+  if (isInUse(item.secret, byCredential(set.status?.users))) {
+    const warning = `the account has left the list, but Login "${loginOf(item.secret)}" may still use its password: it stays until the Login or kubectl revoke ends that password`
+    return { ...user, warnings: [warning, ...(user.warnings ?? [])] }
+  }
+  if (user.state !== 'Applied') return user
+  const remaining = await deleteSecret(services.cluster, item, user)
+  if (remaining) return remaining
+  const state = user.afterRevoke
+    ? 'The user keeps its other password.'
+    : 'The user is locked, and has no session.'
+  const outcome = user.warnings?.[0] ?? state
+  const note = `${item.credential} has left the list, and its Secret is deleted. ${outcome}`
+  await announce(services, set, { reason: 'AccountRemoved', note, isWarning: false })
+  return undefined
+}
+
+/**
+ * Deletes the Secret of a removed account whose user the database has locked. Returns undefined when it is gone, and
+ * otherwise the user's status. That is never `Applied`, because the Secret may hold a password that no longer works.
+ */
+async function deleteSecret(
+  cluster: Cluster,
+  { secret, credential }: Item,
+  locked: UserStatus,
+): Promise<UserStatus | undefined> {
+  const pending = (why: string): UserStatus => ({
+    ...locked,
+    state: 'Pending',
+    message: `the account has left the list, and its user is locked, but ${why}`,
+  })
+  const name = `Secret "${credential}${SECRET_SUFFIX}"`
+  if (!secret || secret.version !== locked.secretVersion) return pending(`${name} has just changed`)
+  if (secret.isDeleted) return pending(`a finalizer keeps ${name}`)
+  try {
+    await cluster.deleteSecret(secret)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    return pending(`the operator ${error.message}`)
+  }
+}
