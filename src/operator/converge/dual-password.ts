@@ -25,34 +25,42 @@ const isOf = (account: DualAccount) => (held: Pick<Held, 'credential'>) =>
   held.credential === account.credential
 
 /** Says for each password on the server whose it is. One that belongs to no account is left out. */
-function findHeld({ accounts, found, note }: DualUser): readonly Held[] {
-  const noted = note.passwords ?? []
-  const held: Held[] = []
-  const unexplained: string[] = []
-  for (const verifier of found.verifiers ?? []) {
-    const entry = noted.find(({ id }) => id === valueId(verifier))
-    const account =
-      accounts.find((each) => verifierOf(each) === verifier) ??
-      accounts.find((each) => entry && isOf(each)(entry))
-    if (account) held.push({ credential: account.credential, verifier })
-    else unexplained.push(verifier)
-  }
-
+function findHeld(user: DualUser): readonly Held[] {
+  const known = findKnown(user)
   // A session can replace a minted password. The replacement must not stay.
-  const isMissing = ({ id }: { id: string }) => !found.verifiers?.some((each) => valueId(each) === id)
-  const issued = accounts.filter((account) => !isUnissued(account))
-  const wasReplaced = issued.some((account) => noted.filter(isOf(account)).some(isMissing))
-  if (wasReplaced || found.isLocked) return held
+  if (hasLostMintedPassword(user) || user.found.isLocked) return known
+  return [...known, ...assignUnknown(user, known)]
+}
 
+/** The passwords that an account's Secret has, or that the note lists for an account. */
+function findKnown({ accounts, found, note }: DualUser): readonly Held[] {
+  return (found.verifiers ?? []).flatMap((verifier) => {
+    const entry = note.passwords?.find(({ id }) => id === valueId(verifier))
+    const bySecret = accounts.find((account) => verifierOf(account) === verifier)
+    const byNote = accounts.find(({ credential }) => credential === entry?.credential)
+    const account = bySecret ?? byNote
+    return account ? { credential: account.credential, verifier } : []
+  })
+}
+
+/** Whether the note lists a password that the server no longer has, for an account that has had a mint or a revoke. */
+function hasLostMintedPassword({ accounts, found, note }: DualUser): boolean {
+  const onServer = (found.verifiers ?? []).map((verifier) => valueId(verifier))
+  const lost = (note.passwords ?? []).filter(({ id }) => !onServer.includes(id))
+  return accounts.some((account) => !isUnissued(account) && lost.some(isOf(account)))
+}
+
+/** Gives each other password, such as one from before an adoption, to an account that has none. */
+function assignUnknown({ accounts, found, note }: DualUser, known: readonly Held[]): readonly Held[] {
+  const unknown = (found.verifiers ?? []).filter((verifier) => !verifiersOf(known).includes(verifier))
   // Until now the user had one account, which has left the list. Its password ends with that account.
   const earlier = note.passwords === undefined ? accounts.filter(({ isRemoved }) => isRemoved) : []
-  const candidates = [...new Set([...earlier, ...accounts.filter(isUnissued)])]
-  const free = candidates.filter((account) => !held.some(isOf(account)))
-  for (const [index, verifier] of unexplained.entries()) {
+  const candidates = new Set([...earlier, ...accounts.filter(isUnissued)])
+  const free = [...candidates].filter((account) => !known.some(isOf(account)))
+  return unknown.flatMap((verifier, index) => {
     const account = free[index]
-    if (account) held.push({ credential: account.credential, verifier })
-  }
-  return held
+    return account ? { credential: account.credential, verifier } : []
+  })
 }
 
 /** The passwords on the server that must go on working. */
