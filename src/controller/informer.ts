@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Fetch, Log } from '../core/deps.ts'
 import { textAt } from '../core/json.ts'
 import { sleep } from '../core/time-limit.ts'
+import { backOff } from './back-off.ts'
 import { CallError, describeError } from './call-error.ts'
 import { readList } from './responses.ts'
 import { SilentWatch, type WatchEvent, watchOnce } from './watch.ts'
@@ -84,7 +85,8 @@ export function startInformer<T, Kept>(
         : describeError(error)
       log('warn', 'watch_failed', { path, error: message })
     }
-    await sleep(Math.min(RETRY_MS.first * 2 ** failures++, RETRY_MS.longest))
+    failures += 1
+    await sleep(backOff(RETRY_MS, failures))
   }
 
   async function run(): Promise<void> {

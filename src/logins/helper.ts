@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto'
 import type { KubernetesObject } from '@kubernetes/client-node'
 import type { Credential } from '../client/client.ts'
+import { backOff } from '../controller/back-off.ts'
 import { startInformer } from '../controller/informer.ts'
 import { createQueue } from '../controller/queue.ts'
 import type { Fetch } from '../core/deps.ts'
@@ -87,8 +88,7 @@ function nextDelay(
   longestMs: number,
 ): number | undefined {
   if (entry.rest?.reason !== reason) entry.rest = { reason, since: now }
-  if (reason === 'CallFailed')
-    return Math.min(RETRY_MS.first * 2 ** ((entry.failures ?? 1) - 1), RETRY_MS.longest)
+  if (reason === 'CallFailed') return backOff(RETRY_MS, entry.failures ?? 1)
   if (until !== undefined) return Math.max(until - now, 0)
   if (reason === 'Delivered' || reason === 'Invalid' || reason === 'Revoked') return undefined
   const shortest = reason === 'WaitingForEngine' ? POLL_MS.shortest : POLL_MS.blocked

@@ -1,4 +1,5 @@
 /** The operator, `mintonce operator`: watches AccountSets and their Secrets, and decides when each one gets a pass. */
+import { backOff } from '../controller/back-off.ts'
 import { startInformer } from '../controller/informer.ts'
 import { createQueue } from '../controller/queue.ts'
 import type { Fetch } from '../core/deps.ts'
@@ -37,7 +38,7 @@ interface Entry extends Memory {
 /** How long until the next pass. The longer an overlap has lasted, the less often its sessions are counted. */
 function nextDelay({ retries, overlap }: Entry, now: number, resyncMs: number): number {
   const delays = [resyncMs]
-  if (retries > 0) delays.push(RETRY_MS.first * 2 ** (retries - 1), RETRY_MS.longest)
+  if (retries > 0) delays.push(backOff(RETRY_MS, retries))
   if (overlap.name) delays.push(Math.max((now - overlap.since) / 10, FIRST_LOOK_MS))
   return Math.min(...delays)
 }

@@ -3,6 +3,7 @@
  * that a mint or a revoke never waits for a thousand others. Losing this memory costs only time.
  */
 
+import { backOff } from '../../../controller/back-off.ts'
 import type { AccountSet, UserStatus } from '../../account-set.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { isLeaving, type Person, readPersonIn } from './person.ts'
@@ -104,7 +105,7 @@ export function createRoster(resyncMs: number) {
 
   function record(member: Member, finding: Finding, now: number): void {
     const count = (member.retry?.count ?? 0) + 1
-    const at = now + Math.min(RETRY_MS.first * 2 ** (count - 1), RETRY_MS.longest)
+    const at = now + backOff(RETRY_MS, count)
     member.finding = finding
     member.round = round.number
     member.retry = finding.state === 'Pending' ? { count, at } : undefined
