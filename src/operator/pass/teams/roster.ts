@@ -1,13 +1,12 @@
 /**
- * What a process remembers about the people of one AccountSet, and whose turn it is. A pass takes only a few of them, so
- * that a mint or a revoke never waits for a thousand others. Losing this memory costs only time.
+ * Decides whose turn it is among the people of one AccountSet. A pass takes only a few of them, so that a mint or a revoke
+ * never waits for a thousand others. In one round, everybody gets a turn. Losing this memory costs only time.
  */
-
 import { backOff } from '../../../controller/back-off.ts'
-import type { AccountSet, UserStatus } from '../../account-set.ts'
+import type { AccountSet } from '../../account-set.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
-import { isLeaving, type Person, readPersonIn } from './person.ts'
-import { isTeamSecret } from './team-secret.ts'
+import { createMembers, type Finding, type Member } from './members.ts'
+import { isLeaving, type Person } from './person.ts'
 
 /** How many people one pass takes. A routine check needs the same few queries for any number. */
 const BATCH = { writes: 20, checks: 100 }
@@ -17,141 +16,118 @@ const PAUSE_MS = 100
 const PATIENCE_MS = 2000
 const RETRY_MS = { first: 200, longest: 10_000 }
 
-export type Finding = Pick<UserStatus, 'state' | 'message' | 'warnings'>
-
-export interface Member extends Person {
-  /** What the database has said about this version. */
-  finding?: Finding
-  /** Undefined until this process has checked this version against the present AccountSet. */
-  round?: number | undefined
-  retry?: { readonly count: number; readonly at: number } | undefined
+interface Round {
+  readonly number: number
+  readonly endsAt: number
+  /** The AccountSet that the people are checked against. */
+  readonly uid?: string
+  readonly generation?: number
 }
 
 export type Roster = ReturnType<typeof createRoster>
 
 export function createRoster(resyncMs: number) {
-  /** The people who have a Secret, by Credential. */
-  let members = new Map<string, Member>()
-  /** Those whose Secret is gone, by user name. Another Secret may have taken its name. */
-  const lost = new Map<string, Member>()
-  let seen: AccountSet['metadata'] | undefined
-  const round = { number: 0, endsAt: 0 }
+  const members = createMembers()
+  let round: Round = { number: 0, endsAt: 0 }
   /** When to ask the database for users that have lost their Secret. Undefined if that is done for this round. */
   let searchAt: number | undefined
+  /** Since when the passes have served only mints and revokes. */
   let givesWaySince: number | undefined
 
-  function followSet({ metadata }: AccountSet, now: number): void {
-    if (seen?.uid !== metadata.uid) for (const people of [members, lost]) people.clear()
-    const isSameSpec = seen?.uid === metadata.uid && seen.generation === metadata.generation
-    seen = metadata
-    if (!isSameSpec) for (const member of all()) member.round = undefined
-    const isRoundOver = now >= round.endsAt && all().every((member) => member.round !== round.number - 1)
-    if (isSameSpec && !isRoundOver) return
-    round.number += 1
-    round.endsAt = now + resyncMs
+  /** `secrets` are all that have a team's label. */
+  function beginPass(set: AccountSet, secrets: readonly AccountSecret[], now: number): void {
+    startRoundIfDue(set, now)
+    const { hasLostSecret } = members.update(set, secrets)
+    if (hasLostSecret) searchAt = now
+
+    // A pass for a mint or a revoke does nothing else, unless such passes follow each other without end.
+    const since = givesWaySince ?? now
+    const givesWay = members.all().some(isAwaited) && now - since < PATIENCE_MS
+    givesWaySince = givesWay ? since : undefined
+  }
+
+  function startRoundIfDue({ metadata: { uid, generation } }: AccountSet, now: number): void {
+    if (uid !== round.uid) members.clear()
+    const hasNewSpec = uid !== round.uid || generation !== round.generation
+    if (hasNewSpec) for (const member of members.all()) member.round = undefined
+    if (!hasNewSpec && !isRoundOver(round, members.all(), now)) return
+    round = { number: round.number + 1, endsAt: now + resyncMs, uid, generation }
     searchAt = now
   }
 
-  /** `secrets` are all that have a team's label. */
-  function update(set: AccountSet, secrets: readonly AccountSecret[], now: number): void {
-    followSet(set, now)
-    const before = members
-    members = new Map()
-    const readReport = reportsIn(set)
-    for (const secret of secrets) {
-      const known = before.get(secret.credential)
-      if (known?.version === secret.version) members.set(secret.credential, known)
-      else if (!isTeamSecret(secret)) {
-        const member = { ...readPersonIn(set, secret), ...readReport(secret.version) }
-        members.set(secret.credential, member)
-      }
-    }
-    for (const known of before.values()) if (known.user && !hasSecret(known)) searchAt = now
-    for (const [username, person] of lost) if (hasSecret(person)) lost.delete(username)
-  }
-
-  /** Whether the Secret with this person's name is still theirs. */
-  const hasSecret = ({ credential, user }: Person): boolean =>
-    members.get(credential)?.user?.identity.person === user?.identity.person
-
-  const all = (): readonly Member[] => [...members.values(), ...lost.values()]
-
-  /** Somebody may be waiting for these. Revokes come first, and then the newest. */
-  function findAwaited(): readonly Member[] {
-    const rank = ({ secret }: Member) => Number(secret?.password.is === 'live')
-    return all()
-      .filter(({ finding }) => finding === undefined)
-      .sort((a, b) => rank(a) - rank(b) || b.version.localeCompare(a.version, 'en', { numeric: true }))
-  }
-
-  /** The people who are leaving come first, and then those whose rights may have changed. */
-  function findDue(set: AccountSet, now: number): readonly Member[] {
-    const known = all().filter(({ finding }) => finding !== undefined)
-    const unchecked = known.filter((member) => member.round === undefined)
-    const rank = (member: Member) => Number(!isLeaving(set, member, now))
-    if (unchecked.length > 0) return unchecked.sort((a, b) => rank(a) - rank(b)).slice(0, BATCH.writes)
-    const retries = known.filter(({ retry }) => retry !== undefined && retry.at <= now)
-    const checks = known.filter((member) => member.round !== round.number && !retries.includes(member))
-    return [...retries.slice(0, BATCH.writes), ...checks.slice(0, BATCH.checks)]
-  }
-
-  /** A pass for a mint or a revoke does nothing else, unless such passes follow each other without end. */
-  function hasTimeForMore(now: number): boolean {
-    const isBusy = all().some(({ finding }) => finding === undefined)
-    const givesWay = isBusy && now - (givesWaySince ?? now) < PATIENCE_MS
-    givesWaySince = givesWay ? (givesWaySince ?? now) : undefined
-    return !givesWay
+  /** `found` is undefined if the search has failed. */
+  function recordSearch(found: readonly Person[] | undefined, now: number): void {
+    searchAt = found ? undefined : now + RETRY_MS.longest
+    for (const person of found ?? []) members.addLost(person)
   }
 
   function record(member: Member, finding: Finding, now: number): void {
     const count = (member.retry?.count ?? 0) + 1
-    const at = now + backOff(RETRY_MS, count)
     member.finding = finding
     member.round = round.number
-    member.retry = finding.state === 'Pending' ? { count, at } : undefined
+    member.retry = finding.state === 'Pending' ? { count, at: now + backOff(RETRY_MS, count) } : undefined
   }
 
-  /** How long until a pass has something to do. */
-  function nextDelay(now: number): number {
-    let next = Math.min(round.endsAt, searchAt ?? round.endsAt)
-    for (const member of all())
-      next = Math.min(next, member.round === round.number ? (member.retry?.at ?? next) : now)
-    if (next > now) givesWaySince = undefined
-    return Math.max(next - now, PAUSE_MS)
+  /** If no other work is waiting, none has given way. */
+  function endPass(now: number): void {
+    if (nextWorkAt(now) > now) givesWaySince = undefined
   }
+
+  function nextWorkAt(now: number): number {
+    let next = Math.min(round.endsAt, searchAt ?? round.endsAt)
+    for (const member of members.all()) {
+      const hasHadTurn = member.round === round.number
+      if (!hasHadTurn) next = Math.min(next, now)
+      else if (member.retry) next = Math.min(next, member.retry.at)
+    }
+    return next
+  }
+
+  const hasTimeForMore = (): boolean => givesWaySince === undefined
 
   return {
-    update,
-    all,
-    hasTimeForMore,
-    findAwaited: () => findAwaited().slice(0, BATCH.writes),
-    findDue,
+    beginPass,
+    recordSearch,
     record,
-    nextDelay,
-    forget({ credential, secret, user }: Member): void {
-      if (secret) members.delete(credential)
-      else lost.delete(user?.username ?? '')
-    },
-    isSearchDue: (now: number): boolean => searchAt !== undefined && searchAt <= now,
+    forget: members.forget,
+    endPass,
+
+    // These only read.
+    all: members.all,
+    isSearchDue: (now: number): boolean => hasTimeForMore() && searchAt !== undefined && searchAt <= now,
     hasSearched: (): boolean => searchAt === undefined,
-    /** `found` is undefined if the search has failed. */
-    endSearch(found: readonly Person[] | undefined, now: number): void {
-      searchAt = found ? undefined : now + RETRY_MS.longest
-      for (const person of found ?? []) lost.set(person.user?.username ?? '', { ...person })
-    },
+    findAwaited: (): readonly Member[] => findAwaited(members.all()),
+    findDue: (set: AccountSet, now: number): readonly Member[] =>
+      hasTimeForMore() ? findDue(set, round, members.all(), now) : [],
+    /** How long until a pass has something to do. */
+    nextDelay: (now: number): number => Math.max(nextWorkAt(now) - now, PAUSE_MS),
   }
 }
 
-const REPORTED: Finding = { state: 'Applied' }
+/** Somebody may be waiting for this person's mint or revoke. */
+const isAwaited = ({ finding }: Member): boolean => finding === undefined
 
-/** Only the status says that this person is applied, so their warnings are not known yet. */
-export const isOnlyReported = ({ finding }: Member): boolean => finding === REPORTED
+/** A round lasts until everybody from the round before has had their turn. */
+const isRoundOver = (round: Round, members: readonly Member[], now: number): boolean =>
+  now >= round.endsAt && members.every((member) => member.round !== round.number - 1)
 
-/** What another process has found. Without it, a restart would make every person urgent. */
-function reportsIn({ status }: AccountSet): (version: string) => Pick<Member, 'finding'> {
-  let applied: ReadonlySet<string> | undefined
-  return (version) => {
-    applied ??= new Set(status?.teams?.flatMap(({ appliedVersions = '' }) => appliedVersions.split(' ')))
-    return applied.has(version) ? { finding: REPORTED } : {}
-  }
+/** Revokes come first, and then the newest. */
+function findAwaited(members: readonly Member[]): readonly Member[] {
+  const rank = ({ secret }: Member) => Number(secret?.password.is === 'live')
+  return members
+    .filter(isAwaited)
+    .sort((a, b) => rank(a) - rank(b) || b.version.localeCompare(a.version, 'en', { numeric: true }))
+    .slice(0, BATCH.writes)
+}
+
+/** The people who are leaving come first, and then those whose rights may have changed. */
+function findDue(set: AccountSet, round: Round, members: readonly Member[], now: number): readonly Member[] {
+  const known = members.filter((member) => !isAwaited(member))
+  const unchecked = known.filter((member) => member.round === undefined)
+  const rank = (member: Member) => Number(!isLeaving(set, member, now))
+  if (unchecked.length > 0) return unchecked.sort((a, b) => rank(a) - rank(b)).slice(0, BATCH.writes)
+
+  const retries = known.filter(({ retry }) => retry !== undefined && retry.at <= now)
+  const checks = known.filter((member) => member.round !== round.number && !retries.includes(member))
+  return [...retries.slice(0, BATCH.writes), ...checks.slice(0, BATCH.checks)]
 }

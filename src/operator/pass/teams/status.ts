@@ -4,7 +4,7 @@ import { teamCredential } from '../../../credentials/team/names.ts'
 import type { AccountSet, TeamStatus } from '../../account-set.ts'
 import type { TeamResult } from '../../database.ts'
 import type { Problem } from '../status.ts'
-import { isOnlyReported, type Member } from './roster.ts'
+import { isOnlyReported, type Member } from './members.ts'
 import type { ListedTeam } from './team-secret.ts'
 
 const MAX_UNAPPLIED = 20

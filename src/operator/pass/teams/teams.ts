@@ -20,8 +20,9 @@ import { announce } from '../report.ts'
 import type { OperatorServices } from '../services.ts'
 import type { Answer, Problem } from '../status.ts'
 import { ownerOf, rightsOf } from '../wanted.ts'
+import type { Finding, Member } from './members.ts'
 import { isLeaving, type Person, personOfUser, rereadPerson, toWantedPerson } from './person.ts'
-import type { Finding, Member, Roster } from './roster.ts'
+import type { Roster } from './roster.ts'
 import { statusOfListed, statusOfRemoved } from './status.ts'
 import { hasItsSecret, isTeamSecret, type ListedTeam, listTeams, writeTeamSecret } from './team-secret.ts'
 
@@ -83,12 +84,11 @@ export async function beginTeams(
     teams.push(await writeTeamSecret(cluster, set, team))
 
   const now = services.now()
-  roster.update(set, teamSecrets, now)
-  const hasTime = roster.hasTimeForMore(now)
-  if (hasTime && roster.isSearchDue(now) && 'database' in server)
-    roster.endSearch(await findLost(context, server.database), now)
+  roster.beginPass(set, teamSecrets, now)
+  if (roster.isSearchDue(now) && 'database' in server)
+    roster.recordSearch(await findLost(context, server.database), now)
   const awaited = roster.findAwaited()
-  const turns = [...awaited, ...(hasTime ? roster.findDue(set, now) : [])].map((member) => ({
+  const turns = [...awaited, ...roster.findDue(set, now)].map((member) => ({
     member,
     wanted: toWantedPerson(cluster, set, member, now),
     isLeaving: isLeaving(set, member, now),
@@ -164,6 +164,7 @@ async function finishTurns(
   const resultOf = indexByUser(results)
   for (const turn of turns)
     await finishTurn(context, turn, turn.wanted && resultOf(turn.wanted), teams?.get(turn.member.team))
+  context.roster.endPass(context.now())
 }
 
 /** `result` is undefined for a person without a user, and `ofTeam` if the team has left the list. */

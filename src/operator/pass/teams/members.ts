@@ -1,0 +1,72 @@
+/** The people of one AccountSet, and what the database has said about each of them. */
+import type { AccountSet, UserStatus } from '../../account-set.ts'
+import type { AccountSecret } from '../../kubernetes/account-secret.ts'
+import { type Person, readPersonIn } from './person.ts'
+import { isTeamSecret } from './team-secret.ts'
+
+export type Finding = Pick<UserStatus, 'state' | 'message' | 'warnings'>
+
+export interface Member extends Person {
+  /** What the database has said about this version. */
+  finding?: Finding
+  /** Undefined until this process has checked this version against the present AccountSet. */
+  round?: number | undefined
+  retry?: { readonly count: number; readonly at: number } | undefined
+}
+
+export function createMembers() {
+  /** The people who have a Secret, by Credential. */
+  let withSecret = new Map<string, Member>()
+  /** Those whose Secret is gone, by user name. Another Secret may have taken its name. */
+  const lost = new Map<string, Member>()
+
+  /** Whether the Secret with this person's name is still theirs. */
+  const hasSecret = ({ credential, user }: Person): boolean =>
+    withSecret.get(credential)?.user?.identity.person === user?.identity.person
+
+  /** `secrets` are all that have a team's label. A member whose Secret has changed starts again without a finding. */
+  function update(set: AccountSet, secrets: readonly AccountSecret[]): { readonly hasLostSecret: boolean } {
+    const before = withSecret
+    withSecret = new Map()
+    const readReport = reportsIn(set)
+    for (const secret of secrets) {
+      const { credential, version } = secret
+      const known = before.get(credential)
+      if (known?.version === version) withSecret.set(credential, known)
+      else if (!isTeamSecret(secret))
+        withSecret.set(credential, { ...readPersonIn(set, secret), ...readReport(version) })
+    }
+    for (const [username, person] of lost) if (hasSecret(person)) lost.delete(username)
+    return { hasLostSecret: before.values().some((known) => known.user && !hasSecret(known)) }
+  }
+
+  return {
+    all: (): readonly Member[] => [...withSecret.values(), ...lost.values()],
+    update,
+    addLost(person: Person): void {
+      lost.set(person.user?.username ?? '', { ...person })
+    },
+    forget({ credential, secret, user }: Member): void {
+      if (secret) withSecret.delete(credential)
+      else lost.delete(user?.username ?? '')
+    },
+    clear(): void {
+      withSecret.clear()
+      lost.clear()
+    },
+  }
+}
+
+const REPORTED: Finding = { state: 'Applied' }
+
+/** Only the status says that this person is applied, so their warnings are not known yet. */
+export const isOnlyReported = ({ finding }: Member): boolean => finding === REPORTED
+
+/** What another process has found. Without it, a restart would make every person urgent. */
+function reportsIn({ status }: AccountSet): (version: string) => Pick<Member, 'finding'> {
+  let applied: ReadonlySet<string> | undefined
+  return (version) => {
+    applied ??= new Set(status?.teams?.flatMap(({ appliedVersions = '' }) => appliedVersions.split(' ')))
+    return applied.has(version) ? { finding: REPORTED } : {}
+  }
+}
