@@ -22,49 +22,80 @@ async function ifSmall<T>(read: Promise<T>, maxBytes: number): Promise<T | typeo
   return sizeOf(value) > maxBytes ? TOO_LARGE : value
 }
 
+/** Ends a turn, with the number of bytes that it has read. */
+type EndTurn = (bytesRead: number) => void
+
 export function createLargePasses(cluster: Cluster) {
-  const takeTurn = createTurns()
+  const takeNamespaceTurn = createTurns()
   const gate = createGate(LARGE_PASSES)
+
+  /** Waits for the other large passes of the namespace, and then for a place among all namespaces. */
+  async function takeTurn(namespace: string): Promise<EndTurn> {
+    const endNamespaceTurn = await takeNamespaceTurn(namespace)
+    await gate.enter()
+    return (bytesRead) => {
+      gate.leave()
+      endNamespaceTurn(bytesRead)
+    }
+  }
 
   /** Runs `pass` with a cluster whose reads wait for a turn once they meet something large. */
   return async function whenThereIsRoom<T>(
     namespace: string,
     pass: (cluster: Cluster) => Promise<T>,
   ): Promise<T> {
-    let turn: ReturnType<typeof takeTurn> | undefined
-    let bytesRead = 0
-
-    async function limited<Value>(maxBytes: number, read: () => Promise<Value>): Promise<Value> {
-      const small = turn ? TOO_LARGE : await ifSmall(read(), maxBytes)
-      if (small !== TOO_LARGE) return small
-      turn ??= takeTurn(namespace).then((endTurn) => gate.enter().then(() => endTurn))
-      await turn
-      const value = await read()
-      bytesRead += sizeOf(value)
-      return value
-    }
-
-    function findReaders(secret: Name, maxAgeMs = 0) {
-      // The age counts from this call, so the second read can use the lists of the first.
-      const askedAt = performance.now()
-      const read = () => cluster.findReaders(secret, maxAgeMs + performance.now() - askedAt)
-      return limited(LARGE_READERS_BYTES, read)
-    }
-
+    const reads = createReads(() => takeTurn(namespace))
     try {
-      return await pass({
-        ...cluster,
-        getLogin: (name) => limited(LARGE_OBJECT_BYTES, () => cluster.getLogin(name)),
-        getSecret: (name) => limited(LARGE_OBJECT_BYTES, () => cluster.getSecret(name)),
-        findReaders,
-        findWatchedReaders: (name) => limited(LARGE_READERS_BYTES, () => cluster.findWatchedReaders(name)),
-      })
+      return await pass(withLimits(cluster, reads))
     } finally {
-      if (turn) {
-        const endTurn = await turn
-        gate.leave()
-        endTurn(bytesRead)
-      }
+      await reads.end()
     }
+  }
+}
+
+type Reads = ReturnType<typeof createReads>
+
+/** The reads of one pass. The first large value is dropped, and read again when the pass has its turn. */
+function createReads(takeTurn: () => Promise<EndTurn>) {
+  /** The pass keeps its turn until it ends. */
+  let turn: Promise<EndTurn> | undefined
+  let bytesRead = 0
+
+  async function limited<T>(maxBytes: number, read: () => Promise<T>): Promise<T> {
+    if (turn) return inTurn(read)
+    const value = await ifSmall(read(), maxBytes)
+    return value === TOO_LARGE ? inTurn(read) : value
+  }
+
+  async function inTurn<T>(read: () => Promise<T>): Promise<T> {
+    turn ??= takeTurn()
+    await turn
+    const value = await read()
+    bytesRead += sizeOf(value)
+    return value
+  }
+
+  async function end(): Promise<void> {
+    const endTurn = await turn
+    endTurn?.(bytesRead)
+  }
+
+  return { limited, end }
+}
+
+function withLimits(cluster: Cluster, { limited }: Reads): Cluster {
+  function findReaders(secret: Name, maxAgeMs = 0) {
+    // The age counts from this call, so the second read can use the lists of the first.
+    const askedAt = performance.now()
+    const read = () => cluster.findReaders(secret, maxAgeMs + performance.now() - askedAt)
+    return limited(LARGE_READERS_BYTES, read)
+  }
+
+  return {
+    ...cluster,
+    getLogin: (name) => limited(LARGE_OBJECT_BYTES, () => cluster.getLogin(name)),
+    getSecret: (name) => limited(LARGE_OBJECT_BYTES, () => cluster.getSecret(name)),
+    findReaders,
+    findWatchedReaders: (name) => limited(LARGE_READERS_BYTES, () => cluster.findWatchedReaders(name)),
   }
 }
