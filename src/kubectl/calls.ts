@@ -8,6 +8,7 @@ import {
   type Issued,
   type IssueOptions,
 } from '../client/client.ts'
+import { readPages } from '../client/pages.ts'
 import type { Fetch } from '../core/deps.ts'
 import { visible } from '../core/text.ts'
 import { type Attempt, chooseExit, EXIT, type Exit, KubectlError } from './exit-codes.ts'
@@ -60,20 +61,15 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
       const apiVersion = `${group}/v1alpha1`
       const url = `${BASE_URL}/apis/${apiVersion}${allNamespaces ? '' : `/namespaces/${namespace}`}/credentials`
       const items: Credential[] = []
-      let next: string | undefined
-      do {
+      const last = await readPages(items, (next) => {
         const query = { limit: PAGE, continue: next }
-        const page = await call({ dryRun: true }, limitMs, (_client, fetch) =>
+        return call({ dryRun: true }, limitMs, (_client, fetch) =>
           send<CredentialList>(fetch, undefined, { url, apiVersion, kind: 'CredentialList', query }),
         )
-        if (!page.ok) {
-          const hint = `RBAC has to allow "list" on "credentials" in ${group}, as the ClusterRole mintonce:view does.`
-          return page.code === EXIT.forbidden ? { ...page, lines: [...page.lines.slice(0, 1), hint] } : page
-        }
-        items.push(...page.value.items)
-        next = page.value.metadata.continue
-      } while (next)
-      return { ok: true, value: items }
+      })
+      if (last.ok) return { ok: true, value: items }
+      const hint = `RBAC has to allow "list" on "credentials" in ${group}, as the ClusterRole mintonce:view does.`
+      return last.code === EXIT.forbidden ? { ...last, lines: [...last.lines.slice(0, 1), hint] } : last
     },
     issue: (verb: PluginVerb, options: IssueOptions, limitMs: number | undefined): Promise<Called<Issued>> =>
       call({ verb, dryRun: options.dryRun ?? false }, limitMs, (client) => client[verb](address, options)),

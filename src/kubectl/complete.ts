@@ -1,5 +1,6 @@
 import { isName } from '../client/address.ts'
 import { type Credential, createClient } from '../client/client.ts'
+import { readPages } from '../client/pages.ts'
 import { visible } from '../core/text.ts'
 import { whenAborted } from '../core/time-limit.ts'
 import { type KubectlScope, targetSoFar } from './command-line.ts'
@@ -62,21 +63,17 @@ async function listCredentials(
   { env, open, signal }: Completing,
 ): Promise<Credential[]> {
   const found: Credential[] = []
-  async function readPages() {
+  async function readAll() {
     const { fetch, namespace } = await open(target.flags)
     const group = target.group ?? (env.MINTONCE_API_GROUP || AGGREGATED_GROUP)
     const client = createClient({ baseUrl: BASE_URL, fetch, group })
-    let next: string | undefined
-    do {
-      const page = await client.list(target.namespace ?? namespace, { limit: PAGE, signal, continue: next })
-      if (!page.ok) return
-      found.push(...page.value.items.filter(({ metadata }) => isName(metadata.name)))
-      next = page.value.metadata.continue
-    } while (next)
+    await readPages(found, (next) =>
+      client.list(target.namespace ?? namespace, { limit: PAGE, signal, continue: next }),
+    )
   }
   // Completion cannot show errors.
-  await Promise.race([readPages(), whenAborted(signal)]).catch(() => undefined)
-  return found
+  await Promise.race([readAll(), whenAborted(signal)]).catch(() => undefined)
+  return found.filter(({ metadata }) => isName(metadata.name))
 }
 
 const isTeam = ({ metadata, spec }: Credential): boolean => spec.team === metadata.name

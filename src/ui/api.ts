@@ -1,6 +1,7 @@
 /** The calls that the page makes. */
 import { send } from '../client/call.ts'
 import { type Address, type Answer, type Credential, createClient } from '../client/client.ts'
+import { type Page, readPages } from '../client/pages.ts'
 import type { Fetch } from '../core/deps.ts'
 import { DELIVERY_API } from '../core/page.ts'
 import { parseHttpDate } from '../core/text.ts'
@@ -15,11 +16,6 @@ interface ApiOptions {
   readonly token: string | undefined
   readonly fetch: Fetch
   readonly now: () => number
-}
-
-interface Page<T> {
-  readonly metadata: { readonly continue?: string }
-  readonly items: readonly T[]
 }
 
 const PAGE_SIZE = 500
@@ -52,15 +48,11 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
       async list(namespace: string): Promise<Answer<readonly T[]>> {
         const call = { url: urlIn(namespace), apiVersion, kind: `${kind}List` }
         const items: T[] = []
-        let next: string | undefined
-        for (;;) {
+        const last = await readPages(items, (next) => {
           const query = { limit: PAGE_SIZE, continue: next }
-          const page = await send<Page<T>>(fetch, token, { ...call, query, ...limited() })
-          if (!page.ok) return page
-          items.push(...page.value.items)
-          next = page.value.metadata.continue
-          if (!next) return { ...page, value: items }
-        }
+          return send<Page<T>>(fetch, token, { ...call, query, ...limited() })
+        })
+        return last.ok ? { ...last, value: items } : last
       },
     }
   }

@@ -1,0 +1,23 @@
+/** Reads a list that comes in pages. */
+
+export interface Page<T> {
+  readonly metadata: { readonly continue?: string }
+  readonly items: readonly T[]
+}
+
+type PageAnswer<T> = { readonly ok: true; readonly value: Page<T> } | { readonly ok: false }
+
+/** Adds each page's items to `items` as it arrives. Returns the last answer, which is the first that fails if any does. */
+export async function readPages<T, Answer extends PageAnswer<T>>(
+  items: T[],
+  readPage: (next: string | undefined) => Promise<Answer>,
+): Promise<Answer> {
+  let next: string | undefined
+  for (;;) {
+    const page = await readPage(next)
+    if (!page.ok) return page
+    items.push(...page.value.items)
+    next = page.value.metadata.continue
+    if (!next) return page
+  }
+}
