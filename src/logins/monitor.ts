@@ -1,6 +1,5 @@
 /** The helper's probes and metrics. docs/metrics.md lists the metrics. */
 import type { Hono } from 'hono'
-import { Counter, Gauge, Registry } from 'prom-client'
 import { createProbes } from '../controller/probes.ts'
 import { secondsBetween } from '../core/deps.ts'
 import { findCondition, type Login, readyCondition } from './login.ts'
@@ -16,47 +15,40 @@ interface Source {
 }
 
 export function createMonitor(now: () => number) {
-  const registry = new Registry()
-  const registers = [registry]
-  const deliveries = new Counter({
+  const probes = createProbes()
+  const deliveries = probes.counter({
     name: 'mintonce_login_rotations_total',
     help: 'Passwords that this process has delivered.',
     labelNames: ['cause'],
-    registers,
   })
   // Without a first sample, Prometheus would miss the first increase.
   for (const cause of ['first', 'request', 'schedule', 'accounts', 'repair'] satisfies MintCause[])
     deliveries.inc({ cause }, 0)
-  const age = new Gauge({
+  const age = probes.gauge({
     name: 'mintonce_login_password_age_seconds',
     help: 'Time since the password of a Login was delivered.',
     labelNames: ['namespace', 'login'],
-    registers,
   })
-  const stuck = new Gauge({
+  const stuck = probes.gauge({
     name: 'mintonce_login_stuck',
     help: '1 for each Login that needs a person, or has not been ready for 15 minutes.',
     labelNames: ['namespace', 'login', 'reason'],
-    registers,
   })
 
-  const blocked = new Gauge({
+  const blocked = probes.gauge({
     name: 'mintonce_login_rotation_blocked',
     help: '1 if a rotation would lock the application out, and 0 otherwise. The reason is that of the condition Rotatable.',
     labelNames: ['namespace', 'login', 'reason'],
-    registers,
   })
-  const degraded = new Gauge({
+  const degraded = probes.gauge({
     name: 'mintonce_login_degraded',
     help: '1 if a workload has had no ready pod since its old password ended, and 0 otherwise.',
     labelNames: ['namespace', 'login'],
-    registers,
   })
-  const watching = new Gauge({
+  const readiness = {
     name: 'mintonce_login_helper_ready',
     help: '1 while the helper can watch Logins and their Secrets, and 0 otherwise.',
-    registers,
-  })
+  }
 
   /** When a scrape last saw each Login in its overlap, by uid. */
   const overlapSeenAt = new Map<string, number>()
@@ -90,19 +82,13 @@ export function createMonitor(now: () => number) {
   }
 
   function measureAll(logins: readonly Login[]): void {
-    for (const gauge of [age, stuck, blocked, degraded]) gauge.reset()
     const uids = new Set(logins.map(({ metadata }) => metadata.uid))
     for (const uid of overlapSeenAt.keys()) if (!uids.has(uid)) overlapSeenAt.delete(uid)
     for (const login of logins) measure(login)
   }
 
-  function createApp({ logins, isReady }: Source): Hono {
-    function measureNow(): void {
-      measureAll(logins())
-      watching.set(Number(isReady()))
-    }
-    return createProbes({ registry, measure: measureNow, isReady, kinds: 'Logins' })
-  }
+  const createApp = ({ logins, isReady }: Source): Hono =>
+    probes.createApp({ measure: () => measureAll(logins()), isReady, readiness, kinds: 'Logins' })
 
   return { createApp, onDelivery: (cause: MintCause) => deliveries.inc({ cause }) }
 }

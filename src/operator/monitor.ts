@@ -1,6 +1,5 @@
 /** The operator's probes and metrics. docs/metrics.md lists the metrics. */
 import type { Hono } from 'hono'
-import { Gauge, Registry } from 'prom-client'
 import { createProbes } from '../controller/probes.ts'
 import type { AccountSet } from './account-set.ts'
 import { readyCondition } from './pass/status.ts'
@@ -11,31 +10,26 @@ interface Source {
 }
 
 export function createMonitor({ sets, isReady }: Source): Hono {
-  const registry = new Registry()
-  const registers = [registry]
-  const ready = new Gauge({
+  const probes = createProbes()
+  const ready = probes.gauge({
     name: 'mintonce_accountset_ready',
     help: '1 if an AccountSet is ready, and 0 otherwise. The reason is that of the condition Ready.',
     labelNames: ['namespace', 'accountset', 'reason'],
-    registers,
   })
-  const users = new Gauge({
+  const users = probes.gauge({
     name: 'mintonce_accountset_users',
     help: 'The users of an AccountSet that are Applied, Pending or Failed.',
     labelNames: ['namespace', 'accountset', 'state'],
-    registers,
   })
-  const people = new Gauge({
+  const people = probes.gauge({
     name: 'mintonce_accountset_unapplied_people',
     help: "A team's people whose mint or revoke is Pending or Failed, up to 20. They do not affect readiness.",
     labelNames: ['namespace', 'accountset', 'team'],
-    registers,
   })
-  const watching = new Gauge({
+  const readiness = {
     name: 'mintonce_accountset_operator_ready',
     help: '1 while the operator can watch AccountSets and their Secrets, and 0 otherwise.',
-    registers,
-  })
+  }
 
   function measureSet({ metadata, status }: AccountSet): void {
     const labels = { namespace: metadata.namespace, accountset: metadata.name }
@@ -47,11 +41,10 @@ export function createMonitor({ sets, isReady }: Source): Hono {
       people.set({ ...labels, team: name }, unapplied.length)
   }
 
-  function measure(): void {
-    for (const gauge of [ready, users, people]) gauge.reset()
-    for (const set of sets()) measureSet(set)
-    watching.set(Number(isReady()))
-  }
-
-  return createProbes({ registry, measure, isReady, kinds: 'AccountSets' })
+  return probes.createApp({
+    measure: () => sets().forEach(measureSet),
+    isReady,
+    readiness,
+    kinds: 'AccountSets',
+  })
 }
