@@ -9,6 +9,7 @@ const ACCOUNTS = `${BASE} definitions credentials`
 const HANDLERS = `${ACCOUNTS} engines auth hono hono/*`
 const PLATFORM = 'platform/accounts platform/sync platform/trust-anchor'
 const CONTROLLER = 'core k8s node:* hono prom-client'
+const DATABASE = 'core operator/account-set.ts operator/database.ts'
 export const ANYTHING = '*'
 
 export const LAYERS: Readonly<Record<string, string>> = {
@@ -42,8 +43,16 @@ export const LAYERS: Readonly<Record<string, string>> = {
   controller: `${CONTROLLER} version.ts @kubernetes/*`,
   logins: `${CONTROLLER} controller client engines version.ts @kubernetes/* croner`,
 
-  // Only the operator logs in to a database.
-  operator: `${CONTROLLER} controller formats credentials pg mysql2 mysql2/*`,
+  // The operator. Only its servers log in to a database, and nothing below `operator/kubernetes` calls Kubernetes.
+  'operator/account-set.ts': 'core',
+  'operator/database.ts': 'operator/account-set.ts',
+  'operator/servers': `${DATABASE} formats credentials node:* pg mysql2 mysql2/*`,
+  'operator/converge': `${DATABASE} operator/servers credentials node:util`,
+  'operator/connections': `${DATABASE} operator/servers operator/converge node:*`,
+  'operator/kubernetes': `${DATABASE} operator/servers credentials k8s controller node:*`,
+  'operator/pass': `${DATABASE} operator/servers operator/kubernetes credentials k8s controller node:*`,
+  operator: `${DATABASE} operator/kubernetes operator/pass controller hono`,
+
   sandbox: 'core k8s immutable-json-patch',
 
   // The entries.
