@@ -43,7 +43,10 @@ export function statusOfServed(set: AccountSet, served: readonly Served[], answe
 }
 
 /** The part of a user's result that is about one of its Credentials. */
-function resultFor(credential: string, { accounts, ...user }: UserResult): Omit<UserStatus, 'credential'> {
+export function resultFor(
+  credential: string,
+  { accounts, ...user }: UserResult,
+): Omit<UserStatus, 'credential'> {
   const { state, message, warnings = [], afterRevoke, ...own } = accounts?.get(credential) ?? {}
   const allWarnings = [...warnings, ...(user.warnings ?? [])]
   return {

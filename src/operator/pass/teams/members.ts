@@ -37,7 +37,7 @@ export function createMembers() {
         withSecret.set(credential, { ...readPersonIn(set, secret), ...readReport(version) })
     }
     for (const [username, person] of lost) if (hasSecret(person)) lost.delete(username)
-    return { hasLostSecret: before.values().some((known) => known.user && !hasSecret(known)) }
+    return { hasLostSecret: [...before.values()].some((known) => known.user && !hasSecret(known)) }
   }
 
   return {
