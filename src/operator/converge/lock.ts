@@ -71,4 +71,3 @@ async function maySignal(sweep: Sweep): Promise<boolean> {
     return error instanceof PartlyPrepared
   }
 }
-

@@ -2,7 +2,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { openDatabase } from '../../../../src/operator/connections/open-database.ts'
 import type { Endpoint, WantedPassword, WantedUser } from '../../../../src/operator/database.ts'
-import type { Connection } from '../../../../src/operator/servers/connection.ts'
+import type { Connection, MutexAnswer } from '../../../../src/operator/servers/connection.ts'
 import { Outage, Refusal } from '../../../../src/operator/servers/errors.ts'
 import { readyTeam } from '../pass/teams/place.ts'
 import { OWNER, serverInMemory } from '../server.ts'
@@ -101,6 +101,13 @@ test.each<[string, Partial<Connection>, Partial<WantedUser>]>([
   await vi.advanceTimersByTimeAsync(20_000)
   expect(await passing).not.toMatchObject({ results: [{ state: 'Applied' }] })
   expect(server.writes).toEqual([])
+})
+
+test('the login is checked before it ends the session of an operator that has vanished with the mutex', async () => {
+  const answers: MutexAnswer[] = [{ is: 'held', by: { id: 7, silentSeconds: 60 } }]
+  const { calls, mint } = open({ tryMutex: async () => answers.pop() ?? { is: 'taken' } })
+  expect(await mint()).toMatchObject({ results: [{ state: 'Applied' }] })
+  expect(calls.slice(2, 6)).toEqual(['tryMutex', 'checkLogin', 'endSessions', 'tryMutex'])
 })
 
 test('where there is no mutex, the Secret is read again after the write', async () => {
