@@ -20,11 +20,12 @@ export async function withMutex<T>(sweep: Sweep, username: string, work: Work<T>
   const isFree = await waitUntil(async () => {
     answer = await connection.tryMutex(username)
     if (answer.is !== 'held') return true
-    // The check also finds out how this login ends a session.
-    await sweep.checkLogin()
-    // This is safe even if the holder lives, because it writes only on the connection that has the lock.
-    if (answer.by && answer.by.silentSeconds >= ABANDONED_SECONDS)
+    if (answer.by && answer.by.silentSeconds >= ABANDONED_SECONDS) {
+      // The check also finds out how this login ends a session.
+      await sweep.checkLogin()
+      // This is safe even if the holder lives, because it writes only on the connection that has the lock.
       await connection.endSessions([answer.by.id])
+    }
     return false
   })
   if (!isFree)
