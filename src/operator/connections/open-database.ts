@@ -1,17 +1,17 @@
 /** The connections behind a `Database`, and the rule that only a new one can confirm a revoke. */
 import { describeCrash } from '../../core/error-code.ts'
-import { convergeWithAccess, type PassedWithAccess } from '../converge/access.ts'
-import type { Passed } from '../converge/all-users.ts'
+import { type SweptWithAccess, sweepWithAccess } from '../converge/access.ts'
 import { createPreparation, type Timing } from '../converge/preparation.ts'
+import type { Swept, Wanted } from '../converge/sweep.ts'
 import {
   type Converged,
   type Database,
   type Endpoint,
   type HostAndPort,
+  indexByUser,
   passwordsOf,
   type ServerProblem,
   type WantedPassword,
-  type WantedUser,
 } from '../database.ts'
 import type { Driver } from '../servers/connection.ts'
 import { nameOf, notPrepared, Outage, Refusal } from '../servers/errors.ts'
@@ -31,7 +31,7 @@ export function openDatabase(
   const primary = createLink(() => connect(endpoint, endpoint))
   const replicas = createReplicas(endpoint.replicas, (host) => connect(endpoint, host), resolve)
   const preparation = createPreparation(timing)
-  /** By user: the revokes that a pass on a new connection has found applied. A pass has only some of a team's people. */
+  /** By user: the revokes that a sweep on a new connection has found applied. A pass has only some of a team's people. */
   const confirmed = new Map<string, readonly string[]>()
   let isClosed = false
 
@@ -41,45 +41,43 @@ export function openDatabase(
     preparation.close()
   }
 
-  const pass = (owner: string, users: readonly WantedUser[], minted?: string): Promise<PassedWithAccess> =>
+  const sweep = (owner: string, wanted: Wanted): Promise<SweptWithAccess> =>
     primary.use((connection) => {
       const findReplicas = () => replicas.find(connection.serverId)
-      return convergeWithAccess(
-        { endpoint, owner, primary: connection, findReplicas, minted },
-        users,
-        preparation.report(),
-      )
+      const input = { endpoint, owner, primary: connection, findReplicas }
+      return sweepWithAccess(input, wanted, preparation.report())
     })
 
   /**
    * A kept connection stays with the old server when the host's name moves, as in a blue/green switch. So after a revoke,
-   * and from time to time, the pass runs again on a new connection. If that leads to the same server, it writes nothing.
+   * and from time to time, a second sweep runs on a new connection. If that leads to the same server, it writes nothing.
    */
-  async function passAndConfirm(
-    owner: string,
-    users: readonly WantedUser[],
-    minted?: string,
-  ): Promise<PassedWithAccess> {
+  async function sweepAndConfirm(owner: string, wanted: Wanted): Promise<SweptWithAccess> {
     const kept = primary.current()
-    let passed = await pass(owner, users, minted)
-    const hasNewRevoke = appliedRevokes(passed).some(({ username, ids }) =>
-      ids.some((id) => !confirmed.get(username)?.includes(id)),
-    )
-    if (primary.current() === kept && (hasNewRevoke || primary.isOld())) {
+    let swept = await sweep(owner, wanted)
+    const usedKeptConnection = primary.current() === kept
+    if (usedKeptConnection && (hasUnconfirmedRevoke(swept) || primary.isOld())) {
       await primary.renew()
-      passed = await pass(owner, passed.users)
+      swept = await sweep(owner, { ...wanted, users: swept.users })
     }
-    for (const { username, ids } of appliedRevokes(passed)) confirmed.set(username, ids)
-    return passed
+    for (const { username, ids } of appliedRevokes(swept)) confirmed.set(username, ids)
+    return swept
   }
 
-  const converge: Database['converge'] = async (owner, users, occasion = {}) => {
+  const hasUnconfirmedRevoke = (swept: Swept): boolean =>
+    appliedRevokes(swept).some(({ username, ids }) =>
+      ids.some((id) => !confirmed.get(username)?.includes(id)),
+    )
+
+  const converge: Database['converge'] = async (owner, users, teams = [], occasion = {}) => {
     try {
-      const passed = await passAndConfirm(owner, users, occasion.minted)
-      if (passed.task === undefined) return toConverged(passed)
-      preparation.startIfDue(passed.task, occasion)
-      const hasNews = await preparation.wait(occasion)
-      return toConverged(hasNews ? await passAndConfirm(owner, passed.users) : passed)
+      const swept = await sweepAndConfirm(owner, { users, teams })
+      if (swept.task === undefined) return toConverged(swept)
+
+      // `access` or `createDatabase` may need work within the database. If that ends in time, the users get its rights now.
+      preparation.startIfDue(swept.task, occasion)
+      const hasEnded = await preparation.wait(occasion)
+      return toConverged(hasEnded ? await sweepAndConfirm(owner, { users: swept.users, teams }) : swept)
     } catch (error) {
       return { problem: toProblem(error, endpoint) }
     } finally {
@@ -91,7 +89,7 @@ export function openDatabase(
     try {
       return listOpenPeople(owner, await primary.use((connection) => connection.findOpenNotes()))
     } catch {
-      // The pass that follows meets the same problem, and reports it.
+      // The call of `converge` that follows meets the same problem, and reports it.
       return undefined
     } finally {
       if (isClosed) closeAll()
@@ -105,7 +103,7 @@ export function openDatabase(
     return answer
   }
   return {
-    converge: (owner, users, occasion) => afterTheLast(() => converge(owner, users, occasion)),
+    converge: (owner, users, teams, occasion) => afterTheLast(() => converge(owner, users, teams, occasion)),
     findOpenPeople: (owner) => afterTheLast(() => findOpenPeople(owner)),
     async close() {
       await queue
@@ -115,16 +113,18 @@ export function openDatabase(
   }
 }
 
-const toConverged = ({ results, cannotRevoke, lacksDatabase }: Passed): Converged => ({
+const toConverged = ({ results, teams, cannotRevoke, lacksDatabase }: Swept): Converged => ({
   results,
+  ...(teams && { teams }),
   ...(cannotRevoke && { cannotRevoke }),
   ...(lacksDatabase && { lacksDatabase }),
 })
 
 /** Names each user's last revoke, also if a mint has followed it. */
-function appliedRevokes({ users, results }: Passed) {
-  return users.map((user, index) => {
-    const passwords = results[index]?.state === 'Applied' ? passwordsOf(user) : []
+function appliedRevokes({ users, results }: Swept) {
+  const resultOf = indexByUser(results)
+  return users.map((user) => {
+    const passwords = resultOf(user)?.state === 'Applied' ? passwordsOf(user) : []
     return { username: user.username, ids: passwords.flatMap((password) => lastRevokeOf(password) ?? []) }
   })
 }

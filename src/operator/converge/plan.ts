@@ -53,9 +53,8 @@ type Live = Extract<WantedPassword, { is: 'live' }>
 const refuse = (refusal: string): Plan => ({ steps: [], refusal })
 
 export function plan(situation: Situation): Plan {
-  const { server, owner, wanted, found } = situation
+  const { owner, wanted, found } = situation
   const { identity } = wanted
-  if (wanted.isTeam) return { steps: [], refusal: findRightsProblem(server, wanted) }
   const isLeaving = wanted.isRemoved === true && !passwordsOf(wanted).some(({ is }) => is === 'live')
 
   const refusal = findRefusal(situation)
@@ -87,7 +86,7 @@ function planOwnUser(situation: Situation, found: FoundUser, note: Note): Plan {
   if (isRevoked(wanted)) return { steps: [] }
 
   const rightsProblem = wanted.isRemoved ? undefined : findRightsProblem(server, wanted)
-  // `access` becomes roles or privileges before the pass, as soon as the database is prepared for that level.
+  // `access` becomes roles or privileges before the sweep, as soon as the database is prepared for that level.
   const hasUnknownRights = wanted.isRemoved || wanted.access !== undefined
   const keepsRights = hasUnknownRights || situation.skipsRights || rightsProblem !== undefined
   const rights = keepsRights ? { steps: [], warnings: [] } : planRights(server, wanted, found, note)

@@ -18,7 +18,8 @@ import type {
 import { summarizeSecret } from '../../../src/operator/kubernetes/account-secret.ts'
 import type { Cluster } from '../../../src/operator/kubernetes/cluster.ts'
 import { createKeeper } from '../../../src/operator/pass/keeper.ts'
-import { runPass, type Watched } from '../../../src/operator/pass/pass.ts'
+import type { Watched } from '../../../src/operator/pass/observe.ts'
+import { runPass } from '../../../src/operator/pass/pass.ts'
 import type { OperatorServices } from '../../../src/operator/pass/services.ts'
 import { type Anything, decode } from '../kube.ts'
 
@@ -81,12 +82,19 @@ function createServer(now: () => number) {
   function openDatabase(endpoint: Endpoint): Database {
     server.opened.push(endpoint)
     return {
-      async converge(owner, users, occasion) {
+      async converge(owner, users, teams = [], occasion) {
         Object.assign(server, { owner, asked: users, occasion })
         await server.beforeConverge(endpoint)
         if (server.problem) return { problem: server.problem }
         const { cannotRevoke, lacksDatabase } = server
-        return { results: await Promise.all(users.map(convergeUser)), cannotRevoke, lacksDatabase }
+        const results = await Promise.all(
+          users.map(async (user) => ({
+            ...(await convergeUser(user)),
+            ...(user.identity && { identity: user.identity }),
+          })),
+        )
+        const ofTeams = new Map(teams.map(({ name }) => [name, { state: 'Applied' as const }]))
+        return { results, teams: ofTeams, cannotRevoke, lacksDatabase }
       },
       findOpenPeople: async () => [],
       close: async () => void server.closed++,
