@@ -186,6 +186,7 @@ spec:
                     request:
                       description: >-
                         Change this value to rotate now, even while the schedule is paused. Removing it does not rotate.
+                        Put a number of more than 15 digits in quotes, because the helper would round it.
                       x-kubernetes-int-or-string: true
                       x-kubernetes-validations:
                         - rule: type(self) == int || self.size() <= 128

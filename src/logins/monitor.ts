@@ -1,4 +1,4 @@
-/** The helper's probes and metrics. docs/metrics.md lists the metrics. */
+/** The helper's probes and metrics. docs/reference/metrics.md lists the metrics. */
 import type { Hono } from 'hono'
 import { createProbes } from '../controller/probes.ts'
 import { secondsBetween } from '../core/deps.ts'

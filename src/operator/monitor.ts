@@ -1,4 +1,4 @@
-/** The operator's probes and metrics. docs/metrics.md lists the metrics. */
+/** The operator's probes and metrics. docs/reference/metrics.md lists the metrics. */
 import type { Hono } from 'hono'
 import { createProbes } from '../controller/probes.ts'
 import type { AccountSet } from './account-set.ts'

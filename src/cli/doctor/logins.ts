@@ -105,7 +105,7 @@ function checkProgress(login: Login, installation: Installation | undefined): re
   const remedy =
     reason === 'Revoked'
       ? `kubectl -n ${namespace} patch login ${shellWord(name)} --type=merge -p ${shellWord(request)} # delivers a new password`
-      : `follow the message, or the row ${reason} under "The status" in docs/logins.md`
+      : `follow the message, or the row ${reason} in docs/reference/login.md`
   const follows = reason === 'CallFailed' ? ([...SERVING, 'api', 'namespaces', 'helper'] as const) : []
   const level = state === 'waiting' ? warning : error
   return [level(object, `${reason} since ${lastTransitionTime}: ${message}`, remedy, follows)]
