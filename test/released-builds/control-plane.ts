@@ -13,10 +13,17 @@ import { crdWithoutSchema } from '../support/node/platform.ts'
 import { succeed } from '../support/processes/command.ts'
 import type { RunningEntry } from '../support/processes/entry.ts'
 import type { Version } from '../support/tools/releases.ts'
+import { folderOf } from './builds.ts'
 import { openShell, startServer, type Versions } from './installation.ts'
 
 /** There is no node, so the server, the helper and the operator are processes of the test. */
 const NEEDS_PODS = /^(Deployment|Service|APIService|NetworkPolicy|PodDisruptionBudget)$/
+
+/** The command line of a version's `mintonce`. Its clock starts at `time`, whatever today's date is. */
+export function commandAt(version: Version, time: number, args: readonly string[]): [string, ...string[]] {
+  const clock = `data:text/javascript,const { now } = Date; Date.now = () => now() + ${time - Date.now()}`
+  return [process.execPath, '--import', clock, join(folderOf(version), 'dist/cli.js'), ...args]
+}
 
 export type RealCluster = Awaited<ReturnType<typeof startRealCluster>>
 
@@ -44,9 +51,9 @@ export async function startRealCluster() {
       key === 'subresources' ? undefined : value,
     )
     const objects = [JSON.parse(engine)]
-    const hasOperator = existsSync(join(inject(version), 'deploy/operator'))
+    const hasOperator = existsSync(join(folderOf(version), 'deploy/operator'))
     for (const folder of hasOperator ? ['deploy/complete'] : ['deploy/standalone', 'deploy/logins']) {
-      const built = await succeed(inject('kubectl'), ['kustomize', join(inject(version), folder)])
+      const built = await succeed(inject('kubectl'), ['kustomize', join(folderOf(version), folder)])
       objects.push(...objectsIn(built).filter(({ kind }) => !NEEDS_PODS.test(kind)))
     }
     await plane.apply(objects)
@@ -89,12 +96,8 @@ export async function startRealCluster() {
     })
   }
 
-  /** The helper's command line. Its clock starts at `time`, whatever today's date is. */
-  function helperAt(version: Version, time: number, flags: readonly string[] = []): [string, ...string[]] {
-    const clock = `data:text/javascript,const { now } = Date; Date.now = () => now() + ${time - Date.now()}`
-    const cli = join(inject(version), 'dist/cli.js')
-    return [process.execPath, '--import', clock, cli, 'deliver', '--kubeconfig', helper, ...flags]
-  }
+  const helperAt = (version: Version, time: number, flags: readonly string[] = []) =>
+    commandAt(version, time, ['deliver', '--kubeconfig', helper, ...flags])
 
   async function stop(): Promise<void> {
     try {

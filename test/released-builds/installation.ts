@@ -17,10 +17,11 @@ import type { Finished } from '../support/processes/command.ts'
 import { startEntry } from '../support/processes/entry.ts'
 import { ROOT } from '../support/root.ts'
 import type { Release, Version } from '../support/tools/releases.ts'
+import { folderOf } from './builds.ts'
 
 /** Loads a module or a JSON file of a version. */
 export const load = (version: Version, path: string): Anything =>
-  createRequire(import.meta.url)(join(inject(version), path))
+  createRequire(import.meta.url)(join(folderOf(version), path))
 
 export const startServer = (
   version: Version,
@@ -30,7 +31,7 @@ export const startServer = (
   startEntry(
     api,
     { NODE_COMPILE_CACHE: inject('compileCache'), ...settings },
-    { file: join(inject(version), 'dist/node.js') },
+    { file: join(folderOf(version), 'dist/node.js') },
   )
 
 /** Listens on loopback until the test ends. */
@@ -52,7 +53,7 @@ export async function startCluster(release: Release) {
     exampleFunction,
   } = load(release, 'src/sandbox/example.ts')
   const manifests = exampleTenant().concat(exampleSecret)
-  for await (const file of glob(`${inject(release)}/deploy/{base/rbac/*,trust-anchor/rbac}.yaml`))
+  for await (const file of glob(`${folderOf(release)}/deploy/{base/rbac/*,trust-anchor/rbac}.yaml`))
     manifests.push(...objectsIn(await readFile(file, 'utf8')))
   const sandbox = createSandbox({
     manifests,
@@ -136,18 +137,18 @@ export async function openShell(
 ) {
   const bin = join(folder, 'node_modules/.bin')
   await mkdir(bin, { recursive: true })
-  await symlink(inject(tools), join(folder, 'node_modules/mintonce'))
+  await symlink(folderOf(tools), join(folder, 'node_modules/mintonce'))
   await symlink(process.execPath, join(bin, 'node'))
   await symlink(join(ROOT, 'node_modules/.bin/tsc'), join(bin, 'tsc'))
   for (const [name, path] of Object.entries<string>(load(tools, 'package.json').bin))
-    await symlink(join(inject(tools), path), join(bin, name))
+    await symlink(join(folderOf(tools), path), join(bin, name))
   const env = {
     ...variables,
     NODE_COMPILE_CACHE: inject('compileCache'),
     HOME: folder,
     PATH: [bin, dirname(inject('kubectl')), process.env.PATH].join(':'),
     BASH_ENV: join(import.meta.dirname, 'programs/prelude.sh'),
-    RELEASED: inject(release),
+    RELEASED: folderOf(release),
   }
 
   // It inherits nothing that could lead to another cluster.

@@ -26,9 +26,10 @@ async function save(file: string, value: unknown): Promise<void> {
   await rename(unfinished, file)
 }
 
-/** A script of a release, and the TypeScript programs that it may run. */
+/** A script of a release, what it may source, and the TypeScript program that it may run. */
 export const inputsOf = (release: Release, script: string): readonly string[] => [
   here('programs', release, script),
+  ...globSync(here('programs', release, '*.bash')),
   ...globSync(here('programs', release, script.replace(/\.sh$/, '.mts'))),
 ]
 

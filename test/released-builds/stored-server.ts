@@ -1,12 +1,12 @@
-/** A real server that holds the users of format 4, and logs what the operator's login does to them. */
-import { startMariadb, startMysql } from '../support/databases/mysql.ts'
-import { startPostgresql } from '../support/databases/postgresql.ts'
+/** A real server that holds the users of a stored format, and logs what the operator's login does to them. */
 import type { Client, DatabaseServer } from '../support/databases/server.ts'
 import type { Anything } from '../support/kube.ts'
-import { type StoredSets, usersIn } from '../support/samples/stored-account-sets.ts'
+import type { StoredSets } from '../support/samples/stored-account-sets.ts'
+import type { OnDemand } from './on-demand.ts'
+
+export type Servers = Readonly<Record<StoredSets['engine'], OnDemand<DatabaseServer>>>
 
 interface Dialect {
-  readonly start: () => Promise<DatabaseServer>
   readonly startLog: string
   readonly readLog: (server: DatabaseServer) => Promise<readonly string[]>
   readonly setsPassword: RegExp
@@ -18,7 +18,6 @@ interface Dialect {
 }
 
 const POSTGRESQL: Dialect = {
-  start: () => startPostgresql('debian'),
   startLog: "ALTER ROLE mintonce SET log_statement = 'all'",
   async readLog({ asAdmin }) {
     const [row] = await asAdmin("SELECT pg_read_file('../server.log') AS log")
@@ -35,7 +34,6 @@ const POSTGRESQL: Dialect = {
 }
 
 const MYSQL: Dialect = {
-  start: () => startMysql(),
   startLog: "SET GLOBAL log_output = 'TABLE', GLOBAL general_log = 1",
   async readLog({ asAdmin }) {
     const rows = await asAdmin('SELECT CONVERT(argument USING utf8mb4) AS statement FROM mysql.general_log')
@@ -48,19 +46,12 @@ const MYSQL: Dialect = {
   adminDatabase: 'mintonce',
 }
 
-const DIALECTS = { postgresql: POSTGRESQL, mysql: MYSQL, mariadb: { ...MYSQL, start: () => startMariadb() } }
+const DIALECTS = { postgresql: POSTGRESQL, mysql: MYSQL, mariadb: MYSQL }
 
 const WRITE = /(^|;)\s*(ALTER|COMMENT|CREATE|DELETE|DROP|GRANT|INSERT|REPLACE|REVOKE|SET|UPDATE)\b/
 const REFUSED = /authentication failed|not permitted to log in|Access denied/
 
-export type StoredServer = Awaited<ReturnType<typeof startStoredServer>>
-
-/** One kind of server with its samples. */
-export interface Site extends StoredSets {
-  readonly server: StoredServer
-  /** By user name. They were opened before any operator started. */
-  readonly sessions: ReadonlyMap<string, Client>
-}
+export type StoredServer = Awaited<ReturnType<typeof observe>>
 
 export const SOON = { timeout: 120_000, interval: 100 }
 
@@ -70,20 +61,25 @@ export const isAlive = (session: Client | undefined) =>
     () => false,
   )
 
-export async function startStoredServer(stored: StoredSets) {
-  const dialect = DIALECTS[stored.engine]
-  const server = await dialect.start()
-  const { username, password = '' } = server.endpoint
-  const connectAsOperator = () => server.connect(username, password, { database: dialect.adminDatabase })
+/** The operator's login. */
+export function connectAsOperator({ connect, endpoint }: DatabaseServer): Promise<Client> {
+  const { engine, username, password = '' } = endpoint
+  return connect(username, password, { database: DIALECTS[engine].adminDatabase })
+}
 
-  // On PostgreSQL 16 and newer, a login may change only the users that it has created.
-  const loader = await connectAsOperator()
-  await loader.query(usersIn(stored)).finally(loader.close)
+/** Starts the log of a server that has its samples. */
+export async function observe(server: DatabaseServer) {
+  const dialect = DIALECTS[server.endpoint.engine]
   await server.asAdmin(dialect.startLog)
+  const start = (await dialect.readLog(server)).length
 
-  /** The statements that have changed each user or its note, from the server's own log. */
+  /** The statements that may have changed something since then, from the server's own log. */
+  const readAllWrites = async (): Promise<readonly string[]> =>
+    (await dialect.readLog(server)).slice(start).filter((statement) => WRITE.test(statement))
+
+  /** Those that have changed each user or its note. */
   async function readWrites(): Promise<(username: string) => readonly string[]> {
-    const writes = (await dialect.readLog(server)).filter((statement) => WRITE.test(statement))
+    const writes = await readAllWrites()
     return (name) => writes.filter((statement) => new RegExp(`["'\`]${name}["'\`]`).test(statement))
   }
 
@@ -101,9 +97,9 @@ export async function startStoredServer(stored: StoredSets) {
   }
 
   /** Takes a user's lock as the released operator does. `close` releases it. */
-  async function takeLock(): Promise<Pick<Client, 'close'>> {
-    const client = await connectAsOperator()
-    await client.query(dialect.lock(stored.lock.key))
+  async function takeLock(key: StoredSets['lock']['key']): Promise<Pick<Client, 'close'>> {
+    const client = await connectAsOperator(server)
+    await client.query(dialect.lock(key))
     // An operator at work keeps sending statements. Today's operator ends a holder that has gone silent.
     const working = setInterval(() => isAlive(client), 500)
     return {
@@ -125,5 +121,5 @@ export async function startStoredServer(stored: StoredSets) {
     }
   }
 
-  return { ...server, readWrites, passwordChanges, readNote, takeLock, admits }
+  return { ...server, readAllWrites, readWrites, passwordChanges, readNote, takeLock, admits }
 }

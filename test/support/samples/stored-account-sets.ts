@@ -1,4 +1,4 @@
-/** The AccountSets of test/fixtures/format-4. */
+/** The AccountSets of test/fixtures/format-4, and how to load those of any format. */
 import { readFileSync } from 'node:fs'
 import { collectionOf, fixture, loaderOf } from '../fixtures.ts'
 import type { Admin, Anything } from '../kube.ts'
@@ -33,20 +33,29 @@ export const usersIn = ({ engine }: StoredSets): string =>
 /** No Secret of a test has this version. */
 const EARLIER_VERSION = '1'
 
+interface Loadable {
+  readonly sets: readonly Anything[]
+  readonly accounts: readonly { readonly object: Anything }[]
+  readonly teams?: readonly { readonly object: Anything }[]
+}
+
 /** Creates the namespace, the account Secrets and the AccountSets. Returns the AccountSets as they were sent. */
-export async function loadSets(admin: Admin, { engine, sets, accounts }: StoredSets): Promise<Anything[]> {
+export async function loadSets(admin: Admin, { sets, accounts, teams = [] }: Loadable): Promise<Anything[]> {
   const load = loaderOf(admin)
-  await load({ kind: 'Namespace', metadata: { name: engine } })
+  const { namespace } = sets[0].metadata
+  if (!(await admin.find(`/api/v1/namespaces/${namespace}`)))
+    await load({ kind: 'Namespace', metadata: { name: namespace } })
 
   // The Secrets get new versions. A status that was up to date must stay so.
   const versions = new Map<string, string>()
-  for (const { object } of accounts) {
+  for (const { object } of [...teams, ...accounts]) {
     await load(object)
     const { metadata } = await admin.get(`${collectionOf(object)}/${object.metadata.name}`)
     versions.set(object.metadata.resourceVersion, metadata.resourceVersion)
   }
+  const translate = (version: string) => versions.get(version) ?? EARLIER_VERSION
   const translated: Anything[] = JSON.parse(JSON.stringify(sets), (key, value) =>
-    key === 'secretVersion' ? (versions.get(value) ?? EARLIER_VERSION) : value,
+    key === 'secretVersion' || key === 'appliedVersions' ? value.replace(/\d+/g, translate) : value,
   )
   for (const set of translated) await load(set)
   return translated

@@ -1,4 +1,4 @@
-/** The global setup of this suite: builds each released commit once, and the working tree on every run. */
+/** The released commits, and the global setup of test/released-builds, which builds the working tree. */
 import { cp, mkdtempDisposable, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,8 +8,10 @@ import { ROOT } from '../root.ts'
 import { cachedFolder, report } from './cache.ts'
 import { program } from './programs.ts'
 
-/** Each has a folder in `programs`. */
-export const RELEASES = ['0fe9416', 'd68a1e7', 'bccfe7f', 'd0388ec'] as const
+export const EARLIER_RELEASES = ['0fe9416', 'd68a1e7', 'bccfe7f', 'd0388ec'] as const
+export const LAST_RELEASE = 'e474de5e'
+/** Oldest first. Each has a folder in test/released-builds/programs. */
+export const RELEASES = [...EARLIER_RELEASES, LAST_RELEASE] as const
 /** The test node upgrades from this release's image and manifests. */
 export const UPGRADED_RELEASE: Release = 'bccfe7f'
 
@@ -17,8 +19,8 @@ export type Release = (typeof RELEASES)[number]
 export type Version = Release | 'today'
 
 declare module 'vitest' {
-  /** The folder of each version's built checkout, the paths of two programs, and Node's compile cache. */
-  interface ProvidedContext extends Record<Version | 'kubectl' | 'helm' | 'compileCache', string> {}
+  /** The folder of the working tree's build, the paths of two programs, and Node's compile cache. */
+  interface ProvidedContext extends Record<'today' | 'kubectl' | 'helm' | 'compileCache', string> {}
 }
 
 const build = (cwd: string) => succeed(process.execPath, ['dev/build.ts'], { cwd })
@@ -52,7 +54,6 @@ const SOURCES = [
 
 export async function setup(project: TestProject): Promise<() => Promise<void>> {
   for (const name of ['kubectl', 'helm'] as const) project.provide(name, await program(name))
-  for (const commit of RELEASES) project.provide(commit, await buildRelease(commit))
 
   // A copy, because another suite may be using dist/.
   const today = await mkdtempDisposable(join(tmpdir(), 'mintonce-today.'))

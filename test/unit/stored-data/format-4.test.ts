@@ -1,4 +1,4 @@
-/** test/released-builds/account-sets.test.ts runs the operator and the helper on the same samples, with real servers. */
+/** test/released-builds/checks/format-4.ts runs the operator and the helper on the same samples, with real servers. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { findRefusals } from '../../../src/cli/check/crd/validate.ts'
 import { findClaim, findUnrecorded, lastDelivery } from '../../../src/logins/secret/record.ts'

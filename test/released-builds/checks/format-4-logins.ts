@@ -1,10 +1,17 @@
 /** Today's helper on the Logins of format 4, while an operator serves their accounts. */
 import { expect, onTestFinished } from 'vitest'
-import { collectionOf, fixture, loaderOf } from '../support/fixtures.ts'
-import { type Admin, type Anything, decode } from '../support/kube.ts'
-import { startProgram } from '../support/processes/program.ts'
-import type { RealCluster } from './control-plane.ts'
-import { isAlive, type Site, SOON } from './stored-server.ts'
+import type { Client } from '../../support/databases/server.ts'
+import { collectionOf, fixture, loaderOf } from '../../support/fixtures.ts'
+import { type Admin, type Anything, decode } from '../../support/kube.ts'
+import { startProgram } from '../../support/processes/program.ts'
+import type { RealCluster } from '../control-plane.ts'
+import { isAlive, SOON, type StoredServer } from '../stored-server.ts'
+
+interface Site {
+  readonly engine: string
+  readonly server: StoredServer
+  readonly sessions: ReadonlyMap<string, Client>
+}
 
 const { madeAt, items: samples }: { madeAt: string; items: Anything[] } = fixture('logins', 4)
 

@@ -1,39 +1,16 @@
-/** The Logins of format 3 after an upgrade, and the released programs that need a real API server. */
-import { globSync } from 'node:fs'
-import { join } from 'node:path'
+/** The Logins of format 3 after an upgrade, on a real API server. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { collectionOf, fixture, loaderOf } from '../support/fixtures.ts'
-import { type Anything, decode } from '../support/kube.ts'
-import { accepts } from '../support/passwords/verify.ts'
-import { command } from '../support/processes/command.ts'
-import { startProgram } from '../support/processes/program.ts'
-import { RELEASES, type Version } from '../support/tools/releases.ts'
-import { type RealCluster, startRealCluster } from './control-plane.ts'
-import { inputsOf, testOnce } from './once.ts'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { collectionOf, fixture, loaderOf } from '../../support/fixtures.ts'
+import { type Anything, decode } from '../../support/kube.ts'
+import { accepts } from '../../support/passwords/verify.ts'
+import { command } from '../../support/processes/command.ts'
+import { startProgram } from '../../support/processes/program.ts'
+import type { Release, Version } from '../../support/tools/releases.ts'
+import type { RealCluster } from '../control-plane.ts'
+import type { OnDemand } from '../on-demand.ts'
 
 let cluster: RealCluster
-beforeAll(async () => {
-  cluster = await startRealCluster()
-}, 900_000)
-afterAll(() => cluster?.stop())
-
-const programs = RELEASES.map((release) => {
-  const folder = join(import.meta.dirname, 'programs', release)
-  return { release, folder, scripts: globSync('cluster/*.sh', { cwd: folder }).sort() }
-}).filter(({ scripts }) => scripts.length > 0)
-
-describe.each(programs)('written for $release', ({ release, folder, scripts }) => {
-  const run = (script: string, version: Version) => async () => {
-    const bash = await cluster.shell({ release, tools: version, server: version })
-    expect(await bash(join(folder, script))).toMatchObject({ code: 0, stderr: '' })
-  }
-  for (const script of scripts) {
-    const inputs = [...inputsOf(release, script), join(import.meta.dirname, 'control-plane.ts')]
-    testOnce(`${script} runs on ${release}`, inputs, run(script, release))
-  }
-  for (const script of scripts) test(`${script} runs today`, run(script, 'today'))
-})
 
 const { madeAt, items: samples }: { madeAt: string; items: Anything[] } = fixture('logins', 3)
 
@@ -174,7 +151,7 @@ async function deliverOnce(version: Version, days: number, some: readonly Anythi
 const statesOf = (name: string, ...moments: Record<string, Inspected>[]) =>
   moments.map((moment) => moment[name]) as [Inspected, Inspected]
 
-async function expectAnotherRotation(settled: Record<string, Inspected>): Promise<void> {
+async function expectAnotherRotation(settled: Record<string, Inspected>, release: Release): Promise<void> {
   // Forty days later, the monthly schedule has fired and the overlap has ended. The others are asked to rotate.
   const delivered = samples.filter(({ name }) => !UNDELIVERED.test(name))
   for (const sample of delivered.filter(({ name }) => name !== 'delivered' && name !== 'overlapping'))
@@ -201,12 +178,12 @@ async function expectAnotherRotation(settled: Record<string, Inspected>): Promis
   }
 
   // After a rollback, the released helper finds nothing to do.
-  await deliverOnce('bccfe7f', 41, delivered)
+  await deliverOnce(release, 41, delivered)
   for (const [name, { versions }] of Object.entries(await inspectAll()))
     expect.soft(versions, name).toEqual(rotated[name]?.versions)
 }
 
-test("today's CRD accepts each stored Login, and drops no field", async () => {
+async function expectAcceptedByCrd(): Promise<void> {
   await cluster.install('today')
   const { admin } = cluster
   const { metadata } = await admin.create('/api/v1/namespaces', { metadata: { generateName: 'schema-' } })
@@ -220,9 +197,9 @@ test("today's CRD accepts each stored Login, and drops no field", async () => {
     expect([stored.spec, stored.status], sample.name).toEqual([spec, status])
     await admin.remove(pathOf(login))
   }
-})
+}
 
-test("today's helper leaves settled Logins alone, finishes the others, and rotates again", async () => {
+async function expectTakenOver(release: Release): Promise<void> {
   await cluster.install('today')
   await Promise.all(samples.map(loadSample))
   await applyPasswords()
@@ -268,5 +245,18 @@ test("today's helper leaves settled Logins alone, finishes the others, and rotat
       expect.soft(now.pair, name).toEqual(before.pair)
   }
 
-  await expectAnotherRotation(settled)
-}, 600_000)
+  await expectAnotherRotation(settled, release)
+}
+
+/** It ends with a rollback to `release`. Call it once in a test file. */
+export function checkFormat3(release: Release, getCluster: OnDemand<RealCluster>): void {
+  beforeAll(async () => {
+    cluster = await getCluster()
+  }, 900_000)
+  test("today's CRD accepts each stored Login, and drops no field", expectAcceptedByCrd)
+  test(
+    `today's helper leaves settled Logins alone, finishes the others, and rotates again; that of ${release} then has nothing to do`,
+    () => expectTakenOver(release),
+    600_000,
+  )
+}

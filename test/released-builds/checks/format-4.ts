@@ -2,66 +2,65 @@
  * An upgrade from format 4, on a real API server and one server of each kind. Today's operator takes the users over,
  * and then the released one runs beside it. The tests build on each other.
  */
-import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from 'vitest'
-import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
-import { setsIn } from '../support/control-plane/account-set-place.ts'
-import { GROUP } from '../support/control-plane/aggregated.ts'
-import type { Client } from '../support/databases/server.ts'
-import type { Anything } from '../support/kube.ts'
-import { startApiProxy } from '../support/network/api-proxy.ts'
-import { kubeconfig } from '../support/network/kubeconfig-file.ts'
-import { startProgram } from '../support/processes/program.ts'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { setsIn } from '../../support/control-plane/account-set-place.ts'
+import { type Client, runOnce } from '../../support/databases/server.ts'
+import type { Anything } from '../../support/kube.ts'
 import {
   loadSets,
   type StoredAccount,
   type StoredSets,
   storedSets,
-} from '../support/samples/stored-account-sets.ts'
-import { sized } from '../support/soak.ts'
-import type { Version } from '../support/tools/releases.ts'
-import { type RealCluster, startRealCluster } from './control-plane.ts'
-import { expectLoginsTakenOver } from './stored-logins.ts'
-import { isAlive, type Site, SOON, type StoredServer, startStoredServer } from './stored-server.ts'
+  usersIn,
+} from '../../support/samples/stored-account-sets.ts'
+import { sized } from '../../support/soak.ts'
+import type { Release, Version } from '../../support/tools/releases.ts'
+import type { RealCluster } from '../control-plane.ts'
+import type { OnDemand } from '../on-demand.ts'
+import { createAdminSecret, credentialsIn, factsIn, type Operator, startOperator } from '../operator.ts'
+import {
+  connectAsOperator,
+  isAlive,
+  observe,
+  type Servers,
+  SOON,
+  type StoredServer,
+} from '../stored-server.ts'
+import { expectLoginsTakenOver } from './format-4-logins.ts'
 
 const ROUNDS = sized({ usual: 2, full: 25 })
+
+/** One kind of server with its samples. */
+interface Site extends StoredSets {
+  readonly server: StoredServer
+  /** By user name. They were opened before any operator started. */
+  readonly sessions: ReadonlyMap<string, Client>
+}
 
 let cluster: RealCluster
 let sites: readonly Site[]
 let today: Operator
 let released: Operator
-const stops: (() => Promise<unknown>)[] = []
 
-afterAll(async () => {
-  for (const stop of stops.reverse()) await stop()
-})
-
-beforeAll(async () => {
-  async function startCluster(): Promise<void> {
-    cluster = await startRealCluster()
-    stops.push(cluster.stop)
+async function openSites(getCluster: OnDemand<RealCluster>, servers: Servers): Promise<void> {
+  async function install(): Promise<void> {
+    cluster = await getCluster()
     await cluster.install('today')
   }
-  const isInstalled = startCluster()
+  const isInstalled = install()
   async function openSite(stored: StoredSets): Promise<Site> {
-    const server = await startStoredServer(stored)
-    stops.push(server.stop)
+    const empty = await servers[stored.engine]()
+    // On PostgreSQL 16 and newer, a login may change only the users that it has created.
+    await runOnce(await connectAsOperator(empty), usersIn(stored))
+    const server = await observe(empty)
     await isInstalled
     const sets = await loadSets(cluster.admin, stored)
-    for (const set of sets) await createAdminSecret(set, server)
+    for (const set of sets) await createAdminSecret(cluster.admin, set, server)
     return { ...stored, sets, server, sessions: await openSessions(stored, server) }
   }
   const opening = Promise.all(storedSets.map(openSite))
   await Promise.all([opening, isInstalled])
   sites = await opening
-}, 900_000)
-
-function createAdminSecret({ metadata, spec }: Anything, { endpoint }: StoredServer) {
-  const { username, password, host, port, tls } = endpoint
-  return cluster.admin.create(`/api/v1/namespaces/${metadata.namespace}/secrets`, {
-    metadata: { name: spec.server.adminSecret },
-    stringData: { username, password, host, port: String(port), 'ca.crt': tls.ca },
-  })
 }
 
 /** The AccountSet `behind` has work left, and the others have none. */
@@ -83,45 +82,11 @@ async function openSessions({ accounts }: StoredSets, server: StoredServer) {
 
 const onEachSite = (check: (site: Site) => Promise<void>) => Promise.all(sites.map(check))
 
-type Operator = Awaited<ReturnType<typeof startOperator>>
-
-/** With today's rights. A proxy notes its calls to Kubernetes. */
-async function startOperator(version: Version) {
-  const access = await openKubeconfig({ path: cluster.operator })
-  const proxy = await startApiProxy((request) => access.fetch(request))
-  stops.push(proxy.stop)
-  const file = join(cluster.plane.folder, `operator-${version}.kubeconfig`)
-  await kubeconfig(file, { cluster: { server: proxy.url } })
-  const cli = join(inject(version), 'dist/cli.js')
-  const { stop } = await startProgram(
-    [process.execPath, cli, 'operator', '--kubeconfig', file, '--resync=1s'],
-    {
-      ready: /"event":"started"/,
-    },
-  )
-  stops.push(stop)
-
-  /** Waits until each AccountSet has had a whole new pass. A pass that a resync starts reads the admin Secret first. */
-  async function passes(): Promise<void> {
-    const start = proxy.calls().length
-    const reads = sites
-      .flatMap(({ sets }) => sets)
-      .map(
-        ({ metadata, spec }) =>
-          `GET /api/v1/namespaces/${metadata.namespace}/secrets/${spec.server.adminSecret}`,
-      )
-    function findMissing(): readonly string[] {
-      const calls = proxy.calls().slice(start)
-      return reads.filter((read) => calls.filter((call) => call === read).length < 2)
-    }
-    await expect.poll(findMissing, SOON).toEqual([])
-  }
-  return { stop, passes, writes: () => proxy.calls().filter((call) => !call.startsWith('GET ')) }
-}
+const start = (version: Version) =>
+  startOperator(cluster, version, { sets: sites.flatMap(({ sets }) => sets) })
 
 const readSet = ({ engine }: Site, name: string) => cluster.admin.get(`${setsIn(engine)}/${name}`)
-const credentialPath = ({ engine }: Site, name: string) =>
-  `/apis/${GROUP}/v1alpha1/namespaces/${engine}/credentials/${name}`
+const credentialPath = ({ engine }: Site, name: string) => `${credentialsIn(engine)}/${name}`
 
 /** Mints or revokes, and waits until the Credential says that it is applied. Returns the password. */
 async function issue(site: Site, verb: 'mint' | 'revoke', name: string): Promise<string> {
@@ -165,24 +130,7 @@ async function expectUntouched(site: Site, accounts: Site['accounts']): Promise<
 
 const settledIn = ({ accounts }: Site) => accounts.filter((account) => !isBehind(account))
 
-/** What programs read of a status. */
-const factsIn = ({ status }: Anything) => ({
-  users: status.users.map(({ credential, username, secretVersion, state, hasOtherPassword }: Anything) => ({
-    credential,
-    username,
-    secretVersion,
-    state,
-    hasOtherPassword,
-  })),
-  conditions: status.conditions.map(({ type, status, reason, lastTransitionTime }: Anything) => ({
-    type,
-    status,
-    reason,
-    lastTransitionTime,
-  })),
-})
-
-describe("today's operator", () => {
+function checkTakeover(): void {
   test('finds each stored AccountSet whole under the new CRD', () =>
     onEachSite(async (site) => {
       for (const { metadata, spec, status } of site.sets) {
@@ -192,11 +140,11 @@ describe("today's operator", () => {
     }))
 
   test("waits for the released operator's lock on a user", async () => {
-    const locks = await Promise.all(sites.map(({ server }) => server.takeLock()))
+    const locks = await Promise.all(sites.map(({ server, lock }) => server.takeLock(lock.key)))
     onTestFinished(() => {
       for (const { close } of locks) close()
     })
-    today = await startOperator('today')
+    today = await start('today')
     await onEachSite(async (site) => {
       const { username } = site.lock
       const { metadata } = await cluster.admin.get(credentialPath(site, `behind.${username}`))
@@ -247,9 +195,9 @@ describe("today's operator", () => {
       ),
     )
   })
-})
+}
 
-describe('beside the operator of d0388ec', () => {
+function checkBeside(release: Release): void {
   const bothPass = () => Promise.all([today.passes(), released.passes()])
 
   /** Every write to the users of these servers so far. */
@@ -262,8 +210,8 @@ describe('beside the operator of d0388ec', () => {
     )
 
   /**
-   * In `shop`, a Login waits for sessions, so each pass reports when it has counted them. On PostgreSQL, only today's
-   * operator warns of `memberOf: [app]`, so the two take turns at adding and removing that warning.
+   * In `shop`, a Login waits for sessions, so each pass reports when it has counted them. On PostgreSQL, d0388ec does
+   * not warn of `memberOf: [app]`, so the two operators take turns at adding and removing that warning.
    */
   const statusWritesOf = ({ writes }: Operator) =>
     writes().filter((call) => /namespaces\/(mysql|mariadb)\/accountsets\/(?!shop\/)/.test(call))
@@ -281,7 +229,7 @@ describe('beside the operator of d0388ec', () => {
       status: statusWritesOf(today),
       facts: await readAllFacts(),
     }
-    released = await startOperator('d0388ec')
+    released = await start(release)
     await bothPass()
     expect(await readAllWrites()).toEqual(before.database)
     expect([statusWritesOf(today), statusWritesOf(released)]).toEqual([before.status, []])
@@ -319,9 +267,9 @@ describe('beside the operator of d0388ec', () => {
       expect(await site.server.passwordChanges('late-revoke')).toEqual([...before, 'set', 'ended'])
     })
   })
-})
+}
 
-describe('a rollback to d0388ec with a team', () => {
+function checkRollbackWithTeam(): void {
   const TEAM = 'people.analysts'
   const people = new Map<Site, Awaited<ReturnType<typeof mintOwn>>>()
 
@@ -345,7 +293,7 @@ describe('a rollback to d0388ec with a team', () => {
 
   test("the released function cannot mint the team's Secret", async () => {
     await released.stop('SIGTERM')
-    today = await startOperator('today')
+    today = await start('today')
     await onEachSite(async (site) => {
       const { apiVersion, kind, spec } = await readSet(site, 'behind')
       await cluster.admin.create(setsIn(site.engine), {
@@ -365,7 +313,7 @@ describe('a rollback to d0388ec with a team', () => {
   })
 
   test('the released operator locks the people, ends their sessions, and deletes all Secrets of the team', async () => {
-    released = await startOperator('d0388ec')
+    released = await start('d0388ec')
     await onEachSite(async (site) => {
       const { username = '', password = '', session } = people.get(site) ?? {}
       await expect.poll(() => listTeamSecrets(site), SOON).toEqual([])
@@ -378,7 +326,7 @@ describe('a rollback to d0388ec with a team', () => {
   test('after the next upgrade, a person gets the same user again', async () => {
     await released.stop('SIGTERM')
     await cluster.install('today')
-    today = await startOperator('today')
+    today = await start('today')
     await onEachSite(async (site) => {
       const path = `${setsIn(site.engine)}/people`
       // The API server drops the field until it serves the new CRD.
@@ -392,4 +340,14 @@ describe('a rollback to d0388ec with a team', () => {
       expect((await site.server.readNote(username)).identity).toMatchObject({ team: 'analysts' })
     })
   })
-})
+}
+
+/** Call it once in a test file, and before anything else creates an AccountSet. */
+export function checkFormat4(release: Release, getCluster: OnDemand<RealCluster>, servers: Servers): void {
+  beforeAll(() => openSites(getCluster, servers), 900_000)
+  afterAll(() => Promise.all([today?.stop(), released?.stop()]))
+
+  describe("today's operator", checkTakeover)
+  describe(`beside the operator of ${release}`, () => checkBeside(release))
+  if (release === 'd0388ec') describe('a rollback to d0388ec with a team', checkRollbackWithTeam)
+}

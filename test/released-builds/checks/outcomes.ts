@@ -1,10 +1,10 @@
 /** Released clients read the words of a 500 or 504 to decide whether anything was stored. */
-import { describe, expect, test } from 'vitest'
-import { releaseOf } from '../support/contract/tenant.ts'
-import { type Rule, statusBody } from '../support/in-memory/faults.ts'
-import { IS_SOAK } from '../support/soak.ts'
-import { RELEASES, type Version } from '../support/tools/releases.ts'
-import { install, load, startCluster } from './installation.ts'
+import { expect, test } from 'vitest'
+import { releaseOf } from '../../support/contract/tenant.ts'
+import { type Rule, statusBody } from '../../support/in-memory/faults.ts'
+import { IS_SOAK } from '../../support/soak.ts'
+import type { Release, Version } from '../../support/tools/releases.ts'
+import { install, load, startCluster } from '../installation.ts'
 
 const namespace = 'tenant-acme'
 const DEFINITIONS = '/apis/cozystack.io/v1alpha1/applicationdefinitions'
@@ -34,7 +34,10 @@ const FAULTS: readonly (readonly [string, RegExp, Rule['fault'], string, number]
   ['write-cut', /^P.*secrets/, { breaks: 'halfway' }, 'unknown', 6],
 ]
 
-describe.each(RELEASES)('the client and plug-ins of %s', (release) => {
+/** Usually, their plug-ins meet only one fault for each exit code. */
+const SAMPLED: readonly Release[] = ['d68a1e7', 'bccfe7f']
+
+export function checkOutcomes(release: Release): void {
   const connect = (baseUrl: string) =>
     load(release, 'dist/client/client.js').createClient({ baseUrl, token: 'tenant-admin' })
 
@@ -44,7 +47,7 @@ describe.each(RELEASES)('the client and plug-ins of %s', (release) => {
     test(`${title} with today's server`, () => check('today'))
   }
 
-  withBothServers('tell "unchanged" from "unknown"', async (server) => {
+  withBothServers('the client and plug-ins tell "unchanged" from "unknown"', async (server) => {
     const { admin, faults, addresses, bash } = await install({ release, tools: release, server })
     const users = Object.fromEntries(FAULTS.map(([user]) => [user, {}]))
     await admin.create(HELM_RELEASES, releaseOf('Postgres', 'faulty', { users }))
@@ -65,8 +68,7 @@ describe.each(RELEASES)('the client and plug-ins of %s', (release) => {
     })
 
     const client = connect(addresses.HTTP)
-    // The client meets every fault. Between the first and the last release, the plug-in usually meets one for each exit code.
-    const meetsAll = IS_SOAK || release === RELEASES[0] || release === RELEASES.at(-1)
+    const meetsAll = IS_SOAK || !SAMPLED.includes(release)
     const seenCodes = new Set<unknown>()
     for (const [name, outcome, code] of [
       ...FAULTS.map(([user, , , ...expected]) => [`postgres-faulty.${user}`, ...expected]),
@@ -85,7 +87,7 @@ describe.each(RELEASES)('the client and plug-ins of %s', (release) => {
     }
   })
 
-  withBothServers('know that a timeout before the write changed nothing', async (server) => {
+  withBothServers('the client knows that a timeout before the write changed nothing', async (server) => {
     const { faults, serve } = await startCluster(release)
     faults.add({ when: ({ path }) => path.includes('/secrets'), fault: { silent: 'before' } })
     const { port } = await serve(server, { MINTONCE_KUBE_TIMEOUT_SECONDS: '1' })
@@ -95,4 +97,4 @@ describe.each(RELEASES)('the client and plug-ins of %s', (release) => {
     })
     expect(failure).toMatchObject({ kind: 'status', outcome: 'unchanged', retry: { advice: 'after' } })
   })
-})
+}

@@ -5,13 +5,15 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, inject, test, vi } from 'vitest'
 import { parse } from 'yaml'
-import { objectsIn } from '../support/control-plane/shipped.ts'
-import type { Anything } from '../support/kube.ts'
-import { codeOf } from '../support/pages/code.ts'
-import { succeed } from '../support/processes/command.ts'
-import { RELEASES, type Release, type Version } from '../support/tools/releases.ts'
-import { load, startCluster } from './installation.ts'
-import { remember } from './once.ts'
+import { objectsIn } from '../../support/control-plane/shipped.ts'
+import type { Anything } from '../../support/kube.ts'
+import { codeOf } from '../../support/pages/code.ts'
+import { succeed } from '../../support/processes/command.ts'
+import { LAST_RELEASE, RELEASES, type Release, type Version } from '../../support/tools/releases.ts'
+import { folderOf, programsOf } from '../builds.ts'
+import { load, startCluster } from '../installation.ts'
+import { findMovedItems } from '../moved-items.ts'
+import { remember } from '../once.ts'
 
 /** Prose, CEL and versions: these fields must stay, but their values may change. */
 const FREE = /\/(description|summary|message|messageExpression|expression|rule|info\/version)$/
@@ -55,8 +57,12 @@ async function expectNothingLost(
   read: (version: Version) => Promise<unknown>,
   byIndex = !BEFORE_FIXED_INDEXES.includes(release),
 ) {
-  const released = flatten(await read(release), byIndex)
-  const today = new Set(flatten(await read('today'), byIndex))
+  const [before, now] = [await read(release), await read('today')]
+  // The lines below cannot tell a new rule from a reworded one. Each earlier release was the last one once.
+  if (byIndex && release === LAST_RELEASE) expect(findMovedItems(before, now)).toEqual([])
+
+  const released = flatten(before, byIndex)
+  const today = new Set(flatten(now, byIndex))
   const excused = [
     ...(BEFORE_FIXED_INDEXES.includes(release) ? [FIXED_USER] : []),
     ...(release === '0fe9416' ? CHANGED_SINCE_0FE9416 : []),
@@ -68,8 +74,7 @@ async function expectNothingLost(
 const scratch = await mkdtempDisposable(join(tmpdir(), 'mintonce-overlays.'))
 afterAll(scratch.remove)
 
-const CRD = join(import.meta.dirname, '../support/control-plane/crd-applicationdefinition.yaml')
-const programsOf = (release: Release) => join(import.meta.dirname, 'programs', release)
+const CRD = join(import.meta.dirname, '../../support/control-plane/crd-applicationdefinition.yaml')
 const valueFilesOf = (release: Release) => globSync(join(programsOf(release), 'values*.yaml')).sort()
 
 /** Builds an overlay that has a version's manifests beside it. */
@@ -82,7 +87,7 @@ async function buildOverlay(version: Version, overlay: object) {
   const folder = join(scratch.path, version)
   if (!existsSync(folder)) {
     for (const name of ['deploy', 'knative'])
-      await cp(join(inject(version), name), join(folder, name), { recursive: true, verbatimSymlinks: true })
+      await cp(join(folderOf(version), name), join(folder, name), { recursive: true, verbatimSymlinks: true })
     await cp(CRD, join(folder, 'crd.yaml'))
   }
   await writeFile(join(folder, 'kustomization.yaml'), JSON.stringify(overlay))
@@ -110,9 +115,9 @@ const API_DOCUMENTS = [
   '/apis/core.cozystack.io/v1alpha1',
 ]
 
-const readApiDocuments = (version: Version) =>
+const readApiDocuments = (release: Release, version: Version) =>
   remember(version, { key: API_DOCUMENTS, files: [import.meta.filename], needsCode: true }, async () => {
-    const { serve } = await startCluster(version === 'today' ? RELEASES[0] : version)
+    const { serve } = await startCluster(release)
     const { port } = await serve(version)
     const documents: Record<string, unknown> = {}
     for (const path of API_DOCUMENTS) {
@@ -123,15 +128,15 @@ const readApiDocuments = (version: Version) =>
     return documents
   })
 
-describe.each(RELEASES)('of %s', (release) => {
-  const files = globSync('{deploy,knative}/**/*.*', { cwd: inject(release) }).sort()
-  const read = (version: Version, file: string) => readFileSync(join(inject(version), file), 'utf8')
+function checkManifests(release: Release): void {
+  const files = globSync('{deploy,knative}/**/*.*', { cwd: folderOf(release) }).sort()
+  const read = (version: Version, file: string) => readFileSync(join(folderOf(version), file), 'utf8')
   const folders = files.filter((file) => file.endsWith('/kustomization.yaml')).map((file) => dirname(file))
 
   test('every manifest is at its path, with its objects', () =>
     expectNothingLost(release, async (version) =>
       files
-        .filter((file) => existsSync(join(inject(version), file)))
+        .filter((file) => existsSync(join(folderOf(version), file)))
         .map((name) => ({
           name,
           objects:
@@ -150,7 +155,7 @@ describe.each(RELEASES)('of %s', (release) => {
   })
 
   test.each(API_DOCUMENTS)('%s keeps every field', (path) =>
-    expectNothingLost(release, async (version) => (await readApiDocuments(version))[path], false),
+    expectNothingLost(release, async (version) => (await readApiDocuments(release, version))[path], false),
   )
 
   const overlays = globSync('overlays/*.yaml', { cwd: programsOf(release) })
@@ -161,7 +166,7 @@ describe.each(RELEASES)('of %s', (release) => {
 
   test('every npm script is there', () =>
     expectNothingLost(release, async (version) => Object.keys(load(version, 'package.json').scripts)))
-})
+}
 
 /** d0388ec changed some examples of these releases. Since then, a new way goes into a new file. */
 const BEFORE_FIXED_EXAMPLES: readonly Version[] = ['0fe9416', 'd68a1e7', 'bccfe7f']
@@ -170,50 +175,26 @@ const BEFORE_FIXED_EXAMPLES: readonly Version[] = ['0fe9416', 'd68a1e7', 'bccfe7
 const PROXY_PATCH = /(?<=oauth2-proxy:v\d+\.\d+)\.\d+/
 
 const readExamples = (version: Version, pattern: string) =>
-  globSync(`examples/${pattern}`, { cwd: inject(version) })
+  globSync(`examples/${pattern}`, { cwd: folderOf(version) })
     .sort()
     .map((name) => ({
       name,
-      objects: objectsIn(readFileSync(join(inject(version), name), 'utf8').replace(PROXY_PATCH, '')),
+      objects: objectsIn(readFileSync(join(folderOf(version), name), 'utf8').replace(PROXY_PATCH, '')),
     }))
 
-describe.each(RELEASES.filter((release) => !BEFORE_FIXED_EXAMPLES.includes(release)))(
-  'the examples of %s',
-  (release) => {
-    test('keep their paths, objects, fields and indexes', () =>
-      expectNothingLost(release, async (version) => readExamples(version, '{*,!(*-chart)/**}/*.yaml')))
+function checkExamples(release: Release): void {
+  test('keep their paths, objects, fields and indexes', () =>
+    expectNothingLost(release, async (version) => readExamples(version, '{*,!(*-chart)/**}/*.yaml')))
 
-    // A server runs its set-up only at its first start, so even an addition can fail on an existing one.
-    test.each(['account-sets/postgresql/*', 'account-sets/cloudnative-pg.yaml'])(
-      '%s applies exactly the same objects',
-      (pattern) => {
-        expect(readExamples(release, pattern)).not.toEqual([])
-        expect(readExamples('today', pattern)).toEqual(readExamples(release, pattern))
-      },
-    )
-  },
-)
-
-test.each([
-  ['0fe9416', 'knative/service.yaml'],
-  ['d68a1e7', 'knative/serving/service.yaml'],
-] as const)('an overlay for %s can name %s', (release, file) =>
-  expectNothingLost(release, (version) => kustomize(version, { resources: ['deploy/base', file] })),
-)
-
-test('with the step of the upgrade page, an overlay that tunes the readiness probe builds as in 0fe9416', async () => {
-  const step = parse(codeOf('#platform-probe')).patches
-  const tuning = {
-    target: { kind: 'Service', name: 'mintonce' },
-    patch:
-      '[{"op":"replace","path":"/spec/template/spec/containers/0/readinessProbe/timeoutSeconds","value":7}]',
-  }
-  async function probe(version: Version, patches: readonly object[]) {
-    const objects = await kustomize(version, { resources: ['knative'], patches })
-    return objects.find(({ kind }) => kind === 'Service').spec.template.spec.containers[0].readinessProbe
-  }
-  expect(await probe('today', [...step, tuning])).toEqual(await probe('0fe9416', [tuning]))
-})
+  // A server runs its set-up only at its first start, so even an addition can fail on an existing one.
+  test.each(['account-sets/postgresql/*', 'account-sets/cloudnative-pg.yaml'])(
+    '%s applies exactly the same objects',
+    (pattern) => {
+      expect(readExamples(release, pattern)).not.toEqual([])
+      expect(readExamples('today', pattern)).toEqual(readExamples(release, pattern))
+    },
+  )
+}
 
 /** The folder with a version's install files and chart, which it writes on the first call. */
 async function releaseFiles(version: Version): Promise<string> {
@@ -243,6 +224,12 @@ const MORE_VALUES: Partial<Record<Release, readonly string[]>> = {
     '-f values-monitoring.yaml',
   ],
   d0388ec: ['--set operator.enabled=true', '-f values-page.yaml', '-f values-monitoring.yaml'],
+  e474de5e: [
+    '--set logins.enabled=true --set operator.enabled=true',
+    '-f values-everything.yaml',
+    '--set variant=platform -f values-everything.yaml',
+    '--set variant=platform -f values-gke.yaml',
+  ],
 }
 
 /** Flags that must leave out objects, and the flags to compare them with. */
@@ -257,9 +244,13 @@ const LEFT_OUT: Partial<Record<Release, readonly string[][]>> = {
     ['--set variant=standalone -f values.yaml', '--set operator.enabled=true'],
     ['-f values-monitoring.yaml --set operator.enabled=false', '-f values-monitoring.yaml'],
   ],
+  e474de5e: [
+    ['', '-f values-everything.yaml'],
+    ['--set variant=standalone -f values.yaml', '--set logins.enabled=true --set operator.enabled=true'],
+  ],
 }
 
-describe.each(RELEASES.filter((release) => release !== '0fe9416'))('the release files of %s', (release) => {
+function checkReleaseFiles(release: Release): void {
   test('the install files keep every field', () => expectNothingLost(release, readInstallFiles))
 
   const valueFiles = valueFilesOf(release)
@@ -295,7 +286,7 @@ describe.each(RELEASES.filter((release) => release !== '0fe9416'))('the release 
       const upToThis = RELEASES.slice(0, RELEASES.indexOf(release) + 1)
       const used = new Set(['.variant', ...upToThis.flatMap(valueFilesOf).flatMap(read)])
       expect(
-        read(join(inject(release), 'dev/release/chart/values.yaml')).filter((path) => !used.has(path)),
+        read(join(folderOf(release), 'dev/release/chart/values.yaml')).filter((path) => !used.has(path)),
       ).toEqual([])
     })
 
@@ -308,4 +299,34 @@ describe.each(RELEASES.filter((release) => release !== '0fe9416'))('the release 
       return objectsIn(await succeed(inject('helm'), args, { cwd: programsOf(release) }))
     })
   }
-})
+}
+
+/** What the first two releases need beyond `checkDocuments`. */
+export function checkKnativeOverlays(): void {
+  test.each([
+    ['0fe9416', 'knative/service.yaml'],
+    ['d68a1e7', 'knative/serving/service.yaml'],
+  ] as const)('an overlay for %s can name %s', (release, file) =>
+    expectNothingLost(release, (version) => kustomize(version, { resources: ['deploy/base', file] })),
+  )
+
+  test('with the step of the upgrade page, an overlay that tunes the readiness probe builds as in 0fe9416', async () => {
+    const step = parse(codeOf('#platform-probe')).patches
+    const tuning = {
+      target: { kind: 'Service', name: 'mintonce' },
+      patch:
+        '[{"op":"replace","path":"/spec/template/spec/containers/0/readinessProbe/timeoutSeconds","value":7}]',
+    }
+    async function probe(version: Version, patches: readonly object[]) {
+      const objects = await kustomize(version, { resources: ['knative'], patches })
+      return objects.find(({ kind }) => kind === 'Service').spec.template.spec.containers[0].readinessProbe
+    }
+    expect(await probe('today', [...step, tuning])).toEqual(await probe('0fe9416', [tuning]))
+  })
+}
+
+export function checkDocuments(release: Release): void {
+  describe('the manifests', () => checkManifests(release))
+  if (!BEFORE_FIXED_EXAMPLES.includes(release)) describe('the examples', () => checkExamples(release))
+  if (release !== '0fe9416') describe('the release files', () => checkReleaseFiles(release))
+}

@@ -1,0 +1,95 @@
+/** A version's operator as a process, and the calls that give it work. */
+import { join } from 'node:path'
+import { expect } from 'vitest'
+import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
+import { GROUP } from '../support/control-plane/aggregated.ts'
+import type { DatabaseServer } from '../support/databases/server.ts'
+import type { Admin, Anything } from '../support/kube.ts'
+import { startApiProxy } from '../support/network/api-proxy.ts'
+import { kubeconfig } from '../support/network/kubeconfig-file.ts'
+import { startProgram } from '../support/processes/program.ts'
+import type { Version } from '../support/tools/releases.ts'
+import { commandAt, type RealCluster } from './control-plane.ts'
+import { SOON } from './stored-server.ts'
+
+export const credentialsIn = (namespace: string): string =>
+  `/apis/${GROUP}/v1alpha1/namespaces/${namespace}/credentials`
+
+export function createAdminSecret(admin: Admin, { metadata, spec }: Anything, { endpoint }: DatabaseServer) {
+  const { username, password, host, port, tls } = endpoint
+  return admin.create(`/api/v1/namespaces/${metadata.namespace}/secrets`, {
+    metadata: { name: spec.server.adminSecret },
+    stringData: { username, password, host, port: String(port), 'ca.crt': tls.ca },
+  })
+}
+
+interface Options {
+  /** The AccountSets that `passes` waits for. */
+  readonly sets: readonly Anything[]
+  readonly flags?: readonly string[]
+  /** Where its clock starts. */
+  readonly time?: number
+}
+
+export type Operator = Awaited<ReturnType<typeof startOperator>>
+
+/** With the rights that are installed. A proxy notes its calls to Kubernetes. */
+export async function startOperator(cluster: RealCluster, version: Version, options: Options) {
+  const { sets, flags = [], time = Date.now() } = options
+  const access = await openKubeconfig({ path: cluster.operator })
+  const proxy = await startApiProxy((request) => access.fetch(request))
+  const file = join(cluster.plane.folder, `operator-${version}.kubeconfig`)
+  await kubeconfig(file, { cluster: { server: proxy.url } })
+  const args = ['operator', '--kubeconfig', file, '--resync=1s', ...flags]
+  const program = await startProgram(commandAt(version, time, args), { ready: /"event":"started"/ })
+
+  /** Waits until each AccountSet has had a whole new pass. A pass that a resync starts reads the admin Secret first. */
+  async function passes(): Promise<void> {
+    const start = proxy.calls().length
+    const reads = sets.map(
+      ({ metadata, spec }) =>
+        `GET /api/v1/namespaces/${metadata.namespace}/secrets/${spec.server.adminSecret}`,
+    )
+    function findMissing(): readonly string[] {
+      const calls = proxy.calls().slice(start)
+      return reads.filter((read) => calls.filter((call) => call === read).length < 2)
+    }
+    await expect.poll(findMissing, SOON).toEqual([])
+  }
+
+  return {
+    passes,
+    writes: () => proxy.calls().filter((call) => !call.startsWith('GET ')),
+    stop: (signal?: NodeJS.Signals) => program.stop(signal).finally(proxy.stop),
+  }
+}
+
+/** What programs read of a status. */
+export const factsIn = ({ status }: Anything) => ({
+  users: status.users.map(
+    ({ credential, username, secretVersion, state, hasOtherPassword, afterRevoke }: Anything) => ({
+      credential,
+      username,
+      secretVersion,
+      state,
+      hasOtherPassword,
+      afterRevoke,
+    }),
+  ),
+  teams: status.teams?.map(
+    ({ name, credential, secretVersion, state, people, appliedVersions }: Anything) => ({
+      name,
+      credential,
+      secretVersion,
+      state,
+      people,
+      appliedVersions: appliedVersions?.split(' ').sort(),
+    }),
+  ),
+  conditions: status.conditions.map(({ type, status, reason, lastTransitionTime }: Anything) => ({
+    type,
+    status,
+    reason,
+    lastTransitionTime,
+  })),
+})

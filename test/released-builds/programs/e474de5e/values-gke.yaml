@@ -1,0 +1,2 @@
+port: 10250
+rbac: { kubeSystem: false }
