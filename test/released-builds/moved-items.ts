@@ -9,7 +9,8 @@ const wordsOf = (item: unknown) => new Set(JSON.stringify(item).match(/\w+/g))
 function likeness(a: unknown, b: unknown): number {
   if (JSON.stringify(a) === JSON.stringify(b)) return 3
   const [first, second] = [wordsOf(a), wordsOf(b)]
-  const share = first.intersection(second).size / (first.union(second).size || 1)
+  const common = [...first].filter((word) => second.has(word))
+  const share = common.length / (new Set([...first, ...second]).size || 1)
   const hasSameName = nameOf(a) !== undefined && nameOf(a) === nameOf(b)
   return hasSameName ? 1 + share : share
 }
