@@ -24,11 +24,11 @@ origin "$jane" Revoked leak
 # The account's TLS reaches the command.
 edit "$SECRETS/orders.web.account" ".metadata.annotations += {\"credentials.cozystack.io/tls-ca\": $(jq -Rs . ca.crt),
   \"credentials.cozystack.io/address\": \"postgresql://db.example.org:5432/app\"}"
-expect 0 '^verify-full verify-full$' kubectl mint orders.web -- \
+expect 0 '^verify-full verify-full$' kubectl mint orders.web --wait=0 -- \
   sh -c 'cmp ca.crt "$PGSSLROOTCERT" && cmp ca.crt "$DB_SSLROOTCERT" && echo "$PGSSLMODE $DB_SSLMODE"'
 printf '#!/bin/sh\necho "$@"; cat <&3\n' >mysqlpump
 chmod +x mysqlpump
-expect 0 "^--defaults-file=/dev/fd/3$NL.*ssl-ca=" kubectl mint orders.web -- ./mysqlpump
+expect 0 "^--defaults-file=/dev/fd/3$NL.*ssl-ca=" kubectl mint orders.web --wait=0 -- ./mysqlpump
 
 # A second command leaves the revoke to the first, also if that is the released plug-in's.
 state="curl -sS -H 'Authorization: Bearer root' $API/credentials/$jane | jq -r .status.password.origin"
