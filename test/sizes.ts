@@ -11,7 +11,7 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
   unit: ['**/*'],
   sandbox: ['**/*'],
   processes: ['**/*'],
-  'released-builds': ['**/*'],
+  'released-builds': ['last-release/*'],
   'control-plane': [
     'admission-policy',
     'aggregator',

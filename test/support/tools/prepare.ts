@@ -11,7 +11,7 @@ import { installEngines } from './debian.ts'
 import { fluxNotificationCrds } from './flux-notification.ts'
 import { goTools } from './go.ts'
 import { controlPlanePrograms } from './programs.ts'
-import { buildRelease, RELEASES } from './releases.ts'
+import { buildRelease, EARLIER_RELEASES, LAST_RELEASE } from './releases.ts'
 
 async function forNodeAndEngines(): Promise<void> {
   await installEngines()
@@ -22,9 +22,10 @@ async function forNodeAndEngines(): Promise<void> {
 
 async function forOtherSuites(): Promise<void> {
   await platformCrds()
-  for (const release of RELEASES) await buildRelease(release)
+  await buildRelease(LAST_RELEASE)
   if (IS_USUAL_RUN) return
 
+  for (const release of EARLIER_RELEASES) await buildRelease(release)
   for (const module of ['external-secrets', 'flux-values', 'oauth2-proxy', 'terraform-provider-caller'])
     await goTools(module)
   await fluxNotificationCrds()
