@@ -35,7 +35,7 @@ export const SUITES: readonly Suite[] = [
   suite('sandbox'),
   suite('processes'),
   suite('released-builds', { globalSetup: 'test/support/tools/releases.ts' }),
-  suite('control-plane', { ...REAL, exclude: sized({ usual: [KUBECTL_LOGIN], full: [] }) }),
+  suite('control-plane', { ...REAL, exclude: sized({ usual: [KUBECTL_LOGIN], soak: [] }) }),
   suite('newest-control-plane', {
     ...REAL,
     include: ['test/newest-control-plane/*.test.ts', KUBECTL_LOGIN],

@@ -379,7 +379,7 @@ describe('behind oauth2-proxy', () => {
     await mintAfter(visit, () => visit.page.context().clearCookies())
   })
 
-  test.runIf(sized({ usual: false, full: true }))(
+  test.runIf(sized({ usual: false, soak: true }))(
     'so does an expired token in a cookie that is still good',
     async () => {
       issuer.lifetime.seconds = 20

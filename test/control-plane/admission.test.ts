@@ -45,7 +45,7 @@ useWebhooks()
 
 test('all Secrets exist when the create returns, and live exactly as long as the release', async () => {
   // A review has eight seconds, in which a busy machine cannot write the 256 Secrets that a release may have.
-  const count = sized({ usual: 40, full: 256 })
+  const count = sized({ usual: 40, soak: 256 })
   const { status, body } = await create(postgres(manyUsers(count).users))
   expect(status, body.message).toBe(201)
   const seed = { metadata: { annotations: marks({ 'release-uid': body.metadata.uid }) } }
@@ -173,7 +173,7 @@ test(`forged reviews cause no 500 and no echo, and only add seeds (seed ${SEED})
   const valid = reviews.map((review) => wireOf({ ...review, namespace: tenant.namespace }))
   const random = seeded(SEED)
   const codes = new Set<number>()
-  for (let input = 0; input < sized({ usual: 100, full: 1000 }); input += 1) {
+  for (let input = 0; input < sized({ usual: 100, soak: 1000 }); input += 1) {
     const url = `${origin}/admission/${pickFrom(random, ['validate', 'mutate'])}`
     const headers = { 'Content-Type': 'application/json' }
     const body = fuzzedReview(random, valid)

@@ -11,7 +11,7 @@ import { readObjects } from '../support/pages/page.ts'
 import { sized } from '../support/soak.ts'
 
 const SEED = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
-const ROUNDS = sized({ usual: 300, full: 3000 })
+const ROUNDS = sized({ usual: 300, soak: 3000 })
 
 const SPECS = {
   AccountSet: [

@@ -70,7 +70,7 @@ describe('a minted value arrives as it is stored', () => {
     expect(wireable.length).toBeGreaterThan(5)
   })
 
-  const count = sized({ usual: 20, full: 100 })
+  const count = sized({ usual: 20, soak: 100 })
 
   test.each(wireable.map((format) => [format.name, format] as const))(
     `for ${count} values in the format %s`,

@@ -140,7 +140,7 @@ const OTHERS: Row[] = [
   ],
 ]
 
-test.each(sized({ usual: [DELETED_SECRET], full: [DELETED_SECRET, ...OTHERS] }))(
+test.each(sized({ usual: [DELETED_SECRET], soak: [DELETED_SECRET, ...OTHERS] }))(
   '%s',
   async (_name, atLeast, scenario) => expect(await afterEachCall(scenario)).toBeGreaterThanOrEqual(atLeast),
   TIMEOUT_MS,

@@ -83,7 +83,7 @@ const reaches = (shop: Shop, reason: string, name?: string) =>
     .toEqual([reason, name])
 
 test('two helpers at once rotate several times, and lock nobody out', async () => {
-  const requests = sized({ usual: [1, 2], full: [1, 2, 3, 4, 5] })
+  const requests = sized({ usual: [1, 2], soak: [1, 2, 3, 4, 5] })
   const shop = await openShop(place)
   const lockedOut = run(shop)
   await Promise.all([start(['-n', shop.namespace]), start(['-n', shop.namespace])])

@@ -224,7 +224,7 @@ test('the probes answer, and the manual lists the metrics', async () => {
 const MARIADB = ['mariadb', startMariadb] as const
 const MYSQL = ['mysql', startMysql] as const
 
-test.each(sized({ usual: [MARIADB], full: [MARIADB, MYSQL] }))(
+test.each(sized({ usual: [MARIADB], soak: [MARIADB, MYSQL] }))(
   'the bundle loads its driver for %s: a minted password logs in, and a revoke ends its session',
   async (engine, startServer) => {
     // The folder has no node_modules above it, as in the image.

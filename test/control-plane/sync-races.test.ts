@@ -32,7 +32,7 @@ import {
 
 useWebhooks()
 
-const ROUNDS = sized({ usual: 4, full: 25 })
+const ROUNDS = sized({ usual: 4, soak: 25 })
 const atOnce = <T>(count: number, work: () => Promise<T>) =>
   Promise.all(Array.from({ length: count }, () => work()))
 const statuses = (answers: readonly { readonly status: number }[]) =>

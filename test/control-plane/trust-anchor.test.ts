@@ -24,7 +24,7 @@ import {
 
 /** Longer than the garbage collector takes to see what has no owner. */
 const COLLECTED_MS = 3000
-const RANDOM_VALUES = sized({ usual: 50, full: 200 })
+const RANDOM_VALUES = sized({ usual: 50, soak: 200 })
 
 let anchored: Anchored
 let admin: Admin

@@ -25,7 +25,7 @@ interface Pod {
 }
 
 /** Each login starts a psql and a backend, so a short pause takes all the CPU time that there is. */
-const BETWEEN_LOGINS_MS = sized({ usual: 600, full: 10 })
+const BETWEEN_LOGINS_MS = sized({ usual: 600, soak: 10 })
 const POLL_MS = 150
 
 /**

@@ -20,7 +20,7 @@ import { type ConvertPlace, convertPlace, putCredentials } from './convert-place
 import { CAUSES, type FleetState, isLate, isSuspendedByUs, stateOf } from './convert-state.ts'
 
 /** The first thirty include every oddity. */
-const RELEASES = sized({ usual: 30, full: 500 })
+const RELEASES = sized({ usual: 30, soak: 500 })
 const KILLS = { hook: 10, job: 20 }
 /** What a process may send at most before it is killed, in pieces (`convert-meter.ts`): a part of the work. */
 const AT_MOST = 2 * RELEASES

@@ -14,7 +14,7 @@ interface Answer {
 
 const SECRET = `/api/v1/namespaces/${TENANT}/secrets/postgres-orders.web.account`
 /** The operator and PostgreSQL work for each mint too, so a short pause takes much of the node's CPU time. */
-const PAUSE_MS = sized({ usual: 250, full: 50 })
+const PAUSE_MS = sized({ usual: 250, soak: 50 })
 
 /**
  * Mints from a pod before, during and after `disruption`. Checks that each password was stored when it was shown, and that

@@ -1,9 +1,9 @@
-/** `SOAK=1` runs the tests at their full sizes, as a release does. Without it, they repeat less. */
+/** With `SOAK=1`, the tests repeat things more often, as they do before a release. */
 export const IS_SOAK = process.env.SOAK === '1'
 
-/** How much to repeat, or how long to wait: `usual` in every run, `full` with `SOAK=1`. */
-export const sized = <T>(sizes: { readonly usual: T; readonly full: T }): T =>
-  IS_SOAK ? sizes.full : sizes.usual
+/** How much to repeat, or how long to wait: `soak` with `SOAK=1`, and otherwise `usual`. */
+export const sized = <T>(sizes: { readonly usual: T; readonly soak: T }): T =>
+  IS_SOAK ? sizes.soak : sizes.usual
 
-/** A test's time limit in milliseconds. The full sizes get five times as long, so that they pass on a busy machine too. */
-export const timeFor = (usualMs: number): number => sized({ usual: usualMs, full: 5 * usualMs })
+/** A test's time limit in milliseconds. `SOAK=1` gets five times as long, so that it passes on a busy machine too. */
+export const timeFor = (usualMs: number): number => sized({ usual: usualMs, soak: 5 * usualMs })

@@ -48,7 +48,7 @@ function testOwner(kit: Kit): void {
   })
 
   const unfit = ['LOGIN', 'IN ROLE mintonce']
-  test.each(sized({ usual: unfit, full: [...unfit, 'SUPERUSER', 'CREATEROLE', 'IN ROLE pg_read_all_data'] }))(
+  test.each(sized({ usual: unfit, soak: [...unfit, 'SUPERUSER', 'CREATEROLE', 'IN ROLE pg_read_all_data'] }))(
     "owner acts as DATABASE_owner if the database's owner has %s",
     async (attributes) => {
       const shop = await createShop(kit, await superuserOf(kit))

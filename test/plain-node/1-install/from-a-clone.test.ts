@@ -48,7 +48,7 @@ async function servedSerials(ca: string): Promise<readonly string[]> {
 async function whileMinting(work: () => Promise<void>): Promise<void> {
   let isDone = false
   const stream = async () => {
-    while (!isDone) await Promise.all([mint(), sleep(sized({ usual: 500, full: 200 }))])
+    while (!isDone) await Promise.all([mint(), sleep(sized({ usual: 500, soak: 200 }))])
     await expectStored(await mint())
   }
   await Promise.all([
@@ -118,7 +118,7 @@ test('applying again keeps the CA, and no mint fails', async () => {
 
 test('both pods renew their certificates and the CA, with no restart and no failed mint', async () => {
   await kubectl(
-    `-n mintonce set env deployment/mintonce-apiserver MINTONCE_TLS_LIFETIME_SECONDS=${sized({ usual: 60, full: 90 })}`,
+    `-n mintonce set env deployment/mintonce-apiserver MINTONCE_TLS_LIFETIME_SECONDS=${sized({ usual: 60, soak: 90 })}`,
   )
   await rolledOut('mintonce')
   await retry(async () => expect(await pods()).toHaveLength(2))

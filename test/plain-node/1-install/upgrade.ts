@@ -22,7 +22,7 @@ const BUSY = ['one', 'two', 'three']
 /** Only the release writes to this account until the upgrade is over. */
 const IDLE = 'idle'
 /** Between two mints for one account. */
-const PAUSE_MS = sized({ usual: 400, full: 100 })
+const PAUSE_MS = sized({ usual: 400, soak: 100 })
 
 const accountSecret = (name: string) => ({
   apiVersion: 'v1',

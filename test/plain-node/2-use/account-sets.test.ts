@@ -12,7 +12,7 @@ import { openAfterReadme, withPlugins } from '../states.ts'
 import { testTeamsPage } from './teams.ts'
 import { followTutorialForPeople, followTutorialRotation } from './tutorial.ts'
 
-const ROTATIONS = sized({ usual: 2, full: 5 })
+const ROTATIONS = sized({ usual: 2, soak: 5 })
 const EXAMPLE = 'examples/quick-start'
 const LOGIN = '-n shop login/orders'
 

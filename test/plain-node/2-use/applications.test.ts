@@ -11,7 +11,7 @@ import { request, underLoad, urlOf } from '../load.ts'
 import { standbyIsReady, withPlugins } from '../states.ts'
 
 /** An odd number, so that the second account is active at the end. */
-const ROTATIONS = sized({ usual: 1, full: 5 })
+const ROTATIONS = sized({ usual: 1, soak: 5 })
 const ROTATIONS_TIMEOUT_MS = ROTATIONS * 400_000
 
 const passwords: string[] = []

@@ -12,7 +12,7 @@ import { openAfterReadme, withReadmeCluster } from '../states.ts'
 
 const CREDENTIALS = '/apis/credentials.cozystack.io/v1alpha1/namespaces/default/credentials'
 const SOON = { timeout: 90_000 }
-const MINTS = sized({ usual: 5, full: 100 })
+const MINTS = sized({ usual: 5, soak: 100 })
 
 /** Runs a program until the test ends. Returns what it has printed so far. */
 function inBackground(program: string, ...args: readonly string[]): () => string {

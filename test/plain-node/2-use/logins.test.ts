@@ -11,7 +11,7 @@ import { sized } from '../../support/soak.ts'
 import { openAfterReadme, withMariadb, withReadmeCluster } from '../states.ts'
 
 /** postgresql-roles.test.ts always rotates there and back. */
-const ROTATIONS = sized({ usual: 1, full: 5 })
+const ROTATIONS = sized({ usual: 1, soak: 5 })
 
 /** An application that connects five times a second, and goes on for six seconds after it is told to stop. */
 function slowToStop(metadata: Anything, image: string, connect: string, from: object) {

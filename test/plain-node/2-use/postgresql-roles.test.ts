@@ -14,7 +14,7 @@ import { openAfterReadme, standbyIsReady, withLogins, withMariadb, withReadmeClu
 /** PgBouncer says "no such user" about a role that cannot log in. */
 const REFUSED = /authentication failed|not permitted to log in|no such user/
 const ENDED = /terminating connection|closed (the connection )?unexpectedly|connection to server was lost/
-const ROTATIONS = sized({ usual: 2, full: 5 })
+const ROTATIONS = sized({ usual: 2, soak: 5 })
 const POOLER = '-n db pods -l cnpg.io/poolerName=orders-pool'
 const RELEASED_OPTIONS = '?options=-c%20role%3Dapp'
 

@@ -76,7 +76,7 @@ const MORE_EDITS: readonly Edit[] = [
   [ORDERS, 'a removed label', unlabel],
 ]
 
-test.each(sized({ usual: EDITS, full: [...EDITS, ...MORE_EDITS] }))('%s with %s', async (name, _, edit) => {
+test.each(sized({ usual: EDITS, soak: [...EDITS, ...MORE_EDITS] }))('%s with %s', async (name, _, edit) => {
   const { password } = await mint(name)
   await edit(name)
   await revoke(name, password)

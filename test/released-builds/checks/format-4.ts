@@ -28,7 +28,7 @@ import {
 } from '../stored-server.ts'
 import { expectLoginsTakenOver } from './format-4-logins.ts'
 
-const ROUNDS = sized({ usual: 2, full: 25 })
+const ROUNDS = sized({ usual: 2, soak: 25 })
 
 /** One kind of server with its samples. */
 interface Site extends StoredSets {

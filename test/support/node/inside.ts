@@ -112,7 +112,7 @@ const kubelet = await file('kubelet.json', {
   evictionHard: { 'memory.available': '100Mi' },
   imageGCHighThresholdPercent: 100,
   // A mounted Secret changes this long after a write. A minute is the default.
-  syncFrequency: sized({ usual: '10s', full: '1m' }),
+  syncFrequency: sized({ usual: '10s', soak: '1m' }),
 })
 const corefile = `. {\nbind ${ADDRESS}\nkubernetes cluster.local {\nkubeconfig ${plane.kubeconfig} mintonce-test\n}\n}\n`
 await start('kubelet', admin, node, `--config=${kubelet}`, `--node-ip=${ADDRESS}`)

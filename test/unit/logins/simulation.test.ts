@@ -11,8 +11,8 @@ import { Helper, isWrite } from './simulation/helper.ts'
 import { promise } from './simulation/promises.ts'
 import { forSeeds, Run } from './simulation/run.ts'
 
-const MANY = sized({ usual: 4, full: 1000 })
-const FEW = sized({ usual: 1, full: 100 })
+const MANY = sized({ usual: 4, soak: 1000 })
+const FEW = sized({ usual: 1, soak: 100 })
 const DAY_MS = 86_400_000
 const EVERYTHING = { ...ROUTINE, ...SECRET_ACCIDENTS, ...ACCOUNT_ACCIDENTS }
 

@@ -132,7 +132,7 @@ export function templates({ tenant, backend }: Contract): void {
       await platform()
       let before = await acme.secret(WEB)
       let won = 0
-      for (let round = 0; round < sized({ usual: 30, full: 100 }); round += 1) {
+      for (let round = 0; round < sized({ usual: 30, soak: 100 }); round += 1) {
         const theirs = () =>
           round % 2 === 0 ? relabel(round) : platform(round % 5 === 0 ? 'Revoke' : 'Mint')
         const [we, they] = await Promise.all([ours(round), sleep((round % 9) * 3).then(theirs)])

@@ -64,7 +64,7 @@ const anyPerson = (random: Random): string =>
 
 test(`no person's name makes an invalid user or Secret (seed ${SEED})`, () => {
   const random = seeded(SEED)
-  const invalid = Array.from({ length: sized({ usual: 3000, full: 100_000 }) }, () => {
+  const invalid = Array.from({ length: sized({ usual: 3000, soak: 100_000 }) }, () => {
     const team = { set: pick(random, ['o', 's'.repeat(63)]), name: pick(random, TEAMS), owner: 'db/orders' }
     const person = anyPerson(random)
     return { team, person, ...namePerson(team, person) }

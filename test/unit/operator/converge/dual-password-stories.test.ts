@@ -8,7 +8,7 @@ import { seeded } from '../../../support/fuzz/http.ts'
 import { sized } from '../../../support/soak.ts'
 
 const owner = 'db/blog'
-const STORIES = sized({ usual: 100, full: 2000 })
+const STORIES = sized({ usual: 100, soak: 2000 })
 
 function createStory(isAdopted: boolean) {
   let count = 0

@@ -11,7 +11,7 @@ import type { Anything } from '../../../support/kube.ts'
 import { sized } from '../../../support/soak.ts'
 
 const SEED = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
-const RUNS = sized({ usual: 150, full: 3000 })
+const RUNS = sized({ usual: 150, soak: 3000 })
 
 type Random = () => number
 type Engine = 'postgresql' | 'mysql'
@@ -138,7 +138,7 @@ const contains = (text: string, part: string): boolean =>
 
 test.each<Engine>(['postgresql', 'mysql'])(
   '%s: no status, Event, log line, account Secret, Credential or response has a part of the password',
-  { timeout: sized({ usual: 120_000, full: 1_200_000 }) },
+  { timeout: sized({ usual: 120_000, soak: 1_200_000 }) },
   async (engine) => {
     const random = seeded(SEED + engine.length)
     const port = await startRefusingServer(engine)
