@@ -39,15 +39,15 @@ test('a manual that has lost a page, a heading or a word fails', async () => {
 })
 
 test.each([
-  ['a.ts', `const PAGE = 'docs/a.md'\nconst advice = \`see \${PAGE}#gone\``, 'the anchor docs/a.md#gone'],
+  ['a.ts', `const PAGE = 'docs/tls.md'\nconst advice = \`see \${PAGE}#gone\``, 'the anchor docs/tls.md#gone'],
   [
     'a.ts',
-    `const DOCS = 'docs'\nconst advice = \`see "Gone" in \${DOCS}/a.md\``,
-    'the heading "Gone" in docs/a.md',
+    `const DOCS = 'docs'\nconst advice = \`see "Gone" in \${DOCS}/tls.md\``,
+    'the heading "Gone" in docs/tls.md',
   ],
-  ['a.json', '"See docs/a.md, \\"Gone\\"."', 'the heading "Gone" in docs/a.md'],
-  ['a.yaml', '# Follow "Long\n# gone" in\n# docs/a.md.', 'the heading "Long gone" in docs/a.md'],
-  ['a.yaml', 'runbook_url: https://example.org/blob/main/docs/a.md#gone', 'the anchor docs/a.md#gone'],
+  ['a.json', '"See docs/tls.md, \\"Gone\\"."', 'the heading "Gone" in docs/tls.md'],
+  ['a.yaml', '# Follow "Long\n# gone" in\n# docs/tls.md.', 'the heading "Long gone" in docs/tls.md'],
+  ['a.yaml', 'runbook_url: https://example.org/blob/main/docs/tls.md#gone', 'the anchor docs/tls.md#gone'],
 ])('finds the mention in %s: %j', (file, content, missing) => {
   const page = '# A\n\n```sh\n# Gone\n```\n'
   expect(listMissing(findMentions(file, content), () => page)).toEqual([`${file} names ${missing}`])
