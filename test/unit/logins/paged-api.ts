@@ -49,7 +49,11 @@ export function createPagedApi(lists: Record<string, readonly object[] | number>
   const controls = { delay: Promise.resolve(), refusesWatches: false }
   /** The open watches, by the end of their path. */
   const watches = new Map<string, Watch>()
-  const fetch: Fetch = async ({ url, signal }) => {
+  /** A Request that has been garbage-collected no longer forwards an abort to its signal. */
+  const requests: Request[] = []
+  const fetch: Fetch = async (request) => {
+    requests.push(request)
+    const { url, signal } = request
     const { pathname, searchParams } = new URL(url)
     const list = pathname.split('/').slice(-2).join('/')
     if (searchParams.has('watch')) {

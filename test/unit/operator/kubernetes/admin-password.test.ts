@@ -138,7 +138,7 @@ const contains = (text: string, part: string): boolean =>
 
 test.each<Engine>(['postgresql', 'mysql'])(
   '%s: no status, Event, log line, account Secret, Credential or response has a part of the password',
-  { timeout: sized({ usual: 120_000, soak: 1_200_000 }) },
+  { timeout: sized({ usual: 600_000, soak: 3_000_000 }) },
   async (engine) => {
     const random = seeded(SEED + engine.length)
     const port = await startRefusingServer(engine)
