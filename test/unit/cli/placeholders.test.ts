@@ -165,6 +165,11 @@ test.each<Row>([
     'write a placeholder without "$"',
     ({ login }) => set(login.spec.secret.data, { A: `${variable('password')}@${X}` }),
   ],
+  ['are the only placeholders', ({ login }) => set(login.spec.secret.data, { A: `{pasword}@${X}` })],
+  [
+    `${PREFIX}address`,
+    ({ secret }) => set(secret.metadata.annotations, { [`${PREFIX}address`]: 'postgresql://web:Pa$sword@db/app' }),
+  ],
   ['remove the key password', ({ secret }) => set(secret.stringData, { password: X })],
   [
     'use the format scram-sha-256',
