@@ -198,8 +198,8 @@ spec:
                       type: boolean
                 restart:
                   description: >-
-                    Whether the helper restarts the Deployments, StatefulSets and DaemonSets that name the Secret. The default is
-                    true.
+                    Whether the helper restarts the Deployments, StatefulSets and DaemonSets that name the Secret. The default
+                    is true. See docs/logins.md#without-restarts.
                   type: boolean
                 overlapSeconds:
                   description: >-
@@ -220,8 +220,8 @@ spec:
                   type: boolean
                 standbyLagSeconds:
                   description: >-
-                    How much longer to wait before the Secret is written, after the engine has the new password, so that a standby
-                    has it too. The default is 0. See docs/rotation-problems.md.
+                    How much longer to wait before the Secret is written, after the engine has the new password, so that a
+                    standby has it too. The default is 0. See docs/rotation-problems.md#a-standby-that-lags.
                   type: integer
                   minimum: 0
                   maximum: 3600

@@ -107,8 +107,9 @@ spec:
                           message: cannot change, because the stored verifiers fit only one engine. Create another AccountSet
                     adminSecret:
                       description: >-
-                        The name of the admin Secret, which holds the operator's login. It must be in the AccountSet's namespace.
-                        The operator reads it again every 30 seconds and after any failure, so a change needs no restart.
+                        The name of the admin Secret, which holds the operator's login. It must be in the AccountSet's
+                        namespace. The operator reads it again every 30 seconds and after any failure, so a change needs no
+                        restart. See docs/account-sets.md#the-admin-secret for its keys.
                       type: string
                       maxLength: 253
                       pattern: &subdomain ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -178,14 +179,17 @@ spec:
                     clientHost:
                       description: >-
                         The `HOST` or `HOST:PORT` that clients should connect to, such as a pooler's. It goes into the accounts'
-                        address. The default is the server itself.
+                        address. The default is the host and port that the operator connects to. A name without a dot means a
+                        Service in the AccountSet's namespace. See docs/account-sets.md#the-address.
                       type: string
                       maxLength: 260
                       pattern: &hostAndPort ^([-.\w]+|\[[0-9a-fA-F:.]+\])(:[1-9][0-9]{0,4})?$
                     replicas:
                       description: >-
                         The server's replicas, each as `HOST` or `HOST:PORT`. A name stands for all its IP addresses, and the
-                        primary may be among them. The operator counts the sessions there too, and a revoke ends them.
+                        primary may be among them. The operator counts the sessions there too, and a revoke ends them. A name
+                        without a dot means a Service in the AccountSet's namespace. See
+                        docs/account-sets.md#replicas-and-clusters.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: set
@@ -203,7 +207,7 @@ spec:
                     allowOpenSessions:
                       description: >-
                         If true, the operator goes on although its login cannot end sessions. A revoke then only locks the user,
-                        and its open sessions stay. See docs/account-sets-login.md.
+                        and its open sessions stay. See docs/account-sets-login.md#if-the-login-cannot-end-sessions.
                       type: boolean
                     tls:
                       description: How the operator uses TLS when it connects to the server.
@@ -306,7 +310,7 @@ spec:
                         description: >-
                           The number of users. The default is 2 with `deliverTo`, so that two users take turns and a rotation
                           refuses no login. Otherwise it is 1. On PostgreSQL, set it to 1 for an application that needs a fixed
-                          user name. See docs/rotation-problems.md.
+                          user name. See docs/rotation-problems.md#or-keep-one-account.
                         type: integer
                         minimum: 1
                         maximum: 2
@@ -356,8 +360,8 @@ spec:
                             message: must be a duration of at least 10s, in h, m and s, such as 30m or 720h
                       adopt:
                         description: >-
-                          If true, the operator takes over a user that exists already. The user keeps its password until the first
-                          mint or revoke.
+                          If true, the operator takes over a user that exists already. The user keeps its password until the
+                          first mint or revoke. See docs/account-sets.md#moving-an-existing-user.
                         type: boolean
                       dualPassword:
                         description: >-

@@ -54,12 +54,14 @@ const describe = ({ schema }: Field): string => fromPlainText(schema.description
 function describeType({ schema, isRequired }: Field): string {
   const entry = schema.items ?? schema.additionalProperties
   const entryLimit = entry && describeLimit(entry)
+  // Only a status has an object as its default, and nobody sets that.
+  const showsDefault = schema.default !== undefined && schema.type !== 'object'
   const facts = [
     nameOfType(schema),
     isRequired && 'required',
     describeLimit(schema),
     entryLimit && `each ${entryLimit}`,
-    schema.default !== undefined && `by default ${code(JSON.stringify(schema.default))}`,
+    showsDefault && `by default ${code(JSON.stringify(schema.default))}`,
   ]
   return facts.filter(Boolean).join(', ')
 }

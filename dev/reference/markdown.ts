@@ -20,8 +20,22 @@ export const listOf = (items: readonly string[], type: 'conjunction' | 'disjunct
 export function render({ title, sources, blocks }: Omit<Page, 'subject'>): string {
   const from = listOf(sources.map(code), 'conjunction')
   const notice = `> \`npm run docs:reference\` generates this page from ${from}. Do not edit it.`
-  return `${[`# ${title}`, notice, ...blocks].join('\n\n')}\n`
+  return `${[`# ${title}`, notice, ...contentsOf(blocks), ...blocks].join('\n\n')}\n`
 }
+
+/** A line of links to the page's sections, if it has several. */
+function contentsOf(blocks: readonly string[]): readonly string[] {
+  const headings = blocks.filter((block) => block.startsWith('## ')).map((block) => block.slice('## '.length))
+  const links = headings.map((heading) => `[${heading}](#${anchorOf(heading)})`)
+  return links.length > 1 ? [links.join(' · ')] : []
+}
+
+/** The anchor that a Git host gives to a heading. */
+export const anchorOf = (heading: string): string =>
+  heading
+    .toLowerCase()
+    .replace(/[^\w -]/g, '')
+    .replaceAll(' ', '-')
 
 export function table(columns: readonly string[], rows: readonly (readonly string[])[]): string {
   // A bar ends a cell even inside a code span.

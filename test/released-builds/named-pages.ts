@@ -1,5 +1,5 @@
 /** The places in the manual to which a release's messages and manifests send their readers. */
-import { anchorOf } from '../support/pages/page.ts'
+import { anchorOf } from '../../dev/reference/markdown.ts'
 import { succeed } from '../support/processes/command.ts'
 import { ROOT } from '../support/root.ts'
 import type { Release } from '../support/tools/releases.ts'

@@ -18,6 +18,6 @@ export const ACCOUNT_SET_REASONS: Readonly<Record<Reason, string>> = {
     "The server has refused the operator's login. The message says why, such as a wrong password, `pg_hba.conf` or a missing database.",
   ReadOnly: 'The server accepts no writes. It may be a replica. The message names the setting.',
   NotPrepared:
-    "The operator's login [lacks a right](../account-sets-login.md#when-a-right-is-missing), if only for a future revoke, or the server is too old.",
+    "The operator's login [lacks a right](../account-sets-login.md#when-a-right-is-missing), if only for a future revoke. Or the server is too old, or the database of `createDatabase` is not there yet. The message says what to do.",
   CallFailed: 'A call to the Kubernetes API has failed, such as the write of an account Secret.',
 }

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseAllDocuments } from 'yaml'
+import { anchorOf } from '../../../dev/reference/markdown.ts'
 import type { Anything } from '../kube.ts'
 import { ROOT } from '../root.ts'
 
@@ -13,13 +14,6 @@ export const readObjects = async (path: string): Promise<readonly Anything[]> =>
 export interface Page {
   readonly text: string
 }
-
-/** The anchor that GitHub gives a heading. */
-export const anchorOf = (heading: string): string =>
-  heading
-    .toLowerCase()
-    .replace(/[^\w\- ]/g, '')
-    .replaceAll(' ', '-')
 
 /** The `##` sections of a page, by anchor. */
 const sectionsOf = (page: string): ReadonlyMap<string, string> =>

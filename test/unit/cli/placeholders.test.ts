@@ -168,7 +168,8 @@ test.each<Row>([
   ['are the only placeholders', ({ login }) => set(login.spec.secret.data, { A: `{pasword}@${X}` })],
   [
     `${PREFIX}address`,
-    ({ secret }) => set(secret.metadata.annotations, { [`${PREFIX}address`]: 'postgresql://web:Pa$sword@db/app' }),
+    ({ secret }) =>
+      set(secret.metadata.annotations, { [`${PREFIX}address`]: 'postgresql://web:Pa$sword@db/app' }),
   ],
   ['remove the key password', ({ secret }) => set(secret.stringData, { password: X })],
   [

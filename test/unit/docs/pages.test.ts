@@ -2,9 +2,10 @@ import { access, readdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { anchorOf } from '../../../dev/reference/markdown.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { fencesOf, PAGES } from '../../support/pages/code.ts'
-import { anchorOf, readObjects, readPage, readText, scriptsIn } from '../../support/pages/page.ts'
+import { readObjects, readPage, readText, scriptsIn } from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
 
 /** The anchors that a page has: its headings, as GitHub makes them. */
