@@ -6,6 +6,7 @@ import { IS_USUAL_RUN } from '../../sizes.ts'
 import { findChromium } from '../browser/chromium.ts'
 import { platformCrds } from '../control-plane/crds.ts'
 import { installFieldServers } from '../databases/field.ts'
+import { installMysql } from '../databases/mysql.ts'
 import { prepareNode } from '../node/prepare.ts'
 import { installEngines } from './debian.ts'
 import { fluxNotificationCrds } from './flux-notification.ts'
@@ -23,6 +24,8 @@ async function forNodeAndEngines(): Promise<void> {
 async function forOtherSuites(): Promise<void> {
   await platformCrds()
   await buildRelease(LAST_RELEASE)
+  // The stored formats are restored into this version.
+  await installMysql()
   if (IS_USUAL_RUN) return
 
   for (const release of EARLIER_RELEASES) await buildRelease(release)
