@@ -19,11 +19,14 @@ export async function withNotesTable<T>(server: Server, read: () => Promise<T>):
   } catch (error) {
     const mayBeMissing = error instanceof Refusal && !(error instanceof Denied || error instanceof Blocked)
     // A replica gets the table from its primary, although root could write there too.
-    const isPrimary = server.host === server.endpoint
-    if (!mayBeMissing || !isPrimary || (await isReadOnly(server))) throw error
+    if (!mayBeMissing || !isPrimary(server) || (await isReadOnly(server))) throw error
     // The login may have rights on the table only.
     await refusalOf(server.query('CREATE DATABASE IF NOT EXISTS mintonce'))
     await refusalOf(server.query(CREATE_TABLE))
     return read()
   }
 }
+
+/** A replica has another name, or is one address of a name that stands for several. */
+const isPrimary = ({ host, endpoint }: Server): boolean =>
+  host.host === endpoint.host && host.port === endpoint.port && host.address === undefined
