@@ -171,6 +171,23 @@ spec:
                         If true, the operator creates `spec.server.database` if it is missing. Once the operator has seen that
                         database, it never creates it again. It never alters or drops it. See docs/access.md.
                       type: boolean
+                    additionalDatabases:
+                      description: >-
+                        Further databases of the application. Each `access` holds in all of them, and `createDatabase` creates
+                        them too. The accounts' address names only `spec.server.database`. See docs/access.md.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: set
+                      items: {type: string, minLength: 1, maxLength: 64}
+                    owners:
+                      description: >-
+                        On PostgreSQL, the roles that own the objects of an existing database. `read` and `write` get their rights
+                        on the objects of each. `owner` acts as the first one that is not an administrator, unless the operator
+                        has chosen a role for it before. The operator never changes an object's owner. See docs/access.md.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: set
+                      items: {type: string, minLength: 1, maxLength: 63}
                     adminDatabase:
                       description: On PostgreSQL, the database that the operator connects to. The default is `postgres`.
                       type: string
@@ -575,6 +592,20 @@ spec:
                             message:
                               description: Why the person is not applied, and what to do.
                               type: string
+                otherUsers:
+                  description: >-
+                    Who else can get in: the users that can log in to the application's databases, and that no AccountSet manages.
+                    The operator's own login is one of them. This is not a warning, because every server has some.
+                  type: object
+                  required: [count]
+                  properties:
+                    count:
+                      description: The number of such users.
+                      type: integer
+                    names:
+                      description: The first 20 of them, in the order of their names.
+                      type: array
+                      items: {type: string}
                 conditions:
                   description: The state of the AccountSet as a whole.
                   type: array

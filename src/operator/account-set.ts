@@ -40,6 +40,10 @@ export interface ServerSpec {
   readonly database?: string
   /** Creates that database if the server has never had it. */
   readonly createDatabase?: boolean
+  /** Each `access` and `createDatabase` hold in these too. */
+  readonly additionalDatabases?: readonly string[]
+  /** PostgreSQL: the roles that own the objects in those databases. */
+  readonly owners?: readonly string[]
   /** PostgreSQL: the database that the operator connects to. The default is `postgres`. */
   readonly adminDatabase?: string
   /** HOST or HOST:PORT for the accounts' address, such as a pooler's. */
@@ -119,6 +123,7 @@ export interface AccountSetStatus {
   readonly observedGeneration: number
   readonly users?: readonly UserStatus[]
   readonly teams?: readonly TeamStatus[]
+  readonly otherUsers?: OtherUsers
   /** `Ready` comes first. If the server cannot be used, its reason and message say why. */
   readonly conditions?: readonly {
     readonly type: 'Ready' | 'Stalled'
@@ -128,6 +133,13 @@ export interface AccountSetStatus {
     readonly observedGeneration: number
     readonly lastTransitionTime: string
   }[]
+}
+
+/** The users that can log in to the application's databases, and that no AccountSet manages. */
+export interface OtherUsers {
+  readonly count: number
+  /** At most 20. */
+  readonly names?: readonly string[]
 }
 
 /** `state` is about the team's Secret and its rights, and not about its people. The function reads this too. */
