@@ -103,7 +103,8 @@ spec:
       expression: "oldObject == null ? dyn({}) : dyn(oldObject.spec.server)"
     - name: after
       expression: dyn(object.spec.server)
-    # Every field of spec.server but these two decides what the operator sends, or where, or how safely.
+    # Every field of spec.server but these two decides what the operator sends, or where, or how safely, or (as owners
+    # and additionalDatabases do) which objects an access opens. A list's order counts: `owner` acts as the first owner.
     - name: keepsConnection
       expression: >-
         [variables.before, variables.after].all(server, server.all(field, field in ['database', 'clientHost']

@@ -96,6 +96,10 @@ spec:
                       message: adminDatabase is only for PostgreSQL
                     - rule: "(has(self.clusterName) ? self.clusterName : '') in [has(oldSelf.clusterName) ? oldSelf.clusterName : '']"
                       message: clusterName cannot change, because the database records it as part of each user's owner
+                    - rule: self.engine == 'postgresql' || !has(self.owners)
+                      message: owners is only for PostgreSQL, because tables have no owner on MySQL and MariaDB. Remove it
+                    - rule: "!has(self.database) || !has(self.additionalDatabases) || !(self.database in self.additionalDatabases)"
+                      message: additionalDatabases repeats the name in database. Remove it from the list
                   properties:
                     engine:
                       description: The kind of server. It cannot change.
@@ -178,7 +182,13 @@ spec:
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: set
-                      items: {type: string, minLength: 1, maxLength: 64}
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 64
+                        x-kubernetes-validations:
+                          - rule: "!self.matches('(?i)^(mysql|mintonce|sys|(information|performance)_schema|template[01])$')"
+                            message: must not be one of a server's own databases. Name only the application's databases
                     owners:
                       description: >-
                         On PostgreSQL, the roles that own the objects of an existing database. `read` and `write` get their rights

@@ -24,6 +24,8 @@ const SPECS = {
         port: 5432,
         database: 'app',
         createDatabase: true,
+        additionalDatabases: ['app_cache', 'app_queue'],
+        owners: ['app', 'migrations'],
         adminDatabase: 'postgres',
         clientHost: 'pooler:6432',
         replicas: ['orders-ro', '[::1]:5432'],
@@ -37,7 +39,13 @@ const SPECS = {
       teams: [{ name: 'analysts', access: 'read', maxTTL: '1h30m', requireReason: true }],
     },
     {
-      server: { engine: 'mariadb', adminSecret: 'admin', clusterName: 'blue', tls: { mode: 'require' } },
+      server: {
+        engine: 'mariadb',
+        adminSecret: 'admin',
+        additionalDatabases: ['app'],
+        clusterName: 'blue',
+        tls: { mode: 'require' },
+      },
       accounts: [
         { name: 'web', privileges: ['SELECT', 'CREATE VIEW'], dualPassword: true, adopt: true },
         { name: 'jobs', users: 2 },
@@ -160,6 +168,20 @@ test.each(['AccountSet', 'Login'] as const)(
     expect(Math.min(refused, ROUNDS - refused)).toBeGreaterThan(ROUNDS / 5)
   },
 )
+
+test.each([
+  [{ engine: 'mysql', owners: ['app'] }, true],
+  [{ engine: 'mariadb', owners: [] }, true],
+  [{ database: 'app', additionalDatabases: ['cache', 'app'] }, true],
+  [{ database: 'app', additionalDatabases: ['App'] }, false],
+  [{ additionalDatabases: ['cache', 'MySQL'] }, true],
+  [{ additionalDatabases: ['mysql2', 'postgres'] }, false],
+])('both judge the server %j alike, which random changes seldom reach', async (server, isRefused) => {
+  const spec = { server: { engine: 'postgresql', adminSecret: 'admin', ...server } }
+  const object = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', metadata: { name: 'a' }, spec }
+  expect(await dryRun(object)).toEqual(isRefused ? expect.stringContaining('is invalid') : '')
+  expect(findRefusals('AccountSet', object)).toHaveLength(isRefused ? 1 : 0)
+})
 
 test.each([
   ['accountset.spec.server.host', 'The primary server.'],

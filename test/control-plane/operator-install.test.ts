@@ -272,6 +272,7 @@ describe('the author of an AccountSet', () => {
     ['owner', { tls: { caSecret: 'other' } }, needs('other')],
     ['owner', { clientTLS: { mode: 'verify-full', caSecret: 'ca' } }, { code: 201 }],
     ['owner', { clientTLS: { mode: 'verify-full', caSecret: 'other' } }, needs('other')],
+    ['owner', { engine: 'mysql', owners: ['app'] }, refusal('owners is only for PostgreSQL')],
     ['editor', {}, needs('admin')],
   ])('%s creates one with %j', async (user, server, expected) => {
     expect(await asUser(user, 'POST', SETS + DRY, accountSet('new', server))).toMatchObject(expected)
@@ -284,6 +285,8 @@ describe('the author of an AccountSet', () => {
     { replicas: ['elsewhere.example.org'] },
     { tls: { mode: 'disable' } },
     { adminSecretKeys: { host: 'password' } },
+    { owners: ['app'] },
+    { additionalDatabases: ['billing'] },
   ])('must be allowed to read the admin Secret to set %j', async (server) => {
     expect(await change('editor', { spec: { server } })).toMatchObject(needs('admin'))
     expect(await change('owner', { spec: { server } })).toMatchObject({ code: 200 })
@@ -325,6 +328,31 @@ describe('the author of an AccountSet', () => {
     },
   )
 
+  test.each(['owners', 'additionalDatabases'])(
+    'must be allowed to read the admin Secret to change %s in any way, or to make it take effect',
+    async (field) => {
+      const name = `with-${field.toLowerCase()}`
+      const path = `${SETS}/${name}`
+      await asAdmin('POST', SETS, accountSet(name, { database: 'shop', [field]: ['a', 'b'] }))
+      const patch = (user: string, spec: object) => asUser(user, 'PATCH', path + DRY, { spec })
+      const changes = [['a', 'b', 'c'], ['b', 'a'], ['b'], [], null].map((list) => ({
+        server: { [field]: list },
+      }))
+      const firstUses = [{ accounts: [READER] }, { teams: [TEAM] }, { server: { createDatabase: true } }]
+      for (const spec of [...changes, ...firstUses]) {
+        expect(await patch('editor', spec), JSON.stringify(spec)).toMatchObject(needs('admin'))
+        expect(await patch('owner', spec), JSON.stringify(spec)).toMatchObject({ code: 200 })
+      }
+
+      expect(await asUser('owner', 'PATCH', path, { spec: { accounts: [READER] } })).toMatchObject({
+        code: 200,
+      })
+      expect(await patch('editor', { teams: [TEAM] })).toMatchObject({ code: 200 })
+      for (const spec of changes)
+        expect(await patch('editor', spec), JSON.stringify(spec)).toMatchObject(needs('admin'))
+    },
+  )
+
   test.each([
     [{ server: { database: 'MySQL' }, accounts: [READER] }, "not for a server's own databases"],
     [{ server: { database: 'template1', createDatabase: true } }, "not for a server's own databases"],
@@ -338,6 +366,11 @@ describe('the author of an AccountSet', () => {
     [{ teams: [{ name: 'a', maxTTL: '8h', privileges: ['SELECT'] }] }, 'privileges is not for PostgreSQL'],
     [{ teams: [TEAM], accounts: [{ name: 'analysts' }] }, 'a team and an account have the same name'],
     [{ teams: [{ ...TEAM, name: 'web-b' }], accounts: [{ name: 'web', users: 2 }] }, 'no team may have them'],
+    [{ server: { additionalDatabases: ['cache', 'Template1'] } }, "must not be one of a server's own"],
+    [
+      { server: { database: 'shop', additionalDatabases: ['cache', 'shop'] } },
+      'repeats the name in database',
+    ],
   ])('cannot set %j', async (spec, message) => {
     expect(await change('owner', { spec })).toMatchObject(refusal(message))
   })
