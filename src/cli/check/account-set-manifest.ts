@@ -13,7 +13,14 @@ import { readNamespace } from './namespaces.ts'
 import { distinct, quote } from './outcome.ts'
 
 /** Only the fields that the checks read. The CRD has all of them. */
-const SERVER = { engine: String, adminSecret: String, clientTLS: { mode: String } }
+const SERVER = {
+  engine: String,
+  adminSecret: String,
+  createDatabase: Boolean,
+  additionalDatabases: [String],
+  owners: [String],
+  clientTLS: { mode: String },
+}
 const ACCOUNT = {
   name: String,
   username: String,
@@ -82,7 +89,9 @@ export function readAccountSet(object: Json, { known, isPatch } = asFinished(obj
     ...findDuplicates(users, 'username', 'choose another name or username'),
   ])
   const credentials = allUsers.map(({ credential }) => credential)
-  return { name, namespace, spec, credentials, users, teams, problems }
+  const mayCreateDatabase =
+    spec.server.createDatabase || hasPlaceholder(textAt(object, 'spec', 'server', 'createDatabase'))
+  return { name, namespace, spec, credentials, users, teams, mayCreateDatabase, problems }
 }
 export type AccountSetManifest = ReturnType<typeof readAccountSet>
 

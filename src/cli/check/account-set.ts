@@ -4,6 +4,7 @@ import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { hasTwoUsers } from '../../operator/account-set.ts'
 import { warnOfBroadRole } from '../../operator/servers/broad-roles.ts'
+import { warnOfAccessScope } from './access-scope.ts'
 import type { AccountSetManifest, DeclaredUser } from './account-set-manifest.ts'
 import { mayEqual } from './draft/placeholder.ts'
 import type { Input } from './input.ts'
@@ -39,6 +40,7 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
         ? accounts.flatMap((each) => warnOfBroadRoles('account', each))
         : []),
       ...(server.engine === 'postgresql' ? teams.flatMap((each) => warnOfBroadRoles('team', each)) : []),
+      ...warnOfAccessScope(set),
       warnOfManagedLogin(set, input),
       ...set.users.map((user) => findUnlisted(user, input)),
     ]),

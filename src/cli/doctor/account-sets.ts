@@ -6,7 +6,7 @@ import type { AccountSet } from '../../operator/account-set.ts'
 import { checkAccountSet } from '../check/account-set.ts'
 import { readAccountSet } from '../check/account-set-manifest.ts'
 import { quote } from '../check/outcome.ts'
-import { error, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
+import { error, fine, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
 import { type Installation, KUBECTL, servedNamespaces, upgrade } from './installation.ts'
 import type { Live } from './live.ts'
 import { age } from './reader.ts'
@@ -26,7 +26,8 @@ export function checkAccountSets(
     ]),
     ...findMissingSets(accounts, accountSets),
   ]
-  return accountSets.length > 0 ? orOk(`AccountSets: ${accountSets.length}`, found) : found
+  if (accountSets.length === 0) return found
+  return [...orOk(`AccountSets: ${accountSets.length}`, found), ...accountSets.flatMap(listOtherUsers)]
 }
 
 const nameOf = ({ name, namespace }: AccountSet['metadata']): string => `accountset/${name} in ${namespace}`
@@ -63,6 +64,15 @@ const warnOfStrayUsers = ({ metadata, status }: AccountSet): readonly Remark[] =
   (status?.strayUsers ?? []).map(({ username, message }) =>
     warning(nameOf(metadata), `its user ${quote(username)} can still log in, but has no entry`, message),
   )
+
+/** Not a warning, because every server has some. */
+function listOtherUsers({ metadata, status }: AccountSet): readonly Remark[] {
+  if (!status?.otherUsers) return []
+  const { count, names = [] } = status.otherUsers
+  const rest = count > names.length ? [`and ${count - names.length} more`] : []
+  const list = names.length > 0 ? ` (${[...names.map(quote), ...rest].join(', ')})` : ''
+  return [fine(`${nameOf(metadata)}, other users that can log in: ${count}${list}`)]
+}
 
 function explainNoOperator(namespace: string, { operator, release }: Installation): Remark | undefined {
   const object = 'deployment/mintonce-operator'

@@ -6,7 +6,7 @@ import type { Anything } from '../../support/kube.ts'
 import { readObjects, readText } from '../../support/pages/page.ts'
 import { checkObjects } from '../../support/processes/check.ts'
 import { answerTo, type Case, check, follows, mint, PREFIX, set } from './doctor-cases.ts'
-import { ago, type Cluster, DAY, OPERATOR } from './doctor-cluster.ts'
+import { ago, type Cluster, createCluster, DAY, OPERATOR } from './doctor-cluster.ts'
 
 const FOLDER = 'examples/account-sets'
 const readExamples = async (...names: readonly string[]) =>
@@ -105,6 +105,18 @@ describe('check', () => {
       'spec.accounts[0].memberOf[1]: is the same as spec.accounts[0].memberOf[0]',
       ({ web }) => set(web, { memberOf: ['a', 'a'] }),
     ],
+    [
+      'spec.server: owners is only for PostgreSQL',
+      ({ server }) => set(server, { engine: 'mysql', owners: ['app'] }),
+    ],
+    [
+      "spec.server.additionalDatabases[1]: must not be one of a server's own",
+      ({ server }) => set(server, { additionalDatabases: ['cache', 'template1'] }),
+    ],
+    [
+      'spec.server: additionalDatabases repeats the name in database',
+      ({ server }) => set(server, { additionalDatabases: [server.database] }),
+    ],
     ['names an account Secret', ({ server }) => set(server, { adminSecret: 'orders-admin.account' })],
     [
       'spec.server.clientTLS.mode: required; use one of verify-full',
@@ -150,6 +162,38 @@ describe('check', () => {
   test.each(['read', 'write', 'owner'])('two users with the access %s need no role', async (access) => {
     const { code, stdout } = await checkChanged(({ web }) => set(web, { role: undefined, access }))
     expect([code, stdout.match(/warning.*/g)]).toEqual([0, null])
+  })
+
+  test('an existing database, whose owner is adopted beside a new application, needs no warning', async () => {
+    const { code, stdout } = await checkChanged(({ server, accounts, web }) => {
+      set(server, { createDatabase: undefined, owners: ['app'], additionalDatabases: ['app_cache'] })
+      set(web, { role: undefined, access: 'owner' })
+      accounts.splice(1, 9, { name: 'old-app', username: 'app', users: 1, adopt: true })
+    })
+    expect([code, stdout.match(/warning.*/g)]).toEqual([0, null])
+  })
+
+  const TEAM = { name: 'analysts', access: 'read', maxTTL: '8h' }
+  const CACHE = { additionalDatabases: ['cache'] }
+  const WITH_PRIVILEGES = { accounts: [{ name: 'jane', privileges: ['SELECT'] }] }
+  test.each<[server: object, entries: object, ...warnings: string[]]>([
+    [{ owners: ['app'] }, { teams: [TEAM] }],
+    [{ owners: ['app'], createDatabase: true }, {}, 'spec.server.owners gives nobody a right'],
+    [{ owners: ['app', 'pg_database_owner'] }, { teams: [TEAM] }, 'owners has "pg_database_owner"'],
+    [CACHE, { accounts: [{ name: 'jane', access: 'read' }] }],
+    [CACHE, { accounts: [{ name: 'jane', role: 'app' }] }, 'additionalDatabases gives nobody a right'],
+    [{ ...CACHE, createDatabase: true }, {}],
+    [{ ...CACHE, createDatabase: '$CREATE' }, {}, 'createDatabase still has a placeholder'],
+    [{ ...CACHE, engine: 'mysql', createDatabase: true }, WITH_PRIVILEGES, 'privileges hold only in'],
+    [
+      { ...CACHE, engine: 'mysql' },
+      { ...WITH_PRIVILEGES, teams: [TEAM] },
+    ],
+  ])('the warnings for the server %j with %j', async (server, entries, ...warnings) => {
+    const spec = { server: { engine: 'postgresql', adminSecret: 'admin', ...server }, ...entries }
+    const { code, stdout } = await checkObjects([{ ...copyExample().accountSet, spec }])
+    expect(code).toBe(0)
+    expect(stdout.match(/warning.*/g) ?? []).toEqual(warnings.map((text) => expect.stringContaining(text)))
   })
 
   test('with clientTLS, the Login writes the key ca.crt', async () => {
@@ -309,6 +353,22 @@ describe('doctor', () => {
     ],
   ]
   check('apiserver', cases, useAccountSet)
+
+  test.each([
+    [{ count: 0 }, '0'],
+    [{ count: 2, names: ['app', 'postgres'] }, '2 ("app", "postgres")'],
+    [{ count: 23, names: ['app', 'postgres'] }, '23 ("app", "postgres", and 21 more)'],
+    [{ count: 1, names: ['a", "b\n\u001b\u009b\u202e'] }, '1 ("a\\", \\"b\\n\\u001b\ufffd\ufffd")'],
+  ])('the other users %j are listed, and are not a warning', async (otherUsers, text) => {
+    const cluster = createCluster('apiserver')
+    useAccountSet(cluster)
+    set(accountSet(cluster).status, { otherUsers })
+    const findings = await cluster.examine()
+    const objects = ['AccountSets: 1', `accountset/orders in db, other users that can log in: ${text}`]
+    expect(findings.filter(({ check }) => check === 'account-sets')).toEqual(
+      objects.map((object) => ({ check: 'account-sets', level: 'ok', object, problem: '', remedy: '' })),
+    )
+  })
 })
 
 describe('check of dualPassword', async () => {
