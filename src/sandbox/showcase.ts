@@ -97,6 +97,11 @@ export const OUTAGES: ReadonlyMap<string, string> = new Map([
   ['billing', 'cannot connect to billing.example.org:3306: the connection was refused'],
 ])
 
+/** Who else can get in, as the stand-in for the operator reports it. */
+export const OTHER_USERS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['orders', ['backup', 'metabase', 'postgres']],
+])
+
 const SERVERS = {
   orders: { format: 'scram-sha-256', address: 'postgresql://orders.example.org:5432/app' },
   billing: { format: 'caching_sha2_password', address: 'mysql://billing.example.org:3306/billing' },
@@ -104,7 +109,11 @@ const SERVERS = {
   events: { format: 'sha256' },
 }
 
-const ENGINES = { orders: 'postgresql', billing: 'mysql' }
+/** The `spec.server` of each AccountSet. */
+const ACCOUNT_SETS = {
+  orders: { engine: 'postgresql', database: 'app', additionalDatabases: ['app_queue'], owners: ['app'] },
+  billing: { engine: 'mysql', database: 'billing' },
+}
 
 export const showcaseObjects = (now: number): readonly object[] => [
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: SHOP } },
@@ -120,11 +129,11 @@ export const showcaseObjects = (now: number): readonly object[] => [
   account('billing', 'export'),
   account('cache', 'default', { 'deliver-to': 'shop/cache' }),
   account('events', 'etl'),
-  ...Object.entries(ENGINES).map(([name, engine]) => ({
+  ...Object.entries(ACCOUNT_SETS).map(([name, server]) => ({
     apiVersion: DELIVERY_API,
     kind: 'AccountSet',
     metadata: { name, namespace: SHOP },
-    spec: { server: { engine, adminSecret: `${name}-admin` } },
+    spec: { server: { ...server, adminSecret: `${name}-admin` } },
   })),
   ...logins(now),
 ]
@@ -141,7 +150,10 @@ function account(
     metadata: {
       name: `${server}.${username}.account`,
       namespace: SHOP,
-      labels: { [`${PREFIX}/account`]: 'true', ...(server in ENGINES && { [ACCOUNT_SET_LABEL]: server }) },
+      labels: {
+        [`${PREFIX}/account`]: 'true',
+        ...(server in ACCOUNT_SETS && { [ACCOUNT_SET_LABEL]: server }),
+      },
       annotations: Object.fromEntries(annotations.map(([name, value]) => [`${PREFIX}/${name}`, value])),
     },
     stringData: { username },

@@ -378,12 +378,28 @@ test('HTML, javascript: and formulas stay text, on the page and in the CSV', asy
   await expectOnlyText()
 })
 
-test("an AccountSet's stray users are shown, as text", async () => {
+test('an AccountSet shows its databases and who else can get in, and saves those users', async () => {
+  const { page, button, sees } = await open()
+  await page.getByRole('link', { name: 'AccountSets' }).click()
+  expect(await page.locator('[data-label="Other users"]').first().textContent()).toBe('–')
+  expect(await page.locator('[data-label="Other users"]').last().textContent()).toBe('3')
+  await page.getByRole('link', { name: 'orders', exact: true }).click()
+  await sees('app_queue')
+  await sees('3 users that no AccountSet manages')
+  expect(await page.locator('.users code').allTextContents()).toEqual(['backup', 'metabase', 'postgres'])
+  await expectAccessible(page)
+  const [download] = await Promise.all([page.waitForEvent('download'), button('Save as CSV').click()])
+  expect(download.suggestedFilename()).toBe('orders-other-users.csv')
+  expect(await readFile(await download.path(), 'utf8')).toContain('"shop","orders","metabase","Other"')
+})
+
+test("an AccountSet's stray users and other users are shown as text", async () => {
   const html = '<img src=x onerror="window.hit=1">'
   const { page, sees } = await startVisit(browser)
   await page.route('**/accountsets/orders', async (route) => {
     const set = await (await route.fetch()).json()
     set.status.strayUsers = [{ username: `${html}\u202e`, state: 'Failed', message: '<b>run GRANT' }]
+    set.status.otherUsers = { count: 22, names: ['<b>\u202eroot'] }
     await route.fulfill({ json: set })
   })
   await page.goto(`${sandbox.origin}/ui/`)
@@ -391,6 +407,8 @@ test("an AccountSet's stray users are shown, as text", async () => {
   await page.getByRole('link', { name: 'orders', exact: true }).click()
   await sees(`${html}\ufffd`)
   await sees('<b>run GRANT')
+  await sees('<b>\ufffdroot')
+  await sees('does not name 21 more users')
   expect(await page.locator('main img, main b').count()).toBe(0)
   await page.unrouteAll({ behavior: 'ignoreErrors' })
 })

@@ -18,6 +18,7 @@ import {
   AUTHORS,
   analyst,
   member,
+  OTHER_USERS,
   OUTAGES,
   OUTSIDE_EDITS,
   PAST_WRITES,
@@ -115,7 +116,15 @@ async function playOperator(sandbox: Sandbox): Promise<void> {
     const ready = outage
       ? { status: 'False', reason: 'Unreachable', message: outage }
       : { status: 'True', reason: 'Applied', message: 'all users are applied' }
-    const status = { observedGeneration: 1, users, teams, conditions: [{ type: 'Ready', ...ready }] }
+    const names = OTHER_USERS.get(set)
+    const otherUsers = names && { count: names.length, names }
+    const status = {
+      observedGeneration: 1,
+      users,
+      teams,
+      otherUsers,
+      conditions: [{ type: 'Ready', ...ready }],
+    }
     await patch(sandbox, `${ACCOUNT_SETS}/${set}/status`, { status })
   }
 }

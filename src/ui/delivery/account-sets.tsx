@@ -3,11 +3,14 @@ import { visible } from '../../core/text.ts'
 import { usePage } from '../context.ts'
 import { useLive } from '../live.ts'
 import { Link } from '../parts/link.tsx'
-import { Card, Fact, Mark } from '../parts/marks.tsx'
+import { Card, Fact, Mark, None } from '../parts/marks.tsx'
 import { ReadState } from '../parts/states.tsx'
 import { ObjectTitle } from '../parts/titles.tsx'
+import { saveFile } from '../save-file.ts'
+import { plural } from '../time.ts'
 import type { Tone } from '../tone.ts'
 import { ResourceList } from './list.tsx'
+import { describeUnnamed, toOtherUsersCsv } from './other-users.ts'
 import {
   type AccountSet,
   describeReadiness,
@@ -33,6 +36,7 @@ export const AccountSetList = ({ namespace }: { readonly namespace: string }) =>
       Engine: ({ spec }) => spec.server.engine,
       Users: ({ status }) => String(status?.users?.length ?? 0),
       Message: readMessage,
+      'Other users': ({ status }) => (status?.otherUsers ? String(status.otherUsers.count) : <None />),
     }}
   />
 )
@@ -48,17 +52,7 @@ export function AccountSetDetails({ namespace, name }: Address) {
       <ReadState live={live} what={`the AccountSet ${name}`} />
       {set && (
         <div class="columns">
-          <Card title="Server">
-            <dl>
-              <Fact name="State">
-                <Mark {...describeReadiness(set)} />
-                <p class="muted">{readMessage(set)}</p>
-              </Fact>
-              <Fact name="Engine">{set.spec.server.engine}</Fact>
-              <Fact name="Host">{set.spec.server.host ?? 'named in the admin Secret'}</Fact>
-              <Fact name="Admin Secret">{set.spec.server.adminSecret}</Fact>
-            </dl>
-          </Card>
+          <Server set={set} />
           <Card title="Users">
             <p class="muted">Applied means that the server has the user's last mint or revoke.</p>
             {users.length === 0 && <p class="muted">The operator has reported no users.</p>}
@@ -71,11 +65,41 @@ export function AccountSetDetails({ namespace, name }: Address) {
             </Card>
           )}
           {strayUsers.length > 0 && <StrayUsers users={strayUsers} />}
+          {set.status?.otherUsers && <OtherUsers set={set} />}
         </div>
       )}
     </div>
   )
 }
+
+function Server({ set }: { readonly set: AccountSet }) {
+  const { engine, host, adminSecret, database, additionalDatabases = [], owners = [] } = set.spec.server
+  return (
+    <Card title="Server">
+      <dl>
+        <Fact name="State">
+          <Mark {...describeReadiness(set)} />
+          <p class="muted">{readMessage(set)}</p>
+        </Fact>
+        <Fact name="Engine">{engine}</Fact>
+        <Fact name="Host">{host ?? 'named in the admin Secret'}</Fact>
+        <Fact name="Database">{visible(database ?? "the admin Secret's, if it names one")}</Fact>
+        {additionalDatabases.length > 0 && <Names name="Additional databases" names={additionalDatabases} />}
+        {owners.length > 0 && <Names name="Owners" names={owners} />}
+        <Fact name="Admin Secret">{adminSecret}</Fact>
+      </dl>
+    </Card>
+  )
+}
+
+/** One on each line, because a name may contain a comma. */
+const Names = ({ name, names }: { readonly name: string; readonly names: readonly string[] }) => (
+  <Fact name={name}>
+    {names.map((each) => (
+      <p key={each}>{visible(each)}</p>
+    ))}
+  </Fact>
+)
 
 function Reports({
   namespace,
@@ -111,3 +135,29 @@ const StrayUsers = ({ users }: { readonly users: readonly StrayUser[] }) => (
     </ul>
   </Card>
 )
+
+function OtherUsers({ set }: { readonly set: AccountSet }) {
+  const { count = 0, names = [] } = set.status?.otherUsers ?? {}
+  const save = () => saveFile(`${set.metadata.name}-other-users.csv`, 'text/csv', toOtherUsersCsv(set))
+  return (
+    <Card title="Who else can get in">
+      <p class="muted">
+        {plural(count, 'user')} that no AccountSet manages can log in to the application's databases. Every
+        server has some, such as the operator's login.
+      </p>
+      <ul class="users">
+        {names.map((name) => (
+          <li key={name}>
+            <code>{visible(name)}</code>
+          </li>
+        ))}
+      </ul>
+      <div class="footer">
+        <p class="muted">{describeUnnamed(set)}</p>
+        <button type="button" onClick={save}>
+          Save as CSV
+        </button>
+      </div>
+    </Card>
+  )
+}

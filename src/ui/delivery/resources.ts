@@ -25,12 +25,21 @@ export interface Login extends Resource {
 
 export interface AccountSet extends Resource {
   readonly spec: {
-    readonly server: { readonly engine: string; readonly adminSecret?: string; readonly host?: string }
+    readonly server: {
+      readonly engine: string
+      readonly adminSecret?: string
+      readonly host?: string
+      readonly database?: string
+      readonly additionalDatabases?: readonly string[]
+      readonly owners?: readonly string[]
+    }
   }
   readonly status?: Resource['status'] & {
     readonly users?: readonly Reported[]
     readonly teams?: readonly Reported[]
     readonly strayUsers?: readonly StrayUser[]
+    /** `names` has only the first 20. */
+    readonly otherUsers?: { readonly count: number; readonly names?: readonly string[] }
   }
 }
 

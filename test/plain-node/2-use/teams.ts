@@ -138,6 +138,7 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
   test('a reviewer sees the users that have no Credential', async () => {
     await page.run('#teams-reviewer-of-sets')
     expect(await retry(() => runAs('auditor', '#teams-review-strays'))).toMatch(/^orders +<none>$/m)
+    expect(await runAs('auditor', '#teams-review-others')).toMatch(/^orders +\d+ +\S*postgres/m)
   })
 
   test("the first terminal's query survives the exit of the second, and the last exit revokes", async () => {
