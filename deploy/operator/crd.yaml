@@ -530,7 +530,8 @@ spec:
                       state:
                         description: >-
                           The state of the team's Secret and its rights. One person's trouble does not change it. `Pending` means
-                          that the operator will try again by itself. `Failed` means that you must act.
+                          that the operator will try again by itself, or is still taking a change of the AccountSet to the team's
+                          people. `Failed` means that you must act.
                         type: string
                         enum: [Applied, Pending, Failed]
                       message:
@@ -575,6 +576,50 @@ spec:
                             message:
                               description: Why the person is not applied, and what to do.
                               type: string
+                strayUsers:
+                  description: >-
+                    Up to 20 users that can log in, and have this AccountSet's note in the database, but have no entry. See
+                    docs/account-sets.md#restoring-the-database.
+                  type: array
+                  items:
+                    type: object
+                    required: [username, message]
+                    properties:
+                      username:
+                        description: The user's name in the database.
+                        type: string
+                      state:
+                        description: >-
+                          It appears if the operator has tried to lock the user, and could not. `Pending` means that it will try
+                          again by itself. `Failed` means that you must act.
+                        type: string
+                        enum: [Pending, Failed]
+                      message:
+                        description: How to end the user's password.
+                        type: string
+                removed:
+                  description: >-
+                    What has left this AccountSet. If one of these users can log in again, as after a restore of the database, the
+                    operator locks it again.
+                  type: object
+                  properties:
+                    users:
+                      description: The users of the last 200 accounts that have left `spec.accounts`.
+                      type: array
+                      items:
+                        type: object
+                        required: [username, revokeId]
+                        properties:
+                          username:
+                            description: The user's name in the database.
+                            type: string
+                          revokeId:
+                            description: Identifies the revoke that has locked the user.
+                            type: string
+                    teams:
+                      description: The names of the last 200 teams that have left `spec.teams`.
+                      type: array
+                      items: {type: string}
                 conditions:
                   description: The state of the AccountSet as a whole.
                   type: array

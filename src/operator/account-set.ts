@@ -119,6 +119,8 @@ export interface AccountSetStatus {
   readonly observedGeneration: number
   readonly users?: readonly UserStatus[]
   readonly teams?: readonly TeamStatus[]
+  readonly strayUsers?: readonly StrayUser[]
+  readonly removed?: Removals
   /** `Ready` comes first. If the server cannot be used, its reason and message say why. */
   readonly conditions?: readonly {
     readonly type: 'Ready' | 'Stalled'
@@ -128,6 +130,20 @@ export interface AccountSetStatus {
     readonly observedGeneration: number
     readonly lastTransitionTime: string
   }[]
+}
+
+/** A user that can log in, and has this AccountSet's note, but has no entry. */
+export interface StrayUser {
+  readonly username: string
+  /** Only if the operator has tried to lock the user, and could not. */
+  readonly state?: 'Pending' | 'Failed'
+  readonly message: string
+}
+
+/** What has left the AccountSet, the newest last. It is kept in Kubernetes, because a restore takes the database back. */
+export interface Removals {
+  readonly users?: readonly { readonly username: string; readonly revokeId: string }[]
+  readonly teams?: readonly string[]
 }
 
 /** `state` is about the team's Secret and its rights, and not about its people. The function reads this too. */
