@@ -164,3 +164,14 @@ spec:
               A revoked password may still work. Read status.teams in
               `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
+        # Such a user does not affect readiness either, because it may belong to another cluster.
+        - alert: MintonceStrayUser
+          expr: max by (namespace, accountset) (mintonce_accountset_stray_users) > 0
+          for: 10m
+          labels: {severity: warning}
+          annotations:
+            summary: "A user of AccountSet {{ $labels.namespace }}/{{ $labels.accountset }} can log in, but has no entry."
+            description: >-
+              No revoke or expiry reaches its password. Read status.strayUsers in
+              `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
+              See docs/account-sets.md#restoring-the-database.

@@ -76,13 +76,24 @@ export interface Identity {
   readonly person: string
 }
 
-/** A person's user that has a password, or whose revoke has not finished. */
+/** A user with an AccountSet's note that can log in, or whose password or revoke has not been ended. */
 export interface OpenUser {
   readonly username: string
-  readonly identity: Identity
-  /** The id of that password or revoke. */
-  readonly id: string
+  /** Only for one of a team's people. */
+  readonly identity?: Identity | undefined
+  readonly canLogIn: boolean
+  /** These are from its note. */
+  readonly passwordId?: string | undefined
+  readonly revokeId?: string | undefined
+  readonly expiresAt?: string | undefined
 }
+
+export interface OpenPerson extends OpenUser {
+  readonly identity: Identity
+}
+
+/** Which of an AccountSet's users to look for. */
+export type Scope = 'accounts' | 'people' | 'all'
 
 export interface WantedUser extends Rights, Pick<AccountSpec, 'adopt'> {
   readonly username: string
@@ -113,6 +124,8 @@ export type AccountResult = Partial<
 export interface UserResult extends Omit<UserStatus, 'credential'>, Pick<WantedUser, 'identity'> {
   /** With `dualPassword`, by Credential. */
   readonly accounts?: ReadonlyMap<string, AccountResult>
+  /** For a person who is leaving: what their removal has not ended. Their warnings go with their Secret. */
+  readonly leftBehind?: string
 }
 
 /** What would be wrong for each of the team's people. */
@@ -147,18 +160,22 @@ export interface Converged {
   readonly results: readonly UserResult[]
   /** By the team's name. Absent without teams. */
   readonly teams?: ReadonlyMap<string, TeamResult> | undefined
+  /** As the server has them after the writes. Absent unless the `Occasion` asks. */
+  readonly openUsers?: readonly OpenUser[] | undefined
   /** Every password may work, but the operator's login could not revoke one of them. It says what to do. */
   readonly cannotRevoke?: string | undefined
   /** Why the database of `createDatabase` is not there yet. */
   readonly lacksDatabase?: string | undefined
 }
 
-/** Why a pass runs. This changes what it waits for, but not what the server holds in the end. */
+/** Why a pass runs. This changes what it waits for and what it reports, but not what the server holds in the end. */
 export interface Occasion {
   /** The AccountSet's. When it changes, the operator looks into the database again. */
   readonly generation?: number
   /** Fires when a mint or a revoke may be waiting. The pass then does not wait for work within the database. */
   readonly hurry?: AbortSignal | undefined
+  /** The answer then has `openUsers`. */
+  readonly looksFor?: Scope
 }
 
 export interface Database {
@@ -173,6 +190,6 @@ export interface Database {
     occasion?: Occasion,
   ) => Promise<Converged | { readonly problem: ServerProblem }>
   /** Among the people of this AccountSet. Undefined if the server does not answer. Never rejects. */
-  readonly findOpenPeople: (owner: string) => Promise<readonly OpenUser[] | undefined>
+  readonly findOpenPeople: (owner: string) => Promise<readonly OpenPerson[] | undefined>
   readonly close: () => Promise<void>
 }

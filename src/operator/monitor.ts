@@ -26,6 +26,11 @@ export function createMonitor({ sets, isReady }: Source): Hono {
     help: "A team's people whose mint or revoke is Pending or Failed, up to 20. They do not affect readiness.",
     labelNames: ['namespace', 'accountset', 'team'],
   })
+  const strays = probes.gauge({
+    name: 'mintonce_accountset_stray_users',
+    help: "The users that can log in, and have an AccountSet's note, but have no entry, up to 20.",
+    labelNames: ['namespace', 'accountset'],
+  })
   const readiness = {
     name: 'mintonce_accountset_operator_ready',
     help: '1 while the operator can watch AccountSets and their Secrets, and 0 otherwise.',
@@ -39,6 +44,7 @@ export function createMonitor({ sets, isReady }: Source): Hono {
       users.set({ ...labels, state }, status?.users?.filter((user) => user.state === state).length ?? 0)
     for (const { name, unapplied = [] } of status?.teams ?? [])
       people.set({ ...labels, team: name }, unapplied.length)
+    strays.set(labels, status?.strayUsers?.length ?? 0)
   }
 
   return probes.createApp({

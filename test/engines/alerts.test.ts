@@ -83,6 +83,7 @@ const blocked = (reason: string) => stuck(reason).replace('stuck', 'rotation_blo
 const DEGRADED = 'mintonce_login_degraded{namespace="shop",login="orders"}'
 const OPERATOR = 'up{job="mintonce-operator-metrics"}'
 const PEOPLE = 'mintonce_accountset_unapplied_people{namespace="db",accountset="orders",team="analysts"}'
+const STRAYS = 'mintonce_accountset_stray_users{namespace="db",accountset="orders"}'
 const WATCHES = 'mintonce_accountset_operator_ready'
 const set = (reason: string) =>
   `mintonce_accountset_ready{namespace="db",accountset="orders",reason="${reason}"}`
@@ -159,6 +160,7 @@ const CASES: readonly (readonly [what: string, series: Record<string, string>, a
   ['a database restarts', { [set('Applied')]: '1x25 stale', [set('A')]: '_x26 0x4' }],
   ['an AccountSet is repaired', { [set('A')]: '0x25 stale', [set('Applied')]: '_x26 1x4' }],
   ["a person's revoke fails", { [PEOPLE]: '1x30' }, 'PersonNotApplied'],
+  ['a user without an entry can log in', { [STRAYS]: '1x30' }, 'StrayUser'],
   ["a person's revoke waits for a moment", { [PEOPLE]: '0x25 1x4' }],
   ['the operator works', { [OPERATOR]: '1x30', [WATCHES]: '1x30' }],
   ['the operator cannot watch', { [OPERATOR]: '1x30', [WATCHES]: '0x30' }, 'OperatorDown'],

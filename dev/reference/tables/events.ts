@@ -37,7 +37,12 @@ export const EVENTS = {
     ],
     TeamRemoved: [
       'Normal',
-      'A team has left the list. Its people are locked, and their Secrets are deleted.',
+      "A team has left the list, and its people's Secrets are deleted. They are locked, unless the message says otherwise.",
+    ],
+    UserLockedAgain: [
+      'Warning',
+      'A user whose account or team has left the list, or whose deadline has passed, had a password again. The operator has locked it.',
+      'Nothing after a restore of the database. Otherwise find out who has changed the user.',
     ],
   },
   sync: {

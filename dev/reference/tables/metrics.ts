@@ -123,6 +123,12 @@ export const METRICS = {
       meaning:
         "How many of a [team's](../teams.md) people have a mint or a revoke that is `Pending` or `Failed`, up to 20. They do not make the AccountSet unready.",
     },
+    mintonce_accountset_stray_users: {
+      type: 'gauge',
+      labels: ['namespace', 'accountset'],
+      meaning:
+        "How many users can log in, and have the AccountSet's note, but [have no entry](../account-sets.md#restoring-the-database), up to 20.",
+    },
     mintonce_accountset_operator_ready: {
       type: 'gauge',
       meaning:

@@ -1,6 +1,7 @@
 /** The connections behind a `Database`, and the rule that only a new one can confirm a revoke. */
 import { describeCrash } from '../../core/error-code.ts'
 import { type SweptWithAccess, sweepWithAccess } from '../converge/access.ts'
+import type { SweepInput } from '../converge/context.ts'
 import { createPreparation, type Timing } from '../converge/preparation.ts'
 import type { Swept, Wanted } from '../converge/sweep.ts'
 import {
@@ -9,6 +10,7 @@ import {
   type Endpoint,
   type HostAndPort,
   indexByUser,
+  type OpenPerson,
   passwordsOf,
   type ServerProblem,
   type WantedPassword,
@@ -16,10 +18,12 @@ import {
 import type { Driver } from '../servers/connection.ts'
 import { nameOf, notPrepared, Outage, Refusal } from '../servers/errors.ts'
 import { SERVERS } from '../servers/index.ts'
-import { listOpenPeople } from '../servers/note.ts'
+import { listOpenUsers } from '../servers/note.ts'
 import { createLink } from './link.ts'
 import { tryEachPassword } from './other-passwords.ts'
 import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
+
+type Call = Pick<SweepInput, 'owner' | 'looksFor'>
 
 /** Calls of `converge` and `close` run one after the other, because a lock in the database belongs to a connection. */
 export function openDatabase(
@@ -41,10 +45,10 @@ export function openDatabase(
     preparation.close()
   }
 
-  const sweep = (owner: string, wanted: Wanted): Promise<SweptWithAccess> =>
+  const sweep = ({ owner, looksFor }: Call, wanted: Wanted): Promise<SweptWithAccess> =>
     primary.use((connection) => {
       const findReplicas = () => replicas.find(connection.serverId)
-      const input = { endpoint, owner, primary: connection, findReplicas }
+      const input = { endpoint, owner, primary: connection, findReplicas, looksFor }
       return sweepWithAccess(input, wanted, preparation.report())
     })
 
@@ -52,13 +56,13 @@ export function openDatabase(
    * A kept connection stays with the old server when the host's name moves, as in a blue/green switch. So after a revoke,
    * and from time to time, a second sweep runs on a new connection. If that leads to the same server, it writes nothing.
    */
-  async function sweepAndConfirm(owner: string, wanted: Wanted): Promise<SweptWithAccess> {
+  async function sweepAndConfirm(call: Call, wanted: Wanted): Promise<SweptWithAccess> {
     const kept = primary.current()
-    let swept = await sweep(owner, wanted)
+    let swept = await sweep(call, wanted)
     const usedKeptConnection = primary.current() === kept
     if (usedKeptConnection && (hasUnconfirmedRevoke(swept) || primary.isOld())) {
       await primary.renew()
-      swept = await sweep(owner, { ...wanted, users: swept.users })
+      swept = await sweep(call, { ...wanted, users: swept.users })
     }
     for (const { username, ids } of appliedRevokes(swept)) confirmed.set(username, ids)
     return swept
@@ -70,14 +74,15 @@ export function openDatabase(
     )
 
   const converge: Database['converge'] = async (owner, users, teams = [], occasion = {}) => {
+    const call = { owner, looksFor: occasion.looksFor }
     try {
-      const swept = await sweepAndConfirm(owner, { users, teams })
+      const swept = await sweepAndConfirm(call, { users, teams })
       if (swept.task === undefined) return toConverged(swept)
 
       // `access` or `createDatabase` may need work within the database. If that ends in time, the users get its rights now.
       preparation.startIfDue(swept.task, occasion)
       const hasEnded = await preparation.wait(occasion)
-      return toConverged(hasEnded ? await sweepAndConfirm(owner, { users: swept.users, teams }) : swept)
+      return toConverged(hasEnded ? await sweepAndConfirm(call, { users: swept.users, teams }) : swept)
     } catch (error) {
       return { problem: toProblem(error, endpoint) }
     } finally {
@@ -87,7 +92,8 @@ export function openDatabase(
 
   const findOpenPeople: Database['findOpenPeople'] = async (owner) => {
     try {
-      return listOpenPeople(owner, await primary.use((connection) => connection.findOpenNotes()))
+      const notes = await primary.use((connection) => connection.findOpenNotes(owner, 'people'))
+      return listOpenUsers(owner, notes).filter((user): user is OpenPerson => user.identity !== undefined)
     } catch {
       // The call of `converge` that follows meets the same problem, and reports it.
       return undefined
@@ -113,9 +119,10 @@ export function openDatabase(
   }
 }
 
-const toConverged = ({ results, teams, cannotRevoke, lacksDatabase }: Swept): Converged => ({
+const toConverged = ({ results, teams, openUsers, cannotRevoke, lacksDatabase }: Swept): Converged => ({
   results,
   ...(teams && { teams }),
+  ...(openUsers && { openUsers }),
   ...(cannotRevoke && { cannotRevoke }),
   ...(lacksDatabase && { lacksDatabase }),
 })

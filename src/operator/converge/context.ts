@@ -1,6 +1,6 @@
 /** What the steps of one sweep share. */
 import { timeLimit, whenAborted } from '../../core/time-limit.ts'
-import type { Endpoint, WantedUser } from '../database.ts'
+import type { Endpoint, Scope, WantedUser } from '../database.ts'
 import type { Connection } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import type { Target } from './rights.ts'
@@ -11,6 +11,7 @@ export interface SweepInput {
   readonly owner: string
   readonly primary: Connection
   readonly findReplicas: Hosts['replicas']
+  readonly looksFor?: Scope | undefined
 }
 
 export interface Sweep extends Hosts {

@@ -77,6 +77,7 @@ function findKept({ accounts }: DualUser, held: readonly Held[]): readonly Held[
 const withPasswords = (note: Note, passwords: readonly Held[]): Note => ({
   ...note,
   passwordId: undefined,
+  expiresAt: undefined,
   passwords: passwords.map(({ credential, verifier }) => ({ credential, id: valueId(verifier) })),
 })
 
@@ -103,8 +104,7 @@ export function planDualRevoke(user: DualUser): readonly Step[] {
   const kept = findKept(user, held)
 
   const hasPassword = kept.length > 0 || accounts.some(verifierOf)
-  const hasOwnSessions = hasSessions && found.unfit !== 'otherHost'
-  const isOpen = !found.isLocked || hasOwnSessions || Boolean(found.verifiers?.length)
+  const isOpen = !found.isLocked || hasSessions || Boolean(found.verifiers?.length)
   const lastRevoked = accounts.map(({ password }) => password).find((password) => password.is === 'revoked')
   const mustClose = !hasPassword && isOpen
   const revokeId =

@@ -15,6 +15,7 @@ import type { Change, FoundUser, Note } from '../servers/connection.ts'
 import { findUsernameProblem, SERVERS } from '../servers/index.ts'
 import { planDualPasswords, planDualRevoke } from './dual-password.ts'
 import { findRightsProblem, planRights, type Target } from './rights.ts'
+import { listSettingIds } from './settings.ts'
 
 /** All of a revoke that follows the lock. Until the last session has ended, the note says that it has only begun. */
 export interface Finish {
@@ -32,7 +33,7 @@ export interface Situation {
   readonly wanted: Omit<WantedUser, 'reread' | 'secretVersion' | 'countsSessions'>
   readonly found: FoundUser | undefined
   readonly hasSessions: boolean
-  /** The server has refused the rights. The password must not wait for them: the old one may have leaked. */
+  /** The server has refused the rights. The password must not wait for a missing one: the old password may have leaked. */
   readonly skipsRights?: boolean
 }
 
@@ -40,10 +41,14 @@ export interface Plan {
   readonly steps: readonly Step[]
   /** The steps change only rights. */
   readonly isForRights?: true
+  /** The user still has a right that it should have lost. */
+  readonly withholdsPassword?: true
   /** Why the user is `Failed` when no step is left. */
   readonly refusal?: string | undefined
   readonly warnings?: readonly string[]
   readonly hasOtherPassword?: true
+  /** Why the user of a removed account was not locked. */
+  readonly leftAlone?: string
   /** With `dualPassword`, by Credential. */
   readonly accounts?: ReadonlyMap<string, AccountResult>
 }
@@ -59,19 +64,22 @@ export function plan(situation: Situation): Plan {
 
   const refusal = findRefusal(situation)
   // An account that was refused must be able to leave the list.
-  if (refusal !== undefined && isLeaving && !isOwnNote(situation)) {
+  if (refusal !== undefined && isLeaving && !isOwnNote(situation))
     return {
       steps: [],
-      warnings: ['This AccountSet does not own the user, so the operator left it as it is.'],
+      leftAlone: 'This AccountSet does not own the user, so the operator left it as it is.',
     }
-  }
   if (refusal !== undefined) return refuse(refusal)
 
+  if (found === undefined && isLeaving)
+    return { steps: [], leftAlone: 'The server has no user of that name, so the operator locked nobody.' }
   if (found === undefined)
-    return { steps: isLeaving ? [] : [{ do: 'create', note: { owner, ...(identity && { identity }) } }] }
+    return { steps: [{ do: 'create', note: { owner, ...(identity && { identity }) } }] }
   const { note } = found
-  if (note?.owner !== owner)
-    return { steps: [{ do: 'note', note: { ...note, owner, formerOwner: note?.owner } }] }
+  if (note?.owner !== owner) {
+    const adopted = { ...note, owner, formerOwner: note?.owner, settings: listSettingIds(found.settings) }
+    return { steps: [{ do: 'note', note: adopted }] }
+  }
   if (identity && !note.identity) return { steps: [{ do: 'note', note: { ...note, identity } }] }
   return planOwnUser(situation, found, note)
 }
@@ -80,6 +88,7 @@ function planOwnUser(situation: Situation, found: FoundUser, note: Note): Plan {
   const { server, wanted } = situation
   const revoke = planRevoke(situation, found, note)
   if (revoke.length > 0) return { steps: revoke }
+  if (found.unfit === 'otherHost' && isRevoked(wanted)) return { steps: [], warnings: [LOCKED_AT_OTHER_HOST] }
   // Somebody has changed a user of this AccountSet. It still gets its revoke, but never a password.
   if (found.unfit !== undefined) return refuse(describeUnfit(wanted, found.unfit, found.isLocked))
   // The rights of a revoked user wait for the next mint, so they can never hold up a revoke.
@@ -88,9 +97,11 @@ function planOwnUser(situation: Situation, found: FoundUser, note: Note): Plan {
   const rightsProblem = wanted.isRemoved ? undefined : findRightsProblem(server, wanted)
   // `access` becomes roles or privileges before the sweep, as soon as the database is prepared for that level.
   const hasUnknownRights = wanted.isRemoved || wanted.access !== undefined
-  const keepsRights = hasUnknownRights || situation.skipsRights || rightsProblem !== undefined
+  const keepsRights = hasUnknownRights || rightsProblem !== undefined
   const rights = keepsRights ? { steps: [], warnings: [] } : planRights(server, wanted, found, note)
-  if (rights.steps.length > 0) return { steps: rights.steps, isForRights: true }
+  if (rights.steps.length > 0 && !situation.skipsRights) return { steps: rights.steps, isForRights: true }
+  // A new password would have the right that was to end.
+  if (rights.steps.some((step) => step.do === 'takeAway')) return { steps: [], withholdsPassword: true }
 
   const password = planPasswords(situation, found, note)
   return {
@@ -108,8 +119,11 @@ const NOT_ADOPTED: Readonly<Record<Unfit, string>> = {
   ownLogin: "is the operator's own login. Give this account another name.",
   levelRole: 'is a role that the operator keeps for a database. Give this account another name.',
   otherHost:
-    "also exists at another host than '%', where a revoke would not reach it. Drop or rename that user.",
+    "exists at another host than '%', where the operator sets no password. Drop or rename that user.",
 }
+
+const LOCKED_AT_OTHER_HOST =
+  "The name exists at another host than '%'. The operator has locked it there too, and sets no password until you drop or rename that user."
 
 function describeUnfit({ username }: Situation['wanted'], unfit: Unfit, isLocked: boolean): string {
   const user = `The user ${JSON.stringify(username)}${isLocked ? ' is locked, but it' : ''}`
@@ -180,14 +194,13 @@ function planRevoke(
   const revokeId = revokeIdOf(password, note)
   if (revokeId === undefined) return []
   const wasSeen = note.revokeId === revokeId
-  // The sessions of the same name at another host would come back, and be ended again and again.
-  const hasOwnSessions = hasSessions && found.unfit !== 'otherHost'
   const isDone =
     password.is === 'live'
       ? wasSeen || note.passwordId === password.id
-      : wasSeen && found.isLocked && !hasOwnSessions
+      : wasSeen && found.isLocked && !hasSessions
   if (isDone) return []
-  const begun = { ...note, passwordId: undefined, revokeId: undefined, unfinishedRevokeId: revokeId }
+  const withoutPassword = { ...note, passwordId: undefined, expiresAt: undefined }
+  const begun = { ...withoutPassword, revokeId: undefined, unfinishedRevokeId: revokeId }
   const finished = { ...begun, revokeId, unfinishedRevokeId: undefined }
   const finish = { do: 'finishRevoke', removal: { do: 'removePassword', note: begun }, finished } as const
   return found.isLocked ? [finish] : [{ do: 'lock' }, finish]
@@ -231,7 +244,7 @@ function planPassword(server: Target, password: Live, found: FoundUser, note: No
   const step = {
     verifier: password.verifier,
     validUntil,
-    note: { ...note, passwordId: password.id, passwords: undefined },
+    note: { ...note, passwordId: password.id, expiresAt: password.expiresAt, passwords: undefined },
   }
   return { steps: [{ do: 'setPassword', ...step }] }
 }

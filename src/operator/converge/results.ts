@@ -1,5 +1,12 @@
 /** What a sweep says about each user and each team. */
-import type { DualPassword, TeamResult, UserResult, WantedTeam, WantedUser } from '../database.ts'
+import {
+  type DualPassword,
+  passwordsOf,
+  type TeamResult,
+  type UserResult,
+  type WantedTeam,
+  type WantedUser,
+} from '../database.ts'
 import type { Plan } from './plan.ts'
 import { findRightsProblem } from './rights.ts'
 import { type Look, sessionsOf } from './sessions.ts'
@@ -10,19 +17,24 @@ import {
   findTeamWarnings,
   findWarnings,
   type Surroundings,
+  warnOfStoredCode,
 } from './warnings.ts'
 
 const MAX_ADDRESSES = 5
 
 export function toUserResult(visited: Visited, around: Surroundings, look: Look): UserResult {
   const { wanted, plan } = visited
-  const warnings = [...(plan?.warnings ?? []), ...findWarnings(around, visited)]
+  const leftAlone = plan?.leftAlone === undefined ? [] : [plan.leftAlone]
+  const warnings = [...leftAlone, ...(plan?.warnings ?? []), ...findWarnings(around, visited)]
+  const isLeavingPerson = wanted.identity !== undefined && wanted.isRemoved
+  const [leftBehind] = isLeavingPerson ? [...leftAlone, ...warnOfStoredCode(around, wanted)] : []
   return {
     username: wanted.username,
     ...(wanted.identity && { identity: wanted.identity }),
     secretVersion: wanted.secretVersion,
     ...stateOf(visited),
     ...(warnings.length > 0 && { warnings }),
+    ...(leftBehind && { leftBehind }),
     ...(plan?.hasOtherPassword && { hasOtherPassword: true }),
     ...(wanted.password.is === 'dual' && { accounts: toAccountResults(wanted.password, plan) }),
     ...(!around.endsSessions && { keepsSessions: true }),
@@ -31,9 +43,32 @@ export function toUserResult(visited: Visited, around: Surroundings, look: Look)
 }
 
 /** A user is applied if neither the plan nor the server has refused anything. */
-function stateOf({ plan, refusal }: Visited): Pick<UserResult, 'state' | 'message'> {
+function stateOf(visited: Visited): Pick<UserResult, 'state' | 'message'> {
+  const { plan, refusal } = visited
   if (plan?.refusal) return { state: 'Failed', message: plan.refusal }
-  return refusal ? { state: refusal.state, message: refusal.message } : { state: 'Applied' }
+  if (refusal === undefined) return { state: 'Applied' }
+  const consequence = describeConsequence(visited)
+  return {
+    state: refusal.state,
+    message: consequence ? `${consequence} ${refusal.message}` : refusal.message,
+  }
+}
+
+/** What a refusal means for the user's passwords, where the server's message would not show it. */
+function describeConsequence(visited: Visited): string | undefined {
+  if (visited.plan?.withholdsPassword)
+    return 'The user keeps a right that it should have lost, so it gets no new password.'
+  if (locksOutOtherPassword(visited))
+    return "The user's other password does not work either until this is over, so its application cannot log in."
+  return undefined
+}
+
+/** With `dualPassword`, the revoke of one password locks the user until its sessions have ended on every host. */
+function locksOutOtherPassword({ wanted, found }: Visited): boolean {
+  const passwords = passwordsOf(wanted)
+  const hasOneOfEach =
+    passwords.some(({ is }) => is === 'live') && passwords.some(({ is }) => is === 'revoked')
+  return hasOneOfEach && found?.isLocked === true
 }
 
 export function toTeamResult(team: WantedTeam, around: Surroundings): TeamResult {

@@ -56,7 +56,7 @@ interface RightsPlan {
 
 const NAMED_RIGHTS = 3
 
-/** The note lists a right before it is granted, and until it is taken away. So a crash never loses track of one. */
+/** The note lists a right before it is granted, and until the server no longer shows it. So the operator never loses track of one. */
 export function planRights(server: Target, spec: Spec, found: FoundUser, note: Note): RightsPlan {
   const wanted = wantedRights(server, spec)
   const noted = note.rights ?? []
@@ -65,7 +65,8 @@ export function planRights(server: Target, spec: Spec, found: FoundUser, note: N
   const obsolete = without(unwanted, foreign)
   const active = without(found.rights, found.inactiveRights ?? [])
   const missing = without(wanted, active)
-  const notesSameRights = without(wanted, noted).length === 0 && without(noted, wanted).length === 0
+  const rights = [...wanted, ...obsolete]
+  const notesSameRights = without(rights, noted).length === 0 && without(noted, rights).length === 0
   const isNoted = notesSameRights && note.role === spec.role
 
   const steps: Change[] = []
@@ -73,14 +74,14 @@ export function planRights(server: Target, spec: Spec, found: FoundUser, note: N
     steps.push(actAs(undefined, found))
   }
   if (obsolete.length > 0) steps.push({ do: 'takeAway', rights: obsolete })
-  if (!isNoted) steps.push({ do: 'note', note: { ...note, role: spec.role, rights: wanted } })
+  if (!isNoted) steps.push({ do: 'note', note: { ...note, role: spec.role, rights } })
   if (missing.length > 0) steps.push({ do: 'grant', rights: missing })
   if (spec.role !== undefined && !actsOnlyAs(spec.role, found)) steps.push(actAs(spec.role, found))
 
   if (foreign.length === 0) return { steps, warnings: [] }
   const more = foreign.length > NAMED_RIGHTS ? ` and ${foreign.length - NAMED_RIGHTS} more rights` : ''
   const list = foreign.slice(0, NAMED_RIGHTS).map(describe).join(', ') + more
-  const warning = `The user also has ${list}, which the operator did not grant. List that in the account, or revoke it by hand.`
+  const warning = `The user also has ${list}, which its entry does not list. List that there, or revoke it by hand.`
   return { steps, warnings: [warning] }
 }
 

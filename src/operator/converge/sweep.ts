@@ -2,10 +2,18 @@
  * A sweep goes over the users of an AccountSet once, on one connection. A pass usually needs one sweep.
  * It reads all users together, and visits only those that need a write.
  */
-import { type Converged, isRevoked, type WantedTeam, type WantedUser } from '../database.ts'
+import {
+  type Converged,
+  isRevoked,
+  type OpenUser,
+  type Scope,
+  type WantedTeam,
+  type WantedUser,
+} from '../database.ts'
 import type { FoundUser } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
+import { listOpenUsers } from '../servers/note.ts'
 import { beginSweep, type Sweep, type SweepInput } from './context.ts'
 import { lockAtOnce } from './lock.ts'
 import { plan } from './plan.ts'
@@ -24,7 +32,7 @@ export interface Swept extends Converged {
   readonly users: readonly WantedUser[]
 }
 
-/** The phases run in this order, the most urgent first. The last one only reads. */
+/** The phases run in this order, the most urgent first. The last two only read. */
 export async function sweepUsers(input: SweepInput, { users, teams }: Wanted): Promise<Swept> {
   const sweep = beginSweep(input)
   const planned = await readAndPlan(sweep, users)
@@ -32,7 +40,8 @@ export async function sweepUsers(input: SweepInput, { users, teams }: Wanted): P
   const written = await writeUsers(sweep, planned)
   const look = await findSessions(sweep, written)
   const finished = await endStraySessions(sweep, written, look)
-  return report(sweep, finished, teams, look)
+  const openUsers = input.looksFor && (await findOpenUsers(sweep, input.looksFor))
+  return { ...(await report(sweep, finished, teams, look)), openUsers }
 }
 
 async function readAndPlan(sweep: Sweep, users: readonly WantedUser[]): Promise<readonly Visited[]> {
@@ -107,6 +116,11 @@ async function visit(
   const after = new Map<Visited, Visited>()
   for (const user of due) after.set(user, await convergeUser(sweep, user))
   return users.map((user) => after.get(user) ?? user)
+}
+
+/** The AccountSet's list does not show a user that a restore has brought back, or whose entry was lost. */
+async function findOpenUsers({ primary, owner }: Sweep, scope: Scope): Promise<readonly OpenUser[]> {
+  return listOpenUsers(owner, await primary.findOpenNotes(owner, scope))
 }
 
 /** Asks the server what else a person should know, and makes the results. */

@@ -96,7 +96,7 @@ async function hasSessionsToEnd(sweep: Sweep, { wanted, found }: Latest): Promis
 }
 
 const RIGHTS_DO_NOT_STAY =
-  "The server accepted the user's rights, but does not show them. Check the spelling and the length of each name."
+  "The server accepted the change of the user's rights, but does not show it. Check the spelling and the length of each name."
 
 function runStep(sweep: Sweep, username: string, step: Step): Promise<void> {
   if (step.do === 'finishRevoke') return finishRevoke(sweep, username, step)

@@ -7,6 +7,7 @@ import type { FoundRole, Survey } from '../servers/connection.ts'
 import type { Sweep } from './context.ts'
 import { findRightsProblem, rolesOf, type Target } from './rights.ts'
 import { describeGap, type Replica } from './sessions.ts'
+import { warnOfForeignSettings } from './settings.ts'
 import type { Visited } from './user.ts'
 
 export interface Surroundings {
@@ -30,11 +31,11 @@ export async function readSurroundings(
   )
   const roleNames = [...new Set(withUsableRights.flatMap(rolesOf))]
   const usernames = users.map((user) => user.username)
-  const rotating = users.filter((user) => user.rotates).map((user) => user.username)
+  const needsDefiners = users.some((user) => user.rotates || isPersonOrRevoked(user))
   return {
     server,
     roles: roleNames.length > 0 ? await primary.findRoles(roleNames) : [],
-    survey: await primary.survey(server.database, usernames, rotating),
+    survey: await primary.survey(server.database, usernames, needsDefiners),
     replicas: await sweep.replicas(),
     endsSessions: (await sweep.checkLogin()).endsSessions,
     teamWarnings: teams.length > 0 ? ((await primary.warnOfTeams?.()) ?? []) : [],
@@ -42,9 +43,12 @@ export async function readSurroundings(
 }
 
 export function findWarnings(around: Surroundings, outcome: Visited): readonly string[] {
-  const warnings = [...warnOfRevoke(around, outcome), ...warnOfRights(around, outcome.wanted)]
-  if (!outcome.wanted.isRemoved) warnings.push(...warnOfLogin(around, outcome))
-  return [...warnings, ...warnOfStoredCode(around, outcome.wanted), ...around.survey.warnings]
+  const { wanted, found } = outcome
+  const warnings = [...warnOfRevoke(around, outcome), ...warnOfRights(around, wanted)]
+  if (!wanted.isRemoved) warnings.push(...warnOfLogin(around, outcome))
+  if (!wanted.isRemoved && found)
+    warnings.push(...warnOfForeignSettings(around.server, wanted.username, found))
+  return [...warnings, ...warnOfStoredCode(around, wanted), ...around.survey.warnings]
 }
 
 /** What may go wrong for each of the team's people. */
@@ -125,12 +129,23 @@ function warnOfMissingDatabase({ database = '', createDatabase }: Target): strin
 const warnOfOwnDatabase = (database: string): string =>
   `The user has privileges on ${quoted(database)}, which is one of the server's own databases. They may let it read every verifier, or become an administrator. Set server.database to the application's.`
 
-function warnOfStoredCode({ survey }: Surroundings, { username, rotates }: WantedUser): readonly string[] {
+/** Stored code should not depend on such a user. */
+const isPersonOrRevoked = (user: WantedUser): boolean =>
+  user.identity !== undefined || (isRevoked(user) && user.rotates === undefined)
+
+export function warnOfStoredCode({ survey }: Surroundings, user: WantedUser): readonly string[] {
+  const { username, rotates } = user
+  if (rotates === undefined && !isPersonOrRevoked(user)) return []
   const own = survey.definers?.filter((definer) => definer.username === username) ?? []
   return own.flatMap(({ code, canSetPassword }) => {
     if (canSetPassword) {
       const harm = 'After a revoke that locks the user, no mint will unlock it.'
       return `The user is the definer of ${code}, which could set its password. ${harm} Create that code again with another definer.`
+    }
+    if (rotates === undefined) {
+      const harm =
+        "That code runs on with the user's rights after a revoke, and fails if the user loses one of them."
+      return `The user is the definer of ${code}. ${harm} Drop that code, or create it again with another definer.`
     }
     const harm = 'After a rotation, the other user cannot alter or dump that.'
     const advice = 'See docs/dual-password.md, which keeps one user.'

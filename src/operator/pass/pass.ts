@@ -1,14 +1,25 @@
 /** One pass over one AccountSet: read, write the Secrets, converge the database, delete what has left, and report. */
 import { describeError, isConflict } from '../../controller/call-error.ts'
 import type { AccountSet, UserStatus } from '../account-set.ts'
+import type { Occasion, WantedUser } from '../database.ts'
 import type { Keeper } from './keeper.ts'
 import type { Item } from './match.ts'
 import { observe, type Seen, type Watched } from './observe.ts'
-import { finishRemoval } from './removal.ts'
+import { nextRemovals } from './remembered.ts'
+import { finishRemoval, rememberLocked } from './removal.ts'
 import { report } from './report.ts'
 import { writeSecrets } from './secrets.ts'
 import type { OperatorServices } from './services.ts'
-import { type Answer, nextStatus, type Problem, type Row, statusOfRefused, statusOfServed } from './status.ts'
+import {
+  type Answer,
+  nextStatus,
+  type Problem,
+  type Row,
+  rowsOf,
+  statusOfRefused,
+  statusOfServed,
+} from './status.ts'
+import { askAndAccount } from './strays.ts'
 import { createRoster, type Roster } from './teams/roster.ts'
 import { beginTeams, hasTeams, NO_TEAMS, type TeamWork } from './teams/teams.ts'
 import {
@@ -65,21 +76,24 @@ async function apply(
   memory: Memory,
   outdated?: AbortSignal,
 ): Promise<Outcome> {
-  const { set } = seen
   const teamWork = await beginTeamsIfAny(services, seen, memory)
-  const { items, failures } = await writeSecrets(services.cluster, set, seen.items)
+  const { items, failures } = await writeSecrets(services.cluster, seen.set, seen.items)
   const served = items.filter(isServed)
 
-  const answer = await askDatabase(services, seen, served, teamWork, outdated)
-  const statuses = statusOfServed(set, served, answer)
+  const ask = prepareQuestion(services, seen, served, teamWork, outdated)
+  const { answer, strayUsers } = await askAndAccount(services, { set: seen.set, items }, ask)
+  const statuses = statusOfServed(seen.set, served, answer)
 
   const teams = await teamWork.finish(answer)
+  const set = await rememberLocked(services, seen.set, served, statuses)
   const users = await finishAccounts(services, set, items, statuses)
+  const openUsers = 'problem' in answer ? [] : (answer.openUsers ?? [])
+  const found = { users, teams, strayUsers, removed: nextRemovals(set, { items, teams, openUsers }) }
 
-  const rows = [...users, ...teams]
+  const rows = rowsOf(found)
   const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
   const problem = findProblem(seen, answer, failure, rows)
-  const written = await report(services, set, nextStatus(set, users, problem, services.now(), teams))
+  const written = await report(services, set, nextStatus(set, found, problem, services.now()))
 
   const mustRetry = problem || failures.length > 0 || rows.some(({ state }) => state === 'Pending')
   memory.retries = mustRetry ? memory.retries + 1 : 0
@@ -94,19 +108,25 @@ async function beginTeamsIfAny(services: OperatorServices, seen: Seen, memory: M
   return memory.roster ? beginTeams(services, seen, memory.roster) : NO_TEAMS
 }
 
-async function askDatabase(
+/** Returns a function that converges the database with this pass's users, and with any more. */
+function prepareQuestion(
   { cluster }: OperatorServices,
   { set, server }: Seen,
   served: readonly Served[],
   teamWork: TeamWork,
   outdated: AbortSignal | undefined,
-): Promise<Answer> {
-  if ('problem' in server) return server
+): (more: readonly WantedUser[]) => Promise<Answer> {
+  if ('problem' in server) return async () => server
   const known = byCredential(set.status?.users)
   const users = [...toWantedUsers(cluster, served, known), ...teamWork.people]
   const isUrgent = teamWork.isAwaited || served.some((item) => isAwaited(item, known))
-  const occasion = { generation: set.metadata.generation, hurry: isUrgent ? AbortSignal.abort() : outdated }
-  return server.database.converge(ownerOf(set), users, teamWork.teams, occasion)
+  const occasion: Occasion = {
+    generation: set.metadata.generation,
+    hurry: isUrgent ? AbortSignal.abort() : outdated,
+    // While there is a team, its roster looks for the people once in each round. A mint must not read a thousand of them.
+    looksFor: teamWork === NO_TEAMS ? 'all' : 'accounts',
+  }
+  return (more) => server.database.converge(ownerOf(set), [...users, ...more], teamWork.teams, occasion)
 }
 
 /** Returns the rows of `status.users`. A removed account has none once its Secret is gone. */
@@ -159,7 +179,6 @@ async function reportFailure(
   services.log(isConflict(error) ? 'debug' : 'warn', 'pass_failed', { accountSet, error: problem.message })
   if (retries < QUIET_RETRIES || isConflict(error)) return set
   const users = (set.status?.users ?? []).map(({ sessions: _sessions, ...user }) => user)
-  return report(services, set, nextStatus(set, users, problem, services.now(), set.status?.teams)).catch(
-    () => set,
-  )
+  const status = nextStatus(set, { ...set.status, users }, problem, services.now())
+  return report(services, set, status).catch(() => set)
 }

@@ -1,13 +1,37 @@
 /** The end of an account that has left the list: once the database has locked its user, its Secret goes. */
 import { CallError } from '../../controller/call-error.ts'
+import { tidy } from '../../controller/report.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import type { AccountSet, UserStatus } from '../account-set.ts'
 import { loginOf } from '../kubernetes/account-secret.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
 import type { Item } from './match.ts'
-import { announce } from './report.ts'
+import { addRemovedUsers } from './remembered.ts'
+import { announce, report } from './report.ts'
 import type { OperatorServices } from './services.ts'
-import { byCredential, isInUse, type Served } from './wanted.ts'
+import { byCredential, isInUse, type Known, removalIdOf, type Served } from './wanted.ts'
+
+/**
+ * Stores the users that are about to lose their Secret in the status. That comes first, because afterwards nothing else
+ * in Kubernetes knows them. Returns the AccountSet as it is then.
+ */
+export async function rememberLocked(
+  services: OperatorServices,
+  set: AccountSet,
+  served: readonly Served[],
+  statuses: Known,
+): Promise<AccountSet> {
+  const known = byCredential(set.status?.users)
+  const isGoing = ({ is, credential, secret }: Served) =>
+    is === 'removed' && !isInUse(secret, known) && statuses.get(credential)?.state === 'Applied'
+  const staying = new Set(served.filter((item) => !isGoing(item)).map(({ username }) => username))
+  const locked = served
+    .filter(({ username }) => !staying.has(username))
+    .map(({ username, secret }) => ({ username, revokeId: removalIdOf(secret) }))
+  if (locked.length === 0) return set
+  const removed = addRemovedUsers(set.status?.removed, locked)
+  return report(services, set, { observedGeneration: -1, ...set.status, ...(removed && { removed }) })
+}
 
 /** Returns the status of a removed account, or undefined if its Secret is gone now. */
 export async function finishRemoval(
@@ -26,8 +50,8 @@ export async function finishRemoval(
   const state = user.afterRevoke
     ? 'The user keeps its other password.'
     : 'The user is locked, and has no session.'
-  const outcome = user.warnings?.[0] ?? state
-  const note = `${item.credential} has left the list, and its Secret is deleted. ${outcome}`
+  const outcome = user.warnings?.join(' ') ?? state
+  const note = tidy(`${item.credential} has left the list, and its Secret is deleted. ${outcome}`)
   await announce(services, set, { reason: 'AccountRemoved', note, isWarning: false })
   return undefined
 }
@@ -44,7 +68,7 @@ async function deleteSecret(
   const pending = (why: string): UserStatus => ({
     ...locked,
     state: 'Pending',
-    message: `the account has left the list, and its user is locked, but ${why}`,
+    message: `the account has left the list, and the database needs no further change, but ${why}`,
   })
   const name = `Secret "${credential}${SECRET_SUFFIX}"`
   if (!secret || secret.version !== locked.secretVersion) return pending(`${name} has just changed`)

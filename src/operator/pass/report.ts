@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { type News, sendEvent } from '../../controller/report.ts'
 import { ACCOUNT_SET_API_VERSION, type AccountSet, type AccountSetStatus } from '../account-set.ts'
 import type { OperatorServices } from './services.ts'
-import { type Row, readyCondition } from './status.ts'
+import { type Row, readyCondition, rowsOf } from './status.ts'
 
 /** One mistake can fail every user of an AccountSet. The status lists them all. */
 const MAX_EVENTS = 10
@@ -22,8 +22,8 @@ export async function report(
 
 /** A reason, a failure or a warning gets an Event when it appears. */
 function findNews(before: AccountSetStatus | undefined, status: AccountSetStatus): readonly News[] {
-  const known = new Map(rowsOf(before).map((row) => [row.credential, row]))
-  const ofUsers = rowsOf(status).flatMap((user) => findUserNews(known.get(user.credential), user))
+  const known = new Map(allRowsOf(before).map((row) => [row.credential, row]))
+  const ofUsers = allRowsOf(status).flatMap((user) => findUserNews(known.get(user.credential), user))
   const ready = readyCondition(status)
   // A failed user has its own Event, and a pending one needs nobody's attention.
   const isAboutUsers = ready?.reason === 'UserFailed' || ready?.reason === 'UserPending'
@@ -31,9 +31,9 @@ function findNews(before: AccountSetStatus | undefined, status: AccountSetStatus
   return [{ reason: ready.reason, note: ready.message, isWarning: ready.status === 'False' }, ...ofUsers]
 }
 
-function rowsOf(status: AccountSetStatus | undefined): readonly Row[] {
-  const { users = [], teams = [] } = status ?? {}
-  return [...users, ...teams, ...teams.flatMap(({ unapplied = [] }) => unapplied)]
+function allRowsOf(status: AccountSetStatus | undefined): readonly Row[] {
+  const people = (status?.teams ?? []).flatMap(({ unapplied = [] }) => unapplied)
+  return [...rowsOf(status ?? {}), ...people]
 }
 
 function findUserNews(before: Row | undefined, user: Row): readonly News[] {

@@ -2,7 +2,14 @@
 
 import { tidy } from '../../controller/report.ts'
 import { toTimestamp } from '../../core/text.ts'
-import type { AccountSet, AccountSetStatus, TeamStatus, UserStatus } from '../account-set.ts'
+import type {
+  AccountSet,
+  AccountSetStatus,
+  Removals,
+  StrayUser,
+  TeamStatus,
+  UserStatus,
+} from '../account-set.ts'
 import { type Converged, indexByUser, type ServerProblem, type UserResult } from '../database.ts'
 import type { Refused } from './match.ts'
 import { byCredential, type Known, type Served } from './wanted.ts'
@@ -79,17 +86,26 @@ function statusWithoutServer(item: Served, before: UserStatus | undefined, { mes
   return statusOfResult(item, before, { username, secretVersion: secret.version, state: 'Pending', message })
 }
 
+/** What a pass has found, apart from the conditions. */
+export interface Found {
+  readonly users?: readonly UserStatus[]
+  readonly teams?: readonly TeamStatus[]
+  readonly strayUsers?: readonly StrayUser[]
+  readonly removed?: Removals | undefined
+}
+
 export function nextStatus(
   set: AccountSet,
-  found: readonly UserStatus[],
+  found: Found,
   problem: Problem | undefined,
   now: number,
-  foundTeams: readonly TeamStatus[] = [],
 ): AccountSetStatus {
-  const users = found.map(tidyRow)
-  const teams = foundTeams.map(tidyRow)
+  const users = (found.users ?? []).map(tidyRow)
+  const teams = (found.teams ?? []).map(tidyRow)
+  const strayUsers = (found.strayUsers ?? []).map((user) => ({ ...user, message: tidy(user.message) }))
+  const { removed } = found
   const observedGeneration = set.metadata.generation
-  const { reason, message } = problem ?? summarize(users, teams)
+  const { reason, message } = problem ?? summarize({ users, teams, strayUsers })
   const status = reason === 'Applied' ? 'True' : 'False'
 
   function toCondition(type: Condition['type'], status: Condition['status']): Condition {
@@ -103,6 +119,8 @@ export function nextStatus(
     observedGeneration,
     users,
     ...(teams.length > 0 && { teams }),
+    ...(strayUsers.length > 0 && { strayUsers }),
+    ...(removed && { removed }),
     conditions: [toCondition('Ready', status), ...stalled],
   }
 }
@@ -110,14 +128,25 @@ export function nextStatus(
 /** What a user and a team have in common. */
 export type Row = Pick<UserStatus, 'credential' | 'state' | 'message' | 'warnings'>
 
+/** A stray user has no Credential. If the operator leaves it alone, it counts as a warning. */
+function toRow({ username, state, message }: StrayUser): Row {
+  const credential = `user ${JSON.stringify(username)}`
+  return state ? { credential, state, message } : { credential, state: 'Applied', warnings: [message] }
+}
+
+/** The rows that decide the condition Ready. Its message quotes the first warning, and an open way in matters most. */
+export const rowsOf = ({ users = [], teams = [], strayUsers = [] }: Found): readonly Row[] => [
+  ...strayUsers.map(toRow),
+  ...users,
+  ...teams,
+]
+
 const count = ({ length }: readonly Row[], noun: string): string =>
   `${length} ${noun}${length === 1 ? '' : 's'}`
 
-function summarize(
-  users: readonly Row[],
-  teams: readonly Row[],
-): { readonly reason: string; readonly message: string } {
-  const rows = [...users, ...teams]
+function summarize(found: Found): { readonly reason: string; readonly message: string } {
+  const { users = [], teams = [] } = found
+  const rows = rowsOf(found)
   const failed = rows.filter(({ state }) => state === 'Failed')
   if (failed.length > 0) return { reason: 'UserFailed', message: quoteFirst(failed, failed[0]?.message) }
   const pending = rows.filter(({ state }) => state === 'Pending')
@@ -131,7 +160,7 @@ function summarize(
 }
 
 function quoteFirst([first, ...others]: readonly Row[], text = 'not applied yet'): string {
-  const where = others.some((row) => 'people' in row) ? 'the status' : 'status.users'
+  const where = others.every((row) => 'username' in row) ? 'status.users' : 'the status'
   const more = others.length > 0 ? ` (and ${others.length} more in ${where})` : ''
   return `${first?.credential}${more}: ${text}`
 }

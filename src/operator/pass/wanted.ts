@@ -126,12 +126,16 @@ function findSecretless(items: readonly Served[]): readonly DualAccount[] {
     .map(({ credential }) => ({ credential, password: { is: 'notIssued' }, secretVersion: '' }))
 }
 
+/** The id of the revoke that ends the password of an account that has left the list. */
+export const removalIdOf = ({ password, uid }: AccountSecret): string =>
+  password.is === 'revoked' ? password.id : shortDigest('removal', uid)
+
 function readAccount({ is, credential, secret }: Served, known: Known): DualAccount {
   const { password, version: secretVersion, fullRevokeId } = secret
   const account = { credential, password, secretVersion, fullRevokeId, isRemoved: is === 'removed' }
   const mustEnd = is === 'removed' && password.is !== 'revoked' && !isInUse(secret, known)
   if (!mustEnd) return account
-  const removal: WantedPassword = { is: 'revoked', id: shortDigest('removal', secret.uid) }
+  const removal: WantedPassword = { is: 'revoked', id: removalIdOf(secret) }
   // Without a password, the account has no session, and those of a shared user can stay.
   return { ...account, password: removal, fullRevokeId: canLogIn(secret, known) ? removal.id : undefined }
 }

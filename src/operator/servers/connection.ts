@@ -1,5 +1,5 @@
 /** What each kind of server must be able to do, and the words that all kinds share. */
-import type { Endpoint, HostAndPort, Identity } from '../database.ts'
+import type { Endpoint, HostAndPort, Identity, Scope } from '../database.ts'
 import type { AccessCalls } from './access.ts'
 
 /** A membership in a role, or a privilege on one database. */
@@ -15,6 +15,8 @@ export interface Note {
   readonly formerOwner?: string | undefined
   /** The password that the user has. Absent while the user is locked. */
   readonly passwordId?: string | undefined
+  /** That password's deadline. With it, the operator can end a password whose Secret is lost. */
+  readonly expiresAt?: string | undefined
   /** The last revoke whose sessions have all ended. */
   readonly revokeId?: string | undefined
   /** A revoke that has begun. It must finish before an unlock, even if the Secret no longer remembers it. */
@@ -27,12 +29,23 @@ export interface Note {
   readonly role?: string | undefined
   /** The rights that the operator has granted. It takes away no others. */
   readonly rights?: readonly Right[] | undefined
+  /** The ids of the settings that the user had when it was adopted. */
+  readonly settings?: readonly string[] | undefined
+}
+
+/** PostgreSQL: one setting from ALTER ROLE … SET, other than `role`. Never show its value, which may be a secret. */
+export interface Setting {
+  readonly name: string
+  readonly value: string
+  /** Absent if it holds in all databases. */
+  readonly database?: string | undefined
 }
 
 /** A note as the server stores it. */
 export interface NoteRow {
   readonly username: string
   readonly note: string
+  readonly canLogIn: boolean | number
 }
 
 export interface FoundRole {
@@ -55,6 +68,7 @@ export interface FoundUser {
   readonly managesUsers?: boolean | undefined
   /** What an administrator must do before the operator's login can lock this user. */
   readonly cannotBeLocked?: string | undefined
+  /** On MySQL and MariaDB: at every host that has this name. */
   readonly isLocked: boolean
   readonly note?: Note | undefined
   /** Absent if the server does not show it. Empty if the user has any other way to log in, or an expired password. */
@@ -75,6 +89,9 @@ export interface FoundUser {
   readonly validUntil?: number | undefined
   /** The roles that its sessions start as. The one for all databases has no `database`. */
   readonly actsAs: readonly { readonly role: string; readonly database?: string | undefined }[]
+  readonly settings?: readonly Setting[] | undefined
+  /** The settings of each role in `rights`. A session does not get them. */
+  readonly settingsOfRoles?: ReadonlyMap<string, readonly Setting[]> | undefined
   readonly rights: readonly Right[]
   /** Those of `rights` that a new session does not get. */
   readonly inactiveRights?: readonly Right[] | undefined
@@ -84,7 +101,7 @@ export interface FoundUser {
 export type Change =
   /** The new user is locked, and has no usable password. */
   | { readonly do: 'create'; readonly note: Note }
-  /** The least statement that keeps the user out. No password policy can refuse it. */
+  /** The least statement that keeps the user out, at every host. No password policy can refuse it. */
   | { readonly do: 'lock' }
   /** The user stays locked. */
   | { readonly do: 'removePassword'; readonly note: Note }
@@ -137,7 +154,7 @@ export interface StoredCode {
 /** A user whose rights some stored code runs with. */
 export interface Definer {
   readonly username: string
-  /** One example, such as "the view `totals`". */
+  /** One example, such as "the view `totals`". It is an event, if the user has one. */
   readonly code: string
   /** It would hold up a revoke: see `StoredCode`. */
   readonly canSetPassword: boolean
@@ -153,7 +170,7 @@ export interface Survey {
   readonly warnings: readonly string[]
   /** The users that may not connect to the database, each with its warning. */
   readonly shutOut?: ReadonlyMap<string, string>
-  /** MySQL and MariaDB: among the users that a Login rotates. It may be a minute old. */
+  /** MySQL and MariaDB, if the survey was asked for them. They may be a minute old. */
   readonly definers?: readonly Definer[]
 }
 
@@ -176,8 +193,8 @@ export interface Connection extends AccessCalls {
   readonly checkLogin: () => Promise<{ readonly endsSessions: boolean }>
   /** Needs the same few queries for any number of names. */
   readonly findUsers: (usernames: readonly string[]) => Promise<ReadonlyMap<string, FoundUser>>
-  /** The notes that match `OPEN_PERSON`, of any AccountSet. */
-  readonly findOpenNotes: () => Promise<readonly NoteRow[]>
+  /** The notes that match `openNotesIn`. */
+  readonly findOpenNotes: (owner: string, scope: Scope) => Promise<readonly NoteRow[]>
   /** What lets one person log in as another. Only an AccountSet with a team asks. */
   readonly warnOfTeams?: () => Promise<readonly string[]>
   /** Those of the roles that exist. */
@@ -185,7 +202,7 @@ export interface Connection extends AccessCalls {
   readonly survey: (
     database: string | undefined,
     usernames: readonly string[],
-    rotating: readonly string[],
+    needsDefiners: boolean,
   ) => Promise<Survey>
   readonly findStoredCode: (username: string) => Promise<readonly StoredCode[]>
   readonly change: (username: string, change: Change) => Promise<void>
@@ -210,6 +227,8 @@ export interface Driver {
   readonly builtInRoles?: RegExp
   /** The privileges on a database that the operator can grant. */
   readonly privileges: readonly string[]
+  /** The SQL that removes a setting of a user. Absent if users have no settings. */
+  readonly resetSetting?: (username: string, setting: Setting) => string
   readonly findNameProblem: (name: string) => string | undefined
   /** Rejects with an `Outage`. */
   readonly connect: (endpoint: Endpoint, host: HostAndPort) => Promise<Connection>

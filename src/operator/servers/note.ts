@@ -1,7 +1,7 @@
 /** The stored form of a note. */
 import { filledAt, isObject, own, parseJson } from '../../core/json.ts'
 import { ACCESS_LEVELS, type Access } from '../account-set.ts'
-import type { Identity, OpenUser } from '../database.ts'
+import type { Identity, OpenUser, Scope } from '../database.ts'
 import type { Note, NoteRow, Right } from './connection.ts'
 
 /** A person's name can have characters that the server's encoding lacks, so the text is ASCII. */
@@ -11,15 +11,29 @@ export const writeNote = (note: Note): string =>
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
 
-/** A condition in SQL on the column `note`. It keeps the answer short, and `listOpenPeople` decides. */
-export const OPEN_PERSON = `note LIKE '%"identity":%' AND (note LIKE '%"passwordId":%' OR note LIKE '%"unfinishedRevokeId":%')`
+const IN_SCOPE: Readonly<Record<Scope, string>> = {
+  accounts: `note NOT LIKE '%"identity":%'`,
+  people: `note LIKE '%"identity":%'`,
+  all: 'TRUE',
+}
 
-export const listOpenPeople = (owner: string, rows: readonly NoteRow[]): readonly OpenUser[] =>
-  rows.flatMap(({ username, note: text }) => {
-    const note = readNote(text)
-    const id = note?.passwordId ?? note?.unfinishedRevokeId
-    return note?.owner === owner && note.identity && id ? { username, identity: note.identity, id } : []
+/** A condition in SQL on the column `note`. It keeps the answer short, and `listOpenUsers` decides. */
+export const openNotesIn = (scope: Scope, canLogIn: string): string =>
+  `${IN_SCOPE[scope]} AND (note LIKE '%"passwordId":%' OR note LIKE '%"unfinishedRevokeId":%' OR ${canLogIn})`
+
+/** Each note of this AccountSet has that text. */
+export const ownerInNote = (owner: string): string => `"owner":${JSON.stringify(owner)}`
+
+export function listOpenUsers(owner: string, rows: readonly NoteRow[]): readonly OpenUser[] {
+  return rows.flatMap((row) => {
+    const note = readNote(row.note)
+    if (note?.owner !== owner) return []
+    const { identity, passwordId, revokeId, unfinishedRevokeId, expiresAt } = note
+    const canLogIn = Boolean(row.canLogIn)
+    const isOpen = canLogIn || passwordId !== undefined || unfinishedRevokeId !== undefined
+    return isOpen ? { username: row.username, identity, canLogIn, passwordId, revokeId, expiresAt } : []
   })
+}
 
 /** Undefined for any other text, such as a person's comment. */
 export function readNote(text: string | null | undefined): Note | undefined {
@@ -29,19 +43,24 @@ export function readNote(text: string | null | undefined): Note | undefined {
   const rights = own(note, 'rights')
   const passwords = own(note, 'passwords')
   const revokeIds = own(note, 'revokeIds')
+  const settings = own(note, 'settings')
   return {
     owner,
     identity: readIdentity(own(note, 'identity')),
     formerOwner: filledAt(note, 'formerOwner'),
     passwordId: filledAt(note, 'passwordId'),
+    expiresAt: filledAt(note, 'expiresAt'),
     revokeId: filledAt(note, 'revokeId'),
     unfinishedRevokeId: filledAt(note, 'unfinishedRevokeId'),
     ...(Array.isArray(passwords) && { passwords: passwords.flatMap(readPassword) }),
-    ...(Array.isArray(revokeIds) && { revokeIds: revokeIds.filter((id) => typeof id === 'string') }),
+    ...(Array.isArray(revokeIds) && { revokeIds: revokeIds.filter(isText) }),
     role: filledAt(note, 'role'),
     rights: Array.isArray(rights) ? rights.filter(isRight) : [],
+    ...(Array.isArray(settings) && { settings: settings.filter(isText) }),
   }
 }
+
+const isText = (value: unknown): value is string => typeof value === 'string'
 
 /** What the operator stores about a database. It has no `owner`, so nobody takes it for the note of a user. */
 export interface DatabaseNote {

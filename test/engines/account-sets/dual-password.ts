@@ -132,6 +132,7 @@ export function testDualPassword(kit: Kit): void {
     testOtherPasswords(kit)
     testInterruptions(kit)
   })
+  testSilentReplica(kit)
   testDefiners(kit)
 }
 
@@ -436,6 +437,26 @@ function testInterruptions(kit: Kit): void {
       }
     },
   )
+}
+
+function testSilentReplica(kit: Kit): void {
+  test('a revoke that waits for a replica says that the other password is locked out too', async () => {
+    const user = createPair(kit)
+    const [first, second] = await user.live()
+    const replica = await startProxy(kit.server().endpoint.port)
+    replica.cutsFrom = 1
+    user.a.revoke()
+    const { b } = await user.pass(
+      kit.open({ replicas: [{ host: kit.server().endpoint.host, port: replica.port }] }),
+    )
+    expect(b).toMatchObject({
+      state: 'Pending',
+      message: expect.stringMatching(/application cannot log in.*replica/),
+    })
+    expect(await user.admits(first, second)).toEqual([false, false])
+    await user.apply()
+    expect(await user.admits(first, second)).toEqual([false, true])
+  })
 }
 
 function testDefiners({ account, asAdmin, engine, open }: Kit): void {

@@ -47,18 +47,6 @@ function testChangedUsers({ account, asAdmin, engine, isPostgresql }: Kit): void
     expect(result.message?.includes('its password still works')).toBe(engine !== 'mariadb')
     expect(await user.admits(password)).toBe(engine !== 'mariadb')
   })
-
-  if (isPostgresql) return
-  test('an own user is locked although its name now exists at another host, and that one is left alone', async () => {
-    const user = account()
-    const password = await user.live()
-    const session = await user.connect(password)
-    await asAdmin(`CREATE USER '${user.username}'@localhost IDENTIFIED BY 'local'`)
-    user.revoke()
-    expect(await user.settle()).toMatchObject(failed('is locked, but it also exists at another host'))
-    expect([await user.admits(password), await isAlive(session)]).toEqual([false, false])
-    expect(await user.admits('local', { usesSocket: true })).toBe(true)
-  })
 }
 
 function testMissingRight({ account, engine, forThisTest, isPostgresql, open }: Kit): void {

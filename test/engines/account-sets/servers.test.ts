@@ -12,6 +12,7 @@ import { testLogin } from './login.ts'
 import { testMint } from './mint.ts'
 import { testMysql } from './mysql.ts'
 import { testPostgresql } from './postgresql.ts'
+import { testReadBack } from './read-back.ts'
 import { testRevokes } from './revokes.ts'
 import { testStoredCode } from './stored-code.ts'
 import { testTeams } from './teams.ts'
@@ -33,6 +34,7 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
     testMint(kit)
     testRevokes(kit)
     testLockFirst(kit)
+    testReadBack(kit)
     testStoredCode(kit)
     testConnections(kit)
     testLogin(kit, isImitation)

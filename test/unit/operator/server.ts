@@ -51,8 +51,11 @@ export function serverInMemory(live: readonly string[] = []) {
       requireWritable: async () => undefined,
       checkLogin: async () => ({ endsSessions: true }),
       findUsers: async () => new Map(users),
-      findOpenNotes: async () =>
-        [...users].flatMap(([username, { note }]) => (note ? { username, note: writeNote(note) } : [])),
+      findOpenNotes: async (_owner, scope) =>
+        [...users].flatMap(([username, { note, isLocked }]) => {
+          const isInScope = scope === 'all' || (scope === 'people') === (note?.identity !== undefined)
+          return note && isInScope ? { username, note: writeNote(note), canLogIn: !isLocked } : []
+        }),
       findRoles: async () => [],
       survey: async () => ({ isDatabaseMissing: false, otherServers: server.otherServers, warnings: [] }),
       findStoredCode: async () => [],

@@ -4,7 +4,7 @@ import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
 import { namePerson, teamCredential } from '../../../credentials/team/names.ts'
 import type { AccountSet, TeamSpec } from '../../account-set.ts'
-import type { Identity, OpenUser, WantedPassword, WantedUser } from '../../database.ts'
+import type { Identity, OpenPerson, WantedPassword, WantedUser } from '../../database.ts'
 import { type AccountSecret, summarizeSecret } from '../../kubernetes/account-secret.ts'
 import type { Cluster } from '../../kubernetes/cluster.ts'
 import { ownerOf, rightsOf } from '../wanted.ts'
@@ -39,10 +39,17 @@ export function readPersonIn(set: AccountSet, secret: AccountSecret): Person {
 }
 
 /** For a user that the database has, in case it has no Secret. */
-export function personOfUser(set: AccountSet, { username, identity, id }: OpenUser): Person {
+export function personOfUser(set: AccountSet, { username, identity, passwordId }: OpenPerson): Person {
   const { credential } = namesOf(set, identity)
   const user = { username, identity }
-  return { credential, team: identity.team, user, secret: undefined, version: id, keptUntil: 0 }
+  return {
+    credential,
+    team: identity.team,
+    user,
+    secret: undefined,
+    version: passwordId ?? 'unlocked',
+    keptUntil: 0,
+  }
 }
 
 const namesOf = (set: AccountSet, { team, person }: Identity) =>

@@ -91,6 +91,8 @@ export function createRoster(resyncMs: number) {
     record,
     forget: members.forget,
     endPass,
+    /** The teams in which a person has left something behind, such as a user that the operator could not lock. */
+    teamsWithRemains: new Set<string>(),
 
     // These only read.
     all: members.all,

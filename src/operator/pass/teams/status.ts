@@ -4,7 +4,7 @@ import { teamCredential } from '../../../credentials/team/names.ts'
 import type { AccountSet, TeamStatus } from '../../account-set.ts'
 import type { TeamResult } from '../../database.ts'
 import type { Problem } from '../status.ts'
-import { isOnlyReported, type Member } from './members.ts'
+import { type Finding, isOnlyReported, type Member } from './members.ts'
 import type { ListedTeam } from './team-secret.ts'
 
 const MAX_UNAPPLIED = 20
@@ -24,7 +24,7 @@ export function statusOfListed(
     message,
     warnings = [],
     keepsSessions,
-  } = 'reason' in found ? withoutServer(set, team, found) : found
+  } = 'reason' in found ? withoutServer(set, team, found) : awaitPeople(set, team, found, members)
   const ofPeople = members.some(isOnlyReported) ? findLastWarningOfPeople(set, team) : warnOfPeople(members)
   const allWarnings = [...new Set([...warnings, ...ofPeople])]
   const applied = members.filter(({ finding }) => finding?.state === 'Applied')
@@ -35,7 +35,7 @@ export function statusOfListed(
     ...(problem ?? { state, ...(message && { message }) }),
     ...(allWarnings.length > 0 && { warnings: allWarnings }),
     ...(keepsSessions && { keepsSessions }),
-    ...describePeople(members),
+    ...describePeople(members, 'reason' in found ? found : undefined),
     ...(applied.length > 0 && { appliedVersions: listVersions(applied) }),
   }
 }
@@ -47,11 +47,24 @@ const listVersions = (members: readonly Member[]): string =>
     .sort()
     .join(' ')
 
+/** The team's last row, if that was `Applied` for the present AccountSet. */
+function findApplied({ metadata, status }: AccountSet, { spec }: ListedTeam): TeamStatus | undefined {
+  if (status?.observedGeneration !== metadata.generation) return undefined
+  return status.teams?.find(({ name, state }) => name === spec.name && state === 'Applied')
+}
+
+/** A change of the AccountSet may have lowered the team's rights. It is applied when each person has had their turn. */
+function awaitPeople(set: AccountSet, team: ListedTeam, found: TeamResult, members: readonly Member[]) {
+  const hasUnchecked = members.some(({ finding, round }) => finding !== undefined && round === undefined)
+  if (found.state !== 'Applied' || !hasUnchecked || findApplied(set, team)) return found
+  const message = "the operator is checking the team's people against the changed AccountSet"
+  return { ...found, state: 'Pending', message } as const
+}
+
 /** What was applied stays applied. */
-function withoutServer(set: AccountSet, { spec, secret }: ListedTeam, { message }: Problem): OwnStatus {
-  const before = set.status?.teams?.find(({ name }) => name === spec.name)
-  const isUnchanged = before?.state === 'Applied' && before.secretVersion === secret?.version
-  return isUnchanged ? before : { state: 'Pending', message }
+function withoutServer(set: AccountSet, team: ListedTeam, { message }: Problem): OwnStatus {
+  const before = findApplied(set, team)
+  return before && before.secretVersion === team.secret?.version ? before : { state: 'Pending', message }
 }
 
 /** A team that has left the list. `obstacle` says what keeps its Secret, or the server. */
@@ -77,8 +90,13 @@ export function statusOfRemoved(
 const byCredential = (a: { credential: string }, b: { credential: string }): number =>
   a.credential < b.credential ? -1 : 1
 
-function describePeople(members: readonly Member[]): Pick<TeamStatus, 'people' | 'unapplied'> {
-  const rows = members.flatMap(({ credential, secret, finding }) => {
+/** While the server has a `problem`, a new mint or revoke waits for it. Otherwise its turn comes within moments. */
+function describePeople(
+  members: readonly Member[],
+  problem?: Problem,
+): Pick<TeamStatus, 'people' | 'unapplied'> {
+  const waiting: Finding | undefined = problem && { state: 'Pending', message: problem.message }
+  const rows = members.flatMap(({ credential, secret, finding = waiting }) => {
     if (finding === undefined || finding.state === 'Applied') return []
     const { state, message = '' } = finding
     return { credential, ...(secret && { secretVersion: secret.version }), state, message }

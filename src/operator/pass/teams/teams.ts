@@ -1,5 +1,6 @@
 /** The teams' part of a pass: their Secrets before the database is asked, and their people and their status after it. */
 import { CallError } from '../../../controller/call-error.ts'
+import { tidy } from '../../../controller/report.ts'
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import { teamCredential } from '../../../credentials/team/names.ts'
 import type { AccountSet, TeamStatus } from '../../account-set.ts'
@@ -169,20 +170,34 @@ async function finishTurns(
 
 /** `result` is undefined for a person without a user, and `ofTeam` if the team has left the list. */
 async function finishTurn(
-  { cluster, roster, now }: Context,
+  context: Context,
   { member, isLeaving }: Turn,
   result: UserResult | undefined,
   ofTeam: TeamResult | undefined,
 ): Promise<void> {
+  const { cluster, roster, now } = context
   const isLocked = isLeaving && (result === undefined || result.state === 'Applied')
   if (!isLocked) {
     roster.record(member, result ? toFinding(member, result, ofTeam) : NOT_GENUINE, now())
     return
   }
   const obstacle = member.secret && (await tryDelete(cluster, member.secret))
-  if (obstacle)
-    roster.record(member, { state: 'Pending', message: `the user is locked, but ${obstacle}` }, now())
-  else roster.forget(member)
+  if (obstacle) {
+    const message = `the database needs no further change, but ${obstacle}`
+    roster.record(member, { state: 'Pending', message }, now())
+    return
+  }
+  roster.forget(member)
+  if (result?.leftBehind) await announceLeftBehind(context, member, result)
+}
+
+/** The person has no Secret and no row any more, so only an Event can say this. */
+async function announceLeftBehind(context: Context, member: Member, { username, leftBehind }: UserResult) {
+  context.roster.teamsWithRemains.add(member.team)
+  const note = tidy(
+    `${member.credential}, with the user ${JSON.stringify(username)}, has left. ${leftBehind}`,
+  )
+  await announce(context, context.set, { reason: 'UserWarning', note, isWarning: true })
 }
 
 function toFinding(member: Member, result: UserResult, ofTeam: TeamResult | undefined): Finding {
@@ -222,11 +237,17 @@ async function report(
     const obstacle = obstacles.get(name) ?? serverProblem
     const isGone = members.length === 0 && obstacle === undefined && roster.hasSearched()
     if (!isGone) rows.push(statusOfRemoved(set, name, members, obstacle))
-    else if (reported.includes(name)) {
-      const team = teamCredential({ set: set.metadata.name, name })
-      const note = `${team} has left the list. Its people are locked, and their Secrets are deleted.`
-      await announce(context, set, { reason: 'TeamRemoved', note, isWarning: false })
-    }
+    else if (reported.includes(name)) await announceRemoval(context, name)
   }
   return rows
+}
+
+async function announceRemoval(context: Context, name: string): Promise<void> {
+  const { set, roster } = context
+  const hasRemains = roster.teamsWithRemains.delete(name)
+  const outcome = hasRemains
+    ? "Its people's Secrets are deleted, but see the warnings about some of their users."
+    : 'Its people are locked, and their Secrets are deleted.'
+  const note = `${teamCredential({ set: set.metadata.name, name })} has left the list. ${outcome}`
+  await announce(context, set, { reason: 'TeamRemoved', note, isWarning: false })
 }

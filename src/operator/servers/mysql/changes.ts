@@ -5,6 +5,7 @@ import { writeNote } from '../note.ts'
 import { identifier } from './client.ts'
 import { accountOf, PRIVILEGES, patternOf } from './names.ts'
 import type { Dialect, Server } from './server.ts'
+import { findHosts } from './users.ts'
 
 export const WRITE_NOTE =
   'INSERT INTO mintonce.users (username, note) VALUES (?, ?) ON DUPLICATE KEY UPDATE note = ?'
@@ -18,16 +19,31 @@ export async function applyChange(server: Server, username: string, change: Chan
   }
   if ('rights' in change) return changeRights(server, account, change.do === 'grant', change.rights)
 
-  const sql = statementOf(server.dialect, account, change)
-  if (sql === undefined) return
-  await server.query(sql, [], verifiersIn(change)).catch((error: unknown) => {
-    if (!(error instanceof Denied)) throw error
-    const grant = `GRANT CREATE USER ON *.* TO ${server.login.account};`
-    throw new Refusal(
-      'Failed',
-      `${error.message} If the user is an administrator, lock it by hand. Otherwise run: ${grant}`,
+  for (const sql of await statementsOf(server, username, change)) {
+    await server.query(sql, [], verifiersIn(change)).catch((error: unknown) => {
+      if (!(error instanceof Denied)) throw error
+      const grant = `GRANT CREATE USER ON *.* TO ${server.login.account};`
+      throw new Refusal(
+        'Failed',
+        `${error.message} If the user is an administrator, lock it by hand. Otherwise run: ${grant}`,
+      )
+    })
+  }
+}
+
+/**
+ * Somebody may have renamed the user to another host, or created its name there. A lock reaches each of them. The
+ * operator changes nothing else at another host, because that password may be somebody's only copy.
+ */
+async function statementsOf(server: Server, username: string, change: Change): Promise<readonly string[]> {
+  if (change.do === 'lock')
+    return (await findHosts(server, username)).map(
+      (host) => `ALTER USER ${accountOf(username, host)} ACCOUNT LOCK`,
     )
-  })
+  const isPartOfRevoke = change.do === 'removePassword' || (change.do === 'setPasswords' && change.isLocked)
+  if (isPartOfRevoke && !(await findHosts(server, username)).includes('%')) return []
+  const sql = statementOf(server.dialect, accountOf(username), change)
+  return sql === undefined ? [] : [sql]
 }
 
 function verifiersIn(change: Change): readonly string[] {
@@ -42,8 +58,6 @@ function statementOf(dialect: Dialect, account: string, change: Change): string 
   switch (change.do) {
     case 'create':
       return `CREATE USER ${account} ${dialect.identified(dialect.noPassword)} PASSWORD EXPIRE NEVER ACCOUNT LOCK`
-    case 'lock':
-      return `ALTER USER ${account} ACCOUNT LOCK`
     case 'removePassword':
       return `${setVerifier(dialect.noPassword)} ACCOUNT LOCK`
     case 'removeLifetime':

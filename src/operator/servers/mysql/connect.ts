@@ -92,7 +92,7 @@ function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
       return powers
     },
     findUsers: (usernames) => withNotesTable(server, () => findUsers(server, usernames)),
-    findOpenNotes: () => findOpenNotes(server),
+    findOpenNotes: (owner, scope) => findOpenNotes(server, owner, scope),
     findRoles: (names) => findRoles(server, names),
     survey: createSurvey(server),
     findStoredCode: async (username) => (await dialect.findStoredCode?.(query, username)) ?? [],

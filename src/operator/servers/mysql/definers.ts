@@ -1,10 +1,10 @@
-/** The stored code of a Login's users. It keeps its definer when a rotation locks that user. */
+/** Whose rights the database's stored code runs with. It keeps its definer when the operator locks that user. */
 import type { Definer } from '../connection.ts'
 import { identifier } from './client.ts'
 import type { Server } from './server.ts'
 
 export interface DefinerRow {
-  /** NAME@% */
+  /** NAME@HOST */
   readonly definer: string | null
   readonly canSetPassword: number
   /** The kind of code, a colon, and its name. */
@@ -23,14 +23,14 @@ const IN_DATABASE = [
   `${select("'EVENT'", 'EVENT_NAME', 0)} FROM information_schema.EVENTS WHERE EVENT_SCHEMA = ?`,
 ]
 
-/** A query for `DefinerRow`s, with one example for each user and each danger. */
-export function queryDefiners({ dialect }: Server, database: string, usernames: readonly string[]) {
+/** A query for `DefinerRow`s, with one example for each user and each danger. EVENT is the first kind in the alphabet. */
+export function queryDefiners({ dialect }: Server, database: string) {
   const risky = dialect.storedCode ? [`${select('kind', 'name', 1)} FROM (${dialect.storedCode}) risky`] : []
   const sql = `
     SELECT CONVERT(definer USING utf8mb4) AS definer, canSetPassword, CONVERT(MIN(example) USING utf8mb4) AS example
     FROM (${[...IN_DATABASE, ...risky].join(' UNION ALL ')}) code
-    WHERE code.definer IN (?) GROUP BY code.definer, canSetPassword`
-  return { sql, values: [...IN_DATABASE.map(() => database), usernames.map((name) => `${name}@%`)] }
+    GROUP BY code.definer, canSetPassword`
+  return { sql, values: IN_DATABASE.map(() => database) }
 }
 
 export function readDefiners(rows: readonly DefinerRow[]): readonly Definer[] {
@@ -38,6 +38,8 @@ export function readDefiners(rows: readonly DefinerRow[]): readonly Definer[] {
     if (definer === null) return []
     const [kind = '', ...name] = example.split(':')
     const code = `the ${kind.toLowerCase()} ${identifier(name.join(':'))}`
-    return [{ username: definer.slice(0, -'@%'.length), code, canSetPassword: Boolean(canSetPassword) }]
+    return [
+      { username: definer.slice(0, definer.lastIndexOf('@')), code, canSetPassword: Boolean(canSetPassword) },
+    ]
   })
 }

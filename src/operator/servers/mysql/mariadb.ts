@@ -3,7 +3,7 @@ import { mysqlNative } from '../../../formats/mysql-native.ts'
 import type { Driver, StoredCode } from '../connection.ts'
 import { identifier, type Query } from './client.ts'
 import { connectWith } from './connect.ts'
-import { findNameProblem, PRIVILEGES } from './names.ts'
+import { DEFINER_NAME, findNameProblem, PRIVILEGES } from './names.ts'
 import type { Dialect } from './server.ts'
 
 /**
@@ -20,7 +20,7 @@ const STORED_CODE = `
 
 const OF_USER = `
   SELECT kind, db, name FROM (${STORED_CODE}) risky
-  WHERE CAST(definer AS BINARY) = CAST(CONCAT(?, '@%') AS BINARY) ORDER BY kind, db, name`
+  WHERE CAST(${DEFINER_NAME} AS BINARY) = CAST(? AS BINARY) ORDER BY kind, db, name`
 
 async function findStoredCode(query: Query, username: string): Promise<readonly StoredCode[]> {
   const rows = await query<{ kind: string; db: string; name: string }>(OF_USER, [username])
@@ -36,6 +36,9 @@ async function findStoredCode(query: Query, username: string): Promise<readonly 
 /** The list auth_or has an empty entry for the way to log in that stands at the top of Priv. It can be either one. */
 const otherWay = (key: string) =>
   `COALESCE(JSON_VALUE(Priv, '$.auth_or[0].${key}'), JSON_VALUE(Priv, '$.auth_or[1].${key}'))`
+
+/** A role has an empty host, and can have the name of a user. */
+const IS_USER = 'LENGTH(Host) > 0'
 
 const via = (verifier: string) => `mysql_native_password USING '${verifier}'`
 
@@ -62,7 +65,8 @@ const DIALECT: Dialect = {
         WHEN JSON_EXISTS(Priv, '$.auth_or[2]') THEN ''
         WHEN ${otherWay('plugin')} = 'mysql_native_password' THEN COALESCE(${otherWay('authentication_string')}, '')
         ELSE '' END AS secondVerifier
-    FROM mysql.global_priv WHERE User IN (?)`,
+    FROM mysql.global_priv WHERE User IN (?) AND ${IS_USER}`,
+  unlocked: `mysql.global_priv WHERE ${IS_USER} AND NOT JSON_CONTAINS(Priv, 'true', '$.account_locked') <=> 1`,
   plugin: 'mysql_native_password',
   noPassword: `*${'0'.repeat(40)}`,
   identified: (verifier) => `IDENTIFIED VIA ${via(verifier)}`,

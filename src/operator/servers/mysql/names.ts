@@ -35,7 +35,11 @@ export function findNameProblem(name: string, maxCharacters: number): string | u
   return RESERVED.includes(name) ? 'is reserved by the server' : undefined
 }
 
-export const accountOf = (name: string): string => `${identifier(name)}@\`%\``
+export const accountOf = (name: string, host = '%'): string => `${identifier(name)}@${identifier(host)}`
+
+/** The column `definer` without its host. A user's name may contain @ too. */
+export const DEFINER_NAME =
+  "LEFT(definer, CHAR_LENGTH(definer) - CHAR_LENGTH(SUBSTRING_INDEX(definer, '@', -1)) - 1)"
 
 /** How a GRANT names exactly this database. */
 export const patternOf = ({ hasWildcards }: Server, database: string): string =>

@@ -1,16 +1,20 @@
 /** The table mintonce.users, which the operator creates if its login may. */
+import type { Scope } from '../../database.ts'
 import type { NoteRow } from '../connection.ts'
 import { Blocked, Denied, Refusal, refusalOf } from '../errors.ts'
-import { OPEN_PERSON } from '../note.ts'
+import { openNotesIn, ownerInNote } from '../note.ts'
 import { isReadOnly, type Server } from './server.ts'
 
 const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS mintonce.users
   (username VARBINARY(512) PRIMARY KEY, note TEXT NOT NULL) CHARACTER SET utf8mb4`
 
-const OPEN_NOTES = `SELECT CONVERT(username USING utf8mb4) AS username, note FROM mintonce.users WHERE ${OPEN_PERSON}`
-
-export const findOpenNotes = (server: Server) =>
-  withNotesTable(server, () => server.query<NoteRow>(OPEN_NOTES))
+export function findOpenNotes(server: Server, owner: string, scope: Scope) {
+  const canLogIn = `username IN (SELECT CAST(CONVERT(User USING utf8mb4) AS BINARY) FROM ${server.dialect.unlocked})`
+  const sql = `
+    SELECT CONVERT(username USING utf8mb4) AS username, note, ${canLogIn} AS canLogIn FROM mintonce.users
+    WHERE LOCATE(?, note) > 0 AND ${openNotesIn(scope, canLogIn)}`
+  return withNotesTable(server, () => server.query<NoteRow>(sql, [ownerInNote(owner)]))
+}
 
 /** `read` uses the table. If that fails, it runs once more after the table is created. */
 export async function withNotesTable<T>(server: Server, read: () => Promise<T>): Promise<T> {

@@ -16,6 +16,8 @@ export interface Dialect {
   readonly findMissingSetup?: (query: Query, account: string) => Promise<string | undefined>
   /** A query for the `UserRow`s of the names in `?`, without their notes. */
   readonly users: string
+  /** A table with the columns `User` and `Host`, and a WHERE that leaves the accounts that are not locked. */
+  readonly unlocked: string
   /** A query for the `RoleRow`s of the names in `?`. */
   readonly roles?: string
   /** The authentication plug-in that a mint gives a user. */

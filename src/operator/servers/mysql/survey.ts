@@ -20,15 +20,15 @@ const surveyWith = (users: string): string => `
 /** The look at stored code opens each table of the database. It must not hold up the status of a revoke for long. */
 const DEFINERS_SECONDS = 2
 
-/** For one connection. It looks for definers only once for the same users, and adds no statement for that. */
+/** For one connection. It looks for definers only once, and adds no statement for that. */
 export function createSurvey(server: Server): Connection['survey'] {
   const { query, dialect, login } = server
   const sql = surveyWith(dialect.users)
   const values = [[login.name], login.host]
-  let known: { readonly users: string; readonly definers: readonly Definer[] } = { users: '', definers: [] }
+  let known: readonly Definer[] | undefined
 
-  async function lookWithDefiners(database: string, rotating: readonly string[]) {
-    const definers = queryDefiners(server, database, rotating)
+  async function lookWithDefiners(database: string) {
+    const definers = queryDefiners(server, database)
     const both = `SELECT * FROM (${sql}) survey LEFT JOIN (${definers.sql}) definers ON TRUE`
     const limited = dialect.limitTime(both, DEFINERS_SECONDS)
     return query<Row & DefinerRow>(limited, [...values, ...definers.values]).catch((error: unknown) => {
@@ -37,13 +37,12 @@ export function createSurvey(server: Server): Connection['survey'] {
     })
   }
 
-  return async (database, _usernames, rotating) => {
-    const users = rotating.join()
-    const mustLook = users !== known.users && users !== '' && database !== undefined
-    const rows = mustLook ? await lookWithDefiners(database, rotating) : []
-    if (users !== known.users) known = { users, definers: readDefiners(rows) }
+  return async (database, _usernames, needsDefiners) => {
+    const mustLook = needsDefiners && known === undefined && database !== undefined
+    const rows = mustLook ? await lookWithDefiners(database) : []
+    if (mustLook) known = readDefiners(rows)
     const [row] = rows.length > 0 ? rows : await query<Row>(sql, values)
-    return { ...(await toSurvey(server, database, row as Row)), definers: known.definers }
+    return { ...(await toSurvey(server, database, row as Row)), definers: known ?? [] }
   }
 }
 

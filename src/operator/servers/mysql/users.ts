@@ -54,11 +54,11 @@ export async function findUsers(
     const toRight = (row: RoleRow): Right => ({ memberOf: row.role })
     found.set(name, {
       unfit: whyUnfit(server, rows),
-      isLocked: own === undefined || Boolean(own.isLocked),
+      isLocked: rows.every((row) => row.isLocked),
       ...readPasswords(server, own),
       otherPlugin: own?.plugin === dialect.plugin ? undefined : own?.plugin,
       ...readLifetime(own),
-      note: withStoredNames(server, readNote(own?.note)),
+      note: withStoredNames(server, readNote(rows[0]?.note)),
       actsAs: [],
       rights: [...memberships.map(toRight), ...privileges],
       inactiveRights: memberships.filter((row) => !row.isDefault).map(toRight),
@@ -103,6 +103,12 @@ export async function findRoles(
 ): Promise<readonly FoundRole[]> {
   const rows = await query<UserRow>(dialect.users, [names])
   return rows.filter((row) => row.host === '%').map(({ name, isLocked }) => ({ name, canLogIn: !isLocked }))
+}
+
+/** The hosts at which this name exists, '%' first. */
+export async function findHosts({ query, dialect }: Server, username: string): Promise<readonly string[]> {
+  const hosts = (await query<UserRow>(dialect.users, [[username]])).map(({ host }) => host)
+  return [...hosts.filter((host) => host === '%'), ...hosts.filter((host) => host !== '%')]
 }
 
 function whyUnfit(server: Server, rows: readonly UserRow[]): FoundUser['unfit'] {

@@ -45,6 +45,9 @@ export async function applyChange(
   username: string,
   change: Change,
 ): Promise<void> {
+  // Before version 16, a REVOKE removes the membership no matter who has granted it.
+  if (change.do === 'takeAway' && login.needsAdmin)
+    return revokeGrants(query, username, rolesIn(change.rights))
   const user = identifier(username)
   const comment = 'note' in change ? [`COMMENT ON ROLE ${user} IS ${literal(writeNote(change.note))}`] : []
   try {
@@ -57,6 +60,33 @@ export async function applyChange(
     const roles = 'rights' in change ? rolesIn(change.rights) : [username]
     throw new Refusal('Failed', `${error.message} ${await adviseGrant(query, login, roles)}`)
   }
+}
+
+const GRANTS = `
+  SELECT pg_get_userbyid(roleid) AS role, pg_get_userbyid(grantor) AS grantor, pg_has_role(grantor, 'USAGE') AS "mayRevoke"
+  FROM pg_auth_members JOIN pg_roles r ON r.oid = member
+  WHERE rolname = $1 AND pg_get_userbyid(roleid) = ANY($2::text[]) ORDER BY 1, 2`
+
+interface Grant {
+  readonly role: string
+  readonly grantor: string
+  /** The login has the grantor's rights, as a superuser always does. */
+  readonly mayRevoke: boolean
+}
+
+/** A user can have one role from several grantors. A plain REVOKE removes only the login's grant, and still succeeds. */
+async function revokeGrants(query: Query, username: string, roles: readonly string[]): Promise<void> {
+  const toRevoke = ({ role, grantor }: Grant) =>
+    `REVOKE ${identifier(role)} FROM ${identifier(username)} GRANTED BY ${identifier(grantor)};`
+  const grants = await query<Grant>(GRANTS, [username, roles])
+  const own = grants.filter(({ mayRevoke }) => mayRevoke)
+  if (own.length > 0) await query(own.map(toRevoke).join(' '))
+
+  const others = grants.filter(({ mayRevoke }) => !mayRevoke)
+  const [first] = others
+  if (first === undefined) return
+  const cause = `The user still has the role ${identifier(first.role)}, because the operator's login cannot revoke what ${identifier(first.grantor)} has granted.`
+  throw new Refusal('Failed', `${cause} Run as a superuser: ${others.map(toRevoke).join(' ')}`)
 }
 
 const WITHOUT_ADMIN = `

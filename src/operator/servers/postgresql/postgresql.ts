@@ -9,6 +9,7 @@ import { openClient } from './client.ts'
 import { MAX_NAME_BYTES } from './level-roles.ts'
 import { checkLogin, readLogin, requireWritable } from './login.ts'
 import { sessionCalls } from './sessions.ts'
+import { resetSetting } from './settings.ts'
 import { findStoredCode } from './stored-code.ts'
 import { survey } from './survey.ts'
 import { warnOfTrust } from './trust.ts'
@@ -19,6 +20,7 @@ export const postgresql: Driver = {
   roleFields: ['role', 'memberOf'],
   builtInRoles: /^pg_\w{1,60}$/,
   privileges: [],
+  resetSetting,
   findNameProblem(name) {
     if (utf8(name).length > MAX_NAME_BYTES) return `is longer than ${MAX_NAME_BYTES} bytes`
     const isReserved = name.startsWith('pg_') || name === 'public' || name === 'none'
@@ -42,7 +44,7 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
     requireWritable: () => requireWritable(query, host),
     checkLogin: () => checkLogin(query, login, endpoint, host),
     findUsers: (usernames) => findUsers(query, login, usernames),
-    findOpenNotes: () => findOpenNotes(query),
+    findOpenNotes: (owner, scope) => findOpenNotes(query, owner, scope),
     async warnOfTeams() {
       trustWarnings ??= await warnOfTrust(query)
       return trustWarnings

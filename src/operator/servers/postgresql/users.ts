@@ -1,6 +1,7 @@
 /** Reads users and roles from PostgreSQL's catalog. */
-import type { FoundRole, FoundUser, NoteRow } from '../connection.ts'
-import { OPEN_PERSON, readDatabaseNote, readNote } from '../note.ts'
+import type { Scope } from '../../database.ts'
+import type { FoundRole, FoundUser, NoteRow, Setting } from '../connection.ts'
+import { openNotesIn, ownerInNote, readDatabaseNote, readNote } from '../note.ts'
 import { identifier, type Query } from './client.ts'
 import { adviseAdmin, type Login } from './login.ts'
 
@@ -16,7 +17,15 @@ interface UserRow {
   readonly validUntil: number | null
   readonly comment: string | null
   readonly memberOf: readonly string[]
-  readonly actsAs: readonly { readonly role: string; readonly database: string | null }[] | null
+  /** Those of the user and of its roles. */
+  readonly settings: readonly SettingRow[] | null
+}
+
+interface SettingRow {
+  readonly role: string
+  /** NAME=VALUE */
+  readonly setting: string
+  readonly database: string | null
 }
 
 /** A member of a role can become that role, and so gets its attributes. */
@@ -29,9 +38,9 @@ const USERS = `
     extract(epoch FROM rolvaliduntil)::float8 * 1000 AS "validUntil",
     shobj_description(r.oid, 'pg_authid') AS comment,
     ARRAY(SELECT DISTINCT pg_get_userbyid(roleid)::text FROM pg_auth_members WHERE member = r.oid) AS "memberOf",
-    (SELECT json_agg(json_build_object('role', substr(setting, 6), 'database', datname))
+    (SELECT json_agg(json_build_object('role', pg_get_userbyid(setrole), 'setting', setting, 'database', datname))
       FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
-      WHERE setrole = r.oid AND setting LIKE 'role=%') AS "actsAs"
+      WHERE setrole = ANY(ARRAY(SELECT roleid FROM pg_auth_members WHERE member = r.oid) || r.oid)) AS settings
   FROM pg_roles r, LATERAL (
     SELECT bool_or(a.rolsuper) IS TRUE AS "isSuperuser", count(*) > 0 AS "managesUsers"
     FROM administrators a WHERE pg_has_role(r.oid, a.oid, 'MEMBER')) power
@@ -50,9 +59,26 @@ function toUser(login: Login, row: UserRow): FoundUser {
     isLocked: !row.canLogIn,
     note: readNote(row.comment),
     validUntil: row.validUntil ?? Number.POSITIVE_INFINITY,
-    actsAs: (row.actsAs ?? []).map(({ role, database }) => ({ role, database: database ?? undefined })),
+    ...readSettings(row),
     rights: row.memberOf.map((memberOf) => ({ memberOf })),
   }
+}
+
+function readSettings(row: UserRow): Pick<FoundUser, 'actsAs' | 'settings' | 'settingsOfRoles'> {
+  const byRole = Map.groupBy(row.settings ?? [], ({ role }) => role)
+  const settingsOf = (role: string) => (byRole.get(role) ?? []).map(toSetting)
+  const othersOf = (role: string) => settingsOf(role).filter(({ name }) => name !== 'role')
+  const roleSettings = settingsOf(row.name).filter(({ name }) => name === 'role')
+  return {
+    actsAs: roleSettings.map(({ value, database }) => ({ role: value, database })),
+    settings: othersOf(row.name),
+    settingsOfRoles: new Map(row.memberOf.map((role) => [role, othersOf(role)])),
+  }
+}
+
+function toSetting({ setting, database }: SettingRow): Setting {
+  const end = setting.indexOf('=')
+  return { name: setting.slice(0, end), value: setting.slice(end + 1), database: database ?? undefined }
 }
 
 function whyUnfit(row: UserRow): FoundUser['unfit'] {
@@ -68,12 +94,14 @@ function adviseOnLocking(login: Login, row: UserRow): string | undefined {
   return row.replicates ? `Run as a superuser: ALTER ROLE ${identifier(row.name)} NOREPLICATION;` : undefined
 }
 
-const OPEN_NOTES = `
-  SELECT pg_get_userbyid(objoid)::text AS username, note
+const openNotes = (scope: Scope): string => `
+  SELECT rolname::text AS username, note, rolcanlogin AS "canLogIn"
   FROM (SELECT objoid, description AS note FROM pg_shdescription WHERE classoid = 'pg_authid'::regclass) comments
-  WHERE ${OPEN_PERSON}`
+  JOIN pg_roles r ON r.oid = objoid
+  WHERE strpos(note, $1) > 0 AND ${openNotesIn(scope, 'rolcanlogin')}`
 
-export const findOpenNotes = (query: Query) => query<NoteRow>(OPEN_NOTES)
+export const findOpenNotes = (query: Query, owner: string, scope: Scope) =>
+  query<NoteRow>(openNotes(scope), [ownerInNote(owner)])
 
 const ROLES = `
   SELECT rolname AS name, rolcanlogin AS "canLogIn",

@@ -97,7 +97,7 @@ describe('with a connection in memory', () => {
     const { database } = open({ findUsers: async () => new Map([['jane', found]]) })
     const user: WantedUser = { ...wanted(async () => user), memberOf: ['app'] }
     expect(await database.converge('o', [user])).toMatchObject({
-      results: [{ state: 'Failed', message: expect.stringContaining('does not show them') }],
+      results: [{ state: 'Failed', message: expect.stringContaining('does not show it') }],
     })
   })
 

@@ -9,7 +9,7 @@ test("the manual's sample status is what the operator writes for those users", a
   const [example] = await readObjects('examples/account-sets/empty-postgresql/orders.yaml')
   const set = { ...example, metadata: { ...example.metadata, generation: 1 } }
   const now = Date.parse(status.conditions[0].lastTransitionTime)
-  expect(nextStatus(set, status.users, undefined, now)).toEqual(status)
+  expect(nextStatus(set, status, undefined, now)).toEqual(status)
 })
 
 test('the manual explains every reason of the condition Ready', async () => {
@@ -27,7 +27,7 @@ test('the manual explains every reason of the condition Ready', async () => {
   const [example] = await readObjects('examples/account-sets/empty-postgresql/orders.yaml')
   const ofUsers = (['Applied', 'Pending', 'Failed'] as const).map((state) => {
     const user = { credential: 'orders.jane', username: 'jane', state }
-    return nextStatus(example, [user], undefined, 0).conditions?.[0]?.reason
+    return nextStatus(example, { users: [user] }, undefined, 0).conditions?.[0]?.reason
   })
   const explained = keysOf(await readPage('docs/reference/accountset.md'), 'reason', 'meaning')
   expect(explained).toEqual([...ofUsers, ...Object.keys(problems)])

@@ -299,6 +299,23 @@ describe("a change of the team's rights", () => {
     expect(world.db.writes.filter((step) => step.startsWith('grant'))).toHaveLength(20)
   })
 
+  test.each(['running', 'next'])(
+    'is not applied before the %s operator has reached the last person',
+    async (which) => {
+      const world = await readyTeam()
+      const people = world.crowd(45)
+      await world.settle()
+      world.setTeam({ memberOf: ['writers'] })
+      await world.pass()
+      const operator = which === 'next' ? world.startTeamProcess() : world
+      await operator.pass()
+      expect([world.team()?.state, world.ready()?.status]).toEqual(['Pending', 'False'])
+      await operator.settle()
+      expect([world.team()?.state, world.ready()?.status]).toEqual(['Applied', 'True'])
+      for (const person of people) expect(person.user()?.rights).toEqual(WRITERS)
+    },
+  )
+
   test('reaches a revoked person before their next password works', async () => {
     const { world, jane } = await withJaneAndJoe()
     jane.revoke()
