@@ -32,7 +32,7 @@ export const leftoverEvent = (regarding: Regarding, secret: string): KubeEvent =
   type: 'Warning',
   reason: 'AccountSecretReplaced',
   action: 'Replace',
-  note: `Secret ${secret} of an earlier release or user was replaced; its password, which somebody may know, is no longer valid`,
+  note: `Secret ${secret} of an earlier release or user was replaced; its password, which somebody may know, stops working once the engine has applied the new Secret`,
   regarding,
 })
 

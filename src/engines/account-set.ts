@@ -5,6 +5,7 @@ import {
   type Engine,
   type EngineVerdict,
   pending,
+  type Sentence,
   type Stored,
   unknown,
 } from './engine.ts'
@@ -37,17 +38,26 @@ const TEAM = {
 }
 const ACCOUNT_SET = {
   metadata: NAMED,
-  status: { users: [USER], teams: [TEAM], conditions: [{ type: String, status: String, message: String }] },
+  status: {
+    users: [USER],
+    teams: [TEAM],
+    conditions: [{ type: String, status: String, reason: String, message: String }],
+  },
 }
+
+/** Any other reason against Ready concerns the server, or the whole AccountSet. */
+const ABOUT_ONE_USER = ['UserFailed', 'UserPending']
 
 const readAccountSet = oncePerObject((object) => {
   const { metadata, status } = read(ACCOUNT_SET, object)
   const ready = status.conditions.find(({ type }) => type === 'Ready')
+  const problem = ready?.status === 'False' ? ready.message : undefined
   return {
     name: metadata.name,
     users: new Map(status.users.map((user) => [`${user.credential}.account`, user])),
     teams: new Map(status.teams.map((team) => [team.credential, indexTeam(team)])),
-    problem: ready?.status === 'False' ? ready.message : undefined,
+    problem,
+    outage: ABOUT_ONE_USER.includes(ready?.reason ?? '') ? undefined : problem,
   }
 })
 
@@ -83,27 +93,44 @@ export const accountSet: Engine = {
     const found = (await objects.list(ACCOUNT_SETS))
       .map(readAccountSet)
       .find(({ name }) => name === stored.accountSet)
-    if (!found)
-      return [
-        pending(
+    const verdict = found
+      ? judgeStatus(who, found, stored)
+      : pending(
           who,
           'does not exist or cannot be read, so nothing applies the password: run "mintonce doctor"',
-        ),
-      ]
-
-    const user =
-      stored.team === undefined
-        ? found.users.get(stored.secretName)
-        : findInTeam(found.teams.get(stored.team), stored)
-    if (user?.secretVersion === stored.resourceVersion) return [judgeUser(who, user, stored)]
-    const why = user?.message || found.problem
-    return [
-      pending(
-        who,
-        `has not applied the ${stored.value ? 'password' : 'account'} yet${why ? `: ${why}` : ''}`,
-      ),
-    ]
+        )
+    const obstacle = verdict.status === 'False' && findObstacle(found, stored)
+    if (!obstacle) return [verdict]
+    return [{ ...verdict, obstacle: `AccountSet ${stored.namespace}/${stored.accountSet} ${obstacle}` }]
   },
+}
+
+type Status = ReturnType<typeof readAccountSet>
+
+const findUser = ({ users, teams }: Status, stored: Stored): Shaped<typeof USER> | undefined =>
+  stored.team === undefined ? users.get(stored.secretName) : findInTeam(teams.get(stored.team), stored)
+
+function judgeStatus(who: string, found: Status, stored: Stored): EngineVerdict {
+  const user = findUser(found, stored)
+  if (user?.secretVersion === stored.resourceVersion) return judgeUser(who, user, stored)
+  const why = user?.message || found.problem
+  return pending(
+    who,
+    `has not applied the ${stored.value ? 'password' : 'account'} yet${why ? `: ${why}` : ''}`,
+  )
+}
+
+/** A report about an earlier value counts too, because the operator has not seen a value that was just written. */
+function findObstacle(found: Status | undefined, stored: Stored): Sentence {
+  if (!found)
+    return 'does not exist or cannot be read. Without it, nothing will apply the change: create it again, or lock the user in the database yourself'
+  if (found.outage) return `cannot apply changes now: ${found.outage}`
+  const user = findUser(found, stored)
+  const name = `the user ${JSON.stringify(stored.username)}`
+  if (!user) return `does not report on ${name}, so its operator may not be running: run "mintonce doctor"`
+  const team = found.teams.get(stored.team ?? '')
+  const failed = [user, team].find((row) => row?.state === 'Failed')
+  return failed && `reports a failure for ${name}: ${failed.message}`
 }
 
 function judgeUser(who: string, user: Shaped<typeof USER>, { value, isRevoked }: Stored): EngineVerdict {

@@ -21,6 +21,7 @@ export interface Applied extends Pick<EngineVerdict, 'status' | 'message'> {
 type Checked<T> = T & {
   readonly applied: Applied
   readonly isFinal: boolean
+  readonly obstacle?: string | undefined
   readonly report?: DatabaseReport | undefined
 }
 
@@ -109,6 +110,7 @@ export function createEngines(options: SharedReadOptions & Pick<Deps, 'metrics'>
           reason,
           message,
           isFinal = false,
+          obstacle,
           report,
         } = await judge(stored, objects(stored.namespace))
         measure(stored, engine, status)
@@ -116,6 +118,7 @@ export function createEngines(options: SharedReadOptions & Pick<Deps, 'metrics'>
           ...account,
           applied: { type: 'Applied', status, reason, message },
           isFinal,
+          obstacle,
           report,
         }
       })

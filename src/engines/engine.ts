@@ -158,6 +158,8 @@ export interface EngineVerdict {
   readonly message: string
   /** Waiting cannot help. Most operators' failures are not final, because they may be about an earlier value. */
   readonly isFinal?: true
+  /** Why the operator is not going to apply the value soon, and what to do. */
+  readonly obstacle?: string
   readonly report?: DatabaseReport
 }
 

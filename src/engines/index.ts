@@ -67,8 +67,11 @@ export async function judge(
   if (worst === undefined)
     return unknown('NotReported', 'no operator that reports passwords reads this Secret')
   if (worst.status === 'True' && stored.doubt) return unknown('NotReported', stored.doubt)
-  return { ...worst, message: cutBytes(visible(worst.message), 1024) }
+  const { message, obstacle } = worst
+  return { ...worst, message: tidy(message), ...(obstacle && { obstacle: tidy(obstacle) }) }
 }
+
+const tidy = (text: string): string => cutBytes(visible(text), 1024)
 
 const unreadable = ({ reason }: Failure): EngineVerdict =>
   reason === 'kube_forbidden'

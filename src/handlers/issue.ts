@@ -18,6 +18,7 @@ import { afterResponse, type Env, readSearchParams } from './context.ts'
 import { type CredentialRequest, parseCredentialRequest } from './credential-request.ts'
 import { deferredEmitter, immediateEmitter } from './emit.ts'
 import { authorize, toAuthor } from './identity.ts'
+import { warnOfStuckRevoke, warnOfTeamMint, warnOfTeamRevoke } from './issue-warnings.ts'
 import { timeout } from './middleware.ts'
 import { parseTarget } from './params.ts'
 import { API_VERSION, type Services } from './services.ts'
@@ -56,13 +57,19 @@ const issueHandler =
     if (!issued.ok) return refuse(c, issued.failure)
 
     const { dryRun, waitMs } = admitted.value.request
-    if (dryRun || !waitMs) return respond(services, admitted.value, issued.value)
-    if (issued.value.hadNothingToRevoke)
-      return respond(services, admitted.value, issued.value, NOTHING_TO_APPLY)
+    const { secret, warnings, hadNothingToRevoke } = issued.value
+    if (dryRun) return respond(services, admitted.value, issued.value)
+    if (hadNothingToRevoke)
+      return respond(services, admitted.value, issued.value, waitMs ? NOTHING_TO_APPLY : undefined)
+    if (!waitMs) {
+      const stuck =
+        operation === 'Revoke' ? await warnOfStuckRevoke(services.engines, secret, c.get('writeSignal')) : []
+      return respond(services, admitted.value, { ...issued.value, warnings: [...warnings, ...stuck] })
+    }
 
     // The process may be killed during the wait, so the log line comes first.
     c.get('logNow')(201)
-    const applied = await awaitEngine(services, c, issued.value.secret, startedAt + waitMs)
+    const applied = await awaitEngine(services, c, secret, startedAt + waitMs)
     return respond(services, admitted.value, issued.value, applied)
   }
 
@@ -134,15 +141,10 @@ async function replacePassword(
 const addLogFields = (c: Context<Env>, fields: object): void =>
   c.set('logFields', { ...c.get('logFields'), ...fields })
 
-/** After a leak, an administrator may believe that a revoke of the team's name ends everybody's password. */
-function warnOfTeam({ operation, target, request, account }: Admitted): readonly string[] {
-  if (operation !== 'Revoke' || request.dryRun || !account.member) return []
-  const outcome = account.member.secret
-    ? 'this ends only your own password'
-    : 'you have no password in this team, so nothing was revoked'
-  return [
-    `${outcome}: to end those of all its people, run "kubectl revoke --everyone ${target.name} -n ${target.namespace}"`,
-  ]
+function warnOfTeam({ operation, target, request, account: { member } }: Admitted): readonly string[] {
+  if (!member) return []
+  if (operation === 'Mint') return warnOfTeamMint(member)
+  return request.dryRun ? [] : warnOfTeamRevoke(member, target)
 }
 
 /** `applied` is undefined unless the caller has waited for the engine. */

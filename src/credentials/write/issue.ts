@@ -125,6 +125,8 @@ async function writePassword(
   if (order.signal.aborted) return fail({ reason: 'caller_gone' })
 
   const warnings = [...account.warnings, ...cleaned.warnings, ...fitted.value.warnings]
+  if (order.operation === 'Revoke' && format.storesPlaintext && !order.dryRun)
+    warnings.push(warnOfPlaintext(`${namespace}/${secretName}`))
   const write = chooseWrite(existing, cleaned.secret)
   const before = existing.is === 'absent' ? undefined : existing.secret
   const intent = { credential: name, namespace, secretName, key, write, before }
@@ -149,6 +151,10 @@ async function writePassword(
     id: passwordId(written.value),
   })
 }
+
+/** An engine keeps its password when the key is empty, so even this format needs a new value. */
+const warnOfPlaintext = (secret: string): string =>
+  `this account's format is plaintext, so the revoke has stored a new password that logs in. Anyone who can read Secret ${secret}, or a copy that an operator makes of it, still has access: to end that, disable the user in the engine`
 
 /** A revoke, a dry run and a Login never need a reason. */
 function lacksReason(account: Account, { operation, reason, dryRun, deliverTo }: Order): boolean {

@@ -6,15 +6,20 @@ import { createServices } from '../../../src/services.ts'
 import type { Anything } from '../kube.ts'
 import { type SyncCluster, TENANT } from './sync-cluster.ts'
 
-/** Calls the whole function as an administrator, in front of a test's sandbox. */
+/** Calls the whole function as an administrator, named `caller`, in front of a test's sandbox. */
 export async function callOver(
-  { sandbox, way, services }: Pick<SyncCluster, 'sandbox' | 'way' | 'services'>,
+  {
+    sandbox,
+    way,
+    services,
+    caller = 'root',
+  }: Pick<SyncCluster, 'sandbox' | 'way' | 'services'> & { readonly caller?: string },
   method: string,
   path: string,
   namespace = TENANT,
   spec?: object,
 ): Promise<{ status: number; body: Anything; warning: string | null }> {
-  sandbox.addToken('root', { username: 'root', groups: ['system:masters'], audiences: ['mintonce'] })
+  sandbox.addToken('root', { username: caller, groups: ['system:masters'], audiences: ['mintonce'] })
   const app = createApp(
     createServices(await readConfig({}), {
       deps: { ...services.deps, metrics: noMetrics },

@@ -108,3 +108,34 @@ test('it says so if a revoke leaves the sessions open', async () => {
   expect(await messageFor({ afterRevoke: 'SessionsKept' })).toContain('left the sessions open')
   expect((await viewOf(ISSUED, reporting({ keepsSessions: true }))).status.keepsSessions).toBe(true)
 })
+
+const notReady = (reason: string) => ({
+  conditions: [{ type: 'Ready', status: 'False', reason, message: 'its words' }],
+})
+const ofTeam = (team: object) => [
+  {
+    metadata: { name: 'orders' },
+    status: { teams: [{ credential: 'orders.analysts', state: 'Applied', ...team }] },
+  },
+]
+const FAILED = { secretVersion: '6', state: 'Failed', message: 'a superuser' }
+
+// biome-ignore format: one row on each line
+test.for<[string, readonly Anything[], RegExp | undefined, string?]>([
+  ['a user that the operator has yet to see', reporting({ secretVersion: '6' }), undefined],
+  ['the failure of another user', reporting({ secretVersion: '6' }, notReady('UserFailed')), undefined],
+  ['an outage after the change was applied', reporting({}, notReady('Unreachable')), undefined],
+  ['a missing AccountSet', [], /^AccountSet db\/orders does not exist .* nothing will apply/],
+  ['an outage', reporting({ secretVersion: '6' }, notReady('Unreachable')), /cannot apply changes now: its words/],
+  ['a user that is not in the status', reporting({ credential: 'other' }), /does not report on the user "web"/],
+  ['a user that has failed', reporting(FAILED), /failure for the user "web": a superuser/],
+  ['a person that the operator has yet to see', ofTeam({}), undefined, 'orders.analysts'],
+  ['a team that is not in the status', ofTeam({}), /does not report/, 'orders.other'],
+  ['a team that has failed', ofTeam(FAILED), /a superuser/, 'orders.analysts'],
+  ['a person that has failed', ofTeam({ unapplied: [{ credential: 'orders.web', ...FAILED }] }), /a superuser/, 'orders.analysts'],
+])('the obstacle to a change, with %s', async ([, sets, expected, team]) => {
+  const { stored } = readCredential(ISSUED) as StoredCredential
+  const objects = { list: async () => sets, configMap: async () => undefined, failures: [] }
+  const { obstacle } = await judge({ ...stored, team }, objects)
+  expect(obstacle).toEqual(expected && expect.stringMatching(expected))
+})

@@ -176,7 +176,8 @@ export function outsideEdits({ tenant }: Contract): void {
       const doubt = saying('may still log in')
       expect(await revokeAs('other')).toEqual([doubt, doubt, 'Unknown'])
       expect(await revokeAs('other')).toEqual([doubt, doubt, 'Unknown'])
-      expect(await revokeAs('web')).toEqual([null, undefined, 'True'])
+      const onlyFormat = expect.stringMatching(/^299 - "this account's format is plaintext[^"]*"$/)
+      expect(await revokeAs('web')).toEqual([onlyFormat, undefined, 'True'])
     })
 
     test.each([

@@ -180,7 +180,11 @@ export function teams({ tenant }: Contract): void {
       ])
 
       const byName = await acme.revoke(ownAccount(acme))
-      expect([byName.status, byName.headers.get('warning')]).toEqual([201, null])
+      // These tests create no AccountSet. That is the only warning.
+      expect([byName.status, byName.headers.get('warning')]).toEqual([
+        201,
+        expect.stringMatching(/^299 - "[^"]*may still work: AccountSet \S+\/orders does not exist[^"]*"$/),
+      ])
       expect(await works(acme, 'stranger', password)).toBe(false)
     })
   })

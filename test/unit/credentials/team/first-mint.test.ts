@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { callOver } from '../../../support/in-memory/app-over.ts'
 import { syncCluster, TENANT } from '../../../support/in-memory/sync-cluster.ts'
+import { declareTeam } from '../../../support/in-memory/team-secret.ts'
 import { type Anything, decode } from '../../../support/kube.ts'
 import { accepts } from '../../../support/passwords/verify.ts'
 
@@ -13,23 +14,7 @@ const writesSecret = ({ method, path }: { method: string; path: string }) =>
 
 async function withTeam() {
   const cluster = await syncCluster()
-  await cluster.admin.create(SECRETS, {
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata: {
-      name: 'orders.analysts.account',
-      labels: {
-        [`${KEY}account`]: 'true',
-        [`delivery.${KEY}account-set`]: 'orders',
-        [`${KEY}team`]: 'analysts',
-      },
-      annotations: {
-        [`${KEY}team-owner`]: `${TENANT}/orders`,
-        [`${KEY}team-format`]: 'scram-sha-256',
-        [`${KEY}max-ttl`]: '8h',
-      },
-    },
-  })
+  await declareTeam(cluster)
   const people = async (): Promise<Anything[]> =>
     (await cluster.admin.get(SECRETS)).items.filter(
       ({ metadata }: Anything) => metadata.annotations[`${KEY}person`],
@@ -87,4 +72,19 @@ test('a first mint that may not create the Secret says which manifests bring tha
     500,
     expect.stringContaining('ClusterRole mintonce:people of deploy/operator'),
   ])
+})
+
+const ROLE = 'arn:aws:sts::111122223333:assumed-role/analysts'
+
+test.each([
+  [`${ROLE}/EKSGetTokenAuth`, /share one database user.*docs\/teams\.md/],
+  ['analysts:EKSGetTokenAuth', /share one database user/],
+  [`${ROLE}/botocore-session-1767000000`, /name changes.*role_session_name/],
+  ['masterclient', /local account of AKS/],
+  [`${ROLE}/maria-example.org`, /^$/],
+  ['masterclient@example.org', /^$/],
+])('a mint of %s succeeds, and warns if the name is shared or changes', async (caller, says) => {
+  const { cluster } = await withTeam()
+  const { status, warning } = await callOver({ ...cluster, caller }, 'POST', MINT)
+  expect([status, warning ?? '']).toEqual([201, expect.stringMatching(says)])
 })

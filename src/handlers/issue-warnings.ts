@@ -1,0 +1,46 @@
+/** What the response to a mint or revoke warns of, besides the findings of the write itself. */
+import { timeLimit, whenAborted } from '../core/time-limit.ts'
+import type { Target } from '../credentials/account.ts'
+import type { Member } from '../credentials/team/member.ts'
+import { warnOfUnsafeName } from '../credentials/team/unsafe-names.ts'
+import { readCredential } from '../credentials/view/view.ts'
+import type { Engines } from '../engines/applied.ts'
+import type { StoredSecret } from '../k8s/objects.ts'
+
+export function warnOfTeamMint({ person }: Member): readonly string[] {
+  const warning = warnOfUnsafeName(person)
+  return warning ? [warning] : []
+}
+
+/** After a leak, an administrator may believe that a revoke of the team's name ends everybody's password. */
+export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): readonly string[] {
+  const endAll = `to end those of all its people, run "kubectl revoke --everyone ${name} -n ${namespace}"`
+  if (member.secret) return [`this ends only your own password: ${endAll}`]
+  // The caller may have minted under an earlier name.
+  return [`you have no password in this team, so nothing was revoked: ${endAll}`, ...warnOfTeamMint(member)]
+}
+
+/** The revoke is stored by now, so a slow read must not hold back the response for long. */
+const CHECK_MS = 2000
+
+/**
+ * Asks whether the account's AccountSet can apply a revoke. It reads after the write, so it never delays the revoke
+ * itself. Other operators are not asked: most of them do not report, and their failures may be about an earlier value.
+ */
+export async function warnOfStuckRevoke(
+  engines: Pick<Engines, 'check'>,
+  written: StoredSecret,
+  deadline: AbortSignal,
+): Promise<readonly string[]> {
+  const credential = readCredential(written)
+  if (credential?.stored.accountSet === undefined) return []
+  const { namespace, accountSet } = credential.stored
+  const unread = `AccountSet ${namespace}/${accountSet} could not be read in time: check the Credential's condition Applied`
+
+  const { signal, end } = timeLimit(CHECK_MS, deadline)
+  const checking = engines.check([credential]).then(([checked]) => checked?.obstacle)
+  const obstacle = await Promise.race([checking, whenAborted(signal)])
+    .catch(() => unread)
+    .finally(end)
+  return obstacle ? [`the revoke is stored, but the password may still work: ${obstacle}`] : []
+}
