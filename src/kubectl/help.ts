@@ -105,12 +105,14 @@ What it means:
   If the account belongs to an AccountSet, a revoke also locks the user and ends its sessions.
   Otherwise it does not end open sessions. On PostgreSQL, such a session can even set a new password for
   its own account. After a leak, follow "Open sessions" in docs/operations.md.
+  With the format plaintext, the account's Secret holds the new password, and its readers can log in.
   When the answer was lost (exit code 6, or an interruption), revoke again: it does no harm.
 
 With --person or --everyone:
   You need the right to list credentials. The plug-in goes on after a failure, names each password that may
   still work, and exits with the lowest code of the failures; the other passwords are revoked all the same.
-  A name that no credential knows is exit code 4. Whoever may still mint can get a new password.
+  A name that no credential knows is exit code 4. A person who still has the right to mint can get a new
+  password. If somebody has replaced a password of the person, --person warns that a session may be left.
 `
 
 const TEXTS = { mint: MINT, revoke: REVOKE } as const

@@ -42,10 +42,16 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   },
 }
 
+/** A member who has never minted has no account, so their revoke stores nothing. */
+export const hadNoAccount = ({ status }: Issued): boolean =>
+  status.person !== undefined && status.id === undefined
+
 /** The output without `-o`. */
-export function renderText({ status }: Issued, verb: string, name: string, dryRun: boolean): string {
-  const { username, password = '', issuedAt, expiresAt } = status
+export function renderText(issued: Issued, verb: string, name: string, dryRun: boolean): string {
+  const { username, password = '', issuedAt, expiresAt, person = '' } = issued.status
   if (dryRun) return `credential/${name} ${verb === 'mint' ? 'minted' : 'revoked'} (server dry run)`
+  if (verb === 'revoke' && hadNoAccount(issued))
+    return `credential/${name} unchanged: ${visible(person)} has no password in this team`
   if (verb === 'revoke') return `credential/${name} revoked at ${visible(issuedAt)}`
   const deadline = expiresAt ? `\nexpiresAt: ${visible(expiresAt)}` : ''
   return `username: ${visible(username)}\npassword: ${visible(password)}\nissuedAt: ${visible(issuedAt)}${deadline}`

@@ -14,7 +14,7 @@ import { AGGREGATED_GROUP, type PluginVerb } from './flags.ts'
 import { helpOf } from './help.ts'
 import type { Io } from './io.ts'
 import type { Kubectl } from './kubectl.ts'
-import { NOT_ENDED, renderText, SESSIONS_STAY, WHAT_NEXT } from './output.ts'
+import { hadNoAccount, NOT_ENDED, renderText, SESSIONS_STAY, WHAT_NEXT } from './output.ts'
 import type { Session } from './session.ts'
 
 /** Runs `kubectl mint` or `kubectl revoke` and returns the exit code. Never repeats a mint. */
@@ -62,9 +62,6 @@ async function show(text: string, io: Io): Promise<number> {
 
 /** The server warns that a revoke of a team's name ends only the caller's password. After a command, that is the purpose. */
 const TEAM_WARNING = /^Warning: .*kubectl revoke --everyone/
-
-/** A member who has never minted has no account, so their revoke stores nothing. */
-const hadNoAccount = ({ status }: Issued): boolean => status.person !== undefined && status.id === undefined
 
 const isPrinted = ({ toFile, toSecret, run }: Issue): boolean => !(toFile || toSecret || run)
 const showsPassword = (command: Issue): boolean =>
@@ -173,8 +170,7 @@ async function deliver(command: Issue, issued: Issued, store: Store | undefined,
   } catch (error) {
     const line = `error: the request succeeded, but ${visible(store?.name ?? 'the output')} could not be written (${codeOf(error) ?? 'no reason'})`
     if (dryRun) return { code: EXIT.failed, lines: [line] }
-    const result =
-      verb === 'mint' ? `the password is lost. ${retryAdvice(command)}` : 'the password is revoked.'
+    const result = verb === 'mint' ? `the password is lost. ${retryAdvice(command)}` : 'the revoke is stored.'
     return { code: EXIT.unknown, lines: [`${line}: ${result}`] }
   }
 }

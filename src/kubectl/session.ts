@@ -6,20 +6,19 @@ import type { Credential, Issued } from '../client/client.ts'
 import { toClientTls } from '../core/client-tls.ts'
 import { codeOf } from '../core/error-code.ts'
 import { parseServerAddress } from '../core/server-address.ts'
-import { shellWord, visible } from '../core/text.ts'
+import { visible } from '../core/text.ts'
 import type { TlsWithFile } from '../core/tls-options.ts'
 import { askForAddress, findService } from './address.ts'
 import { throughTunnel, withAddressOptions } from './address-options.ts'
 import type { Called, Calls } from './calls.ts'
 import type { Issue, Run } from './command-line.ts'
-import { type Attempt, EXIT, KubectlError, SIGNALS, signalExitCode, WORTH_RETRYING } from './exit-codes.ts'
-import { AGGREGATED_GROUP } from './flags.ts'
+import { type Attempt, EXIT, KubectlError, SIGNALS, signalExitCode } from './exit-codes.ts'
 import type { Kubectl } from './kubectl.ts'
 import { prepareProgram } from './programs.ts'
+import { revokeAfterCommand } from './revoke-after-command.ts'
 import { ALONE, joinTerminals, type Leaving, terminalsFolder } from './terminals.ts'
 import { withCaFile } from './tls.ts'
 import type { Tunnel } from './tunnel/tunnel.ts'
-import { hasLeft } from './wait.ts'
 
 export interface Session {
   /** Takes over the signals at once. Returns the exit code. */
@@ -110,10 +109,11 @@ export async function prepareSession(
 
   async function endPassword(minted: Issued, { othersRun, isLeftOver }: Leaving): Promise<void> {
     if (othersRun) return say(putOffNotice(command.name))
-    const revoked = await revoke({ minted, isLeftOver }, context)
+    const revoked = await revokeAfterCommand({ minted, isLeftOver }, context)
     if (!revoked || !child || !waitMs) return
     const waited = await calls.wait(revoked.issued, waitMs, revoked.before, interruption.signal)
-    if (waited.but) say(`The password is revoked, but ${visible(waited.but)}`)
+    if (waited.but)
+      say(`warning: the password may still work. The revoke is stored, but ${visible(waited.but)}`)
   }
 
   return {
@@ -212,72 +212,4 @@ async function mayRevoke(read: Called<Credential>, { command, calls, say }: Cont
   }
   say(`warning: ${problem}, so the password will work until it expires`)
   return false
-}
-
-/** The passwords that this command may revoke: its own, and those that other commands have left to it. */
-interface Ours extends Pick<Leaving, 'isLeftOver'> {
-  readonly minted: Issued
-}
-
-interface Revoked {
-  readonly issued: Issued
-  readonly before: Credential
-}
-
-const ATTEMPTS = 5
-const RETRY_PAUSE_MS = 500
-const REVOKE_TIMEOUT_MS = 20_000
-
-/** Repeating is safe here, because each attempt reads first and revokes only one of our passwords. */
-async function revoke(ours: Ours, context: Context, attempt = 1): Promise<Revoked | undefined> {
-  const result = await revokeOnce(ours, context)
-  if (result.ok) return result.value
-  if (attempt < ATTEMPTS && WORTH_RETRYING.includes(result.code)) {
-    if (result.code !== EXIT.conflict) await pause(RETRY_PAUSE_MS * attempt)
-    return revoke(ours, context, attempt + 1)
-  }
-  const { name, namespace, group, target } = context.command
-  const flags = [...target.flags, ...(group === AGGREGATED_GROUP ? [] : [`--group=${group}`])]
-  const quoted = flags.map(shellWord)
-  const { expiresAt } = ours.minted.status
-  const until = expiresAt ? ` until ${expiresAt}` : ''
-  for (const line of [
-    ...result.lines.slice(0, 1),
-    `error: THE REVOKE FAILED: the password of ${name} may still work${until}. Run:`,
-    `  ${['kubectl revoke', name, '-n', namespace, ...quoted].join(' ')}`,
-  ])
-    context.say(visible(line))
-  return undefined
-}
-
-async function revokeOnce(
-  { minted, isLeftOver }: Ours,
-  { command, calls, say }: Context,
-): Promise<Called<Revoked | undefined>> {
-  const limitMs = command.timeoutMs ?? REVOKE_TIMEOUT_MS
-  const read = await calls.get(limitMs)
-  const { accountSet } = minted.status
-  if (!read.ok && read.code === EXIT.notFound && accountSet) {
-    say(visible(`Nothing was revoked: ${hasLeft(accountSet)}.`))
-    return { ok: true, value: undefined }
-  }
-  if (!read.ok) return read
-  const before = read.value
-  const { origin, id, at = '', by = 'somebody' } = before.status.password
-  if (origin === 'Revoked') {
-    const status = { username: minted.status.username, issuedAt: at, ...(id && { id }) }
-    return { ok: true, value: { issued: { metadata: minted.metadata, status }, before } }
-  }
-  // An older server gives no id.
-  const isOwn = minted.status.id ? id === minted.status.id : at === minted.status.issuedAt
-  const isOurs = isOwn || (id !== undefined && isLeftOver(id))
-  // If somebody has only removed the value from the Secret, a database still has it.
-  const isRemoved = origin === 'NotIssued' && before.status.history[0]?.at === minted.status.issuedAt
-  if (!isOurs && !isRemoved) {
-    say(`Nothing was revoked: ${visible(by)} has replaced the password since.`)
-    return { ok: true, value: undefined }
-  }
-  const { resourceVersion, uid } = before.metadata
-  const revoked = await calls.issue('revoke', { preconditions: { resourceVersion, uid } }, limitMs)
-  return revoked.ok ? { ok: true, value: { issued: revoked.value, before } } : revoked
 }

@@ -82,7 +82,14 @@ export async function waitUntilApplied(
 }
 
 export const hasLeft = (accountSet: string): string =>
-  `the Credential is gone. If its account was removed from AccountSet ${accountSet}, the operator has revoked the user`
+  `the Credential is gone. If its account or team was removed from AccountSet ${accountSet}, the operator locks the user. Otherwise the password may still work`
+
+/** A team's name means the caller's own account. So it means another one once Kubernetes gives the caller another name. */
+export function describeNameChange({ person }: Issued['status'], { spec }: Credential): string | undefined {
+  const hasChanged = person !== undefined && spec.person !== undefined && spec.person !== person
+  if (!hasChanged) return undefined
+  return `your name in Kubernetes has changed from ${person} to ${spec.person}, so the team's name now means another account`
+}
 
 export const notYet = (why: string): Waited => ({
   code: EXIT.notApplied,
@@ -99,9 +106,12 @@ function parseEvent(line: string): Credential | undefined {
 function outcomeOf(
   now: Credential,
   before: Credential | undefined,
-  { id, issuedAt, accountSet }: Issued['status'],
+  issued: Issued['status'],
 ): Waited | string {
+  const { id, issuedAt, accountSet } = issued
   const { password } = now.status
+  const nameChange = describeNameChange(issued, now)
+  if (nameChange) return { code: EXIT.notApplied, but: nameChange }
   // An older server gives no id. Its times are to the second, so count the writes of that second.
   const writesIn = (credential?: Credential) =>
     credential?.status.history.filter(({ at, operation }) => at === issuedAt && operation !== 'Create')
@@ -117,6 +127,14 @@ export const replacedBy = ({ status }: Credential): Waited => ({
   code: EXIT.notApplied,
   but: `${status.password.by ?? 'somebody'} has replaced it since`,
 })
+
+const appliedStatus = ({ status }: Credential) =>
+  status.conditions?.find(({ type }) => type === 'Applied')?.status
+
+export const isApplied = (credential: Credential): boolean => appliedStatus(credential) === 'True'
+
+/** Not the opposite of `isApplied`: many engines report nothing. */
+export const isUnapplied = (credential: Credential): boolean => appliedStatus(credential) === 'False'
 
 /** How the wait for the stored value ends, or why it goes on. */
 export function judgeApplied({ status }: Credential, accountSet: string | undefined): Waited | string {

@@ -33,14 +33,22 @@ function isOwnAccount({ spec }: Credential, whose: Whose): boolean {
   return spec.team === whose.team && spec.person !== undefined
 }
 
-/** Whoever mints with `--as` sees the password too. */
-function mintedLast({ spec, status }: Credential, person: string): boolean {
-  const newest = status.history.find(({ operation }) => operation !== 'Revoke')
-  if (newest?.operation !== 'Mint') return false
+function mintedLast(credential: Credential, person: string): boolean {
+  const newest = credential.status.history.find(({ operation }) => operation !== 'Revoke')
+  return newest !== undefined && isMintBy(person, newest, credential)
+}
+
+/** A person who mints with `--as` sees the password too. */
+export function isMintBy(
+  person: string,
+  entry: Credential['status']['history'][number],
+  { spec }: Credential,
+): boolean {
+  if (entry.operation !== 'Mint') return false
   const recorded = cutBytes(person, MAX_RECORDED_BYTES)
   // A person's account has their whole name, which is not this one.
-  const isCaller = spec.person === undefined && newest.by === recorded
-  return isCaller || newest.impersonator === recorded
+  const isCaller = spec.person === undefined && entry.by === recorded
+  return isCaller || entry.impersonator === recorded
 }
 
 /** Everybody who has an account, or stands in a history. */

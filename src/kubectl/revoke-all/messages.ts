@@ -1,7 +1,8 @@
-/** What `--person` and `--everyone` say about the Credentials that they do not revoke. */
+/** What `--person` and `--everyone` say about the Credentials that they do not revoke, and in their last line. */
 import type { Credential } from '../../client/client.ts'
 import { shellWord } from '../../core/text.ts'
 import type { RevokeAll } from '../command-line.ts'
+import { isUnapplied } from '../wait.ts'
 import { findNearNames, isKnown, isOtherSpelling, namesIn, standingOf } from './choose.ts'
 
 /** The command, with its defaults filled in. */
@@ -14,7 +15,7 @@ export const fullName = ({ metadata }: Credential): string => `${metadata.namesp
 export const describeWhose = ({ whose }: Search): string =>
   'person' in whose ? shellWord(whose.person) : `the team ${whose.team}`
 
-export const describePlace = ({ allNamespaces, namespace }: Search): string =>
+const describePlace = ({ allNamespaces, namespace }: Search): string =>
   allNamespaces ? 'in any namespace' : `in the namespace ${namespace}`
 
 /** A typing error must not look like success. Undefined if the list knows the person or the team. */
@@ -69,5 +70,31 @@ export const explainDelivered = ({ spec }: Credential): string =>
 export const warnOfLogin = (credential: Credential): string =>
   `warning: Login ${credential.spec.deliverTo} uses ${fullName(credential)}. If the Login now reports Revoked, change its spec.rotation.request`
 
-export const warnOfUnapplied = (credential: Credential): string =>
-  `warning: ${fullName(credential)} was revoked earlier, but the engine has not applied that, so the password may still work. Add --wait to see why`
+export function warnOfUnconfirmed(credential: Credential): string {
+  const doubt = isUnapplied(credential) ? 'has not applied' : 'has not confirmed'
+  return `warning: ${fullName(credential)} was revoked earlier, but the engine ${doubt} that, so the password may still work. Add --wait to see why`
+}
+
+export interface Counts {
+  readonly revoked: number
+  readonly failed: number
+  /** The revokes of this run that the engine has not confirmed after a wait, or that follow a change that it has not applied. */
+  readonly doubtful: number
+  /** Whether a warning has named another way in that may be left. */
+  readonly hasWarned: boolean
+}
+
+/** The last line. */
+export function summarize(search: Search, { revoked, failed, doubtful, hasWarned }: Counts): string {
+  const [whose, place] = [describeWhose(search), describePlace(search)]
+  if (revoked + failed === 0)
+    return hasWarned
+      ? `Nothing new to revoke for ${whose} ${place}, but a way in may be left: see above.`
+      : `Nothing to revoke: ${whose} has no live password ${place}.`
+  const verb = search.dryRun ? 'Would revoke' : 'Revoked'
+  const count = failed === 0 ? `${revoked}` : `only ${revoked} of ${revoked + failed}`
+  const noun = revoked + failed === 1 ? 'password' : 'passwords'
+  const done = `${verb} ${count} ${noun} of ${whose}${search.allNamespaces ? '' : ` ${place}`}`
+  if (doubtful > 0) return `${done}, but ${doubtful} may still work: the engine has not confirmed the revoke.`
+  return hasWarned ? `${done}, but a way in may be left: see above.` : `${done}.`
+}

@@ -8,19 +8,20 @@ import { EXIT, type Exit, type ExitCode, WORTH_RETRYING } from '../exit-codes.ts
 import type { Io } from '../io.ts'
 import type { Kubectl } from '../kubectl.ts'
 import { NOT_ENDED, SESSIONS_STAY, WHAT_NEXT } from '../output.ts'
-import { judgeApplied } from '../wait.ts'
+import { isApplied, isUnapplied, judgeApplied } from '../wait.ts'
 import { standingOf } from './choose.ts'
 import {
-  describePlace,
-  describeWhose,
+  type Counts,
   explainDelivered,
   explainUnknownName,
   fullName,
   type Search,
+  summarize,
   warnOfDoubts,
   warnOfLogin,
-  warnOfUnapplied,
+  warnOfUnconfirmed,
 } from './messages.ts'
+import { warnOfSessions } from './sessions.ts'
 import { waitForAll } from './wait-for-all.ts'
 
 const AT_ONCE = 4
@@ -57,24 +58,27 @@ export async function revokeAll(search: Search, kubectl: Kubectl, io: Io): Promi
   }
   const unknownName = explainUnknownName(search, listed.value)
   if (unknownName) {
-    for (const line of unknownName) say(line)
+    // The name may have dropped out of a history.
+    for (const line of [...unknownName, ...warnOfSessions(search, listed.value)]) say(line)
     return EXIT.notFound
   }
 
   const cancelWarning = dryRun
     ? undefined
     : io.whenInterrupted('interrupted. Some passwords may still work: run the command again.')
-  const { revoked, failed } = await revokeInRounds(listed.value, context)
-  for (const line of warnOfDoubts(search, listed.value)) say(line)
+  const { revoked, failed, latest } = await revokeInRounds(listed.value, context)
+  const doubts = [...warnOfDoubts(search, listed.value), ...warnOfSessions(search, latest)]
+  for (const line of doubts) say(line)
   if (!dryRun) for (const line of adviceAfter([...revoked.values()], waitMs)) say(line)
   // An earlier run may have stored a revoke that the engine has not applied.
   const earlier = listed.value
     .filter((each) => standingOf(each, whose) === 'revoked' && isUnfinished(each))
     .filter((each) => !revoked.has(fullName(each)) && !failed.has(fullName(each)))
-  const unapplied = earlier.filter(isUnapplied)
-  if (waitMs && !dryRun)
-    codes.push(...(await awaitEngines([...revoked.values(), ...earlier], waitMs, context)))
-  else for (const each of unapplied) say(warnOfUnapplied(each))
+  const { exits, doubtful, hasWarned } =
+    waitMs && !dryRun
+      ? await awaitEngines([...revoked.values()], earlier, waitMs, context)
+      : judgeWithoutWait([...revoked.values()], earlier, context)
+  codes.push(...exits)
   cancelWarning?.()
 
   for (const [name, { code, lines }] of failed) {
@@ -85,7 +89,8 @@ export async function revokeAll(search: Search, kubectl: Kubectl, io: Io): Promi
     code === EXIT.unknown ? [] : lines.slice(1),
   )
   for (const hint of new Set(hints)) say(hint)
-  say(summarize(search, revoked.size, failed.size, unapplied.length))
+  const counts = { revoked: revoked.size, failed: failed.size, doubtful }
+  say(summarize(search, { ...counts, hasWarned: hasWarned || doubts.length > 0 }))
   return codes.toSorted((one, other) => one - other)[0] ?? EXIT.done
 }
 
@@ -120,7 +125,11 @@ function createContext(search: Search, kubectl: Kubectl, io: Io, onUnprinted: ()
 }
 
 /** Each round decides from a new list. So a new password of the same person still ends, and somebody else's does not. */
-async function revokeInRounds(first: readonly Credential[], context: Context): Promise<Progress> {
+async function revokeInRounds(
+  first: readonly Credential[],
+  context: Context,
+): Promise<Progress & { readonly latest: readonly Credential[] }> {
+  let latest = first
   const progress: Progress = { revoked: new Map(), failed: new Map() }
   await revokeListed(first, progress, context)
   for (let round = 1; round < ROUNDS; round += 1) {
@@ -129,10 +138,11 @@ async function revokeInRounds(first: readonly Credential[], context: Context): P
     if (passing.some(({ code }) => code === EXIT.unavailable)) await sleep(RETRY_PAUSE_MS * round)
     const listed = await context.list()
     if (!listed.ok) continue
-    await settleFailures(listed.value, progress, context)
-    await revokeListed(listed.value, progress, context)
+    latest = listed.value
+    await settleFailures(latest, progress, context)
+    await revokeListed(latest, progress, context)
   }
-  return progress
+  return { ...progress, latest }
 }
 
 /** After a 404, the next list shows whether the account is gone. */
@@ -190,9 +200,6 @@ function isUnfinished(credential: Credential): boolean {
   return typeof outcome === 'string' || outcome.code !== EXIT.done || outcome.keepsSessions === true
 }
 
-const isUnapplied = ({ status }: Credential): boolean =>
-  status.conditions?.some(({ type, status }) => type === 'Applied' && status === 'False') === true
-
 function adviceAfter(revoked: readonly Credential[], waitMs: number | undefined): string[] {
   const advice = revoked.filter(({ spec }) => spec.deliverTo).map(warnOfLogin)
   if (revoked.length > 0 && !waitMs) advice.push(WHAT_NEXT.revoke)
@@ -201,29 +208,40 @@ function adviceAfter(revoked: readonly Credential[], waitMs: number | undefined)
   return advice
 }
 
-/** Says what became of each user and its sessions. Returns the exit codes of those that are not applied. */
+/** What the engines have made of this run's revokes, and of earlier ones. */
+interface Verdict extends Pick<Counts, 'doubtful' | 'hasWarned'> {
+  readonly exits: readonly ExitCode[]
+}
+
+/** `revoked` is from before the revokes. An engine that was behind then has not applied them either. */
+function judgeWithoutWait(
+  revoked: readonly Credential[],
+  earlier: readonly Credential[],
+  { search, say }: Context,
+): Verdict {
+  for (const each of earlier)
+    say(isApplied(each) ? `warning: ${fullName(each)}: ${SESSIONS_STAY}` : warnOfUnconfirmed(each))
+  const doubtful = search.dryRun ? 0 : revoked.filter(isUnapplied).length
+  return { exits: [], doubtful, hasWarned: earlier.length > 0 }
+}
+
+/** Says what became of each user and its sessions. */
 async function awaitEngines(
   revoked: readonly Credential[],
+  earlier: readonly Credential[],
   waitMs: number,
   { list, say }: Context,
-): Promise<ExitCode[]> {
-  const results = await waitForAll(revoked, () => list(LIST_TIMEOUT_MS), waitMs)
+): Promise<Verdict> {
+  const results = await waitForAll([...revoked, ...earlier], () => list(LIST_TIMEOUT_MS), waitMs)
   for (const [name, { but, keepsSessions, report }] of results) {
     if (but) say(`error: the revoke of ${name} is stored, but ${but}`)
     else if (keepsSessions) say(`warning: ${name}: ${SESSIONS_STAY}`)
     else say(`${name}: ${report ?? 'the engine has applied the revoke'}.`)
   }
-  return [...results.values()].map(({ code }) => code).filter((code) => code !== EXIT.done)
-}
-
-function summarize(search: Search, revoked: number, failed: number, unapplied: number): string {
-  const [whose, place] = [describeWhose(search), describePlace(search)]
-  if (revoked + failed === 0)
-    return unapplied > 0
-      ? `Nothing new to revoke for ${whose} ${place}.`
-      : `Nothing to revoke: ${whose} has no live password ${place}.`
-  const verb = search.dryRun ? 'Would revoke' : 'Revoked'
-  const count = failed === 0 ? `${revoked}` : `only ${revoked} of ${revoked + failed}`
-  const noun = revoked + failed === 1 ? 'password' : 'passwords'
-  return `${verb} ${count} ${noun} of ${whose}${search.allNamespaces ? '' : ` ${place}`}.`
+  const outcomes = [...results.values()]
+  return {
+    exits: outcomes.map(({ code }) => code).filter((code) => code !== EXIT.done),
+    doubtful: revoked.filter((each) => results.get(fullName(each))?.code !== EXIT.done).length,
+    hasWarned: outcomes.some(({ but, keepsSessions }) => but || keepsSessions),
+  }
 }

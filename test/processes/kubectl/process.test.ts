@@ -140,7 +140,9 @@ test('without kubectl, the plug-ins mint, wait, complete and revoke against `min
   expect(await run('mint', `redis-cache.default --ttl 1h -- /bin/sh -c 'echo $DB_USERNAME'`)).toMatchObject({
     code: 0,
     stdout: 'default\n',
-    stderr: expect.stringMatching(/expires at .*The password is revoked, but mintonce cannot tell/s),
+    stderr: expect.stringMatching(
+      /expires at .*may still work\. The revoke is stored, but mintonce cannot tell/s,
+    ),
   })
   // Completion gives up after three seconds. A busy machine needs longer to load the kubeconfig reader's sources.
   const preload = `--import '${ROOT}/src/kubectl/direct.ts' --import '${ROOT}/node_modules/@kubernetes/client-node/dist/index.js'`
@@ -158,7 +160,7 @@ test('without kubectl, the plug-ins mint, wait, complete and revoke against `min
   })
   expect(await run('revoke', 'orders.web >/dev/full')).toMatchObject({
     code: 6,
-    stderr: expect.stringContaining('(ENOSPC): the password is revoked'),
+    stderr: expect.stringContaining('(ENOSPC): the revoke is stored'),
   })
   expect(await run('mint', 'orders.web --group other.example')).toMatchObject({
     code: 4,

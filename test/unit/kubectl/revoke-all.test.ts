@@ -23,8 +23,13 @@ describe('--person', () => {
       code: 0,
       live: ['bobs', 'taken-over', 'elsewhere'],
       stdout: 'db/janes revoked for jane\ndb/shared revoked\ndb/as-bob revoked\n',
-      stderr:
-        'Logins stop once the engine has applied the change.\nRevoked 3 passwords of jane in the namespace db.\n',
+      stderr: [
+        'warning: jane has minted db/taken-over, and somebody has replaced that password since. They may still have a session, which can set a new password.',
+        'To end all sessions of db/taken-over, and the password of bob, run:',
+        '  kubectl revoke taken-over -n db',
+        'Logins stop once the engine has applied the change.',
+        'Revoked 3 passwords of jane in the namespace db, but a way in may be left: see above.\n',
+      ].join('\n'),
     })
     expect(items[1].status.history[0]).toMatchObject({ operation: 'Revoke', reason: 'left' })
   })
@@ -104,6 +109,98 @@ describe('--person', () => {
       live: ['forced', 'held'],
       stderr: expect.stringContaining('db/held may still work: Login shop/orders holds this password'),
     })
+  })
+})
+
+describe('an account that somebody else has minted after the person', () => {
+  const afterJane = (spec?: object) => write(mintedBy('jane', 'shop/web', spec), 'Mint', 'li')
+  const said = async (item: Anything, ...flags: string[]) =>
+    (await revokeAmong([item], [...JANE, '-A', ...flags])).stderr
+  const mintTimes = (item: Anything, times: number) => {
+    for (let count = 0; count < times; count += 1) write(item, 'Mint', 'li')
+    item.status.history.splice(10)
+    return item
+  }
+  const PENDING = [{ type: 'Applied', status: 'False', reason: 'Pending', message: 'not yet' }]
+
+  test('keeps its password, and is named with the command that ends the session', async () => {
+    expect(await revokeAmong([afterJane()], [...JANE, '-A', '--context=prod'])).toMatchObject({
+      code: 0,
+      live: ['web'],
+      stderr: expect.stringMatching(
+        /^warning: jane has minted shop\/web,.*\n.* of li, run:\n {2}kubectl revoke web -n shop --context=prod\nNothing new .* a way in may be left/,
+      ),
+    })
+  })
+
+  test('is not named after a revoke, unless the engine has not applied that', async () => {
+    const item = write(afterJane(), 'Revoke', 'admin')
+    expect(await said(item)).toMatch(/^Nothing to revoke/)
+    item.status.conditions = PENDING
+    expect(await said(item)).toMatch(/^warning: jane has minted shop\/web,.* password may still work/)
+    expect(await said(write(item, 'Mint', 'li'))).toMatch(/^Nothing to revoke/)
+  })
+
+  test.each([
+    [{ accountSet: undefined }, {}, /stop new logins.*\n.*\nA revoke does not end open sessions/],
+    [{}, { keepsSessions: true }, /stop new logins.*\n.*\nWith allowOpenSessions/],
+    [{ deliverTo: 'shop/orders' }, {}, /and the password of Login shop\/orders, run/],
+  ])('gets the right advice with %j and %j', async (spec, status, advice) => {
+    const item = afterJane(spec)
+    Object.assign(item.status, status)
+    expect(await said(item)).toMatch(advice)
+  })
+
+  test('is named as unknown once the history has lost her mint', async () => {
+    expect(await said(mintTimes(afterJane(), 8))).toMatch(
+      /^warning: jane has minted shop\/web,[^\n]*\nTo end/,
+    )
+    const cut = /warning: mintonce cannot tell whether jane has a session of shop\/web: /
+    expect(await revokeAmong([mintTimes(afterJane(), 9)], [...JANE, '-A'])).toMatchObject({
+      code: 4,
+      stderr: expect.stringMatching(cut),
+    })
+    expect(
+      await revokeAmong([mintTimes(afterJane(), 9), member('jane', 'a')], [...JANE, '-A']),
+    ).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(cut),
+    })
+    expect(await said(mintTimes(write(afterJane(), 'Revoke', 'admin'), 9))).not.toMatch(cut)
+  })
+})
+
+describe('the last line does not call a password dead', () => {
+  const reporting = (item: Anything, status: string) => {
+    item.status.conditions = [{ type: 'Applied', status, message: 'its words' }]
+    return item
+  }
+
+  test.each([
+    [JANE, 0],
+    [['--everyone', TEAM], 0],
+    [[...JANE, '--wait=1ms'], 8],
+  ])('if the engine is behind: %j', async (args, code) => {
+    expect(
+      await revokeAmong([reporting(member('jane', 'a'), 'False'), member('jane', 'b')], args),
+    ).toMatchObject({
+      code,
+      stderr: expect.stringMatching(/\nRevoked 2 passwords .*, but 1 may still work: .*\n$/),
+    })
+  })
+
+  test('if nothing has confirmed an earlier revoke', async () => {
+    const item = reporting(write(mintedBy('jane', 'a'), 'Revoke', 'admin'), 'Unknown')
+    expect(await revokeAmong([item], JANE)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/^warning: db\/a .* has not confirmed .*\nNothing new to revoke/),
+    })
+  })
+
+  test('if an earlier revoke has left the sessions open', async () => {
+    const item = write(mintedBy('jane', 'a'), 'Revoke', 'admin')
+    item.status.keepsSessions = true
+    expect((await revokeAmong([item], JANE)).stderr).toMatch(/open sessions stay.*\nNothing new to revoke/)
   })
 })
 
@@ -193,7 +290,9 @@ describe('between the list and the revoke', () => {
     expect(await revokeAmong(two(), JANE, hooks)).toMatchObject({
       code: 0,
       live: ['b'],
-      stderr: expect.stringContaining('db/b is left alone: bob has replaced the password since.'),
+      stderr: expect.stringMatching(
+        /db\/b is left alone: bob has replaced the password since\.\nwarning: jane has minted db\/b,/,
+      ),
     })
   })
 

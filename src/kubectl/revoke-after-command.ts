@@ -1,0 +1,117 @@
+/** The revoke at the end of `kubectl mint NAME -- COMMAND`. It ends only our password, and says if that may still work. */
+import { setTimeout as pause } from 'node:timers/promises'
+import type { Credential, Issued } from '../client/client.ts'
+import { visible } from '../core/text.ts'
+import type { Called, Calls } from './calls.ts'
+import type { Issue } from './command-line.ts'
+import { type Attempt, EXIT, WORTH_RETRYING } from './exit-codes.ts'
+import { revokeCommand } from './revoke-command.ts'
+import type { Leaving } from './terminals.ts'
+import { describeNameChange, hasLeft, isApplied } from './wait.ts'
+
+interface Context {
+  readonly command: Issue & Attempt
+  readonly calls: Calls
+  readonly say: (line: string) => void
+}
+
+/** The passwords that this command may revoke: its own, and those that other commands have left to it. */
+interface Ours extends Pick<Leaving, 'isLeftOver'> {
+  readonly minted: Issued
+}
+
+interface Revoked {
+  readonly issued: Issued
+  readonly before: Credential
+}
+
+const ATTEMPTS = 5
+const RETRY_PAUSE_MS = 500
+const REVOKE_TIMEOUT_MS = 20_000
+
+/** Repeating is safe here, because each attempt reads first and revokes only one of our passwords. */
+export async function revokeAfterCommand(
+  ours: Ours,
+  context: Context,
+  attempt = 1,
+): Promise<Revoked | undefined> {
+  const result = await revokeOnce(ours, context)
+  if (result.ok) return result.value
+  if (attempt < ATTEMPTS && WORTH_RETRYING.includes(result.code)) {
+    if (result.code !== EXIT.conflict) await pause(RETRY_PAUSE_MS * attempt)
+    return revokeAfterCommand(ours, context, attempt + 1)
+  }
+  const lines = [...result.lines.slice(0, 1), ...explainFailure(ours.minted, context.command)]
+  for (const line of lines) context.say(visible(line))
+  return undefined
+}
+
+async function revokeOnce(
+  ours: Ours,
+  { command, calls, say }: Context,
+): Promise<Called<Revoked | undefined>> {
+  const { minted } = ours
+  const giveUp = (...lines: readonly string[]) => {
+    for (const line of lines) say(visible(line))
+    return { ok: true, value: undefined } as const
+  }
+  const limitMs = command.timeoutMs ?? REVOKE_TIMEOUT_MS
+  const read = await calls.get(limitMs)
+  const { accountSet } = minted.status
+  if (!read.ok && read.code === EXIT.notFound && accountSet)
+    return giveUp(`Nothing was revoked: ${hasLeft(accountSet)}.`)
+  if (!read.ok) return read
+
+  const before = read.value
+  const nameChange = describeNameChange(minted.status, before)
+  if (nameChange) return giveUp(`error: ${nameChange}`, ...explainLostName(minted, command))
+  const { origin, id, at = '' } = before.status.password
+  if (origin === 'Revoked') {
+    const { username, person } = minted.status
+    const status = { username, issuedAt: at, ...(id && { id }), ...(person && { person }) }
+    return { ok: true, value: { issued: { metadata: minted.metadata, status }, before } }
+  }
+  if (!isOurs(ours, before)) return giveUp(...explainOtherPassword(before, command))
+
+  const { resourceVersion, uid } = before.metadata
+  const revoked = await calls.issue('revoke', { preconditions: { resourceVersion, uid } }, limitMs)
+  return revoked.ok ? { ok: true, value: { issued: revoked.value, before } } : revoked
+}
+
+function isOurs({ minted, isLeftOver }: Ours, { status }: Credential): boolean {
+  const { origin, id, at } = status.password
+  // An older server gives no id.
+  const isOwn = minted.status.id ? id === minted.status.id : at === minted.status.issuedAt
+  // If somebody has only removed the value from the Secret, a database still has it.
+  const isRemoved = origin === 'NotIssued' && status.history[0]?.at === minted.status.issuedAt
+  return isOwn || isRemoved || (id !== undefined && isLeftOver(id))
+}
+
+function describeFailure(name: string, expiresAt: string | undefined): string {
+  const until = expiresAt ? ` until ${expiresAt}` : ''
+  return `error: THE REVOKE FAILED: the password of ${name} may still work${until}.`
+}
+
+const explainFailure = ({ status }: Issued, command: Context['command']): string[] => [
+  `${describeFailure(command.name, status.expiresAt)} Run:`,
+  `  ${revokeCommand([command.name], command)}`,
+]
+
+/** A member's rights cover only the team's name, which no longer leads to this password. */
+const explainLostName = ({ status }: Issued, command: Context['command']): string[] => [
+  `${describeFailure(command.name, status.expiresAt)} To end it now, ask an administrator to run:`,
+  `  ${revokeCommand([`--person=${status.person}`], command)}`,
+]
+
+function explainOtherPassword(now: Credential, { name }: Context['command']): string[] {
+  const { origin, by = 'somebody' } = now.status.password
+  // The deadline has gone with the record, and a revoke of a team's name would find no account.
+  if (origin === 'NotIssued')
+    return [
+      "error: the account's Secret has lost the password and its record, but the database may have kept it",
+      `${describeFailure(name, undefined)} Mint ${name} again to replace it, and then revoke that.`,
+    ]
+  const replaced = `Nothing was revoked: ${by} has replaced the password since.`
+  if (isApplied(now)) return [replaced]
+  return [replaced, "warning: the engine has not confirmed that, so this command's password may still work"]
+}

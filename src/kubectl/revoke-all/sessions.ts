@@ -1,0 +1,70 @@
+/** A mint ends no session. So a person can still be connected to an account whose password is now somebody else's. */
+import type { Credential } from '../../client/client.ts'
+import { NOT_ENDED } from '../output.ts'
+import { revokeCommand } from '../revoke-command.ts'
+import { isUnapplied } from '../wait.ts'
+import { isMintBy, standingOf } from './choose.ts'
+import { describeWhose, fullName, type Search } from './messages.ts'
+
+/** The server keeps this many entries. */
+const FULL_HISTORY = 10
+
+type History = Credential['status']['history']
+
+/** Names each account that the person has minted since its last revoke, and says how to end their session. */
+export function warnOfSessions(search: Search, listed: readonly Credential[]): string[] {
+  const { whose } = search
+  if (!('person' in whose)) return []
+  const others = listed.filter((each) => standingOf(each, whose) === 'unrelated')
+  const hasMinted = (credential: Credential) =>
+    sinceLastRevoke(credential).some((entry) => isMintBy(whose.person, entry, credential))
+  const unknown = others.filter((each) => !hasMinted(each) && hasLostMints(each))
+  return [
+    ...others.filter(hasMinted).flatMap((each) => [warnOfSession(search, each), ...howToEnd(search, each)]),
+    ...(unknown.length > 0 ? [warnOfCutHistories(search, unknown)] : []),
+  ]
+}
+
+/** A revoke that the engine has not applied has ended nothing yet. */
+function sinceLastRevoke(credential: Credential): History {
+  const { history } = credential.status
+  const firstApplied = isUnapplied(credential) ? history.findIndex((entry) => !isRevoke(entry)) : 0
+  const applied = history.slice(Math.max(firstApplied, 0))
+  const last = applied.findIndex(isRevoke)
+  return last < 0 ? applied : applied.slice(0, last)
+}
+
+const isRevoke = ({ operation }: History[number]): boolean => operation === 'Revoke'
+
+/** Whether mints since the last revoke may have dropped out of the history. Only its person mints a team's account. */
+function hasLostMints({ spec, status: { history } }: Credential): boolean {
+  const hasOnlyMints = history.every(({ operation }) => operation === 'Mint')
+  return spec.person === undefined && history.length >= FULL_HISTORY && hasOnlyMints
+}
+
+function warnOfSession(search: Search, credential: Credential): string {
+  const left = isUnapplied(credential)
+    ? 'The engine has not applied the last change, so their password may still work, and they may still have a session'
+    : 'They may still have a session, which can set a new password'
+  return `warning: ${describeWhose(search)} has minted ${fullName(credential)}, and somebody has replaced that password since. ${left}.`
+}
+
+function howToEnd(search: Search, credential: Credential): string[] {
+  const { metadata, spec, status } = credential
+  // Its revoke is stored, and waits for the engine.
+  if (status.password.origin === 'Revoked') return []
+  const loser = spec.deliverTo ? `Login ${spec.deliverTo}` : (status.password.by ?? 'its holder')
+  const command = `  ${revokeCommand([metadata.name], { ...search, namespace: metadata.namespace })}`
+  if (spec.accountSet && !status.keepsSessions)
+    return [`To end all sessions of ${fullName(credential)}, and the password of ${loser}, run:`, command]
+  return [
+    `To stop new logins to ${fullName(credential)}, also those of ${loser}, run:`,
+    command,
+    ...(spec.accountSet ? [END_BY_HAND] : NOT_ENDED),
+  ]
+}
+
+const END_BY_HAND = 'With allowOpenSessions, a revoke ends no session: end them on the database server.'
+
+const warnOfCutHistories = (search: Search, credentials: readonly Credential[]): string =>
+  `warning: mintonce cannot tell whether ${describeWhose(search)} has a session of ${credentials.map(fullName).join(', ')}: the history keeps only ${FULL_HISTORY} entries, and none is a revoke. If the audit log shows a mint of theirs, revoke that account by name`
