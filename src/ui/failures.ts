@@ -86,7 +86,7 @@ export function explainWrite(failure: Failure, verb: 'mint' | 'revoke', caller: 
   if (isSignedOut(failure)) return explainSignedOut(failure, caller)
   if (hasAccountChanged(failure)) {
     // A browser repeats a request whose connection broke. The repeat fails here, although the first may have been stored.
-    const advice = `Somebody changed it after you opened this dialog, so this ${verb} was refused (409 Conflict). Close the dialog and read the history. If it shows a ${verb} of yours, its answer was lost, and the old password is gone.`
+    const advice = `Somebody changed it after you opened this dialog, so this ${verb} was refused (409 Conflict). Close the dialog and read the history. If it shows a ${verb} of yours, it was stored, and only its answer was lost.`
     return { title: 'The account has changed', advice }
   }
   if (failure.code === 403) {

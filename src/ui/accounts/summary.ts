@@ -35,6 +35,8 @@ export function describeWorks(credential: Credential): Labelled {
   const isRevoked = credential.status.password.origin === 'Revoked'
   // Only some engines end a password by themselves.
   if (credential.status.password.overdue) return { tone: 'waiting', label: 'May still work' }
+  if (applied?.status === 'True' && isRevoked && isPlaintext(credential))
+    return { tone: 'waiting', label: 'In the Secret' }
   if (applied?.status === 'True')
     return isRevoked ? { tone: 'neutral', label: 'Refused' } : { tone: 'good', label: 'Works' }
   if (applied?.status === 'False') {

@@ -74,6 +74,12 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
       {isMint && isPlaintext(shown) && (
         <p>This account’s engine takes no verifier, so its Secret will hold the password.</p>
       )}
+      {!isMint && isPlaintext(shown) && (
+        <p class="notice bad">
+          This account’s engine takes no verifier, so its Secret will hold a new password. Anyone who reads
+          the Secret can still log in.
+        </p>
+      )}
       {!isMint && <p>{endsSessions ? 'The user’s open sessions end too.' : 'Open sessions stay open.'}</p>}
       {!isMint && deliverTo && hasPassword(shown) && (
         <p class="notice bad">

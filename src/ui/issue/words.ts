@@ -1,7 +1,7 @@
 /** The dialog's words for whose password changes. Under a team's name, it is only the caller's own. */
 import type { Credential } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'
-import { findMinter, hasPassword } from '../accounts/summary.ts'
+import { findMinter, hasPassword, isPlaintext, mayHaveAccess } from '../accounts/summary.ts'
 import { hasTeamsName } from '../teams/people.ts'
 import { relative } from '../time.ts'
 
@@ -26,9 +26,17 @@ export function describeLoss(verb: Verb, shown: Credential, now: number): string
 
 function describeOldPassword(verb: Verb, shown: Credential, now: number): string {
   const user = visible(shown.spec.user)
-  if (!hasPassword(shown)) return `mintonce knows of no password that works for the user ${user}.`
+  if (!hasPassword(shown)) return describeNoPassword(shown, user)
   const [minter, { at }] = [findMinter(shown), shown.status.password]
   const origin =
     minter && at ? `that ${visible(minter)} minted ${relative(at, now)}` : 'that was set elsewhere'
-  return `This ${verb === 'mint' ? 'replaces' : 'ends'} the password ${origin}. Nobody can log in as ${user} with it any more.`
+  return `This ${verb === 'mint' ? 'replaces' : 'ends'} the password ${origin}. It stops working for the user ${user} once the database has applied the change.`
+}
+
+function describeNoPassword(shown: Credential, user: string): string {
+  if (mayHaveAccess(shown))
+    return `The database has not confirmed the last revoke, so the old password of the user ${user} may still work.`
+  if (isPlaintext(shown) && shown.status.password.origin === 'Revoked')
+    return `The password of the user ${user} is revoked, but the one in the account’s Secret logs in.`
+  return `mintonce knows of no password that works for the user ${user}.`
 }

@@ -33,6 +33,11 @@ test.each<[string, string, Parts]>([
   ['Not applied', 'bad', { password: MINTED, applied: ['False', 'Failed'] }],
   ['Not reported', 'neutral', { password: MINTED, applied: ['Unknown', 'NotReported'] }],
   ['Refused', 'neutral', { password: REVOKED, applied: ['True', 'Applied'] }],
+  [
+    'In the Secret',
+    'waiting',
+    { spec: { format: 'plaintext' }, password: REVOKED, applied: ['True', 'Applied'] },
+  ],
   ['May still work', 'waiting', { password: REVOKED, applied: ['False', 'Pending'] }],
   ['Not applied', 'bad', { password: REVOKED, applied: ['False', 'Failed'] }],
   ['Not reported', 'neutral', { password: REVOKED }],

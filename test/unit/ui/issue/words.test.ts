@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { describeLoss, titleAfter, titleBefore } from '../../../../src/ui/issue/words.ts'
-import { credential, MINTED, NOW, OWN, PERSON } from '../credential.ts'
+import { credential, MINTED, NOW, OWN, PERSON, REVOKED } from '../credential.ts'
 
 function wordsOfRevoke(shown: ReturnType<typeof credential>): readonly string[] {
   return [titleBefore('revoke', shown), describeLoss('revoke', shown, NOW), titleAfter('revoke', shown)]
 }
 
 const LOSS =
-  'This ends the password that jane minted 1 day ago. Nobody can log in as jane_analysts with it any more.'
+  'This ends the password that jane minted 1 day ago. It stops working for the user jane_analysts once the database has applied the change.'
 
 test("a revoke of a team's name says that only the caller's password ends", () => {
   expect(wordsOfRevoke(credential({ ...OWN, password: MINTED }))).toEqual([
@@ -23,4 +23,14 @@ test("a revoke of a person's account does not call it the caller's", () => {
     LOSS,
     'You have revoked orders.analysts.jane-5d1c09e7',
   ])
+})
+
+test.each([
+  ['bcrypt', 'True', 'knows of no password'],
+  ['bcrypt', 'False', 'may still work'],
+  ['bcrypt', 'Unknown', 'may still work'],
+  ['plaintext', 'True', 'Secret logs in'],
+] as const)('a revoked %s account whose condition is %s: %s', (format, status, says) => {
+  const shown = credential({ spec: { format }, password: REVOKED, applied: [status, 'Any'] })
+  expect(describeLoss('revoke', shown, NOW)).toContain(says)
 })
