@@ -8,7 +8,7 @@ import { ROOT, run, scratchFolder } from './common.ts'
 
 const PLUGINS = {
   mint: 'Mint a password that is shown only once',
-  revoke: 'Replace a password with one nobody knows',
+  revoke: 'Replace a password with one that is never shown',
 }
 
 /** Writes the archives of the kubectl plug-ins into `out`, and a krew manifest for each plug-in. */

@@ -60,7 +60,7 @@ func (c *Client) Mint(ctx context.Context, name string) (*Issued, error) {
 	return c.issue(ctx, name, "mint")
 }
 
-// Revoke replaces it by one that nobody knows.
+// Revoke replaces it with one that is never shown.
 func (c *Client) Revoke(ctx context.Context, name string) (*Issued, error) {
 	return c.issue(ctx, name, "revoke")
 }

@@ -99,7 +99,7 @@ export function declareCommands(program: Parser, choose: Choose): void {
     ],
     [
       'seed',
-      'After an outage: create missing account Secrets\nNobody knows their passwords. Restore a lost Secret first: a seed replaces its password.',
+      'After an outage: create missing account Secrets\nTheir passwords are never shown. Restore a lost Secret first: a seed replaces its password.',
     ],
   ] as const) {
     withReport(

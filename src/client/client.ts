@@ -163,7 +163,7 @@ export interface Client {
     (address: Address, options?: IssueOptions): Promise<Answer<Issued>>
   }
   /**
-   * Replaces the password with one that nobody knows. Open sessions stay open. Needs the role `mintonce:mint`.
+   * Replaces the password with one that is never shown. Open sessions stay open. Needs the role `mintonce:mint`.
    *
    * @example
    * ```ts

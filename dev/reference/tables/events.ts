@@ -25,7 +25,7 @@ export const EVENTS = {
     Rendered: ['Normal', 'The helper has updated the Secret, and kept its password.'],
     Prepared: [
       'Normal',
-      'The helper has given the idle account [a first password](../logins.md#the-idle-accounts-first-password) that nobody knows.',
+      'The helper has given the idle account [a first password](../logins.md#the-idle-accounts-first-password) that is never shown.',
     ],
   },
   accountSet: {

@@ -46,7 +46,7 @@ export async function carryOut(context: Context, step: LoginStep): Promise<void>
       return say(context, 'Retired', `revoked the old password of ${fullName(step.account)}`)
     case 'prime':
       await revoke(context, step.account)
-      return say(context, 'Prepared', `gave ${fullName(step.account)} a first password that nobody knows`)
+      return say(context, 'Prepared', `gave ${fullName(step.account)} a first password that is never shown`)
     case 'finish':
       return finish(context, step)
   }
