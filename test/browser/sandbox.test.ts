@@ -377,3 +377,20 @@ test('HTML, javascript: and formulas stay text, on the page and in the CSV', asy
   await button('Revoke…').click()
   await expectOnlyText()
 })
+
+test("an AccountSet's stray users are shown, as text", async () => {
+  const html = '<img src=x onerror="window.hit=1">'
+  const { page, sees } = await startVisit(browser)
+  await page.route('**/accountsets/orders', async (route) => {
+    const set = await (await route.fetch()).json()
+    set.status.strayUsers = [{ username: `${html}\u202e`, state: 'Failed', message: '<b>run GRANT' }]
+    await route.fulfill({ json: set })
+  })
+  await page.goto(`${sandbox.origin}/ui/`)
+  await page.getByRole('link', { name: 'AccountSets' }).click()
+  await page.getByRole('link', { name: 'orders', exact: true }).click()
+  await sees(`${html}\ufffd`)
+  await sees('<b>run GRANT')
+  expect(await page.locator('main img, main b').count()).toBe(0)
+  await page.unrouteAll({ behavior: 'ignoreErrors' })
+})

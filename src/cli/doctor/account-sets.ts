@@ -5,6 +5,7 @@ import type { StoredSecret } from '../../k8s/objects.ts'
 import type { AccountSet } from '../../operator/account-set.ts'
 import { checkAccountSet } from '../check/account-set.ts'
 import { readAccountSet } from '../check/account-set-manifest.ts'
+import { quote } from '../check/outcome.ts'
 import { error, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
 import { type Installation, KUBECTL, servedNamespaces, upgrade } from './installation.ts'
 import type { Live } from './live.ts'
@@ -20,6 +21,7 @@ export function checkAccountSets(
   const found = [
     ...accountSets.flatMap((set) => [
       ...checkProgress(set, installation),
+      ...warnOfStrayUsers(set),
       ...toRemarks('accountset', set.metadata, checkAccountSet(manifestOf(set), input)),
     ]),
     ...findMissingSets(accounts, accountSets),
@@ -27,9 +29,11 @@ export function checkAccountSets(
   return accountSets.length > 0 ? orOk(`AccountSets: ${accountSets.length}`, found) : found
 }
 
+const nameOf = ({ name, namespace }: AccountSet['metadata']): string => `accountset/${name} in ${namespace}`
+
 function checkProgress({ metadata, spec, status }: AccountSet, installation: Installation | undefined) {
-  const { name, namespace, generation } = metadata
-  const object = `accountset/${name} in ${namespace}`
+  const { namespace, generation } = metadata
+  const object = nameOf(metadata)
   const absence = installation && explainNoOperator(namespace, installation)
   if (absence) return [absence]
 
@@ -53,6 +57,12 @@ function checkProgress({ metadata, spec, status }: AccountSet, installation: Ins
   const problem = `${ready.reason} since ${ready.lastTransitionTime}: ${ready.message}`
   return [(mayPass ? warning : error)(object, problem, remedy), ...warnings]
 }
+
+/** The operator's message has the remedy. */
+const warnOfStrayUsers = ({ metadata, status }: AccountSet): readonly Remark[] =>
+  (status?.strayUsers ?? []).map(({ username, message }) =>
+    warning(nameOf(metadata), `its user ${quote(username)} can still log in, but has no entry`, message),
+  )
 
 function explainNoOperator(namespace: string, { operator, release }: Installation): Remark | undefined {
   const object = 'deployment/mintonce-operator'

@@ -1,4 +1,5 @@
 import type { Address } from '../../client/client.ts'
+import { visible } from '../../core/text.ts'
 import { usePage } from '../context.ts'
 import { useLive } from '../live.ts'
 import { Link } from '../parts/link.tsx'
@@ -7,7 +8,13 @@ import { ReadState } from '../parts/states.tsx'
 import { ObjectTitle } from '../parts/titles.tsx'
 import type { Tone } from '../tone.ts'
 import { ResourceList } from './list.tsx'
-import { type AccountSet, describeReadiness, findCondition, type Reported } from './resources.ts'
+import {
+  type AccountSet,
+  describeReadiness,
+  findCondition,
+  type Reported,
+  type StrayUser,
+} from './resources.ts'
 
 const PAUSE_MS = 2000
 const TONES: Readonly<Record<string, Tone>> = { Applied: 'good', Failed: 'bad' }
@@ -34,7 +41,7 @@ export function AccountSetDetails({ namespace, name }: Address) {
   const { api } = usePage()
   const live = useLive(() => api.accountSets.get({ namespace, name }), PAUSE_MS)
   const { value: set } = live
-  const { users = [], teams = [] } = set?.status ?? {}
+  const { users = [], teams = [], strayUsers = [] } = set?.status ?? {}
   return (
     <div class="view">
       <ObjectTitle list="AccountSets" section="account-sets" namespace={namespace} name={name} />
@@ -63,6 +70,7 @@ export function AccountSetDetails({ namespace, name }: Address) {
               <Reports namespace={namespace} reports={teams} />
             </Card>
           )}
+          {strayUsers.length > 0 && <StrayUsers users={strayUsers} />}
         </div>
       )}
     </div>
@@ -88,3 +96,18 @@ function Reports({
     </ul>
   )
 }
+
+const StrayUsers = ({ users }: { readonly users: readonly StrayUser[] }) => (
+  <Card title="Stray users">
+    <p class="muted">These users belong to this AccountSet and can still log in, but they have no entry.</p>
+    <ul class="users">
+      {users.map(({ username, state, message }) => (
+        <li key={username}>
+          <code>{visible(username)}</code>
+          {state && <Mark tone={TONES[state] ?? 'waiting'} label={state} />}
+          <p class="muted">{visible(message)}</p>
+        </li>
+      ))}
+    </ul>
+  </Card>
+)

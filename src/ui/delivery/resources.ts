@@ -30,7 +30,15 @@ export interface AccountSet extends Resource {
   readonly status?: Resource['status'] & {
     readonly users?: readonly Reported[]
     readonly teams?: readonly Reported[]
+    readonly strayUsers?: readonly StrayUser[]
   }
+}
+
+/** A user of the AccountSet that can still log in, but has no entry. */
+export interface StrayUser {
+  readonly username: string
+  readonly message: string
+  readonly state?: string
 }
 
 /** What the operator says about a user or a team. */

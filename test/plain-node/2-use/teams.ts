@@ -135,6 +135,11 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     expect(await kubectlAs('auditor', `mint ${TEAM} --reason audit`)).toMatchObject(FORBIDDEN)
   })
 
+  test('a reviewer sees the users that have no Credential', async () => {
+    await page.run('#teams-reviewer-of-sets')
+    expect(await retry(() => runAs('auditor', '#teams-review-strays'))).toMatch(/^orders +<none>$/m)
+  })
+
   test("the first terminal's query survives the exit of the second, and the last exit revokes", async () => {
     const [first, li] = await Promise.all([openTerminal('maria'), openTerminal('li')])
     // The query runs until Li releases the lock.

@@ -270,6 +270,18 @@ describe('doctor', () => {
       /^warning account-sets accountset\/orders in db: orders.web-a: app can log in/,
     ],
     [
+      'users without an entry can log in',
+      (cluster) =>
+        set(accountSet(cluster).status, {
+          strayUsers: [
+            { username: 'joe', message: 'add its entry' },
+            { username: 'a\n\u202eb', message: 'run \u001b[2J', state: 'Failed' },
+          ],
+        }),
+      /^warning account-sets accountset\/orders in db: its user "joe" can still log in.* => add its entry$/,
+      /^warning account-sets .*: its user "a\\n\ufffdb" can still log in.* => run \ufffd\[2J$/,
+    ],
+    [
       "CloudNativePG manages the operator's login",
       (cluster) =>
         cluster.add({
