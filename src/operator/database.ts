@@ -1,5 +1,5 @@
 /** What the operator asks of a database. Nothing behind this interface knows Kubernetes. */
-import type { AccountSpec, Rights, ServerSpec, UserStatus } from './account-set.ts'
+import type { AccountSpec, OtherUsers, Rights, ServerSpec, UserStatus } from './account-set.ts'
 
 export interface HostAndPort {
   readonly host: string
@@ -19,6 +19,8 @@ export interface Endpoint extends HostAndPort {
   readonly otherPasswords?: readonly string[] | undefined
   /** The application's database. */
   readonly database?: string | undefined
+  readonly additionalDatabases?: readonly string[] | undefined
+  readonly owners?: readonly string[] | undefined
   readonly createDatabase?: boolean | undefined
   readonly adminDatabase?: string | undefined
   readonly replicas: readonly HostAndPort[]
@@ -95,7 +97,15 @@ export interface OpenPerson extends OpenUser {
 /** Which of an AccountSet's users to look for. */
 export type Scope = 'accounts' | 'people' | 'all'
 
-export interface WantedUser extends Rights, Pick<AccountSpec, 'adopt'> {
+/** What a level of `access` stands for on one server. */
+export interface LevelRights extends Pick<Rights, 'role' | 'memberOf' | 'privileges'> {
+  /** The `privileges` hold in these databases too. */
+  readonly additionalDatabases?: readonly string[]
+  /** The level's role, whose settings a new user gets. Otherwise it gets those of `role`. */
+  readonly settingsOf?: string
+}
+
+export interface WantedUser extends Rights, LevelRights, Pick<AccountSpec, 'adopt'> {
   readonly username: string
   /** Only for one of a team's people. */
   readonly identity?: Identity
@@ -162,6 +172,8 @@ export interface Converged {
   readonly teams?: ReadonlyMap<string, TeamResult> | undefined
   /** As the server has them after the writes. Absent unless the `Occasion` asks. */
   readonly openUsers?: readonly OpenUser[] | undefined
+  /** Absent unless the `Occasion` asks, and the server tells the login. */
+  readonly otherUsers?: OtherUsers | undefined
   /** Every password may work, but the operator's login could not revoke one of them. It says what to do. */
   readonly cannotRevoke?: string | undefined
   /** Why the database of `createDatabase` is not there yet. */
@@ -176,6 +188,8 @@ export interface Occasion {
   readonly hurry?: AbortSignal | undefined
   /** The answer then has `openUsers`. */
   readonly looksFor?: Scope
+  /** The answer then has `otherUsers`. */
+  readonly countsOtherUsers?: boolean
 }
 
 export interface Database {

@@ -23,7 +23,7 @@ import { createLink } from './link.ts'
 import { tryEachPassword } from './other-passwords.ts'
 import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
 
-type Call = Pick<SweepInput, 'owner' | 'looksFor'>
+type Call = Pick<SweepInput, 'owner' | 'looksFor' | 'countsOtherUsers'>
 
 /** Calls of `converge` and `close` run one after the other, because a lock in the database belongs to a connection. */
 export function openDatabase(
@@ -45,10 +45,10 @@ export function openDatabase(
     preparation.close()
   }
 
-  const sweep = ({ owner, looksFor }: Call, wanted: Wanted): Promise<SweptWithAccess> =>
+  const sweep = (call: Call, wanted: Wanted): Promise<SweptWithAccess> =>
     primary.use((connection) => {
       const findReplicas = () => replicas.find(connection.serverId)
-      const input = { endpoint, owner, primary: connection, findReplicas, looksFor }
+      const input = { ...call, endpoint, primary: connection, findReplicas }
       return sweepWithAccess(input, wanted, preparation.report())
     })
 
@@ -74,7 +74,7 @@ export function openDatabase(
     )
 
   const converge: Database['converge'] = async (owner, users, teams = [], occasion = {}) => {
-    const call = { owner, looksFor: occasion.looksFor }
+    const call = { ...occasion, owner }
     try {
       const swept = await sweepAndConfirm(call, { users, teams })
       if (swept.task === undefined) return toConverged(swept)
@@ -119,10 +119,18 @@ export function openDatabase(
   }
 }
 
-const toConverged = ({ results, teams, openUsers, cannotRevoke, lacksDatabase }: Swept): Converged => ({
+const toConverged = ({
+  results,
+  teams,
+  openUsers,
+  otherUsers,
+  cannotRevoke,
+  lacksDatabase,
+}: Swept): Converged => ({
   results,
   ...(teams && { teams }),
   ...(openUsers && { openUsers }),
+  ...(otherUsers && { otherUsers }),
   ...(cannotRevoke && { cannotRevoke }),
   ...(lacksDatabase && { lacksDatabase }),
 })

@@ -12,7 +12,7 @@ import {
 import { type FoundAccess, isOwnDatabase, type Wish } from '../servers/access.ts'
 import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
-import type { SweepInput } from './context.ts'
+import { listDatabases, type SweepInput } from './context.ts'
 import type { Report, Task } from './preparation.ts'
 import { type Swept, sweepUsers, type Wanted } from './sweep.ts'
 
@@ -67,27 +67,47 @@ function withLatestPasswords(users: readonly WantedUser[], swept: Swept): readon
   })
 }
 
-function wishOf({ endpoint, primary }: SweepInput, { users, teams }: Wanted): Wish | undefined {
-  const { engine, database = '', createDatabase = false } = endpoint
+function wishOf(input: SweepInput, { users, teams }: Wanted): Wish | undefined {
+  const { engine, owners = [], createDatabase = false } = input.endpoint
   // People have their team's rights. The wish must not change with whose turn it is.
   const rights: readonly Rights[] = [...users.filter(({ identity }) => !identity), ...teams]
   const levels = ACCESS_LEVELS.filter((level) => rights.some(({ access }) => access === level))
   if (levels.length === 0 && !createDatabase) return undefined
   const roles = new Set(rights.flatMap(({ role }) => role ?? []))
+  const [database = '', ...additionalDatabases] = listDatabases(input)
   return {
-    database: primary.lowersDatabaseNames ? database.toLowerCase() : database,
+    database,
+    additionalDatabases,
+    owners,
     createsDatabase: createDatabase,
     levels,
     roles: [...roles].filter((role) => findUsernameProblem(engine, role) === undefined),
   }
 }
 
-function findNameProblem({ database }: Endpoint): string | undefined {
+function findNameProblem({
+  engine,
+  database,
+  additionalDatabases = [],
+  owners = [],
+}: Endpoint): string | undefined {
   if (!database) return 'access and createDatabase need a database. Set server.database.'
-  if (/\p{Cc}/u.test(database))
-    return "The database's name contains a character that is not printable. Correct server.database."
-  if (!isOwnDatabase(database)) return undefined
-  return `access and createDatabase are not for ${JSON.stringify(database)}, which is one of the server's own databases. Set server.database to the application's.`
+  const problems = [
+    findDatabaseNameProblem(database, 'server.database'),
+    ...additionalDatabases.map((name) => findDatabaseNameProblem(name, 'server.additionalDatabases')),
+    ...owners.map((role) => {
+      const problem = findUsernameProblem(engine, role)
+      return problem && `The role ${JSON.stringify(role)} ${problem}. Correct server.owners.`
+    }),
+  ]
+  return problems.find((problem) => problem !== undefined)
+}
+
+function findDatabaseNameProblem(name: string, field: string): string | undefined {
+  if (/\p{Cc}/u.test(name))
+    return `The database's name contains a character that is not printable. Correct ${field}.`
+  if (!isOwnDatabase(name)) return undefined
+  return `access and createDatabase are not for ${JSON.stringify(name)}, which is one of the server's own databases. Set ${field} to the application's.`
 }
 
 async function ask(
@@ -140,15 +160,25 @@ function findLevelProblem(known: Known, access: Access): Problem | undefined {
   const report = reportOn(known, access)
   const failure = level.refusal ?? report?.levels[access]?.failure
   if (failure !== undefined) return { state: 'Failed', message: failure }
-  if (level.isReady) return undefined
+  if (level.isReady) return hasGrownSince(known.report, known.wish) ? preparing(known.wish) : undefined
   // The database has no role yet whose tables the level could get.
   const hasNothingToGet = level.rights !== undefined && report?.levels[access] !== undefined
   return hasNothingToGet ? undefined : (report?.problem ?? preparing(known.wish))
 }
 
-function findLevelWarnings(known: Known, access: Access): readonly string[] {
+/** The AccountSet has got an owner or a database that the last preparation did not know. */
+function hasGrownSince(report: Report | undefined, { owners, additionalDatabases }: Wish): boolean {
+  if (report === undefined) return false
+  const hasNewOwner = owners.some((role) => !report.wish.owners.includes(role))
+  return hasNewOwner || additionalDatabases.some((name) => !report.wish.additionalDatabases.includes(name))
+}
+
+function findLevelWarnings(known: Known, access: Access, username = ''): readonly string[] {
   const report = reportOn(known, access)
-  return report?.problem ? [report.problem.message] : (report?.levels[access]?.warnings ?? [])
+  if (report?.problem) return [report.problem.message]
+  const { warnings = [], warningsOfUsers } = report?.levels[access] ?? {}
+  const ofUser = warningsOfUsers?.get(username)
+  return ofUser === undefined ? warnings : [...warnings, ofUser]
 }
 
 function toUserResult(known: Known, user: WantedUser | undefined, result: UserResult): UserResult {
@@ -175,7 +205,9 @@ const findProblem = (known: Known, { access }: Rights): Problem | undefined =>
 /** Adds what is known of the database and of the level. */
 function withLevel<T extends UserResult | TeamResult>(known: Known, rights: Rights, result: T): T {
   const problem = findProblem(known, rights)
-  if (!problem) return withWarnings(result, rights.access ? findLevelWarnings(known, rights.access) : [])
+  const username = 'username' in result ? result.username : undefined
+  if (!problem)
+    return withWarnings(result, rights.access ? findLevelWarnings(known, rights.access, username) : [])
   if (result.state !== 'Applied') return result
   // The warnings would be about the database and the rights that are still to come.
   const { warnings: _warnings, ...others } = result

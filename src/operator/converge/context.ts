@@ -1,17 +1,16 @@
 /** What the steps of one sweep share. */
 import { timeLimit, whenAborted } from '../../core/time-limit.ts'
-import type { Endpoint, Scope, WantedUser } from '../database.ts'
+import type { Endpoint, Occasion, WantedUser } from '../database.ts'
 import type { Connection } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import type { Target } from './rights.ts'
 import type { Hosts } from './sessions.ts'
 
-export interface SweepInput {
+export interface SweepInput extends Pick<Occasion, 'looksFor' | 'countsOtherUsers'> {
   readonly endpoint: Endpoint
   readonly owner: string
   readonly primary: Connection
   readonly findReplicas: Hosts['replicas']
-  readonly looksFor?: Scope | undefined
 }
 
 export interface Sweep extends Hosts {
@@ -21,9 +20,17 @@ export interface Sweep extends Hosts {
   readonly checkLogin: Connection['checkLogin']
 }
 
-export function beginSweep({ endpoint, owner, primary, findReplicas }: SweepInput): Sweep {
+/** The application's databases as the server stores their names, each once. The first is `server.database`. */
+export function listDatabases({ endpoint, primary }: SweepInput): readonly string[] {
+  const { database, additionalDatabases = [] } = endpoint
+  const names = database === undefined ? [] : [database, ...additionalDatabases]
+  return [...new Set(names.map((name) => (primary.lowersDatabaseNames ? name.toLowerCase() : name)))]
+}
+
+export function beginSweep(input: SweepInput): Sweep {
+  const { endpoint, owner, primary, findReplicas } = input
   const { engine, createDatabase } = endpoint
-  const database = primary.lowersDatabaseNames ? endpoint.database?.toLowerCase() : endpoint.database
+  const [database] = listDatabases(input)
   const server = { engine, database, createDatabase }
   return {
     server,

@@ -1,6 +1,6 @@
 /**
  * Decides what to do next for one user, on every kind of server. The caller runs the steps, reads the user again, and
- * asks again, until no step is left. The phases, in order: own the user, finish a revoke, set rights, set the password.
+ * asks again, until no step is left. The phases, in order: own the user, finish a revoke, set rights, copy settings, set the password.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { parseTimestamp } from '../../core/text.ts'
@@ -15,7 +15,7 @@ import type { Change, FoundUser, Note } from '../servers/connection.ts'
 import { findUsernameProblem, SERVERS } from '../servers/index.ts'
 import { planDualPasswords, planDualRevoke } from './dual-password.ts'
 import { findRightsProblem, planRights, type Target } from './rights.ts'
-import { listSettingIds } from './settings.ts'
+import { listSettingIds, planSettings } from './settings.ts'
 
 /** All of a revoke that follows the lock. Until the last session has ended, the note says that it has only begun. */
 export interface Finish {
@@ -73,16 +73,27 @@ export function plan(situation: Situation): Plan {
 
   if (found === undefined && isLeaving)
     return { steps: [], leftAlone: 'The server has no user of that name, so the operator locked nobody.' }
-  if (found === undefined)
-    return { steps: [{ do: 'create', note: { owner, ...(identity && { identity }) } }] }
+  if (found === undefined) return { steps: [{ do: 'create', note: firstNote(situation) }] }
   const { note } = found
   if (note?.owner !== owner) {
-    const adopted = { ...note, owner, formerOwner: note?.owner, settings: listSettingIds(found.settings) }
+    const adopted = {
+      ...note,
+      owner,
+      formerOwner: note?.owner,
+      settings: listSettingIds(found.settings),
+      copiesSettings: undefined,
+    }
     return { steps: [{ do: 'note', note: adopted }] }
   }
   if (identity && !note.identity) return { steps: [{ do: 'note', note: { ...note, identity } }] }
   return planOwnUser(situation, found, note)
 }
+
+const firstNote = ({ server, owner, wanted: { identity } }: Situation): Note => ({
+  owner,
+  ...(identity && { identity }),
+  ...(SERVERS[server.engine].settingSql && { copiesSettings: true }),
+})
 
 function planOwnUser(situation: Situation, found: FoundUser, note: Note): Plan {
   const { server, wanted } = situation
@@ -103,7 +114,11 @@ function planOwnUser(situation: Situation, found: FoundUser, note: Note): Plan {
   // A new password would have the right that was to end.
   if (rights.steps.some((step) => step.do === 'takeAway')) return { steps: [], withholdsPassword: true }
 
-  const password = planPasswords(situation, found, note)
+  const hasItsRights = !keepsRights && !situation.skipsRights
+  const settings = hasItsRights ? planSettings(wanted, found, note) : { steps: [], note }
+  if (settings.steps.length > 0) return { steps: settings.steps }
+
+  const password = planPasswords(situation, found, settings.note)
   return {
     ...password,
     refusal: password.refusal ?? rightsProblem,

@@ -5,7 +5,13 @@
 import { describeCrash } from '../../core/error-code.ts'
 import { isFresh, timeLimit, whenAborted } from '../../core/time-limit.ts'
 import type { Occasion } from '../database.ts'
-import type { AccessCalls, FoundAccess, LevelReports, Wish } from '../servers/access.ts'
+import {
+  type AccessCalls,
+  DatabaseFailure,
+  type FoundAccess,
+  type LevelReports,
+  type Wish,
+} from '../servers/access.ts'
 import { Blocked, Outage, Refusal } from '../servers/errors.ts'
 
 export const LOOK_AGAIN_MS = 10 * 60_000
@@ -73,15 +79,17 @@ export function createPreparation({ now, waitMs }: Timing = TIMING) {
 
 /** Somebody may be following the advice, so each pass tries again. */
 const hasFailed = (report: Report | undefined): boolean =>
-  report?.problem !== undefined || Object.values(report?.levels ?? {}).some((level) => level.failure)
+  report?.problem !== undefined ||
+  Object.values(report?.levels ?? {}).some((level) => level.failure || level.isUnfinished)
 
 /** Never rejects. */
 async function run(server: AccessCalls, wish: Wish, signal: AbortSignal): Promise<Report> {
   try {
     return { wish, levels: await server.prepare(wish, signal) }
   } catch (error) {
-    const { state, message } = toProblem(error)
-    const what = `The operator cannot prepare the database ${JSON.stringify(wish.database)}.`
+    const { database, cause } = error instanceof DatabaseFailure ? error : { ...wish, cause: error }
+    const { state, message } = toProblem(cause)
+    const what = `The operator cannot prepare the database ${JSON.stringify(database)}.`
     return { wish, levels: {}, problem: { state, message: `${what} ${message}` } }
   }
 }

@@ -1,10 +1,10 @@
 /** The rights that a user should have, and the steps that lead there. */
-import type { Endpoint, WantedUser } from '../database.ts'
+import type { Endpoint, LevelRights } from '../database.ts'
 import type { Change, FoundUser, Note, Right } from '../servers/connection.ts'
 import { expandPrivilege, findPrivilegeProblem, findUsernameProblem, SERVERS } from '../servers/index.ts'
 
 export type Target = Pick<Endpoint, 'engine' | 'database' | 'createDatabase'>
-type Spec = Pick<WantedUser, 'role' | 'memberOf' | 'privileges'>
+type Spec = LevelRights
 
 export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [
   ...new Set(role === undefined ? memberOf : [role, ...memberOf]),
@@ -33,9 +33,11 @@ function wantedRights({ engine, database = '' }: Target, spec: Spec): readonly R
   const privileges = (spec.privileges ?? []).flatMap((word) =>
     expandPrivilege(SERVERS[engine].privileges, word),
   )
+  const onDatabase = (database: string) =>
+    [...new Set(privileges)].map((privilege) => ({ privilege, database }))
   return [
     ...rolesOf(spec).map((memberOf) => ({ memberOf })),
-    ...[...new Set(privileges)].map((privilege) => ({ privilege, database })),
+    ...[database, ...(spec.additionalDatabases ?? [])].flatMap(onDatabase),
   ]
 }
 

@@ -2,6 +2,7 @@
  * A sweep goes over the users of an AccountSet once, on one connection. A pass usually needs one sweep.
  * It reads all users together, and visits only those that need a write.
  */
+import type { OtherUsers } from '../account-set.ts'
 import {
   type Converged,
   isRevoked,
@@ -14,7 +15,7 @@ import type { FoundUser } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
 import { listOpenUsers } from '../servers/note.ts'
-import { beginSweep, type Sweep, type SweepInput } from './context.ts'
+import { beginSweep, listDatabases, type Sweep, type SweepInput } from './context.ts'
 import { lockAtOnce } from './lock.ts'
 import { plan } from './plan.ts'
 import { describeRevokeProblems, toTeamResult, toUserResult } from './results.ts'
@@ -32,7 +33,7 @@ export interface Swept extends Converged {
   readonly users: readonly WantedUser[]
 }
 
-/** The phases run in this order, the most urgent first. The last two only read. */
+/** The phases run in this order, the most urgent first. The last three only read. */
 export async function sweepUsers(input: SweepInput, { users, teams }: Wanted): Promise<Swept> {
   const sweep = beginSweep(input)
   const planned = await readAndPlan(sweep, users)
@@ -41,7 +42,8 @@ export async function sweepUsers(input: SweepInput, { users, teams }: Wanted): P
   const look = await findSessions(sweep, written)
   const finished = await endStraySessions(sweep, written, look)
   const openUsers = input.looksFor && (await findOpenUsers(sweep, input.looksFor))
-  return { ...(await report(sweep, finished, teams, look)), openUsers }
+  const otherUsers = input.countsOtherUsers ? await findOtherUsers(input) : undefined
+  return { ...(await report(sweep, finished, teams, look)), openUsers, otherUsers }
 }
 
 async function readAndPlan(sweep: Sweep, users: readonly WantedUser[]): Promise<readonly Visited[]> {
@@ -121,6 +123,16 @@ async function visit(
 /** The AccountSet's list does not show a user that a restore has brought back, or whose entry was lost. */
 async function findOpenUsers({ primary, owner }: Sweep, scope: Scope): Promise<readonly OpenUser[]> {
   return listOpenUsers(owner, await primary.findOpenNotes(owner, scope))
+}
+
+/** This is only information, so a server that refuses it must not hold up a revoke. */
+async function findOtherUsers(input: SweepInput): Promise<OtherUsers | undefined> {
+  try {
+    return await input.primary.findOtherUsers(listDatabases(input))
+  } catch (error) {
+    if (error instanceof Refusal) return undefined
+    throw error
+  }
 }
 
 /** Asks the server what else a person should know, and makes the results. */

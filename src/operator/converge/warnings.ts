@@ -7,7 +7,7 @@ import type { FoundRole, Survey } from '../servers/connection.ts'
 import type { Sweep } from './context.ts'
 import { findRightsProblem, rolesOf, type Target } from './rights.ts'
 import { describeGap, type Replica } from './sessions.ts'
-import { warnOfForeignSettings } from './settings.ts'
+import { warnOfForeignSettings, warnOfMissingSettings } from './settings.ts'
 import type { Visited } from './user.ts'
 
 export interface Surroundings {
@@ -43,11 +43,10 @@ export async function readSurroundings(
 }
 
 export function findWarnings(around: Surroundings, outcome: Visited): readonly string[] {
-  const { wanted, found } = outcome
+  const { wanted } = outcome
   const warnings = [...warnOfRevoke(around, outcome), ...warnOfRights(around, wanted)]
   if (!wanted.isRemoved) warnings.push(...warnOfLogin(around, outcome))
-  if (!wanted.isRemoved && found)
-    warnings.push(...warnOfForeignSettings(around.server, wanted.username, found))
+  warnings.push(...warnOfSettings(around, outcome))
   return [...warnings, ...warnOfStoredCode(around, wanted), ...around.survey.warnings]
 }
 
@@ -117,6 +116,12 @@ function warnOfLogin({ server, survey }: Surroundings, { wanted, found }: Visite
     warnings.push(`${replaced} ${advice}`)
   }
   return warnings
+}
+
+function warnOfSettings({ server }: Surroundings, { wanted, found }: Visited): readonly string[] {
+  if (wanted.isRemoved || found === undefined) return []
+  const missing = isRevoked(wanted) ? [] : warnOfMissingSettings(server, wanted, found)
+  return [...warnOfForeignSettings(server, wanted.username, found), ...missing]
 }
 
 function warnOfMissingDatabase({ database = '', createDatabase }: Target): string {

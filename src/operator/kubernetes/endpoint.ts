@@ -32,6 +32,8 @@ export function readEndpoint(
     passwordHint,
     otherPasswords,
     database,
+    additionalDatabases: server.additionalDatabases,
+    owners: server.owners,
     createDatabase: server.createDatabase,
     adminDatabase,
     replicas,

@@ -1,7 +1,8 @@
 /** One pass over one AccountSet: read, write the Secrets, converge the database, delete what has left, and report. */
 import { describeError, isConflict } from '../../controller/call-error.ts'
+import { isFresh } from '../../core/time-limit.ts'
 import type { AccountSet, UserStatus } from '../account-set.ts'
-import type { Occasion, WantedUser } from '../database.ts'
+import type { Converged, Occasion, WantedUser } from '../database.ts'
 import type { Keeper } from './keeper.ts'
 import type { Item } from './match.ts'
 import { observe, type Seen, type Watched } from './observe.ts'
@@ -40,6 +41,8 @@ export interface Memory {
   retries: number
   /** Only while the AccountSet has teams. */
   roster?: Roster | undefined
+  /** When the database last counted its other users. */
+  countedAt?: number | undefined
 }
 
 export interface Outcome {
@@ -80,15 +83,17 @@ async function apply(
   const { items, failures } = await writeSecrets(services.cluster, seen.set, seen.items)
   const served = items.filter(isServed)
 
-  const ask = prepareQuestion(services, seen, served, teamWork, outdated)
+  const ask = prepareQuestion(services, seen, { served, teamWork, memory }, outdated)
   const { answer, strayUsers } = await askAndAccount(services, { set: seen.set, items }, ask)
   const statuses = statusOfServed(seen.set, served, answer)
 
   const teams = await teamWork.finish(answer)
   const set = await rememberLocked(services, seen.set, served, statuses)
   const users = await finishAccounts(services, set, items, statuses)
-  const openUsers = 'problem' in answer ? [] : (answer.openUsers ?? [])
-  const found = { users, teams, strayUsers, removed: nextRemovals(set, { items, teams, openUsers }) }
+  const { openUsers = [], otherUsers }: Partial<Converged> = 'problem' in answer ? {} : answer
+  if (otherUsers) memory.countedAt = services.now()
+  const removed = nextRemovals(set, { items, teams, openUsers })
+  const found = { users, teams, strayUsers, removed, otherUsers: otherUsers ?? set.status?.otherUsers }
 
   const rows = rowsOf(found)
   const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
@@ -110,21 +115,22 @@ async function beginTeamsIfAny(services: OperatorServices, seen: Seen, memory: M
 
 /** Returns a function that converges the database with this pass's users, and with any more. */
 function prepareQuestion(
-  { cluster }: OperatorServices,
+  { cluster, now, resyncMs }: OperatorServices,
   { set, server }: Seen,
-  served: readonly Served[],
-  teamWork: TeamWork,
+  { served, teamWork, memory }: { served: readonly Served[]; teamWork: TeamWork; memory: Memory },
   outdated: AbortSignal | undefined,
 ): (more: readonly WantedUser[]) => Promise<Answer> {
   if ('problem' in server) return async () => server
   const known = byCredential(set.status?.users)
   const users = [...toWantedUsers(cluster, served, known), ...teamWork.people]
   const isUrgent = teamWork.isAwaited || served.some((item) => isAwaited(item, known))
+  const hasNewSpec = set.status?.observedGeneration !== set.metadata.generation
   const occasion: Occasion = {
     generation: set.metadata.generation,
     hurry: isUrgent ? AbortSignal.abort() : outdated,
     // While there is a team, its roster looks for the people once in each round. A mint must not read a thousand of them.
     looksFor: teamWork === NO_TEAMS ? 'all' : 'accounts',
+    countsOtherUsers: hasNewSpec || !(isUrgent || isFresh(memory.countedAt, resyncMs / 2, now())),
   }
   return (more) => server.database.converge(ownerOf(set), [...users, ...more], teamWork.teams, occasion)
 }

@@ -1,6 +1,7 @@
 /** How a pass ends: the status, Events and log lines. */
 import { isDeepStrictEqual } from 'node:util'
 import { type News, sendEvent } from '../../controller/report.ts'
+import { cutBytes, utf8 } from '../../core/text.ts'
 import { ACCOUNT_SET_API_VERSION, type AccountSet, type AccountSetStatus } from '../account-set.ts'
 import type { OperatorServices } from './services.ts'
 import { type Row, readyCondition, rowsOf } from './status.ts'
@@ -60,5 +61,20 @@ export async function announce(services: OperatorServices, set: AccountSet, news
     message: news.note,
   })
   const regarding = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', namespace, name, uid }
-  await sendEvent(services, services.instance, { action: 'Apply', regarding }, news)
+  await sendEvent(
+    services,
+    services.instance,
+    { action: 'Apply', regarding },
+    { ...news, note: fitEvent(news.note) },
+  )
+}
+
+const MAX_EVENT_BYTES = 1024
+const SEE_STATUS = "… The AccountSet's status has the whole message."
+
+/** Half a script must not look like something to run, so a long note ends before its first statement. */
+function fitEvent(note: string): string {
+  if (utf8(note).length <= MAX_EVENT_BYTES) return note
+  const [beforeSql = ''] = note.split(/(?<=: )(?=DO \$|GRANT |REVOKE |ALTER )/)
+  return `${cutBytes(beforeSql, MAX_EVENT_BYTES - utf8(SEE_STATUS).length)}${SEE_STATUS}`
 }

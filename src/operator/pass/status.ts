@@ -1,10 +1,10 @@
 /** How an AccountSet's status says what a pass has found. */
 
-import { tidy } from '../../controller/report.ts'
-import { toTimestamp } from '../../core/text.ts'
+import { cutBytes, toTimestamp, visible } from '../../core/text.ts'
 import type {
   AccountSet,
   AccountSetStatus,
+  OtherUsers,
   Removals,
   StrayUser,
   TeamStatus,
@@ -22,6 +22,10 @@ export interface Problem {
 
 /** What the database has said, or why it could not be asked. */
 export type Answer = Converged | { readonly problem: Problem }
+
+/** The longest messages end with an SQL script, which must stay whole. */
+const MAX_MESSAGE_BYTES = 4096
+const tidy = (message: string): string => cutBytes(visible(message), MAX_MESSAGE_BYTES)
 
 export type Condition = NonNullable<AccountSetStatus['conditions']>[number]
 
@@ -92,6 +96,7 @@ export interface Found {
   readonly teams?: readonly TeamStatus[]
   readonly strayUsers?: readonly StrayUser[]
   readonly removed?: Removals | undefined
+  readonly otherUsers?: OtherUsers | undefined
 }
 
 export function nextStatus(
@@ -103,7 +108,7 @@ export function nextStatus(
   const users = (found.users ?? []).map(tidyRow)
   const teams = (found.teams ?? []).map(tidyRow)
   const strayUsers = (found.strayUsers ?? []).map((user) => ({ ...user, message: tidy(user.message) }))
-  const { removed } = found
+  const { removed, otherUsers } = found
   const observedGeneration = set.metadata.generation
   const { reason, message } = problem ?? summarize({ users, teams, strayUsers })
   const status = reason === 'Applied' ? 'True' : 'False'
@@ -121,6 +126,7 @@ export function nextStatus(
     ...(teams.length > 0 && { teams }),
     ...(strayUsers.length > 0 && { strayUsers }),
     ...(removed && { removed }),
+    ...(otherUsers && { otherUsers }),
     conditions: [toCondition('Ready', status), ...stalled],
   }
 }

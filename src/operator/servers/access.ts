@@ -1,19 +1,47 @@
 /** What each kind of server must be able to do for `access` and `createDatabase`. */
 import type { Access } from '../account-set.ts'
-import type { WantedUser } from '../database.ts'
+import type { LevelRights } from '../database.ts'
 
 /** What an AccountSet asks of the application's database. */
 export interface Wish {
   readonly database: string
+  /** They differ from each other, and from `database`. */
+  readonly additionalDatabases: readonly string[]
+  readonly owners: readonly string[]
   readonly createsDatabase: boolean
   readonly levels: readonly Access[]
   /** The roles that its accounts name in `role`. */
   readonly roles: readonly string[]
 }
 
+export const databasesOf = ({ database, additionalDatabases }: Wish): readonly string[] => [
+  database,
+  ...additionalDatabases,
+]
+
+/** A preparation has failed in this one of the wish's databases. `cause` says why. */
+export class DatabaseFailure extends Error {
+  readonly database: string
+  constructor(database: string, cause: unknown) {
+    super('a preparation has failed', { cause })
+    this.database = database
+  }
+}
+
+/** Does the work in each database, so that a broken one holds up no other. Then rejects with the first failure. */
+export async function inEachDatabase(
+  databases: readonly string[],
+  work: (database: string) => Promise<void>,
+): Promise<void> {
+  const failures: DatabaseFailure[] = []
+  for (const database of databases)
+    await work(database).catch((error: unknown) => failures.push(new DatabaseFailure(database, error)))
+  if (failures[0]) throw failures[0]
+}
+
 export interface FoundLevel {
   /** What the level stands for, in the words of an account. Absent until the server has its role. */
-  readonly rights?: Pick<WantedUser, 'role' | 'memberOf' | 'privileges'> | undefined
+  readonly rights?: LevelRights | undefined
   /** A preparation has given the level its rights, or it needs none. */
   readonly isReady: boolean
   /** Why the operator must not use the level's role, and what to do. */
@@ -21,9 +49,9 @@ export interface FoundLevel {
 }
 
 export interface FoundAccess {
-  /** The notes say that this server has had the database. Only `createDatabase` writes that. */
+  /** The notes say that this server has had each database. Only `createDatabase` writes that. */
   readonly hasSeenDatabase: boolean
-  /** Changes when the database is dropped or created, if the levels depend on that. */
+  /** Changes when a database is dropped or created, if the levels depend on that. */
   readonly databaseId?: string | undefined
   readonly levels: Readonly<Record<Access, FoundLevel>>
 }
@@ -33,6 +61,10 @@ export interface LevelReport {
   /** Why the level's accounts cannot do their work, and what to do. */
   readonly failure?: string | undefined
   readonly warnings: readonly string[]
+  /** These concern single users of the level, by their name. */
+  readonly warningsOfUsers?: ReadonlyMap<string, string> | undefined
+  /** Something was busy, so the next pass should look again. */
+  readonly isUnfinished?: boolean | undefined
 }
 
 export type LevelReports = { readonly [level in Access]?: LevelReport }

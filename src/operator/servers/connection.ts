@@ -1,4 +1,5 @@
 /** What each kind of server must be able to do, and the words that all kinds share. */
+import type { OtherUsers } from '../account-set.ts'
 import type { Endpoint, HostAndPort, Identity, Scope } from '../database.ts'
 import type { AccessCalls } from './access.ts'
 
@@ -29,11 +30,15 @@ export interface Note {
   readonly role?: string | undefined
   /** The rights that the operator has granted. It takes away no others. */
   readonly rights?: readonly Right[] | undefined
-  /** The ids of the settings that the user had when it was adopted. */
+  /** The ids of the settings that the operator has copied to the user, or that the user had when it was adopted. */
   readonly settings?: readonly string[] | undefined
+  /** The operator has created the user, and gives it the settings of its role. Users of 0.4.0 and older lack this. */
+  readonly copiesSettings?: true | undefined
+  /** The role whose settings the operator has copied last. */
+  readonly settingsOf?: string | undefined
 }
 
-/** PostgreSQL: one setting from ALTER ROLE … SET, other than `role`. Never show its value, which may be a secret. */
+/** PostgreSQL: one setting from ALTER ROLE … SET, other than `role`. Its value may be a secret. */
 export interface Setting {
   readonly name: string
   readonly value: string
@@ -110,6 +115,13 @@ export type Change =
   | { readonly do: 'grant' | 'takeAway'; readonly rights: readonly Right[] }
   /** Also removes the user's roles in these `databases`. */
   | { readonly do: 'actAs'; readonly role: string | undefined; readonly databases: readonly string[] }
+  /** The server may refuse single settings, which the user then lacks. */
+  | {
+      readonly do: 'copySettings'
+      readonly reset: readonly Setting[]
+      readonly set: readonly Setting[]
+      readonly note: Note
+    }
   /** One statement sets the verifier and the deadline, unlocks, and removes every other password. */
   | {
       readonly do: 'setPassword'
@@ -195,6 +207,8 @@ export interface Connection extends AccessCalls {
   readonly findUsers: (usernames: readonly string[]) => Promise<ReadonlyMap<string, FoundUser>>
   /** The notes that match `openNotesIn`. */
   readonly findOpenNotes: (owner: string, scope: Scope) => Promise<readonly NoteRow[]>
+  /** The users without a note that can log in to one of the databases. Without any database, to the server. */
+  readonly findOtherUsers: (databases: readonly string[]) => Promise<OtherUsers>
   /** What lets one person log in as another. Only an AccountSet with a team asks. */
   readonly warnOfTeams?: () => Promise<readonly string[]>
   /** Those of the roles that exist. */
@@ -227,12 +241,14 @@ export interface Driver {
   readonly builtInRoles?: RegExp
   /** The privileges on a database that the operator can grant. */
   readonly privileges: readonly string[]
-  /** The SQL that removes a setting of a user. Absent if users have no settings. */
-  readonly resetSetting?: (username: string, setting: Setting) => string
+  /** The SQL that gives a user a setting, and that removes one. Absent if users have no settings. */
+  readonly settingSql?: Readonly<Record<'set' | 'reset', (username: string, setting: Setting) => string>>
   readonly findNameProblem: (name: string) => string | undefined
   /** Rejects with an `Outage`. */
   readonly connect: (endpoint: Endpoint, host: HostAndPort) => Promise<Connection>
 }
+
+export const MAX_OTHER_USERS = 20
 
 export const CONNECT_MS = 15_000
 export const QUERY_MS = 20_000

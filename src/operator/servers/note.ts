@@ -57,6 +57,10 @@ export function readNote(text: string | null | undefined): Note | undefined {
     role: filledAt(note, 'role'),
     rights: Array.isArray(rights) ? rights.filter(isRight) : [],
     ...(Array.isArray(settings) && { settings: settings.filter(isText) }),
+    ...(own(note, 'copiesSettings') === true && {
+      copiesSettings: true,
+      settingsOf: filledAt(note, 'settingsOf'),
+    }),
   }
 }
 
@@ -65,16 +69,18 @@ const isText = (value: unknown): value is string => typeof value === 'string'
 /** What the operator stores about a database. It has no `owner`, so nobody takes it for the note of a user. */
 export interface DatabaseNote {
   readonly database: string
-  /** PostgreSQL: what the role with this comment is for. Only `notes` has the other fields. */
+  /** PostgreSQL: what the role with this comment is for. Only `notes` has `creation` and `ownerRole`. */
   readonly is: Access | 'notes'
   /** `seen` means that the server has had the database, so the operator must not create it. */
   readonly creation?: 'begun' | 'seen' | undefined
   /** PostgreSQL: the role that accounts with `access: owner` act as. */
   readonly ownerRole?: string | undefined
+  /** For `read` and `write`: `done` when the level has first got all its rights. A role of 0.4.0 has neither. */
+  readonly grants?: 'begun' | 'done' | undefined
 }
 
-export const writeDatabaseNote = ({ database, is, creation, ownerRole }: DatabaseNote): string =>
-  JSON.stringify({ mintonce: { database, is, creation, ownerRole } })
+export const writeDatabaseNote = ({ database, is, creation, ownerRole, grants }: DatabaseNote): string =>
+  JSON.stringify({ mintonce: { database, is, creation, ownerRole, grants } })
 
 export function readDatabaseNote(text: string | null | undefined): DatabaseNote | undefined {
   const note = own(parseJson(text ?? ''), 'mintonce')
@@ -82,7 +88,8 @@ export function readDatabaseNote(text: string | null | undefined): DatabaseNote 
   const is = ([...ACCESS_LEVELS, 'notes'] as const).find((kind) => kind === own(note, 'is'))
   if (database === undefined || is === undefined) return undefined
   const creation = (['begun', 'seen'] as const).find((step) => step === own(note, 'creation'))
-  return { database, is, creation, ownerRole: filledAt(note, 'ownerRole') }
+  const grants = (['begun', 'done'] as const).find((step) => step === own(note, 'grants'))
+  return { database, is, creation, ownerRole: filledAt(note, 'ownerRole'), grants }
 }
 
 function readIdentity(value: unknown): Identity | undefined {

@@ -27,6 +27,15 @@ export function testMysqlAccess(kit: Kit): void {
     expect(await allowedOf(owner, [`GRANT DELETE ON ${shop.sql}.* TO ${levels.read.sql}`])).toEqual([])
   })
 
+  test('an adopted user keeps what a wildcard has given it', async () => {
+    const shop = await createShop(kit, { database: 'cms_db', createDatabase: true })
+    await shop.pass()
+    await asAdmin(`CREATE TABLE cms_db.t (a INT); CREATE USER cms IDENTIFIED BY 'earlier';
+      GRANT SELECT, INSERT ON \`cms%\`.* TO cms`)
+    await account({ username: 'cms', adopt: true, access: 'read' }, shop.operator).apply()
+    await (await kit.connect('cms', 'earlier', { database: 'cms_db' })).query('INSERT INTO t VALUES (1)')
+  })
+
   test.each(['mysq_', 'my%'])('the name %j does not open the database mysql', async (database) => {
     const shop = await createShop(kit, { ...(await superuserOf(kit)), database, createDatabase: true })
     const user = await shop.add({ access: 'owner' })

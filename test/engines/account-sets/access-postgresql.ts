@@ -16,14 +16,14 @@ export function testPostgresqlAccess(kit: Kit): void {
   testHostileOwner(kit)
 }
 
-const versionOf = async ({ asAdmin }: Kit): Promise<number> =>
+export const versionOf = async ({ asAdmin }: Kit): Promise<number> =>
   Number((await asAdmin("SELECT current_setting('server_version_num')::int / 10000 AS major"))[0]?.major)
 
-const actsAs = async (shop: Shop, user: Account) =>
+export const actsAs = async (shop: Shop, user: Account) =>
   (await (await shop.enter(user)).query('SELECT current_user AS role'))[0]?.role
 
 /** A database of the role SHOP_app, which the least login may hand out and act as. */
-async function existingShop(kit: Kit, changes: Partial<Endpoint> = {}, attributes = '') {
+export async function existingShop(kit: Kit, changes: Partial<Endpoint> = {}, attributes = '') {
   const shop = await createShop(kit, changes)
   const app = `${shop.name}_app`
   await kit.asAdmin(`CREATE ROLE ${app} ${attributes}`)
@@ -74,21 +74,20 @@ function testOwner(kit: Kit): void {
     expect(await may(await shop.enter(user), 'CREATE TABLE t (a INT); CREATE SCHEMA more')).toBe(true)
   })
 
-  test("another role's tables fail the account, which keeps its rights, and both ways on work", async () => {
+  test("another role's tables fail the account, which keeps its rights until owners names that role", async () => {
     const { shop, app, asApp } = await existingShop(kit, {}, 'LOGIN')
     await asApp('CREATE TABLE "a ""b" (id SERIAL)')
     const user = await shop.add({ role: app })
     await shop.apply()
     user.spec = { access: 'owner' }
     const [result] = await shop.settle()
-    expect(result).toMatchObject({ state: 'Failed', message: expect.stringContaining(`role: "${app}"`) })
-    expect(result?.message).not.toContain('REASSIGN')
+    expect(result).toMatchObject({ state: 'Failed', message: expect.stringContaining(`owners: ["${app}"]`) })
+    expect(result?.message).not.toMatch(/REASSIGN|ALTER TABLE/)
     await shop.settle(shop.open())
     expect(await actsAs(shop, user)).toBe(app)
 
-    await shop.asAdmin(sqlIn(result?.message, 'ALTER TABLE'))
-    await shop.apply()
-    expect(await actsAs(shop, user)).toBe(`${shop.name}_owner`)
+    await shop.apply(shop.open({ owners: [app] }))
+    expect(await actsAs(shop, user)).toBe(app)
     expect(await may(await shop.enter(user), 'ALTER TABLE "a ""b" ADD b INT')).toBe(true)
   })
 
@@ -223,14 +222,14 @@ function testGrants(kit: Kit): void {
     const user = await shop.add({ access: 'read' })
     await shop.apply()
     await shop.apply()
-    await shop.asAdmin(`REVOKE ALL ON salaries FROM ${shop.name}_read; ${tablesIn('theirs')}`)
+    await shop.asAdmin(`REVOKE ALL ON salaries FROM ${shop.name}_read`)
     expect(JSON.stringify(await shop.apply())).not.toContain('cannot read')
 
     shop.clock.now += LOOK_AGAIN_MS
     const warning = (await shop.apply())[0]?.warnings?.at(-1)
-    expect(warning).toContain('cannot read 2 tables')
+    expect(warning).toContain('cannot read 1 table')
     await shop.apply(shop.open())
-    const reads = ['SELECT * FROM salaries', 'SELECT * FROM theirs."x""; --"']
+    const reads = ['SELECT * FROM salaries']
     const session = await shop.enter(user)
     expect(await allowedOf(session, reads)).toEqual([])
 
@@ -357,10 +356,13 @@ function testHostileUsers(kit: Kit): void {
     expect(warning).toContain('Every user may create objects')
     await (await shop.enter(read)).query('CREATE TABLE planted (a INT)')
     // No message advises giving that table to the owner, whose rights its rules would then have.
-    expect(await shop.warnings()).toEqual([])
+    expect(await shop.warnings()).toEqual([
+      expect.stringContaining('the user owns or has a right on the table public.planted'),
+    ])
     expect(await may(await shop.enter(write), 'SELECT * FROM planted')).toBe(false)
 
-    await shop.asAdmin(sqlIn(warning, 'GRANT'))
+    await shop.asAdmin('DROP TABLE planted')
+    await shop.asAdmin(sqlIn(warning, 'DO'))
     shop.generation++
     expect((await shop.apply()).flatMap((result) => result.warnings ?? [])).toEqual([])
     expect(await may(await shop.enter(owner), 'CREATE TABLE t (a INT)')).toBe(true)
@@ -413,19 +415,19 @@ function testHostileOwner(kit: Kit): void {
     expect(await isAlive(session)).toBe(false)
   })
 
-  test('a migration that holds a table puts off all grants, until it ends', async () => {
+  test('a migration that holds a table puts off only the grants on that table', async () => {
     const shop = await createShop(kit, { createDatabase: true })
     const owner = await shop.add({ access: 'owner' })
     await shop.apply()
     const session = await shop.enter(owner)
-    await session.query('CREATE TABLE t (a INT)')
+    await session.query('CREATE TABLE t (a INT); CREATE TABLE free (a INT)')
     await session.query('BEGIN; ALTER TABLE t ADD b INT')
     const read = await shop.add({ access: 'read' })
     expect((await shop.pass()).results).toMatchObject([
       { state: 'Applied' },
       { state: 'Pending', message: expect.stringContaining('Another transaction') },
     ])
-    expect(await shop.asAdmin('SELECT FROM pg_default_acl')).toEqual([])
+    expect(await may(await shop.enter(read), 'SELECT a FROM free')).toBe(true)
     await session.query('COMMIT')
     await shop.apply()
     expect(await may(await shop.enter(read), 'SELECT b FROM t')).toBe(true)

@@ -6,7 +6,8 @@ import { eventually } from '../../support/eventually.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, startListener, superuserOf } from './access-kit.ts'
 import { testMysqlAccess } from './access-mysql.ts'
 import { testPostgresqlAccess } from './access-postgresql.ts'
-import { isAlive, type Kit, sqlIn } from './kit.ts'
+import { testExistingDatabases } from './existing-databases.ts'
+import { isAlive, type Kit, OWNER, sqlIn } from './kit.ts'
 
 export function testAccess(kit: Kit, isImitation: boolean): void {
   describe('access and createDatabase', () => {
@@ -14,6 +15,9 @@ export function testAccess(kit: Kit, isImitation: boolean): void {
     testWrites(kit)
     testCreation(kit)
     testInterruptions(kit)
+    testAdditionalDatabases(kit)
+    testOtherUsers(kit)
+    if (kit.isPostgresql) testExistingDatabases(kit)
     if (kit.isPostgresql) testPostgresqlAccess(kit)
     else testMysqlAccess(kit)
   })
@@ -252,5 +256,67 @@ function testInterruptions(kit: Kit): void {
       false,
       false,
     ])
+  })
+}
+
+function testAdditionalDatabases(kit: Kit): void {
+  test('each level holds in the additional databases, which are created once', async () => {
+    const [database, cache, queue] = ['rails', 'rails_cache', 'rails "queue"'] as const
+    const login = await superuserOf(kit)
+    const changes = {
+      ...login,
+      database,
+      createDatabase: true,
+      additionalDatabases: [cache, queue, database],
+    }
+    const shop = await createShop(kit, changes)
+    const levels = await addLevels(shop)
+    expect(await shop.warnings()).toEqual([])
+    for (const name of [database, cache, queue])
+      await expectLevels(kit, { ...shop, enter: (account) => shop.enter(account, name) }, levels)
+
+    // A database that leaves the list keeps no right in silence.
+    const shorter = shop.open({ additionalDatabases: [queue] })
+    const warning = (await shop.apply(shorter)).at(-1)?.warnings?.find((each) => each.includes(cache))
+    if (kit.isPostgresql) {
+      await (await kit.connect(login.username, login.password, { database: cache })).query(
+        sqlIn(warning, 'DO'),
+      )
+      expect(await may(await shop.enter(levels.read, cache), 'SELECT * FROM orders')).toBe(false)
+      expect(
+        JSON.stringify((await shop.apply(shop.open({ additionalDatabases: [queue] }))).at(-1)),
+      ).not.toContain(cache)
+    } else {
+      await expect(shop.enter(levels.read, cache)).rejects.toThrow('denied')
+    }
+
+    await kit.asAdmin(`DROP DATABASE ${cache}${kit.isPostgresql ? ' (FORCE)' : ''}`)
+    expect(await shop.warnings()).toEqual([expect.stringMatching(/"rails_cache".* does not exist/)])
+  })
+}
+
+function testOtherUsers(kit: Kit): void {
+  test('the other users are those without a note that can log in to the databases', async () => {
+    const shop = await createShop(kit, { createDatabase: true })
+    await shop.add({ access: 'read' })
+    await shop.apply()
+    const nameOf = (user: string) => (kit.isPostgresql ? user : `${user}@%`)
+    async function findOthers() {
+      const answer = await shop.operator.converge(OWNER, [], [], { countsOtherUsers: true })
+      return 'otherUsers' in answer ? answer.otherUsers : undefined
+    }
+    const before = await findOthers()
+    expect(before?.names).toContain(nameOf('mintonce'))
+
+    const grant = kit.isPostgresql ? `CONNECT ON DATABASE ${shop.sql}` : `SELECT ON \`${shop.name}%\`.*`
+    for (const user of ['a_inside', 'a_locked', 'a_outside'])
+      await kit.asAdmin(kit.createUser(user, 'Secret-1'))
+    await kit.asAdmin(`GRANT ${grant} TO a_inside, a_locked; ${kit.lock('a_locked')}`)
+    const after = await findOthers()
+    expect(after?.count).toBe((before?.count ?? 0) + 1)
+    expect(
+      after?.names?.filter((name) => /^(a_|user-)/.test(name) && !before?.names?.includes(name)),
+    ).toEqual([nameOf('a_inside')])
+    expect(after?.names).not.toContain(nameOf(shop.accounts[0]?.username ?? ''))
   })
 }

@@ -56,6 +56,7 @@ export function serverInMemory(live: readonly string[] = []) {
           const isInScope = scope === 'all' || (scope === 'people') === (note?.identity !== undefined)
           return note && isInScope ? { username, note: writeNote(note), canLogIn: !isLocked } : []
         }),
+      findOtherUsers: async () => ({ count: 1, names: ['postgres'] }),
       findRoles: async () => [],
       survey: async () => ({ isDatabaseMissing: false, otherServers: server.otherServers, warnings: [] }),
       findStoredCode: async () => [],

@@ -1,5 +1,5 @@
 /** `access` and `createDatabase` on MySQL and MariaDB, where a level is a list of privileges. */
-import type { AccessCalls, FoundAccess } from '../access.ts'
+import { type AccessCalls, databasesOf, type FoundAccess, inEachDatabase, type Wish } from '../access.ts'
 import { Denied, Refusal, refusalOf } from '../errors.ts'
 import { writeDatabaseNote } from '../note.ts'
 import { WRITE_NOTE } from './changes.ts'
@@ -11,18 +11,21 @@ import type { Server } from './server.ts'
 const READ = ['SELECT', 'SHOW VIEW']
 const WRITE = [...READ, 'INSERT', 'UPDATE', 'DELETE', 'EXECUTE', 'CREATE TEMPORARY TABLES', 'LOCK TABLES']
 
-const LEVELS: FoundAccess['levels'] = {
-  read: { isReady: true, rights: { privileges: READ } },
-  write: { isReady: true, rights: { privileges: WRITE } },
-  owner: { isReady: true, rights: { privileges: ['ALL'] } },
+function toLevels({ additionalDatabases }: Wish): FoundAccess['levels'] {
+  const withPrivileges = (privileges: readonly string[]) => ({
+    isReady: true,
+    rights: { privileges, additionalDatabases },
+  })
+  return { read: withPrivileges(READ), write: withPrivileges(WRITE), owner: withPrivileges(['ALL']) }
 }
 
 /** The database's row in mintonce.users. No user's name starts with a space. */
 const keyOf = (database: string): string => ` database ${database}`
 
-async function hasSeen(server: Server, database: string): Promise<boolean> {
-  const read = () => server.query('SELECT 1 FROM mintonce.users WHERE username = ?', [keyOf(database)])
-  return (await withNotesTable(server, read)).length > 0
+async function hasSeen(server: Server, databases: readonly string[]): Promise<boolean> {
+  const read = () =>
+    server.query('SELECT 1 FROM mintonce.users WHERE username IN (?)', [databases.map(keyOf)])
+  return (await withNotesTable(server, read)).length === databases.length
 }
 
 export function accessCalls(
@@ -31,11 +34,14 @@ export function accessCalls(
 ): AccessCalls {
   return {
     hasLevelRoles: false,
-    async findAccess({ database, createsDatabase }) {
-      return { levels: LEVELS, hasSeenDatabase: createsDatabase && (await hasSeen(server, database)) }
+    async findAccess(wish) {
+      const hasSeenDatabase = wish.createsDatabase && (await hasSeen(server, databasesOf(wish)))
+      return { levels: toLevels(wish), hasSeenDatabase }
     },
-    async prepare({ database }, signal) {
-      await onSecondConnection(signal, (second) => createDatabase(second, database))
+    async prepare(wish, signal) {
+      await onSecondConnection(signal, (second) =>
+        inEachDatabase(databasesOf(wish), (database) => createDatabase(second, database)),
+      )
       return {}
     },
   }
@@ -43,7 +49,7 @@ export function accessCalls(
 
 async function createDatabase(server: Server, database: string): Promise<void> {
   const { query, login } = server
-  if (await hasSeen(server, database)) return
+  if (await hasSeen(server, [database])) return
   const name = identifier(database)
   const exists = (await refusalOf(query(`SHOW CREATE DATABASE ${name}`))) === undefined
   const refusal = exists ? undefined : await refusalOf(query(`CREATE DATABASE IF NOT EXISTS ${name}`))

@@ -5,19 +5,18 @@ import { writeNote } from '../note.ts'
 import { identifier } from './client.ts'
 import { accountOf, PRIVILEGES, patternOf } from './names.ts'
 import type { Dialect, Server } from './server.ts'
-import { findHosts } from './users.ts'
+import { findHosts, findPrivilegesByWildcard } from './users.ts'
 
 export const WRITE_NOTE =
   'INSERT INTO mintonce.users (username, note) VALUES (?, ?) ON DUPLICATE KEY UPDATE note = ?'
 
 export async function applyChange(server: Server, username: string, change: Change): Promise<void> {
-  const account = accountOf(username)
   if ('note' in change) {
     // The note comes first, so a crash never leaves a user without its owner. The next pass sees what is missing.
     const note = writeNote(change.note)
     await server.query(WRITE_NOTE, [username, note, note])
   }
-  if ('rights' in change) return changeRights(server, account, change.do === 'grant', change.rights)
+  if ('rights' in change) return changeRights(server, username, change.do === 'grant', change.rights)
 
   for (const sql of await statementsOf(server, username, change)) {
     await server.query(sql, [], verifiersIn(change)).catch((error: unknown) => {
@@ -76,7 +75,8 @@ function statementOf(dialect: Dialect, account: string, change: Change): string 
   }
 }
 
-async function changeRights(server: Server, account: string, isGrant: boolean, rights: readonly Right[]) {
+async function changeRights(server: Server, username: string, isGrant: boolean, rights: readonly Right[]) {
+  const account = accountOf(username)
   const change = (what: string, option: string) =>
     server
       .query(isGrant ? `GRANT ${what} TO ${account}` : `REVOKE ${what} FROM ${account}`)
@@ -88,7 +88,10 @@ async function changeRights(server: Server, account: string, isGrant: boolean, r
 
   const privileges = rights.filter((right) => 'privilege' in right)
   for (const [database, group] of Map.groupBy(privileges, (right) => right.database)) {
-    const names = PRIVILEGES.filter((name) => group.some((right) => right.privilege === name))
+    const kept = isGrant ? await findPrivilegesByWildcard(server, username, database) : []
+    const names = PRIVILEGES.filter(
+      (name) => kept.includes(name) || group.some((right) => right.privilege === name),
+    )
     await change(`${names.join(', ')} ON ${identifier(patternOf(server, database))}.*`, 'GRANT')
   }
   const roles = rights.filter((right) => 'memberOf' in right)

@@ -8,6 +8,7 @@ import { applyChange } from './changes.ts'
 import { identifier, openClient, type Query } from './client.ts'
 import { createLoginCheck, type Powers, requireWritable } from './login.ts'
 import { findOpenNotes, withNotesTable } from './notes-table.ts'
+import { findOtherUsers } from './other-users.ts'
 import type { Dialect, Server } from './server.ts'
 import { sessionCalls } from './sessions.ts'
 import { createSurvey } from './survey.ts'
@@ -93,6 +94,7 @@ function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
     },
     findUsers: (usernames) => withNotesTable(server, () => findUsers(server, usernames)),
     findOpenNotes: (owner, scope) => findOpenNotes(server, owner, scope),
+    findOtherUsers: (databases) => findOtherUsers(server, databases),
     findRoles: (names) => findRoles(server, names),
     survey: createSurvey(server),
     findStoredCode: async (username) => (await dialect.findStoredCode?.(query, username)) ?? [],

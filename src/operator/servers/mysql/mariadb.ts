@@ -67,6 +67,7 @@ const DIALECT: Dialect = {
         ELSE '' END AS secondVerifier
     FROM mysql.global_priv WHERE User IN (?) AND ${IS_USER}`,
   unlocked: `mysql.global_priv WHERE ${IS_USER} AND NOT JSON_CONTAINS(Priv, 'true', '$.account_locked') <=> 1`,
+  memberships: { table: 'mysql.roles_mapping', user: 'User', host: 'Host' },
   plugin: 'mysql_native_password',
   noPassword: `*${'0'.repeat(40)}`,
   identified: (verifier) => `IDENTIFIED VIA ${via(verifier)}`,

@@ -38,6 +38,7 @@ const DIALECT: Dialect = {
       CONCAT('0x', HEX(JSON_UNQUOTE(JSON_EXTRACT(User_attributes, '$.additional_password')))) AS secondVerifier
     FROM mysql.user WHERE User IN (?)`,
   unlocked: "mysql.user WHERE account_locked = 'N'",
+  memberships: { table: 'mysql.role_edges', user: 'TO_USER', host: 'TO_HOST' },
   roles: `
     SELECT TO_USER AS name, FROM_USER AS role, defaults.USER IS NOT NULL AS isDefault FROM mysql.role_edges
     LEFT JOIN mysql.default_roles defaults

@@ -18,6 +18,8 @@ export interface Dialect {
   readonly users: string
   /** A table with the columns `User` and `Host`, and a WHERE that leaves the accounts that are not locked. */
   readonly unlocked: string
+  /** The table of roles' members, and its columns for the member. */
+  readonly memberships: Readonly<Record<'table' | 'user' | 'host', string>>
   /** A query for the `RoleRow`s of the names in `?`. */
   readonly roles?: string
   /** The authentication plug-in that a mint gives a user. */

@@ -51,6 +51,12 @@ async function toSurvey(server: Server, database: string | undefined, row: Row):
   const warnings: string[] = []
   if (anonymousHost !== null) warnings.push(warnOfAnonymousUser(anonymousHost))
   if (loginHasLifetime) warnings.push(warnOfLifetime(server.login.account))
+  for (const name of server.endpoint.additionalDatabases ?? []) {
+    if (await isDatabaseMissing(server, name))
+      warnings.push(
+        `The database ${JSON.stringify(name)} does not exist. Create it, or correct server.additionalDatabases.`,
+      )
+  }
   return {
     isDatabaseMissing: database !== undefined && (await isDatabaseMissing(server, database)),
     otherServers: replicas + (await countOtherNodes(server)),

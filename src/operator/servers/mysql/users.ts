@@ -111,6 +111,21 @@ export async function findHosts({ query, dialect }: Server, username: string): P
   return [...hosts.filter((host) => host === '%'), ...hosts.filter((host) => host !== '%')]
 }
 
+const MATCHING = `${GRANTS} AND CAST(CONVERT(? USING utf8mb4) AS BINARY) LIKE CAST(CONVERT(Db USING utf8mb4) AS BINARY)`
+
+/**
+ * The server uses only the most exact grant that matches a database. So the first grant on exactly this one would hide what
+ * the user has from a wildcard, such as `shop%`. Returns those privileges.
+ */
+export async function findPrivilegesByWildcard(server: Server, username: string, database: string) {
+  if (!server.hasWildcards) return []
+  const rows = await server.query<GrantRow>(MATCHING, [[username], database])
+  if (rows.some((row) => row.Db === patternOf(server, database))) return []
+  const firstWildcard = ({ Db }: GrantRow) => Db.replace(/\\./g, 'x').search(/[_%]|$/)
+  const [inUse] = rows.toSorted((a, b) => firstWildcard(b) - firstWildcard(a))
+  return inUse ? rightsIn(server, inUse).map(({ privilege }) => privilege) : []
+}
+
 function whyUnfit(server: Server, rows: readonly UserRow[]): FoundUser['unfit'] {
   if (rows.some((row) => row.name === server.login.name)) return 'ownLogin'
   if (rows.some((row) => row.isSuperuser)) return 'superuser'
@@ -125,7 +140,7 @@ function withStoredNames({ lowersDatabaseNames }: Server, note: Note | undefined
   return { ...note, rights: note.rights?.map(lower) }
 }
 
-function rightsIn(server: Server, row: GrantRow): readonly Right[] {
+function rightsIn(server: Server, row: GrantRow) {
   const name = server.hasWildcards ? row.Db.replace(/\\(.)/g, '$1') : row.Db
   // A grant with a wildcard is not the grant on the one database of that name.
   const database = patternOf(server, name) === row.Db ? name : `every database like ${row.Db}`

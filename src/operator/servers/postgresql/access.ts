@@ -1,13 +1,17 @@
 /** `access` and `createDatabase` on PostgreSQL, where a level is a role. */
 import { utf8 } from '../../../core/text.ts'
-import type { Access } from '../../account-set.ts'
-import { type AccessCalls, type LevelReport, type LevelReports, type Wish, withClient } from '../access.ts'
+import {
+  type AccessCalls,
+  databasesOf,
+  inEachDatabase,
+  type LevelReports,
+  type Wish,
+  withClient,
+} from '../access.ts'
 import { Refusal } from '../errors.ts'
 import { type Actor, findActors } from './acting.ts'
 import { type Client, identifier, type Query } from './client.ts'
-import { createDatabase, joinOwnRole } from './create-database.ts'
-import { findForeignTables, warnOfPublicSchema, warnOfUnreadable } from './level-checks.ts'
-import { type Grants, LEVELS, planLevelGrants, planOwnerGrants, type Site } from './level-grants.ts'
+import { closePublicSchema, createDatabase, joinOwnRole } from './create-database.ts'
 import {
   type Catalog,
   MAX_NAME_BYTES,
@@ -17,6 +21,11 @@ import {
   toKeepRole,
 } from './level-roles.ts'
 import type { Login } from './login.ts'
+import { listBegun, look, mergeReports } from './look.ts'
+import { chooseOwner, findWrongChoice, grantOwner, type Owner } from './owner-role.ts'
+import { setSetting } from './settings.ts'
+import { LEVELS, type Level, type Site } from './site.ts'
+import { findSearchPaths } from './users.ts'
 
 /** `enter` connects to the named database, or else to the operator's own. */
 export function accessCalls(
@@ -26,52 +35,109 @@ export function accessCalls(
 ): AccessCalls {
   return {
     hasLevelRoles: true,
-    findAccess: async ({ database }) => toFoundAccess(await readCatalog(query, database)),
-    async prepare(wish, signal) {
-      const roles = await withClient(enter(), signal, (client) => prepareServer(client.query, login, wish))
-      if (roles === undefined) return {}
-      return withClient(enter(wish.database), signal, (client) =>
-        prepareDatabase({ query: client.query, login, ...roles }, wish, roles.owner),
-      )
+    async findAccess({ database, additionalDatabases }) {
+      const additional: Catalog[] = []
+      for (const name of additionalDatabases) additional.push(await readCatalog(query, name))
+      return toFoundAccess(await readCatalog(query, database), additional)
     },
+    prepare: (wish, signal) =>
+      prepare({
+        login,
+        wish,
+        within: (database, work) => withClient(enter(database), signal, ({ query }) => work(query)),
+      }),
   }
 }
 
-/** The role that `owner` acts as, or why there is none. */
-type Owner = { readonly role?: string | undefined; readonly failure?: string | undefined }
-type Roles = Omit<Site, 'query' | 'login'> & { readonly owner: Owner }
+interface Preparation {
+  readonly login: Login
+  readonly wish: Wish
+  /** Runs the work on a new connection to the named database, or else to the operator's own. */
+  readonly within: <T>(database: string | undefined, work: (query: Query) => Promise<T>) => Promise<T>
+}
 
-/** Creates the database and the roles. Undefined if nothing is left to do within the database. */
-async function prepareServer(query: Query, login: Login, wish: Wish): Promise<Roles | undefined> {
-  const name = identifier(wish.database)
-  if (utf8(wish.database).length > MAX_NAME_BYTES)
-    throw new Refusal('Failed', `The name is longer than ${MAX_NAME_BYTES} bytes. Correct server.database.`)
-  if (wish.createsDatabase) await createDatabase(query, login, wish.database)
-  if (wish.levels.length === 0) return undefined
+/** In this order: the databases, the roles, `owner`, and then the levels' grants, which can take long. */
+async function prepare(preparation: Preparation): Promise<LevelReports> {
+  const { wish, within } = preparation
+  if (wish.createsDatabase) await inEachDatabase(databasesOf(wish), (name) => create(preparation, name))
+  if (wish.levels.length === 0) return {}
+  const chosen = await within(undefined, (query) => prepareRoles(query, preparation))
+  if (chosen === undefined) return {}
 
+  const owner =
+    chosen.isNoted || chosen.role === undefined ? chosen : await startOwner(preparation, chosen.role)
+  const reports: LevelReports[] = []
+  let isFirstTime = false
+  await inEachSite(preparation, owner, async (site) => {
+    isFirstTime ||= listBegun(site.catalog).length > 0
+    reports.push(await look(site, owner))
+  })
+  const merged = mergeReports(reports)
+  if (isFirstTime) await finishLevels(preparation, merged)
+  return merged
+}
+
+function requireShortName(name: string): void {
+  if (utf8(name).length <= MAX_NAME_BYTES) return
+  throw new Refusal('Failed', `The name is longer than ${MAX_NAME_BYTES} bytes. Correct it in spec.server.`)
+}
+
+async function create({ login, wish, within }: Preparation, name: string): Promise<void> {
+  requireShortName(name)
+  const isNew = await within(undefined, (query) => createDatabase(query, login, wish, name))
+  if (isNew) await within(name, (query) => closePublicSchema(query, wish))
+}
+
+function refuseMissing({ createsDatabase }: Wish, field: string): never {
+  const advice = createsDatabase
+    ? 'The operator has seen it before, so restore it or create it yourself.'
+    : `Create it, set server.createDatabase, or correct ${field}.`
+  throw new Refusal('Pending', `It does not exist. ${advice}`)
+}
+
+/** Creates the roles. Undefined if nothing is left to do within the databases. */
+async function prepareRoles(query: Query, { login, wish }: Preparation): Promise<Owner | undefined> {
+  requireShortName(wish.database)
   const before = await readCatalog(query, wish.database)
-  const { database } = before
-  if (database === null) {
+  if (before.database === null) {
     const found = toFoundAccess(before).levels
     if (wish.levels.every((level) => found[level].isReady)) return undefined
-    const advice = wish.createsDatabase
-      ? 'The operator has seen it before, so restore it or create it yourself.'
-      : 'Create it, set server.createDatabase, or correct server.database.'
-    throw new Refusal('Pending', `It does not exist. ${advice}`)
+    refuseMissing(wish, 'server.database')
   }
 
   const owner = await chooseOwner(query, login, before, wish)
   const isOwnRole = owner.role === before.roles.owner.name && before.roles.owner.refusal === undefined
   const needsLevels = LEVELS.some((level) => wish.levels.includes(level))
   const levels = needsLevels ? LEVELS.filter((level) => before.roles[level].refusal === undefined) : []
+  const newLevels = levels.filter((level) => before.roles[level].note === undefined)
+  const needsMark = needsLevels && before.roles.notes.refusal === undefined
   await runTogether(query, [
-    ...levels.flatMap((level) => toKeepRole(before, level)),
+    ...(await toCreateLevels(query, before, wish, newLevels)),
     ...(isOwnRole ? toKeepRole(before, 'owner') : []),
+    ...(needsMark ? toKeepRole(before, 'notes') : []),
   ])
-  const catalog = await readCatalog(query, wish.database)
-  if (catalog.roles.owner.note !== undefined) await joinOwnRole(query, login, catalog.roles.owner.name)
+  if (isOwnRole || before.roles.owner.note !== undefined)
+    await joinOwnRole(query, login, before.roles.owner.name)
+  return owner
+}
 
-  if (!database.allowsConnections)
+/** A level's role starts with the first owner's search_path, so that its users find the same tables. */
+async function toCreateLevels(
+  query: Query,
+  catalog: Catalog,
+  { owners: [first] }: Wish,
+  levels: readonly Level[],
+) {
+  const paths = first !== undefined && levels.length > 0 ? await findSearchPaths(query, first) : []
+  return levels.flatMap((level) => [
+    ...toKeepRole(catalog, level, { grants: 'begun' }),
+    ...paths.map((path) => setSetting(catalog.roles[level].name, path)),
+  ])
+}
+
+function requireEntry(login: Login, { database, databaseName }: Catalog): void {
+  const name = identifier(databaseName)
+  if (!database?.allowsConnections)
     throw new Refusal(
       'Failed',
       `It admits nobody. Run as its owner: ALTER DATABASE ${name} ALLOW_CONNECTIONS true;`,
@@ -80,54 +146,49 @@ async function prepareServer(query: Query, login: Login, wish: Wish): Promise<Ro
     const grant = `GRANT CONNECT ON DATABASE ${name} TO ${identifier(login.name)};`
     throw new Refusal('Failed', `The operator's login may not connect to it. Run as its owner: ${grant}`)
   }
+}
 
+function inEachSite({ login, wish, within }: Preparation, owner: Owner, work: (site: Site) => Promise<void>) {
   const handedOut = owner.role === undefined ? wish.roles : [owner.role, ...wish.roles]
-  const actors = await findActors(query, login, [database.owner, ...handedOut])
-  const databaseOwner = actors.find((actor) => actor.name === database.owner) as Actor
-  return { catalog, owner, databaseOwner, actors, handedOut }
+  return inEachDatabase(databasesOf(wish), async (name) => {
+    requireShortName(name)
+    const catalog = await within(undefined, (query) => readCatalog(query, wish.database, name))
+    const { database } = catalog
+    if (database === null) refuseMissing(wish, 'server.additionalDatabases')
+    requireEntry(login, catalog)
+    await within(name, async (query) => {
+      const actors = await findActors(query, login, [database.owner, ...wish.owners, ...handedOut])
+      const databaseOwner = actors.find((actor) => actor.name === database.owner) as Actor
+      await work({ query, login, wish, catalog, databaseOwner, actors, handedOut })
+    })
+  })
 }
 
-/** A noted choice stays, also if the database gets another owner, because the chosen role owns the tables. */
-async function chooseOwner(query: Query, login: Login, catalog: Catalog, wish: Wish): Promise<Owner> {
-  const { owner, notes } = catalog.roles
-  const noted = notes.note?.ownerRole
-  const candidates = await findActors(query, login, [noted ?? '', catalog.database?.owner ?? ''])
-  if (candidates.some((role) => role.name === noted)) return { role: noted }
-  if (!wish.levels.includes('owner')) return {}
-  if (notes.refusal !== undefined) return { failure: notes.refusal }
-
-  const [databaseOwner] = candidates
-  const isFit = databaseOwner && !databaseOwner.canLogIn && !databaseOwner.isAdministrative
-  if (isFit) return { role: databaseOwner.name }
-  return owner.refusal === undefined ? { role: owner.name } : { failure: owner.refusal }
+/** Accounts start to act as the role when it is noted. Until it can do their work, they keep the rights that they have. */
+async function startOwner(preparation: Preparation, role: string): Promise<Owner> {
+  const { wish, within } = preparation
+  let failure: string | undefined
+  await inEachSite(preparation, { role }, async (site) => {
+    failure ??= (await grantOwner(site, role)) ?? (await findWrongChoice(site, role))
+  })
+  if (failure !== undefined) return { role, failure }
+  await within(undefined, async (query) => {
+    const catalog = await readCatalog(query, wish.database)
+    await runTogether(query, toKeepRole(catalog, 'notes', { ownerRole: role }))
+  })
+  return { role, isNoted: true }
 }
 
-async function prepareDatabase(site: Site, wish: Wish, owner: Owner): Promise<LevelReports> {
-  const { query, catalog } = site
-  const isOwnRole = owner.role === catalog.roles.owner.name && catalog.roles.owner.note !== undefined
-  const forOwner: Grants = isOwnRole ? await planOwnerGrants(site) : { statements: [] }
-  const forLevels = await planLevelGrants(site)
-
-  // Accounts start to act as the role when it is noted. Until it can do their work, they keep the rights that they have.
-  const ownerRole = wish.levels.includes('owner') ? owner.role : undefined
-  const foreignTables = ownerRole === undefined ? undefined : await findForeignTables(site, ownerRole)
-  const failure = owner.failure ?? forOwner.problem ?? foreignTables
-  const noting = ownerRole && failure === undefined ? toKeepRole(catalog, 'notes', { ownerRole }) : []
-  await runTogether(query, [...forOwner.statements, ...forLevels.statements, ...noting])
-
-  const reports: { [level in Access]?: LevelReport } = { owner: { failure, warnings: [] } }
-  const after = await readCatalog(query, catalog.name)
-  for (const level of LEVELS.filter((each) => wish.levels.includes(each))) {
-    const { name, note, hasDefaults } = after.roles[level]
-    if (note === undefined) continue
-    const warnings = [
-      ...(await warnOfPublicSchema(site, owner.role)),
-      ...(await warnOfUnreadable(site, name)),
-    ]
-    const { problem } = forLevels
-    // With the rights of one source, the level is of some use.
-    reports[level] =
-      problem && hasDefaults ? { warnings: [problem, ...warnings] } : { failure: problem, warnings }
-  }
-  return reports
+/** Both levels get their grants together, so both are done when those of the wish are. */
+async function finishLevels({ wish, within }: Preparation, reports: LevelReports): Promise<void> {
+  const found = LEVELS.flatMap((level) => reports[level] ?? [])
+  if (found.length === 0 || found.some(({ failure }) => failure)) return
+  await within(undefined, async (query) => {
+    const catalog = await readCatalog(query, wish.database)
+    const begun = listBegun(catalog)
+    await runTogether(
+      query,
+      begun.flatMap((level) => toKeepRole(catalog, level, { grants: 'done' })),
+    )
+  })
 }

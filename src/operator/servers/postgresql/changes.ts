@@ -1,10 +1,11 @@
 /** The SQL for each change of a user. */
 import { toTimestamp } from '../../../core/text.ts'
 import type { Change, Right } from '../connection.ts'
-import { Blocked, Denied, Refusal } from '../errors.ts'
+import { Blocked, Denied, Refusal, refusalOf } from '../errors.ts'
 import { writeNote } from '../note.ts'
 import { identifier, literal, type Query } from './client.ts'
 import { adviseAdmin, type Login } from './login.ts'
+import { resetSetting, setSetting } from './settings.ts'
 
 const rolesIn = (rights: readonly Right[]): readonly string[] =>
   rights.flatMap((right) => ('memberOf' in right ? [right.memberOf] : []))
@@ -18,6 +19,7 @@ function statementsOf(user: string, change: Change): readonly string[] {
     case 'removePassword':
       return [`ALTER ROLE ${user} NOLOGIN PASSWORD NULL`]
     case 'note':
+    case 'copySettings':
     case 'removeLifetime':
       return []
     case 'setPasswords':
@@ -48,6 +50,7 @@ export async function applyChange(
   // Before version 16, a REVOKE removes the membership no matter who has granted it.
   if (change.do === 'takeAway' && login.needsAdmin)
     return revokeGrants(query, username, rolesIn(change.rights))
+  if (change.do === 'copySettings') await copySettings(query, username, change)
   const user = identifier(username)
   const comment = 'note' in change ? [`COMMENT ON ROLE ${user} IS ${literal(writeNote(change.note))}`] : []
   try {
@@ -59,6 +62,19 @@ export async function applyChange(
     if (!(error instanceof Denied)) throw error
     const roles = 'rights' in change ? rolesIn(change.rights) : [username]
     throw new Refusal('Failed', `${error.message} ${await adviseGrant(query, login, roles)}`)
+  }
+}
+
+/** One at a time, because only a superuser may make some of them. The status warns of those that the user then lacks. */
+async function copySettings(
+  query: Query,
+  username: string,
+  { reset, set }: Extract<Change, { do: 'copySettings' }>,
+) {
+  const resets = reset.map((setting) => resetSetting(username, setting))
+  for (const sql of [...resets, ...set.map((setting) => setSetting(username, setting))]) {
+    const refusal = await refusalOf(query(sql))
+    if (refusal instanceof Blocked) throw refusal
   }
 }
 

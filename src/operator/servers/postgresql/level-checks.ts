@@ -1,78 +1,124 @@
-/** Looks in the application's database for what a level cannot do, or should not be able to do. */
+/** Asks the server what a level cannot do in one database, and says what to do about it. */
+import { mayActAs } from './acting.ts'
 import { identifier } from './client.ts'
-import { LEVELS, RELATIONS, type Site } from './level-grants.ts'
+import { adviseOwners, countObjects, findObjects, type Group } from './findings.ts'
+import { isMarked, isWithheld } from './grant-statements.ts'
+import { type Granted, type Job, listJobs } from './level-grants.ts'
+import { IS_HARMLESS, isOurUser, RELATIONS, roleId, SCHEMAS } from './objects.ts'
+import { toJobScript, toRevokeAll, toShow } from './scripts.ts'
+import { type Level, runThere, type Site, whereIs } from './site.ts'
+import type { Source } from './sources.ts'
 
-/** A message has room for the SQL of this many tables. */
-const NAMED_TABLES = 3
-
-interface Table {
-  readonly schema: string
-  readonly name: string
-  readonly owner: string
-  /** Of all rows, also those after the limit. */
-  readonly count: number
+/** A condition on the relation `c`: the level lacks a right on it, or on its schema. */
+function lacksRight(site: Site, level: Level): string {
+  const role = roleId(site.catalog.roles[level].name)
+  const mayRead = `has_schema_privilege(${role}, n.oid, 'USAGE') AND has_table_privilege(${role}, c.oid, 'SELECT')`
+  if (level === 'read') return `NOT (${mayRead})`
+  return `NOT (${mayRead} AND CASE WHEN relkind = 'S' THEN has_sequence_privilege(${role}, c.oid, 'USAGE')
+    ELSE has_table_privilege(${role}, c.oid, 'INSERT') OR ${isWithheld(site)} END)`
 }
 
-/**
- * Leaves out the tables that a user of `read` or `write` has left in a schema that is open to PUBLIC. With another owner,
- * their rules would run with that owner's rights.
- */
-const tablesWhere = (condition: string): string => `
-  SELECT quote_ident(nspname) AS schema, format('%I.%I', nspname, relname) AS name, pg_get_userbyid(relowner) AS owner,
-    count(*) OVER ()::int AS count
-  FROM ${RELATIONS} AND relkind IN ('r', 'p') AND ${condition}
-    AND NOT EXISTS (SELECT FROM pg_auth_members WHERE pg_get_userbyid(roleid) = ANY($2::text[])
-      AND relowner IN (roleid, member) AND NOT admin_option)
-  ORDER BY nspname, relname LIMIT ${NAMED_TABLES}`
+const ownedBy = (roles: readonly string[]): string => `relowner IN (${roles.map(roleId).join(', ')})`
 
-const NOT_OWNED = tablesWhere("NOT pg_has_role($1, relowner, 'USAGE')")
-const UNREADABLE = tablesWhere(
-  "NOT (has_table_privilege($1, c.oid, 'SELECT') AND has_schema_privilege($1, n.oid, 'USAGE'))",
-)
-
-const findTables = ({ query, catalog }: Site, sql: string, role: string) =>
-  query<Table>(sql, [role, LEVELS.map((level) => catalog.roles[level].name)])
-
-const countOf = ({ count }: Table): string => (count === 1 ? '1 table' : `${count} tables`)
-const whichOf = ({ count }: Table): string => (count > NAMED_TABLES ? `, for the first ${NAMED_TABLES}` : '')
-
-/** REASSIGN OWNED would be shorter, but it also moves the other databases of the tables' owner. */
-export async function findForeignTables(site: Site, ownerRole: string): Promise<string | undefined> {
-  const tables = await findTables(site, NOT_OWNED, ownerRole)
-  const [first] = tables
-  if (first === undefined) return undefined
-  const role = identifier(ownerRole)
-  const sql = tables.map(({ name }) => `ALTER TABLE ${name} OWNER TO ${role};`).join(' ')
-  return [
-    `The account acts as ${role}, which cannot migrate ${countOf(first)} of another owner.`,
-    `Either set role: ${JSON.stringify(first.owner)} in place of access, unless that role is an administrator.`,
-    `Or run as an administrator in the database ${identifier(site.catalog.name)}${whichOf(first)}: ${sql}`,
-  ].join(' ')
-}
-
-export async function warnOfUnreadable(site: Site, levelRole: string): Promise<readonly string[]> {
-  const tables = await findTables(site, UNREADABLE, levelRole)
-  const [first] = tables
-  if (first === undefined) return []
-  const role = identifier(levelRole)
-  const schemas = [...new Set(tables.map((table) => table.schema))].join(', ')
-  const names = tables.map((table) => table.name).join(', ')
-  const sql = `GRANT USAGE ON SCHEMA ${schemas} TO ${role}; GRANT SELECT ON ${names} TO ${role};`
-  const advice = `Unless that is intended, run as an administrator in the database ${identifier(site.catalog.name)}`
-  return [`The role ${role} cannot read ${countOf(first)}. ${advice}${whichOf(first)}: ${sql}`]
-}
-
-const PUBLIC_CREATES = `
-  SELECT FROM pg_namespace WHERE nspname = 'public' AND has_schema_privilege('public', oid, 'CREATE')`
-
-export async function warnOfPublicSchema(
+export async function warnOfMissingRights(
   site: Site,
-  ownerRole: string | undefined,
+  level: Level,
+  granted: Granted,
 ): Promise<readonly string[]> {
-  if ((await site.query(PUBLIC_CREATES)).length === 0) return []
-  const keep = ownerRole === undefined ? '' : `GRANT ALL ON SCHEMA public TO ${identifier(ownerRole)}; `
-  const danger =
-    'Every user may create objects in the schema public, so this one can leave a function there that a user with more rights will run.'
-  const where = `in the database ${identifier(site.catalog.name)}`
-  return [`${danger} Run as an administrator ${where}: ${keep}REVOKE CREATE ON SCHEMA public FROM PUBLIC;`]
+  const lacks = lacksRight(site, level)
+  const groups = await findObjects(site, lacks)
+  const sourceOf = ({ owner }: Group) => granted.sources.find(({ name }) => name === owner)
+  const role = identifier(site.catalog.roles[level].name)
+  const cannotUse = (found: readonly Group[]) =>
+    `The role ${role} cannot ${level} ${countObjects(found)}${whereIs(site)}.`
+  const warnings: string[] = []
+
+  // What one of our users has left in an open schema is not the application's.
+  const strangers = groups.filter((group) => !sourceOf(group) && !group.isOfOurUser)
+  if (strangers.length > 0)
+    warnings.push(
+      `${cannotUse(strangers)} Ignore this if they are not the application's. ${adviseOwners(site, strangers)}`,
+    )
+
+  // Until the operator has finished, the rest would look hidden.
+  if (granted.busy.length > 0 || groups.every((group) => !sourceOf(group))) return warnings
+  for (const source of granted.sources.filter(({ name }) => groups.some(({ owner }) => owner === name))) {
+    for (const { condition, advice } of listCauses(site, level, source, granted)) {
+      const all = `${ownedBy([source.name])} AND ${lacks} AND ${condition}`
+      const found = await findObjects(site, all)
+      if (found.length > 0) warnings.push(`${cannotUse(found)} ${await advice(all, found)}`)
+    }
+  }
+  return warnings
+}
+
+/** Why a level can lack a right on an object of a source. No object has two causes. */
+interface Cause {
+  readonly condition: string
+  readonly advice: (condition: string, found: readonly Group[]) => Promise<string> | string
+}
+
+function listCauses(site: Site, level: Level, source: Source, { trustsWrite }: Granted): readonly Cause[] {
+  const hidden = (condition: string): Cause => ({
+    condition,
+    advice: async (all, found) =>
+      `Unless that is intended, run ${runThere(site)}: ${await toShow(site, level, all, found)}`,
+  })
+  const canGrant = mayActAs(site.login, source)
+  const hasMarks = site.catalog.roles.notes.note !== undefined
+  if (source.kind === 'released' || !hasMarks) return [hidden('TRUE')]
+  // The level's problem already says which right the login lacks.
+  if (!source.isAdministrative) return canGrant ? [hidden('TRUE')] : []
+
+  const unsafe: Cause = {
+    condition: `NOT (${IS_HARMLESS})`,
+    advice: () =>
+      "They reach the catalog, an extension, a foreign table or a table with row security, with an administrator's rights. So the operator leaves them out.",
+  }
+  if (canGrant) return [unsafe, hidden(IS_HARMLESS)]
+  const [job] = listJobs(site, { ...source, kind: 'administrator' }, trustsWrite)
+  const ungranted: Cause = {
+    condition: `${IS_HARMLESS} AND NOT ${isMarked(site, 'relacl')}`,
+    advice: () =>
+      `The operator's login cannot grant on them. Run ${runThere(site, identifier(source.name))}: ${toJobScript(site, job as Job)}`,
+  }
+  return [unsafe, ungranted, hidden(`${IS_HARMLESS} AND ${isMarked(site, 'relacl')}`)]
+}
+
+/** All databases share pg_shdepend. It has a row for each owner, and for each role in an object's list of rights. */
+const BEYOND_LEVEL = `
+  SELECT pg_get_userbyid(refobjid) AS username, min(pg_describe_object(classid, objid, objsubid)) AS example
+  FROM pg_shdepend JOIN pg_database d ON d.oid = dbid AND datname = current_database()
+  WHERE deptype IN ('o', 'a') AND (
+      (classid = 'pg_class'::regclass AND EXISTS (SELECT FROM ${RELATIONS} AND c.oid = objid))
+      OR (classid = 'pg_namespace'::regclass AND EXISTS (SELECT FROM ${SCHEMAS} AND n.oid = objid)))
+    AND refobjid IN (SELECT oid FROM pg_roles r WHERE ${isOurUser('r.oid')})
+  GROUP BY refobjid`
+
+/** A user that was `owner` may have given itself a table, or a right on one. A lower level does not take that away. */
+export async function warnOfRightsBeyondLevel(site: Site): Promise<ReadonlyMap<string, string>> {
+  const rows = await site.query<{ username: string; example: string }>(BEYOND_LEVEL)
+  const warn = (example: string) =>
+    `Apart from its level, the user owns or has a right on the ${example}${whereIs(site)}. Unless that is intended, give that object another owner, or revoke the right.`
+  return new Map(rows.map(({ username, example }) => [username, warn(example)]))
+}
+
+const LEFT_DATABASES = `
+  SELECT datname AS name FROM pg_database d WHERE datname <> ALL($1::text[])
+    AND (SELECT count(DISTINCT refobjid) FROM pg_shdepend JOIN pg_roles r ON r.oid = refobjid
+      WHERE dbid = d.oid AND rolname IN ($2, $3)) = 2
+  ORDER BY 1 LIMIT 1`
+
+/** Another AccountSet may share the roles, and still list that database. So the operator takes nothing away there. */
+export async function warnOfLeftDatabase(
+  { query, wish, catalog }: Site,
+  level: Level,
+): Promise<readonly string[]> {
+  const { name } = catalog.roles[level]
+  const listed = [wish.database, ...wish.additionalDatabases]
+  const rows = await query<{ name: string }>(LEFT_DATABASES, [listed, name, catalog.roles.notes.name])
+  return rows.map(
+    (database) =>
+      `The role ${identifier(name)} still has rights in the database ${identifier(database.name)}, which server.additionalDatabases does not list. List it, or run there as a superuser: ${toRevokeAll(name)}`,
+  )
 }

@@ -7,7 +7,7 @@ import { identifier, literal, type Query } from './client.ts'
 
 export const MAX_NAME_BYTES = 63
 
-/** The role of the kind `notes` has no rights. Its comment outlives the database. */
+/** The role of the kind `notes` has no users. Its comment outlives the database, and a grant to it marks an object. */
 type Kind = DatabaseNote['is']
 const SUFFIXES: Readonly<Record<Kind, string>> = {
   read: '_read',
@@ -65,14 +65,17 @@ interface LevelRole {
 }
 
 export interface Catalog {
+  /** The roles are named after this database. */
   readonly name: string
+  /** `database` and `hasDefaults` are about this one, which may be an additional database. */
+  readonly databaseName: string
   readonly database: Row['database']
   readonly roles: Readonly<Record<Kind, LevelRole>>
 }
 
-export async function readCatalog(query: Query, name: string): Promise<Catalog> {
+export async function readCatalog(query: Query, name: string, databaseName = name): Promise<Catalog> {
   const kinds = Object.keys(SUFFIXES) as readonly Kind[]
-  const [row] = await query<Row>(CATALOG, [name, kinds.map((kind) => roleNameOf(name, kind))])
+  const [row] = await query<Row>(CATALOG, [databaseName, kinds.map((kind) => roleNameOf(name, kind))])
   const { database, roles } = row as Row
 
   function roleOf(kind: Kind): LevelRole {
@@ -89,6 +92,7 @@ export async function readCatalog(query: Query, name: string): Promise<Catalog> 
   }
   return {
     name,
+    databaseName,
     database,
     roles: { read: roleOf('read'), write: roleOf('write'), owner: roleOf('owner'), notes: roleOf('notes') },
   }
@@ -97,19 +101,25 @@ export async function readCatalog(query: Query, name: string): Promise<Catalog> 
 const describeForeign = (role: string): string =>
   `The operator needs a role named ${identifier(role)}, but one exists that it did not create. Rename that role with ALTER ROLE … RENAME TO, or use role or memberOf in place of access and createDatabase.`
 
-export function toFoundAccess({ database, roles }: Catalog): FoundAccess {
+/** `additional` has the catalog of each additional database, under that database's own name. */
+export function toFoundAccess(
+  { database, roles }: Catalog,
+  additional: readonly Catalog[] = [],
+): FoundAccess {
   function toLevel({ name, note, refusal, hasDefaults }: LevelRole): FoundLevel {
     if (note === undefined) return { isReady: false, refusal }
+    const hasRights = note.grants === undefined ? hasDefaults : note.grants === 'done'
     // Nothing can be granted in a database that is gone. The survey warns of that.
-    return { rights: { memberOf: [name] }, isReady: hasDefaults || database === null }
+    return { rights: { memberOf: [name], settingsOf: name }, isReady: hasRights || database === null }
   }
   const { ownerRole, creation } = roles.notes.note ?? {}
   const owner: FoundLevel = ownerRole
     ? { rights: { role: ownerRole }, isReady: true }
     : { isReady: false, refusal: roles.notes.refusal }
   return {
-    hasSeenDatabase: creation === 'seen',
-    databaseId: database?.id,
+    hasSeenDatabase:
+      creation === 'seen' && additional.every((each) => each.roles.notes.note?.creation === 'seen'),
+    databaseId: [database, ...additional.map((each) => each.database)].map((each) => each?.id).join(),
     levels: { read: toLevel(roles.read), write: toLevel(roles.write), owner },
   }
 }

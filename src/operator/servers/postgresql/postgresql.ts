@@ -9,18 +9,18 @@ import { openClient } from './client.ts'
 import { MAX_NAME_BYTES } from './level-roles.ts'
 import { checkLogin, readLogin, requireWritable } from './login.ts'
 import { sessionCalls } from './sessions.ts'
-import { resetSetting } from './settings.ts'
+import { resetSetting, setSetting } from './settings.ts'
 import { findStoredCode } from './stored-code.ts'
 import { survey } from './survey.ts'
 import { warnOfTrust } from './trust.ts'
-import { findOpenNotes, findRoles, findUsers } from './users.ts'
+import { findOpenNotes, findOtherUsers, findRoles, findUsers } from './users.ts'
 
 export const postgresql: Driver = {
   verifier: scramSha256.canonical,
   roleFields: ['role', 'memberOf'],
   builtInRoles: /^pg_\w{1,60}$/,
   privileges: [],
-  resetSetting,
+  settingSql: { set: setSetting, reset: resetSetting },
   findNameProblem(name) {
     if (utf8(name).length > MAX_NAME_BYTES) return `is longer than ${MAX_NAME_BYTES} bytes`
     const isReserved = name.startsWith('pg_') || name === 'public' || name === 'none'
@@ -49,6 +49,7 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
       trustWarnings ??= await warnOfTrust(query)
       return trustWarnings
     },
+    findOtherUsers: (databases) => findOtherUsers(query, databases),
     findRoles: (names) => findRoles(query, names),
     survey: (database, usernames) => survey(query, login, database, usernames),
     findStoredCode: (username) => findStoredCode(query, username, enter),

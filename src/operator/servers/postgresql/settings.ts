@@ -1,6 +1,6 @@
 /** The SQL for a role's settings. */
 import type { Setting } from '../connection.ts'
-import { identifier } from './client.ts'
+import { identifier, literal } from './client.ts'
 
 const alterRole = (role: string, { database }: Setting): string =>
   `ALTER ROLE ${identifier(role)}${database === undefined ? '' : ` IN DATABASE ${identifier(database)}`}`
@@ -9,3 +9,18 @@ const nameOf = ({ name }: Setting): string => name.split('.').map(identifier).jo
 
 export const resetSetting = (role: string, setting: Setting): string =>
   `${alterRole(role, setting)} RESET ${nameOf(setting)};`
+
+/** The server stores these as a list of names. Set as one text, they would become one name. */
+const LISTS = ['search_path', 'temp_tablespaces', 'session_preload_libraries', 'local_preload_libraries']
+
+function toSqlValue({ name, value }: Setting): string {
+  if (!LISTS.includes(name.toLowerCase())) return literal(value)
+  const items = [...value.matchAll(/"((?:[^"]|"")*)"|([^,\s]+)/g)].map(
+    ([, quoted, plain = '']) =>
+      quoted?.replaceAll('""', '"') ?? plain.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
+  )
+  return items.map(literal).join(', ') || "''"
+}
+
+export const setSetting = (role: string, setting: Setting): string =>
+  `${alterRole(role, setting)} SET ${nameOf(setting)} = ${toSqlValue(setting)};`

@@ -1,6 +1,7 @@
 /** Reads users and roles from PostgreSQL's catalog. */
+import type { OtherUsers } from '../../account-set.ts'
 import type { Scope } from '../../database.ts'
-import type { FoundRole, FoundUser, NoteRow, Setting } from '../connection.ts'
+import { type FoundRole, type FoundUser, MAX_OTHER_USERS, type NoteRow, type Setting } from '../connection.ts'
 import { openNotesIn, ownerInNote, readDatabaseNote, readNote } from '../note.ts'
 import { identifier, type Query } from './client.ts'
 import { adviseAdmin, type Login } from './login.ts'
@@ -64,10 +65,13 @@ function toUser(login: Login, row: UserRow): FoundUser {
   }
 }
 
+/** These say who a session is. They are never copied. */
+const IDENTITY = ['role', 'session_authorization']
+
 function readSettings(row: UserRow): Pick<FoundUser, 'actsAs' | 'settings' | 'settingsOfRoles'> {
   const byRole = Map.groupBy(row.settings ?? [], ({ role }) => role)
   const settingsOf = (role: string) => (byRole.get(role) ?? []).map(toSetting)
-  const othersOf = (role: string) => settingsOf(role).filter(({ name }) => name !== 'role')
+  const othersOf = (role: string) => settingsOf(role).filter(({ name }) => !IDENTITY.includes(name))
   const roleSettings = settingsOf(row.name).filter(({ name }) => name === 'role')
   return {
     actsAs: roleSettings.map(({ value, database }) => ({ role: value, database })),
@@ -75,6 +79,13 @@ function readSettings(row: UserRow): Pick<FoundUser, 'actsAs' | 'settings' | 'se
     settingsOfRoles: new Map(row.memberOf.map((role) => [role, othersOf(role)])),
   }
 }
+
+const SEARCH_PATHS = `
+  SELECT setting, datname AS database FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
+  WHERE pg_get_userbyid(setrole) = $1 AND starts_with(setting, 'search_path=')`
+
+export const findSearchPaths = async (query: Query, role: string): Promise<readonly Setting[]> =>
+  (await query<SettingRow>(SEARCH_PATHS, [role])).map(toSetting)
 
 function toSetting({ setting, database }: SettingRow): Setting {
   const end = setting.indexOf('=')
@@ -102,6 +113,19 @@ const openNotes = (scope: Scope): string => `
 
 export const findOpenNotes = (query: Query, owner: string, scope: Scope) =>
   query<NoteRow>(openNotes(scope), [ownerInNote(owner)])
+
+const OTHER_USERS = `
+  SELECT rolname::text AS name, count(*) OVER ()::int AS count FROM pg_roles r
+  WHERE rolcanlogin AND NOT EXISTS (SELECT FROM pg_shdescription
+      WHERE objoid = r.oid AND classoid = 'pg_authid'::regclass AND starts_with(description, '{"mintonce":'))
+    AND (cardinality($1::text[]) = 0 OR EXISTS (SELECT FROM pg_database d
+      WHERE datname = ANY($1::text[]) AND has_database_privilege(r.oid, d.oid, 'CONNECT')))
+  ORDER BY rolname LIMIT ${MAX_OTHER_USERS}`
+
+export async function findOtherUsers(query: Query, databases: readonly string[]): Promise<OtherUsers> {
+  const rows = await query<{ name: string; count: number }>(OTHER_USERS, [databases])
+  return { count: rows[0]?.count ?? 0, names: rows.map(({ name }) => name) }
+}
 
 const ROLES = `
   SELECT rolname AS name, rolcanlogin AS "canLogIn",

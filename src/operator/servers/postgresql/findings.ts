@@ -1,0 +1,47 @@
+/** How a look counts the objects that it has found, and names them in a message. */
+import { identifier } from './client.ts'
+import { IS_ADMINISTRATIVE } from './level-roles.ts'
+import { isOurUser, RELATION_NAME, RELATIONS } from './objects.ts'
+import type { Site } from './site.ts'
+
+/** The relations of one owner. */
+export interface Group {
+  readonly owner: string
+  readonly isAdministrative: boolean
+  readonly isOfOurUser: boolean
+  readonly count: number
+  readonly hasOnlyTables: boolean
+  /** One of them. It is a table, if there is one. */
+  readonly example: string
+}
+
+/** `condition` is about a relation `c` in the schema `n`. The owner with the most comes first. */
+export const findObjects = ({ query }: Site, condition: string) =>
+  query<Group>(`
+    SELECT rolname AS owner, ${IS_ADMINISTRATIVE} AS "isAdministrative", ${isOurUser('r.oid')} AS "isOfOurUser",
+      count, "hasOnlyTables", example
+    FROM pg_roles r JOIN (
+      SELECT relowner, count(*)::int, bool_and(relkind IN ('r', 'p')) AS "hasOnlyTables",
+        coalesce(min(${RELATION_NAME}) FILTER (WHERE relkind IN ('r', 'p')), min(${RELATION_NAME})) AS example
+      FROM ${RELATIONS} AND ${condition} GROUP BY relowner) found ON relowner = r.oid
+    ORDER BY count DESC, rolname`)
+
+const NAMED_OWNERS = 3
+
+/** Such as `3 tables of "app", such as public.orders`. */
+export function countObjects(groups: readonly Group[]): string {
+  const count = groups.reduce((sum, group) => sum + group.count, 0)
+  const noun = groups.every((group) => group.hasOnlyTables) ? 'table' : 'object'
+  const named = groups.slice(0, NAMED_OWNERS).map(({ owner }) => identifier(owner))
+  const owners = `${named.join(', ')}${groups.length > NAMED_OWNERS ? ' and others' : ''}`
+  const example = groups[0]?.example
+  return count === 1
+    ? `1 ${noun} of ${owners}, ${example}`
+    : `${count} ${noun}s of ${owners}, such as ${example}`
+}
+
+/** The line that makes these owners sources. */
+export function adviseOwners({ wish }: Site, groups: readonly Group[]): string {
+  const owners = new Set([...wish.owners, ...groups.map(({ owner }) => owner)])
+  return `Add this line to spec.server: owners: [${[...owners].map((role) => JSON.stringify(role)).join(', ')}]`
+}

@@ -1,0 +1,45 @@
+/** Pieces of SQL about the application's objects. They have no parameters, because messages print them too. */
+import { identifier, literal } from './client.ts'
+
+export const roleId = (role: string): string => `${literal(identifier(role))}::regrole`
+
+const inExtension = (catalog: string, id: string): string =>
+  `EXISTS (SELECT FROM pg_depend WHERE classid = '${catalog}'::regclass AND objid = ${id} AND deptype = 'e')`
+
+const IS_USER_SCHEMA = "nspname !~ '^pg_|^information_schema$'"
+
+/** The application's schemas, as `n`. A query can add conditions with AND. */
+export const SCHEMAS = `pg_namespace n WHERE ${IS_USER_SCHEMA} AND NOT ${inExtension('pg_namespace', 'n.oid')}`
+
+/** Its tables, views and sequences, as `c`, with their schemas as `n`. A query can add conditions with AND. */
+export const RELATIONS = `pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+  WHERE ${IS_USER_SCHEMA} AND relkind IN ('r', 'p', 'v', 'm', 'f', 'S') AND NOT ${inExtension('pg_class', 'c.oid')}`
+
+export const RELATION_NAME = "format('%I.%I', nspname, relname)"
+
+/** A condition: the list `acl` has an entry for the role. */
+export const isGranted = (acl: string, role: string, privilege?: string): string =>
+  `EXISTS (SELECT FROM aclexplode(${acl}) WHERE grantee = ${roleId(role)}${privilege ? ` AND privilege_type = '${privilege}'` : ''})`
+
+/**
+ * A query for the views and rules that reach, at any depth, the catalog, an extension's relation, a foreign table or a table
+ * with row security. A view has its owner's rights, so an administrator's would give those to a level. pg_depend has no
+ * row for a catalog, so this reads the rules' own text.
+ */
+export const UNSAFE_VIEWS = `
+  WITH RECURSIVE uses AS (
+    SELECT DISTINCT ev_class AS rel, m[1]::oid AS used
+    FROM pg_rewrite, regexp_matches(ev_action::text || ev_qual::text, ':relid ([0-9]+)', 'g') m
+    WHERE ev_class >= 16384 AND m[1]::oid NOT IN (0, ev_class)
+  ), unsafe AS (
+    SELECT rel FROM uses JOIN pg_class target ON target.oid = used
+    WHERE used < 16384 OR relkind = 'f' OR relrowsecurity OR ${inExtension('pg_class', 'used')}
+    UNION SELECT uses.rel FROM uses JOIN unsafe ON used = unsafe.rel
+  ) SELECT rel FROM unsafe`
+
+/** A condition on `c`: a level may get this relation even from an administrator. */
+export const IS_HARMLESS = `relkind <> 'f' AND c.oid NOT IN (${UNSAFE_VIEWS})`
+
+/** A condition on a role's oid: it is one of the operator's users. */
+export const isOurUser = (id: string): string =>
+  `coalesce(shobj_description(${id}, 'pg_authid'), '') LIKE '{"mintonce":%"owner":%'`

@@ -1,0 +1,34 @@
+/** One of the application's databases, and the roles that matter there. */
+import type { Wish } from '../access.ts'
+import type { Actor } from './acting.ts'
+import { identifier, type Query } from './client.ts'
+import type { Catalog } from './level-roles.ts'
+import type { Login } from './login.ts'
+
+export type Level = 'read' | 'write'
+export const LEVELS: readonly Level[] = ['read', 'write']
+
+export interface Site {
+  /** Runs in that database. */
+  readonly query: Query
+  readonly login: Login
+  readonly wish: Wish
+  readonly catalog: Catalog
+  readonly databaseOwner: Actor
+  /** The database's owner, the roles in `server.owners`, and the roles that accounts act as. */
+  readonly actors: readonly Actor[]
+  /** The names of the latter. */
+  readonly handedOut: readonly string[]
+}
+
+/** The levels that have their role. */
+export const levelsOf = ({ catalog }: Site): readonly Level[] =>
+  LEVELS.filter((level) => catalog.roles[level].note !== undefined)
+
+/** How a message introduces its SQL. */
+export const runThere = ({ catalog }: Site, who = 'an administrator'): string =>
+  `as ${who} in the database ${identifier(catalog.databaseName)}`
+
+/** How a message names a database that is not `server.database`. */
+export const whereIs = ({ catalog }: Site): string =>
+  catalog.databaseName === catalog.name ? '' : ` in the database ${identifier(catalog.databaseName)}`
