@@ -186,7 +186,7 @@ function testPlans({ account, open, server }: Kit): void {
       return data
     }
     const user = account({ role: 'app' }, open({ port: proxy.port, tls: { mode: 'disable' } }))
-    const catalogQueries = () => sent.match(/pg_auth_members|pg_stat_replication/g) ?? []
+    const catalogQueries = () => sent.match(/administrators AS|pg_stat_replication/g) ?? []
     await user.live()
     expect(catalogQueries()).toHaveLength(2)
     expect(await user.admits(await user.live())).toBe(true)
