@@ -31,7 +31,9 @@ export function planSettings(
 ): { readonly steps: readonly Change[]; readonly note: Note } {
   const source = findSource(rights, found)
   const hasBeenUsed = note.passwordId !== undefined || note.revokeId !== undefined
-  const isSettled = hasBeenUsed && note.settingsOf === source.role
+  // An entry may name its level's role in `memberOf`, in place of `access`.
+  const keepsFormerRole = source.role === undefined && found.settingsOfRoles?.has(note.settingsOf ?? '')
+  const isSettled = hasBeenUsed && (note.settingsOf === source.role || keepsFormerRole)
   if (!note.copiesSettings || isSettled) return { steps: [], note }
 
   const next = { ...note, settingsOf: source.role, settings: listSettingIds(source.settings) }
