@@ -73,6 +73,10 @@ async function main(args: readonly string[]): Promise<number | undefined> {
       // Do not wait for calls that hang.
       return process.exit(await runDeliver(await readSettings(), command, print))
     }
+    case 'rotate': {
+      const { runRotate } = await import('./cli/rotate/run.ts')
+      return runRotate(command, { print, complain })
+    }
     case 'operator': {
       const { runOperator } = await import('./cli/operator.ts')
       return process.exit(await runOperator(await readSettings(), command))

@@ -10,6 +10,7 @@ import type { DeliverCommand } from './deliver.ts'
 import type { DemoCommand } from './demo/demo.ts'
 import type { DoctorCommand } from './doctor/doctor.ts'
 import type { OperatorCommand } from './operator.ts'
+import type { RotateCommand } from './rotate/run.ts'
 import type { UiCommand } from './ui/ui.ts'
 
 export type Command =
@@ -22,6 +23,7 @@ export type Command =
   | ({ readonly is: 'convert' } & ConvertCommand)
   | ({ readonly is: 'deliver' } & DeliverCommand)
   | ({ readonly is: 'operator' } & OperatorCommand)
+  | ({ readonly is: 'rotate' } & RotateCommand)
   | {
       readonly is: 'definition-check'
       readonly files: readonly string[]
@@ -119,6 +121,7 @@ export function declareCommands(program: Parser, choose: Choose): void {
     `hook ${CONVERT}`,
   )
   for (const part of ['hook', 'job'] as const) declareConvert(convert, part, choose)
+  declareRotate(program, choose)
 }
 
 function declareUi(parent: Parser, choose: Choose): void {
@@ -133,6 +136,25 @@ function declareUi(parent: Parser, choose: Choose): void {
     .action(({ namespace, group, port = 0, browser, ...flags }) => {
       choose({ is: 'ui', cluster: clusterOf(flags), namespace, group, port, opensBrowser: browser })
     })
+}
+
+function declareRotate(parent: Parser, choose: Choose): void {
+  const about = "Rotate an application's password now\nSee docs/logins.md, and after a leak docs/leak.md."
+  const exits = '0 success, 1 failure or timeout, 3 rotated, but no engine confirms a revoke'
+  const loginName = (text: string) =>
+    valid(text, isDnsSubdomain(text), 'Give only the name of a Login, and its namespace with -n.')
+  const parser = onCluster(add(parent, 'rotate', about, 'orders -n shop --wait', exits))
+    .argument('<LOGIN>', 'the name of the Login', loginName)
+    .option('-n, --namespace <NAME>', "the Login's namespace (default: the context's)", label)
+    .option('--wait', 'print each step, and exit when the rotation has finished')
+    .option('--leaked', 'first revoke all its accounts, which locks the application out; then wait')
+    .option('--timeout <TIME>', 'for --wait and --leaked (default: 10m)', duration)
+  parser.action((name, { namespace, wait = false, leaked = false, timeout, ...flags }) => {
+    const waits = wait || leaked
+    if (timeout !== undefined && !waits) parser.error('--timeout needs --wait or --leaked')
+    const timeoutMs = waits ? (timeout ?? 600_000) : undefined
+    choose({ is: 'rotate', cluster: clusterOf(flags), namespace, name, isLeaked: leaked, timeoutMs })
+  })
 }
 
 function declareCheck(parent: Parser, choose: Choose): void {
