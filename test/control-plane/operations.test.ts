@@ -187,21 +187,18 @@ test('the backup has the password of the Login, and not that of a person', async
   expect(await file('accounts')).not.toContain(btoa(person))
 })
 
-test("a person's leaked password ends, and the history says who minted it", async () => {
-  expect(await works(saved.person, 'orders.jane')).toBe(true)
-  const printed = await page.run('#operations-leak-of-person')
-  expect(await works(saved.person, 'orders.jane')).toBe(false)
-  const { username } = JSON.parse(await kubectl('auth whoami -o json')).status.userInfo
-  expect(JSON.parse(printed.slice(printed.indexOf('[{')))).toMatchObject([
-    { operation: 'Revoke' },
-    { operation: 'Mint', by: username, at: expect.any(String) },
+test('after the backup, both passwords are revoked, and no engine confirms it', async () => {
+  expect([await works(saved.person, 'orders.jane'), await works(...saved.application)]).toEqual([true, true])
+  await plugin('revoke', 'orders.jane')
+  const flags = ['-n', 'shop', '--leaked', '--kubeconfig', plane.kubeconfig]
+  const { code, stderr } = await command(join(plugins.bin, 'mintonce'), ['rotate', 'orders', ...flags])
+  expect(stderr).toContain('the old password of db/orders.web-a may still work')
+  expect(stderr).toContain('has set spec.rotation.request')
+  expect(code).toBe(3)
+  expect([await works(saved.person, 'orders.jane'), await works(...saved.application)]).toEqual([
+    false,
+    false,
   ])
-})
-
-test("a Login's leaked password ends, and the application gets another", async () => {
-  expect(await works(...saved.application)).toBe(true)
-  await page.run('#operations-leak-of-login')
-  expect(await works(...saved.application)).toBe(false)
   expect(await works(...(await delivered()))).toBe(true)
 })
 

@@ -25,7 +25,7 @@ export async function withoutMintonce(): Promise<void> {
   await page.run('#install-uninstall').finally(page.remove)
 }
 
-/** Puts `kubectl mint` and `kubectl revoke` on `PATH`. */
+/** Puts `mintonce`, `kubectl mint` and `kubectl revoke` on `PATH`. */
 export function withPlugins(): void {
   process.env.PATH = [join(inject('clone'), 'bin'), process.env.PATH].join(delimiter)
 }

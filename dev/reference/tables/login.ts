@@ -58,7 +58,7 @@ export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   ],
   Revoked: [
     'Somebody has revoked the active account. The schedule does not undo that.',
-    'Change `spec.rotation.request` to deliver a new password.',
+    'Run `mintonce rotate`, or change `spec.rotation.request`, to deliver a new password.',
   ],
   RotationBlocked: [
     'A rotation is due, but it would lock the application out. The old password still works.',

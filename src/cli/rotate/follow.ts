@@ -70,7 +70,8 @@ async function readProgress({ logins }: RotateServices, requested: Login): Promi
 function conclude({ complain }: RotateServices, progress: Progress, verdicts: Verdicts): number {
   if (progress.is === 'stopped') complain(progress.why)
   else if (progress.is === 'unseen') complain(`timed out: ${NO_HELPER}`)
-  else if (progress.is === 'running') complain('timed out. The rotation goes on: see "kubectl get logins -o wide"')
+  else if (progress.is === 'running')
+    complain('timed out. The rotation goes on: see "kubectl get logins -o wide"')
 
   const open = [...verdicts].filter(([, { is }]) => is !== 'applied')
   for (const [{ account }, { text }] of open)

@@ -40,7 +40,9 @@ const recordedPasswords = ({ status }: Login) =>
 /** The status can name accounts that have left the spec. The active one comes first. */
 function findAccounts(login: Login): readonly Name[] {
   const all = [...recordedPasswords(login), ...accountNames(login)]
-  const distinct = new Map(all.map(({ namespace, name }) => [fullName({ namespace, name }), { namespace, name }]))
+  const distinct = new Map(
+    all.map(({ namespace, name }) => [fullName({ namespace, name }), { namespace, name }]),
+  )
   return [...distinct.values()]
 }
 
@@ -107,7 +109,8 @@ export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke):
   if (typeof result === 'string') return { is: 'pending', text: `the revoke is not applied yet: ${result}` }
   if (result.code === PLUGIN_EXIT.notReported)
     return { is: 'unconfirmed', text: `the revoke is stored, but ${result.but}. ${OPEN_SESSIONS}` }
-  if (result.code !== PLUGIN_EXIT.done) return { is: 'failed', text: `the revoke is stored, but ${result.but}` }
+  if (result.code !== PLUGIN_EXIT.done)
+    return { is: 'failed', text: `the revoke is stored, but ${result.but}` }
 
   if (spec.accountSet === undefined || result.keepsSessions)
     return { is: 'applied', text: `the old password has ended. ${OPEN_SESSIONS}` }

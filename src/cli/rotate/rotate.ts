@@ -74,7 +74,8 @@ async function requestRotation(
 
 function advise({ status }: CallError, verb: string): string {
   if (status === 404) return 'Check the name and -n: "kubectl get logins -A" lists all Logins'
-  if (status === 403) return `You need the right to ${verb} logins in that namespace, as the role "edit" has it`
+  if (status === 403)
+    return `You need the right to ${verb} logins in that namespace, as the role "edit" has it`
   return 'Check that kubectl works with this cluster, and try again'
 }
 
@@ -83,7 +84,8 @@ const BY_HAND = [FIELD_MANAGER, 'kubectl-patch', 'kubectl-edit']
 
 /** The tool, such as Flux or Helm, whose manifest has `spec.rotation.request`. */
 function findApplier({ metadata }: StoredLogin): string | undefined {
-  const ownsRequest = (fields: unknown) => own(own(own(fields, 'f:spec'), 'f:rotation'), 'f:request') !== undefined
+  const ownsRequest = (fields: unknown) =>
+    own(own(own(fields, 'f:spec'), 'f:rotation'), 'f:request') !== undefined
   const owners = (metadata.managedFields ?? []).filter(({ fieldsV1 }) => ownsRequest(fieldsV1))
   return owners.map(({ manager }) => manager).find((manager) => !BY_HAND.includes(manager))
 }

@@ -12,7 +12,7 @@ import { openAfterReadme, withPlugins } from '../states.ts'
 import { testTeamsPage } from './teams.ts'
 import { followTutorialForPeople, followTutorialRotation } from './tutorial.ts'
 
-const ROTATIONS = sized({ usual: 2, soak: 5 })
+const ROTATIONS = sized({ usual: 3, soak: 5 })
 const EXAMPLE = 'examples/quick-start'
 const LOGIN = '-n shop login/orders'
 
@@ -106,10 +106,10 @@ test("a person reads the application's later tables, but cannot change them or r
 test(`${ROTATIONS} rotations refuse no login, and the last waits for a client with a copied password`, async () => {
   await loginIsReady()
   expect(await psql(await deliveredUri('orders'), 'create table made (); select session_user')).toBe('web-a')
-  // The tutorial and the README ask for the same rotation, so only the first one starts it.
   await followTutorialRotation(page)
-  expect(await page.run('#readme-rotate')).toMatch(/\nweb-b\|app_owner\n$/)
-  for (let request = 2; request < ROTATIONS; request += 1) {
+  // The README shows the first rotation. This is the second, which goes back.
+  expect(await page.run('#readme-rotate')).toMatch(/\nDelivered: .*web-a\nweb-a\|app_owner\n$/)
+  for (let request = 3; request < ROTATIONS; request += 1) {
     await requestRotation(request)
     await loginIsReady()
   }

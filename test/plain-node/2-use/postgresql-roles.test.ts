@@ -1,7 +1,8 @@
 /**
- * docs/postgresql-roles.md and "Open sessions" in docs/operations.md. The README's Login runs on a Cluster with a
+ * docs/postgresql-roles.md and "Open sessions" in docs/leak.md. The README's Login runs on a Cluster with a
  * standby, behind CloudNativePG's Pooler.
  */
+import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { apply, get, kubectl, patch, retry } from '../../support/node/cluster.ts'
@@ -33,8 +34,7 @@ async function delivered(): Promise<Login> {
 }
 
 async function rotate(): Promise<Login> {
-  const { spec } = await get('-n shop login orders')
-  await patch('-n shop login orders', { spec: { rotation: { request: spec.rotation.request + 1 } } })
+  await patch('-n shop login orders', { spec: { rotation: { request: randomUUID() } } })
   await kubectl('-n shop wait --for=condition=Ready --timeout=5m login/orders')
   return delivered()
 }
@@ -73,18 +73,18 @@ function keepTrying(uris: readonly string[], statements: readonly string[]): () 
 }
 
 let roles: Followed
-let operations: Followed
+let leak: Followed
 /** Replaces the first line of the recipe for a leak. */
 let leaked: string | undefined
 
 beforeAll(async () => {
   await withReadmeCluster()
   roles = await openAfterReadme('docs/postgresql-roles.md')
-  operations = await openAfterReadme('docs/operations.md', (block) =>
+  leak = await openAfterReadme('docs/leak.md', (block) =>
     block.replace(/^namespace=.*/, (line) => leaked ?? line),
   )
 })
-afterAll(() => Promise.all([roles?.remove(), operations?.remove()]))
+afterAll(() => Promise.all([roles?.remove(), leak?.remove()]))
 
 describe("the README's Login", () => {
   beforeAll(async () => {
@@ -210,12 +210,12 @@ describe("the README's Login", () => {
       [choose, `begin; ${choose}; select pg_sleep(60)`],
     )
     leaked = `namespace=db cluster=orders account=${username} owner=app`
-    await operations.run('#operations-end-postgresql-sessions')
+    await leak.run('#leak-end-postgresql-sessions')
     for (const session of [quiet, blocking, reading, pooled]) expect(await session.run(choose)).toMatch(ENDED)
     expect(await starting).toMatch(ENDED)
 
     await kubectl('-n db rollout status deployment/orders-pool --timeout=5m')
-    await operations.run('#operations-leak-of-login')
+    await leak.run('#leak-login')
     expect(await kubectl('-n shop logs deployment/orders --tail=1')).toBe(`${(await delivered()).username}\n`)
     // The operator has unlocked the account by now, so that the next rotation can use it.
     await retry(async () =>
@@ -275,7 +275,7 @@ describe("the README's account for a person", () => {
     const asOwner = await openPsql(chosen[1] ?? '')
 
     leaked = undefined
-    await operations.run('#operations-end-postgresql-sessions')
+    await leak.run('#leak-end-postgresql-sessions')
     for (const each of [session, asOwner]) expect(await each.run(choose)).toMatch(ENDED)
     expect(await query(uriOf(primary, await mint('orders.web', 'web')))).toBe('web')
     for (const uri of [...chosen, uriOf(primary, stolen)]) expect(await query(uri)).toMatch(REFUSED)
@@ -285,7 +285,7 @@ describe("the README's account for a person", () => {
 test('on MariaDB, a session outlasts a revoke and sets a password, but does not outlast the recipe', async () => {
   await withMariadb()
   // A failed test must not leave the account locked.
-  onTestFinished(async () => void (await operations.run('#operations-unlock-mariadb')))
+  onTestFinished(async () => void (await leak.run('#leak-unlock-mariadb')))
   const client = (password: string) => `exec -i shop-0 -c mariadb -- mariadb -h shop -u web -p${password} -N`
   const logIn = (password: string) => kubectl(client(password), '-e', 'select current_user').catch(String)
   const answers = (password: string, expected: RegExp) =>
@@ -305,13 +305,13 @@ test('on MariaDB, a session outlasts a revoke and sets a password, but does not 
     expect(await logIn('chosen')).toMatch(/^web@%/)
   })
 
-  await operations.run('#operations-end-mariadb-sessions')
+  await leak.run('#leak-end-mariadb-sessions')
   expect(await session.run(choose)).toMatch(/Lost connection|gone away|Connection was killed|unexpected eof/)
   // This message needs the right password, so the operator has applied the mint and kept the lock.
   await answers(await newPassword(), /account is locked/)
   expect(await logIn('chosen')).toContain('Access denied for user')
 
-  await operations.run('#operations-unlock-mariadb')
+  await leak.run('#leak-unlock-mariadb')
   for (const password of ['chosen', stolen]) expect(await logIn(password)).toContain('Access denied')
   await answers(await newPassword(), /^web@%/)
 })
