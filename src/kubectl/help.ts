@@ -104,7 +104,7 @@ What it means:
   database has applied that.
   If the account belongs to an AccountSet, a revoke also locks the user and ends its sessions.
   Otherwise it does not end open sessions. On PostgreSQL, such a session can even set a new password for
-  its own account. After a leak, follow "Open sessions" in docs/operations.md.
+  its own account. After a leak, follow "Open sessions" in docs/leak.md.
   When the answer was lost (exit code 6, or an interruption), revoke again: it does no harm.
 
 With --person or --everyone:

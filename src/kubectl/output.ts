@@ -60,7 +60,7 @@ export const SESSIONS_STAY =
   'the user is locked, but its open sessions stay: see allowOpenSessions in docs/account-sets-login.md'
 export const NOT_ENDED = [
   'A revoke does not end open sessions. On PostgreSQL, they can even set a new password for their account.',
-  'After a leak, follow "Open sessions" in mintonce\'s docs/operations.md.',
+  'After a leak, follow "Open sessions" in mintonce\'s docs/leak.md.',
 ]
 
 function checkTemplate(template: string | undefined): string | undefined {

@@ -129,9 +129,15 @@ describe.each(SERVERS)('on $engine', (kind) => {
     return status?.observedGeneration === metadata.generation && status.conditions?.[0]
   }
   const loginReaches = (reason: string) =>
-    eventually(`the Login is ${reason}`, async () => (await readReady(`${loginsPath()}/orders`))?.reason === reason)
+    eventually(
+      `the Login is ${reason}`,
+      async () => (await readReady(`${loginsPath()}/orders`))?.reason === reason,
+    )
   const setBecomesReady = (status: 'True' | 'False') =>
-    eventually(`the AccountSet's Ready is ${status}`, async () => (await readReady(setPath()))?.status === status)
+    eventually(
+      `the AccountSet's Ready is ${status}`,
+      async () => (await readReady(setPath()))?.status === status,
+    )
 
   async function delivered(): Promise<Login> {
     const { data } = await place.admin.get(`/api/v1/namespaces/${shop}/secrets/orders`)
@@ -305,9 +311,16 @@ describe.each(SERVERS)('on $engine', (kind) => {
     await holder.expectOut()
   }
 
-  testOnce('while the operator is down', () => revokeWithoutOperator(() => programs.operator?.stop(), () => start('operator')))
+  testOnce('while the operator is down', () =>
+    revokeWithoutOperator(
+      () => programs.operator?.stop(),
+      () => start('operator'),
+    ),
+  )
 
-  testOnce('while the operator cannot reach the database', () => revokeWithoutOperator(databaseWire.cut, databaseWire.mend))
+  testOnce('while the operator cannot reach the database', () =>
+    revokeWithoutOperator(databaseWire.cut, databaseWire.mend),
+  )
 
   testOnce('a person and a member, while mintonce itself is down', async () => {
     const holders = [await holdPerson(), await holdMember()]

@@ -111,7 +111,10 @@ describe('--wait', () => {
   test('with an invalid schedule, the rotation still finishes', async () => {
     const { world, run } = await start()
     world.edit({ rotation: { schedule: '0 0 31 2 *' } })
-    expect(await run(WAIT)).toMatchObject({ code: 0, stdout: expect.stringMatching(/Invalid: .*never fires/) })
+    expect(await run(WAIT)).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/Invalid: .*never fires/),
+    })
   })
 
   test('fails if GitOps puts the old request back, and warns of that', async () => {
@@ -254,29 +257,34 @@ describe('--leaked', () => {
     ['False', 'Pending', 1],
     ['False', 'Failed', 1],
     ['Unknown', 'NotReported', 3],
-  ])('a revoke that stays %s/%s is not a success, although the Login is ready', async (status, reason, code) => {
-    const { world, hooks, run } = await start()
-    hooks.editCredential = (credential) => {
-      inSet(credential)
-      if (credential.metadata.name === 'a')
-        credential.status.conditions = [{ type: 'Applied', status, reason, message: 'why' }]
-    }
-    const result = await run(LEAKED)
-    expect(result).toMatchObject({ code, stderr: expect.stringMatching(/db\/a may still work: .*why/) })
-    expect(result.stdout).not.toMatch(/db\/a: .*ended/)
-    checkReady(world)
-  })
+  ])(
+    'a revoke that stays %s/%s is not a success, although the Login is ready',
+    async (status, reason, code) => {
+      const { world, hooks, run } = await start()
+      hooks.editCredential = (credential) => {
+        inSet(credential)
+        if (credential.metadata.name === 'a')
+          credential.status.conditions = [{ type: 'Applied', status, reason, message: 'why' }]
+      }
+      const result = await run(LEAKED)
+      expect(result).toMatchObject({ code, stderr: expect.stringMatching(/db\/a may still work: .*why/) })
+      expect(result.stdout).not.toMatch(/db\/a: .*ended/)
+      checkReady(world)
+    },
+  )
 
   test('notices that a restore has brought the old password back', async () => {
     const { world, hooks, run } = await start()
     const id = world.login.status?.active?.id
-    hooks.editCredential = ({ metadata, status }) => metadata.name === 'a' && Object.assign(status.password, { id })
+    hooks.editCredential = ({ metadata, status }) =>
+      metadata.name === 'a' && Object.assign(status.password, { id })
     expect(await run(LEAKED)).toMatchObject(fails(/db\/a may still work: something has restored/))
   })
 
   test("leaves another Login's account alone", async () => {
     const { hooks, run } = await start()
-    hooks.editCredential = ({ metadata, spec }) => metadata.name === 'b' && Object.assign(spec, { deliverTo: 'x/y' })
+    hooks.editCredential = ({ metadata, spec }) =>
+      metadata.name === 'b' && Object.assign(spec, { deliverTo: 'x/y' })
     const { stdout, stderr } = await run(LEAKED)
     expect(stdout).not.toContain('db/b revoked')
     expect(stderr).toContain('db/b was not revoked, because it does not belong to this Login')
@@ -312,7 +320,10 @@ describe('the command line', () => {
   test.each([
     ['orders', { name: 'orders', namespace: undefined, isLeaked: false, timeoutMs: undefined }],
     ['--wait orders -n shop', { namespace: 'shop', isLeaked: false, timeoutMs: 600_000 }],
-    ['orders --leaked --timeout 1m --kubeconfig file', { isLeaked: true, timeoutMs: 60_000, cluster: { path: 'file' } }],
+    [
+      'orders --leaked --timeout 1m --kubeconfig file',
+      { isLeaked: true, timeoutMs: 60_000, cluster: { path: 'file' } },
+    ],
   ])('%s', (line, command) => {
     expect(parse(line)).toMatchObject({ is: 'rotate', ...command })
   })
