@@ -7,11 +7,12 @@ import { type BlockId, codeOf } from '../support/pages/code.ts'
 export const SOON = { timeout: 90_000, interval: 100 }
 
 const CHOSEN = 'chosen-by-the-holder'
-const SET_OWN_PASSWORD = {
+/** MySQL asks for the current password, so there the holder sets it again only when the stolen one is back. */
+const setOwnPassword = (stolen: string) => ({
   postgresql: `SET ROLE NONE; ALTER ROLE SESSION_USER PASSWORD '${CHOSEN}'`,
-  mysql: `SET PASSWORD = '${CHOSEN}'`,
+  mysql: `SET PASSWORD = '${CHOSEN}' REPLACE '${stolen}'`,
   mariadb: `SET PASSWORD = PASSWORD('${CHOSEN}')`,
-}
+})
 const REFUSED = /authentication failed|not permitted to log in|Access denied/
 
 /** Throws if the login fails for another reason than a refusal. */
@@ -38,10 +39,10 @@ export async function startHolder(server: DatabaseServer, stolen: Login): Promis
   await expect.poll(() => logsIn(server, stolen), SOON).toBe(true)
   const session = await server.connect(stolen.username, stolen.password)
   const chosen = { ...stolen, password: CHOSEN }
+  const choose = setOwnPassword(stolen.password)[server.endpoint.engine]
   let isTrying = true
   async function keepChoosing(): Promise<void> {
-    for (; isTrying; await sleep(200))
-      await session.query(SET_OWN_PASSWORD[server.endpoint.engine]).catch(() => undefined)
+    for (; isTrying; await sleep(200)) await session.query(choose).catch(() => undefined)
   }
   const choosing = keepChoosing()
   onTestFinished(async () => {

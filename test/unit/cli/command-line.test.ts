@@ -129,7 +129,7 @@ test.each(['--version', 'sweep --version', 'dmeo --version'])('"mintonce %s" sho
 
 test.each([
   ...['demo', 'dev', 'doctor', 'check', 'definition check', 'deliver', 'sweep', 'expire', 'adopt', 'seed'],
-  ...['operator', 'definition', 'convert', 'convert hook', 'convert job', 'ui'],
+  ...['operator', 'definition', 'convert', 'convert hook', 'convert job', 'ui', 'rotate'],
 ])('%s has its own help, with exit codes and an example that is understood', (name) => {
   const { text } = Object(parse(`${name} --help`))
   expect(text).toMatch(new RegExp(`^Usage: mintonce ${name} .*Exit codes:`, 's'))
