@@ -177,6 +177,25 @@ function testMysqlLogin(kit: Kit): void {
     expect(await isAlive(session)).toBe(false)
   })
 
+  test('a login with SUPER is prepared only if the server lets it end a session', async () => {
+    const login = await createWeakLogin(kit, 'super_login')
+    await asAdmin('GRANT SUPER ON *.* TO super_login')
+    const user = account()
+    const [{ id } = {}] = await (await user.connect(await user.live())).query('SELECT CONNECTION_ID() AS id')
+    const mayKill = await (await kit.connect(login.username, login.password)).query(`KILL ${id}`).then(
+      () => true,
+      () => false,
+    )
+
+    const problem = await problemOf(login)
+    expect(problem?.reason).toBe(mayKill ? undefined : 'NotPrepared')
+    if (problem) await asAdmin(sqlIn(problem.message, 'GRANT'))
+    const session = await user.connect(await user.live())
+    user.revoke()
+    await user.apply(open(login))
+    expect(await isAlive(session)).toBe(false)
+  })
+
   test('a login that cannot write the notes is told so before a revoke needs them', async () => {
     await forThisTest(
       'REVOKE UPDATE ON mintonce.users FROM mintonce',

@@ -31,6 +31,7 @@ export async function connectWith(
     const server: Server = {
       ...{ query, dialect, endpoint, host },
       login: await readLogin(query),
+      superEndsSessions: superEndsSessions(dialect, settings.version),
       hasWildcards: settings.partial_revokes !== 'ON',
       lowersDatabaseNames: Number(settings.lower_case_table_names) > 0,
       isGalera: settings.wsrep_on === 'ON',
@@ -69,8 +70,17 @@ function checkVersion({ engine, versions }: Dialect, host: HostAndPort, version:
   const unfit = (why: string) => new Outage('NotPrepared', `The server ${nameOf(host)} ${why}.`)
   const found = version.includes('MariaDB') ? 'mariadb' : 'mysql'
   if (found !== engine) throw unfit(`is not ${engine}: create the AccountSet again with the engine ${found}`)
-  const isTooOld = version.localeCompare(versions.usable, 'en', { numeric: true }) < 0
-  if (isTooOld) throw unfit(`is too old. The operator needs ${versions.supported} or newer`)
+  if (isOlder(version, versions.usable))
+    throw unfit(`is too old. The operator needs ${versions.supported} or newer`)
+}
+
+const isOlder = (version: string, other: string): boolean =>
+  version.localeCompare(other, 'en', { numeric: true }) < 0
+
+/** A server that hides its version counts as a new one. */
+function superEndsSessions({ superIsSplitFrom }: Dialect, version: string | undefined): boolean {
+  if (superIsSplitFrom === undefined) return true
+  return version !== undefined && isOlder(version, superIsSplitFrom)
 }
 
 async function readLogin(query: Query): Promise<Server['login']> {

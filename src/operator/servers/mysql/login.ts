@@ -39,7 +39,7 @@ async function checkLogin(server: Server, held: readonly string[]): Promise<Powe
   const grant = (privileges: readonly string[]) =>
     `GRANT ${privileges.join(', ')} ON *.* TO ${login.account};`
 
-  const mayKill = has(dialect.connectionAdmin) || has('SUPER')
+  const mayKill = has(dialect.connectionAdmin) || (server.superEndsSessions && has('SUPER'))
   const killProcedure = mayKill ? undefined : await findKillProcedure(server)
   const endsSessions = mayKill || killProcedure !== undefined
 

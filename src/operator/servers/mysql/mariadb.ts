@@ -45,6 +45,8 @@ const DIALECT: Dialect = {
   // Otherwise a GRANT to a user that was just dropped would create it without a password.
   sqlMode: 'STRICT_ALL_TABLES,NO_AUTO_CREATE_USER',
   connectionAdmin: 'CONNECTION ADMIN',
+  // MDEV-29668
+  superIsSplitFrom: '11.0.1',
   // The view mysql.user keeps the collation of the server's first start, which may not be this connection's.
   users: `
     WITH RECURSIVE administrators AS (

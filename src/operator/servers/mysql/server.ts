@@ -12,6 +12,8 @@ export interface Dialect {
   readonly sqlMode: string
   /** The name of the privilege to end the sessions of other users. */
   readonly connectionAdmin: string
+  /** The first version in which SUPER does not include that privilege. */
+  readonly superIsSplitFrom?: string
   /** What else a login without SUPER must do before it can end sessions safely. */
   readonly findMissingSetup?: (query: Query, account: string) => Promise<string | undefined>
   /** A query for the `UserRow`s of the names in `?`, without their notes. */
@@ -48,6 +50,8 @@ export interface Server {
   readonly endpoint: Endpoint
   readonly host: HostAndPort
   readonly login: { readonly name: string; readonly host: string; readonly account: string }
+  /** SUPER includes the privilege to end the sessions of other users. */
+  readonly superEndsSessions: boolean
   /** In a GRANT, `_` and `%` in a database's name match other names, unless MySQL's `partial_revokes` is on. */
   readonly hasWildcards: boolean
   readonly lowersDatabaseNames: boolean
