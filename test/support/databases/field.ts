@@ -1,8 +1,9 @@
 /** The servers on which the operator is tested. They differ as the servers of its users do. */
 import type { Endpoint } from '../../../src/operator/database.ts'
+import { IS_USUAL_RUN } from '../../sizes.ts'
 import { IS_SOAK } from '../soak.ts'
 import { unpackedFromDebian } from '../tools/debian.ts'
-import { installMysql, startMariadb, startMysql } from './mysql.ts'
+import { installMariadb, installMysql, startMariadb, startMysql } from './mysql.ts'
 import { installPostgresql, startPostgresql } from './postgresql.ts'
 import type { DatabaseServer } from './server.ts'
 
@@ -41,12 +42,23 @@ const USUAL: readonly FieldServer[] = [
     name: 'MariaDB as Debian packages it',
     engine: 'mariadb',
     isImitation: false,
-    install: () => unpackedFromDebian('mariadb-server'),
+    install: () => Promise.all(['mariadb-server', 'mariadb-client'].map(unpackedFromDebian)),
     start: () => startMariadb({ isPackaged: true }),
   },
 ]
 
-/** The lowest and newest versions that the usual servers lack. Debian has only one MariaDB. */
+/** The full run adds these. */
+const FULL: readonly FieldServer[] = [
+  {
+    name: 'MariaDB 11.8 as Debian 13 packages it',
+    engine: 'mariadb',
+    isImitation: false,
+    install: () => installMariadb('11.8'),
+    start: () => startMariadb({ version: '11.8', isPackaged: true }),
+  },
+]
+
+/** The lowest and newest versions that the other servers lack. */
 const OTHER_VERSIONS: readonly FieldServer[] = [
   {
     name: 'PostgreSQL 14',
@@ -64,7 +76,11 @@ const OTHER_VERSIONS: readonly FieldServer[] = [
   })),
 ]
 
-export const FIELD_SERVERS: readonly FieldServer[] = IS_SOAK ? [...USUAL, ...OTHER_VERSIONS] : USUAL
+export const FIELD_SERVERS: readonly FieldServer[] = [
+  ...USUAL,
+  ...(IS_USUAL_RUN ? [] : FULL),
+  ...(IS_SOAK ? OTHER_VERSIONS : []),
+]
 
 export async function installFieldServers(): Promise<void> {
   for (const { install } of FIELD_SERVERS) await install()

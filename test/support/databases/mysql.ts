@@ -4,10 +4,12 @@ import { basename, join } from 'node:path'
 import mysql from 'mysql2/promise'
 import type { Authority } from '../certificates.ts'
 import { codeOf } from '../pages/code.ts'
+import { succeed } from '../processes/command.ts'
 import { inPlace, inPlaceAsCurrentUser, type Place } from '../processes/place.ts'
 import { freePorts } from '../processes/ports.ts'
 import { fromCondaForge } from '../tools/conda.ts'
-import { installEngines, unpackedFromDebian } from '../tools/debian.ts'
+import { installEngines, type Programs, unpackedFromDebian } from '../tools/debian.ts'
+import { unpackedFromDebian13 } from '../tools/debian-13.ts'
 import { forRds, imitateRdsForMysql } from './rds.ts'
 import {
   type Client,
@@ -40,7 +42,11 @@ interface MysqlOptions extends Options {
   readonly generatesCertificate?: boolean
 }
 
+/** Of Debian 12, and of Debian 13. */
+type MariadbVersion = '10.11' | '11.8'
+
 interface MariadbOptions extends Options {
+  readonly version?: MariadbVersion
   /** The configuration of Debian's package, in place of MariaDB's built-in defaults. */
   readonly isPackaged?: boolean
   /** Plug-ins of Debian's package to load, such as `simple_password_check`. They start after the least login exists. */
@@ -60,10 +66,15 @@ export interface Installation {
   readonly prepare: (server: Served, password: string) => Promise<Login | undefined>
   /** The SQL that makes a server follow the primary at this port, from the start of its binary log. */
   readonly follow: (port: number, password: string) => string
-  /** The folder of `mysql` and `mysqldump`. */
-  readonly clients: () => Promise<string>
-  /** What `mysql` needs to run its own command `source`. */
-  readonly sourceFlags: readonly string[]
+  /** The server's own tool for a dump. */
+  readonly dumper: () => Promise<ClientProgram>
+  /** Its command-line client, with the flags that allow the command `source`. */
+  readonly client: ClientProgram
+}
+
+interface ClientProgram {
+  readonly program: string
+  readonly flags: readonly string[]
 }
 
 const followWithOldWords = (port: number, password: string, more = '') =>
@@ -112,32 +123,68 @@ async function mysqlInstallation(options: MysqlOptions): Promise<Installation> {
         ? followWithOldWords(port, password, ', MASTER_SSL = 1')
         : `CHANGE REPLICATION SOURCE TO SOURCE_HOST = '${HOST}', SOURCE_PORT = ${port},
             SOURCE_USER = 'replica', SOURCE_PASSWORD = '${password}', SOURCE_SSL = 1; START REPLICA`,
-    clients: async () => bin,
-    sourceFlags: version === '9.6.0' ? ['--commands'] : [],
+    dumper: async () => ({ program: join(bin, 'mysqldump'), flags: ['--set-gtid-purged=OFF'] }),
+    client: { program: join(bin, 'mysql'), flags: version === '9.6.0' ? ['--commands'] : [] },
   }
 }
 
-/** Copies a file of a Debian package into the server's folder, because the server's user cannot read the cache. */
-export async function copyFromDebian(place: Place, debianPackage: string, file: string): Promise<string> {
+/** Copies a file into the server's folder, because the server's user cannot read the cache. */
+async function copyInto(place: Place, file: string): Promise<string> {
   const copy = join(place.folder, basename(file))
-  await copyFile(join(await unpackedFromDebian(debianPackage), file), copy)
+  await copyFile(file, copy)
   return copy
+}
+
+export const copyFromDebian = async (place: Place, debianPackage: string, file: string): Promise<string> =>
+  copyInto(place, join(await unpackedFromDebian(debianPackage), file))
+
+interface MariadbFiles extends Pick<Installation, 'inPlace'> {
+  readonly programs: Pick<Programs, 'mariadb' | 'mariadbd' | 'mariadbInstallDb'>
+  /** What the server needs to run from there. */
+  readonly flags: readonly string[]
+  /** The folder that has the files of a package. */
+  readonly rootOf: (debianPackage: 'mariadb-server' | 'mariadb-client') => Promise<string>
+}
+
+export async function installMariadb(version: MariadbVersion = '10.11'): Promise<MariadbFiles> {
+  if (version === '10.11')
+    return { inPlace, programs: await installEngines(), flags: [], rootOf: unpackedFromDebian }
+
+  const root = await unpackedFromDebian13('mariadb', {
+    packages: ['mariadb-server'],
+    programs: [
+      ...['usr/sbin/mariadbd', 'usr/bin/mariadb', 'usr/bin/mariadb-dump'],
+      // mariadb-install-db runs these.
+      ...['usr/bin/my_print_defaults', 'usr/bin/resolveip'],
+    ],
+  })
+  return {
+    inPlace: inPlaceAsCurrentUser,
+    programs: {
+      mariadb: join(root, 'usr/bin/mariadb'),
+      mariadbd: join(root, 'usr/sbin/mariadbd'),
+      mariadbInstallDb: join(root, 'usr/bin/mariadb-install-db'),
+    },
+    flags: [`--basedir=${join(root, 'usr')}`, `--user=${userInfo().username}`],
+    rootOf: async () => root,
+  }
 }
 
 export async function mariadbInstallation(options: MariadbOptions): Promise<Installation> {
   const { flags = [], plugins = [] } = options
-  const { mariadbd, mariadbInstallDb } = await installEngines()
+  const files = await installMariadb(options.version)
+  const { mariadb, mariadbd, mariadbInstallDb } = files.programs
   return {
     engine: 'mariadb',
-    inPlace,
+    inPlace: files.inPlace,
     program: mariadbd,
     async configure(place) {
-      const copy = (file: string) => copyFromDebian(place, 'mariadb-server', file)
+      const copy = async (file: string) => copyInto(place, join(await files.rootOf('mariadb-server'), file))
       for (const plugin of plugins) await copy(`usr/lib/mysql/plugin/${plugin}.so`)
       const defaults = options.isPackaged
         ? `--defaults-file=${await copy('etc/mysql/mariadb.conf.d/50-server.cnf')}`
         : '--no-defaults'
-      return [defaults, `--plugin-dir=${place.folder}`, ...flags]
+      return [defaults, `--plugin-dir=${place.folder}`, ...files.flags, ...flags]
     },
     initialize: (place, all) =>
       place.run(mariadbInstallDb, [...all, '--auth-root-authentication-method=normal', '--skip-test-db']),
@@ -147,8 +194,11 @@ export async function mariadbInstallation(options: MariadbOptions): Promise<Inst
       return undefined
     },
     follow: followWithOldWords,
-    clients: () => installMysql(),
-    sourceFlags: ['--commands'],
+    dumper: async () => ({
+      program: join(await files.rootOf('mariadb-client'), 'usr/bin/mariadb-dump'),
+      flags: [],
+    }),
+    client: { program: mariadb, flags: [] },
   }
 }
 
@@ -200,27 +250,16 @@ export async function prepare(
       }
     })
 
-  const runClient = async (program: string, args: readonly string[]) =>
-    place.run(join(await installation.clients(), program), [
-      '--no-defaults',
-      '-uroot',
-      '-S',
-      socketPath,
-      ...args,
-    ])
+  // Not as the server's user, which may be unable to read the cache.
+  const runClient = ({ program, flags }: ClientProgram, args: readonly string[]) =>
+    succeed(program, ['--no-defaults', '-uroot', '-S', socketPath, ...flags, ...args])
   async function dump(): Promise<string> {
     const file = join(place.folder, 'dump.sql')
-    await runClient('mysqldump', [
-      '--all-databases',
-      '--flush-privileges',
-      '--set-gtid-purged=OFF',
-      '-r',
-      file,
-    ])
+    await runClient(await installation.dumper(), ['--all-databases', '--flush-privileges', '-r', file])
     return file
   }
   const restore = async (file: string) =>
-    void (await runClient('mysql', [...installation.sourceFlags, '-e', `source ${file}`]))
+    void (await runClient(installation.client, ['-e', `source ${file}`]))
   return {
     endpoint,
     ...(master && { master }),

@@ -41,7 +41,7 @@ export interface DatabaseServer {
   /** Logs in without TLS. */
   readonly connect: (username: string, password: string, options?: ClientOptions) => Promise<Client>
   readonly startReplica: () => Promise<Replica>
-  /** Dumps the whole server with pg_dumpall or mysqldump, and returns the file. MariaDB's own tool is not installed. */
+  /** Dumps the whole server with pg_dumpall, mysqldump or mariadb-dump, and returns the file. The next dump replaces it. */
   readonly dump: () => Promise<string>
   /** Runs a dump in the server's command-line client. */
   readonly restore: (file: string) => Promise<void>
