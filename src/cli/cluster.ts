@@ -28,7 +28,7 @@ export const servicesFor = (config: Config, kube: Send): PlatformServices =>
   })
 
 /** Opens a kubeconfig, and prints why a login fails: a failed call carries only an error code. */
-export const openCluster = (cluster: ClusterOptions) =>
+export const openCluster = (cluster: ClusterOptions & { readonly idleMs?: number }) =>
   openKubeconfig({ ...cluster, onLoginFailure: (message) => process.stderr.write(`mintonce: ${message}\n`) })
 
 /** Connects with a kubeconfig, or else with the pod's ServiceAccount. */

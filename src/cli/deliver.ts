@@ -2,6 +2,7 @@
 import { createClient } from '../client/client.ts'
 import type { Config } from '../config/config.ts'
 import { withUserAgent } from '../controller/client.ts'
+import { IDLE_CONNECTION_MS } from '../controller/watch.ts'
 import type { Fetch } from '../core/deps.ts'
 import { codeOf } from '../core/error-code.ts'
 import { createLog } from '../core/log.ts'
@@ -45,7 +46,7 @@ export async function runDeliver(
   const log = createLog(logLevel, now, (line) => output.write(`${line}\n`))
   const signal = listenForStop()
 
-  const access = await openCluster(command.cluster)
+  const access = await openCluster({ ...command.cluster, idleMs: IDLE_CONNECTION_MS })
   const fetch: Fetch = (request) => access.fetch(request)
   const monitor = createMonitor(now)
   const options: HelperOptions = {
@@ -91,6 +92,6 @@ async function reachServer({ url, tokenFile, caFile }: NonNullable<DeliverComman
   const token = async () => parseTokenFile(await readFile('token-file', tokenFile))
   await token()
   const tls = caFile === undefined ? {} : { ca: await readFile('ca-file', caFile) }
-  const client = createHttpsClient(undefined, tls)
+  const client = createHttpsClient(undefined, tls, IDLE_CONNECTION_MS)
   return { baseUrl: url, token, fetch: (request: Request) => client.fetch(request) }
 }

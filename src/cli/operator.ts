@@ -1,6 +1,7 @@
 /** `mintonce operator`: connects the operator of `src/operator` to a cluster, to the database drivers and to this process. */
 import type { Config } from '../config/config.ts'
 import { withUserAgent } from '../controller/client.ts'
+import { IDLE_CONNECTION_MS } from '../controller/watch.ts'
 import { createLog } from '../core/log.ts'
 import { openDatabase } from '../operator/connections/open-database.ts'
 import { createCluster } from '../operator/kubernetes/cluster.ts'
@@ -26,7 +27,7 @@ export async function runOperator(
   const now = () => Date.now()
   const log = createLog(logLevel, now, (line) => process.stdout.write(`${line}\n`))
   const signal = listenForStop()
-  const access = await openCluster(cluster)
+  const access = await openCluster({ ...cluster, idleMs: IDLE_CONNECTION_MS })
   const fetch = withUserAgent((request) => access.fetch(request), 'mintonce-operator')
   const operator = startOperator({
     now,

@@ -34,6 +34,11 @@ interface WatchRequest<T> {
  */
 export const WATCH_SECONDS = 25
 const GRACE_SECONDS = 10
+/**
+ * How long a controller keeps an unused connection. Whatever silences a watch also silences those, and a call that takes
+ * one hangs for its whole time limit. So they must be gone before the grace ends, and that call must end with the watch.
+ */
+export const IDLE_CONNECTION_MS = 5000
 /** A server that ends every watch at once must not be asked in a tight loop. */
 const SHORTEST_WATCH_MS = 1000
 

@@ -48,10 +48,14 @@ const BODILESS = new Set([204, 205, 304])
 /**
  * A keep-alive HTTP client that never follows a redirect or repeats a request. If `server` is given, every request goes
  * there, below its path. Read or cancel each response to free its connection. Errors from before the connection was
- * established are marked as never sent.
+ * established are marked as never sent. A connection that has been unused for `idleMs` is closed.
  */
-export function createHttpsClient(server: string | undefined, tls: TlsOptions = {}): HttpsClient {
-  const options = { keepAlive: true, timeout: IDLE_MS, scheduling: 'lifo' as const }
+export function createHttpsClient(
+  server: string | undefined,
+  tls: TlsOptions = {},
+  idleMs = IDLE_MS,
+): HttpsClient {
+  const options = { keepAlive: true, timeout: idleMs, scheduling: 'lifo' as const }
   const plain = new HttpAgent(options)
   let secure: HttpsAgent | undefined
   const agentFor = ({ protocol }: Address): HttpAgent => {

@@ -29,6 +29,8 @@ interface KubeconfigOptions {
   readonly mayPrompt?: boolean
   /** Receives the reason when a request cannot log in, once until the reason changes. */
   readonly onLoginFailure?: (message: string) => void
+  /** How long an unused connection is kept. */
+  readonly idleMs?: number
   readonly env?: Env
 }
 
@@ -87,7 +89,7 @@ export async function openKubeconfig(options: KubeconfigOptions = {}): Promise<K
     const key = JSON.stringify(tls)
     if (client?.key === key) return client
     client?.close()
-    client = { ...createHttpsClient(chosen.server, tls), key }
+    client = { ...createHttpsClient(chosen.server, tls, options.idleMs), key }
     return client
   }
   return {

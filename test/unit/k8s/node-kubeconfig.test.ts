@@ -44,6 +44,15 @@ async function connect(user: object, cluster: object = {}) {
   }
 }
 
+test('an unused connection is closed after idleMs', async () => {
+  const { url, connectionsOpen } = await serve((_, response) => answerJson(response, 'here'))
+  const path = await kubeconfig(join(folder, 'config'), { cluster: { server: url }, user: {} })
+  const access = await openKubeconfig({ path, idleMs: 1 })
+  await ask(access)
+  // By default, it would stay for 30 seconds.
+  await expect.poll(connectionsOpen, { timeout: 25_000 }).toBe(0)
+})
+
 describe('a user', () => {
   test.each([
     ['a token', { token: 'right' }],
