@@ -34,7 +34,7 @@ interface Ways {
 }
 
 /** MySQL hides that a user does not exist by picking any plug-in for it, also one that is not loaded. */
-const REFUSED =
+export const REFUSED =
   /authentication failed|not permitted to log in|Access denied|ccount is locked|Plugin '\w+' is not loaded/
 
 export const isAlive = (client: Client): Promise<boolean> =>

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { CallError } from '../../../src/controller/call-error.ts'
 import { encodeData } from '../../../src/core/text.ts'
+import { FORMAT } from '../../../src/credentials/secret/ownership.ts'
 import { addEntry, readRecord, writeRecord } from '../../../src/credentials/secret/record.ts'
 import { valueId } from '../../../src/credentials/secret/value-location.ts'
 import type { KubeEvent } from '../../../src/k8s/objects.ts'
@@ -228,12 +229,16 @@ export function createWorld(
   const secret = (account: string): Anything => secrets.get(`${name}.${account}.account`)
 
   /** Writes as the function does. Returns the stored value. */
-  function issue(operation: 'Mint' | 'Revoke', account: string, more = {}): string {
+  function issue(
+    operation: 'Mint' | 'Revoke',
+    account: string,
+    more = {},
+    value = `verifier-${version}`,
+  ): string {
     const { metadata, data, ...rest } = secret(account)
-    const value = `verifier-${version}`
     const wrote = {
       id: valueId(value),
-      format: 'scram-sha-256',
+      format: metadata.annotations[FORMAT],
       key: 'password',
       username: decode(data.username),
     }
@@ -264,7 +269,7 @@ export function createWorld(
     startProcess,
     pass: startProcess(),
     set: (): AccountSet => set,
-    mint: (account: string, more?: object) => issue('Mint', account, more),
+    mint: (account: string, more?: object, verifier?: string) => issue('Mint', account, more, verifier),
     revoke: (account: string) => issue('Revoke', account),
     retire: (account: string) => issue('Revoke', account, { isRetirement: true }),
     edit: (changes: object) => storeSet({ spec: { ...set.spec, ...changes } }, set.metadata.generation + 1),

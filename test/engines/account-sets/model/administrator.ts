@@ -1,0 +1,109 @@
+/** What an administrator does on the server by hand. Every name here is one of the test's own. */
+import type { Access } from '../../../../src/operator/account-set.ts'
+import { type Login, runOnce } from '../../../support/databases/server.ts'
+import { codeOf } from '../../../support/pages/code.ts'
+import type { Kit } from '../kit.ts'
+import { DATABASE } from './cluster.ts'
+
+export interface Administrator {
+  /** Lets the least login create the database. */
+  readonly prepare: () => Promise<unknown>
+  /** Gives the database its one table. */
+  readonly createTable: (superuser: Login) => Promise<unknown>
+  /** Removes all that a history has made, and the superuser that it has used. */
+  readonly empty: () => Promise<unknown>
+  /** Follows the manual's steps for a change from a superuser to the least login. */
+  readonly handOver: () => Promise<unknown>
+  /** Undefined if there is no such user. */
+  readonly isLocked: (username: string) => Promise<boolean | undefined>
+  readonly unlock: (username: string, password: string) => Promise<unknown>
+  /** Returns the name with which the user logs in afterwards. */
+  readonly rename: (username: string) => Promise<string>
+  readonly grantWrite: (username: string, isByOther: boolean) => Promise<unknown>
+  /** The statement with which any user sets its own password. */
+  readonly setOwnPassword: (password: string) => string
+  /** For each level, a statement that needs it. */
+  readonly needs: Readonly<Record<Access, string>>
+}
+
+const READ_AND_WRITE = { read: 'SELECT * FROM orders', write: 'DELETE FROM orders' }
+let renames = 0
+
+function onPostgresql({ asAdmin, server }: Kit): Administrator {
+  const exists = async (role: string) =>
+    (await asAdmin(`SELECT FROM pg_roles WHERE rolname = '${role}'`)).length > 0
+  return {
+    prepare: () => asAdmin(codeOf('#login-postgresql-createdb')),
+    async createTable({ username, password }) {
+      const client = await server().connect(username, password, { database: DATABASE })
+      await runOnce(client, `SET ROLE ${DATABASE}_owner; CREATE TABLE orders (id int)`)
+    },
+    async empty() {
+      await asAdmin(`DROP DATABASE IF EXISTS ${DATABASE} (FORCE)`)
+      await asAdmin(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+        WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()`)
+      const [{ roles } = {}] = await asAdmin(`SELECT string_agg(quote_ident(rolname), ', ') AS roles
+        FROM pg_roles WHERE rolname !~ '^pg_' AND rolname NOT IN ('postgres', 'mintonce', 'app')`)
+      if (roles) await asAdmin(`DROP ROLE ${roles}`)
+    },
+    async handOver() {
+      await asAdmin(codeOf('#login-postgresql-upgrade'))
+      // The status asks for this.
+      await asAdmin(`GRANT ${DATABASE}_owner TO mintonce WITH ADMIN TRUE, INHERIT FALSE, SET TRUE`)
+    },
+    async isLocked(username) {
+      const [user] = await asAdmin(`SELECT rolcanlogin FROM pg_roles WHERE rolname = '${username}'`)
+      return user && !user.rolcanlogin
+    },
+    unlock: (username, password) => asAdmin(`ALTER ROLE ${username} LOGIN PASSWORD '${password}'`),
+    async rename(username) {
+      const name = `renamed${++renames}`
+      await asAdmin(`ALTER ROLE ${username} RENAME TO ${name}`)
+      return name
+    },
+    async grantWrite(username, isByOther) {
+      const role = `${DATABASE}_write`
+      if (!(await exists(role))) return
+      if (!(await exists('dba'))) await asAdmin('CREATE ROLE dba')
+      await asAdmin(`GRANT ${role} TO dba WITH ADMIN TRUE`)
+      await asAdmin(`GRANT ${role} TO ${username} GRANTED BY ${isByOther ? 'dba' : 'postgres'}`)
+    },
+    setOwnPassword: (password) => `SET ROLE NONE; ALTER ROLE SESSION_USER PASSWORD '${password}'`,
+    needs: { ...READ_AND_WRITE, owner: 'COMMENT ON TABLE orders IS NULL' },
+  }
+}
+
+function onMariadb({ asAdmin }: Kit): Administrator {
+  const ACCOUNTS = `SELECT CONCAT(QUOTE(User), '@', QUOTE(Host)) AS account,
+    JSON_CONTAINS(Priv, 'true', '$.account_locked') AS isLocked FROM mysql.global_priv`
+  const find = async (username: string) =>
+    (await asAdmin(`${ACCOUNTS} WHERE User = '${username}' ORDER BY Host`))[0]
+  const accountOf = async (username: string) => (await find(username))?.account
+  return {
+    prepare: () => asAdmin(`GRANT ALL ON ${DATABASE}.* TO mintonce WITH GRANT OPTION`),
+    createTable: () => asAdmin(`CREATE TABLE ${DATABASE}.orders (id int)`),
+    async empty() {
+      await asAdmin(`DROP DATABASE IF EXISTS ${DATABASE}; DELETE FROM mintonce.users`)
+      for (const { account } of await asAdmin(`${ACCOUNTS} WHERE Host <> 'localhost' AND User <> 'mintonce'`))
+        await asAdmin(`DROP USER ${account}`)
+    },
+    handOver: async () => undefined,
+    async isLocked(username) {
+      const user = await find(username)
+      return user && Boolean(user.isLocked)
+    },
+    unlock: async (username, password) =>
+      asAdmin(`ALTER USER ${await accountOf(username)} IDENTIFIED BY '${password}' ACCOUNT UNLOCK`),
+    // Only the host changes. The note belongs to the name, so under another name the user would not be the operator's.
+    async rename(username) {
+      const atOtherHost = await asAdmin(`${ACCOUNTS} WHERE User = '${username}' AND Host <> '%'`)
+      if (atOtherHost.length === 0) await asAdmin(`RENAME USER ${username}@'%' TO ${username}@'127.%'`)
+      return username
+    },
+    grantWrite: async (username) => asAdmin(`GRANT DELETE ON ${DATABASE}.* TO ${await accountOf(username)}`),
+    setOwnPassword: (password) => `SET PASSWORD = PASSWORD('${password}')`,
+    needs: { ...READ_AND_WRITE, owner: "ALTER TABLE orders COMMENT ''" },
+  }
+}
+
+export const administratorOf = (kit: Kit): Administrator => (kit.isPostgresql ? onPostgresql : onMariadb)(kit)

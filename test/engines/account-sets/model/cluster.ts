@@ -1,0 +1,150 @@
+/** The Kubernetes side of a history, in memory: the AccountSet, its Secrets, their backup, and the operator's process. */
+import { isDeepStrictEqual } from 'node:util'
+import { toTimestamp } from '../../../../src/core/text.ts'
+import { sleep } from '../../../../src/core/time-limit.ts'
+import type { Access, AccountSet, AccountSetStatus } from '../../../../src/operator/account-set.ts'
+import { openDatabase } from '../../../../src/operator/connections/open-database.ts'
+import type { Endpoint } from '../../../../src/operator/database.ts'
+import { createKeeper } from '../../../../src/operator/pass/keeper.ts'
+import { type Memory, runPass } from '../../../../src/operator/pass/pass.ts'
+import type { Login } from '../../../support/databases/server.ts'
+import { RESYNC_MS, secretWith } from '../../../support/in-memory/operator-world.ts'
+import { createTeamWorld, HOUR_MS } from '../../../support/in-memory/team-world.ts'
+import { type Anything, decode } from '../../../support/kube.ts'
+import { type Entry, HOLDERS, type Holder, isPerson } from './history.ts'
+
+export const DATABASE = 'shop'
+export const TEAM = 'analysts'
+/** Of every password. The team's world gives its people the same. */
+const LIFETIME_MS = 8 * HOUR_MS
+const MAX_PASSES = 300
+
+export type Cluster = ReturnType<typeof createCluster>
+
+export function createCluster({ engine, host, port }: Endpoint) {
+  // Each pass waits for its preparation, however slow the machine is.
+  const timing = { now: () => world.services.now(), waitMs: HOUR_MS }
+  const world = createTeamWorld({
+    engine,
+    rights: {},
+    openDatabase: (endpoint) => openDatabase(endpoint, undefined, undefined, timing),
+  })
+  const server = { engine, host, port, database: DATABASE, createDatabase: true, tls: { mode: 'disable' } }
+  world.edit({ server: { ...server, adminSecret: 'admin' }, teams: [] })
+
+  const status = (): AccountSetStatus | undefined => world.set().status
+  return {
+    status,
+    ...createSpec(world),
+    ...createPasswords(world),
+    ...createBackup(world),
+    ...createOperator(world),
+    setLogin: (login: Login) => void world.store(secretWith('admin', { ...login })),
+  }
+}
+
+type World = ReturnType<typeof createTeamWorld>
+
+function createSpec(world: World) {
+  /** Without a level, the entry leaves the list. */
+  function setEntry(entry: Entry, access: Access | undefined): void {
+    const others = world.set().spec.accounts?.filter(({ name }) => name !== entry) ?? []
+    if (entry === 'team') world.edit({ teams: access ? [{ name: TEAM, maxTTL: '8h', access }] : [] })
+    else world.edit({ accounts: access ? [...others, { name: entry, access }] : others })
+  }
+
+  /** Undefined if the AccountSet does not list the holder. */
+  function levelOf(holder: Holder): Access | undefined {
+    const { accounts, teams } = world.set().spec
+    return (isPerson(holder) ? teams?.[0] : accounts?.find(({ name }) => name === holder))?.access
+  }
+  return { setEntry, levelOf }
+}
+
+/** What the function does to the Secrets. */
+function createPasswords(world: World) {
+  const deadlines = new Map<string, number>()
+  const secretOf = (holder: Holder): Anything =>
+    isPerson(holder) ? world.member(holder).secret() : world.secret(holder)
+  const verifierOf = (holder: Holder): string => decode(secretOf(holder)?.data.password ?? '')
+  const canMint = (holder: Holder): boolean => world.secret(isPerson(holder) ? TEAM : holder) !== undefined
+
+  function mint(holder: Holder, verifier: string): void {
+    const deadline = world.services.now() + LIFETIME_MS
+    deadlines.set(verifier, deadline)
+    if (isPerson(holder)) world.member(holder).mint(verifier)
+    else world.mint(holder, { expiresAt: toTimestamp(deadline) }, verifier)
+  }
+
+  function revoke(holder: Holder): void {
+    if (!secretOf(holder) || !canMint(holder)) return
+    if (isPerson(holder)) world.member(holder).revoke()
+    else world.revoke(holder)
+  }
+
+  function revokeOverdue(): void {
+    const isOverdue = (holder: Holder) =>
+      (deadlines.get(verifierOf(holder)) ?? Number.POSITIVE_INFINITY) <= world.services.now()
+    for (const holder of HOLDERS.filter(isOverdue)) revoke(holder)
+  }
+
+  return {
+    ...{ canMint, mint, revoke, revokeOverdue, verifierOf },
+    namesOf: (holder: Holder): { readonly credential: string; readonly username: string } =>
+      isPerson(holder) ? world.member(holder) : { credential: `orders.${holder}`, username: holder },
+    versionOf: (holder: Holder): string | undefined => secretOf(holder)?.metadata.resourceVersion,
+    passDeadlines(): void {
+      world.clock.aheadMs += LIFETIME_MS
+    },
+  }
+}
+
+function createBackup(world: World) {
+  const accountSecrets = () => [...world.secrets.values()].filter(({ metadata }) => metadata.name !== 'admin')
+  let backup: { readonly set: AccountSet; readonly secrets: readonly Anything[] } = {
+    set: world.set(),
+    secrets: [],
+  }
+
+  return {
+    backUp(): void {
+      backup = { set: world.set(), secrets: accountSecrets() }
+    },
+    /** Later Secrets are lost. */
+    restoreSecrets(): void {
+      for (const secret of accountSecrets()) world.remove(secret)
+      for (const secret of backup.secrets) world.store(secret)
+    },
+    restoreSpec: () => void world.edit(backup.set.spec),
+    async restoreStatus(): Promise<void> {
+      await world.services.cluster.setStatus(world.set(), backup.set.status ?? { observedGeneration: 0 })
+    },
+  }
+}
+
+function createOperator(world: World) {
+  const start = (): Memory => ({ keeper: createKeeper(world.services), retries: 0 })
+  let memory = start()
+
+  async function restart(): Promise<void> {
+    await memory.keeper.close()
+    memory = start()
+  }
+
+  /** Makes passes, from the next resync on, until one of them leaves the status alone and nothing is on its way. */
+  async function settle(): Promise<void> {
+    world.clock.aheadMs += RESYNC_MS
+    for (let count = 0; count < MAX_PASSES; count++) {
+      const before = world.set().status
+      const { peopleDelay = RESYNC_MS } = await runPass(world.services, world.watched(), memory)
+      const { status } = world.set()
+      const isWorking = JSON.stringify(status).includes('"Pending"') || peopleDelay < RESYNC_MS / 2
+      if (!isWorking && isDeepStrictEqual(before, status)) return
+      world.clock.aheadMs += Math.min(peopleDelay, 1000)
+      // The server takes real time to end a session, or to finish a preparation.
+      await sleep(count)
+    }
+    throw new Error(`the status does not settle: ${JSON.stringify(world.logged.slice(-3))}`)
+  }
+  return { restart, settle, stop: () => memory.keeper.close() }
+}
