@@ -1,7 +1,7 @@
 /** The people of one AccountSet, and what the database has said about each of them. */
 import type { AccountSet, UserStatus } from '../../account-set.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
-import { type Person, readPersonIn } from './person.ts'
+import { haveSameUser, type Person, readPersonIn } from './person.ts'
 import { isTeamSecret } from './team-secret.ts'
 
 export type Finding = Pick<UserStatus, 'state' | 'message' | 'warnings'>
@@ -21,8 +21,7 @@ export function createMembers() {
   const lost = new Map<string, Member>()
 
   /** Whether the Secret with this person's name is still theirs. */
-  const hasSecret = ({ credential, user }: Person): boolean =>
-    withSecret.get(credential)?.user?.identity.person === user?.identity.person
+  const hasSecret = (person: Person): boolean => haveSameUser(withSecret.get(person.credential), person)
 
   /** `secrets` are all that have a team's label. A member whose Secret has changed starts again without a finding. */
   function update(set: AccountSet, secrets: readonly AccountSecret[]): { readonly hasLostSecret: boolean } {

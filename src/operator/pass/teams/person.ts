@@ -26,6 +26,10 @@ export interface Person {
   readonly keptUntil: number
 }
 
+/** Both parts count: two people's user names can collide, and a renamed user keeps its person's note. */
+export const haveSameUser = (a: Person | undefined, b: Person): boolean =>
+  a?.user?.username === b.user?.username && a?.user?.identity.person === b.user?.identity.person
+
 /** The names are derived again, so that a Secret that somebody has made by hand cannot name another user. */
 export function readPersonIn(set: AccountSet, secret: AccountSecret): Person {
   const { credential, team = '', person, version, endsAt } = secret
@@ -73,11 +77,11 @@ async function readSecret(cluster: Cluster, { metadata }: AccountSet, credential
 export async function rereadPerson(
   cluster: Cluster,
   set: AccountSet,
-  { credential, user }: Person,
+  person: Person,
 ): Promise<AccountSecret | undefined> {
-  const secret = await readSecret(cluster, set, credential)
-  const now = secret && readPersonIn(set, secret).user
-  return now && now.identity.person === user?.identity.person ? secret : undefined
+  const secret = await readSecret(cluster, set, person.credential)
+  const now = secret && readPersonIn(set, secret)
+  return now?.user && haveSameUser(now, person) ? secret : undefined
 }
 
 /** Undefined if the person has no user. */

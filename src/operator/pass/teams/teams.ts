@@ -7,7 +7,6 @@ import type { AccountSet, TeamStatus } from '../../account-set.ts'
 import {
   type Converged,
   type Database,
-  type Identity,
   indexByUser,
   type TeamResult,
   type UserResult,
@@ -132,18 +131,19 @@ async function tryDelete(cluster: Cluster, secret: AccountSecret): Promise<strin
   }
 }
 
-/** The people whose password works although their Secret is gone. Nothing else would ever end it. */
+/** The people whose password works although their Secret is gone, or is for another user name. Nothing else would ever end it. */
 async function findLost(
   { cluster, set, roster }: Context,
   database: Database,
 ): Promise<readonly Person[] | undefined> {
   const open = await database.findOpenPeople(ownerOf(set))
   if (!open) return undefined
-  // Two people's user names can collide, so only the identity tells whose Secret exists.
-  const keyOf = ({ team, person }: Identity) => `${team} ${person}`
-  const known = new Set(roster.all().map(({ user }) => user && keyOf(user.identity)))
+  // Two people's user names can collide, and a renamed user keeps its person's note.
+  const keyOf = ({ username, identity }: NonNullable<Person['user']>) =>
+    JSON.stringify([username, identity.team, identity.person])
+  const known = new Set(roster.all().map(({ user }) => user && keyOf(user)))
   const lost: Person[] = []
-  for (const user of open.filter(({ identity }) => !known.has(keyOf(identity)))) {
+  for (const user of open.filter((each) => !known.has(keyOf(each)))) {
     const person = personOfUser(set, user)
     // Another operator may have applied a first mint that this one has not seen yet.
     if (!(await rereadPerson(cluster, set, person))) lost.push(person)

@@ -208,3 +208,17 @@ describe('30 days after a password has ended', () => {
     expect([jane.isApplied(), jane.canLogIn()]).toEqual([true, true])
   })
 })
+
+test("a person's user that somebody has renamed is locked, and the person gets their user again", async () => {
+  const { world, jane } = await withJaneAndJoe()
+  const user = jane.user()
+  if (user) world.db.users.set('renamed', user)
+  world.db.users.delete(jane.username)
+  world.clock.aheadMs += RESYNC_MS
+  await world.settle()
+  expect([world.db.users.get('renamed')?.isLocked, jane.canLogIn(), jane.isApplied()]).toEqual([
+    true,
+    true,
+    true,
+  ])
+})
