@@ -13,7 +13,7 @@ interface Said {
 }
 
 const OTHER_PASSWORD = /can log in with a password that its Secret does not have/
-const OTHER_RIGHTS = /also has .*(_write|_owner|DELETE|ALTER).* the operator did not grant/
+const OTHER_RIGHTS = /also has .*(_write|_owner|DELETE|ALTER).* its entry does not list/
 
 const NOTHING: Said = { isApplied: false, admitsPassword: false, admitsRights: false }
 const NOT_APPLIED: Said = { isApplied: false, admitsPassword: true, admitsRights: true }
