@@ -44,9 +44,9 @@ async function download(packages: readonly string[], folder: string): Promise<re
 
 /** Where this machine gets Debian's packages. It need not have any package list yet. */
 async function findMirror(): Promise<string> {
-  const format = ['--no-release-info', '--format', '$(RELEASE) $(REPO_URI)']
+  const format = ['--no-release-info', '--format', '$(RELEASE) $(COMPONENT) $(REPO_URI)']
   const sources = await succeed('apt-get', ['indextargets', ...format])
-  const mirror = /^(?:bookworm|trixie) (\S+)$/m.exec(sources)?.[1]
+  const mirror = /^(?:bookworm|trixie) main (\S+)$/m.exec(sources)?.[1]
   if (mirror === undefined) throw new Error('apt has no source for Debian 12 or 13')
   return mirror
 }

@@ -3,10 +3,10 @@ import { ACCESS_LEVELS, type Access } from '../../../../src/operator/account-set
 import { pick, type Random, seeded } from '../../../support/fuzz/http.ts'
 
 /** Few names, so that the steps of a short history meet. */
-export const ACCOUNTS = ['web', 'bob'] as const
+const ACCOUNTS = ['web', 'bob'] as const
 export const PEOPLE = ['jane', 'joe'] as const
 export const HOLDERS = [...ACCOUNTS, ...PEOPLE] as const
-export const ENTRIES = [...ACCOUNTS, 'team'] as const
+const ENTRIES = [...ACCOUNTS, 'team'] as const
 
 /** Somebody who gets passwords. */
 export type Holder = (typeof HOLDERS)[number]
