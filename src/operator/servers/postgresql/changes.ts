@@ -106,15 +106,21 @@ async function revokeGrants(query: Query, username: string, roles: readonly stri
 }
 
 const WITHOUT_ADMIN = `
-  SELECT rolname FROM pg_roles
+  SELECT rolname, pg_has_role(oid, 'MEMBER') AS "isMember" FROM pg_roles
   WHERE rolname = ANY($1::text[]) AND NOT rolsuper AND NOT pg_has_role(oid, 'USAGE WITH ADMIN OPTION')`
 
 async function adviseGrant(query: Query, login: Login, roles: readonly string[]): Promise<string> {
-  const missing = await query<{ rolname: string }>(WITHOUT_ADMIN, [roles])
+  const missing = await query<{ rolname: string; isMember: boolean }>(WITHOUT_ADMIN, [roles])
   const names = missing.map((row) => row.rolname)
   // Before version 16, CREATEROLE is enough for every role that a GRANT could help with.
   const wouldHelp = login.needsAdmin && names.length > 0
-  return wouldHelp ? adviseAdmin(login, names) : 'Only a superuser may change or grant this role.'
+  return wouldHelp
+    ? adviseAdmin(
+        login,
+        names,
+        missing.every((row) => row.isMember),
+      )
+    : 'Only a superuser may change or grant this role.'
 }
 
 /** The locks of a prepared transaction have no pid. One of them is on its own id. */

@@ -7,7 +7,7 @@ import { type Granted, type Job, listJobs } from './level-grants.ts'
 import { IS_HARMLESS, isOurUser, RELATIONS, roleId, SCHEMAS } from './objects.ts'
 import { toJobScript, toRevokeAll, toShow } from './scripts.ts'
 import { type Level, runThere, type Site, whereIs } from './site.ts'
-import type { Source } from './sources.ts'
+import { isOutOfReach, type Source } from './sources.ts'
 
 /** A condition on the relation `c`: the level lacks a right on it, or on its schema. */
 function lacksRight(site: Site, level: Level): string {
@@ -68,7 +68,7 @@ function listCauses(site: Site, level: Level, source: Source, { trustsWrite }: G
   const hasMarks = site.catalog.roles.notes.note !== undefined
   if (source.kind === 'released' || !hasMarks) return [hidden('TRUE')]
   // The level's problem already says which right the login lacks.
-  if (!source.isAdministrative) return canGrant ? [hidden('TRUE')] : []
+  if (!source.isAdministrative) return isOutOfReach(site.login, source) ? [] : [hidden('TRUE')]
 
   const unsafe: Cause = {
     condition: `NOT (${IS_HARMLESS})`,

@@ -62,8 +62,8 @@ export async function checkLogin(query: Query, login: Login, endpoint: Endpoint,
   throw notPrepared(host, advice.join(' '), { endsSessions })
 }
 
-/** With these options, the login can manage the roles, but does not have their rights. */
-export function adviseAdmin(login: Login, roles: readonly string[]): string {
+/** The login can then manage the roles, but does not have their rights. A member keeps SET, which the levels' grants need. */
+export function adviseAdmin(login: Login, roles: readonly string[], isMember = false): string {
   const grant = `GRANT ${roles.map(identifier).join(', ')} TO ${identifier(login.name)}`
-  return `Run as an administrator: ${grant} WITH ADMIN TRUE, INHERIT FALSE, SET FALSE;`
+  return `Run as an administrator: ${grant} WITH ADMIN TRUE${isMember ? '' : ', INHERIT FALSE, SET FALSE'};`
 }

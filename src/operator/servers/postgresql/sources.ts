@@ -3,6 +3,7 @@ import { type Actor, adviseSet, mayActAs, runAs } from './acting.ts'
 import { identifier } from './client.ts'
 import { KINDS, MARK, PRIVILEGES } from './grant-statements.ts'
 import { runTogether } from './level-roles.ts'
+import type { Login } from './login.ts'
 import { LEVELS, levelsOf, type Site } from './site.ts'
 
 export interface Source extends Actor {
@@ -11,7 +12,7 @@ export interface Source extends Actor {
    * is hidden. `administrator`: it gets no default privileges, because they would reach a later view of the catalog.
    */
   readonly kind: 'ordinary' | 'released' | 'administrator'
-  /** The roles that its default privileges name. */
+  /** Those of the operator's roles that its default privileges name. */
   readonly defaultsFor: readonly string[]
 }
 
@@ -23,10 +24,13 @@ export async function findSources(site: Site): Promise<readonly Source[]> {
   const { query, wish, catalog } = site
   const defaults = await query<{ source: string; role: string }>(DEFAULTS)
   const levelRoles = LEVELS.map((level) => catalog.roles[level].name)
+  const ourRoles = [...levelRoles, catalog.roles.notes.name]
 
   return site.actors.flatMap((actor): readonly Source[] => {
     if (levelRoles.includes(actor.name) || actor.name.startsWith('pg_')) return []
-    const defaultsFor = defaults.filter(({ source }) => source === actor.name).map(({ role }) => role)
+    const defaultsFor = ourRoles.filter((name) =>
+      defaults.some(({ source, role }) => source === actor.name && role === name),
+    )
     const hasLevel = defaultsFor.some((role) => levelRoles.includes(role))
     const isReleased = hasLevel && !defaultsFor.includes(catalog.roles.notes.name)
     if (actor.isAdministrative && !hasLevel && wish.owners.includes(actor.name))
@@ -56,11 +60,13 @@ export async function setDefaults(site: Site, sources: readonly Source[]): Promi
   }
 }
 
+/** The operator has granted nothing of this source, and may not. */
+export const isOutOfReach = (login: Login, source: Source): boolean =>
+  source.kind === 'ordinary' && source.defaultsFor.length === 0 && !mayActAs(login, source)
+
 /** Nobody should give the login an administrator's role, so this leaves those out. */
 export function findMissingSet({ login, handedOut }: Site, sources: readonly Source[]): string | undefined {
-  const source = sources.find(
-    (each) => each.kind === 'ordinary' && !each.isAdministrative && !mayActAs(login, each),
-  )
+  const source = sources.find((each) => isOutOfReach(login, each) && !each.isAdministrative)
   if (source === undefined) return undefined
   const advice = adviseSet(login, source.name, handedOut.includes(source.name))
   return `The operator's login may not act as ${identifier(source.name)}, so it cannot give access to the tables of that role. ${advice}`
