@@ -64,6 +64,10 @@ async function main(args: readonly string[]): Promise<number | undefined> {
       const { runDoctor } = await import('./cli/doctor/doctor.ts')
       return runDoctor(command, print)
     }
+    case 'import': {
+      const { runImportCommand } = await import('./cli/import/command.ts')
+      return runImportCommand(command, { print, complain })
+    }
     case 'convert': {
       const { runConvert } = await import('./cli/convert.ts')
       return runConvert(await readSettings(), command)

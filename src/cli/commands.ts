@@ -9,6 +9,7 @@ import type { ConvertCommand } from './convert.ts'
 import type { DeliverCommand } from './deliver.ts'
 import type { DemoCommand } from './demo/demo.ts'
 import type { DoctorCommand } from './doctor/doctor.ts'
+import { type ImportCommand, serverOptions, toServerSpec } from './import/flags.ts'
 import type { OperatorCommand } from './operator.ts'
 import type { UiCommand } from './ui/ui.ts'
 
@@ -22,6 +23,7 @@ export type Command =
   | ({ readonly is: 'convert' } & ConvertCommand)
   | ({ readonly is: 'deliver' } & DeliverCommand)
   | ({ readonly is: 'operator' } & OperatorCommand)
+  | ({ readonly is: 'import' } & ImportCommand)
   | {
       readonly is: 'definition-check'
       readonly files: readonly string[]
@@ -119,6 +121,23 @@ export function declareCommands(program: Parser, choose: Choose): void {
     `hook ${CONVERT}`,
   )
   for (const part of ['hook', 'job'] as const) declareConvert(convert, part, choose)
+  declareImport(program, choose)
+}
+
+function declareImport(parent: Parser, choose: Choose): void {
+  const about =
+    'Write the manifests and steps for an existing database\nIt changes nothing in the database or the cluster. See docs/existing-database.md.'
+  const example =
+    '-n db --engine postgresql --admin-secret shop-postgresql --host shop-postgresql --database shop'
+  const parser = onCluster(add(parent, 'import', about, example))
+    .option('-n, --namespace <NAME>', "that of the admin Secret (default: the context's)", label)
+    .option('--name <NAME>', "of the AccountSet (default: the database's)", label)
+    .option('-o, --output <FOLDER>', "where to write (default: the AccountSet's name)")
+  for (const option of serverOptions(integer(1, 65_535))) parser.addOption(option)
+  parser.action(({ namespace, name, output, kubeconfig, context, ...flags }) => {
+    const cluster = clusterOf({ kubeconfig, context })
+    choose({ is: 'import', cluster, namespace, name, output, server: toServerSpec(flags) })
+  })
 }
 
 function declareUi(parent: Parser, choose: Choose): void {

@@ -208,7 +208,7 @@ function describePod(pod: Json) {
 }
 
 /** A Deployment's ReplicaSet has the Deployment's name, and then the hash that its pods have as a label. */
-function findController(pod: Json): string | undefined {
+export function findController(pod: Json): string | undefined {
   const owner = findOwner(pod)
   if (!owner) return undefined
   const suffix = `-${textAt(pod, 'metadata', 'labels', 'pod-template-hash')}`

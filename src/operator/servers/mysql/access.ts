@@ -11,7 +11,7 @@ import type { Server } from './server.ts'
 const READ = ['SELECT', 'SHOW VIEW']
 const WRITE = [...READ, 'INSERT', 'UPDATE', 'DELETE', 'EXECUTE', 'CREATE TEMPORARY TABLES', 'LOCK TABLES']
 
-const LEVELS: FoundAccess['levels'] = {
+export const LEVELS: FoundAccess['levels'] = {
   read: { isReady: true, rights: { privileges: READ } },
   write: { isReady: true, rights: { privileges: WRITE } },
   owner: { isReady: true, rights: { privileges: ['ALL'] } },

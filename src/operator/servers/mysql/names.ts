@@ -38,5 +38,5 @@ export function findNameProblem(name: string, maxCharacters: number): string | u
 export const accountOf = (name: string): string => `${identifier(name)}@\`%\``
 
 /** How a GRANT names exactly this database. */
-export const patternOf = ({ hasWildcards }: Server, database: string): string =>
+export const patternOf = ({ hasWildcards }: Pick<Server, 'hasWildcards'>, database: string): string =>
   hasWildcards ? database.replace(/[\\_%]/g, '\\$&') : database

@@ -4,7 +4,7 @@ import { Blocked, Denied, Refusal, refusalOf } from '../errors.ts'
 import { OPEN_PERSON } from '../note.ts'
 import { isReadOnly, type Server } from './server.ts'
 
-const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS mintonce.users
+export const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS mintonce.users
   (username VARBINARY(512) PRIMARY KEY, note TEXT NOT NULL) CHARACTER SET utf8mb4`
 
 const OPEN_NOTES = `SELECT CONVERT(username USING utf8mb4) AS username, note FROM mintonce.users WHERE ${OPEN_PERSON}`

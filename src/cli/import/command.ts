@@ -1,0 +1,42 @@
+/** Connects `mintonce import` to the cluster of a kubeconfig, and to the plug-in's tunnel. */
+import { KubectlError } from '../../kubectl/exit-codes.ts'
+import { openKubectl } from '../../kubectl/kubectl.ts'
+import { openTunnel } from '../../kubectl/tunnel/tunnel.ts'
+import { openCluster } from '../cluster.ts'
+import { ImportError } from './findings.ts'
+import type { ImportCommand } from './flags.ts'
+import { runImport, type World } from './import.ts'
+import type { Route } from './reach.ts'
+
+/** Returns the exit code. */
+export async function runImportCommand(
+  command: ImportCommand,
+  io: Pick<World, 'print' | 'complain'>,
+): Promise<number> {
+  const { path, context } = command.cluster
+  const flags = [...(path ? [`--kubeconfig=${path}`] : []), ...(context ? [`--context=${context}`] : [])]
+  const access = await openCluster(command.cluster)
+
+  async function reachService({ forward, namespace }: Route) {
+    const kubectl = await openKubectl(flags)
+    const failure = `the Service ${namespace}/${forward.resource.replace('svc/', '')} cannot be reached through a tunnel`
+    if (!kubectl)
+      throw new ImportError(`${failure}: install kubectl, or give a --host that this machine can reach`)
+    const reasonIn = (message: string) => message.replace(`error: --forward ${forward.text}: `, '')
+    const say = (message: string) => io.complain(`${failure}: ${reasonIn(message)}`)
+    return openTunnel(forward, { kubectl, namespace, flags }, say).catch((error: unknown) => {
+      if (!(error instanceof KubectlError)) throw error
+      const advice =
+        "Check --host and --port, that the server's pod runs, and that you may create pods/portforward"
+      throw new ImportError(`${failure}: ${reasonIn(error.message)}. ${advice}`)
+    })
+  }
+  const fetch = (request: Request) => access.fetch(request)
+  return runImport(command, {
+    ...io,
+    fetch,
+    namespace: access.namespace,
+    kubectlFlags: flags,
+    openTunnel: reachService,
+  })
+}

@@ -1,0 +1,37 @@
+/** What `import` finds in a server of any kind. Each name in here is untrusted text. */
+
+export interface User {
+  readonly name: string
+  /** As `status.otherUsers` shows it: on MySQL and MariaDB, NAME@HOST. */
+  readonly account: string
+  readonly isAdministrator: boolean
+  /** What it may do in the application's databases, in a few words. */
+  readonly rights: string
+  /** The AccountSet in its note. */
+  readonly managedBy: string | undefined
+}
+
+/** The sessions of one user from one address, in one database. */
+export interface Sessions {
+  readonly username: string
+  readonly database: string | null
+  /** Null on a Unix socket, and if the login may not see it. */
+  readonly address: string | null
+  readonly count: number
+}
+
+export interface Findings {
+  /** Such as "PostgreSQL 18.6". */
+  readonly version: string
+  /** What is in the databases, in one line for each owner. */
+  readonly contents: readonly string[]
+  /** Those that can log in to the application's databases. */
+  readonly users: readonly User[]
+  /** In all databases, because a revoke ends them all. */
+  readonly sessions: readonly Sessions[]
+  /** The names of all users and roles of the server. */
+  readonly takenNames: readonly string[]
+}
+
+/** `import` cannot go on. The message is safe to show, and says what to do. */
+export class ImportError extends Error {}
