@@ -27,7 +27,7 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
     'operator-install',
     'operator-process',
   ],
-  engines: ['account-sets/*', 'kubectl-clients', 'minted'],
+  engines: ['account-sets/*', 'import/*', 'kubectl-clients', 'minted'],
   browser: ['bundles', 'sandbox'],
   'plain-node': ['1-install/from-a-clone', '2-use/account-sets'],
 }

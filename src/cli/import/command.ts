@@ -6,6 +6,7 @@ import { openCluster } from '../cluster.ts'
 import { ImportError } from './findings.ts'
 import type { ImportCommand } from './flags.ts'
 import { runImport, type World } from './import.ts'
+import { lookAtServer } from './look.ts'
 import type { Route } from './reach.ts'
 
 /** Returns the exit code. */
@@ -37,6 +38,6 @@ export async function runImportCommand(
     fetch,
     namespace: access.namespace,
     kubectlFlags: flags,
-    openTunnel: reachService,
+    lookAt: (target) => lookAtServer(target, reachService),
   })
 }

@@ -11,24 +11,14 @@ import { type Clients, findClients } from './cluster/clients.ts'
 import { readSurroundings, type Surroundings } from './cluster/workloads.ts'
 import { type Findings, ImportError } from './findings.ts'
 import { type ImportCommand, inTermsOfFlags } from './flags.ts'
-import { decideForMysql } from './mysql/decide.ts'
-import { lookAtMysql } from './mysql/look.ts'
+import type { Look } from './look.ts'
 import { toFiles } from './output/files.ts'
 import { writeFolder } from './output/folder.ts'
 import { describeDoubts, describeFindings, describeProposal, describeUnmanaged } from './output/report.ts'
 import { toSteps } from './output/steps.ts'
-import { type Plan, type Request, toLabel } from './plan.ts'
-import { decideForPostgresql } from './postgresql/decide.ts'
-import { lookAtPostgresql } from './postgresql/look.ts'
+import { toLabel } from './plan.ts'
 import type { Proposal } from './proposal.ts'
-import {
-  findPasswordKey,
-  findTarget,
-  type OpenTunnel,
-  type Reached,
-  type Target,
-  withServer,
-} from './reach.ts'
+import { findPasswordKey, findTarget, type Target } from './reach.ts'
 import { listOf, oneLine } from './words.ts'
 
 export interface World {
@@ -37,7 +27,7 @@ export interface World {
   readonly namespace: string
   /** The flags that select this cluster for kubectl. */
   readonly kubectlFlags: readonly string[]
-  readonly openTunnel: OpenTunnel
+  readonly lookAt: (target: Target) => Promise<Look>
   readonly print: (line: string) => void
   readonly complain: (line: string) => void
 }
@@ -74,20 +64,6 @@ function findMistake({ server, output = '' }: ImportCommand): string | undefined
   return findRefusals('AccountSet', object)[0]?.replace(/^spec\.server: (\w)/, 'server.$1')
 }
 
-interface Look {
-  readonly found: Findings
-  readonly decide: (request: Request) => Plan
-}
-
-async function look(reached: Reached, databases: readonly string[]): Promise<Look> {
-  if (reached.endpoint.engine === 'postgresql') {
-    const found = await lookAtPostgresql(reached, databases)
-    return { found, decide: (request) => decideForPostgresql(found, request) }
-  }
-  const found = await lookAtMysql(reached, databases)
-  return { found, decide: (request) => decideForMysql(found, request) }
-}
-
 /** Returns the lines to print. */
 async function importDatabase(command: ImportCommand, world: World): Promise<readonly string[]> {
   const reader = createReader(world.fetch)
@@ -95,10 +71,7 @@ async function importDatabase(command: ImportCommand, world: World): Promise<rea
   const target = await findTarget(reader, namespace, server)
   const { databases } = target
   const [database] = databases
-  const { found, decide, endpoint } = await withServer(target, world.openTunnel, async (reached) => ({
-    ...reached,
-    ...(await look(reached, databases)),
-  }))
+  const { found, decide, endpoint } = await world.lookAt(target)
   const surroundings = await readSurroundings(reader, namespace, target.service)
   const clients = matchClients(server, target, found, surroundings)
   const findings = describeFindings(`${nameOf(endpoint)}, database ${listOf(databases)}`, found, clients)

@@ -1,5 +1,5 @@
 /** The README, the tutorial, docs/teams.md and docs/account-sets.md. They share one PostgreSQL that has no operator. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
@@ -152,12 +152,14 @@ test('an existing user moves to a Login, and its password works until the revoke
   const old = uriOf('reports', 'by-hand')
   await asSuperuser(`create role reports login password 'by-hand'; grant connect on database app to reports;
     create table sums (); alter table sums owner to reports`)
-  await page.run('#sets-adopt')
+  const guide = await openAfterReadme('docs/existing-database.md')
+  onTestFinished(guide.remove)
+  await guide.run('#sets-adopt')
   const uri = await deliveredUri('reporting')
   const count = 'select session_user, count(*) from sums'
   expect([await psql(old, count), await psql(uri, count)]).toEqual(['reports|0', 'reporting-a|0'])
 
-  await page.run('#sets-adopt-revoke')
+  await guide.run('#sets-adopt-revoke')
   expect(await psql(old)).toContain('FATAL')
   expect(await psql(uri, count)).toBe('reporting-a|0')
 })

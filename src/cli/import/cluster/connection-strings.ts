@@ -23,26 +23,31 @@ const KNOWN_OPTION = new RegExp(
     'application_?name|target_session_attrs|targetServerType|charset|collation|(client_|character)?encoding|useUnicode',
     '(server)?timezone|loc|parseTime|serverVersion|pool|pooling|pgbouncer|connection_limit|(auto)?reconnect',
     'allowPublicKeyRetrieval|multiStatements|\\w*timeout|pool_\\w+|(max|min)(imum)? ?pool ?size',
-  ].join('|')})=`,
+  ].join('|')})=\\S*$`,
   'i',
 )
 
+/** The scheme, the host and the database, and then the options. */
+const PLACE_AND_OPTIONS = /^((?:[\w+.:-]+\/\/)?(?:\{username\}:\{password\}@)?[-\w.,:%/()[\]]*)(?:[?;](.*))?$/
+
 export function readConnectionString(value: string): ConnectionString | undefined {
   const text = value.trim()
-  const [, option, optionUser] = USER_OPTION.exec(text) ?? []
-  if (option !== undefined && optionUser && /(password|pwd)=/i.test(text)) {
-    const template = text.replace(USER_OPTION, '$1{username}').replace(PASSWORD_OPTION, '$1{password}')
-    return toResult(optionUser, template, template.replace(/^[a-z][\w+.:-]*\/\/[^?;]*[?;]/i, ''))
-  }
+  const [, , optionUser] = USER_OPTION.exec(text) ?? []
+  if (optionUser && /(password|pwd)=/i.test(text))
+    return toResult(
+      optionUser,
+      text.replace(USER_OPTION, '$1{username}').replace(PASSWORD_OPTION, '$1{password}'),
+    )
   const [, scheme, user, rest] = USER_INFO.exec(text) ?? []
   if (scheme === undefined || !user || !rest) return undefined
-  return toResult(user, `${scheme}{username}:{password}@${rest}`, /\?(.*)/s.exec(rest)?.[1] ?? '')
+  return toResult(user, `${scheme}{username}:{password}@${rest}`)
 }
 
-function toResult(user: string, template: string, options: string): ConnectionString {
+function toResult(user: string, template: string): ConnectionString {
   const rest = template.replace('{username}', '').replace('{password}', '')
-  const separator = /;/.test(options) ? ';' : /[&\s]/
-  const parts = options.split(separator).map((part) => part.trim())
+  const [, place, afterPlace = ''] = PLACE_AND_OPTIONS.exec(template) ?? []
+  const options = place === undefined ? template : afterPlace
+  const parts = options.split(/[&;]/.test(options) ? /[&;]/ : /\s+/).map((part) => part.trim())
   const hasOnlyKnownOptions = parts.every((part) => part === '' || KNOWN_OPTION.test(part))
   const hasOtherPassword = /(password|pwd)=(?!\{password\})/i.test(template)
   const isPlain = !/[{}\p{C}]|\$\(/u.test(rest)

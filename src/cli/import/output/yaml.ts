@@ -1,7 +1,7 @@
 /** Writes YAML with comments, in the manual's style. Any text stays text, also in YAML 1.1, which kubectl reads. */
 import { oneLine } from '../words.ts'
 
-const PLAIN = /^(?!(y|n|yes|no|on|off|true|false|null)$)[a-z][-\w./]*$/i
+const PLAIN = /^(?!(y|n|yes|no|on|off|true|false|null)$)([a-z][-\w./]*|\d+h)$/i
 
 const escapeUnit = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
 

@@ -36,9 +36,14 @@ CREATE TEMP VIEW owned AS
 CREATE TEMP VIEW reaching_catalog AS
   ${REACHING_CATALOG};
 
+-- Unlike a cast to regclass, this also names a table that a migration has just dropped.
+CREATE FUNCTION pg_temp.name_of(relation oid) RETURNS text LANGUAGE sql STABLE AS $$
+  SELECT format('%I.%I', nspname, relname) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = relation
+$$;
+
 -- "parent" is the table to which a sequence belongs. The two move together.
 CREATE TEMP VIEW relations AS
-  SELECT oid, relkind, relkind <> 'f' AND oid NOT IN (TABLE reaching_catalog) AS is_safe,
+  SELECT oid, pg_temp.name_of(oid) AS name, relkind, relkind <> 'f' AND oid NOT IN (TABLE reaching_catalog) AS is_safe,
     (SELECT refobjid FROM pg_depend d WHERE relkind = 'S' AND (d.classid, d.objid, refclassid) = (c.tableoid, c.oid, c.tableoid)
       AND deptype IN ('a', 'i') LIMIT 1) AS parent
   FROM pg_class c WHERE oid IN (SELECT objid FROM owned WHERE classid = 'pg_class'::regclass);`
@@ -63,8 +68,8 @@ $$;
 
 -- Fills the template for each sequence of a table, with its name, its owner, and the statements that give the levels their rights.
 CREATE FUNCTION pg_temp.for_sequences(of_table oid, template text) RETURNS text LANGUAGE sql STABLE AS $$
-  SELECT coalesce(string_agg(format(template, s.oid::regclass, pg_get_userbyid(relowner),
-    pg_temp.grant_levels('SEQUENCE', s.oid::regclass::text, relacl)), ''), '')
+  SELECT coalesce(string_agg(format(template, pg_temp.name_of(s.oid), pg_get_userbyid(relowner),
+    pg_temp.grant_levels('SEQUENCE', pg_temp.name_of(s.oid), relacl)), ''), '')
   FROM pg_depend JOIN pg_class s ON s.oid = objid AND relkind = 'S'
   WHERE (refclassid, refobjid, classid) = ('pg_class'::regclass, of_table, 'pg_class'::regclass) AND deptype IN ('a', 'i')
 $$;
@@ -77,10 +82,10 @@ CREATE TEMP VIEW work (phase, statement, lock_first) AS
     AND NOT (has_schema_privilege(new_owner, s.oid, 'CREATE') AND has_schema_privilege(new_owner, s.oid, 'USAGE'))
   -- Without the lock, a TRUNCATE or an ALTER TABLE beside this GRANT would fail on PostgreSQL 14 and 15.
   UNION ALL SELECT 2, CASE
-      WHEN relkind = 'm' THEN format('ALTER TABLE %s OWNER TO %I; ', oid::regclass, old_owner)
+      WHEN relkind = 'm' THEN format('ALTER TABLE %s OWNER TO %I; ', name, old_owner)
       WHEN relkind = 'S' AND parent IS NULL THEN ''
-      ELSE format('LOCK ONLY %s IN ACCESS SHARE MODE; ', coalesce(parent, oid)::regclass) END
-    || format('GRANT %s ON %s TO %I', CASE relkind WHEN 'S' THEN 'ALL' ELSE 'SELECT, INSERT, UPDATE, DELETE' END, oid::regclass, new_owner), ''
+      ELSE format('LOCK ONLY %s IN ACCESS SHARE MODE; ', pg_temp.name_of(coalesce(parent, oid))) END
+    || format('GRANT %s ON %s TO %I', CASE relkind WHEN 'S' THEN 'ALL' ELSE 'SELECT, INSERT, UPDATE, DELETE' END, name, new_owner), ''
   FROM relations, names WHERE is_safe AND NOT has_table_privilege(new_owner, oid, 'UPDATE')
   UNION ALL SELECT 3, format('ALTER SCHEMA %I OWNER TO %I', nspname, new_owner) || pg_temp.grant_levels('SCHEMA', quote_ident(nspname), nspacl), ''
   FROM owned JOIN pg_namespace s ON (s.tableoid, s.oid) = (classid, objid), names
@@ -91,8 +96,8 @@ CREATE TEMP VIEW work (phase, statement, lock_first) AS
       AND (prosecdef OR prorettype = 'event_trigger'::regtype OR NOT (lanpltrusted OR prokind = 'a' OR lanname = 'internal')))
   -- A view waits until all that it reads has moved. It stays if it would lose rights, or rows that row security hides.
   UNION ALL SELECT CASE WHEN r.relkind IN ('v', 'm') THEN 6 ELSE 5 END,
-    format('ALTER TABLE %s OWNER TO %I', oid::regclass, new_owner)
-      || pg_temp.grant_levels(CASE r.relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, oid::regclass::text, relacl)
+    format('ALTER TABLE %s OWNER TO %I', name, new_owner)
+      || pg_temp.grant_levels(CASE r.relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, name, relacl)
       || pg_temp.for_sequences(oid, '%3$s'),
     pg_temp.for_sequences(oid, 'ALTER SEQUENCE %s OWNER TO %I; ')
   FROM relations r JOIN pg_class USING (oid), names
@@ -141,7 +146,7 @@ BEGIN
       PERFORM pg_sleep(least(0.1 * failures, 5));
     END LOOP;
   END LOOP;
-  RAISE NOTICE 'Moved % objects to %.', moved, (SELECT quote_ident(new_owner) FROM names);
+  RAISE NOTICE 'Objects moved to %: %', (SELECT quote_ident(new_owner) FROM names), moved;
 END $$;`
 
 export const MOVE = [OBJECTS, STATEMENTS, RUN].join('\n\n')

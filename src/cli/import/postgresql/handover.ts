@@ -117,7 +117,7 @@ BEGIN
   FOR kept IN
     SELECT what, count(*) AS count, array_to_string((array_agg(name ORDER BY name))[1:20], ', ') AS names FROM (
       SELECT CASE WHEN relkind IN ('v', 'm') THEN 'Views that would lose rows or rights'
-        ELSE 'Foreign tables, tables with rules that reach the catalog, and new tables' END, oid::regclass::text
+        ELSE 'Foreign tables, tables with rules that reach the catalog, and new tables' END, name
       FROM relations WHERE relkind <> 'S'
       UNION ALL SELECT 'Routines in a language that only a superuser may use', objid::regprocedure::text
       FROM owned WHERE classid = 'pg_proc'::regclass

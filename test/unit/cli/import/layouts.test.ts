@@ -1,0 +1,142 @@
+/** What `import` proposes for each way in which a database can be owned. */
+import { describe, expect, test } from 'vitest'
+import { matches } from '../../../../src/cli/import/mysql/grants.ts'
+import { importWith, LOGIN, loggedInAs, mysql, postgresql, role } from './findings.ts'
+
+const web = { name: 'web', deliverTo: 'shop/web-login' }
+const adopted = (username: string) => ({ name: `old-${username}`, username, adopt: true })
+
+describe('on PostgreSQL', () => {
+  test('with several owners, each application acts as the role that it was', async () => {
+    const found = postgresql([role('migrator'), role('app')], ['migrator', 'postgres', 'app'])
+    const { spec, text, files, steps } = await importWith(found, [
+      ...loggedInAs('app'),
+      ...loggedInAs('migrator', 'shop/migrate'),
+    ])
+    expect(spec.server.owners).toEqual(['migrator', 'app', 'postgres'])
+    expect(spec.accounts).toEqual([
+      { ...web, role: 'app' },
+      { name: 'migrate', access: 'owner', deliverTo: 'shop/migrate-login' },
+      ...['app', 'migrator'].map(adopted),
+    ])
+    expect(text).toContain('It cannot alter the tables of app and postgres')
+    expect(files['handover.sql']).toBeUndefined()
+    expect(steps.at(-1)?.lines).toEqual(
+      ['app', 'migrator'].map((name) => `kubectl revoke -n db shop.old-${name} --wait`),
+    )
+  })
+
+  test('a user that acts as the owner passes its search_path on to that role', async () => {
+    const roles = [
+      role('base', { canLogIn: false }),
+      role('app', { actsAs: 'base', searchPath: '"a""b", Public' }),
+    ]
+    const { spec, steps } = await importWith(postgresql(roles, ['base']), loggedInAs('app'))
+    expect(spec.accounts).toEqual([{ ...web, access: 'owner' }, adopted('app')])
+    expect(steps[0]?.lines).toEqual([
+      `ALTER ROLE "base" IN DATABASE "shop" SET search_path = E'a"b', E'public';`,
+    ])
+  })
+
+  test.each([
+    ['no application logs in as it', [], []],
+    ['--owners names it', loggedInAs('postgres'), ['--owners=postgres']],
+  ])('an administrator keeps its objects if %s', async (_, objects, flags) => {
+    const { spec, steps, files } = await importWith(postgresql([], ['postgres']), objects, flags)
+    expect([spec.server.owners, spec.accounts]).toEqual([['postgres'], undefined])
+    expect(steps.map(({ title }) => title)).toEqual(['Create the AccountSet.'])
+    expect(files['handover.sql']).toContain("E'postgres'::text AS old_owner")
+  })
+
+  test("an administrator's application gets a handover of each database before and after its move, and no revoke", async () => {
+    const { spec, steps } = await importWith(postgresql([], ['postgres']), loggedInAs('postgres'), [
+      '--additional-databases=queue',
+    ])
+    expect([spec.server.owners, spec.accounts]).toEqual([['shop_owner'], [{ ...web, access: 'owner' }]])
+    const handover = ['shop', 'queue'].map((name) => `sh shop/psql.sh ${name} shop/handover.sql`)
+    expect([steps[0]?.lines, steps.at(-1)?.lines, steps.length]).toEqual([handover, handover, 4])
+  })
+
+  test('a role with the name of the new owner is never used', async () => {
+    const { code, stderr } = await importWith(
+      postgresql([role('shop_owner')], ['postgres']),
+      loggedInAs('postgres'),
+    )
+    expect([code, stderr]).toEqual([1, expect.stringContaining('Rename that role')])
+  })
+
+  test('the login gets only the rights that it lacks, and keeps those that it has', async () => {
+    const roles = [
+      role('app', { loginHasAdmin: false, loginMaySet: false, loginInherits: false }),
+      role('other', { loginHasAdmin: false, loginMaySet: false }),
+      role('idle', { loginHasAdmin: false, loginMaySet: false }),
+    ]
+    const login = { ...LOGIN, name: 'least', needsAdmin: true, endsSessions: false, seesSessions: false }
+    const { steps } = await importWith(postgresql(roles, ['app', 'other'], { login }), loggedInAs('app'))
+    expect(steps[0]).toMatchObject({
+      language: 'sql',
+      lines: [
+        'GRANT pg_signal_backend TO "least";',
+        'GRANT pg_monitor TO "least";',
+        'GRANT "app" TO "least" WITH ADMIN TRUE, INHERIT FALSE, SET TRUE;',
+        'GRANT "other" TO "least" WITH INHERIT TRUE, SET TRUE;',
+      ],
+    })
+  })
+
+  test('the revoke of a user with definer code does not wait for a success that cannot come', async () => {
+    const obstacles = [{ kind: 'routine', owner: 'app', name: 'public.f()' }] as const
+    const { steps, text } = await importWith(
+      postgresql([role('app')], ['app'], { obstacles }),
+      loggedInAs('app'),
+    )
+    expect(steps.at(-1)?.lines).toEqual(['kubectl revoke -n db shop.old-app'])
+    expect(text).toContain('app owns the SECURITY DEFINER code public.f()')
+  })
+})
+
+describe('on MySQL and MariaDB', () => {
+  test('the Login leaves the present password alone until the last step', async () => {
+    const { spec, read, steps } = await importWith(mysql(), loggedInAs('app'))
+    expect(spec.accounts).toEqual([
+      { ...web, username: 'app', adopt: true, dualPassword: true, access: 'owner' },
+    ])
+    expect(read('logins.yaml')[0].spec).toEqual({ credentials: { namespace: 'db', names: ['shop.web-b'] } })
+    expect(read('last-step/logins.yaml')[0].spec).toEqual({
+      credentials: { namespace: 'db', names: ['shop.web-a', 'shop.web-b'] },
+      rotation: { request: 1 },
+    })
+    expect(steps.at(-1)?.lines[0]).toBe('cp shop/last-step/logins.yaml shop/logins.yaml')
+  })
+
+  test.each([
+    [{ isAdministrator: true }, 'is an administrator', []],
+    [{ hasUsualPlugin: false }, 'allows no second password', ['ALTER USER `app`@`%` ACCOUNT LOCK;']],
+  ])('a user with %o gets a successor', async (changes, why, lock) => {
+    const { spec, text, steps } = await importWith(mysql(changes), loggedInAs('app'))
+    expect(spec.accounts).toEqual([{ ...web, dualPassword: true, access: 'owner' }])
+    expect(text).toContain(why)
+    expect(steps.slice(2).flatMap(({ lines }) => lines)).toEqual(lock)
+  })
+
+  test('of two namespaces that share a user, the second gets a new one', async () => {
+    const { spec } = await importWith(mysql(), [...loggedInAs('app'), ...loggedInAs('app', 'blog/web')])
+    expect(spec.accounts[1]).toEqual({
+      name: 'web-2',
+      dualPassword: true,
+      access: 'owner',
+      deliverTo: 'blog/web-2-login',
+    })
+  })
+
+  test.each([
+    ['cms_db', 'cmsxdb', true],
+    ['cms\\_db', 'cmsxdb', false],
+    ['cms\\_db', 'cms_db', true],
+    ['c%d%', 'cms_db', true],
+    ['cms%x', 'cms_db', false],
+    ['cms', 'cms_db', false],
+  ])('the pattern %s and the database %s: %s', (pattern, database, isMatch) => {
+    expect(matches(pattern, database, true)).toBe(isMatch)
+  })
+})
