@@ -4,6 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { shellWord } from '../../../src/core/text.ts'
+import { identifier } from '../../../src/operator/servers/postgresql/client.ts'
 import { installPostgresql, startPostgresql } from '../../support/databases/postgresql.ts'
 import { type DatabaseServer, type Login, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -29,7 +30,9 @@ type Imported = Awaited<ReturnType<typeof runImport>>
 function setUp({ source, isMaster }: (typeof SERVERS)[number]) {
   const state = {} as { server: DatabaseServer; admin: Login }
   beforeAll(async () => {
-    const server = await startPostgresql(source, { imitatesRds: isMaster })
+    // On a busy machine, the script may need more than the usual second to give up a lock.
+    const settings = { deadlock_timeout: '20s' }
+    const server = await startPostgresql(source, { imitatesRds: isMaster, settings })
     const admin = server.master ?? { username: 'postgres', password: newPassword() }
     if (!isMaster) await server.asAdmin(`ALTER ROLE postgres PASSWORD '${admin.password}'`)
     Object.assign(state, { server, admin })
@@ -127,7 +130,9 @@ function testHandover({ state, kit, enter, createDatabase, handOver, operatorFor
     expect((await handOver(imported)).code).toBe(0)
     expect(await old.query(OF_ADMINISTRATOR)).toEqual([])
   })
+}
 
+function testHandoverCases({ state, kit, enter, createDatabase, handOver }: Setting) {
   test('levels get what moves, a hidden table stays hidden, and "$user" keeps its meaning', async () => {
     const { username } = state.admin
     const old = await createDatabase(
@@ -155,6 +160,23 @@ function testHandover({ state, kit, enter, createDatabase, handOver, operatorFor
       "SELECT setconfig FROM pg_db_role_setting WHERE setrole = 'levels_owner'::regrole",
     )
     expect(settings).toEqual([{ setconfig: [`search_path=${username}, public`, 'work_mem=7MB'] }])
+  })
+
+  test("the administrator's own members keep its tables, and odd names stay names", async () => {
+    const odd = { username: 'a\'"\\$$ %s;\u2028', password: newPassword() }
+    const name = identifier(odd.username)
+    const old = await createDatabase('odd', `CREATE USER ${name} CREATEROLE PASSWORD '${odd.password}'`)
+    await old.query(`GRANT ${name} TO CURRENT_USER; ALTER DATABASE odd OWNER TO ${name}`)
+    if (!state.server.master) await old.query(`ALTER ROLE ${name} SUPERUSER`)
+    await (await enter('odd', odd)).query('CREATE TABLE t (id serial)')
+    await kit.asAdmin(`CREATE USER deputy PASSWORD '${odd.password}' IN ROLE ${name}`)
+    const objects = web({ ...odd, username: encodeURIComponent(odd.username) }, 'odd')
+    const imported = await runImport({ ...state, database: 'odd', objects }, [odd.password])
+    expect(await handOver(imported)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('odd_owner: 1\n'),
+    })
+    await (await enter('odd', { ...odd, username: 'deputy' })).query('INSERT INTO t DEFAULT VALUES')
   })
 
   test('a table that is locked moves when its transaction has ended, and holds up no other', async () => {
@@ -260,6 +282,7 @@ function testMistakes({ state, kit }: Setting) {
 describe.each(SERVERS)('$name', (server) => {
   const setting = setUp(server)
   testHandover(setting)
+  testHandoverCases(setting)
   testOrdinaryOwner(setting)
   if (server.source === 'debian') testMistakes(setting)
 })

@@ -56,6 +56,9 @@ interface Found extends Pick<Workload, 'kind' | 'namespace' | 'name' | 'isPatcha
   readonly pods: k8s.V1Pod[]
 }
 
+/** How many workloads' Secrets are read at the same time. */
+const AT_ONCE = 8
+
 type Values = Readonly<Record<string, string>>
 type Source = 'secrets' | 'configmaps'
 type Lookup = (source: Source, name: string | undefined) => Values
@@ -81,7 +84,8 @@ export async function readSurroundings(
   const listed: Found[] = []
   for (const [kind, resource] of Object.entries(KINDS))
     listed.push(...(await list(resource)).map((object) => toFound(kind, object)))
-  const found = withPods(listed, pods).filter((each) => !each.pods.some((pod) => serverPods.includes(pod)))
+  const isServer = (each: Found) => each.pods.some((pod) => serverPods.includes(pod)) || runsDatabase(each)
+  const found = withPods(listed, pods).filter((each) => !isServer(each))
 
   const values = new Map<string, Promise<Values>>()
   function readValues(source: Source, inNamespace: string, name: string): Promise<Values> {
@@ -92,7 +96,10 @@ export async function readSurroundings(
     return reading
   }
   const workloads: Workload[] = []
-  for (const each of found) workloads.push(await toWorkload(each, readValues))
+  for (let start = 0; start < found.length; start += AT_ONCE) {
+    const batch = found.slice(start, start + AT_ONCE)
+    workloads.push(...(await Promise.all(batch.map((each) => toWorkload(each, readValues)))))
+  }
 
   const neighbours = service
     ? await reader.list('v1/services', service.metadata?.namespace).catch(orNothing)
@@ -101,6 +108,11 @@ export async function readSurroundings(
   const gap = `Some applications may be missing here, because you may not ${listOf(distinct(denied))}.`
   return { workloads, services: service ? [service, ...services] : [], gaps: denied.length > 0 ? [gap] : [] }
 }
+
+/** A replica's variables name the primary and the application's user, as those of an application do. */
+const runsDatabase = ({ kind, spec }: Found): boolean =>
+  kind === 'statefulset' &&
+  /(^|\/)(postgres(ql)?|mysql|mariadb)(-repmgr|-galera)?([:@]|$)/.test(spec.containers[0]?.image ?? '')
 
 function selects({ metadata, spec }: k8s.V1Service, pod: k8s.V1Pod): boolean {
   const selector = Object.entries(spec?.selector ?? {})

@@ -81,9 +81,16 @@ function toRights({ privileges, isAdministrator }: MysqlUser): Rights {
   return first.length > 0 ? { privileges: first } : {}
 }
 
+/** Unlike `access`, `privileges` holds only in the first database. */
+function findUnexpressed(user: MysqlUser): readonly string[] {
+  if (user.isAdministrator) return []
+  const hasMore = !toRights(user).access && user.privileges.slice(1).some(({ length }) => length > 0)
+  return hasMore ? [...user.otherRights, 'privileges on the additional databases'] : user.otherRights
+}
+
 function toEntry(application: Application, user: MysqlUser, username: string, isKept: boolean): Entry {
   const { name } = application
-  const otherRights = user.isAdministrator ? [] : user.otherRights
+  const otherRights = findUnexpressed(user)
   const fate = isKept ? 'which it keeps' : 'which the new user does not get'
   return {
     account: {
@@ -111,8 +118,7 @@ function describeMove(user: MysqlUser, movers: readonly string[], why: string): 
     return [
       `${move} No step revokes its password. Change it afterwards, because the application has known it.`,
     ]
-  if (user.otherRights.length === 0) return [move]
-  return [
-    `${move} That user lacks ${listOf(user.otherRights)}. Grant what it needs before you patch the application.`,
-  ]
+  const lacking = findUnexpressed(user)
+  if (lacking.length === 0) return [move]
+  return [`${move} That user lacks ${listOf(lacking)}. Grant what it needs before you patch the application.`]
 }

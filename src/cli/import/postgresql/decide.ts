@@ -51,6 +51,8 @@ export function decideForPostgresql(found: PostgresqlFindings, request: Request)
       ])
     : present.map(({ name }) => name)
   const ownerRole = owners.find((name) => !roles.get(name)?.isAdministrator)
+  // The operator keeps the role that it has once chosen for `owner`.
+  const notedRole = readDatabaseNote(roles.get(roleNameOf(request.databases[0], 'notes'))?.comment)?.ownerRole
 
   /** Undefined stands for the role that the operator creates. */
   const newRoleOf = ({ name, actsAs, isAdministrator }: Role): string | undefined => {
@@ -59,7 +61,8 @@ export function decideForPostgresql(found: PostgresqlFindings, request: Request)
   }
   const toEntry = (application: Application): Entry => {
     const role = newRoleOf(roleOf(application.username))
-    const rights: Rights = role === undefined || role === ownerRole ? { access: 'owner' } : { role }
+    const rights: Rights =
+      role === undefined || role === (notedRole ?? ownerRole) ? { access: 'owner' } : { role }
     const comment = `For ${listOf(titlesOf(application))}. Its two users act as ${role ?? 'the owner'}.`
     return {
       account: { name: application.name, ...rights, deliverTo: deliveryOf(application) },

@@ -93,7 +93,9 @@ CREATE TEMP VIEW work (phase, statement, lock_first) AS
   FROM owned, pg_identify_object(classid, objid, 0) described, names
   WHERE classid NOT IN ('pg_namespace'::regclass, 'pg_class'::regclass) AND identity IS NOT NULL
     AND NOT EXISTS (SELECT FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE (p.tableoid, p.oid) = (classid, objid)
-      AND (prosecdef OR prorettype = 'event_trigger'::regtype OR NOT (lanpltrusted OR prokind = 'a' OR lanname = 'internal')))
+      AND (prosecdef OR prorettype = 'event_trigger'::regtype OR NOT (lanpltrusted OR prokind = 'a'
+        -- The constructor of a range type.
+        OR EXISTS (SELECT FROM pg_depend d WHERE (d.classid, d.objid, deptype) = (p.tableoid, p.oid, 'i')))))
   -- A view waits until all that it reads has moved. It stays if it would lose rights, or rows that row security hides.
   UNION ALL SELECT CASE WHEN r.relkind IN ('v', 'm') THEN 6 ELSE 5 END,
     format('ALTER TABLE %s OWNER TO %I', name, new_owner)

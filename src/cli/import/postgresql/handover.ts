@@ -52,7 +52,9 @@ BEGIN
   ELSIF (SELECT shobj_description(oid, 'pg_authid') FROM pg_roles WHERE rolname = n.new_owner) IS DISTINCT FROM n.note THEN
     RAISE 'The role % exists, and mintonce did not create it. Rename that role.', quote_ident(n.new_owner);
   END IF;
-  IF NOT pg_has_role(n.old_owner, n.new_owner, 'USAGE') THEN
+  -- A superuser joins too, for the sake of its own members.
+  IF NOT pg_has_role(n.old_owner, n.new_owner, 'USAGE') OR NOT EXISTS (SELECT FROM pg_auth_members
+    WHERE (pg_get_userbyid(roleid), pg_get_userbyid(member)) = (n.new_owner, n.old_owner)) THEN
     EXECUTE format('GRANT %I TO %I', n.new_owner, n.old_owner) || CASE WHEN has_options THEN ' WITH INHERIT TRUE, SET TRUE' ELSE '' END;
   END IF;
   IF NOT pg_has_role(n.old_owner, n.new_owner, 'USAGE') THEN
@@ -119,7 +121,7 @@ BEGIN
       SELECT CASE WHEN relkind IN ('v', 'm') THEN 'Views that would lose rows or rights'
         ELSE 'Foreign tables, tables with rules that reach the catalog, and new tables' END, name
       FROM relations WHERE relkind <> 'S'
-      UNION ALL SELECT 'Routines in a language that only a superuser may use', objid::regprocedure::text
+      UNION ALL SELECT 'Routines that only a superuser may create', objid::regprocedure::text
       FROM owned WHERE classid = 'pg_proc'::regclass
       UNION ALL SELECT 'Extensions, with their objects', quote_ident(extname) FROM pg_extension
       WHERE pg_get_userbyid(extowner) = n.old_owner AND extname <> 'plpgsql'

@@ -57,6 +57,13 @@ describe('on PostgreSQL', () => {
     expect([steps[0]?.lines, steps.at(-1)?.lines, steps.length]).toEqual([handover, handover, 4])
   })
 
+  test('where the operator has chosen another role for owner, the application names its own', async () => {
+    const comment = '{"mintonce":{"database":"shop","is":"notes","ownerRole":"shop_owner"}}'
+    const roles = [role('app'), role('shop_mintonce', { canLogIn: false, comment })]
+    const { spec } = await importWith(postgresql(roles, ['app']), loggedInAs('app'))
+    expect(spec.accounts[0]).toEqual({ ...web, role: 'app' })
+  })
+
   test('a role with the name of the new owner is never used', async () => {
     const { code, stderr } = await importWith(
       postgresql([role('shop_owner')], ['postgres']),

@@ -120,6 +120,19 @@ test("a Service's short name counts only in its namespace, and the server is not
   expect(spec.accounts.map(({ name }: Anything) => name)).toEqual(['near', 'old-app'])
 })
 
+test('a replica is not an application', async () => {
+  const env = toEnv({ POSTGRES_MASTER_HOST: HOST, POSTGRES_USER: 'app', POSTGRES_PASSWORD: PASSWORD })
+  const statefulSet = (name: string, image: string) => ({
+    ...{ kind: 'StatefulSet', metadata: { namespace: 'db', name } },
+    spec: { template: { spec: { containers: [{ name, image, env }] } } },
+  })
+  const { spec } = await importWith(FOUND, [
+    statefulSet('read', 'bitnami/postgresql:17'),
+    statefulSet('wiki', 'wiki:2'),
+  ])
+  expect(spec.accounts.map(({ name }: Anything) => name)).toEqual(['wiki', 'old-app'])
+})
+
 test('a CronJob shares the Login of its namespace, and needs no rollout', async () => {
   const template = { spec: { containers: [{ name: 'job', env: toEnv({ URL }) }] } }
   const job = {
