@@ -96,6 +96,10 @@ spec:
                       message: adminDatabase is only for PostgreSQL
                     - rule: "(has(self.clusterName) ? self.clusterName : '') in [has(oldSelf.clusterName) ? oldSelf.clusterName : '']"
                       message: clusterName cannot change, because the database records it as part of each user's owner
+                    - rule: self.engine == 'postgresql' || !has(self.owners)
+                      message: owners is only for PostgreSQL, because tables have no owner on MySQL and MariaDB. Remove it
+                    - rule: "!has(self.database) || !has(self.additionalDatabases) || !(self.database in self.additionalDatabases)"
+                      message: additionalDatabases repeats the name in database. Remove it from the list
                   properties:
                     engine:
                       description: The kind of server. It cannot change.
@@ -178,7 +182,13 @@ spec:
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: set
-                      items: {type: string, minLength: 1, maxLength: 64}
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 64
+                        x-kubernetes-validations:
+                          - rule: "!self.matches('(?i)^(mysql|mintonce|sys|(information|performance)_schema|template[01])$')"
+                            message: must not be one of a server's own databases. Name only the application's databases
                     owners:
                       description: >-
                         On PostgreSQL, the roles that own the objects of an existing database. `read` and `write` get their rights
@@ -547,7 +557,8 @@ spec:
                       state:
                         description: >-
                           The state of the team's Secret and its rights. One person's trouble does not change it. `Pending` means
-                          that the operator will try again by itself. `Failed` means that you must act.
+                          that the operator will try again by itself, or is still taking a change of the AccountSet to the team's
+                          people. `Failed` means that you must act.
                         type: string
                         enum: [Applied, Pending, Failed]
                       message:
@@ -592,6 +603,50 @@ spec:
                             message:
                               description: Why the person is not applied, and what to do.
                               type: string
+                strayUsers:
+                  description: >-
+                    Up to 20 users that can log in, and have this AccountSet's note in the database, but have no entry. See
+                    docs/account-sets.md#restoring-the-database.
+                  type: array
+                  items:
+                    type: object
+                    required: [username, message]
+                    properties:
+                      username:
+                        description: The user's name in the database.
+                        type: string
+                      state:
+                        description: >-
+                          It appears if the operator has tried to lock the user, and could not. `Pending` means that it will try
+                          again by itself. `Failed` means that you must act.
+                        type: string
+                        enum: [Pending, Failed]
+                      message:
+                        description: How to end the user's password.
+                        type: string
+                removed:
+                  description: >-
+                    What has left this AccountSet. If one of these users can log in again, as after a restore of the database, the
+                    operator locks it again.
+                  type: object
+                  properties:
+                    users:
+                      description: The users of the last 200 accounts that have left `spec.accounts`.
+                      type: array
+                      items:
+                        type: object
+                        required: [username, revokeId]
+                        properties:
+                          username:
+                            description: The user's name in the database.
+                            type: string
+                          revokeId:
+                            description: Identifies the revoke that has locked the user.
+                            type: string
+                    teams:
+                      description: The names of the last 200 teams that have left `spec.teams`.
+                      type: array
+                      items: {type: string}
                 otherUsers:
                   description: >-
                     Who else can get in: the users that can log in to the application's databases, and that no AccountSet manages.

@@ -1,5 +1,5 @@
 /** What the operator asks of a database. Nothing behind this interface knows Kubernetes. */
-import type { AccountSpec, Rights, ServerSpec, UserStatus } from './account-set.ts'
+import type { AccountSpec, OtherUsers, Rights, ServerSpec, UserStatus } from './account-set.ts'
 
 export interface HostAndPort {
   readonly host: string
@@ -19,6 +19,8 @@ export interface Endpoint extends HostAndPort {
   readonly otherPasswords?: readonly string[] | undefined
   /** The application's database. */
   readonly database?: string | undefined
+  readonly additionalDatabases?: readonly string[] | undefined
+  readonly owners?: readonly string[] | undefined
   readonly createDatabase?: boolean | undefined
   readonly adminDatabase?: string | undefined
   readonly replicas: readonly HostAndPort[]
@@ -76,15 +78,34 @@ export interface Identity {
   readonly person: string
 }
 
-/** A person's user that has a password, or whose revoke has not finished. */
+/** A user with an AccountSet's note that can log in, or whose password or revoke has not been ended. */
 export interface OpenUser {
   readonly username: string
-  readonly identity: Identity
-  /** The id of that password or revoke. */
-  readonly id: string
+  /** Only for one of a team's people. */
+  readonly identity?: Identity | undefined
+  readonly canLogIn: boolean
+  /** These are from its note. */
+  readonly passwordId?: string | undefined
+  readonly revokeId?: string | undefined
+  readonly expiresAt?: string | undefined
 }
 
-export interface WantedUser extends Rights, Pick<AccountSpec, 'adopt'> {
+export interface OpenPerson extends OpenUser {
+  readonly identity: Identity
+}
+
+/** Which of an AccountSet's users to look for. */
+export type Scope = 'accounts' | 'people' | 'all'
+
+/** What a level of `access` stands for on one server. */
+export interface LevelRights extends Pick<Rights, 'role' | 'memberOf' | 'privileges'> {
+  /** The `privileges` hold in these databases too. */
+  readonly additionalDatabases?: readonly string[]
+  /** The level's role, whose settings a new user gets. Otherwise it gets those of `role`. */
+  readonly settingsOf?: string
+}
+
+export interface WantedUser extends Rights, LevelRights, Pick<AccountSpec, 'adopt'> {
   readonly username: string
   /** Only for one of a team's people. */
   readonly identity?: Identity
@@ -113,6 +134,8 @@ export type AccountResult = Partial<
 export interface UserResult extends Omit<UserStatus, 'credential'>, Pick<WantedUser, 'identity'> {
   /** With `dualPassword`, by Credential. */
   readonly accounts?: ReadonlyMap<string, AccountResult>
+  /** For a person who is leaving: what their removal has not ended. Their warnings go with their Secret. */
+  readonly leftBehind?: string
 }
 
 /** What would be wrong for each of the team's people. */
@@ -147,18 +170,26 @@ export interface Converged {
   readonly results: readonly UserResult[]
   /** By the team's name. Absent without teams. */
   readonly teams?: ReadonlyMap<string, TeamResult> | undefined
+  /** As the server has them after the writes. Absent unless the `Occasion` asks. */
+  readonly openUsers?: readonly OpenUser[] | undefined
+  /** Absent unless the `Occasion` asks, and the server tells the login. */
+  readonly otherUsers?: OtherUsers | undefined
   /** Every password may work, but the operator's login could not revoke one of them. It says what to do. */
   readonly cannotRevoke?: string | undefined
   /** Why the database of `createDatabase` is not there yet. */
   readonly lacksDatabase?: string | undefined
 }
 
-/** Why a pass runs. This changes what it waits for, but not what the server holds in the end. */
+/** Why a pass runs. This changes what it waits for and what it reports, but not what the server holds in the end. */
 export interface Occasion {
   /** The AccountSet's. When it changes, the operator looks into the database again. */
   readonly generation?: number
   /** Fires when a mint or a revoke may be waiting. The pass then does not wait for work within the database. */
   readonly hurry?: AbortSignal | undefined
+  /** The answer then has `openUsers`. */
+  readonly looksFor?: Scope
+  /** The answer then has `otherUsers`. */
+  readonly countsOtherUsers?: boolean
 }
 
 export interface Database {
@@ -173,6 +204,6 @@ export interface Database {
     occasion?: Occasion,
   ) => Promise<Converged | { readonly problem: ServerProblem }>
   /** Among the people of this AccountSet. Undefined if the server does not answer. Never rejects. */
-  readonly findOpenPeople: (owner: string) => Promise<readonly OpenUser[] | undefined>
+  readonly findOpenPeople: (owner: string) => Promise<readonly OpenPerson[] | undefined>
   readonly close: () => Promise<void>
 }

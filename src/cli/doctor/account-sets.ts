@@ -5,7 +5,8 @@ import type { StoredSecret } from '../../k8s/objects.ts'
 import type { AccountSet } from '../../operator/account-set.ts'
 import { checkAccountSet } from '../check/account-set.ts'
 import { readAccountSet } from '../check/account-set-manifest.ts'
-import { error, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
+import { quote } from '../check/outcome.ts'
+import { error, fine, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
 import { type Installation, KUBECTL, servedNamespaces, upgrade } from './installation.ts'
 import type { Live } from './live.ts'
 import { age } from './reader.ts'
@@ -20,16 +21,20 @@ export function checkAccountSets(
   const found = [
     ...accountSets.flatMap((set) => [
       ...checkProgress(set, installation),
+      ...warnOfStrayUsers(set),
       ...toRemarks('accountset', set.metadata, checkAccountSet(manifestOf(set), input)),
     ]),
     ...findMissingSets(accounts, accountSets),
   ]
-  return accountSets.length > 0 ? orOk(`AccountSets: ${accountSets.length}`, found) : found
+  if (accountSets.length === 0) return found
+  return [...orOk(`AccountSets: ${accountSets.length}`, found), ...accountSets.flatMap(listOtherUsers)]
 }
 
+const nameOf = ({ name, namespace }: AccountSet['metadata']): string => `accountset/${name} in ${namespace}`
+
 function checkProgress({ metadata, spec, status }: AccountSet, installation: Installation | undefined) {
-  const { name, namespace, generation } = metadata
-  const object = `accountset/${name} in ${namespace}`
+  const { namespace, generation } = metadata
+  const object = nameOf(metadata)
   const absence = installation && explainNoOperator(namespace, installation)
   if (absence) return [absence]
 
@@ -52,6 +57,21 @@ function checkProgress({ metadata, spec, status }: AccountSet, installation: Ins
   const mayPass = ready.reason !== 'UserFailed' && age(ready.lastTransitionTime) < PATIENCE_MS
   const problem = `${ready.reason} since ${ready.lastTransitionTime}: ${ready.message}`
   return [(mayPass ? warning : error)(object, problem, remedy), ...warnings]
+}
+
+/** The operator's message has the remedy. */
+const warnOfStrayUsers = ({ metadata, status }: AccountSet): readonly Remark[] =>
+  (status?.strayUsers ?? []).map(({ username, message }) =>
+    warning(nameOf(metadata), `its user ${quote(username)} can still log in, but has no entry`, message),
+  )
+
+/** Not a warning, because every server has some. */
+function listOtherUsers({ metadata, status }: AccountSet): readonly Remark[] {
+  if (!status?.otherUsers) return []
+  const { count, names = [] } = status.otherUsers
+  const rest = count > names.length ? [`and ${count - names.length} more`] : []
+  const list = names.length > 0 ? ` (${[...names.map(quote), ...rest].join(', ')})` : ''
+  return [fine(`${nameOf(metadata)}, other users that can log in: ${count}${list}`)]
 }
 
 function explainNoOperator(namespace: string, { operator, release }: Installation): Remark | undefined {

@@ -2,11 +2,20 @@
  * A sweep goes over the users of an AccountSet once, on one connection. A pass usually needs one sweep.
  * It reads all users together, and visits only those that need a write.
  */
-import { type Converged, isRevoked, type WantedTeam, type WantedUser } from '../database.ts'
+import type { OtherUsers } from '../account-set.ts'
+import {
+  type Converged,
+  isRevoked,
+  type OpenUser,
+  type Scope,
+  type WantedTeam,
+  type WantedUser,
+} from '../database.ts'
 import type { FoundUser } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
-import { beginSweep, type Sweep, type SweepInput } from './context.ts'
+import { listOpenUsers } from '../servers/note.ts'
+import { beginSweep, listDatabases, type Sweep, type SweepInput } from './context.ts'
 import { lockAtOnce } from './lock.ts'
 import { plan } from './plan.ts'
 import { describeRevokeProblems, toTeamResult, toUserResult } from './results.ts'
@@ -24,7 +33,7 @@ export interface Swept extends Converged {
   readonly users: readonly WantedUser[]
 }
 
-/** The phases run in this order, the most urgent first. The last one only reads. */
+/** The phases run in this order, the most urgent first. The last three only read. */
 export async function sweepUsers(input: SweepInput, { users, teams }: Wanted): Promise<Swept> {
   const sweep = beginSweep(input)
   const planned = await readAndPlan(sweep, users)
@@ -32,7 +41,9 @@ export async function sweepUsers(input: SweepInput, { users, teams }: Wanted): P
   const written = await writeUsers(sweep, planned)
   const look = await findSessions(sweep, written)
   const finished = await endStraySessions(sweep, written, look)
-  return report(sweep, finished, teams, look)
+  const openUsers = input.looksFor && (await findOpenUsers(sweep, input.looksFor))
+  const otherUsers = input.countsOtherUsers ? await findOtherUsers(input) : undefined
+  return { ...(await report(sweep, finished, teams, look)), openUsers, otherUsers }
 }
 
 async function readAndPlan(sweep: Sweep, users: readonly WantedUser[]): Promise<readonly Visited[]> {
@@ -107,6 +118,21 @@ async function visit(
   const after = new Map<Visited, Visited>()
   for (const user of due) after.set(user, await convergeUser(sweep, user))
   return users.map((user) => after.get(user) ?? user)
+}
+
+/** The AccountSet's list does not show a user that a restore has brought back, or whose entry was lost. */
+async function findOpenUsers({ primary, owner }: Sweep, scope: Scope): Promise<readonly OpenUser[]> {
+  return listOpenUsers(owner, await primary.findOpenNotes(owner, scope))
+}
+
+/** This is only information, so a server that refuses it must not hold up a revoke. */
+async function findOtherUsers(input: SweepInput): Promise<OtherUsers | undefined> {
+  try {
+    return await input.primary.findOtherUsers(listDatabases(input))
+  } catch (error) {
+    if (error instanceof Refusal) return undefined
+    throw error
+  }
 }
 
 /** Asks the server what else a person should know, and makes the results. */

@@ -1,9 +1,10 @@
 /** How a pass ends: the status, Events and log lines. */
 import { isDeepStrictEqual } from 'node:util'
 import { type News, sendEvent } from '../../controller/report.ts'
+import { cutBytes, utf8 } from '../../core/text.ts'
 import { ACCOUNT_SET_API_VERSION, type AccountSet, type AccountSetStatus } from '../account-set.ts'
 import type { OperatorServices } from './services.ts'
-import { type Row, readyCondition } from './status.ts'
+import { type Row, readyCondition, rowsOf } from './status.ts'
 
 /** One mistake can fail every user of an AccountSet. The status lists them all. */
 const MAX_EVENTS = 10
@@ -22,8 +23,8 @@ export async function report(
 
 /** A reason, a failure or a warning gets an Event when it appears. */
 function findNews(before: AccountSetStatus | undefined, status: AccountSetStatus): readonly News[] {
-  const known = new Map(rowsOf(before).map((row) => [row.credential, row]))
-  const ofUsers = rowsOf(status).flatMap((user) => findUserNews(known.get(user.credential), user))
+  const known = new Map(allRowsOf(before).map((row) => [row.credential, row]))
+  const ofUsers = allRowsOf(status).flatMap((user) => findUserNews(known.get(user.credential), user))
   const ready = readyCondition(status)
   // A failed user has its own Event, and a pending one needs nobody's attention.
   const isAboutUsers = ready?.reason === 'UserFailed' || ready?.reason === 'UserPending'
@@ -31,9 +32,9 @@ function findNews(before: AccountSetStatus | undefined, status: AccountSetStatus
   return [{ reason: ready.reason, note: ready.message, isWarning: ready.status === 'False' }, ...ofUsers]
 }
 
-function rowsOf(status: AccountSetStatus | undefined): readonly Row[] {
-  const { users = [], teams = [] } = status ?? {}
-  return [...users, ...teams, ...teams.flatMap(({ unapplied = [] }) => unapplied)]
+function allRowsOf(status: AccountSetStatus | undefined): readonly Row[] {
+  const people = (status?.teams ?? []).flatMap(({ unapplied = [] }) => unapplied)
+  return [...rowsOf(status ?? {}), ...people]
 }
 
 function findUserNews(before: Row | undefined, user: Row): readonly News[] {
@@ -60,5 +61,20 @@ export async function announce(services: OperatorServices, set: AccountSet, news
     message: news.note,
   })
   const regarding = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', namespace, name, uid }
-  await sendEvent(services, services.instance, { action: 'Apply', regarding }, news)
+  await sendEvent(
+    services,
+    services.instance,
+    { action: 'Apply', regarding },
+    { ...news, note: fitEvent(news.note) },
+  )
+}
+
+const MAX_EVENT_BYTES = 1024
+const SEE_STATUS = "… The AccountSet's status has the whole message."
+
+/** Half a script must not look like something to run, so a long note ends before its first statement. */
+function fitEvent(note: string): string {
+  if (utf8(note).length <= MAX_EVENT_BYTES) return note
+  const [beforeSql = ''] = note.split(/(?<=: )(?=DO \$|GRANT |REVOKE |ALTER )/)
+  return `${cutBytes(beforeSql, MAX_EVENT_BYTES - utf8(SEE_STATUS).length)}${SEE_STATUS}`
 }

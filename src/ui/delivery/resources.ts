@@ -25,12 +25,29 @@ export interface Login extends Resource {
 
 export interface AccountSet extends Resource {
   readonly spec: {
-    readonly server: { readonly engine: string; readonly adminSecret?: string; readonly host?: string }
+    readonly server: {
+      readonly engine: string
+      readonly adminSecret?: string
+      readonly host?: string
+      readonly database?: string
+      readonly additionalDatabases?: readonly string[]
+      readonly owners?: readonly string[]
+    }
   }
   readonly status?: Resource['status'] & {
     readonly users?: readonly Reported[]
     readonly teams?: readonly Reported[]
+    readonly strayUsers?: readonly StrayUser[]
+    /** `names` has only the first 20. */
+    readonly otherUsers?: { readonly count: number; readonly names?: readonly string[] }
   }
+}
+
+/** A user of the AccountSet that can still log in, but has no entry. */
+export interface StrayUser {
+  readonly username: string
+  readonly message: string
+  readonly state?: string
 }
 
 /** What the operator says about a user or a team. */

@@ -105,7 +105,6 @@ function testHandover({ state, kit, enter, createDatabase, handOver, operatorFor
 
     const account = kit.account(userOf(imported.set.spec.accounts?.[0]), operatorFor(imported))
     const next = await account.connect(await account.live(), { database: 'shop' })
-    await next.query('SET search_path = billing, public')
     const changes = [
       "ALTER TYPE state ADD VALUE 'late'",
       'DROP TYPE pair, span',
@@ -238,12 +237,16 @@ function testOrdinaryOwner({ state, kit, enter, createDatabase, operatorFor }: S
     const operator = operatorFor(imported, { username, password })
     const adopted = kit.account(userOf(imported.set.spec.accounts?.[1]), operator)
     await adopted.apply()
-    //NEXT
+    const successor = kit.account(userOf(imported.set.spec.accounts?.[0]), operator)
+    const next = await successor.connect(await successor.live(), { database: 'plain' })
+    const reader = kit.account({ access: 'read' }, operator)
+    await (await reader.connect(await reader.live(), { database: 'plain' })).query('TABLE summary')
     expect(await stop()).toEqual([])
 
     adopted.revoke()
     await adopted.apply()
     expect(await adopted.admits(app.password, { database: 'plain' })).toBe(false)
+    for (const sql of [...QUERIES, ...MIGRATIONS]) await next.query(sql)
   })
 }
 

@@ -1,7 +1,7 @@
 /** Chooses the entries for MySQL or MariaDB. An application keeps its user wherever the operator can adopt it. */
 import { ACCESS_LEVELS, type Rights } from '../../../operator/account-set.ts'
 import { expandPrivilege, findUsernameProblem } from '../../../operator/servers/index.ts'
-import { LEVELS } from '../../../operator/servers/mysql/access.ts'
+import { LEVEL_PRIVILEGES } from '../../../operator/servers/mysql/access.ts'
 import { identifier } from '../../../operator/servers/mysql/client.ts'
 import { PRIVILEGES } from '../../../operator/servers/mysql/names.ts'
 import { ImportError } from '../findings.ts'
@@ -69,9 +69,7 @@ function findObstacle(user: MysqlUser, { accounts }: MysqlFindings, { server }: 
 function toRights({ privileges, isAdministrator }: MysqlUser): Rights {
   if (isAdministrator) return { access: 'owner' }
   const access = ACCESS_LEVELS.find((level) => {
-    const wanted = (LEVELS[level].rights?.privileges ?? []).flatMap((word) =>
-      expandPrivilege(PRIVILEGES, word),
-    )
+    const wanted = LEVEL_PRIVILEGES[level].flatMap((word) => expandPrivilege(PRIVILEGES, word))
     return privileges.every(
       (held) => held.length === wanted.length && wanted.every((each) => held.includes(each)),
     )

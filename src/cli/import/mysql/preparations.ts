@@ -1,6 +1,6 @@
 /** The SQL that an administrator must run before the operator can serve the proposed AccountSet. */
 import { expandPrivilege } from '../../../operator/servers/index.ts'
-import { LEVELS } from '../../../operator/servers/mysql/access.ts'
+import { LEVEL_PRIVILEGES } from '../../../operator/servers/mysql/access.ts'
 import { identifier } from '../../../operator/servers/mysql/client.ts'
 import { PRIVILEGES, patternOf } from '../../../operator/servers/mysql/names.ts'
 import { CREATE_TABLE } from '../../../operator/servers/mysql/notes-table.ts'
@@ -32,7 +32,7 @@ export function findPreparations(
   const createsNotes = on('mintonce').some(({ privileges }) => privileges.includes('CREATE'))
 
   const words = entries.flatMap(({ account: { access, privileges } }) =>
-    access ? (LEVELS[access].rights?.privileges ?? []) : (privileges ?? []),
+    access ? LEVEL_PRIVILEGES[access] : (privileges ?? []),
   )
   const handedOut = distinct(words.flatMap((word) => expandPrivilege(PRIVILEGES, word)))
   const mayHandOut = (database: string) =>

@@ -1,17 +1,13 @@
 /** The part of handover.sql that moves the objects. Each round plans with one query, however many there are. */
+import { KINDS, MARK, PRIVILEGES } from '../../../operator/servers/postgresql/grant-statements.ts'
+import { viewsReaching } from '../../../operator/servers/postgresql/objects.ts'
 
-/** A query for the relations whose rules reach the catalog, an extension's relation or a foreign table, at any depth. */
-const REACHING_CATALOG = `WITH RECURSIVE uses AS (
-    SELECT DISTINCT ev_class AS rel, m[1]::oid AS used
-    FROM pg_rewrite, regexp_matches(ev_action::text || ' ' || ev_qual::text, ':relid ([0-9]+)', 'g') m
-    WHERE ev_class >= 16384 AND m[1]::oid NOT IN (0, ev_class)
-  ), unsafe AS (
-    SELECT rel FROM uses JOIN pg_class c ON c.oid = used
-    WHERE used < 16384 OR relkind = 'f'
-      OR EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = used AND deptype = 'e')
-    UNION SELECT uses.rel FROM uses JOIN unsafe ON used = unsafe.rel
+/** The rows of a VALUES list. */
+const LEVEL_RIGHTS = Object.entries({ ...PRIVILEGES, notes: MARK })
+  .map(([level, privileges]) =>
+    KINDS.map((kind) => `('${kind}', '${level}', '${privileges[kind]}')`).join(', '),
   )
-  SELECT rel FROM unsafe`
+  .join(',\n    ')
 
 const OBJECTS = `-- The administrator's objects, without the server's own and those of extensions.
 CREATE TEMP VIEW owned AS
@@ -33,8 +29,7 @@ CREATE TEMP VIEW owned AS
     AND (SELECT true FROM pg_depend d WHERE (d.classid, d.objid, deptype) = (found.classid, found.objid, 'e') LIMIT 1) IS NULL;
 
 -- A view that reaches the catalog can show every verifier, so it neither moves nor gets a grant.
-CREATE TEMP VIEW reaching_catalog AS
-  ${REACHING_CATALOG};
+CREATE TEMP VIEW reaching_catalog AS${viewsReaching("relkind = 'f'")};
 
 -- Unlike a cast to regclass, this also names a table that a migration has just dropped.
 CREATE FUNCTION pg_temp.name_of(relation oid) RETURNS text LANGUAGE sql STABLE AS $$
@@ -59,9 +54,7 @@ CREATE TEMP TABLE levels AS
 CREATE FUNCTION pg_temp.grant_levels(kind text, name text, acl aclitem[]) RETURNS text LANGUAGE sql STABLE AS $$
   SELECT coalesce(string_agg(format('; GRANT %s ON %s %s TO %I', privileges, kind, name, rolname), ''), '')
   FROM levels JOIN (VALUES
-    ('SCHEMA', 'read', 'USAGE'), ('SCHEMA', 'write', 'USAGE'), ('SCHEMA', 'notes', 'USAGE'),
-    ('SEQUENCE', 'read', 'SELECT'), ('SEQUENCE', 'write', 'USAGE, SELECT'), ('SEQUENCE', 'notes', 'SELECT'),
-    ('TABLE', 'read', 'SELECT'), ('TABLE', 'write', 'SELECT, INSERT, UPDATE, DELETE'), ('TABLE', 'notes', 'REFERENCES')
+    ${LEVEL_RIGHTS}
   ) rights (of_kind, level, privileges) USING (level)
   WHERE of_kind = kind AND NOT EXISTS (SELECT FROM aclexplode(acl) JOIN levels mark ON mark.oid = grantee AND mark.level = 'notes')
 $$;

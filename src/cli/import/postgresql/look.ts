@@ -1,8 +1,8 @@
 /** Reads who owns what in PostgreSQL, and who can log in. It needs three queries, and three more for each database. */
 import { readNote } from '../../../operator/servers/note.ts'
 import { openClient, type Query } from '../../../operator/servers/postgresql/client.ts'
-import { RELATIONS } from '../../../operator/servers/postgresql/level-grants.ts'
 import { IS_ADMINISTRATIVE } from '../../../operator/servers/postgresql/level-roles.ts'
+import { RELATIONS, SCHEMAS } from '../../../operator/servers/postgresql/objects.ts'
 import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
 import type { Reached } from '../reach.ts'
 import { countOf, listOf } from '../words.ts'
@@ -121,17 +121,15 @@ const OWNERS = `
   SELECT pg_get_userbyid(owner) AS name, count(*) FILTER (WHERE kind IN ('r', 'p', 'f'))::int AS tables,
     count(*) FILTER (WHERE kind IN ('v', 'm'))::int AS views, count(*) FILTER (WHERE kind = 'S')::int AS sequences,
     count(*) FILTER (WHERE kind = 'n')::int AS schemas
-  FROM (SELECT relowner, relkind::text FROM ${RELATIONS} AND relkind IN ('r', 'p', 'f', 'v', 'm', 'S')
-    UNION ALL SELECT nspowner, 'n' FROM pg_namespace n
-    WHERE nspname !~ '^(pg_|information_schema$|public$)'
-      AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = n.tableoid AND objid = n.oid AND deptype = 'e')
+  FROM (SELECT relowner, relkind::text FROM ${RELATIONS}
+    UNION ALL SELECT nspowner, 'n' FROM ${SCHEMAS} AND nspname <> 'public'
   ) objects (owner, kind) GROUP BY owner`
 
 /** Tables with the same schema, owner and grants give the same rights, so one of them answers for all. */
 const REACHES = `
   WITH alike AS MATERIALIZED (
     SELECT min(c.oid) AS id, relnamespace, relowner, count(*) AS size FROM ${RELATIONS}
-      AND relkind IN ('r', 'p', 'f', 'v', 'm') GROUP BY relnamespace, relowner, relacl::text)
+      AND relkind <> 'S' GROUP BY relnamespace, relowner, relacl::text)
   SELECT rolname AS name,
     coalesce(sum(size) FILTER (WHERE has_table_privilege(r.oid, id, 'SELECT')), 0)::int AS reads,
     coalesce(sum(size) FILTER (WHERE has_table_privilege(r.oid, id, 'INSERT, UPDATE, DELETE')), 0)::int AS writes,

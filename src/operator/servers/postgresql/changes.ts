@@ -1,10 +1,11 @@
 /** The SQL for each change of a user. */
 import { toTimestamp } from '../../../core/text.ts'
 import type { Change, Right } from '../connection.ts'
-import { Blocked, Denied, Refusal } from '../errors.ts'
+import { Blocked, Denied, Refusal, refusalOf } from '../errors.ts'
 import { writeNote } from '../note.ts'
 import { identifier, literal, type Query } from './client.ts'
 import { adviseAdmin, type Login } from './login.ts'
+import { resetSetting, setSetting } from './settings.ts'
 
 const rolesIn = (rights: readonly Right[]): readonly string[] =>
   rights.flatMap((right) => ('memberOf' in right ? [right.memberOf] : []))
@@ -18,6 +19,7 @@ function statementsOf(user: string, change: Change): readonly string[] {
     case 'removePassword':
       return [`ALTER ROLE ${user} NOLOGIN PASSWORD NULL`]
     case 'note':
+    case 'copySettings':
     case 'removeLifetime':
       return []
     case 'setPasswords':
@@ -45,6 +47,10 @@ export async function applyChange(
   username: string,
   change: Change,
 ): Promise<void> {
+  // Before version 16, a REVOKE removes the membership no matter who has granted it.
+  if (change.do === 'takeAway' && login.needsAdmin)
+    return revokeGrants(query, username, rolesIn(change.rights))
+  if (change.do === 'copySettings') await copySettings(query, username, change)
   const user = identifier(username)
   const comment = 'note' in change ? [`COMMENT ON ROLE ${user} IS ${literal(writeNote(change.note))}`] : []
   try {
@@ -57,6 +63,46 @@ export async function applyChange(
     const roles = 'rights' in change ? rolesIn(change.rights) : [username]
     throw new Refusal('Failed', `${error.message} ${await adviseGrant(query, login, roles)}`)
   }
+}
+
+/** One at a time, because only a superuser may make some of them. The status warns of those that the user then lacks. */
+async function copySettings(
+  query: Query,
+  username: string,
+  { reset, set }: Extract<Change, { do: 'copySettings' }>,
+) {
+  const resets = reset.map((setting) => resetSetting(username, setting))
+  for (const sql of [...resets, ...set.map((setting) => setSetting(username, setting))]) {
+    const refusal = await refusalOf(query(sql))
+    if (refusal instanceof Blocked) throw refusal
+  }
+}
+
+const GRANTS = `
+  SELECT pg_get_userbyid(roleid) AS role, pg_get_userbyid(grantor) AS grantor, pg_has_role(grantor, 'USAGE') AS "mayRevoke"
+  FROM pg_auth_members JOIN pg_roles r ON r.oid = member
+  WHERE rolname = $1 AND pg_get_userbyid(roleid) = ANY($2::text[]) ORDER BY 1, 2`
+
+interface Grant {
+  readonly role: string
+  readonly grantor: string
+  /** The login has the grantor's rights, as a superuser always does. */
+  readonly mayRevoke: boolean
+}
+
+/** A user can have one role from several grantors. A plain REVOKE removes only the login's grant, and still succeeds. */
+async function revokeGrants(query: Query, username: string, roles: readonly string[]): Promise<void> {
+  const toRevoke = ({ role, grantor }: Grant) =>
+    `REVOKE ${identifier(role)} FROM ${identifier(username)} GRANTED BY ${identifier(grantor)};`
+  const grants = await query<Grant>(GRANTS, [username, roles])
+  const own = grants.filter(({ mayRevoke }) => mayRevoke)
+  if (own.length > 0) await query(own.map(toRevoke).join(' '))
+
+  const others = grants.filter(({ mayRevoke }) => !mayRevoke)
+  const [first] = others
+  if (first === undefined) return
+  const cause = `The user still has the role ${identifier(first.role)}, because the operator's login cannot revoke what ${identifier(first.grantor)} has granted.`
+  throw new Refusal('Failed', `${cause} Run as a superuser: ${others.map(toRevoke).join(' ')}`)
 }
 
 const WITHOUT_ADMIN = `
