@@ -33,7 +33,7 @@ export const credentialsOf = ({ name }: Proposal, application: Application): rea
 const USUAL_KEYS: Readonly<Record<string, string>> = { '{username}': 'username', '{password}': 'password' }
 
 /** For each template of the application's variables, its key in the Login's Secret. */
-export function keysOf({ clients }: Application): ReadonlyMap<string, string> {
+function keysOf({ clients }: Application): ReadonlyMap<string, string> {
   const keys = new Map(Object.entries(USUAL_KEYS))
   for (const { name, template } of clients.flatMap(({ variables }) => variables)) {
     if (keys.has(template)) continue
@@ -49,7 +49,7 @@ export const dataOf = (application: Application): Readonly<Record<string, string
   )
 
 /** A variable, and where it comes from after the patch. */
-export interface Redirection extends Pick<LoginVariable, 'container' | 'name'> {
+interface Redirection extends Pick<LoginVariable, 'container' | 'name'> {
   readonly secretKeyRef: { readonly name: string; readonly key: string }
 }
 

@@ -20,7 +20,7 @@ export interface MysqlUser extends User {
   readonly hiddenRights: readonly string[]
 }
 
-export interface Login {
+interface Login {
   readonly name: string
   /** NAME@HOST, in SQL. */
   readonly account: string

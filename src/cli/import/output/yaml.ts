@@ -22,7 +22,7 @@ export const fields = (object: object): readonly string[] =>
 
 export const comment = (text: string): string => `# ${oneLine(text)}`
 
-export const indent = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${line}`)
+const indent = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${line}`)
 
 /** An item of a list. */
 export const item = (lines: readonly string[]): readonly string[] =>

@@ -26,7 +26,7 @@ export interface Role {
   readonly loginInherits: boolean
 }
 
-export interface Login {
+interface Login {
   readonly name: string
   readonly version: string
   /** From version 16 on, a login that is not a superuser needs ADMIN and SET on each role. */
@@ -36,7 +36,7 @@ export interface Login {
   readonly endsSessions: boolean
 }
 
-export interface Owner {
+interface Owner {
   readonly name: string
   readonly tables: number
   readonly views: number
@@ -45,7 +45,7 @@ export interface Owner {
 }
 
 /** On how many tables and views a user has each right. */
-export interface Reach {
+interface Reach {
   readonly name: string
   readonly reads: number
   readonly writes: number

@@ -37,7 +37,7 @@ export const viewsReaching = (condition: string): string => `
   ) SELECT rel FROM unsafe`
 
 /** A view has its owner's rights, so an administrator's would give those to a level. */
-export const UNSAFE_VIEWS = viewsReaching("relkind = 'f' OR relrowsecurity")
+const UNSAFE_VIEWS = viewsReaching("relkind = 'f' OR relrowsecurity")
 
 /** A condition on `c`: a level may get this relation even from an administrator. */
 export const IS_HARMLESS = `relkind <> 'f' AND c.oid NOT IN (${UNSAFE_VIEWS})`

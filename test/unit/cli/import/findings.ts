@@ -33,7 +33,7 @@ export const role = (name: string, more: Partial<Role> = {}): Role => ({
   ...{ otherDatabases: [], loginHasAdmin: true, loginMaySet: true, loginInherits: true, ...more },
 })
 
-export const POSTGRES = role('postgres', { isAdministrator: true, isSuperuser: true })
+const POSTGRES = role('postgres', { isAdministrator: true, isSuperuser: true })
 export const LOGIN = {
   name: 'postgres',
   version: '18.6',
