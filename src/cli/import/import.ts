@@ -131,6 +131,7 @@ function toWay({ endpoint, service, adminSecret }: Target): Proposal['way'] {
   const inPod = { name, namespace, port: typeof targetPort === 'number' ? targetPort : port }
   return {
     ...{ host: service?.spec?.externalName ?? host, port, username, tlsMode: tls.mode },
+    hasCa: tls.ca !== undefined,
     passwordKey: findPasswordKey(adminSecret, endpoint),
     service: service?.spec?.selector ? inPod : undefined,
   }

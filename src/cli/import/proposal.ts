@@ -18,6 +18,7 @@ export interface Proposal extends Plan {
   /** How psql can reach the server with the operator's login. */
   readonly way: Pick<Endpoint, 'host' | 'port' | 'username'> & {
     readonly tlsMode: Endpoint['tls']['mode']
+    readonly hasCa: boolean
     readonly passwordKey: string | undefined
     /** A Service whose pod has psql, and the server's port in that pod. */
     readonly service: { readonly namespace: string; readonly name: string; readonly port: number } | undefined

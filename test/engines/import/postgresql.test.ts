@@ -54,7 +54,7 @@ function setUp({ source, isMaster }: (typeof SERVERS)[number]) {
     const [command, words] = (await installPostgresql(source)).commandOf('psql', [])
     const programs = {
       psql: `exec ${[command, ...words].map(shellWord).join(' ')} "$@"`,
-      kubectl: `case $3 in get) printf %s ${state.admin.password};; exec) shift 6; exec "$@";; esac`,
+      kubectl: `case $3$6 in get*ca.crt*) cat ${state.server.authority.certFile};; get*) printf %s ${state.admin.password};; exec*) shift 6; exec "$@";; esac`,
     }
     for (const [name, text] of Object.entries(programs))
       await writeFile(join(dirname(folder), name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
@@ -113,6 +113,34 @@ function testHandover({ state, kit, enter, createDatabase, handOver, operatorFor
     ]
     for (const sql of [...QUERIES, ...MIGRATIONS, ...changes]) await next.query(sql)
     await expect(next.query('TABLE roles')).rejects.toThrow('permission denied')
+  })
+
+  test('outside the cluster, psql verifies the server, and readers keep what they had from the administrator', async () => {
+    await createDatabase('far', 'CREATE TABLE t (id serial)')
+    const flags = ['--host=127.0.0.1', `--port=${state.server.endpoint.port}`, '--tls-mode=verify-full']
+    const forReaders = await runImport({ ...state, database: 'far', flags })
+    expect(forReaders.set.spec.server.owners).toEqual([state.admin.username])
+    const account = kit.account({ access: 'read' }, operatorFor(forReaders))
+    const reader = await account.connect(await account.live(), { database: 'far' })
+    await reader.query('TABLE t')
+
+    const env = toEnv({
+      PGHOST: '127.0.0.1',
+      PGUSER: state.admin.username,
+      PGPASSWORD: state.admin.password,
+      PGDATABASE: 'far',
+    })
+    const imported = await runImport({
+      ...state,
+      database: 'far',
+      flags,
+      objects: deployment('shop/far', { env }),
+    })
+    expect(await handOver(imported)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('far_owner: 1\n'),
+    })
+    await reader.query('TABLE t')
   })
 
   test('it stops at code that runs as the administrator, and its SQL lets it go on', async () => {

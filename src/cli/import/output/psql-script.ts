@@ -10,18 +10,22 @@ const ASK = [
   'fi',
 ]
 
+/** The command that prints one value of a Secret. */
+function readSecret(proposal: Proposal, name: string, key: string): string {
+  const template = `--output=go-template={{index .data "${key}" | base64decode}}`
+  return kubectlOf(proposal)('-n', proposal.namespace, 'get', 'secret', name, template)
+}
+
 export function writePsqlScript(proposal: Proposal, user: string): string {
-  const { namespace, server, way } = proposal
-  const kubectl = kubectlOf(proposal)
-  const template = `--output=go-template={{index .data "${way.passwordKey}" | base64decode}}`
-  const read = `PGPASSWORD=$(${kubectl('-n', namespace, 'get', 'secret', server.adminSecret, template)})`
+  const { server, way } = proposal
+  const key = user === way.username ? way.passwordKey : undefined
   return `${[
     '#!/bin/sh',
     '# Runs a file of SQL as the administrator. Usage: sh psql.sh DATABASE FILE',
     'set -eu',
     `user=${shellWord(user)}`,
-    ...(user === way.username && way.passwordKey !== undefined ? [read] : ASK),
-    ...(way.service ? inPod(kubectl, way.service) : onThisMachine(way)),
+    ...(key === undefined ? ASK : [`PGPASSWORD=$(${readSecret(proposal, server.adminSecret, key)})`]),
+    ...(way.service ? inPod(kubectlOf(proposal), way.service) : onThisMachine(proposal)),
   ].join('\n')}\n`
 }
 
@@ -36,10 +40,27 @@ function inPod(kubectl: ReturnType<typeof kubectlOf>, service: NonNullable<Propo
   ]
 }
 
-const onThisMachine = ({ host, port, tlsMode }: Proposal['way']): readonly string[] => [
-  ...(tlsMode.startsWith('verify')
-    ? ["# psql takes the server's CA from the file in PGSSLROOTCERT, or else from ~/.postgresql/root.crt."]
-    : []),
-  'export PGPASSWORD',
-  `PGUSER=$user PGDATABASE=$1 PGSSLMODE=${tlsMode} exec psql -Xw -h ${shellWord(host)} -p ${port} -f "$2"`,
-]
+function onThisMachine(proposal: Proposal): readonly string[] {
+  const { host, port, tlsMode } = proposal.way
+  return [
+    ...(tlsMode.startsWith('verify') ? [...findCa(proposal), 'export PGSSLROOTCERT'] : []),
+    'export PGPASSWORD',
+    `PGUSER=$user PGDATABASE=$1 PGSSLMODE=${tlsMode} psql -Xw -h ${shellWord(host)} -p ${port} -f "$2"`,
+  ]
+}
+
+/** Before version 16, psql does not know the system's own CAs. */
+function findCa(proposal: Proposal): readonly string[] {
+  const { server, way } = proposal
+  if (!way.hasCa)
+    return [
+      'for bundle in /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/cert.pem; do',
+      `  if [ -f $bundle ]; then PGSSLROOTCERT=\${PGSSLROOTCERT:-$bundle}; fi`,
+      'done',
+    ]
+  return [
+    'PGSSLROOTCERT=$(mktemp)',
+    `trap 'rm "$PGSSLROOTCERT"' EXIT`,
+    `${readSecret(proposal, server.tls?.caSecret ?? server.adminSecret, 'ca.crt')} > "$PGSSLROOTCERT"`,
+  ]
+}
