@@ -104,7 +104,7 @@ What it means:
   database has applied that.
   If the account belongs to an AccountSet, a revoke also locks the user and ends its sessions.
   Otherwise it does not end open sessions. On PostgreSQL, such a session can even set a new password for
-  its own account. After a leak, follow "Open sessions" in docs/operations.md.
+  its own account. After a leak, follow "Open sessions" in docs/leak.md.
   With the format plaintext, the account's Secret holds the new password, and its readers can log in.
   When the answer was lost (exit code 6, or an interruption), revoke again: it does no harm.
 

@@ -313,6 +313,8 @@ function testMistakes({ state, kit }: Setting) {
 describe.each(SERVERS)('$name', (server) => {
   const setting = setUp(server)
   testHandover(setting)
+  // The other two cover both versions, and both kinds of administrator.
+  if (server.source === 'conda-forge' && !server.isMaster) return
   testHandoverCases(setting)
   testOrdinaryOwner(setting)
   if (server.source === 'debian') testMistakes(setting)
