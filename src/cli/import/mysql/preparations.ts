@@ -23,11 +23,13 @@ export function findPreparations(
     grants.filter(({ pattern }) => pattern === undefined || matches(pattern, database, hasWildcards))
 
   const connectionAdmin = server.engine === 'mysql' ? 'CONNECTION_ADMIN' : 'CONNECTION ADMIN'
-  const needsKill = !has('SUPER') && !login.hasKillProcedure && !server.allowOpenSessions
+  // From MariaDB 11 on, SUPER no longer includes that privilege.
+  const superKills = server.engine === 'mysql' && has('SUPER')
+  const needsKill = !superKills && !login.hasKillProcedure && !server.allowOpenSessions
   const missing = ['CREATE USER', 'PROCESS', ...(needsKill ? [connectionAdmin] : [])].filter(
     (each) => !has(each),
   )
-  const kills = !has('SUPER') && (needsKill || has(connectionAdmin))
+  const kills = !superKills && (needsKill || has(connectionAdmin))
   const lacksRole = server.engine === 'mysql' && kills && !login.hasActiveRole
   const createsNotes = on('mintonce').some(({ privileges }) => privileges.includes('CREATE'))
 
