@@ -11,12 +11,15 @@ import type { Server } from './server.ts'
 const READ = ['SELECT', 'SHOW VIEW']
 const WRITE = [...READ, 'INSERT', 'UPDATE', 'DELETE', 'EXECUTE', 'CREATE TEMPORARY TABLES', 'LOCK TABLES']
 
+export const LEVEL_PRIVILEGES = { read: READ, write: WRITE, owner: ['ALL'] } as const
+
 function toLevels({ additionalDatabases }: Wish): FoundAccess['levels'] {
   const withPrivileges = (privileges: readonly string[]) => ({
     isReady: true,
     rights: { privileges, additionalDatabases },
   })
-  return { read: withPrivileges(READ), write: withPrivileges(WRITE), owner: withPrivileges(['ALL']) }
+  const { read, write, owner } = LEVEL_PRIVILEGES
+  return { read: withPrivileges(read), write: withPrivileges(write), owner: withPrivileges(owner) }
 }
 
 /** The database's row in mintonce.users. No user's name starts with a space. */

@@ -42,5 +42,5 @@ export const DEFINER_NAME =
   "LEFT(definer, CHAR_LENGTH(definer) - CHAR_LENGTH(SUBSTRING_INDEX(definer, '@', -1)) - 1)"
 
 /** How a GRANT names exactly this database. */
-export const patternOf = ({ hasWildcards }: Server, database: string): string =>
+export const patternOf = ({ hasWildcards }: Pick<Server, 'hasWildcards'>, database: string): string =>
   hasWildcards ? database.replace(/[\\_%]/g, '\\$&') : database

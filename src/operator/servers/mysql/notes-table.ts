@@ -5,7 +5,7 @@ import { Blocked, Denied, Refusal, refusalOf } from '../errors.ts'
 import { openNotesIn, ownerInNote } from '../note.ts'
 import { isReadOnly, type Server } from './server.ts'
 
-const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS mintonce.users
+export const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS mintonce.users
   (username VARBINARY(512) PRIMARY KEY, note TEXT NOT NULL) CHARACTER SET utf8mb4`
 
 export function findOpenNotes(server: Server, owner: string, scope: Scope) {

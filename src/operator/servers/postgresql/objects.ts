@@ -22,20 +22,22 @@ export const isGranted = (acl: string, role: string, privilege?: string): string
   `EXISTS (SELECT FROM aclexplode(${acl}) WHERE grantee = ${roleId(role)}${privilege ? ` AND privilege_type = '${privilege}'` : ''})`
 
 /**
- * A query for the views and rules that reach, at any depth, the catalog, an extension's relation, a foreign table or a table
- * with row security. A view has its owner's rights, so an administrator's would give those to a level. pg_depend has no
- * row for a catalog, so this reads the rules' own text.
+ * A query for the views and rules that reach, at any depth, the catalog, an extension's relation, or a relation that meets
+ * the condition. pg_depend has no row for a catalog, so this reads the rules' own text.
  */
-export const UNSAFE_VIEWS = `
+export const viewsReaching = (condition: string): string => `
   WITH RECURSIVE uses AS (
     SELECT DISTINCT ev_class AS rel, m[1]::oid AS used
     FROM pg_rewrite, regexp_matches(ev_action::text || ev_qual::text, ':relid ([0-9]+)', 'g') m
     WHERE ev_class >= 16384 AND m[1]::oid NOT IN (0, ev_class)
   ), unsafe AS (
     SELECT rel FROM uses JOIN pg_class target ON target.oid = used
-    WHERE used < 16384 OR relkind = 'f' OR relrowsecurity OR ${inExtension('pg_class', 'used')}
+    WHERE used < 16384 OR ${condition} OR ${inExtension('pg_class', 'used')}
     UNION SELECT uses.rel FROM uses JOIN unsafe ON used = unsafe.rel
   ) SELECT rel FROM unsafe`
+
+/** A view has its owner's rights, so an administrator's would give those to a level. */
+const UNSAFE_VIEWS = viewsReaching("relkind = 'f' OR relrowsecurity")
 
 /** A condition on `c`: a level may get this relation even from an administrator. */
 export const IS_HARMLESS = `relkind <> 'f' AND c.oid NOT IN (${UNSAFE_VIEWS})`
