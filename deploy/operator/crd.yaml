@@ -388,7 +388,7 @@ spec:
                       adopt:
                         description: >-
                           If true, the operator takes over a user that exists already. The user keeps its password until the
-                          first mint or revoke. See docs/account-sets.md#moving-an-existing-user.
+                          first mint or revoke. See docs/existing-database.md.
                         type: boolean
                       dualPassword:
                         description: >-

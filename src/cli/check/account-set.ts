@@ -69,7 +69,7 @@ function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {
   return (
     account.adopt &&
     hasTwoUsers(account) &&
-    `account ${account.name} adopts the users ${user}-a and ${user}-b, and not ${user}: see "Moving an existing user" in docs/account-sets.md`
+    `account ${account.name} adopts the users ${user}-a and ${user}-b, and not ${user}: see docs/existing-database.md`
   )
 }
 
@@ -98,6 +98,8 @@ function findSecretManifest(
 
 /** Only a warning: while an account is added or renamed, its Login does not list it yet. */
 function findUnlisted({ credential, namespace, account }: DeclaredUser, input: Input): Sentence {
+  // That account stands for the adopted password. A Login that lists it ends that password at its first delivery.
+  if (account.adopt && account.dualPassword && credential.endsWith('-a')) return undefined
   const [loginNamespace, name = ''] = account.deliverTo.split('/')
   const [login] = input.loginsByName(name, loginNamespace, 1)
   if (!login) return undefined

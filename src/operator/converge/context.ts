@@ -29,9 +29,9 @@ export function listDatabases({ endpoint, primary }: SweepInput): readonly strin
 
 export function beginSweep(input: SweepInput): Sweep {
   const { endpoint, owner, primary, findReplicas } = input
-  const { engine, createDatabase } = endpoint
+  const { engine, createDatabase, owners } = endpoint
   const [database] = listDatabases(input)
-  const server = { engine, database, createDatabase }
+  const server = { engine, database, createDatabase, owners }
   return {
     server,
     owner,

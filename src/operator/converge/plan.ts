@@ -23,6 +23,8 @@ export interface Finish {
   /** Removes the revoked password, and stores that note. */
   readonly removal: Change
   readonly finished: Note
+  /** Stored code does not fail this revoke. It still keeps every later mint from unlocking the user. */
+  readonly acceptsStoredCode?: true
 }
 
 export type Step = Change | Finish
@@ -200,7 +202,7 @@ function revokeIdOf(password: WantedPassword, note: Note): string | undefined {
 
 /** The note names the revoke only after the last session has ended, so an interrupted revoke starts again. */
 function planRevoke(
-  { server, wanted: { password }, hasSessions }: Situation,
+  { server, wanted: { password, username }, hasSessions }: Situation,
   found: FoundUser,
   note: Note,
 ): readonly Step[] {
@@ -211,13 +213,21 @@ function planRevoke(
   const wasSeen = note.revokeId === revokeId
   const isDone =
     password.is === 'live'
-      ? wasSeen || note.passwordId === password.id
+      ? (wasSeen && note.unfinishedRevokeId === undefined) || note.passwordId === password.id
       : wasSeen && found.isLocked && !hasSessions
   if (isDone) return []
   const withoutPassword = { ...note, passwordId: undefined, expiresAt: undefined }
   const begun = { ...withoutPassword, revokeId: undefined, unfinishedRevokeId: revokeId }
   const finished = { ...begun, revokeId, unfinishedRevokeId: undefined }
-  const finish = { do: 'finishRevoke', removal: { do: 'removePassword', note: begun }, finished } as const
+  // Such a role is revoked for good, and must go on owning the application's functions.
+  const isOwnerRole = password.is === 'revoked' && server.owners?.includes(username)
+  const removal = { do: 'removePassword', note: begun } as const
+  const finish: Finish = {
+    do: 'finishRevoke',
+    removal,
+    finished,
+    ...(isOwnerRole && { acceptsStoredCode: true }),
+  }
   return found.isLocked ? [finish] : [{ do: 'lock' }, finish]
 }
 

@@ -9,7 +9,7 @@ import { endAllSessions } from './sessions.ts'
 export async function finishRevoke(
   sweep: Sweep,
   username: string,
-  { removal, finished }: Finish,
+  { removal, finished, acceptsStoredCode }: Finish,
 ): Promise<void> {
   const { primary } = sweep
   const { endsSessions } = await sweep.checkLogin()
@@ -23,10 +23,11 @@ export async function finishRevoke(
 
   if (refusal !== undefined)
     throw new Refusal(refusal.state, `${state} Its password could not be removed. ${refusal.message}`)
-  if (code !== undefined) {
+  if (code !== undefined && !acceptsStoredCode) {
     const more = others.length > 0 ? ` (and ${others.length} more)` : ''
     const danger = `${code.name}${more} could set its password again`
     throw new Refusal('Failed', `${state} No mint will unlock it, because ${danger}. ${code.remedy}`)
   }
-  await primary.change(username, { do: 'note', note: finished })
+  const note = code === undefined ? finished : { ...finished, unfinishedRevokeId: finished.revokeId }
+  await primary.change(username, { do: 'note', note })
 }

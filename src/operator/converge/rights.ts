@@ -3,7 +3,7 @@ import type { Endpoint, LevelRights } from '../database.ts'
 import type { Change, FoundUser, Note, Right } from '../servers/connection.ts'
 import { expandPrivilege, findPrivilegeProblem, findUsernameProblem, SERVERS } from '../servers/index.ts'
 
-export type Target = Pick<Endpoint, 'engine' | 'database' | 'createDatabase'>
+export type Target = Pick<Endpoint, 'engine' | 'database' | 'createDatabase' | 'owners'>
 type Spec = LevelRights
 
 export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [

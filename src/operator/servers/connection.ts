@@ -20,7 +20,7 @@ export interface Note {
   readonly expiresAt?: string | undefined
   /** The last revoke whose sessions have all ended. */
   readonly revokeId?: string | undefined
-  /** A revoke that has begun. It must finish before an unlock, even if the Secret no longer remembers it. */
+  /** A revoke that has begun. It must finish before an unlock, even if the Secret no longer remembers it. If it equals `revokeId`, only stored code is left. */
   readonly unfinishedRevokeId?: string | undefined
   /** With `dualPassword`, in place of `passwordId`: the Credential that each password belongs to. */
   readonly passwords?: readonly { readonly credential: string; readonly id: string }[] | undefined

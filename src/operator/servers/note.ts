@@ -30,7 +30,8 @@ export function listOpenUsers(owner: string, rows: readonly NoteRow[]): readonly
     if (note?.owner !== owner) return []
     const { identity, passwordId, revokeId, unfinishedRevokeId, expiresAt } = note
     const canLogIn = Boolean(row.canLogIn)
-    const isOpen = canLogIn || passwordId !== undefined || unfinishedRevokeId !== undefined
+    const isRevoking = unfinishedRevokeId !== undefined && unfinishedRevokeId !== revokeId
+    const isOpen = canLogIn || passwordId !== undefined || isRevoking
     return isOpen ? { username: row.username, identity, canLogIn, passwordId, revokeId, expiresAt } : []
   })
 }

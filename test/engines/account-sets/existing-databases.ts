@@ -67,6 +67,29 @@ function testOwners(kit: Kit): void {
     expect(await allowedOf(await shop.enter(write), all)).toEqual(all)
   })
 
+  test("an owner's definer function does not fail its revoke, but keeps a mint from unlocking it", async () => {
+    const listener = await startListener(kit)
+    const { shop, app, asApp } = await existingShop(kit, {}, "LOGIN PASSWORD 'earlier'")
+    await asApp('CREATE FUNCTION one() RETURNS int SECURITY DEFINER RETURN 1')
+    const old = kit.account(
+      { username: app, adopt: true },
+      shop.open({ ...listener.endpoint, owners: [app] }),
+    )
+    await old.apply()
+    old.revoke()
+    await old.apply()
+    listener.writes.length = 0
+    await old.apply()
+    expect([await old.admits('earlier'), listener.writes]).toEqual([false, []])
+
+    const password = await old.mint()
+    expect(await old.settle()).toMatchObject({
+      state: 'Failed',
+      message: expect.stringContaining('public.one()'),
+    })
+    expect(await old.admits(password)).toBe(false)
+  })
+
   test('a misspelt owner fails the account, and no other role is chosen in its place', async () => {
     const { shop, app } = await existingShop(kit, { owners: ['misspelt'] })
     const user = await shop.add({ access: 'owner' })
