@@ -320,7 +320,9 @@ function testManual(kit: Kit): void {
     const { username, password } = kit.server().endpoint
     const least = shop.open({ username, password })
     const read = await shop.add({ access: 'read' })
-    await kit.asAdmin(sqlIn((await shop.settle(least))[1]?.message, 'GRANT CONNECT'))
+    // On 15, the login joins the database's owner, and so may connect.
+    if ((await versionOf(kit)) >= 16)
+      await kit.asAdmin(sqlIn((await shop.settle(least))[1]?.message, 'GRANT CONNECT'))
     await shop.apply(least)
     expect(await may(await shop.enter(read), 'SELECT * FROM t')).toBe(true)
   })
