@@ -504,6 +504,10 @@ spec:
                           what you expect.
                         type: array
                         items: {type: string}
+                      missingRights:
+                        description: >-
+                          What the user's `access` cannot read or write. Its Credential shows this too. The remedy is in `warnings`.
+                        type: string
                       hasOtherPassword:
                         description: >-
                           True if nothing has been minted yet, but the user can log in with a password from elsewhere, as after
@@ -570,6 +574,10 @@ spec:
                           concerns. One more warning names the first person who has a problem of their own, and counts the others.
                         type: array
                         items: {type: string}
+                      missingRights:
+                        description: >-
+                          What the team's `access` cannot read or write. Its Credentials show this too. The remedy is in `warnings`.
+                        type: string
                       keepsSessions:
                         description: >-
                           True if a revoke does not end a person's sessions, as `spec.server.allowOpenSessions` permits.

@@ -70,6 +70,8 @@ export interface Credential {
     readonly conditions?: readonly Condition[]
     /** The account has an AccountSet, but its operator cannot end sessions at a revoke. */
     readonly keepsSessions?: true
+    /** What the account's `access` in its AccountSet cannot read or write. */
+    readonly missingRights?: string
     /** The user's open sessions. An AccountSet reports them while a Login moves between its accounts. */
     readonly sessions?: {
       readonly count: number

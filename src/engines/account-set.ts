@@ -23,6 +23,7 @@ const USER = {
   state: String,
   message: String,
   hasOtherPassword: Boolean,
+  missingRights: String,
   keepsSessions: Boolean,
   afterRevoke: String,
   sessions: { count: Number, addresses: [String], checkedAt: String },
@@ -32,6 +33,7 @@ const TEAM = {
   secretVersion: String,
   state: String,
   message: String,
+  missingRights: String,
   keepsSessions: Boolean,
   appliedVersions: String,
   unapplied: [{ credential: String, secretVersion: String, state: String, message: String }],
@@ -74,8 +76,9 @@ function findInTeam(
   if (!team) return undefined
   if (secretName === `${team.credential}.account`) return read(USER, team)
   // No two Secrets have the same resourceVersion.
+  const { missingRights, keepsSessions } = team
   if (team.applied.has(resourceVersion))
-    return read(USER, { secretVersion: resourceVersion, state: 'Applied', keepsSessions: team.keepsSessions })
+    return read(USER, { secretVersion: resourceVersion, state: 'Applied', missingRights, keepsSessions })
   const row = team.unapplied.find(({ credential }) => secretName === `${credential}.account`)
   return read(USER, row ?? { message: team.message })
 }
@@ -134,7 +137,7 @@ function findObstacle(found: Status | undefined, stored: Stored): Sentence {
 }
 
 function judgeUser(who: string, user: Shaped<typeof USER>, { value, isRevoked }: Stored): EngineVerdict {
-  const { state, message, hasOtherPassword, keepsSessions, sessions } = user
+  const { state, message, hasOtherPassword, missingRights, keepsSessions, sessions } = user
   // This report is about the current value, and the operator calls a user Failed only if a person must act.
   if (state === 'Failed') return cannotWork(`${who} reports: ${message}`)
   if (state !== 'Applied') return pending(who, `reports: ${message}`)
@@ -143,6 +146,9 @@ function judgeUser(who: string, user: Shaped<typeof USER>, { value, isRevoked }:
   const report = {
     ...(count !== undefined && { sessions: { count, addresses, checkedAt } }),
     ...(keepsSessions && { keepsSessions }),
+    ...(missingRights && {
+      missingRights: `${missingRights} An administrator finds the remedy in the status of ${who}.`,
+    }),
   }
   if (value !== '') return { ...applied(who, isRevoked ? describeRevoke(user) : undefined), report }
   return hasOtherPassword

@@ -167,6 +167,8 @@ export interface EngineVerdict {
 export interface DatabaseReport {
   /** The user can log in with a password that the Secret does not have. */
   readonly hasOtherPassword?: true
+  /** What the user's level cannot read or write. */
+  readonly missingRights?: string
   /** A revoke does not end the user's sessions. */
   readonly keepsSessions?: true
   readonly sessions?: {

@@ -16,6 +16,7 @@ import type { Io } from './io.ts'
 import type { Kubectl } from './kubectl.ts'
 import { hadNoAccount, NOT_ENDED, renderText, SESSIONS_STAY, WHAT_NEXT } from './output.ts'
 import type { Session } from './session.ts'
+import type { Waited } from './wait.ts'
 
 /** Runs `kubectl mint` or `kubectl revoke` and returns the exit code. Never repeats a mint. */
 export async function run(verb: PluginVerb, args: readonly string[], io: Io): Promise<number> {
@@ -116,10 +117,18 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
   if (!answer.ok || code !== EXIT.done || dryRun || !waitMs || hadNoAccount(answer.value)) return code
 
   const waited = await calls.wait(answer.value, waitMs, before)
-  if (waited.but) io.say(`error: the change is stored, but ${visible(waited.but)}`)
-  if (verb === 'revoke' && waited.keepsSessions) io.say(`warning: ${SESSIONS_STAY}`)
-  else if (verb === 'revoke' && waited.report) io.say(`${visible(waited.report)}.`)
+  for (const line of describeWait(verb, waited)) io.say(visible(line))
   return waited.code
+}
+
+function describeWait(
+  verb: Issue['verb'],
+  { but, missingRights, keepsSessions, report }: Waited,
+): readonly string[] {
+  if (but) return [`error: the change is stored, but ${but}`]
+  if (verb === 'mint') return missingRights ? [`warning: ${missingRights}`] : []
+  if (keepsSessions) return [`warning: ${SESSIONS_STAY}`]
+  return report ? [`${report}.`] : []
 }
 
 /** A place for the password other than standard output. */

@@ -70,7 +70,8 @@ export async function prepareSession(
   async function awaitPassword(minted: Issued, before: Credential | undefined): Promise<number | undefined> {
     if (!waitMs) return undefined
     const { signal } = interruption
-    const { code, but = '' } = await calls.wait(minted, waitMs, before, signal)
+    const { code, but = '', missingRights } = await calls.wait(minted, waitMs, before, signal)
+    if (missingRights) say(`warning: ${visible(missingRights)}`)
     if (code === EXIT.notReported) await pause(Math.min(BLIND_PAUSE_MS, waitMs), 0, { signal }).catch(() => 0)
     if (signal.aborted) return signalExitCode(signal.reason)
     if (code !== EXIT.notApplied) return undefined

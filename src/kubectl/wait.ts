@@ -18,6 +18,8 @@ export interface Waited {
   readonly but?: string
   /** The change is applied, but the user's sessions stay. */
   readonly keepsSessions?: true
+  /** The change is applied, but the user lacks some rights of its level. */
+  readonly missingRights?: string
   /** What an AccountSet has done. After a revoke, it says what became of the sessions. */
   readonly report?: string
 }
@@ -138,13 +140,14 @@ export const isUnapplied = (credential: Credential): boolean => appliedStatus(cr
 
 /** How the wait for the stored value ends, or why it goes on. */
 export function judgeApplied({ status }: Credential, accountSet: string | undefined): Waited | string {
-  const { conditions, keepsSessions } = status
+  const { conditions, keepsSessions, missingRights } = status
   const applied = conditions?.find(({ type }) => type === 'Applied')
   if (applied === undefined) return cannotTell('the server is older than this plug-in')
   if (applied.status === 'True')
     return {
       code: EXIT.done,
       ...(keepsSessions && { keepsSessions }),
+      ...(missingRights && { missingRights }),
       ...(accountSet && { report: applied.message }),
     }
   // Other operators may report a failure of the previous password.

@@ -162,7 +162,7 @@ export interface OtherUsers {
 export interface TeamStatus
   extends Pick<
     UserStatus,
-    'credential' | 'secretVersion' | 'state' | 'message' | 'warnings' | 'keepsSessions'
+    'credential' | 'secretVersion' | 'state' | 'message' | 'warnings' | 'missingRights' | 'keepsSessions'
   > {
   readonly name: string
   /** How many people have a Secret. */
@@ -185,6 +185,8 @@ export interface UserStatus {
   /** Why it is not applied, and what to do. */
   readonly message?: string
   readonly warnings?: readonly string[]
+  /** What its `access` cannot read or write. The Credential shows this, so it has no SQL and no remedy. */
+  readonly missingRights?: string
   /** The Secret has no password yet, but the user can log in with one from elsewhere, as after `adopt`. */
   readonly hasOtherPassword?: true
   /** A revoke does not end this user's sessions: see `allowOpenSessions`. */

@@ -139,7 +139,10 @@ export interface UserResult extends Omit<UserStatus, 'credential'>, Pick<WantedU
 }
 
 /** What would be wrong for each of the team's people. */
-export type TeamResult = Pick<UserStatus, 'state' | 'message' | 'warnings' | 'keepsSessions'>
+export type TeamResult = Pick<
+  UserStatus,
+  'state' | 'message' | 'warnings' | 'missingRights' | 'keepsSessions'
+>
 
 type Named = Pick<WantedUser, 'username' | 'identity'>
 

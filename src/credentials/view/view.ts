@@ -62,6 +62,7 @@ export interface CredentialView {
     readonly history: readonly Omit<HistoryEntry, 'wrote'>[]
     readonly conditions?: readonly Applied[]
     readonly keepsSessions?: true
+    readonly missingRights?: string
     readonly sessions?: DatabaseReport['sessions']
   }
 }
@@ -183,7 +184,7 @@ export function completeView(
   }: StoredCredential & { readonly applied: Applied; readonly report?: DatabaseReport | undefined },
   now: number,
 ): CredentialView {
-  const { hasOtherPassword, keepsSessions, sessions } = report
+  const { hasOtherPassword, keepsSessions, missingRights, sessions } = report
   const password = { ...view.status.password, ...(hasOtherPassword && { setElsewhere: true as const }) }
   // The record knows better than an operator why there is no value.
   const message = (applied.reason === 'NoPassword' && password.message) || applied.message
@@ -193,6 +194,7 @@ export function completeView(
     conditions: [{ ...applied, message }],
     ...(sessions && { sessions }),
     ...(keepsSessions && { keepsSessions }),
+    ...(missingRights && { missingRights }),
   }
   if (!hasPassed(password.expiresAt, now)) return { ...view, status }
   const overdue = { overdue: true, message: [OVERDUE, password.message ?? []].flat().join('; ') } as const

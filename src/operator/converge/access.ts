@@ -206,8 +206,13 @@ const findProblem = (known: Known, { access }: Rights): Problem | undefined =>
 function withLevel<T extends UserResult | TeamResult>(known: Known, rights: Rights, result: T): T {
   const problem = findProblem(known, rights)
   const username = 'username' in result ? result.username : undefined
-  if (!problem)
-    return withWarnings(result, rights.access ? findLevelWarnings(known, rights.access, username) : [])
+  if (!problem) {
+    const { access } = rights
+    if (!access) return result
+    const missingRights = reportOn(known, access)?.levels[access]?.missingRights?.join(' ')
+    const warned = withWarnings(result, findLevelWarnings(known, access, username))
+    return missingRights ? { ...warned, missingRights } : warned
+  }
   if (result.state !== 'Applied') return result
   // The warnings would be about the database and the rights that are still to come.
   const { warnings: _warnings, ...others } = result

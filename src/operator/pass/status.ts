@@ -132,7 +132,7 @@ export function nextStatus(
 }
 
 /** What a user and a team have in common. */
-export type Row = Pick<UserStatus, 'credential' | 'state' | 'message' | 'warnings'>
+export type Row = Pick<UserStatus, 'credential' | 'state' | 'message' | 'warnings' | 'missingRights'>
 
 /** A stray user has no Credential. If the operator leaves it alone, it counts as a warning. */
 function toRow({ username, state, message }: StrayUser): Row {
@@ -171,8 +171,9 @@ function quoteFirst([first, ...others]: readonly Row[], text = 'not applied yet'
   return `${first?.credential}${more}: ${text}`
 }
 
-const tidyRow = <T extends Row>({ message, warnings = [], ...row }: T) => ({
+const tidyRow = <T extends Row>({ message, warnings = [], missingRights, ...row }: T) => ({
   ...row,
   ...(message && { message: tidy(message) }),
   ...(warnings.length > 0 && { warnings: warnings.map(tidy) }),
+  ...(missingRights && { missingRights: tidy(missingRights) }),
 })

@@ -61,6 +61,8 @@ export interface LevelReport {
   /** Why the level's accounts cannot do their work, and what to do. */
   readonly failure?: string | undefined
   readonly warnings: readonly string[]
+  /** What the level cannot read or write. Unlike the warnings, its own users may see this. */
+  readonly missingRights?: readonly string[] | undefined
   /** These concern single users of the level, by their name. */
   readonly warningsOfUsers?: ReadonlyMap<string, string> | undefined
   /** Something was busy, so the next pass should look again. */

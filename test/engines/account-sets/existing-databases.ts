@@ -25,6 +25,9 @@ async function warningWith(shop: Shop, text: string): Promise<string> {
   return found.join()
 }
 
+/** What each account's Credential would show. */
+const missingRightsIn = async (shop: Shop) => (await shop.apply()).map(({ missingRights }) => missingRights)
+
 function testOwners(kit: Kit): void {
   test("a DBA's scratch table is a warning, and holds up no password", async () => {
     const { shop, asApp } = await existingShop(kit)
@@ -35,6 +38,11 @@ function testOwners(kit: Kit): void {
       expect.stringContaining('cannot alter 1 table'),
       expect.stringMatching(/cannot write 1 table .* owners: \[/),
       expect.stringMatching(/cannot read 1 table .* owners: \[/),
+    ])
+    expect(await missingRightsIn(shop)).toEqual([
+      undefined,
+      expect.stringMatching(/^This user cannot write 1 table of "\w+", public\.scratch\.$/),
+      expect.stringMatching(/^This user cannot read 1 table of "\w+", public\.scratch\.$/),
     ])
     owner.revoke()
     const password = await owner.mint()
@@ -109,6 +117,7 @@ function testOwners(kit: Kit): void {
       LANGUAGE sql AS 'SELECT count(*) FROM orders'`)
     const user = await shop.add({ access: 'read' })
     const trap = 'CREATE TEMP TABLE orders AS SELECT 1 AS id'
+    expect(await missingRightsIn(shop)).toEqual([undefined])
     await shop.asAdmin(sqlIn(await warningWith(shop, 'public.total()'), 'DO'))
     expect(await may(await shop.enter(user), trap)).toBe(false)
     expect(await may(await kit.connect(app, password, { database: shop.name }), trap)).toBe(true)
@@ -147,6 +156,9 @@ function testAdministrators(kit: Kit): void {
     await addLaterView()
     await asPostgres(`CREATE TABLE sales.later (a INT); REVOKE ALL ON sales.secured FROM ${shop.name}_write`)
     const closing = await warningWith(shop, 'can only read')
+    expect((await missingRightsIn(shop))[1]).toMatch(
+      /This user can only read \d+ objects of "postgres", such as sales\.later\.$/,
+    )
     expect([await allowedFor(read), await allowedFor(write)]).toEqual([READS, READS])
     expect(await may(await shop.enter(read), 'TABLE sales.later')).toBe(true)
     expect(await shop.asAdmin('SELECT FROM pg_default_acl')).toEqual([])

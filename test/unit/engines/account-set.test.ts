@@ -109,6 +109,16 @@ test('it says so if a revoke leaves the sessions open', async () => {
   expect((await viewOf(ISSUED, reporting({ keepsSessions: true }))).status.keepsSessions).toBe(true)
 })
 
+test("a Credential shows the rights that its level lacks, and none of the AccountSet's warnings", async () => {
+  const user = { missingRights: 'This user cannot read 1 table.', warnings: ['Run: GRANT'] }
+  const { status } = await viewOf(ISSUED, reporting(user))
+  expect(status.missingRights).toBe(
+    'This user cannot read 1 table. An administrator finds the remedy in the status of AccountSet orders.',
+  )
+  expect(JSON.stringify(status)).not.toContain('GRANT')
+  expect((await viewOf(ISSUED, reporting({}))).status).not.toHaveProperty('missingRights')
+})
+
 const notReady = (reason: string) => ({
   conditions: [{ type: 'Ready', status: 'False', reason, message: 'its words' }],
 })

@@ -160,6 +160,7 @@ const adopted = {
   state: 'Applied',
   hasOtherPassword: true,
   keepsSessions: true,
+  missingRights: 'This user cannot read 1 table.',
   sessions: { count: 1, addresses: ['10.0.0.7'], checkedAt: '2026-10-01T08:00:00.000Z' },
 }
 const accountSet = {

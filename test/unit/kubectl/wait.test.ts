@@ -44,6 +44,15 @@ test.each<[string, object[], number, RegExp]>([
   ])
 })
 
+test.each([
+  ['mint', true],
+  ['revoke', false],
+] as const)('kubectl %s --wait warns of missing rights: %s', async (verb, warns) => {
+  const missingRights = 'This user cannot read 1 table.'
+  const [code, output] = await runWith(verb, ['--wait', 'web'], [credential('True', { missingRights })])
+  expect([code, output.includes(`warning: ${missingRights}`)]).toEqual([0, warns])
+})
+
 test.each([true, false])('kubectl revoke --wait warns if the sessions stay: %s', async (keepsSessions) => {
   const [code, output] = await runWith('revoke', ['--wait', 'web'], [credential('True', { keepsSessions })])
   expect([code, output.includes('its open sessions stay')]).toEqual([0, keepsSessions])

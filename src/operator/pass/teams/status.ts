@@ -23,6 +23,7 @@ export function statusOfListed(
     state,
     message,
     warnings = [],
+    missingRights,
     keepsSessions,
   } = 'reason' in found ? withoutServer(set, team, found) : awaitPeople(set, team, found, members)
   const ofPeople = members.some(isOnlyReported) ? findLastWarningOfPeople(set, team) : warnOfPeople(members)
@@ -34,6 +35,7 @@ export function statusOfListed(
     ...(secret && { secretVersion: secret.version }),
     ...(problem ?? { state, ...(message && { message }) }),
     ...(allWarnings.length > 0 && { warnings: allWarnings }),
+    ...(missingRights && { missingRights }),
     ...(keepsSessions && { keepsSessions }),
     ...describePeople(members, 'reason' in found ? found : undefined),
     ...(applied.length > 0 && { appliedVersions: listVersions(applied) }),

@@ -20,6 +20,23 @@ function lacksRight(site: Site, level: Level): string {
 
 const ownedBy = (roles: readonly string[]): string => `relowner IN (${roles.map(roleId).join(', ')})`
 
+/** For the level's own users. It has no cause and no remedy, because those could show them a way to a higher level. */
+export async function describeMissingRights(
+  site: Site,
+  level: Level,
+  granted: Granted,
+): Promise<readonly string[]> {
+  // Another person's own tables are not the application's.
+  const isRelevant = ({ owner, isOfOurUser }: Group) =>
+    !isOfOurUser || granted.sources.some(({ name }) => name === owner)
+  const denied = (await findObjects(site, lacksRight(site, level))).filter(isRelevant)
+  const withheld = level === 'write' ? await findObjects(site, isWithheld(site)) : []
+  return [
+    ...(denied.length > 0 ? [`This user cannot ${level} ${countObjects(denied)}${whereIs(site)}.`] : []),
+    ...(withheld.length > 0 ? [`This user can only read ${countObjects(withheld)}${whereIs(site)}.`] : []),
+  ]
+}
+
 export async function warnOfMissingRights(
   site: Site,
   level: Level,

@@ -3,7 +3,12 @@ import type { Access } from '../../account-set.ts'
 import type { LevelReport, LevelReports } from '../access.ts'
 import { Blocked } from '../errors.ts'
 import { warnOfEscalations } from './escalations.ts'
-import { warnOfLeftDatabase, warnOfMissingRights, warnOfRightsBeyondLevel } from './level-checks.ts'
+import {
+  describeMissingRights,
+  warnOfLeftDatabase,
+  warnOfMissingRights,
+  warnOfRightsBeyondLevel,
+} from './level-checks.ts'
 import { grantLevels } from './level-grants.ts'
 import { type Catalog, readCatalog } from './level-roles.ts'
 import { describeMissingOwner, grantOwner, type Owner, warnOfForeignObjects } from './owner-role.ts'
@@ -55,7 +60,9 @@ async function lookAtLevels(site: Site): Promise<LevelReports> {
     // With the rights of one source, the level is of some use.
     const isOfUse = hasDefaults || note?.grants === 'done'
     const finding = problem && isOfUse ? { warnings: [problem, ...warnings] } : { failure: problem, warnings }
-    reports[level] = { ...finding, warningsOfUsers, isUnfinished: busy.length > 0 }
+    const hasFindings = problem !== undefined || warnings.length > 0
+    const missingRights = hasFindings ? await describeMissingRights(site, level, granted) : []
+    reports[level] = { ...finding, missingRights, warningsOfUsers, isUnfinished: busy.length > 0 }
   }
   return reports
 }
@@ -69,6 +76,7 @@ export function mergeReports(reports: readonly LevelReports[]): LevelReports {
     merged[level] = {
       failure: parts.find(({ failure }) => failure)?.failure,
       warnings: [...new Set(parts.flatMap(({ warnings }) => warnings))],
+      missingRights: parts.flatMap(({ missingRights = [] }) => missingRights),
       warningsOfUsers: new Map(parts.flatMap(({ warningsOfUsers = [] }) => [...warningsOfUsers])),
       isUnfinished: parts.some(({ isUnfinished }) => isUnfinished),
     }
