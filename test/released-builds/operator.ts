@@ -1,5 +1,6 @@
 /** A version's operator as a process, and the calls that give it work. */
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { expect } from 'vitest'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
@@ -33,11 +34,24 @@ interface Options {
 
 export type Operator = Awaited<ReturnType<typeof startOperator>>
 
+/** No release knows `otherUsers`. So beside today's operator, a released one removes it once in each resync. */
+async function changesStatus(admin: Admin, request: Request): Promise<boolean> {
+  const { pathname } = new URL(request.url)
+  if (request.method !== 'PUT' || !pathname.endsWith('/status')) return false
+  const [before, after] = [await admin.get(pathname).catch(() => ({})), await request.clone().json()]
+  const comparable = ({ status }: Anything) => ({ ...status, otherUsers: undefined })
+  return !isDeepStrictEqual(comparable(before), comparable(after))
+}
+
 /** With the rights that are installed. A proxy notes its calls to Kubernetes. */
 export async function startOperator(cluster: RealCluster, version: Version, options: Options) {
   const { sets, flags = [], time = Date.now() } = options
   const access = await openKubeconfig({ path: cluster.operator })
-  const proxy = await startApiProxy((request) => access.fetch(request))
+  const statusChanges: string[] = []
+  const proxy = await startApiProxy(async (request) => {
+    if (await changesStatus(cluster.admin, request)) statusChanges.push(new URL(request.url).pathname)
+    return access.fetch(request)
+  })
   const file = join(cluster.plane.folder, `operator-${version}.kubeconfig`)
   await kubeconfig(file, { cluster: { server: proxy.url } })
   const args = ['operator', '--kubeconfig', file, '--resync=1s', ...flags]
@@ -60,6 +74,8 @@ export async function startOperator(cluster: RealCluster, version: Version, opti
   return {
     passes,
     writes: () => proxy.calls().filter((call) => !call.startsWith('GET ')),
+    /** The paths of the writes that would change more of a status than `otherUsers`. */
+    statusChanges: () => [...statusChanges],
     stop: (signal?: NodeJS.Signals) => program.stop(signal).finally(proxy.stop),
   }
 }

@@ -213,8 +213,8 @@ function checkBeside(release: Release): void {
    * In `shop`, a Login waits for sessions, so each pass reports when it has counted them. On PostgreSQL, d0388ec does
    * not warn of `memberOf: [app]`, so the two operators take turns at adding and removing that warning.
    */
-  const statusWritesOf = ({ writes }: Operator) =>
-    writes().filter((call) => /namespaces\/(mysql|mariadb)\/accountsets\/(?!shop\/)/.test(call))
+  const statusWritesOf = ({ statusChanges }: Operator) =>
+    statusChanges().filter((path) => /namespaces\/(mysql|mariadb)\/accountsets\/(?!shop\/)/.test(path))
 
   const readAllFacts = () =>
     Promise.all(

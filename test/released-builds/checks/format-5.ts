@@ -15,6 +15,7 @@ import type { Release, Version } from '../../support/tools/releases.ts'
 import type { RealCluster } from '../control-plane.ts'
 import type { OnDemand } from '../on-demand.ts'
 import { createAdminSecret, credentialsIn, factsIn, type Operator, startOperator } from '../operator.ts'
+import { listRights } from '../rights.ts'
 import { isAlive, observe, type Servers, SOON, type StoredServer } from '../stored-server.ts'
 
 type Account = StoredTeams['accounts'][number]
@@ -26,6 +27,7 @@ interface Site extends StoredTeams {
   /** By Credential. They were opened before any operator started. */
   readonly sessions: ReadonlyMap<string, Client>
   readonly usersAtStart: readonly string[]
+  readonly rightsAtStart: readonly string[]
 }
 
 let cluster: RealCluster
@@ -93,6 +95,7 @@ async function openSite(stored: StoredTeams, servers: Servers): Promise<Site> {
     server,
     sessions,
     usersAtStart,
+    rightsAtStart: await listRights(server, 'shop'),
   }
 }
 
@@ -151,6 +154,11 @@ async function expectAsStored(site: Site): Promise<void> {
   }
   for (const [name, note] of Object.entries(site.databaseNotes))
     expect.soft(await server.readNote(name), `${engine}: ${name}`).toEqual(JSON.parse(note).mintonce)
+}
+
+async function expectSameRights({ server, engine, rightsAtStart }: Site): Promise<void> {
+  expect(rightsAtStart.join(), engine).toContain('reader')
+  expect(await listRights(server, 'shop'), engine).toEqual(rightsAtStart)
 }
 
 /** A setting of the operator's own session, or a statement of `tryOut`. */
@@ -234,6 +242,8 @@ function checkIdleTakeover(release: Release): void {
   test('every password logs in with the rights that it had, and the hidden table stays hidden', () =>
     onEachSite(expectAsStored))
 
+  test('no user and no level has gained or lost a right', () => onEachSite(expectSameRights))
+
   test(`the operator of ${release} runs beside it, and neither writes`, async () => {
     released = await start(release)
     await expectIdle(today, released)
@@ -245,6 +255,43 @@ function checkIdleTakeover(release: Release): void {
     await deliverOnce()
     expect(await Promise.all(sites.map(readLoginSecret))).toEqual(before)
   })
+}
+
+/** Each change of an AccountSet makes the operator look into its database again. */
+function checkLaterLooks(): void {
+  async function changeOrders(site: Site, change: (spec: Anything) => void): Promise<void> {
+    await cluster.admin.change(`${setsIn(site.namespace)}/orders`, ({ spec }) => change(spec))
+    async function isApplied(): Promise<boolean> {
+      const { metadata, status } = await readSet(site, 'orders')
+      return status.observedGeneration === metadata.generation && status.conditions[0].status === 'True'
+    }
+    await expect.poll(isApplied, SOON).toBe(true)
+  }
+
+  test('the hidden table stays hidden when the AccountSet names its owner, and when it stops doing so', () =>
+    onEachSite(async (site) => {
+      if (site.engine !== 'postgresql') return
+      const readWarnings = async () => JSON.stringify((await readSet(site, 'orders')).status.users)
+      // The warning about the absent role shows when each look has ended.
+      await changeOrders(site, ({ server }) => Object.assign(server, { owners: ['shop_owner', 'absent'] }))
+      await expect.poll(readWarnings, SOON).toContain('absent')
+      await expectSameRights(site)
+
+      await changeOrders(site, ({ server }) => Object.assign(server, { owners: undefined }))
+      await expect.poll(readWarnings, SOON).not.toContain('absent')
+      await expectSameRights(site)
+      await expectAsStored(site)
+    }))
+
+  test("a member's Credential names the hidden table, and has no SQL", () =>
+    onEachSite(async (site) => {
+      if (site.engine !== 'postgresql') return
+      const { credential } = findAccount(site.accounts, 'orders.analysts.maria')
+      const { status } = await cluster.admin.get(`${credentialsIn(site.namespace)}/${credential}`)
+      expect(status.missingRights).toBe(
+        'This user cannot read 1 table of "shop_owner", public.salaries. An administrator finds the remedy in the status of AccountSet orders.',
+      )
+    }))
 }
 
 function checkLaterWork(): void {
@@ -343,5 +390,6 @@ export function checkFormat5(release: Release, getCluster: OnDemand<RealCluster>
   afterAll(() => Promise.all([today?.stop(), released?.stop()]))
 
   checkIdleTakeover(release)
+  checkLaterLooks()
   checkLaterWork()
 }
