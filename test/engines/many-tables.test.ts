@@ -1,0 +1,75 @@
+/** A database with 10,000 tables and 10,000 sequences gets its levels, on a server with default settings. */
+import { expect, onTestFinished, test } from 'vitest'
+import { createManyTables, DEFAULT_SETTINGS } from '../support/databases/many-tables.ts'
+import { startPostgresql } from '../support/databases/postgresql.ts'
+import type { Client } from '../support/databases/server.ts'
+import { addLevels, createShop } from './account-sets/access-kit.ts'
+import { createKit } from './account-sets/kit.ts'
+
+const TABLES = 10_000
+const LIMIT_MS = 15 * 60_000
+
+/** Runs one statement after another, until the returned function is called. That resolves to the errors. */
+function keepBusy(client: Client, statementFor: (round: number) => string) {
+  let isStopped = false
+  const errors: string[] = []
+  const running = (async () => {
+    for (let round = 0; !isStopped; round++)
+      await client
+        .query(`${statementFor(round)}; SELECT pg_sleep(0.05)`)
+        .catch((error) => errors.push(String(error)))
+  })()
+  return async () => {
+    isStopped = true
+    await running
+    return errors
+  }
+}
+
+/** Spread over all tables, so that the sessions meet the operator's batches. */
+const tableFor = (round: number) => `t${1 + ((round * 997) % TABLES)}`
+/** Far more locks than a session can take without the shared lock table. */
+const LOCK_MANY = `LOCK ${Array.from({ length: 200 }, (_, index) => `t${index + 1}`)} IN SHARE MODE`
+
+const COUNT_USABLE = `
+  SELECT count(*) FILTER (WHERE has_table_privilege('shop_read', oid, 'SELECT'))::int AS read,
+    count(*) FILTER (WHERE has_table_privilege('shop_write', oid, 'SELECT'))::int AS write
+  FROM pg_class WHERE relnamespace = 'public'::regnamespace`
+
+test.for([
+  [15, 'debian'],
+  [18, 'conda-forge'],
+] as const)(
+  'on PostgreSQL %s, and no other session sees an error',
+  { timeout: LIMIT_MS },
+  async ([version, source], { annotate }) => {
+    const server = await startPostgresql(source, { settings: DEFAULT_SETTINGS })
+    onTestFinished(server.stop)
+    const kit = createKit('postgresql', () => server)
+    const { username, password } = await createManyTables(server, 'shop', TABLES)
+    await createManyTables(server, 'other', 200)
+    if (version >= 16) await kit.asAdmin('GRANT app TO mintonce WITH ADMIN TRUE, INHERIT FALSE, SET TRUE')
+
+    const enter = (database: string) => kit.connect(username, password, { database })
+    const sessions = [
+      keepBusy(await enter('shop'), (round) => `INSERT INTO ${tableFor(round)} DEFAULT VALUES; TABLE t1`),
+      keepBusy(await enter('shop'), (round) => `TRUNCATE ${tableFor(round + 5000)} RESTART IDENTITY`),
+      keepBusy(await enter('other'), () => LOCK_MANY),
+    ]
+    const shop = await createShop(kit, { database: 'shop' })
+    const { write, read } = await addLevels(shop)
+    const started = performance.now()
+    await shop.apply()
+    const granted = performance.now()
+    expect((await Promise.all(sessions.map((stop) => stop()))).flat()).toEqual([])
+
+    const lookStarted = performance.now()
+    expect(await shop.warnings()).toEqual([])
+    await annotate(
+      `the grants took ${Math.round(granted - started)} ms, and an idle look ${Math.round(performance.now() - lookStarted)} ms`,
+    )
+    expect(await shop.asAdmin(COUNT_USABLE)).toEqual([{ read: 2 * TABLES, write: 2 * TABLES }])
+    await (await shop.enter(write)).query(`TABLE t1; INSERT INTO t${TABLES} DEFAULT VALUES`)
+    expect(await (await shop.enter(read)).query(`TABLE t${TABLES}`)).not.toEqual([])
+  },
+)
