@@ -9,7 +9,9 @@ import { memory, mint, throughput, watch } from './mint.ts'
 import { operator } from './operator.ts'
 import { page } from './page.ts'
 import { pods, standalone, wait } from './pods.ts'
+import { release } from './release.ts'
 import { start } from './start.ts'
+import { tables } from './tables.ts'
 import { teams } from './teams.ts'
 
 /** These run on the test node, in this order: `pods` replaces the installation of the others. */
@@ -28,6 +30,8 @@ export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   logins,
   operator,
   teams,
+  release,
+  tables,
   list,
   expiry,
   sweep,

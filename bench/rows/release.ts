@@ -1,0 +1,96 @@
+/** This build's operator against the last release's, each with a team of 1,000 people on a real PostgreSQL server. Needs Linux. */
+import { readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import {
+  type AccountSetPlace,
+  startAccountSetPlace,
+} from '../../test/support/control-plane/account-set-place.ts'
+import { startPostgresql } from '../../test/support/databases/postgresql.ts'
+import { startProgram } from '../../test/support/processes/program.ts'
+import { buildRelease, LAST_RELEASE } from '../../test/support/tools/releases.ts'
+import { type Bench, inPairs, inRounds, type Row, timed } from '../measure.ts'
+import { workFolder } from '../servers.ts'
+import { createTeam } from './team.ts'
+
+/** An operator checks each person once in this time. */
+const RESYNC_SECONDS = 5
+const RESYNCS_PER_SAMPLE = 2
+
+export const release: Row = async (bench) => {
+  const size = bench.isQuick ? 2 : 1000
+  const place = await startAccountSetPlace()
+  bench.atEnd(place.stop)
+  const ours = await startSide(bench, place, { namespace: 'ours', folder: await workFolder(bench), size })
+  const released = await startSide(bench, place, {
+    namespace: 'last',
+    folder: await buildRelease(LAST_RELEASE),
+    size,
+  })
+
+  const mints = await inPairs(
+    bench,
+    { rounds: 41, warmUp: 3, pauseMs: 200 },
+    { ours: ours.timeMint, baseline: released.timeMint },
+  )
+  const { both } = await inRounds(
+    bench,
+    { rounds: 5, warmUp: 0 },
+    { both: () => Promise.all([ours.measureRound(), released.measureRound()]) },
+  )
+  const rounds = { ours: both.map(([cost]) => cost), baseline: both.map(([, cost]) => cost) }
+  const common = { against: `release ${LAST_RELEASE}`, goal: 1.1 }
+  return [
+    { what: `from a later mint to Applied, among ${size} people`, ...common, ...mints },
+    { what: `CPU time of an idle round over ${size} people`, ...common, ...rounds },
+  ]
+}
+
+interface Side {
+  readonly namespace: string
+  /** Has the build in `dist`. */
+  readonly folder: string
+  readonly size: number
+}
+
+async function startSide(bench: Bench, place: AccountSetPlace, { namespace, folder, size }: Side) {
+  const server = await startPostgresql('debian')
+  bench.atEnd(server.stop)
+  await place.createNamespace(namespace, server.endpoint)
+  const flags = [
+    `--kubeconfig=${place.kubeconfig}`,
+    `--namespace=${namespace}`,
+    `--resync=${RESYNC_SECONDS}s`,
+  ]
+  const operator = await startProgram([process.execPath, join(folder, 'dist/cli.js'), 'operator', ...flags], {
+    ready: /"started"/,
+  })
+  bench.atEnd(operator.stop)
+  const mint = await createTeam(bench, place, namespace, size)
+
+  const timeMint = () =>
+    timed(async () => {
+      const { applied } = await mint({ waitSeconds: 30 })
+      if (!applied) throw new Error(`the operator in the namespace ${namespace} has not applied a mint`)
+    })
+
+  /** The CPU time of the operator, and of its sessions on the server. */
+  async function measureRound(): Promise<number> {
+    const sessions = await server.asAdmin("SELECT pid FROM pg_stat_activity WHERE usename = 'mintonce'")
+    const pids = [Number(operator.pid), ...sessions.map(({ pid }) => Number(pid))]
+    const resyncs = bench.isQuick ? 1 : RESYNCS_PER_SAMPLE
+    const before = await readCpuMs(pids)
+    await sleep(resyncs * RESYNC_SECONDS * 1000)
+    return ((await readCpuMs(pids)) - before) / resyncs
+  }
+  return { timeMint, measureRound }
+}
+
+/** The first number in a thread's `schedstat` is its time on a CPU, in nanoseconds. */
+async function readCpuMs(pids: readonly number[]): Promise<number> {
+  let nanoseconds = 0
+  for (const pid of pids)
+    for (const thread of await readdir(`/proc/${pid}/task`))
+      nanoseconds += Number.parseInt(await readFile(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10)
+  return nanoseconds / 1e6
+}

@@ -1,0 +1,57 @@
+/** A team whose people all have a password. */
+import { createClient, type IssueOptions } from '../../src/client/client.ts'
+import { KUBE_ORIGIN } from '../../src/k8s/send.ts'
+import { ACCOUNT_SET_API_VERSION, type AccountSet } from '../../src/operator/account-set.ts'
+import { type AccountSetPlace, setsIn } from '../../test/support/control-plane/account-set-place.ts'
+import { GROUP } from '../../test/support/control-plane/aggregated.ts'
+import { type Bench, forEach, numbered, until } from '../measure.ts'
+
+/** Makes an AccountSet with one team, whose people have each minted once. Returns a mint by the next of them. */
+export async function createTeam(bench: Bench, place: AccountSetPlace, namespace: string, size: number) {
+  bench.doing(`creating a team of ${size}`)
+  const set = `of-${size}`
+  await place.admin.create(setsIn(namespace), {
+    apiVersion: ACCOUNT_SET_API_VERSION,
+    kind: 'AccountSet',
+    metadata: { name: set },
+    spec: {
+      server: { engine: 'postgresql', adminSecret: 'admin', tls: { caSecret: 'ca' } },
+      teams: [{ name: 'analysts', role: 'app', maxTTL: '8h' }],
+    },
+  })
+  async function readTeam() {
+    const { status }: AccountSet = await place.admin.get(`${setsIn(namespace)}/${set}`)
+    return status?.teams?.[0]
+  }
+  await until('the team is applied', async () => (await readTeam())?.state === 'Applied')
+
+  const mintAs = (person: string, options?: IssueOptions) =>
+    mintInTeam(place, { namespace, name: `${set}.analysts` }, person, options)
+  await forEach(numbered('person', size), (person) => mintAs(person))
+  await until(
+    'all people are applied',
+    async () => (await readTeam())?.appliedVersions?.split(' ').length === size,
+  )
+  let turn = 0
+  return (options?: IssueOptions) => {
+    turn += 1
+    return mintAs(`person${turn % size}`, options)
+  }
+}
+
+async function mintInTeam(
+  { plane }: AccountSetPlace,
+  address: { readonly namespace: string; readonly name: string },
+  person: string,
+  options?: IssueOptions,
+) {
+  const fetch = (request: Request) => {
+    request.headers.set('Impersonate-User', person)
+    request.headers.set('Impersonate-Group', 'system:masters')
+    return plane.adminFetch(request)
+  }
+  const client = createClient({ baseUrl: KUBE_ORIGIN, fetch, group: GROUP })
+  const minted = await client.mint(address, options)
+  if (!minted.ok) throw new Error(minted.failure.message)
+  return minted.value.status
+}
