@@ -102,14 +102,19 @@ function listCauses(site: Site, level: Level, source: Source, { trustsWrite }: G
   return [unsafe, ungranted, hidden(`${IS_HARMLESS} AND ${isMarked(site, 'relacl')}`)]
 }
 
-/** All databases share pg_shdepend. It has a row for each owner, and for each role in an object's list of rights. */
+/**
+ * All databases share pg_shdepend. It has a row for each owner, and for each role in an object's list of rights.
+ * Our users' rows are picked first, or the server would examine the object of every row.
+ */
 const BEYOND_LEVEL = `
-  SELECT pg_get_userbyid(refobjid) AS username, min(pg_describe_object(classid, objid, objsubid)) AS example
-  FROM pg_shdepend JOIN pg_database d ON d.oid = dbid AND datname = current_database()
-  WHERE deptype IN ('o', 'a') AND (
-      (classid = 'pg_class'::regclass AND EXISTS (SELECT FROM ${RELATIONS} AND c.oid = objid))
-      OR (classid = 'pg_namespace'::regclass AND EXISTS (SELECT FROM ${SCHEMAS} AND n.oid = objid)))
-    AND refobjid IN (SELECT oid FROM pg_roles r WHERE ${isOurUser('r.oid')})
+  WITH held AS MATERIALIZED (
+    SELECT refobjid, classid, objid, objsubid
+    FROM pg_shdepend JOIN pg_database d ON d.oid = dbid AND datname = current_database()
+    WHERE deptype IN ('o', 'a') AND refclassid = 'pg_authid'::regclass
+      AND refobjid = ANY(ARRAY(SELECT oid FROM pg_roles r WHERE ${isOurUser('r.oid')})))
+  SELECT pg_get_userbyid(refobjid) AS username, min(pg_describe_object(classid, objid, objsubid)) AS example FROM held
+  WHERE (classid = 'pg_class'::regclass AND EXISTS (SELECT FROM ${RELATIONS} AND c.oid = objid))
+    OR (classid = 'pg_namespace'::regclass AND EXISTS (SELECT FROM ${SCHEMAS} AND n.oid = objid))
   GROUP BY refobjid`
 
 /** A user that was `owner` may have given itself a table, or a right on one. A lower level does not take that away. */
