@@ -34,12 +34,12 @@ interface Options {
 
 export type Operator = Awaited<ReturnType<typeof startOperator>>
 
-/** No release knows `otherUsers`. So beside today's operator, a released one removes it once in each resync. */
+/** No release knows `otherUsers` or `removed`, so a released operator drops them from a status that has them. */
 async function changesStatus(admin: Admin, request: Request): Promise<boolean> {
   const { pathname } = new URL(request.url)
   if (request.method !== 'PUT' || !pathname.endsWith('/status')) return false
   const [before, after] = [await admin.get(pathname).catch(() => ({})), await request.clone().json()]
-  const comparable = ({ status }: Anything) => ({ ...status, otherUsers: undefined })
+  const comparable = ({ status }: Anything) => ({ ...status, otherUsers: undefined, removed: undefined })
   return !isDeepStrictEqual(comparable(before), comparable(after))
 }
 
@@ -74,7 +74,7 @@ export async function startOperator(cluster: RealCluster, version: Version, opti
   return {
     passes,
     writes: () => proxy.calls().filter((call) => !call.startsWith('GET ')),
-    /** The paths of the writes that would change more of a status than `otherUsers`. */
+    /** The paths of the writes that would change more of a status than today's new fields. */
     statusChanges: () => [...statusChanges],
     stop: (signal?: NodeJS.Signals) => program.stop(signal).finally(proxy.stop),
   }
