@@ -51,6 +51,10 @@ export interface DeclaredUser {
   readonly mayHaveCa: boolean
 }
 
+/** A Login that lists this account ends the adopted password at its first delivery, so no message may advise that. */
+export const holdsAdoptedPassword = ({ credential, account }: Pick<DeclaredUser, 'credential' | 'account'>) =>
+  account.adopt && account.dualPassword && credential.endsWith('-a')
+
 /** The APIService's group, or no group, is a mistake that the check names. */
 export const isAccountSet = (object: Json): boolean =>
   object.kind === 'AccountSet' &&

@@ -5,7 +5,7 @@ import type { Sentence } from '../../engines/engine.ts'
 import { hasTwoUsers } from '../../operator/account-set.ts'
 import { warnOfBroadRole } from '../../operator/servers/broad-roles.ts'
 import { warnOfAccessScope } from './access-scope.ts'
-import type { AccountSetManifest, DeclaredUser } from './account-set-manifest.ts'
+import { type AccountSetManifest, type DeclaredUser, holdsAdoptedPassword } from './account-set-manifest.ts'
 import { mayEqual } from './draft/placeholder.ts'
 import type { Input } from './input.ts'
 import { fullName, isNamedBy, type LoginManifest } from './login-manifest.ts'
@@ -98,8 +98,7 @@ function findSecretManifest(
 
 /** Only a warning: while an account is added or renamed, its Login does not list it yet. */
 function findUnlisted({ credential, namespace, account }: DeclaredUser, input: Input): Sentence {
-  // That account stands for the adopted password. A Login that lists it ends that password at its first delivery.
-  if (account.adopt && account.dualPassword && credential.endsWith('-a')) return undefined
+  if (holdsAdoptedPassword({ credential, account })) return undefined
   const [loginNamespace, name = ''] = account.deliverTo.split('/')
   const [login] = input.loginsByName(name, loginNamespace, 1)
   if (!login) return undefined

@@ -5,6 +5,7 @@ import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { DELIVER_TO, isLoginName, readDeliverTo } from '../../credentials/secret/consent.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import type { Secret } from '../../k8s/objects.ts'
+import { holdsAdoptedPassword } from './account-set-manifest.ts'
 import { mayEqual } from './draft/placeholder.ts'
 import type { Input } from './input.ts'
 import { fullName, isNamedBy, type LoginManifest } from './login-manifest.ts'
@@ -48,6 +49,8 @@ export function findDeliverToProblem(secret: Secret, input: Input): Sentence {
     mayBeSame(readNamespace(secret), accountNamespace ?? namespace),
   )
   if (named.length === 0 || isListed) return undefined
+  if (listing.length === 0 && input.declaredUsers(account, readNamespace(secret)).some(holdsAdoptedPassword))
+    return undefined
   const advice =
     listing.length > 0
       ? `set its spec.credentials.namespace to ${readNamespace(secret)}`

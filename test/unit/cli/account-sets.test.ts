@@ -5,7 +5,7 @@ import { ACCOUNT_SET_LABEL } from '../../../src/core/labels.ts'
 import type { Anything } from '../../support/kube.ts'
 import { readObjects, readText } from '../../support/pages/page.ts'
 import { checkObjects } from '../../support/processes/check.ts'
-import { answerTo, type Case, check, follows, mint, PREFIX, set } from './doctor-cases.ts'
+import { answerTo, type Case, check, complaints, follows, login, mint, PREFIX, set } from './doctor-cases.ts'
 import { ago, type Cluster, createCluster, DAY, OPERATOR } from './doctor-cluster.ts'
 
 const FOLDER = 'examples/account-sets'
@@ -41,6 +41,13 @@ describe('the examples', () => {
     expect(`${withoutPerson}${login}`.trim().split('\n').length).toBeLessThanOrEqual(25)
   })
 })
+
+/** An entry with `dualPassword`, the account that its Login leaves out, and whether that gets advice. */
+const UNLISTED = [
+  [{ adopt: true }, 'orders.web-a', false],
+  [{ adopt: true }, 'orders.web-b', true],
+  [{}, 'orders.web-a', true],
+] as const
 
 describe('check', () => {
   /** The parts of the example that a row can change. `web` gets a `role`, because `access` excludes fields that rows set. */
@@ -225,6 +232,18 @@ describe('check', () => {
       stdout: expect.stringContaining(`warning: ${text}`),
     })
   })
+
+  test.each(UNLISTED)(
+    'a Login for %j leaves out %s, and is told to add it: %s',
+    async (entry, name, isAdvised) => {
+      const { code, stdout } = await checkChanged(({ server, web, credentials }) => {
+        set(server, { engine: 'mariadb' })
+        set(web, { role: undefined, access: 'owner', dualPassword: true, ...entry })
+        credentials.names = credentials.names.filter((each: string) => each !== name)
+      })
+      expect([code, stdout.includes(`does not list ${name}`)]).toEqual([0, isAdvised])
+    },
+  )
 })
 
 describe('doctor', () => {
@@ -353,6 +372,20 @@ describe('doctor', () => {
     ],
   ]
   check('apiserver', cases, useAccountSet)
+
+  test.each(UNLISTED)(
+    'a Login for %j leaves out %s, and is told to add it: %s',
+    async (entry, name, isAdvised) => {
+      const cluster = createCluster('apiserver')
+      useAccountSet(cluster)
+      const { server, accounts } = accountSet(cluster).spec
+      set(server, { engine: 'mariadb' })
+      set(accounts[0], { dualPassword: true, ...entry })
+      const { credentials } = login(cluster).spec
+      credentials.names = credentials.names.filter((each: string) => each !== name)
+      expect((await complaints(cluster)).join('\n').includes('does not list')).toBe(isAdvised)
+    },
+  )
 
   test.each([
     [{ count: 0 }, '0'],
