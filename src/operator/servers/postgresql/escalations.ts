@@ -11,7 +11,8 @@ import { type Level, runThere, type Site, whereIs } from './site.ts'
 const closeTemp = (site: Site): string =>
   `run this ${runThere(site)}. It takes temporary tables away from read, write and later roles only: ${toClose(site, `TEMP ON DATABASE ${identifier(site.catalog.databaseName)}`)}`
 
-const DOORS = `
+/** What the role $1 may do in this database, and whether every user may create objects in `public`. */
+export const DOORS = `
   SELECT has_database_privilege($1, current_database(), 'TEMP') AS "hasTemp",
     EXISTS (SELECT FROM pg_namespace WHERE nspname = 'public' AND has_schema_privilege('public', oid, 'CREATE')) AS "isPublicOpen"`
 
@@ -79,11 +80,15 @@ const IS_BEHIND_CASCADE = `p.oid IN (
   SELECT tgfoid FROM pg_trigger JOIN pg_constraint ON conrelid = tgrelid AND contype = 'f'
   WHERE NOT tgisinternal AND (confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd')))`
 
-async function warnOfSearchPath(site: Site, level: Level): Promise<readonly string[]> {
+/** The functions, as `p`, through which a level with temporary tables could run code with an owner's rights. */
+export function openFunctionsFor(level: Level): string {
   const runsAsOwner = level === 'write' ? `(prosecdef OR ${IS_BEHIND_CASCADE})` : 'prosecdef'
+  return `pg_proc p WHERE p.oid >= 16384 AND ${runsAsOwner} AND ${HAS_OPEN_PATH}`
+}
+
+async function warnOfSearchPath(site: Site, level: Level): Promise<readonly string[]> {
   const functions = await site.query<{ name: string; count: number }>(`
-    SELECT p.oid::regprocedure::text AS name, count(*) OVER ()::int AS count FROM pg_proc p
-    WHERE p.oid >= 16384 AND ${runsAsOwner} AND ${HAS_OPEN_PATH} ORDER BY 1 LIMIT 1`)
+    SELECT p.oid::regprocedure::text AS name, count(*) OVER ()::int AS count FROM ${openFunctionsFor(level)} ORDER BY 1 LIMIT 1`)
   return functions.map(({ name, count }) => {
     const which = `${name}${count > 1 ? ` (and ${count - 1} more)` : ''}${whereIs(site)}`
     const danger = `The function ${which} can run with an owner's rights, and this user can make it use a temporary table in place of its own.`
