@@ -71,11 +71,13 @@ export function decideForPostgresql(found: PostgresqlFindings, request: Request)
   }
 
   const adopted = users.filter(({ isAdministrator }) => !isAdministrator)
+  const failsRevoke = (name: string) =>
+    !owners.includes(name) && found.obstacles.some(({ kind, owner }) => kind === 'routine' && owner === name)
   const endings = adopted.map(({ name }) => ({
     by: 'revoke' as const,
     username: name,
     entry: nameEntry(`old-${toLabel(name, 'user')}`),
-    waits: !found.obstacles.some(({ kind, owner }) => kind === 'routine' && owner === name),
+    waits: !failsRevoke(name),
   }))
   const moves = users.map((user) => ({ user, role: roles.get(newRoleOf(user) ?? '') }))
   const plan = {
@@ -102,9 +104,14 @@ function isMovable(
   { server }: Request,
 ): boolean {
   if (readNote(role.comment)) return false
-  if (!role.isAdministrator) return findUsernameProblem('postgresql', role.name) === undefined
-  const ownsTables = found.reaches.some(({ name, owns }) => name === role.name && owns > 0)
-  const isOwner = ownsTables || role.isSuperuser || found.databaseOwners.includes(role.name)
+  const { reads = 0, writes = 0, owns = 0 } = found.reaches.find(({ name }) => name === role.name) ?? {}
+  if (!role.isAdministrator) {
+    // Every user may connect by default, also that of another database's application.
+    const owners = [...found.databaseOwners, ...found.owners.map(({ name }) => name)]
+    const belongsHere = usesDatabase || reads > 0 || writes > 0 || owners.includes(role.name)
+    return belongsHere && findUsernameProblem('postgresql', role.name) === undefined
+  }
+  const isOwner = owns > 0 || role.isSuperuser || found.databaseOwners.includes(role.name)
   return usesDatabase && isOwner && !server.owners?.includes(role.name)
 }
 

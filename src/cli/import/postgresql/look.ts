@@ -1,6 +1,7 @@
-/** Reads who owns what in PostgreSQL, and who can log in. It needs three queries, and three more for each database. */
+/** Reads who owns what in PostgreSQL, and who can log in. It needs three queries, and five more for each database. */
 import { readNote } from '../../../operator/servers/note.ts'
 import { openClient, type Query } from '../../../operator/servers/postgresql/client.ts'
+import { DOORS, openFunctionsFor } from '../../../operator/servers/postgresql/escalations.ts'
 import { IS_ADMINISTRATIVE } from '../../../operator/servers/postgresql/level-roles.ts'
 import { RELATIONS, SCHEMAS } from '../../../operator/servers/postgresql/objects.ts'
 import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
@@ -59,6 +60,14 @@ export interface Obstacle {
   readonly name: string
 }
 
+/** What every user may do in one database, and so the levels too. */
+export interface Doors {
+  readonly hasTemp: boolean
+  readonly isPublicOpen: boolean
+  /** The functions that run with an owner's rights, and would use a session's temporary table. */
+  readonly openFunctions: readonly string[]
+}
+
 export interface PostgresqlFindings extends Findings {
   readonly login: Login
   readonly roles: readonly Role[]
@@ -67,6 +76,7 @@ export interface PostgresqlFindings extends Findings {
   readonly owners: readonly Owner[]
   readonly reaches: readonly Reach[]
   readonly obstacles: readonly Obstacle[]
+  readonly doors: readonly Doors[]
 }
 
 interface Database {
@@ -141,6 +151,8 @@ const OBSTACLES = `
     UNION ALL SELECT 'forced row security', relowner, c.oid::regclass::text FROM ${RELATIONS} AND relforcerowsecurity
   ) found ORDER BY 1, 3`
 
+const OPEN_FUNCTIONS = `SELECT p.oid::regprocedure::text AS name FROM ${openFunctionsFor('write')} ORDER BY 1`
+
 export async function lookAtPostgresql(
   reached: Reached,
   names: readonly string[],
@@ -169,6 +181,7 @@ export async function lookAtPostgresql(
     takenNames: roles.map(({ name }) => name),
     databaseOwners: databases.map(({ owner }) => owner),
     obstacles: insides.flatMap((each) => each.obstacles),
+    doors: insides.map((each) => each.doors),
   }
 }
 
@@ -190,7 +203,14 @@ const lookInside = async (query: Query) => ({
   owners: await query<Owner>(OWNERS),
   reaches: await query<Reach>(REACHES),
   obstacles: await query<Obstacle>(OBSTACLES),
+  doors: await findDoors(query),
 })
+
+async function findDoors(query: Query): Promise<Doors> {
+  const [doors] = await query<Doors>(DOORS, ['public'])
+  const functions = await query<{ name: string }>(OPEN_FUNCTIONS)
+  return { ...(doors as Doors), openFunctions: functions.map(({ name }) => name) }
+}
 
 /** The usual mistake is the application's own Secret, whose user must not get CREATEROLE. */
 function requireAdministrator({ name, createsRoles }: Login): void {

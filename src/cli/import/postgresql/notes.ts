@@ -38,8 +38,11 @@ export function writeNotes(
       ({ name, searchPath }) =>
         `${name} has the search_path ${searchPath}, but its successors get that of the role that they act as. Make them equal first.`,
     ),
-    ...users.map((user) => describeUser(user, namesOf(['routine'], user.name))),
+    ...users.map((user) =>
+      describeUser(user, owners.includes(user.name) ? [] : namesOf(['routine'], user.name)),
+    ),
     ...users.map((user) => describeOtherDatabases(user, request)),
+    describeDoors(found, owners),
   ].filter((note) => typeof note === 'string')
 }
 
@@ -56,6 +59,7 @@ function hasOtherSearchPath(
   return role.canLogIn || role.searchPath !== null
 }
 
+/** `definers` are the functions that would fail the user's revoke. Those of a role in `owners` do not. */
 function describeUser({ name, isAdministrator }: Role, definers: readonly string[]): string | undefined {
   if (isAdministrator)
     return `${name} is an administrator, so no step revokes its password. Change it afterwards, because the application has known it. As owner, the application cannot create roles or most extensions.`
@@ -67,4 +71,22 @@ function describeOtherDatabases({ name, isAdministrator, otherDatabases }: Role,
   const [example] = otherDatabases
   if (isAdministrator || example === undefined || server.additionalDatabases) return undefined
   return `${name} also has ${listOf(otherDatabases)}. The application keeps its rights there. To let readers in too, add flags such as --additional-databases ${shellWord(example)}.`
+}
+
+/** The operator's SQL names the levels' roles, which do not exist yet. So it cannot be one of the steps. */
+function describeDoors({ doors, roles }: PostgresqlFindings, owners: readonly string[]): string | undefined {
+  const withTemp = doors.filter(({ hasTemp }) => hasTemp)
+  const [openFunction] = withTemp.flatMap(({ openFunctions }) => openFunctions)
+  const administrator = roles.find(({ name, isAdministrator }) => isAdministrator && owners.includes(name))
+  const findings = [
+    doors.some(({ isPublicOpen }) => isPublicOpen) &&
+      'Every user may create objects in the schema public, and so leave a function there for an owner to run.',
+    openFunction !== undefined &&
+      `Every user may create temporary tables, and so run code with an owner's rights through ${openFunction}.`,
+    administrator !== undefined &&
+      withTemp.length > 0 &&
+      `While it may create temporary tables, write can only read the tables of ${administrator.name}.`,
+  ].filter((finding) => typeof finding === 'string')
+  if (findings.length === 0) return undefined
+  return `${findings.join(' ')} If you add read or write, the status then prints SQL that ends this. Run it before you let people in.`
 }

@@ -60,7 +60,7 @@ export function postgresql(
     owners: owners.map((name) => ({ name, tables: 12, views: 0, sequences: 0, schemas: 0 })),
     users: all.filter(({ canLogIn }) => canLogIn).map(toUser),
     takenNames: all.map(({ name }) => name),
-    ...{ sessions: [], reaches: [], obstacles: [], ...more },
+    ...{ sessions: [], reaches: [], obstacles: [], doors: [], ...more },
   }
 }
 

@@ -1,7 +1,8 @@
 /** What `import` proposes for each way in which a database can be owned. */
 import { describe, expect, test } from 'vitest'
 import { matches } from '../../../../src/cli/import/mysql/grants.ts'
-import { importWith, LOGIN, loggedInAs, mysql, postgresql, role } from './findings.ts'
+import { deployment, toEnv } from '../../../support/in-memory/import-world.ts'
+import { HOST, importWith, LOGIN, loggedInAs, mysql, PASSWORD, postgresql, role } from './findings.ts'
 
 const web = { name: 'web', deliverTo: 'shop/web-login' }
 const adopted = (username: string) => ({ name: `old-${username}`, username, adopt: true })
@@ -64,6 +65,21 @@ describe('on PostgreSQL', () => {
     expect(spec.accounts[0]).toEqual({ ...web, role: 'app' })
   })
 
+  test("another database's application stays as it is, unless its user has a right on a table here", async () => {
+    const env = toEnv({ DATABASE_URL: `postgres://blog:${PASSWORD}@${HOST}/blog` })
+    const objects = [...loggedInAs('app'), ...deployment('blog/blog', { env })]
+    const namesWith = async (reads: number) => {
+      const reaches = [{ name: 'blog', reads, writes: 0, owns: 0 }]
+      const { spec } = await importWith(
+        postgresql([role('app'), role('blog')], ['app'], { reaches }),
+        objects,
+      )
+      return spec.accounts.map(({ name }: { name: string }) => name)
+    }
+    expect(await namesWith(0)).toEqual(['web', 'old-app'])
+    expect(await namesWith(1)).toEqual(['web', 'blog', 'old-app', 'old-blog'])
+  })
+
   test('a role with the name of the new owner is never used', async () => {
     const { code, stderr } = await importWith(
       postgresql([role('shop_owner')], ['postgres']),
@@ -91,14 +107,28 @@ describe('on PostgreSQL', () => {
     })
   })
 
-  test('the revoke of a user with definer code does not wait for a success that cannot come', async () => {
+  test.each([
+    ['app', 'kubectl revoke -n db shop.old-app --wait', false],
+    ['other', 'kubectl revoke -n db shop.old-app', true],
+  ])('with the owner %s, a user with definer code gets: %s', async (owner, revoke, isWarned) => {
     const obstacles = [{ kind: 'routine', owner: 'app', name: 'public.f()' }] as const
-    const { steps, text } = await importWith(
-      postgresql([role('app')], ['app'], { obstacles }),
-      loggedInAs('app'),
-    )
-    expect(steps.at(-1)?.lines).toEqual(['kubectl revoke -n db shop.old-app'])
-    expect(text).toContain('app owns the SECURITY DEFINER code public.f()')
+    const found = postgresql([role('app'), role('other')], [owner], { obstacles })
+    const { steps, text } = await importWith(found, loggedInAs('app'))
+    expect(steps.at(-1)?.lines).toEqual([revoke])
+    expect(text.includes('app owns the SECURITY DEFINER code public.f()')).toBe(isWarned)
+  })
+
+  test.each([
+    ['app', { isPublicOpen: true }, 'Every user may create objects in the schema public'],
+    ['app', { hasTemp: true, openFunctions: ['public.f()'] }, "an owner's rights through public.f()."],
+    ['postgres', { hasTemp: true }, 'write can only read the tables of postgres'],
+    ['app', { hasTemp: true }, undefined],
+    ['postgres', { openFunctions: ['public.f()'] }, undefined],
+  ])('it says beforehand whether a team will need SQL: %s, %j', async (owner, open, note) => {
+    const doors = [{ hasTemp: false, isPublicOpen: false, openFunctions: [], ...open }]
+    const { text } = await importWith(postgresql([role('app')], [owner], { doors }), [])
+    expect(text.includes('the status then prints SQL')).toBe(note !== undefined)
+    if (note) expect(text).toContain(note)
   })
 })
 
