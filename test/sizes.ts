@@ -18,6 +18,7 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
     'check-agrees',
     'contract-bundle',
     'expiry',
+    'import',
     'kubectl',
     'kubectl-plugins',
     'logins',

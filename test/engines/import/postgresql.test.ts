@@ -7,12 +7,12 @@ import { shellWord } from '../../../src/core/text.ts'
 import { identifier } from '../../../src/operator/servers/postgresql/client.ts'
 import { installPostgresql, startPostgresql } from '../../support/databases/postgresql.ts'
 import { type DatabaseServer, type Login, newPassword } from '../../support/databases/server.ts'
+import { keepRunning, MIGRATIONS, QUERIES, SHOP } from '../../support/databases/shop.ts'
 import { eventually } from '../../support/eventually.ts'
 import { deployment, toEnv } from '../../support/in-memory/import-world.ts'
 import { ended } from '../../support/processes/cli.ts'
 import { createKit } from '../account-sets/kit.ts'
 import { HOST, runImport, tryImport, userOf } from './kit.ts'
-import { keepRunning, MIGRATIONS, QUERIES, SHOP } from './shop.ts'
 
 const SERVERS = [
   { name: 'PostgreSQL 15', source: 'debian', isMaster: false },

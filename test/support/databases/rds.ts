@@ -50,9 +50,12 @@ export const forRds = (loginSql: string): string =>
  */
 export async function imitateRdsForPostgresql(asSuperuser: Client['query']): Promise<Login> {
   const master = { username: 'master', password: newPassword() }
+  // An older version has only some of them.
+  const roles =
+    await asSuperuser(`SELECT rolname FROM pg_roles WHERE rolname IN ('pg_checkpoint', 'pg_create_subscription',
+    'pg_maintain', 'pg_monitor', 'pg_read_all_data', 'pg_signal_backend', 'pg_use_reserved_connections', 'pg_write_all_data')`)
   await asSuperuser(`CREATE ROLE rds_superuser;
-    GRANT pg_checkpoint, pg_create_subscription, pg_maintain, pg_monitor, pg_read_all_data, pg_signal_backend,
-      pg_use_reserved_connections, pg_write_all_data TO rds_superuser WITH ADMIN OPTION;
+    GRANT ${roles.map(({ rolname }) => rolname).join(', ')} TO rds_superuser WITH ADMIN OPTION;
     CREATE ROLE master LOGIN CREATEDB CREATEROLE PASSWORD '${master.password}' VALID UNTIL 'infinity' IN ROLE rds_superuser`)
   return master
 }

@@ -1,5 +1,5 @@
 /** A database with one of each kind of object, and an application that keeps using it. */
-import type { Client } from '../../support/databases/server.ts'
+import type { Client } from './server.ts'
 
 export const SHOP = `
   CREATE SCHEMA billing;

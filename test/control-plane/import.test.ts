@@ -1,0 +1,305 @@
+/**
+ * docs/existing-database.md for each layout of a database: `mintonce import` and its printed steps, a rotation, and a
+ * team. The API server, the function, the helper, the operator, kubectl and the databases are real. The pods are imitated.
+ */
+import { readFile, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { IS_USUAL_RUN } from '../sizes.ts'
+import {
+  type AccountSetPlace,
+  setsIn,
+  startAccountSetPlace,
+} from '../support/control-plane/account-set-place.ts'
+import { build } from '../support/control-plane/shipped.ts'
+import { succeed } from '../support/control-plane/stand-ins.ts'
+import { type Client, HOST, type Login, runOnce } from '../support/databases/server.ts'
+import type { Anything } from '../support/kube.ts'
+import { type PrintedStep, stepsIn } from '../support/pages/import-steps.ts'
+import { command } from '../support/processes/command.ts'
+import { type Running, startProgram } from '../support/processes/program.ts'
+import { timeFor } from '../support/soak.ts'
+import { type Application, deploy, keepWorking } from './import-application.ts'
+import { enter, type Family, type Host, type Layout, type Workload } from './import-layout.ts'
+import { MYSQL, startMysqlHost } from './import-mysql.ts'
+import { POSTGRESQL, startPostgresqlHost } from './import-postgresql.ts'
+import { buildPlugins, type Plugins } from './plugins.ts'
+
+interface Server {
+  readonly name: string
+  readonly family: Family
+  readonly start: () => Promise<Host>
+  /** The one layout that the usual run of CI takes. */
+  readonly usual?: string
+}
+
+/** There is no master on 14, because only a superuser can close the schema `public` there. */
+const SERVERS: readonly Server[] = [
+  {
+    name: 'postgresql-15',
+    family: POSTGRESQL,
+    start: () => startPostgresqlHost('debian'),
+    usual: 'one role that owns the database',
+  },
+  { name: 'master-15', family: POSTGRESQL, start: () => startPostgresqlHost('debian', true) },
+  { name: 'postgresql-18', family: POSTGRESQL, start: () => startPostgresqlHost('conda-forge') },
+  {
+    name: 'master-18',
+    family: POSTGRESQL,
+    start: () => startPostgresqlHost('conda-forge', true),
+    usual: 'an administrator as whom the application logs in',
+  },
+  { name: 'postgresql-14', family: POSTGRESQL, start: () => startPostgresqlHost('conda-forge-14') },
+  {
+    name: 'mariadb',
+    family: MYSQL,
+    start: () => startMysqlHost('mariadb'),
+    usual: 'GRANT ALL on a wildcard',
+  },
+  { name: 'mysql', family: MYSQL, start: () => startMysqlHost('mysql') },
+]
+
+const SOON = { timeout: 120_000, interval: 300 }
+const DENIED = /permission denied|must be owner|must be member|command denied|Access denied/
+
+let place: AccountSetPlace
+let plugins: Plugins
+let programs: readonly Running[] = []
+
+async function start(program: string, serviceAccount: string): Promise<Running> {
+  const config = JSON.parse(await readFile(place.kubeconfig, 'utf8'))
+  config.users[0].user.token = await place.plane.tokenOf('mintonce', serviceAccount)
+  const file = join(place.plane.folder, `${program}.kubeconfig`)
+  await writeFile(file, JSON.stringify(config))
+  return startProgram([join(plugins.bin, 'mintonce'), program, `--kubeconfig=${file}`], {
+    ready: /"event":"started"/,
+  })
+}
+
+beforeAll(async () => {
+  ;[place, plugins] = await Promise.all([startAccountSetPlace(), buildPlugins()])
+  await place.plane.apply(await build('deploy/logins', place.plane))
+  await succeed(place.plane, ['wait', '--for=condition=Established', 'crd', '--all'])
+  programs = await Promise.all([start('deliver', 'mintonce-logins'), start('operator', 'mintonce-operator')])
+})
+afterAll(async () => {
+  await Promise.all(programs.map((program) => program.stop()))
+  await Promise.all([plugins?.remove(), place?.stop()])
+})
+
+/** One layout on one server. `name` is that of its namespace, its AccountSet and its folder. */
+interface Shop {
+  readonly host: Host
+  readonly family: Family
+  readonly name: string
+  readonly database: string
+}
+
+const readSet = ({ name }: Shop) => place.admin.get(`${setsIn(name)}/${name}`)
+
+/** Runs a line in a shell, and returns what it prints. */
+async function run(shop: Shop, line: string): Promise<string> {
+  const { folder, kubeconfig, binaries } = place.plane
+  const env = {
+    PATH: [plugins.bin, dirname(binaries.kubectl), shop.host.bin, process.env.PATH].join(':'),
+    ...{ KUBECONFIG: kubeconfig, KUBECACHEDIR: join(folder, 'kubectl-cache'), KUBERC: 'off' },
+  }
+  const { code, stdout, stderr } = await command('sh', ['-c', line], { cwd: folder, env })
+  expect(code, `${line}\n${stdout}${stderr}`).toBe(0)
+  return stdout
+}
+
+const asAdministrator = async ({ host, database }: Shop, statements: readonly string[]) =>
+  runOnce(await enter(host, database, host.admin), ...statements)
+
+async function createNamespace({ host: { server, admin }, name }: Shop): Promise<void> {
+  const path = `/api/v1/namespaces/${name}`
+  await place.admin.create('/api/v1/namespaces', { metadata: { name } })
+  await vi.waitFor(() => place.admin.get(`${path}/serviceaccounts/default`), SOON)
+  const stringData = { ...admin, 'ca.crt': server.endpoint.tls.ca }
+  await place.admin.create(`${path}/secrets`, { metadata: { name: 'admin' }, stringData })
+}
+
+function runImport(shop: Shop, { isOnlyForReaders }: Layout): Promise<string> {
+  const { engine, port } = shop.host.server.endpoint
+  const server = `--engine ${engine} --admin-secret admin --host ${HOST} --port ${port} --database ${shop.database}`
+  const owners = isOnlyForReaders ? `--owners ${shop.host.admin.username}` : ''
+  return run(
+    shop,
+    `mintonce import -n ${shop.name} ${server} ${owners} --kubeconfig ${place.plane.kubeconfig}`,
+  )
+}
+
+async function follow(shop: Shop, steps: readonly PrintedStep[]): Promise<void> {
+  for (const { title, language, lines } of steps) {
+    expect(lines, `a step that only a person can do: ${title}`).not.toEqual([])
+    if (language === 'sql') await asAdministrator(shop, lines)
+    else for (const line of lines) await run(shop, line)
+  }
+}
+
+/** Applies a change of the folder's AccountSet, and returns the teams' warnings. */
+async function editSet(shop: Shop, edit: (text: string) => string): Promise<readonly string[]> {
+  const file = join(place.plane.folder, shop.name, 'accountset.yaml')
+  await writeFile(file, edit(await readFile(file, 'utf8')))
+  await place.plane.apply(await readFile(file, 'utf8'))
+  await vi.waitFor(async () => {
+    const { metadata, status } = await readSet(shop)
+    const ready = { type: 'Ready', status: 'True', observedGeneration: metadata.generation }
+    expect(status.conditions[0], JSON.stringify(status)).toMatchObject(ready)
+  }, SOON)
+  return readWarnings(shop)
+}
+
+async function readWarnings(shop: Shop): Promise<readonly string[]> {
+  const { teams } = (await readSet(shop)).status
+  return teams.flatMap(({ warnings = [] }: Anything) => warnings)
+}
+
+/** Removes the `#` before the team, adds one that writes, and runs the SQL that the status then prints. */
+async function addTeams(shop: Shop, printed: string): Promise<void> {
+  const writers = '    - { name: editors, access: write, maxTTL: 8h }\n'
+  const warnings = await editSet(shop, (text) => text.replace(/# (teams:\n +)# /, '$1') + writers)
+  const scripts = new Set(warnings.flatMap((warning) => /DO \$.*/.exec(warning) ?? []))
+  expect(/the status then prints SQL/.test(printed.replace(/\s+/g, ' ')), printed).toBe(scripts.size > 0)
+  await asAdministrator(shop, [...scripts])
+}
+
+/** A change of the AccountSet makes the operator look again. Only the administrator's views of the catalog are left out. */
+async function expectNothingMissing(shop: Shop): Promise<void> {
+  await editSet(shop, (text) => text.replaceAll('8h', '7h'))
+  const isAboutCatalog = (warning: string) =>
+    /cannot (read|write) \d objects of \S+, such as public.early_verifiers/.test(warning)
+  await vi.waitFor(async () => {
+    const warnings = await readWarnings(shop)
+    expect(warnings.filter((warning) => !isAboutCatalog(warning))).toEqual([])
+    expect(warnings).toHaveLength(shop.family === POSTGRESQL ? 2 : 0)
+  }, SOON)
+}
+
+async function mint(shop: Shop, team: string): Promise<Login> {
+  const member = `--as jane@example.org --as-group system:masters --kubeconfig ${place.plane.kubeconfig}`
+  const printed = await run(shop, `kubectl mint -n ${shop.name} ${shop.name}.${team} --wait=120s ${member}`)
+  const [, username = '', password = ''] = /username: (.*)\npassword: (.*)/.exec(printed) ?? []
+  return { username, password }
+}
+
+async function expectRefused(member: Client, statements: readonly string[]): Promise<void> {
+  for (const sql of statements) {
+    const outcome = await member.query(sql).then(() => 'it has worked', String)
+    expect(outcome, sql).toMatch(DENIED)
+  }
+}
+
+async function expectLevels(shop: Shop): Promise<void> {
+  const { host, family, database } = shop
+  const logins = { read: await mint(shop, 'analysts'), write: await mint(shop, 'editors') }
+  const tables = ['customers', 'after_move', 'after_rotation']
+  const changes = tables.flatMap((table) => [
+    `INSERT INTO ${table} (name) VALUES ('written to ${table}')`,
+    `UPDATE ${table} SET name = name`,
+    `DELETE FROM ${table} WHERE name = 'nobody'`,
+  ])
+  for (const level of ['read', 'write'] as const) {
+    const member = await enter(host, database, logins[level])
+    for (const relation of [...family.oldRelations, ...tables])
+      await member.query(`SELECT * FROM ${relation}`)
+    await expectRefused(member, family.beyond(level, await family.listOtherRoles(member)))
+    if (level === 'read') await expectRefused(member, changes)
+    await runOnce(member, ...(level === 'write' ? changes : []))
+  }
+  const dump = await family.dump(host, database, logins.read)
+  for (const row of [
+    'row of after_move',
+    'row of after_rotation',
+    ...tables.map((table) => `written to ${table}`),
+  ])
+    expect(dump).toContain(row)
+}
+
+/** Tries each password that was made by hand on this server. */
+async function findLeftOver({ host, database }: Shop): Promise<readonly string[]> {
+  const accounts: string[] = []
+  for (const { account, username, password, usesSocket } of host.handMade) {
+    try {
+      await runOnce(
+        await host.server.connect(username, password, { database, ...(usesSocket && { usesSocket }) }),
+      )
+      accounts.push(account)
+    } catch (error) {
+      expect(String(error)).toMatch(/authentication failed|not permitted to log in|Access denied/)
+    }
+  }
+  return accounts.toSorted()
+}
+
+async function expectOtherUsers(shop: Shop, workloads: readonly Workload[]): Promise<void> {
+  const names = await findLeftOver(shop)
+  expect((await readSet(shop)).status.otherUsers).toEqual({ count: names.length, names })
+  const revoked = workloads.map(({ login }) => login).filter((login) => login !== shop.host.admin)
+  for (const { username } of revoked) expect(names.map((name) => name.split('@')[0])).not.toContain(username)
+}
+
+async function rotate(shop: Shop, application: Application): Promise<void> {
+  const before = application.newestPod()
+  await run(shop, `mintonce rotate web-login -n ${shop.name} --wait --kubeconfig ${place.plane.kubeconfig}`)
+  expect(application.newestPod().variables).not.toEqual(before.variables)
+  await expect(before.connect()).rejects.toThrow(
+    /authentication failed|not permitted to log in|Access denied/,
+  )
+}
+
+async function takeOver(shop: Shop, layout: Layout): Promise<void> {
+  const { host, family, name: namespace, database } = shop
+  const workloads = await layout.build(host, database)
+  await createNamespace(shop)
+  const failures: string[] = []
+  const applications: Application[] = []
+  const where = { admin: place.admin, server: host.server, namespace, database }
+  for (const workload of workloads) applications.push(await deploy(where, workload, failures))
+  const web = applications[0] as Application
+  const migrate = async (table: string) =>
+    runOnce(await web.newestPod().connect(), ...family.migration(table))
+  // The old pods are gone after their rollout. These go on with the old passwords until the last step.
+  const stopOld = workloads.map(({ login, statements }) =>
+    keepWorking(() => enter(host, database, login), statements, failures),
+  )
+
+  try {
+    const printed = await runImport(shop, layout)
+    const steps = stepsIn(printed)
+    await follow(shop, steps.slice(0, -1))
+    await Promise.all(stopOld.map((stop) => stop()))
+    await follow(shop, steps.slice(-1))
+    await migrate('after_move')
+
+    await addTeams(shop, printed)
+    await asAdministrator(shop, family.laterByAdministrator)
+    if (!layout.isOnlyForReaders) await rotate(shop, web)
+    await migrate('after_rotation')
+    await expectNothingMissing(shop)
+  } finally {
+    await Promise.all([...stopOld.map((stop) => stop()), ...applications.map(({ stop }) => stop())])
+  }
+  expect(failures).toEqual([])
+  await expectLevels(shop)
+  await expectOtherUsers(shop, workloads)
+}
+
+// The layouts of a server take turns, because each one's users are the next one's other users.
+describe.concurrent.each(SERVERS.filter(({ usual }) => usual || !IS_USUAL_RUN))('$name', (server) => {
+  const { family, usual } = server
+  let host: Host
+  beforeAll(async () => {
+    host = await server.start()
+  })
+  afterAll(() => host?.server.stop())
+
+  for (const [index, layout] of family.layouts.entries()) {
+    if (IS_USUAL_RUN && layout.name !== usual) continue
+    const name = `${server.name}-${index}`
+    test(layout.name, { concurrent: false, timeout: timeFor(600_000) }, () =>
+      takeOver({ host, family, name, database: name.replaceAll('-', '_') }, layout),
+    )
+  }
+})
