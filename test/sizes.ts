@@ -29,7 +29,7 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
   ],
   engines: ['account-sets/*', 'import/*', 'kubectl-clients', 'minted'],
   browser: ['bundles', 'sandbox'],
-  'plain-node': ['1-install/from-a-clone', '2-use/account-sets'],
+  'plain-node': ['1-install/from-a-clone', '2-use/account-sets', '2-use/existing-django'],
 }
 
 export const usualFilesOf = (suite: string): string[] =>

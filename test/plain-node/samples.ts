@@ -8,6 +8,7 @@ const generalised = (output: string): string =>
     .replace(/\d{4}-\d\d-\d\dT[\d:]{8}Z/g, 'TIME')
     .replace(/(?<=password: )\w{32}$/m, 'PASSWORD')
     .replace(/(?<=SCRAM-SHA-256\$4096:)\S+/, 'VERIFIER')
+    .replace(/(?<=pod-template-hash=)\w+/g, 'HASH')
     .replace(/(?<= )(\d+[hms])+\b/g, 'AGE')
     .replace(/ +/g, ' ')
     .replace(/ $/gm, '')

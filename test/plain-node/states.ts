@@ -42,6 +42,20 @@ export async function withReadmeCluster(): Promise<void> {
   await retry(() => kubectl('mint orders.web --wait'))
 }
 
+/** mintonce with its helper and its operator, and with the plug-ins on `PATH`. */
+export async function withOperator(): Promise<void> {
+  withPlugins()
+  await kubectl('apply -k deploy/complete')
+  await rolledOut('mintonce')
+  await kubectl('wait --for=condition=Available --timeout=3m apiservice/v1alpha1.credentials.cozystack.io')
+}
+
+/** Removes the operator, the helper, and the namespaces `shop` and `db`. */
+export async function withoutOperator(): Promise<void> {
+  await kubectl('delete --ignore-not-found -k deploy/operator')
+  await uninstallLogins()
+}
+
 /** Traefik itself, without the example's route. */
 export async function withTraefik(): Promise<void> {
   await apply(TRAEFIK_KINDS.split(' ').map((kind) => crdWithoutSchema('traefik.io/v1alpha1', kind)))

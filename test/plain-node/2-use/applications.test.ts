@@ -2,13 +2,14 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
-import { get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
+import { get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import { uninstallLogins } from '../../support/node/logins.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { sized } from '../../support/soak.ts'
 import { unpackedFromDebian } from '../../support/tools/debian.ts'
 import { request, underLoad, urlOf } from '../load.ts'
-import { standbyIsReady, withPlugins } from '../states.ts'
+import { standbyIsReady, withOperator, withoutOperator } from '../states.ts'
+import { installWordPress, TITLE } from '../wordpress.ts'
 
 /** An odd number, so that the second account is active at the end. */
 const ROTATIONS = sized({ usual: 1, soak: 5 })
@@ -63,22 +64,15 @@ const runClient = (line: string, sql: string) =>
   kubectl(`-n db exec ${line}`, sql).then((text) => text.trim(), String)
 
 beforeAll(async () => {
-  withPlugins()
   await uninstallLogins()
-  await kubectl('apply -k deploy/complete')
-  await rolledOut('mintonce')
-  await kubectl('wait --for=condition=Available --timeout=3m apiservice/v1alpha1.credentials.cozystack.io')
+  await withOperator()
   await kubectl('apply -f examples/account-sets/empty-mariadb')
   // This server starts while WordPress's tests run.
   await kubectl('apply -f examples/account-sets/cloudnative-pg-18.yaml')
 })
-afterAll(async () => {
-  await kubectl('delete --ignore-not-found -k deploy/operator')
-  await uninstallLogins()
-})
+afterAll(withoutOperator)
 
 describe('WordPress on MariaDB, with a fixed user name', () => {
-  const TITLE = 'A blog that stays up'
   const SECRET = '-n shop secret blog'
   let site: string
 
@@ -90,15 +84,7 @@ describe('WordPress on MariaDB, with a fixed user name', () => {
 
   test('comes up from one apply, and its installer creates the tables', async () => {
     site = await whenServed('blog', '/wp-admin/install.php')
-    const form = new URLSearchParams({
-      weblog_title: TITLE,
-      user_name: 'editor',
-      admin_password: 'only for this test',
-      admin_password2: 'only for this test',
-      admin_email: 'editor@example.org',
-    })
-    const installer = await fetch(`${site}/wp-admin/install.php?step=2`, { method: 'POST', body: form })
-    expect(await installer.text()).toContain('WordPress has been installed')
+    await installWordPress(site)
     // The readiness probe fails while only some of the tables exist.
     await whenServed('blog', '/')
     await expectNoWarnings('blog')

@@ -12,8 +12,8 @@ import { check } from '../../../support/processes/check.ts'
 import { HOST, importWith, LOGIN, loggedInAs, mysql, PASSWORD, postgresql, role } from './findings.ts'
 
 const FOUND = postgresql([role('app')], ['app'], {
-  contents: ['app owns 12 tables, 2 views and 11 sequences'],
-  sessions: [{ username: 'app', database: 'shop', address: '10.244.0.7', count: 4 }],
+  contents: ['app owns 10 tables and 10 sequences'],
+  sessions: [{ username: 'app', database: 'shop', address: '10.244.0.7', count: 1 }],
 })
 const WEB = deployment('shop/web', {
   env: toEnv({ DATABASE_URL: `postgres://app:${PASSWORD}@${HOST}/shop` }),
