@@ -12,7 +12,7 @@ import { check } from '../../../support/processes/check.ts'
 import { HOST, importWith, LOGIN, loggedInAs, mysql, PASSWORD, postgresql, role } from './findings.ts'
 
 const FOUND = postgresql([role('app')], ['app'], {
-  contents: ['app owns 10 tables and 10 sequences'],
+  contents: ['app owns 10 tables, 10 sequences and 1 schema'],
   sessions: [{ username: 'app', database: 'shop', address: '10.244.0.7', count: 1 }],
 })
 const WEB = deployment('shop/web', {
