@@ -8,8 +8,13 @@ import { roleId } from './objects.ts'
 import { toClose, toJobScript } from './scripts.ts'
 import { type Level, runThere, type Site, whereIs } from './site.ts'
 
-const closeTemp = (site: Site): string =>
-  `run this ${runThere(site)}. It takes temporary tables away from read, write and later roles only: ${toClose(site, `TEMP ON DATABASE ${identifier(site.catalog.databaseName)}`)}`
+const DATABASE_OWNER = 'SELECT datdba FROM pg_database WHERE datname = current_database()'
+const PUBLIC_OWNER = `SELECT CASE nspowner WHEN 'pg_database_owner'::regrole THEN (${DATABASE_OWNER}) ELSE nspowner END FROM pg_namespace WHERE nspname = 'public'`
+
+function closeTemp(site: Site): string {
+  const sql = toClose(site, `TEMP ON DATABASE ${identifier(site.catalog.databaseName)}`, DATABASE_OWNER)
+  return `run this ${runThere(site)}. It takes temporary tables away from read, write and later roles only: ${sql}`
+}
 
 /** What the role $1 may do in this database, and whether every user may create objects in `public`. */
 export const DOORS = `
@@ -33,7 +38,7 @@ export async function warnOfEscalations(
 
 function warnOfPublicSchema(site: Site): string {
   const danger = `Every user may create objects in the schema public${whereIs(site)}, so this one can leave a function there that a user with more rights will run.`
-  const sql = toClose(site, 'CREATE ON SCHEMA public')
+  const sql = toClose(site, 'CREATE ON SCHEMA public', PUBLIC_OWNER)
   return `${danger} Run this ${runThere(site, 'a superuser')}. It takes that right away from read, write and later roles only: ${sql}`
 }
 

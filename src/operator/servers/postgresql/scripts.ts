@@ -76,18 +76,35 @@ export function toRevokeAll(role: string): string {
 }
 
 /**
+ * Runs the statements with the rights of the role that the query `owner` names. A cloud's master user lacks those rights,
+ * and its REVOKE would do nothing but warn. A membership that it needs ends with the script.
+ */
+const asOwner = (owner: string, statements: string): string => `
+  DECLARE owner name := pg_get_userbyid((${owner})); acts boolean := NOT pg_has_role(owner, 'USAGE');
+    joins boolean := acts AND NOT pg_has_role(owner, CASE WHEN current_setting('server_version_num')::int < 160000 THEN 'MEMBER' ELSE 'SET' END);
+  BEGIN
+    IF joins THEN EXECUTE format('GRANT %I TO SESSION_USER', owner); END IF;
+    IF acts THEN EXECUTE format('SET LOCAL ROLE %I', owner); END IF;
+    ${statements}
+    IF acts THEN SET LOCAL ROLE NONE; END IF;
+    IF joins THEN EXECUTE format('REVOKE %I FROM SESSION_USER', owner); END IF;
+  END`
+
+/**
  * Takes a right away from PUBLIC and the levels, such as `TEMP ON DATABASE shop`. Every other role that is there now gets
  * it by name first. A group of a level's user would hand it back, so only that group's other members get it.
+ * `owner` is a query for the oid of the object's owner.
  */
-export function toClose(site: Site, right: string): string {
+export function toClose(site: Site, right: string, owner: string): string {
   const levelRoles = LEVELS.map((level) => site.catalog.roles[level].name)
   const noteOf = (id: string) => `coalesce(shobj_description(${id}, 'pg_authid'), '')`
   const closed = levelsOf(site).map((level) => identifier(site.catalog.roles[level].name))
-  return toScript(`DECLARE keeper name; BEGIN
+  const close = `DECLARE keeper name; BEGIN
     FOR keeper IN SELECT rolname FROM pg_roles r WHERE NOT rolsuper AND rolname !~ '^pg_'
       AND ${noteOf('r.oid')} !~ '"memberOf"|"identity"|"is":"(read|write|notes)"'
       AND NOT EXISTS (SELECT FROM pg_auth_members WHERE pg_get_userbyid(roleid) IN (${levelRoles.map(literal).join(', ')})
         AND ${noteOf('member')} ~ '"memberOf"' AND pg_has_role(member, r.oid, 'USAGE'))
     LOOP EXECUTE ${literal(`GRANT ${right} TO `)} || quote_ident(keeper); END LOOP;
-    REVOKE ${right} FROM ${['PUBLIC', ...closed].join(', ')}; END`)
+    REVOKE ${right} FROM ${['PUBLIC', ...closed].join(', ')}; END;`
+  return toScript(asOwner(owner, close))
 }
