@@ -59,6 +59,9 @@ const DEFINER = `CREATE OR REPLACE FUNCTION public.peek() RETURNS void SECURITY 
 
 const showVerifiers = (view: string) => `CREATE VIEW public.${view} AS TABLE pg_authid`
 
+/** Otherwise a master could not create such a view in another role's database. */
+const admitAdministrator = ({ admin }: Host) => `GRANT CREATE ON SCHEMA public TO ${admin.username}`
+
 const setSearchPath = (database: string) =>
   `ALTER ROLE CURRENT_USER IN DATABASE ${database} SET search_path = billing, public`
 
@@ -74,7 +77,7 @@ const LAYOUTS: readonly Layout[] = [
     async build(host, database) {
       const app = await createUser(host, `${database}_app`)
       await createDatabaseOf(host, database, app.username)
-      return [await openShop(host, database, app, DEFINER)]
+      return [await openShop(host, database, app, DEFINER, admitAdministrator(host))]
     },
   },
   {
@@ -108,6 +111,7 @@ const LAYOUTS: readonly Layout[] = [
         database,
         migrator,
         DEFINER,
+        admitAdministrator(host),
         `CREATE SCHEMA jobs; GRANT ALL ON SCHEMA jobs TO ${worker.username}; GRANT SELECT ON customers TO ${worker.username}`,
         `SET ROLE ${owner}; CREATE TABLE public.archive (id serial)`,
       )

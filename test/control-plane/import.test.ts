@@ -240,9 +240,11 @@ async function expectOtherUsers(shop: Shop, workloads: readonly Workload[]): Pro
   for (const { username } of revoked) expect(names.map((name) => name.split('@')[0])).not.toContain(username)
 }
 
-async function rotate(shop: Shop, application: Application): Promise<void> {
+async function rotate(shop: Shop, application: Application, printed: string): Promise<void> {
+  // Its name has a number if another layout's users have taken `web`.
+  const [, login] = /login\/(web\S*)/.exec(printed) ?? []
   const before = application.newestPod()
-  await run(shop, `mintonce rotate web-login -n ${shop.name} --wait --kubeconfig ${place.plane.kubeconfig}`)
+  await run(shop, `mintonce rotate ${login} -n ${shop.name} --wait --kubeconfig ${place.plane.kubeconfig}`)
   expect(application.newestPod().variables).not.toEqual(before.variables)
   await expect(before.connect()).rejects.toThrow(
     /authentication failed|not permitted to log in|Access denied/,
@@ -275,7 +277,7 @@ async function takeOver(shop: Shop, layout: Layout): Promise<void> {
 
     await addTeams(shop, printed)
     await asAdministrator(shop, family.laterByAdministrator)
-    if (!layout.isOnlyForReaders) await rotate(shop, web)
+    if (!layout.isOnlyForReaders) await rotate(shop, web, printed)
     await migrate('after_rotation')
     await expectNothingMissing(shop)
   } finally {
