@@ -102,7 +102,6 @@ test('a second import and the status name only the administrator', async () => {
   expect(printed).toContain('Still unmanaged\n  - No AccountSet manages postgres.\n\n')
   expect(printed).toContain('The AccountSet db/shop exists, so no file was written.')
   const { status } = await get('-n db accountset shop')
-  console.log(printed, JSON.stringify(status, null, 1))
   expect(status.otherUsers).toEqual({ count: 1, names: ['postgres'] })
   expect(guide.left('existing')).toEqual([])
 })
