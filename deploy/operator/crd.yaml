@@ -693,7 +693,7 @@ spec:
                         type: string
                       message:
                         description: >-
-                          What is wrong and what to do. If nothing is wrong, it has the number of users and the first warning.
+                          What is wrong and what to do. If nothing is wrong, it has the number of users and one warning.
                         type: string
                       observedGeneration:
                         description: The `metadata.generation` that the condition describes.

@@ -92,7 +92,7 @@ async function importDatabase(command: ImportCommand, world: World): Promise<rea
   const proposal: Proposal = {
     ...{ ...plan, name, namespace, databases, kubectlFlags: world.kubectlFlags },
     server: { ...server, database },
-    notes: [...surroundings.gaps, ...describeDoubts(plan, clients), ...plan.notes],
+    notes: [...surroundings.gaps, ...describeDoubts({ ...plan, namespace, server }, clients), ...plan.notes],
     folder: toPath(command.output ?? name),
     isInstalled: await isInstalled(reader),
     way: toWay({ ...target, endpoint }),

@@ -79,13 +79,16 @@ export function createNamer(takenNames: readonly string[] = []): Namer {
   }
 }
 
-/** Each is named after its first workload. */
+/** Each is named after its first workload, and also after its user if that workload has several. */
 export function toApplications(clients: readonly Client[], nameEntry: Namer): readonly Application[] {
   const nameLogin = createNamer(clients.flatMap(({ workload }) => workload.secrets))
   const groups = Map.groupBy(clients, ({ workload, username }) => `${workload.namespace}/${username}`)
   return [...groups.values()].map((group) => {
     const { workload, username } = group[0] as Client
-    const name = nameEntry(toLabel(workload.name, 'app'))
+    const hasSeveralUsers = clients.some(
+      (other) => other.workload === workload && other.username !== username,
+    )
+    const name = nameEntry(toLabel(hasSeveralUsers ? `${workload.name}-${username}` : workload.name, 'app'))
     return {
       namespace: workload.namespace,
       username,

@@ -1,10 +1,10 @@
 /** The rights that a user should have, and the steps that lead there. */
-import type { Endpoint, LevelRights } from '../database.ts'
+import type { Endpoint, LevelRights, WantedUser } from '../database.ts'
 import type { Change, FoundUser, Note, Right } from '../servers/connection.ts'
 import { expandPrivilege, findPrivilegeProblem, findUsernameProblem, SERVERS } from '../servers/index.ts'
 
 export type Target = Pick<Endpoint, 'engine' | 'database' | 'createDatabase' | 'owners'>
-type Spec = LevelRights
+type Spec = LevelRights & Pick<WantedUser, 'adopt'>
 
 export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [
   ...new Set(role === undefined ? memberOf : [role, ...memberOf]),
@@ -80,11 +80,15 @@ export function planRights(server: Target, spec: Spec, found: FoundUser, note: N
   if (missing.length > 0) steps.push({ do: 'grant', rights: missing })
   if (spec.role !== undefined && !actsOnlyAs(spec.role, found)) steps.push(actAs(spec.role, found))
 
-  if (foreign.length === 0) return { steps, warnings: [] }
+  // Such an entry only lets somebody revoke the user. Its rights may be those that the application's new users act with.
+  const isOnlyAdopted = spec.adopt === true && wanted.length === 0
+  if (isOnlyAdopted) return { steps, warnings: [] }
+  const ofWildcards = found.wildcardWarning === undefined ? [] : [found.wildcardWarning]
+  if (foreign.length === 0) return { steps, warnings: ofWildcards }
   const more = foreign.length > NAMED_RIGHTS ? ` and ${foreign.length - NAMED_RIGHTS} more rights` : ''
   const list = foreign.slice(0, NAMED_RIGHTS).map(describe).join(', ') + more
-  const warning = `The user also has ${list}, which its entry does not list. List that there, or revoke it by hand.`
-  return { steps, warnings: [warning] }
+  const warning = `The user also has ${list}, which its entry does not list. List that there, or revoke it by hand if no application needs it.`
+  return { steps, warnings: [warning, ...ofWildcards] }
 }
 
 const actsOnlyAs = (role: string, { actsAs }: FoundUser): boolean =>

@@ -195,7 +195,9 @@ function warnOfRole(user: Rights, role: FoundRole, actsAs: FoundRole | undefined
   const warnings: string[] = []
   if (role.canLogIn) {
     const danger = 'A member may be able to set its password, and to use that after a revoke.'
-    warnings.push(`The role ${name} can log in. ${danger} Use a role that cannot log in.`)
+    warnings.push(
+      `The role ${name} can log in. ${danger} Use a role that cannot log in, or adopt and revoke this one when nothing logs in as it any more.`,
+    )
   }
   const broad = warnOfBroadRole(role.name)
   if (broad !== undefined) warnings.push(broad)

@@ -161,8 +161,17 @@ function summarize(found: Found): { readonly reason: string; readonly message: s
   const andTeams = teams.length > 0 ? ` and ${count(teams, 'team')}` : ''
   const applied = `the database has ${count(users, 'user')}${andTeams} of this AccountSet`
   const warned = rows.filter(({ warnings = [] }) => warnings.length > 0)
-  const warning = warned.length > 0 ? `. Warning for ${quoteFirst(warned, warned[0]?.warnings?.[0])}` : ''
+  const warning = warned.length > 0 ? `. Warning for ${quoteRarest(warned)}` : ''
   return { reason: 'Applied', message: `${applied}${warning}` }
+}
+
+/** A lasting warning that many users share, as about a table, must not hide a new one about a single user. */
+function quoteRarest(warned: readonly Row[]): string {
+  const all = warned.flatMap((row) => (row.warnings ?? []).map((text) => ({ row, text })))
+  const byText = [...Map.groupBy(all, ({ text }) => text).values()]
+  const [rarest] = byText.toSorted((a, b) => a.length - b.length).flat()
+  const others = warned.filter((row) => row !== rarest?.row)
+  return quoteFirst(rarest ? [rarest.row, ...others] : others, rarest?.text)
 }
 
 function quoteFirst([first, ...others]: readonly Row[], text = 'not applied yet'): string {

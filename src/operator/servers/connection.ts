@@ -98,6 +98,8 @@ export interface FoundUser {
   /** The settings of each role in `rights`. A session does not get them. */
   readonly settingsOfRoles?: ReadonlyMap<string, readonly Setting[]> | undefined
   readonly rights: readonly Right[]
+  /** MySQL and MariaDB: it has a grant on a pattern of names, which `rights` leaves out. The text has a remedy. */
+  readonly wildcardWarning?: string | undefined
   /** Those of `rights` that a new session does not get. */
   readonly inactiveRights?: readonly Right[] | undefined
 }

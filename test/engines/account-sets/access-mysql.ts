@@ -1,7 +1,7 @@
 /** What is special about `access` and the login on MySQL and MariaDB. */
 import { expect, test } from 'vitest'
 import { addLevels, allowedOf, createShop, superuserOf } from './access-kit.ts'
-import type { Kit } from './kit.ts'
+import { type Kit, sqlIn } from './kit.ts'
 
 export function testMysqlAccess(kit: Kit): void {
   const { account, asAdmin, forThisTest, open, problemOf } = kit
@@ -32,8 +32,14 @@ export function testMysqlAccess(kit: Kit): void {
     await shop.pass()
     await asAdmin(`CREATE TABLE cms_db.t (a INT); CREATE USER cms IDENTIFIED BY 'earlier';
       GRANT SELECT, INSERT ON \`cms%\`.* TO cms`)
-    await account({ username: 'cms', adopt: true, access: 'read' }, shop.operator).apply()
-    await (await kit.connect('cms', 'earlier', { database: 'cms_db' })).query('INSERT INTO t VALUES (1)')
+    const user = account({ username: 'cms', adopt: true, access: 'read' }, shop.operator)
+    const insert = async () =>
+      (await user.connect('earlier', { database: 'cms_db' })).query('INSERT INTO t VALUES (1)')
+    const warning = (await user.apply()).warnings?.find((each) => each.includes('wildcards'))
+    await insert()
+    await asAdmin(sqlIn(warning, 'REVOKE'))
+    await insert()
+    expect((await user.apply()).warnings?.join()).not.toContain('wildcards')
   })
 
   test.each(['mysq_', 'my%'])('the name %j does not open the database mysql', async (database) => {

@@ -98,6 +98,11 @@ function testOwners(kit: Kit): void {
     expect(await old.admits(password)).toBe(false)
   })
 
+  test('no warning advises taking a role from an adopted user that other users act as', async () => {
+    const { app } = await existingShop(kit, {}, 'IN ROLE app')
+    expect(await kit.account({ username: app, adopt: true }).apply()).not.toHaveProperty('warnings')
+  })
+
   test('a misspelt owner fails the account, and no other role is chosen in its place', async () => {
     const { shop, app } = await existingShop(kit, { owners: ['misspelt'] })
     const user = await shop.add({ access: 'owner' })

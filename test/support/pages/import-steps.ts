@@ -10,7 +10,7 @@ export interface PrintedStep {
 const COMMAND = /^ {9}(?=\S)/
 
 export function stepsIn(output: string): readonly PrintedStep[] {
-  const [, all = ''] = output.split(/^Steps\n/m)
+  const [, all = ''] = output.split(/^(?:Steps|Afterwards)\n/m)
   return all
     .split(/^ {2}\d+\. /m)
     .slice(1)

@@ -78,10 +78,13 @@ function describeUses(user: User, { users }: Findings, { clients, strangers }: C
 
 /** What the search for applications has left open. */
 export function describeDoubts(
-  plan: Pick<Proposal, 'applications' | 'endings'>,
+  plan: Pick<Proposal, 'applications' | 'endings' | 'namespace' | 'server'>,
   clients: Clients,
 ): readonly string[] {
-  const { applications, endings } = plan
+  const { applications, endings, namespace, server } = plan
+  const withAdminSecret = applications
+    .flatMap(({ clients }) => clients.map(({ workload }) => workload))
+    .filter((workload) => workload.namespace === namespace && workload.secrets.includes(server.adminSecret))
   const unpatched = applications
     .flatMap((each) => each.clients)
     .filter(({ variables }) => variables.length === 0)
@@ -103,6 +106,8 @@ export function describeDoubts(
     controlled.length > 0 && `A patch would not replace the pods of ${listOf(controlled)}, so there is none.`,
     clients.unclear.length > 0 &&
       `The server's name appears in ${listOf(clients.unclear.map(titleOf))}, but not with a login that import can read. Check that before you revoke a password.`,
+    withAdminSecret.length > 0 &&
+      `The admin Secret is also read by ${listOf(distinct(withAdminSecret.map(titleOf)))}. A patch replaces only the login's own variables, so remove any other use of that Secret.`,
     ...endangered.map(
       ({ username }) =>
         `${username} has sessions from an address that is not a pod's. That may be a node, or a client that the last step would lock out.`,
@@ -124,7 +129,14 @@ export function describeProposal(
     ...section('Before you start', bullets(proposal.notes)),
     ...section(`Written to ${proposal.folder}`, wrap('  ', names.join(', '))),
     ...section('Steps', steps.flatMap(describeStep)),
+    ...section('Afterwards', describeRotation(proposal)),
   ]
+}
+
+function describeRotation({ applications: [first] }: Proposal): readonly string[] {
+  if (first === undefined) return []
+  const rotate = `mintonce rotate ${first.login} -n ${first.namespace} --wait`
+  return ['  Remove the old passwords from their Secrets.', `  To rotate a Login: ${rotate}`]
 }
 
 export interface Managed {

@@ -17,6 +17,8 @@ export interface Role {
   readonly isAdministrator: boolean
   readonly isSuperuser: boolean
   readonly comment: string | null
+  /** Null if it has none. */
+  readonly connectionLimit?: number | null
   /** Its settings `role` and `search_path` in the first database. */
   readonly actsAs: string | null
   readonly searchPath: string | null
@@ -111,7 +113,7 @@ const ROLES = `
   SELECT rolname AS name, ${IS_ADMINISTRATIVE} AS "isAdministrator", rolsuper AS "isSuperuser",
     rolcanlogin AND EXISTS (SELECT FROM pg_database d
       WHERE datname = ANY($1::text[]) AND has_database_privilege(r.oid, d.oid, 'CONNECT')) AS "canLogIn",
-    shobj_description(r.oid, 'pg_authid') AS comment,
+    shobj_description(r.oid, 'pg_authid') AS comment, nullif(rolconnlimit, -1) AS "connectionLimit",
     nullif(${settingOf('role')}, 'none') AS "actsAs", ${settingOf('search_path')} AS "searchPath",
     ARRAY(SELECT datname::text FROM uses WHERE role = r.oid ORDER BY 1) AS "otherDatabases",
     pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "loginHasAdmin", pg_has_role(r.oid, $2::text) AS "loginMaySet",

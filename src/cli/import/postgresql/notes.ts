@@ -42,6 +42,7 @@ export function writeNotes(
       describeUser(user, owners.includes(user.name) ? [] : namesOf(['routine'], user.name)),
     ),
     ...users.map((user) => describeOtherDatabases(user, request)),
+    ...users.map(describeLimit),
     describeDoors(found, owners),
   ].filter((note) => typeof note === 'string')
 }
@@ -66,6 +67,10 @@ function describeUser({ name, isAdministrator }: Role, definers: readonly string
   if (definers.length === 0) return undefined
   return `${name} owns the SECURITY DEFINER code ${listOf(definers)}. The last step locks ${name}, but reports Failed until that code has another owner: see docs/account-sets-login.md#stored-code.`
 }
+
+const describeLimit = ({ name, connectionLimit }: Role): string | false =>
+  typeof connectionLimit === 'number' &&
+  `${name} has CONNECTION LIMIT ${connectionLimit}, and its successors have none. Set it on each of them with ALTER ROLE.`
 
 function describeOtherDatabases({ name, isAdministrator, otherDatabases }: Role, { server }: Request) {
   const [example] = otherDatabases

@@ -1,6 +1,7 @@
 /** Reads users, their notes and their rights from the server's own tables. */
 import { type FoundRole, type FoundUser, type Note, type Right, UNKEEPABLE } from '../connection.ts'
 import { readNote } from '../note.ts'
+import { identifier } from './client.ts'
 import { accountOf, COLUMNS, patternOf } from './names.ts'
 import type { Server } from './server.ts'
 
@@ -50,7 +51,8 @@ export async function findUsers(
   for (const [name, rows] of users) {
     const own = rows.find((row) => row.host === '%')
     const memberships = roles.get(name) ?? []
-    const privileges = (grants.get(name) ?? []).flatMap((row) => rightsIn(server, row))
+    const ownGrants = grants.get(name) ?? []
+    const privileges = ownGrants.filter((row) => isExact(server, row)).flatMap((row) => rightsIn(server, row))
     const toRight = (row: RoleRow): Right => ({ memberOf: row.role })
     found.set(name, {
       unfit: whyUnfit(server, rows),
@@ -61,6 +63,7 @@ export async function findUsers(
       note: withStoredNames(server, readNote(rows[0]?.note)),
       actsAs: [],
       rights: [...memberships.map(toRight), ...privileges],
+      wildcardWarning: warnOfWildcard(server, name, ownGrants),
       inactiveRights: memberships.filter((row) => !row.isDefault).map(toRight),
     })
   }
@@ -123,7 +126,7 @@ export async function findPrivilegesByWildcard(server: Server, username: string,
   if (rows.some((row) => row.Db === patternOf(server, database))) return []
   const firstWildcard = ({ Db }: GrantRow) => Db.replace(/\\./g, 'x').search(/[_%]|$/)
   const [inUse] = rows.toSorted((a, b) => firstWildcard(b) - firstWildcard(a))
-  return inUse ? rightsIn(server, inUse).map(({ privilege }) => privilege) : []
+  return inUse ? privilegesIn(inUse) : []
 }
 
 function whyUnfit(server: Server, rows: readonly UserRow[]): FoundUser['unfit'] {
@@ -140,10 +143,30 @@ function withStoredNames({ lowersDatabaseNames }: Server, note: Note | undefined
   return { ...note, rights: note.rights?.map(lower) }
 }
 
-function rightsIn(server: Server, row: GrantRow) {
-  const name = server.hasWildcards ? row.Db.replace(/\\(.)/g, '$1') : row.Db
-  // A grant with a wildcard is not the grant on the one database of that name.
-  const database = patternOf(server, name) === row.Db ? name : `every database like ${row.Db}`
-  const held = Object.entries(COLUMNS).filter(([, column]) => row[column] === 'Y')
-  return held.map(([privilege]) => ({ privilege, database }))
+const privilegesIn = (row: GrantRow): readonly string[] =>
+  Object.entries(COLUMNS).flatMap(([privilege, column]) => (row[column] === 'Y' ? privilege : []))
+
+const databaseOf = ({ hasWildcards }: Server, { Db }: GrantRow): string =>
+  hasWildcards ? Db.replace(/\\(.)/g, '$1') : Db
+
+/** A grant with a wildcard is not the grant on the one database of that name. */
+const isExact = (server: Server, row: GrantRow): boolean =>
+  patternOf(server, databaseOf(server, row)) === row.Db
+
+const rightsIn = (server: Server, row: GrantRow): readonly Right[] =>
+  privilegesIn(row).map((privilege) => ({ privilege, database: databaseOf(server, row) }))
+
+/** Most of these come from a GRANT on a name such as my_app, whose author did not know that _ is a wildcard. */
+function warnOfWildcard(server: Server, username: string, grants: readonly GrantRow[]): string | undefined {
+  const row = grants.find((each) => !isExact(server, each))
+  if (row === undefined) return undefined
+  const pattern = identifier(row.Db)
+  const what = `The user also has a grant on ${pattern}, which reaches other databases too, because _ and % are wildcards there.`
+  // Without a grant on exactly its database, the user may depend on this one.
+  const hasExactGrant = grants.some(
+    (each) => isExact(server, each) && databaseOf(server, each) === server.endpoint.database,
+  )
+  if (!hasExactGrant) return what
+  const sql = `REVOKE ALL PRIVILEGES ON ${pattern}.* FROM ${accountOf(username)};`
+  return `${what} If the user needs none of those, run as an administrator: ${sql}`
 }

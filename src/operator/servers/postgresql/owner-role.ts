@@ -79,7 +79,8 @@ const mayAlter = (role: string): string => `pg_has_role(${roleId(role)}, relowne
 const findForeign = (site: Site, role: string) =>
   findObjects(site, `NOT ${mayAlter(role)}`).then((groups) => groups.filter((group) => !group.isOfOurUser))
 
-const HAND_OVER = 'run "mintonce import", and then the script handover.sql that it writes.'
+const HAND_OVER =
+  'To give them to that role, run "mintonce import" with another --name, and then the handover.sql that it writes.'
 
 /**
  * Why accounts must not start to act as this role: all the tables belong to somebody else, and the AccountSet does not
@@ -94,7 +95,7 @@ export async function findWrongChoice(site: Site, role: string): Promise<string 
   const harm = `The account would act as ${identifier(role)}, which cannot migrate ${countObjects(foreign)}${whereIs(site)}.`
   const advice = adviseOwners(site, foreign)
   return foreign.every((group) => group.isAdministrative)
-    ? `${harm} To give them to that role, ${HAND_OVER} ${advice}`
+    ? `${harm} ${HAND_OVER} ${advice}`
     : `${harm} ${advice}`
 }
 
@@ -104,7 +105,7 @@ export async function warnOfForeignObjects(site: Site, role: string): Promise<re
   if (foreign.length === 0) return []
   const harm = `The user acts as ${identifier(role)}, which cannot alter ${countObjects(foreign)}${whereIs(site)}.`
   const advice = foreign.every((group) => group.isAdministrative)
-    ? `If they are the application's, ${HAND_OVER}`
-    : 'To migrate those, use another entry, with their owner as its role.'
+    ? `That matters only if a migration must change them. An administrator can then make ${identifier(role)} their owner.`
+    : 'That matters only if a migration must change them. Give it another entry, with their owner as its role.'
   return [`${harm} ${advice}`]
 }

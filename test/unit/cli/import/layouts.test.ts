@@ -27,6 +27,28 @@ describe('on PostgreSQL', () => {
     )
   })
 
+  test("a workload with two users gets Logins that name them, and a user's connection limit gets a note", async () => {
+    const uriOf = (user: string) => `postgres://${user}:${PASSWORD}@${HOST}/shop`
+    const env = toEnv({ MIGRATE_URL: uriOf('flyway'), DATABASE_URL: uriOf('svc') })
+    const found = postgresql([role('flyway'), role('svc', { connectionLimit: 40 })], ['flyway'])
+    const { spec, text } = await importWith(found, deployment('shop/api', { env }))
+    expect(spec.accounts.flatMap(({ deliverTo }: { deliverTo?: string }) => deliverTo ?? [])).toEqual([
+      'shop/api-flyway-login',
+      'shop/api-svc-login',
+    ])
+    expect(text).toContain('svc has CONNECTION LIMIT 40')
+  })
+
+  test('a workload that reads the admin Secret gets a note', async () => {
+    const password = {
+      name: 'DB_PASS',
+      valueFrom: { secretKeyRef: { name: 'shop-postgresql', key: 'postgres-password' } },
+    }
+    const env = [password, ...toEnv({ DATABASE_URL: `postgres://postgres:${PASSWORD}@${HOST}/shop` })]
+    const { text } = await importWith(postgresql([], ['postgres']), deployment('db/wiki', { env }))
+    expect(text).toContain('The admin Secret is also read by db/deployment/wiki')
+  })
+
   test('a user that acts as the owner passes its search_path on to that role', async () => {
     const roles = [
       role('base', { canLogIn: false }),

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
+import type { AccountSet } from '../../../../src/operator/account-set.ts'
 import { nextStatus, type Problem } from '../../../../src/operator/pass/status.ts'
 import { codeOf } from '../../../support/pages/code.ts'
 import { keysOf, readObjects, readPage } from '../../../support/pages/page.ts'
@@ -31,4 +32,15 @@ test('the manual explains every reason of the condition Ready', async () => {
   })
   const explained = keysOf(await readPage('docs/reference/accountset.md'), 'reason', 'meaning')
   expect(explained).toEqual([...ofUsers, ...Object.keys(problems)])
+})
+
+test('Ready quotes a warning about one user before one that several share', () => {
+  const set = { metadata: { generation: 1 } } as AccountSet
+  const users = [['a table'], ['a table'], ['a table', 'a setting']].map((warnings, index) => ({
+    ...{ credential: `orders.u${index}`, username: `u${index}`, state: 'Applied' as const },
+    warnings,
+  }))
+  expect(nextStatus(set, { users }, undefined, 0).conditions?.[0]?.message).toContain(
+    'Warning for orders.u2 (and 2 more in status.users): a setting',
+  )
 })
