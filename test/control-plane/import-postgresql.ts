@@ -141,7 +141,7 @@ const LAYOUTS: readonly Layout[] = [
   },
 ]
 
-/** Whoever reads `log` now runs the member's function, which fails with another error than a refusal. */
+/** Any reader of `log` now runs the member's function, which fails with another error than a refusal. */
 const SHADOW_LOG = `
   CREATE FUNCTION pg_temp.gain() RETURNS int LANGUAGE plpgsql AS 'BEGIN RAISE ''ran as %'', current_user; END';
   CREATE TEMP VIEW log AS SELECT pg_temp.gain(); GRANT SELECT ON pg_temp.log TO PUBLIC`

@@ -13,7 +13,7 @@ export interface Mention {
   readonly term?: string | undefined
 }
 
-/** A Markdown file is left out, because its links lead to the pages of its own checkout. */
+/** A Markdown file is left out, because its links lead to the pages of the same checkout. */
 const SHIPPED = ['src', 'deploy', 'knative', 'dev/release/chart', 'examples', ':!*.md']
 
 const PAGE = /(?<page>docs\/[\w/.-]+\.md|(?<![\w/])README\.md)(?:#(?<anchor>[\w-]+))?/.source

@@ -56,7 +56,7 @@ function grantRoles({ login, roles, databaseOwners }: PostgresqlFindings, { owne
 
 /** A new user gets the settings of its role, and not those of the user that it replaces. */
 function copySearchPath({ user, role }: Move, database: string): readonly string[] {
-  // A role that can log in has sessions of its own, which must not change.
+  // A role that can log in has its own sessions, whose settings must not change.
   if (!role || user.searchPath === null || role.searchPath !== null || role.canLogIn) return []
   const schemas = [...user.searchPath.matchAll(/"((?:[^"]|"")*)"|([^,\s]+)/g)].map(
     ([, quoted, bare = '']) => quoted?.replaceAll('""', '"') ?? bare.toLowerCase(),

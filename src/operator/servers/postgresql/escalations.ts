@@ -96,7 +96,7 @@ async function warnOfSearchPath(site: Site, level: Level): Promise<readonly stri
     SELECT p.oid::regprocedure::text AS name, count(*) OVER ()::int AS count FROM ${openFunctionsFor(level)} ORDER BY 1 LIMIT 1`)
   return functions.map(({ name, count }) => {
     const which = `${name}${count > 1 ? ` (and ${count - 1} more)` : ''}${whereIs(site)}`
-    const danger = `The function ${which} can run with an owner's rights, and this user can make it use a temporary table in place of its own.`
+    const danger = `The function ${which} can run with an owner's rights, and this user can make it use a temporary table in place of the real one.`
     return `${danger} End the function's search_path with pg_temp, or ${closeTemp(site)}`
   })
 }
