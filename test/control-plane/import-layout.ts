@@ -42,7 +42,7 @@ export interface Family {
   readonly laterByAdministrator: readonly string[]
   /** Relations of the old application that a member must be able to read. */
   readonly oldRelations: readonly string[]
-  /** The statements that the server must refuse to a member. `roles` are all that the server has, but the member's own. */
+  /** The statements that the server must refuse to a member. `roles` are all but those that it was given. */
   readonly beyond: (level: 'read' | 'write', roles: readonly string[]) => readonly string[]
   readonly listOtherRoles: (member: Client) => Promise<readonly string[]>
   /** Returns what the server's own tool prints. */

@@ -47,7 +47,7 @@ const createDatabaseOf = (host: Host, database: string, owner: string) =>
     `REVOKE ${owner} FROM CURRENT_USER`,
   )
 
-/** This and the next name `log` without its schema, so a temporary table can take its place. */
+/** These two functions name `log` without its schema, so a temporary table can take its place. */
 const CASCADE = `
   CREATE TABLE public.parents (id int PRIMARY KEY);
   CREATE TABLE public.children (parent int REFERENCES public.parents ON DELETE CASCADE);
@@ -141,7 +141,7 @@ const LAYOUTS: readonly Layout[] = [
   },
 ]
 
-/** Whoever reads `log` now runs the member's function, which fails with another error than a refusal. */
+/** Code that reads `log` now runs the member's function, which fails with another error than a refusal. */
 const SHADOW_LOG = `
   CREATE FUNCTION pg_temp.gain() RETURNS int LANGUAGE plpgsql AS 'BEGIN RAISE ''ran as %'', current_user; END';
   CREATE TEMP VIEW log AS SELECT pg_temp.gain(); GRANT SELECT ON pg_temp.log TO PUBLIC`

@@ -61,6 +61,10 @@ const SERVERS: readonly Server[] = [
 
 const SOON = { timeout: 120_000, interval: 300 }
 const DENIED = /permission denied|must be owner|must be member|command denied|Access denied/
+const NO_LOGIN = /authentication failed|not permitted to log in|Access denied/
+
+// Each server and program has a listener that stops it when this process ends.
+process.setMaxListeners(20)
 
 let place: AccountSetPlace
 let plugins: Plugins
@@ -227,17 +231,21 @@ async function findLeftOver({ host, database }: Shop): Promise<readonly string[]
       )
       accounts.push(account)
     } catch (error) {
-      expect(String(error)).toMatch(/authentication failed|not permitted to log in|Access denied/)
+      expect(String(error)).toMatch(NO_LOGIN)
     }
   }
   return accounts.toSorted()
 }
 
-async function expectOtherUsers(shop: Shop, workloads: readonly Workload[]): Promise<void> {
+async function expectOtherUsers(shop: Shop): Promise<void> {
   const names = await findLeftOver(shop)
   expect((await readSet(shop)).status.otherUsers).toEqual({ count: names.length, names })
-  const revoked = workloads.map(({ login }) => login).filter((login) => login !== shop.host.admin)
-  for (const { username } of revoked) expect(names.map((name) => name.split('@')[0])).not.toContain(username)
+}
+
+/** No step revokes an administrator's password. */
+async function expectRevoked({ host, database }: Shop, workloads: readonly Workload[]): Promise<void> {
+  for (const { login } of workloads.filter(({ login }) => login !== host.admin))
+    await expect(enter(host, database, login), login.username).rejects.toThrow(NO_LOGIN)
 }
 
 async function rotate(shop: Shop, application: Application, printed: string): Promise<void> {
@@ -246,9 +254,7 @@ async function rotate(shop: Shop, application: Application, printed: string): Pr
   const before = application.newestPod()
   await run(shop, `mintonce rotate ${login} -n ${shop.name} --wait --kubeconfig ${place.plane.kubeconfig}`)
   expect(application.newestPod().variables).not.toEqual(before.variables)
-  await expect(before.connect()).rejects.toThrow(
-    /authentication failed|not permitted to log in|Access denied/,
-  )
+  await expect(before.connect()).rejects.toThrow(NO_LOGIN)
 }
 
 async function takeOver(shop: Shop, layout: Layout): Promise<void> {
@@ -273,6 +279,7 @@ async function takeOver(shop: Shop, layout: Layout): Promise<void> {
     await follow(shop, steps.slice(0, -1))
     await Promise.all(stopOld.map((stop) => stop()))
     await follow(shop, steps.slice(-1))
+    await expectRevoked(shop, workloads)
     await migrate('after_move')
 
     await addTeams(shop, printed)
@@ -285,7 +292,7 @@ async function takeOver(shop: Shop, layout: Layout): Promise<void> {
   }
   expect(failures).toEqual([])
   await expectLevels(shop)
-  await expectOtherUsers(shop, workloads)
+  await expectOtherUsers(shop)
 }
 
 // The layouts of a server take turns, because each one's users are the next one's other users.

@@ -1,4 +1,7 @@
-/** `import` and its handover.sql on real servers. A stand-in for kubectl runs "the pod's psql" on this machine. */
+/**
+ * The odd cases of `import` and its handover.sql, on real servers. A stand-in for kubectl runs "the pod's psql" on this
+ * machine. test/control-plane/import.test.ts follows all the steps for each usual layout.
+ */
 import { spawn } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -16,7 +19,6 @@ import { HOST, runImport, tryImport, userOf } from './kit.ts'
 
 const SERVERS = [
   { name: 'PostgreSQL 15', source: 'debian', isMaster: false },
-  { name: 'PostgreSQL 18', source: 'conda-forge', isMaster: false },
   { name: 'PostgreSQL 18 as the master of an imitation of RDS', source: 'conda-forge', isMaster: true },
 ] as const
 
@@ -313,8 +315,6 @@ function testMistakes({ state, kit }: Setting) {
 describe.each(SERVERS)('$name', (server) => {
   const setting = setUp(server)
   testHandover(setting)
-  // The other two cover both versions, and both kinds of administrator.
-  if (server.source === 'conda-forge' && !server.isMaster) return
   testHandoverCases(setting)
   testOrdinaryOwner(setting)
   if (server.source === 'debian') testMistakes(setting)
