@@ -2,7 +2,7 @@
 import type { Client, DatabaseServer, Login } from '../support/databases/server.ts'
 
 /** A user that somebody has made by hand. */
-export interface HandMade extends Login {
+interface HandMade extends Login {
   /** As `status.otherUsers` would name it. */
   readonly account: string
   readonly usesSocket?: boolean

@@ -61,7 +61,7 @@ export interface Obstacle {
 }
 
 /** What every user may do in one database, and so the levels too. */
-export interface Doors {
+interface Doors {
   readonly hasTemp: boolean
   readonly isPublicOpen: boolean
   /** The functions that run with an owner's rights, and would use a session's temporary table. */
