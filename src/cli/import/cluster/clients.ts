@@ -45,6 +45,8 @@ export function findClients({ workloads, services }: Surroundings, search: Searc
   const clients: Client[] = []
   const unclear: Workload[] = []
   for (const workload of workloads) {
+    // On MySQL and MariaDB, only its address tells the operator's session from an application's.
+    if (workload.isOperator) continue
     const namesServer = toHostMatcher(search.hosts, services, workload.namespace)
     const sessions = search.sessions.filter(({ address }) => workload.addresses.includes(address ?? ''))
     const found = findLogins(workload, { ...search, sessions }, namesServer)

@@ -21,6 +21,8 @@ export interface Workload {
   readonly name: string
   /** A patch of it leads to new pods, and no controller undoes that. */
   readonly isPatchable: boolean
+  /** It is mintonce's operator. */
+  readonly isOperator: boolean
   readonly containers: readonly Container[]
   /** The contents of the Secrets and ConfigMaps that it mounts. */
   readonly files: readonly string[]
@@ -114,6 +116,10 @@ const runsDatabase = ({ kind, spec }: Found): boolean =>
   kind === 'statefulset' &&
   /(^|\/)(postgres(ql)?|mysql|mariadb)(-repmgr|-galera)?([:@]|$)/.test(spec.containers[0]?.image ?? '')
 
+const runsOperator = ({ metadata }: k8s.V1Pod): boolean =>
+  metadata?.labels?.['app.kubernetes.io/name'] === 'mintonce' &&
+  metadata.labels['app.kubernetes.io/component'] === 'operator'
+
 function selects({ metadata, spec }: k8s.V1Service, pod: k8s.V1Pod): boolean {
   const selector = Object.entries(spec?.selector ?? {})
   const hasLabels = selector.every(([key, value]) => pod.metadata?.labels?.[key] === value)
@@ -178,6 +184,7 @@ async function toWorkload(
   const addressed = spec.hostNetwork ? [] : pods
   return {
     ...names,
+    isOperator: pods.some(runsOperator),
     ...readInputs(spec, (source, name) => values.get(`${source}/${name}`) ?? {}),
     secrets: named.filter(([source]) => source === 'secrets').map(([, name]) => name),
     addresses: addressed.flatMap(({ status }) => status?.podIPs?.map(({ ip }) => ip) ?? status?.podIP ?? []),

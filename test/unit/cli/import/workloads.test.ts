@@ -3,7 +3,8 @@ import { expect, test } from 'vitest'
 import { readConnectionString } from '../../../../src/cli/import/cluster/connection-strings.ts'
 import { deployment, fetchOver, secret, toEnv } from '../../../support/in-memory/import-world.ts'
 import type { Anything } from '../../../support/kube.ts'
-import { HOST, importWith, loggedInAs, PASSWORD, postgresql, role, SERVER } from './findings.ts'
+import { readObjects } from '../../../support/pages/page.ts'
+import { HOST, importWith, loggedInAs, mysql, PASSWORD, postgresql, role, SERVER } from './findings.ts'
 
 const FOUND = postgresql([role('app')], ['app'])
 const CONNECTED = {
@@ -148,6 +149,15 @@ test('a CronJob shares the Login of its namespace, and needs no rollout', async 
   expect(steps[1]?.lines.at(-1)).toBe(
     'kubectl -n shop patch cronjob/nightly --patch-file shop/patches/shop.cronjob.nightly.yaml',
   )
+})
+
+test("mintonce's operator is not an application, and its session is not a stranger's", async () => {
+  const objects: Anything[] = deployment('mintonce/mintonce-operator', {})
+  const [{ spec }] = await readObjects('deploy/operator/deployment.yaml')
+  Object.assign(objects[1].metadata.labels, spec.template.metadata.labels)
+  const { text } = await importWith({ ...mysql(), sessions: CONNECTED.sessions }, objects)
+  expect(text).toContain('No application was found')
+  expect(text).not.toMatch(/mintonce-operator|10\.244\.0\.7/)
 })
 
 test('it says what it could not read, and which sessions come from no pod', async () => {
