@@ -61,7 +61,6 @@ test('no request fails during the import, its printed steps and a rotation', {
 }, async () => {
   const answers = await underLoad(site, async () => {
     const printed = await paste(folder, IMPORT)
-    console.log(printed)
     const steps = stepsIn(printed)
     expect(steps).toHaveLength(3)
 
@@ -85,7 +84,8 @@ test('the user has only its newest password, and the log does show a refusal', a
 
 test('a second import finds the AccountSet, and only the administrator is left', async () => {
   const printed = await paste(folder, IMPORT)
-  console.log(printed, JSON.stringify((await get('-n db accountset wordpress')).status, null, 1))
   expect(printed).toMatch(/Still unmanaged\n {2}- No AccountSet manages root@.*\n\n/)
   expect(printed).toContain('The AccountSet db/wordpress exists, so no file was written.')
+  const { status } = await get('-n db accountset wordpress')
+  expect(status.otherUsers).toEqual({ count: 2, names: ['root@%', 'root@localhost'] })
 })
