@@ -504,6 +504,10 @@ spec:
                           what you expect.
                         type: array
                         items: {type: string}
+                      missingRights:
+                        description: >-
+                          What the user's `access` cannot read or write. Its Credential shows this too. The remedy is in `warnings`.
+                        type: string
                       hasOtherPassword:
                         description: >-
                           True if nothing has been minted yet, but the user can log in with a password from elsewhere, as after
@@ -570,6 +574,10 @@ spec:
                           concerns. One more warning names the first person who has a problem of their own, and counts the others.
                         type: array
                         items: {type: string}
+                      missingRights:
+                        description: >-
+                          What the team's `access` cannot read or write. Its Credentials show this too. The remedy is in `warnings`.
+                        type: string
                       keepsSessions:
                         description: >-
                           True if a revoke does not end a person's sessions, as `spec.server.allowOpenSessions` permits.
@@ -685,7 +693,7 @@ spec:
                         type: string
                       message:
                         description: >-
-                          What is wrong and what to do. If nothing is wrong, it has the number of users and the first warning.
+                          What is wrong and what to do. If nothing is wrong, it has the number of users and one warning.
                         type: string
                       observedGeneration:
                         description: The `metadata.generation` that the condition describes.

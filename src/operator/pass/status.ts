@@ -132,7 +132,7 @@ export function nextStatus(
 }
 
 /** What a user and a team have in common. */
-export type Row = Pick<UserStatus, 'credential' | 'state' | 'message' | 'warnings'>
+export type Row = Pick<UserStatus, 'credential' | 'state' | 'message' | 'warnings' | 'missingRights'>
 
 /** A stray user has no Credential. If the operator leaves it alone, it counts as a warning. */
 function toRow({ username, state, message }: StrayUser): Row {
@@ -161,8 +161,17 @@ function summarize(found: Found): { readonly reason: string; readonly message: s
   const andTeams = teams.length > 0 ? ` and ${count(teams, 'team')}` : ''
   const applied = `the database has ${count(users, 'user')}${andTeams} of this AccountSet`
   const warned = rows.filter(({ warnings = [] }) => warnings.length > 0)
-  const warning = warned.length > 0 ? `. Warning for ${quoteFirst(warned, warned[0]?.warnings?.[0])}` : ''
+  const warning = warned.length > 0 ? `. Warning for ${quoteRarest(warned)}` : ''
   return { reason: 'Applied', message: `${applied}${warning}` }
+}
+
+/** A lasting warning that many users share, as about a table, must not hide a new one about a single user. */
+function quoteRarest(warned: readonly Row[]): string {
+  const all = warned.flatMap((row) => (row.warnings ?? []).map((text) => ({ row, text })))
+  const byText = [...Map.groupBy(all, ({ text }) => text).values()]
+  const [rarest] = byText.toSorted((a, b) => a.length - b.length).flat()
+  const others = warned.filter((row) => row !== rarest?.row)
+  return quoteFirst(rarest ? [rarest.row, ...others] : others, rarest?.text)
 }
 
 function quoteFirst([first, ...others]: readonly Row[], text = 'not applied yet'): string {
@@ -171,8 +180,9 @@ function quoteFirst([first, ...others]: readonly Row[], text = 'not applied yet'
   return `${first?.credential}${more}: ${text}`
 }
 
-const tidyRow = <T extends Row>({ message, warnings = [], ...row }: T) => ({
+const tidyRow = <T extends Row>({ message, warnings = [], missingRights, ...row }: T) => ({
   ...row,
   ...(message && { message: tidy(message) }),
   ...(warnings.length > 0 && { warnings: warnings.map(tidy) }),
+  ...(missingRights && { missingRights: tidy(missingRights) }),
 })

@@ -20,6 +20,23 @@ function lacksRight(site: Site, level: Level): string {
 
 const ownedBy = (roles: readonly string[]): string => `relowner IN (${roles.map(roleId).join(', ')})`
 
+/** For the level's own users. It has no cause and no remedy, because those could show them a way to a higher level. */
+export async function describeMissingRights(
+  site: Site,
+  level: Level,
+  granted: Granted,
+): Promise<readonly string[]> {
+  // Another person's own tables are not the application's.
+  const isRelevant = ({ owner, isOfOurUser }: Group) =>
+    !isOfOurUser || granted.sources.some(({ name }) => name === owner)
+  const denied = (await findObjects(site, lacksRight(site, level))).filter(isRelevant)
+  const withheld = level === 'write' ? await findObjects(site, isWithheld(site)) : []
+  return [
+    ...(denied.length > 0 ? [`This user cannot ${level} ${countObjects(denied)}${whereIs(site)}.`] : []),
+    ...(withheld.length > 0 ? [`This user can only read ${countObjects(withheld)}${whereIs(site)}.`] : []),
+  ]
+}
+
 export async function warnOfMissingRights(
   site: Site,
   level: Level,
@@ -85,14 +102,19 @@ function listCauses(site: Site, level: Level, source: Source, { trustsWrite }: G
   return [unsafe, ungranted, hidden(`${IS_HARMLESS} AND ${isMarked(site, 'relacl')}`)]
 }
 
-/** All databases share pg_shdepend. It has a row for each owner, and for each role in an object's list of rights. */
+/**
+ * All databases share pg_shdepend. It has a row for each owner, and for each role in an object's list of rights.
+ * Our users' rows are picked first, or the server would examine the object of every row.
+ */
 const BEYOND_LEVEL = `
-  SELECT pg_get_userbyid(refobjid) AS username, min(pg_describe_object(classid, objid, objsubid)) AS example
-  FROM pg_shdepend JOIN pg_database d ON d.oid = dbid AND datname = current_database()
-  WHERE deptype IN ('o', 'a') AND (
-      (classid = 'pg_class'::regclass AND EXISTS (SELECT FROM ${RELATIONS} AND c.oid = objid))
-      OR (classid = 'pg_namespace'::regclass AND EXISTS (SELECT FROM ${SCHEMAS} AND n.oid = objid)))
-    AND refobjid IN (SELECT oid FROM pg_roles r WHERE ${isOurUser('r.oid')})
+  WITH held AS MATERIALIZED (
+    SELECT refobjid, classid, objid, objsubid
+    FROM pg_shdepend JOIN pg_database d ON d.oid = dbid AND datname = current_database()
+    WHERE deptype IN ('o', 'a') AND refclassid = 'pg_authid'::regclass
+      AND refobjid = ANY(ARRAY(SELECT oid FROM pg_roles r WHERE ${isOurUser('r.oid')})))
+  SELECT pg_get_userbyid(refobjid) AS username, min(pg_describe_object(classid, objid, objsubid)) AS example FROM held
+  WHERE (classid = 'pg_class'::regclass AND EXISTS (SELECT FROM ${RELATIONS} AND c.oid = objid))
+    OR (classid = 'pg_namespace'::regclass AND EXISTS (SELECT FROM ${SCHEMAS} AND n.oid = objid))
   GROUP BY refobjid`
 
 /** A user that was `owner` may have given itself a table, or a right on one. A lower level does not take that away. */
