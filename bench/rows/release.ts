@@ -2,6 +2,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { codeOf } from '../../src/core/error-code.ts'
 import {
   type AccountSetPlace,
   startAccountSetPlace,
@@ -75,13 +76,19 @@ async function startSide(bench: Bench, place: AccountSetPlace, { namespace, fold
     })
 
   /** The CPU time of the operator, and of its sessions on the server. */
-  async function measureRound(): Promise<number> {
+  async function measureRound(isRetry = false): Promise<number> {
     const sessions = await server.asAdmin("SELECT pid FROM pg_stat_activity WHERE usename = 'mintonce'")
     const pids = [Number(operator.pid), ...sessions.map(({ pid }) => Number(pid))]
     const resyncs = bench.isQuick ? 1 : RESYNCS_PER_SAMPLE
-    const before = await readCpuMs(pids)
-    await sleep(resyncs * RESYNC_SECONDS * 1000)
-    return ((await readCpuMs(pids)) - before) / resyncs
+    try {
+      const before = await readCpuMs(pids)
+      await sleep(resyncs * RESYNC_SECONDS * 1000)
+      return ((await readCpuMs(pids)) - before) / resyncs
+    } catch (error) {
+      // The operator replaces its session every minute, and a process that has ended shows no time.
+      if (isRetry || codeOf(error) !== 'ENOENT') throw error
+      return measureRound(true)
+    }
   }
   return { timeMint, measureRound }
 }
