@@ -29,19 +29,27 @@ interface SettingRow {
   readonly database: string | null
 }
 
-/** A member of a role can become that role, and so gets its attributes. */
+/**
+ * A member of a role can become that role, and so gets its attributes. The server would scan its catalogs of memberships and
+ * settings again for each user, so the query first picks the rows that it needs.
+ */
 const USERS = `
-  WITH administrators AS MATERIALIZED (SELECT oid, rolsuper FROM pg_roles WHERE rolsuper OR rolcreaterole)
+  WITH administrators AS MATERIALIZED (SELECT oid, rolsuper FROM pg_roles WHERE rolsuper OR rolcreaterole),
+    wanted AS MATERIALIZED (SELECT oid FROM pg_roles WHERE rolname = ANY($1::text[])),
+    memberships AS MATERIALIZED (SELECT DISTINCT member, roleid FROM pg_auth_members WHERE member = ANY(ARRAY(TABLE wanted))),
+    stored AS MATERIALIZED (
+      SELECT setrole, json_build_object('role', pg_get_userbyid(setrole), 'setting', setting, 'database', datname) AS setting
+      FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
+      WHERE setrole = ANY(ARRAY(TABLE wanted UNION SELECT roleid FROM memberships)))
   SELECT rolname AS name, rolname = session_user AS "isOwnLogin", rolcanlogin AS "canLogIn",
     power."isSuperuser", power."managesUsers", rolreplication AS replicates,
     pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "loginHasAdmin",
     current_setting('is_superuser')::boolean AS "loginIsSuperuser",
     extract(epoch FROM rolvaliduntil)::float8 * 1000 AS "validUntil",
     shobj_description(r.oid, 'pg_authid') AS comment,
-    ARRAY(SELECT DISTINCT pg_get_userbyid(roleid)::text FROM pg_auth_members WHERE member = r.oid) AS "memberOf",
-    (SELECT json_agg(json_build_object('role', pg_get_userbyid(setrole), 'setting', setting, 'database', datname))
-      FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
-      WHERE setrole = ANY(ARRAY(SELECT roleid FROM pg_auth_members WHERE member = r.oid) || r.oid)) AS settings
+    ARRAY(SELECT pg_get_userbyid(roleid)::text FROM memberships WHERE member = r.oid ORDER BY 1) AS "memberOf",
+    (SELECT json_agg(setting) FROM stored
+      WHERE setrole = ANY(ARRAY(SELECT r.oid UNION ALL SELECT roleid FROM memberships WHERE member = r.oid))) AS settings
   FROM pg_roles r, LATERAL (
     SELECT bool_or(a.rolsuper) IS TRUE AS "isSuperuser", count(*) > 0 AS "managesUsers"
     FROM administrators a WHERE pg_has_role(r.oid, a.oid, 'MEMBER')) power
