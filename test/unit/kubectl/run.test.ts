@@ -233,8 +233,7 @@ describe('--reason', () => {
   })
 })
 
-const NOT_ENDED =
-  /does not end open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*leak\.md/s
+const NOT_ENDED = /does not end open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*leak\.md/s
 
 test('the help says what a revoke does not end', async () => {
   expect((await runWith(answer, { verb: 'revoke', args: ['--help'] })).stdout).toMatch(NOT_ENDED)
