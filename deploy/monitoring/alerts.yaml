@@ -174,4 +174,4 @@ spec:
             description: >-
               No revoke or expiry reaches its password. Read status.strayUsers in
               `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
-              See docs/account-sets.md#restoring-the-database.
+              See docs/account-sets.md#restoring-the-database and docs/operations.md#when-something-is-wrong.

@@ -117,7 +117,7 @@ function endOldPasswords(proposal: Proposal): readonly Step[] {
     ...shell(
       `Revoke the old password of ${namesIn(revokes)}, and end its sessions.`,
       revokes.map(({ entry, waits }) =>
-        kubectl('revoke', '-n', namespace, `${name}.${entry}`, ...(waits ? ['--wait'] : [])),
+        kubectl('revoke', '-n', namespace, `${name}.${entry}`, ...(waits ? ['--wait=5m'] : [])),
       ),
     ),
   ]

@@ -23,7 +23,7 @@ describe('on PostgreSQL', () => {
     expect(text).toContain('It cannot alter the tables of app and postgres')
     expect(files['handover.sql']).toBeUndefined()
     expect(steps.at(-1)?.lines).toEqual(
-      ['app', 'migrator'].map((name) => `kubectl revoke -n db shop.old-${name} --wait`),
+      ['app', 'migrator'].map((name) => `kubectl revoke -n db shop.old-${name} --wait=5m`),
     )
   })
 
@@ -130,7 +130,7 @@ describe('on PostgreSQL', () => {
   })
 
   test.each([
-    ['app', 'kubectl revoke -n db shop.old-app --wait', false],
+    ['app', 'kubectl revoke -n db shop.old-app --wait=5m', false],
     ['other', 'kubectl revoke -n db shop.old-app', true],
   ])('with the owner %s, a user with definer code gets: %s', async (owner, revoke, isWarned) => {
     const obstacles = [{ kind: 'routine', owner: 'app', name: 'public.f()' }] as const
