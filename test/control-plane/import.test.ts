@@ -295,8 +295,8 @@ async function takeOver(shop: Shop, layout: Layout): Promise<void> {
   await expectOtherUsers(shop)
 }
 
-// The layouts of a server take turns, because each one's users are the next one's other users.
-describe.concurrent.each(SERVERS.filter(({ usual }) => usual || !IS_USUAL_RUN))('$name', (server) => {
+// One layout at a time: its applications keep a core busy, and its users are the next layout's other users.
+describe.each(SERVERS.filter(({ usual }) => usual || !IS_USUAL_RUN))('$name', (server) => {
   const { family, usual } = server
   let host: Host
   beforeAll(async () => {
@@ -307,7 +307,7 @@ describe.concurrent.each(SERVERS.filter(({ usual }) => usual || !IS_USUAL_RUN))(
   for (const [index, layout] of family.layouts.entries()) {
     if (IS_USUAL_RUN && layout.name !== usual) continue
     const name = `${server.name}-${index}`
-    test(layout.name, { concurrent: false, timeout: timeFor(600_000) }, () =>
+    test(layout.name, { timeout: timeFor(600_000) }, () =>
       takeOver({ host, family, name, database: name.replaceAll('-', '_') }, layout),
     )
   }
