@@ -1,4 +1,5 @@
 /** The SQL that an administrator must run before the operator can serve the proposed AccountSet. */
+import { splitList } from '../../../operator/servers/postgresql/settings.ts'
 import type { Handover, Request } from '../plan.ts'
 import { distinct } from '../words.ts'
 import type { PostgresqlFindings, Role } from './look.ts'
@@ -58,9 +59,6 @@ function grantRoles({ login, roles, databaseOwners }: PostgresqlFindings, { owne
 function copySearchPath({ user, role }: Move, database: string): readonly string[] {
   // A role that can log in has its own sessions, whose settings must not change.
   if (!role || user.searchPath === null || role.searchPath !== null || role.canLogIn) return []
-  const schemas = [...user.searchPath.matchAll(/"((?:[^"]|"")*)"|([^,\s]+)/g)].map(
-    ([, quoted, bare = '']) => quoted?.replaceAll('""', '"') ?? bare.toLowerCase(),
-  )
-  const list = schemas.map(quoteText).join(', ') || "''"
+  const list = splitList(user.searchPath).map(quoteText).join(', ') || "''"
   return [`ALTER ROLE ${quoteName(role.name)} IN DATABASE ${quoteName(database)} SET search_path = ${list};`]
 }

@@ -13,13 +13,16 @@ export const resetSetting = (role: string, setting: Setting): string =>
 /** The server stores these as a list of names. Set as one text, they would become one name. */
 const LISTS = ['search_path', 'temp_tablespaces', 'session_preload_libraries', 'local_preload_libraries']
 
-function toSqlValue({ name, value }: Setting): string {
-  if (!LISTS.includes(name.toLowerCase())) return literal(value)
-  const items = [...value.matchAll(/"((?:[^"]|"")*)"|([^,\s]+)/g)].map(
+/** The names in such a list. The server folds a name without quotes to lower case, but only its ASCII letters. */
+export const splitList = (value: string): readonly string[] =>
+  [...value.matchAll(/"((?:[^"]|"")*)"|([^,\s]+)/g)].map(
     ([, quoted, plain = '']) =>
       quoted?.replaceAll('""', '"') ?? plain.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
   )
-  return items.map(literal).join(', ') || "''"
+
+function toSqlValue({ name, value }: Setting): string {
+  if (!LISTS.includes(name.toLowerCase())) return literal(value)
+  return splitList(value).map(literal).join(', ') || "''"
 }
 
 export const setSetting = (role: string, setting: Setting): string =>
