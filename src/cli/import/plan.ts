@@ -12,7 +12,7 @@ export interface Entry {
 /** The workloads of one namespace that log in as one user. They share a Login. */
 export interface Application {
   readonly namespace: string
-  /** The user as whom they log in today. */
+  /** Their present user. */
   readonly username: string
   readonly clients: readonly Client[]
   /** The name of its entry. */

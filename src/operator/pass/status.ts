@@ -140,7 +140,7 @@ function toRow({ username, state, message }: StrayUser): Row {
   return state ? { credential, state, message } : { credential, state: 'Applied', warnings: [message] }
 }
 
-/** The rows that decide the condition Ready. Its message quotes the first warning, and an open way in matters most. */
+/** The rows that decide the condition Ready. Stray users come first, because an open way in matters most. */
 export const rowsOf = ({ users = [], teams = [], strayUsers = [] }: Found): readonly Row[] => [
   ...strayUsers.map(toRow),
   ...users,

@@ -186,7 +186,7 @@ describe('--leaked', () => {
     [['a', 'b'], 7],
     [['a'], 3],
   ])(
-    'with the accounts %j, it ends every earlier password after each call of a rotation, while the helper makes %i calls for each of its own',
+    'with the accounts %j, it ends every earlier password after each call of a rotation, while the helper makes %i calls for each call of the command',
     async (accounts, stride) => {
       let isRotating = true
       for (let calls = 1; isRotating; calls += 1) {

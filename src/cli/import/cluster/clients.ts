@@ -1,4 +1,4 @@
-/** Decides which workloads log in to the server as whom, and which of their variables hold that login. */
+/** Decides which login each workload uses on the server, and which of its variables hold that login. */
 import type { Sessions } from '../findings.ts'
 import { distinct } from '../words.ts'
 import { readConnectionString } from './connection-strings.ts'

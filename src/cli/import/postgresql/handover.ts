@@ -52,7 +52,7 @@ BEGIN
   ELSIF (SELECT shobj_description(oid, 'pg_authid') FROM pg_roles WHERE rolname = n.new_owner) IS DISTINCT FROM n.note THEN
     RAISE 'The role % exists, and mintonce did not create it. Rename that role.', quote_ident(n.new_owner);
   END IF;
-  -- A superuser joins too, for the sake of its own members.
+  -- A superuser joins too, so that its members keep their rights.
   IF NOT pg_has_role(n.old_owner, n.new_owner, 'USAGE') OR NOT EXISTS (SELECT FROM pg_auth_members
     WHERE (pg_get_userbyid(roleid), pg_get_userbyid(member)) = (n.new_owner, n.old_owner)) THEN
     EXECUTE format('GRANT %I TO %I', n.new_owner, n.old_owner) || CASE WHEN has_options THEN ' WITH INHERIT TRUE, SET TRUE' ELSE '' END;
