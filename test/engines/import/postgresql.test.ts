@@ -257,7 +257,7 @@ function testOrdinaryOwner({ state, kit, enter, createDatabase, operatorFor }: S
         { name: 'old-shop-app', username: app.username, adopt: true },
       ],
     })
-    expect(imported.steps.at(-1)?.lines).toEqual(['kubectl revoke -n db plain.old-shop-app --wait'])
+    expect(imported.steps.at(-1)?.lines).toEqual(['kubectl revoke -n db plain.old-shop-app --wait=5m'])
 
     const stop = keepRunning(old, [...QUERIES, ...MIGRATIONS])
     for (const sql of imported.steps
