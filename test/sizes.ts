@@ -16,6 +16,7 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
     'admission-policy',
     'aggregator',
     'check-agrees',
+    'chosen-namespaces',
     'contract-bundle',
     'expiry',
     'import',

@@ -1,5 +1,5 @@
 # For a new Cluster, use cloudnative-pg-18.yaml. This file stays for those who have applied it, and works only on
-# PostgreSQL 15. Before you upgrade the Cluster, follow "With CloudNativePG" in docs/account-sets.md.
+# PostgreSQL 15. Before you upgrade the Cluster, follow "A login that is a managed role" in docs/upgrading.md.
 #
 # An AccountSet for a Cluster of CloudNativePG. That operator keeps one role, the login of mintonce's operator.
 apiVersion: postgresql.cnpg.io/v1

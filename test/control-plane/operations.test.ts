@@ -1,12 +1,17 @@
 /** docs/operations.md on a plain cluster. It has no node, so the function and the helper are processes. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { VERSION } from '../../src/version.ts'
-import { API_SERVICE, edit, onLoopback, read, startPod, succeed } from '../support/control-plane/stand-ins.ts'
+import {
+  API_SERVICE,
+  onLoopback,
+  read,
+  reportPods,
+  startPod,
+  succeed,
+} from '../support/control-plane/stand-ins.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
-import { type Anything, adminOf, decode } from '../support/kube.ts'
+import { decode } from '../support/kube.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { readObjects } from '../support/pages/page.ts'
 import { accepts } from '../support/passwords/verify.ts'
@@ -17,7 +22,6 @@ import { startProgram } from '../support/processes/program.ts'
 import { buildPlugins, type Plugins } from './plugins.ts'
 
 const SOON = { timeout: 60_000, interval: 200 }
-const DEPLOYMENTS = ['mintonce-apiserver', 'mintonce-logins', 'mintonce-operator']
 
 let plane: ControlPlane
 let page: Followed
@@ -25,8 +29,7 @@ let plugins: Plugins
 let port: number
 let entry: RunningEntry | undefined
 let helper: Awaited<ReturnType<typeof startProgram>> | undefined
-let kubelet: Promise<void> | undefined
-let isOver = false
+let stopReporting: (() => Promise<void>) | undefined
 /** What the reader has in Git: the accounts and the Login of the README, and an account for a guest. */
 let manifests: string
 
@@ -52,21 +55,6 @@ async function delivered() {
   await kubectl('-n shop wait --for=condition=Ready --timeout=60s login/orders')
   const { data } = await get('-n shop secret orders-login')
   return [decode(data.password), `orders.${decode(data.username)}`, 'db'] as const
-}
-
-/** Stands in for the kubelet: reports mintonce's pods as ready. */
-async function reportPods(): Promise<void> {
-  const admin = adminOf(plane.adminFetch)
-  const pods = '/api/v1/namespaces/mintonce/pods'
-  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
-  for (; !isOver; await sleep(200))
-    for (const pod of (await admin.get(pods)).items.filter(
-      (each: Anything) => each.status.phase === 'Pending',
-    ))
-      await admin
-        .change(`${pods}/${pod.metadata.name}/status`, (each) => Object.assign(each, { status }))
-        // A rollout may have deleted the pod.
-        .catch(() => undefined)
 }
 
 async function startFunction(): Promise<void> {
@@ -128,12 +116,11 @@ beforeAll(async () => {
   await onLoopback(page.folder, port)
   for (const folder of ['standalone', 'logins', 'operator'])
     await kubectl(`apply -k ${page.folder}/deploy/${folder}`)
-  kubelet = reportPods()
+  stopReporting = reportPods(plane)
 })
 
 afterAll(async () => {
-  isOver = true
-  await Promise.all([kubelet, helper?.stop()])
+  await Promise.all([stopReporting?.(), helper?.stop()])
   await entry?.stop()
   await Promise.all([page?.remove(), plugins?.remove(), plane?.stop()])
 })
@@ -147,30 +134,9 @@ test('a namespace stays while no pod answers, until the emergency exit', async (
   await kubectl('wait --for=delete --timeout=60s namespace/leaving')
 })
 
-test('an upgrade brings the new image and the APIService, and a rollback the old image', async () => {
-  const images = async () =>
-    (await get(`-n mintonce deployments ${DEPLOYMENTS.join(' ')}`)).items.map(
-      ({ spec }: Anything) => spec.template.spec.containers[0].image.split(':')[1],
-    )
-  await edit(
-    join(page.folder, 'deploy/image/kustomization.yaml'),
-    `  newTag: ${VERSION}\n`,
-    '  newTag: next\n',
-  )
-  await page.run('#operations-upgrade')
-  expect(await images()).toEqual(['next', 'next', 'next'])
+test('applying the installation again brings the APIService back', async () => {
+  await page.run('#upgrading-apply')
   await startFunction()
-  await kubectl('-n mintonce rollout status deployment/mintonce-logins --timeout=60s')
-  await page.run('#operations-roll-back')
-  expect(await images()).toEqual([VERSION, VERSION, VERSION])
-})
-
-test('before a rollback, mintonce loses the right to create Secrets', async () => {
-  const question = 'auth can-i -n db create secrets --as=system:serviceaccount:mintonce:mintonce'
-  const mayCreate = async () => (await plane.kubectl(question.split(' '))).stdout
-  expect(await mayCreate()).toBe('yes\n')
-  await page.run('#operations-remove-right')
-  await expect.poll(mayCreate, SOON).toBe('no\n')
 })
 
 /** The passwords at the time of the backup. */

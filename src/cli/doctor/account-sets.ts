@@ -86,7 +86,7 @@ function explainNoOperator(namespace: string, { operator, release }: Installatio
   if (served.length === 0 || served.includes(namespace)) return undefined
   const remedy = release
     ? upgrade(release, `operator.namespaces={${[...served, namespace]}}`)
-    : `add --namespace=${namespace} to its args, and bind its role there ("For chosen namespaces" in docs/account-sets.md)`
+    : `add --namespace=${namespace} to its args, and bind its role there ("Chosen namespaces only" in docs/install.md)`
   return error(object, `does not serve the AccountSets in namespace ${namespace}`, remedy)
 }
 

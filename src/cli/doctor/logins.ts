@@ -130,6 +130,6 @@ function explainNoHelper(namespace: string, { helper, release, knative }: Instal
   if (served.length === 0 || served.includes(namespace)) return undefined
   const remedy = release
     ? upgrade(release, `logins.namespaces={${[...served, namespace]}}`)
-    : `add --namespace=${namespace} to its args, and bind its roles there ("For chosen namespaces" in docs/logins.md)`
+    : `add --namespace=${namespace} to its args, and bind its roles there ("Chosen namespaces only" in docs/install.md)`
   return { object, problem: `does not serve the Logins in namespace ${namespace}`, remedy }
 }

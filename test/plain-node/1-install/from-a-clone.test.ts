@@ -146,19 +146,13 @@ test('both pods follow a replaced CA', async () => {
   await expectStored(await retry(mint))
 })
 
-test('with chosen namespaces, it serves only those that bind its role', async () => {
-  await page.run('#install-chosen-namespaces-only')
-  await retry(() => expect(mint()).rejects.toThrow())
-  await expect(mint()).rejects.toThrow('mintonce:accounts')
-  await page.run('#install-adding-namespace')
-  await expectStored(await retry(mint))
-  expect(await kubectl('get credentials --all-namespaces -o name')).toBe(
-    'credential.credentials.cozystack.io/web\n',
-  )
-})
-
 test('uninstalling leaves the account Secret, and nothing of mintonce', async () => {
   const minted = await mint()
+  // As in a chosen namespace.
+  await kubectl(
+    '-n trial create rolebinding mintonce:accounts --clusterrole=mintonce:accounts --serviceaccount=mintonce:mintonce',
+  )
+  await kubectl('-n trial label rolebinding mintonce:accounts app.kubernetes.io/name=mintonce')
   await page.run('#install-uninstall')
   const names = await everything()
   expect(names).toContain('Secret trial/web.account')

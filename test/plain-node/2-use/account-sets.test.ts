@@ -9,6 +9,7 @@ import type { Followed } from '../../support/pages/follow.ts'
 import { readObjects } from '../../support/pages/page.ts'
 import { sized } from '../../support/soak.ts'
 import { openAfterReadme, withPlugins } from '../states.ts'
+import { expectConfinedAndWorking } from './chosen-namespaces.ts'
 import { testTeamsPage } from './teams.ts'
 import { followTutorialForPeople, followTutorialRotation } from './tutorial.ts'
 
@@ -175,12 +176,7 @@ test('no password or verifier is in a log, an Event or a status', async () => {
   expect(secrets.filter((each) => texts.join().includes(each))).toEqual([])
 })
 
-test('for chosen namespaces it still applies a mint, and can read no other', async () => {
-  await page.run('#sets-for-chosen-namespaces')
-  await rolledOut('mintonce')
-  expect(await kubectl('mint -n db orders.jane -- psql -Atc', 'select user')).toBe('jane\n')
-  await expect(
-    kubectl('-n shop get secrets --as=system:serviceaccount:mintonce:mintonce-operator'),
-  ).rejects.toThrow('Forbidden')
+test('confined to chosen namespaces, all three programs work, and can read no other', async () => {
+  await expectConfinedAndWorking(page)
   expect(page.left()).toEqual([])
 })

@@ -197,16 +197,11 @@ test('no password is in a log, an Event, a status or an account Secret', async (
   ).toEqual([])
 })
 
-test('for chosen namespaces it still rotates, and can read no other; --once agrees', async () => {
+test('a rotation goes back to the first account, and --once agrees', async () => {
   await kubectl('-n shop scale --replicas=1 deployment orders')
-  await page.run('#logins-for-chosen-namespaces')
   await kubectl('-n shop rollout status deployment/orders --timeout=3m')
-  await kubectl('-n mintonce rollout status deployment/mintonce-logins --timeout=3m')
   await rotate('-n shop login/orders', 3)
   expect(await kubectl('-n shop logs deployment/orders --tail=1')).toBe('web-a\n')
-  await expect(
-    kubectl('-n db get secrets --as=system:serviceaccount:mintonce:mintonce-logins'),
-  ).rejects.toThrow('Forbidden')
   expect(await page.run('#logins-once')).toMatch(/^shop\/orders +Delivered/m)
   expect(page.left()).toEqual([])
 })

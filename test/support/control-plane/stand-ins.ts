@@ -1,8 +1,9 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { FUNCTION } from '../backends/api-server.ts'
 import type { KeyPair } from '../certificates.ts'
-import type { Anything } from '../kube.ts'
+import { type Anything, adminOf } from '../kube.ts'
 import { type RunningEntry, startEntry } from '../processes/entry.ts'
 import type { ControlPlane } from './start.ts'
 
@@ -45,6 +46,8 @@ export async function issueCertificate(plane: ControlPlane): Promise<KeyPair> {
 interface PodOptions {
   readonly port: number
   readonly tls?: KeyPair
+  /** The bundle of another build. */
+  readonly file?: string
   /** Stronger than those of the container. */
   readonly settings?: Readonly<Record<string, string>>
 }
@@ -53,7 +56,7 @@ interface PodOptions {
 export async function startPod(
   plane: ControlPlane,
   owner: string,
-  { port, tls, settings = {} }: PodOptions,
+  { port, tls, file, settings = {} }: PodOptions,
 ): Promise<RunningEntry> {
   const { spec } = (await read(plane, owner, ...IN)).spec.template
   const env: readonly { readonly name: string; readonly value: string }[] = spec.containers[0].env
@@ -70,7 +73,34 @@ export async function startPod(
       ...(tls && { MINTONCE_METRICS_PORT: '0', MINTONCE_ADMISSION_PORT: '0' }),
       ...settings,
     },
+    file === undefined ? {} : { file },
   )
+}
+
+/** For the kubelet: reports each new pod of mintonce as ready. Returns a function that stops it. */
+export function reportPods(plane: ControlPlane): () => Promise<void> {
+  const admin = adminOf(plane.adminFetch)
+  const pods = `/api/v1/namespaces/${FUNCTION.namespace}/pods`
+  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
+  let isOver = false
+
+  async function reportPending(): Promise<void> {
+    const { items } = await admin.get(pods)
+    for (const { metadata } of items.filter((pod: Anything) => pod.status.phase === 'Pending'))
+      await admin
+        .change(`${pods}/${metadata.name}/status`, (pod) => Object.assign(pod, { status }))
+        // A rollout may have deleted the pod.
+        .catch(() => undefined)
+  }
+  async function keepReporting(): Promise<void> {
+    for (; !isOver; await sleep(200)) await reportPending()
+  }
+
+  const reporting = keepReporting()
+  return () => {
+    isOver = true
+    return reporting
+  }
 }
 
 /** An object as JSON. Throws when it is not there. */
