@@ -1,0 +1,62 @@
+/** The manual as a site, built and served by the commands of CONTRIBUTING.md. */
+import type { Browser } from 'playwright-core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { launchChromium } from '../support/browser/chromium.ts'
+import { startVisit } from '../support/browser/visit.ts'
+import { codeOf } from '../support/pages/code.ts'
+import { succeed } from '../support/processes/command.ts'
+import { freePorts } from '../support/processes/ports.ts'
+import { type Running, startProgram } from '../support/processes/program.ts'
+import { ROOT } from '../support/root.ts'
+
+let browser: Browser
+let server: Running
+let origin: string
+
+beforeAll(async () => {
+  // With vitest's NODE_ENV, the generator would only warn of a dead link.
+  await succeed('env', ['-u', 'NODE_ENV', 'bash', '-ec', codeOf('#contributing-site')], { cwd: ROOT })
+  const [port] = await freePorts(1)
+  origin = `http://127.0.0.1:${port}`
+  server = await startProgram(['npm', '--prefix', 'site', 'run', 'preview', '--', '--port', `${port}`], {
+    cwd: ROOT,
+    ready: /Local/,
+  })
+  browser = await launchChromium()
+})
+afterAll(async () => void (await Promise.all([browser?.close(), server?.stop()])))
+
+async function open(path: string) {
+  const visit = await startVisit(browser, { viewport: { width: 1440, height: 900 } })
+  await visit.page.goto(`${origin}${path}`, { waitUntil: 'networkidle' })
+  return visit.page
+}
+
+test.each([
+  ['leaked', '/docs/leak.html', 'A leaked password'],
+  ['existing database', '/docs/existing-database.html', 'Your existing database'],
+])('the first result for "%s" is %s', async (words, path, title) => {
+  const page = await open('/')
+  await page
+    .getByRole('button', { name: /^Search/ })
+    .first()
+    .click()
+  await page.getByPlaceholder('Search').fill(words)
+  await page.locator('.rp-suggest-item a').first().click()
+  await page.getByRole('heading', { level: 1, name: title }).waitFor()
+  expect(new URL(page.url()).pathname).toBe(path)
+})
+
+test('the first page is the README, with its picture and without the marks for tests', async () => {
+  const page = await open('/')
+  const picture = page.getByRole('img', { name: /web page/ })
+  expect(await picture.evaluate((image) => Reflect.get(image, 'naturalWidth'))).toBeGreaterThan(0)
+  const text = await page.locator('main').textContent()
+  expect(text).toContain(codeOf('#readme-try-it').trim())
+  expect(text).not.toContain('#readme-try-it')
+})
+
+test('a diagram is drawn', async () => {
+  const page = await open('/docs/architecture.html')
+  await page.locator('[data-diagram] svg').first().getByText('the operator').first().waitFor()
+})
