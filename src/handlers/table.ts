@@ -9,11 +9,11 @@ const WIDE = { priority: 1 }
 
 const COLUMNS = [
   { name: 'Name', description: 'Name of the credential', format: 'name' },
-  { name: 'Application', description: 'Name of the application' },
+  { name: 'Application', description: 'The application, Login or AccountSet that the account belongs to' },
   { name: 'User', description: 'Name of the user in the application' },
   { name: 'Origin', description: 'Who can know the password' },
   { name: 'Age', description: 'Time since the account was created' },
-  { name: 'Kind', description: 'Kind of the application', ...WIDE },
+  { name: 'Kind', description: 'Kind of that object', ...WIDE },
   { name: 'Issued', description: 'When the password last changed', ...WIDE },
   { name: 'By', description: 'Who changed the password last', ...WIDE },
   // New columns go last, so that the others keep their positions for scripts.
@@ -50,16 +50,28 @@ export function tableWarnings(views: readonly CredentialView[]): readonly string
 }
 
 function cellsOf({ metadata, spec, status }: CredentialView, now: number): readonly string[] {
-  const { origin, at = '<none>', by = '<none>', expiresAt = '<none>' } = status.password
+  const { at = '<none>', by = '<none>', expiresAt = '<none>' } = status.password
   const age = ageOf(metadata.creationTimestamp, now)
-  const { name = '<none>', kind = '<none>' } = spec.application ?? {}
+  const { name, kind } = applicationOf(spec)
+  // A team has neither a user nor a password. Each of its people has a row.
   const isTeam = spec.team !== undefined && spec.person === undefined
   const user = isTeam ? '<team>' : spec.user
-  return [metadata.name, name, user, origin, age, kind, at, by, appliedIn(status), expiresAt]
+  const origin = isTeam ? 'PerPerson' : status.password.origin
+  return [metadata.name, name, user, origin, age, kind, at, by, appliedIn(status, isTeam), expiresAt]
 }
 
-const appliedIn = ({ conditions: [applied] = [] }: CredentialView['status']): string =>
-  applied?.status === 'False' ? applied.reason : (applied?.status ?? 'Unknown')
+function applicationOf({ application, deliverTo, accountSet }: CredentialView['spec']) {
+  if (application) return application
+  if (deliverTo) return { name: deliverTo, kind: 'Login' }
+  if (accountSet) return { name: accountSet, kind: 'AccountSet' }
+  return { name: '<none>', kind: '<none>' }
+}
+
+function appliedIn({ conditions: [applied] = [] }: CredentialView['status'], isTeam: boolean): string {
+  // Until the operator has applied a team, its condition is False.
+  if (isTeam && applied?.reason === 'NoPassword') return 'True'
+  return applied?.status === 'False' ? applied.reason : (applied?.status ?? 'Unknown')
+}
 
 function objectOf(view: CredentialView, { apiVersion, includeObject }: TableOptions): { object?: unknown } {
   if (includeObject === 'None') return {}

@@ -1,6 +1,7 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { readCredential } from '../../../src/credentials/view/view.ts'
 import { humanDuration, toTable } from '../../../src/handlers/table.ts'
+import type { Anything } from '../../support/kube.ts'
 import { accountSecret, NOW } from '../../support/samples/orders.ts'
 
 const MINUTE = 60
@@ -35,4 +36,26 @@ test.each([
 ])('a creation at %s is %s old', (createdAt, age) => {
   const view = readCredential(accountSecret({ metadata: { creationTimestamp: createdAt } }))?.view
   expect(toTable(view ? [view] : [], {}, options)).toHaveProperty('rows.0.cells.4', age)
+})
+
+describe('the cells Application, User, Origin, Kind and Applied', () => {
+  const noPassword = { type: 'Applied', status: 'Unknown', reason: 'NoPassword', message: '' } as const
+  const pending = { type: 'Applied', status: 'False', reason: 'Pending', message: '' } as const
+  const team = { user: '', team: 'orders.analysts', accountSet: 'orders' }
+  const application = { apiGroup: 'apps.cozystack.io', kind: 'Postgres', name: 'billing' }
+
+  test.each([
+    [{}, noPassword, '<none> web NotIssued <none> Unknown'],
+    [{ accountSet: 'orders' }, noPassword, 'orders web NotIssued AccountSet Unknown'],
+    [{ accountSet: 'orders', deliverTo: 'shop/cart' }, pending, 'shop/cart web NotIssued Login Pending'],
+    [{ application, deliverTo: 'shop/cart' }, pending, 'billing web NotIssued Postgres Pending'],
+    [team, noPassword, 'orders <team> PerPerson AccountSet True'],
+    [team, pending, 'orders <team> PerPerson AccountSet Pending'],
+    [{ ...team, user: 'jane', person: 'jane' }, noPassword, 'orders jane NotIssued AccountSet Unknown'],
+  ])('for %j', (spec, applied, expected) => {
+    const { metadata } = readCredential(accountSecret())?.view ?? expect.unreachable()
+    const status = { password: { origin: 'NotIssued' }, history: [], conditions: [applied] } as const
+    const table: Anything = toTable([{ metadata, spec: { user: 'web', ...spec }, status }], {}, options)
+    expect([1, 2, 3, 5, 8].map((column) => table.rows[0].cells[column]).join(' ')).toBe(expected)
+  })
 })
