@@ -20,8 +20,8 @@ const CAUSES: readonly Cause[] = [
   { codes: ['42704'], says: /idle_session_timeout/, is: 'notPrepared', remedy: 'The operator needs PostgreSQL 14 or newer.' },
   { codes: ['08P01'], says: /startup parameter/, is: 'loginRefused', remedy: 'This looks like a pooler. Set server.host to the server itself, and server.clientHost to the pooler.' },
 
-  { codes: ['53300'], says: /for role/, is: 'loginLimit', remedy: 'Raise the CONNECTION LIMIT of the login.' },
-  { codes: ['53300'], says: /for database/, is: 'full', remedy: `Raise its CONNECTION LIMIT, or ${SET_ADMIN_DATABASE}.` },
+  { codes: ['53300'], says: /too many connections for role/, is: 'loginLimit', remedy: 'Raise the CONNECTION LIMIT of the login.' },
+  { codes: ['53300'], says: /too many connections for database/, is: 'full', remedy: `Raise its CONNECTION LIMIT, or ${SET_ADMIN_DATABASE}.` },
   { codes: ['53300'], is: 'full', remedy: 'End some sessions. To keep a connection free for the operator, see reserved_connections in docs/account-sets-login.md.' },
   { codes: ['08000', '08003', '08004', '08006', '08P01', '57P01', '57P02', '57P03', '57P04', '57P05'], is: 'lost' },
 

@@ -36,6 +36,8 @@ test.each([
   ['28000', 'no pg_hba.conf entry for host "10.0.0.1", user "m", database "postgres", no encryption', true, /server\.tls\.mode/],
   ['08P01', 'unsupported startup parameter in options: search_path', true, /pooler/],
   ['53300', 'sorry, too many clients already', true, /^Unreachable.*reserved_connections/],
+  ['53300', 'remaining connection slots are reserved for roles with the SUPERUSER attribute', true, /^Unreachable.*see reserved_connections/],
+  ['53300', 'remaining connection slots are reserved for roles with privileges of the "pg_use_reserved_connections" role', true, /^Unreachable.*see reserved_connections/],
   ['57P03', 'the database system is starting up', true, /^Unreachable/],
   ['99999', 'something new', true, /^LoginRefused.*something new.*server's log/],
   ['42501', 'permission denied to alter role', false, /^Failed/],
