@@ -13,6 +13,8 @@ spec:
     database: my_app
     tls:
       caSecret: catalog-ca
+    clientTLS:
+      mode: require # clients encrypt. To check the certificate too, they need the CA: see docs/tls.md
   accounts:
     - name: web
       privileges: [ALL]

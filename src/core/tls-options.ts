@@ -44,7 +44,10 @@ const MYSQL_MODES: Readonly<Record<TlsMode, string>> = {
 }
 
 /** This driver reads a CA only from a key store. */
-const mysqlJdbc: Spelling = ({ mode }) => ({ sslMode: MYSQL_MODES[mode] })
+const mysqlJdbc: Spelling = ({ mode }) => ({
+  sslMode: MYSQL_MODES[mode],
+  allowPublicKeyRetrieval: mode === 'disable' ? 'true' : undefined,
+})
 
 const mariadbJdbc: Spelling = ({ mode, caFile }) => ({
   sslMode: mode === 'require' ? 'trust' : mode,
@@ -57,7 +60,11 @@ export function toolOptions(
   { mode, caFile }: TlsWithFile,
 ): readonly (readonly [string, string])[] {
   const ca = caFile && checksCertificate(mode) ? [['ssl-ca', caFile] as const] : []
-  if (family === 'mysql') return [['ssl-mode', MYSQL_MODES[mode]], ...ca]
+  if (family === 'mysql') {
+    // Without TLS, MySQL wants the password encrypted with a key that it sends.
+    const key = mode === 'disable' ? [['get-server-public-key', '1'] as const] : []
+    return [['ssl-mode', MYSQL_MODES[mode]], ...ca, ...key]
+  }
   return [
     ...ca,
     ['ssl', mode === 'disable' ? '0' : '1'],

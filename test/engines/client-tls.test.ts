@@ -10,10 +10,11 @@ import { withAddressOptions } from '../../src/kubectl/address-options.ts'
 import { prepareProgram } from '../../src/kubectl/programs.ts'
 import { withCaFile } from '../../src/kubectl/tls.ts'
 import { describeConnection } from '../../src/ui/issue/connect.ts'
-import { installMysql, startMariadb, startMysql } from '../support/databases/mysql.ts'
+import { installMariadb, installMysql, startMariadb, startMysql } from '../support/databases/mysql.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import type { DatabaseServer } from '../support/databases/server.ts'
 import { temporaryFolder } from '../support/network/loopback.ts'
+import { readObjects } from '../support/pages/page.ts'
 import { ended } from '../support/processes/cli.ts'
 import { command } from '../support/processes/command.ts'
 import { ROOT } from '../support/root.ts'
@@ -78,7 +79,14 @@ const page =
     return stdout + stderr
   }
 
-const REFUSED_CERTIFICATE = /certificate/
+/** The words of OpenSSL, libpq, MariaDB's client and Node. A client that cannot read the CA's file says something else. */
+const REFUSED_CERTIFICATE =
+  /certificate verify failed|does not match host name|validation of ssl server certificate failed|self.signed certificate|unable to verify the first certificate|does not match certificate's altnames/i
+
+function expectRefusal(output: string, client: string): void {
+  expect.soft(output, client).toMatch(REFUSED_CERTIFICATE)
+  expect.soft(output, client).not.toMatch(ANSWER)
+}
 
 /** The server's certificate names only `localhost`. */
 async function expectVerified({ endpoint }: DatabaseServer, clients: Readonly<Record<string, Client>>) {
@@ -91,7 +99,7 @@ async function expectVerified({ endpoint }: DatabaseServer, clients: Readonly<Re
       // Node's drivers take any IP address for `localhost`, so this one is spelled like a name.
       await run(at('127.1'), { mode: 'verify-full', ca }),
     ]
-    for (const output of refusals) expect.soft(output, name).toMatch(REFUSED_CERTIFICATE)
+    for (const output of refusals) expectRefusal(output, name)
   }
 }
 
@@ -100,9 +108,7 @@ async function expectWeakerModes({ endpoint }: DatabaseServer, clients: Readonly
   const address = `${endpoint.engine}://127.1:${endpoint.port}/my_app`
   for (const [name, run] of Object.entries(clients)) {
     expect.soft(await run(address, { mode: 'verify-ca', ca: endpoint.tls.ca ?? '' }), name).toMatch(ANSWER)
-    expect
-      .soft(await run(address, { mode: 'verify-ca', ca: AUTHORITIES.first }), name)
-      .toMatch(REFUSED_CERTIFICATE)
+    expectRefusal(await run(address, { mode: 'verify-ca', ca: AUTHORITIES.first }), name)
     expect.soft(await run(address, { mode: 'require' }), name).toMatch(ANSWER)
     expect.soft(await run(address, { mode: 'disable' }), name).toContain('Access denied')
   }
@@ -171,4 +177,40 @@ test.each([
   const inShell = page(tool, `--protocol=TCP --password=${LOGIN.password} -Nse '${QUERY}'`)
   await expectVerified(server, { ...clients, 'the page': inShell })
   await expectWeakerModes(server, clients)
+})
+
+const clientTlsOf = async (example: string): Promise<ClientTls> =>
+  (await readObjects(`examples/account-sets/${example}.yaml`))[0].spec.server.clientTLS
+
+test('on MySQL, the first login after a mint works with the example, and without TLS', async () => {
+  const server = await startMysql()
+  onTestFinished(server.stop)
+  const address = `mysql://127.1:${server.endpoint.port}`
+  /** MySQL asks for TLS or for its key only until it has cached the password. */
+  const first = async (run: Client, tls: ClientTls, options = '') => {
+    await server.asAdmin(`DROP USER IF EXISTS web; CREATE USER web IDENTIFIED BY '${LOGIN.password}'`)
+    return run(`${address}${options}`, tls)
+  }
+  const tool = join(await installMysql(), 'mysql')
+  const mysql2 = application(process.execPath, script(MYSQL2))
+  const inShell = page(tool, `--protocol=TCP --password=${LOGIN.password} -Nse '${QUERY}'`)
+  for (const run of [plugin(tool, '-Nse', QUERY), inShell, mysql2])
+    expect.soft(await first(run, await clientTlsOf('mysql'))).toMatch(ANSWER)
+
+  const plain = { mode: 'disable' } as const
+  for (const run of [plugin(tool, '-Nse', QUERY), inShell])
+    expect.soft(await first(run, plain)).toMatch(ANSWER)
+  expect(await first(mysql2, plain)).toContain('PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED')
+  expect(await first(mysql2, plain, '/?allowPublicKeyRetrieval=true')).toMatch(ANSWER)
+})
+
+test.each([
+  ['mariadb', []],
+  ['empty-mariadb/users', ['--skip-ssl']],
+])("MariaDB's client 11.8 logs in with the example %s", async (example, flags) => {
+  const server = await startMariadb({ flags })
+  onTestFinished(server.stop)
+  await server.asAdmin(`CREATE USER web IDENTIFIED BY '${LOGIN.password}'`)
+  const run = plugin((await installMariadb('11.8')).programs.mariadb, '-Nse', QUERY)
+  expect(await run(`mariadb://127.1:${server.endpoint.port}`, await clientTlsOf(example))).toMatch(ANSWER)
 })

@@ -11,6 +11,7 @@ spec:
     database: wordpress
     createDatabase: true
     tls: { mode: disable } # the example's server has no certificate. In production, give it one
+    clientTLS: { mode: disable } # newer clients insist on TLS unless they are told
   accounts:
     - name: web # an application: blog.web-a and blog.web-b are two passwords of one user
       username: wordpress

@@ -59,7 +59,7 @@ test.each<[string, TlsMode, string | undefined, string, string]>([
   ['postgresql://db/app', 'require', '/ca', 'db/app?sslmode=require', 'db/app?sslmode=require&'],
   ['postgresql://db/app?a=1&sslmode=verify-ca', 'verify-full', '/ca', 'db/app?a=1&sslmode=verify-ca&sslrootcert=/ca', 'db/app?a=1&sslmode=verify-ca&sslrootcert=/ca&'],
   ['mysql://db/app', 'verify-full', '/ca', 'db/app?ssl=%7B%22verifyIdentity%22%3Atrue%7D', 'db/app?sslMode=VERIFY_IDENTITY&'],
-  ['mysql://db/app', 'disable', '/ca', 'db/app', 'db/app?sslMode=DISABLED&'],
+  ['mysql://db/app', 'disable', '/ca', 'db/app', 'db/app?sslMode=DISABLED&allowPublicKeyRetrieval=true&'],
   ['mariadb://db/app', 'verify-ca', '/ca', 'db/app?ssl=%7B%22rejectUnauthorized%22%3Atrue%7D', 'db/app?sslMode=verify-ca&serverSslCert=/ca&'],
   ['mariadb://db/app', 'require', '/ca', 'db/app?ssl=%7B%22rejectUnauthorized%22%3Afalse%7D', 'db/app?sslMode=trust&'],
 ])('the URIs of %s with %s and the file %s', (address, mode, caFile, uri, jdbc) => {
