@@ -14,6 +14,7 @@ export interface Found {
   readonly object: Json
 }
 
+const EMPTY = 'is empty, or has only comments. If a command has written it, check that the command succeeded'
 const ENCRYPTED = 'is encrypted by SOPS: pass the output of "sops --decrypt" instead'
 const isEncrypted = (value: unknown): boolean =>
   typeof value === 'string' && value.startsWith('ENC[AES256_GCM,')
@@ -27,7 +28,9 @@ export async function readFiles(
   const errors = new Map<string, string>()
   for (const file of files) {
     try {
-      for (const object of (await readDocuments(file)).flatMap(itemsOf)) all.push({ file, object })
+      const documents = await readDocuments(file)
+      if (documents.length === 0) errors.set(file, EMPTY)
+      for (const object of documents.flatMap(itemsOf)) all.push({ file, object })
     } catch (error) {
       errors.set(file, error instanceof Error ? error.message : 'cannot be read')
     }

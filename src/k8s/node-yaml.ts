@@ -45,23 +45,40 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   TAB_AS_INDENT: 'indent with spaces, not tabs',
 }
 
+const NO_BREAK_SPACE = 'has a no-break space (U+00A0), as text from a web page often does: type a space there'
+
+/** What an editor or a clipboard has done to the text. The parser would blame the indentation. */
+function findDamage(text: string): string | undefined {
+  if (text.includes('\r') && !text.includes('\n'))
+    return 'its lines end in a lone carriage return: save it with LF or CRLF line ends'
+  const lines = text.split('\n')
+  const fence = lines.findIndex((line) => line.startsWith('```'))
+  if (fence >= 0) return `line ${fence + 1} is a Markdown fence: keep only what is between the fences`
+  const space = lines.findIndex((line) => /^[ -]*(?:[\w./-]+:)?\u00a0/.test(line))
+  return space >= 0 ? `line ${space + 1} ${NO_BREAK_SPACE}` : undefined
+}
+
 /** Returns the documents that are not empty. */
 function parse(text: string, options: Options, warn?: Warn): readonly unknown[] {
   const lineCounter = new LineCounter()
   const invalid = (offset: number, advice: string) => {
+    const damage = findDamage(text)
+    if (damage) return new Error(`is not valid YAML: ${damage}`)
     const { line, col } = lineCounter.linePos(offset)
     const isTemplate = text.split('\n')[line - 1]?.includes('{{')
     return new Error(`is not valid YAML: line ${line}, column ${col}: ${isTemplate ? TEMPLATE : advice}`)
   }
   const check = ({ key, value }: Pair) => {
     if (isCollection(key)) throw invalid(key.range?.[0] ?? 0, 'a key must be a string')
+    if (isScalar(key) && String(key.value).includes('\u00a0'))
+      warn?.(`line ${lineCounter.linePos(key.range?.[0] ?? 0).line} ${NO_BREAK_SPACE}`)
     const name = isScalar(key) && key.value === 'name' ? value : key
     if (!isScalar(name) || !['boolean', 'number'].includes(typeof name.value)) return
     if (String(name.value) === name.source) return
     const { line } = lineCounter.linePos(name.range?.[0] ?? 0)
     warn?.(`line ${line}: kubectl reads ${name.source} as ${name.value}: quote it to keep the name`)
   }
-  return parseAllDocuments(text, { ...options, merge: true, lineCounter })
+  const documents = parseAllDocuments(text, { ...options, merge: true, lineCounter })
     .map((document): unknown => {
       const [error] = document.errors
       if (error !== undefined) throw invalid(error.pos[0], ADVICE[error.code] ?? INDENTATION)
@@ -73,4 +90,8 @@ function parse(text: string, options: Options, warn?: Warn): readonly unknown[] 
       }
     })
     .filter((value) => value !== null)
+  // Damaged text can be valid YAML: one long comment, or one long string.
+  const damage = documents.every((each) => typeof each === 'string') && findDamage(text)
+  if (damage) throw new Error(`is not valid YAML: ${damage}`)
+  return documents
 }

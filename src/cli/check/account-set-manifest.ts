@@ -16,6 +16,7 @@ import { distinct, quote } from './outcome.ts'
 const SERVER = {
   engine: String,
   adminSecret: String,
+  database: String,
   createDatabase: Boolean,
   additionalDatabases: [String],
   owners: [String],

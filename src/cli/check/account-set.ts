@@ -3,6 +3,7 @@ import { at } from '../../core/json.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { hasTwoUsers } from '../../operator/account-set.ts'
+import { warnOfDatabaseName } from '../../operator/servers/access.ts'
 import { warnOfBroadRole } from '../../operator/servers/broad-roles.ts'
 import { warnOfAccessScope } from './access-scope.ts'
 import { type AccountSetManifest, type DeclaredUser, holdsAdoptedPassword } from './account-set-manifest.ts'
@@ -40,6 +41,12 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
         ? accounts.flatMap((each) => warnOfBroadRoles('account', each))
         : []),
       ...(server.engine === 'postgresql' ? teams.flatMap((each) => warnOfBroadRoles('team', each)) : []),
+      // In a cluster, such a user may have got its rights by hand.
+      ...(input.isLive ? [] : accounts.map(warnOfAccountWithoutRights)),
+      warnOfDatabaseName(server.database, 'spec.server.database'),
+      ...server.additionalDatabases.map((name) =>
+        warnOfDatabaseName(name, 'spec.server.additionalDatabases'),
+      ),
       ...warnOfAccessScope(set),
       warnOfManagedLogin(set, input),
       ...set.users.map((user) => findUnlisted(user, input)),
@@ -55,14 +62,20 @@ function summarize({ spec, credentials, teams }: AccountSetManifest): string {
 /** With `access`, a user acts as the owner's role, or may not create tables. */
 const ownsItsTables = ({ role, access }: DeclaredUser['account']): boolean => role === '' && access === ''
 
-/** An account's user can get its rights by hand, but a team's users do not exist in advance. */
-function warnOfNoRights(team: AccountSetManifest['spec']['teams'][number]): Sentence {
-  const hasRights = [team.access, team.role, team.memberOf, team.privileges].some(({ length }) => length > 0)
-  return (
-    !hasRights &&
-    `team ${team.name} has no rights, so its members can read no table: set access, such as access: read`
-  )
-}
+type Team = AccountSetManifest['spec']['teams'][number]
+
+const hasRights = ({ access, role, memberOf, privileges }: Team | DeclaredUser['account']): boolean =>
+  [access, role, memberOf, privileges].some(({ length }) => length > 0)
+
+const warnOfNoRights = (team: Team): Sentence =>
+  !hasRights(team) &&
+  `team ${team.name} has no rights, so its members can read no table: set access, such as access: read`
+
+/** An adopted user keeps the rights that it has. */
+const warnOfAccountWithoutRights = (account: DeclaredUser['account']): Sentence =>
+  !account.adopt &&
+  !hasRights(account) &&
+  `account ${account.name} has no rights, so it can read no table until you grant some by hand: set access, such as access: read`
 
 function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {
   const user = account.username || account.name

@@ -143,7 +143,7 @@ async function readInput(
   const { all, areAllUsed } = await readFiles(options, files)
   const read = all.map(toRead)
   const used = read.some(isSubject) ? read.filter((each) => isSubject(each) || isRelated(each)) : []
-  return areAllUsed(used, 'ApplicationDefinition or Secret') ? used : undefined
+  return areAllUsed(used, 'AccountSet, Login, Secret or ApplicationDefinition') ? used : undefined
 }
 
 const isSubject = ({ object }: Read): boolean =>

@@ -1,7 +1,7 @@
 /** What may go wrong for a user although the database holds what was asked for. */
 import type { Rights } from '../account-set.ts'
 import { isRevoked, type WantedTeam, type WantedUser } from '../database.ts'
-import { isOwnDatabase } from '../servers/access.ts'
+import { isOwnDatabase, warnOfDatabaseName } from '../servers/access.ts'
 import { warnOfBroadRole } from '../servers/broad-roles.ts'
 import type { FoundRole, Survey } from '../servers/connection.ts'
 import type { Sweep } from './context.ts'
@@ -52,11 +52,11 @@ export function findWarnings(around: Surroundings, outcome: Visited): readonly s
 
 /** What may go wrong for each of the team's people. */
 export function findTeamWarnings(around: Surroundings, team: WantedTeam): readonly string[] {
-  const { server, survey, endsSessions } = around
+  const { survey, endsSessions } = around
   return [
     ...(endsSessions ? [...warnOfReplicaOutage(around), ...warnOfUnlistedReplicas(around)] : []),
     ...warnOfListedRights(around, team),
-    ...(survey.isDatabaseMissing ? [warnOfMissingDatabase(server)] : []),
+    ...warnOfDatabase(around),
     ...around.teamWarnings,
     ...survey.warnings,
   ]
@@ -98,10 +98,16 @@ function warnOfUnlistedReplicas({ survey, replicas }: Surroundings): readonly st
   return [`${counts} A revoke does not end sessions on the others. ${advice}`]
 }
 
-function warnOfLogin({ server, survey }: Surroundings, { wanted, found }: Visited): readonly string[] {
-  const warnings: string[] = []
+function warnOfDatabase({ server, survey }: Surroundings): readonly string[] {
+  const ofName = warnOfDatabaseName(server.database ?? '', 'server.database')
   // Only a warning: the users belong to the whole server, and the database may still be on its way.
-  if (survey.isDatabaseMissing) warnings.push(warnOfMissingDatabase(server))
+  const ofAbsence = survey.isDatabaseMissing ? warnOfMissingDatabase(server) : undefined
+  return [ofName, ofAbsence].filter((warning) => warning !== undefined)
+}
+
+function warnOfLogin(around: Surroundings, { wanted, found }: Visited): readonly string[] {
+  const { survey } = around
+  const warnings = [...warnOfDatabase(around)]
 
   // A revoked user gets its roles only at the next mint.
   const shutOut = isRevoked(wanted) ? undefined : survey.shutOut?.get(wanted.username)

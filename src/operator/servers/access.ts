@@ -106,3 +106,9 @@ export const OWN_DATABASES = /^(mysql|mintonce|sys|(information|performance)_sch
 /** A server may ignore case, accents and spaces at the end when it compares the names of databases. */
 export const isOwnDatabase = (name: string): boolean =>
   OWN_DATABASES.test(name.normalize('NFKD').replace(/\p{M}/gu, '').trimEnd())
+
+/** A server accepts these names, so `createDatabase` creates a database that is called `*`. */
+export function warnOfDatabaseName(name: string, field: string): string | undefined {
+  if (!/[*%,]/.test(name)) return undefined
+  return `${field} takes ${JSON.stringify(name)} for the name of one database, and not for a pattern or a list. To use several, list the others in additionalDatabases.`
+}

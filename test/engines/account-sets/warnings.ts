@@ -6,6 +6,11 @@ import { type Account, type Kit, sqlIn } from './kit.ts'
 export function testWarnings(kit: Kit): void {
   if (kit.isPostgresql) testPostgresqlWarnings(kit)
   else testMysqlWarnings(kit)
+
+  test('the name of the database looks like a list', async () => {
+    const { warnings } = await kit.account({}, kit.open({ database: 'app, reports' })).apply()
+    expect(warnings).toContainEqual(expect.stringContaining('"app, reports" for the name of one database'))
+  })
 }
 
 /** Expects exactly one warning. */

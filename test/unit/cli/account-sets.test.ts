@@ -109,6 +109,11 @@ describe('check', () => {
       ({ accounts }) => accounts.splice(1, 9, { name: 'b', maxTTL: '7d' }),
     ],
     [
+      'spec.accounts[1].maxTTL: must be a duration of at least 10s, in h, m and s',
+      ({ accounts }) => accounts.splice(1, 9, { name: 'b', maxTTL: 8 }),
+    ],
+    ['spec.server.database: must be a string: quote it', ({ server }) => set(server, { database: 2026 })],
+    [
       'spec.accounts[0].memberOf[1]: is the same as spec.accounts[0].memberOf[0]',
       ({ web }) => set(web, { memberOf: ['a', 'a'] }),
     ],
@@ -184,6 +189,11 @@ describe('check', () => {
   const CACHE = { additionalDatabases: ['cache'] }
   const WITH_PRIVILEGES = { accounts: [{ name: 'jane', privileges: ['SELECT'] }] }
   test.each<[server: object, entries: object, ...warnings: string[]]>([
+    [{ database: '*', createDatabase: true }, {}, 'database takes "*" for the name of one database'],
+    [{ database: 'app, reports' }, { teams: [TEAM] }, 'and not for a pattern or a list'],
+    [{ additionalDatabases: ['shop%'] }, { teams: [TEAM] }, 'additionalDatabases takes "shop%"'],
+    [{}, { accounts: [{ name: 'jane' }] }, 'account jane has no rights'],
+    [{}, { accounts: [{ name: 'jane', adopt: true }] }],
     [{ owners: ['app'] }, { teams: [TEAM] }],
     [{ owners: ['app'], createDatabase: true }, {}, 'spec.server.owners gives nobody a right'],
     [{ owners: ['app', 'pg_database_owner'] }, { teams: [TEAM] }, 'owners has "pg_database_owner"'],

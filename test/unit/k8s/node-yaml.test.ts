@@ -24,6 +24,13 @@ test.each([
   ['a: 1\nhunter2\nb: 2', 'line 2, column 1: check the indentation'],
   ['a: *hunter2', 'an alias'],
   ['metadata: {name: {{ .Release.Name }}}', 'helm template'],
+  ['a: hunter2\rb:\r  c: 2\r', 'a lone carriage return'],
+  ['# a comment\ra: hunter2\r', 'a lone carriage return'],
+  ['```yaml\na: hunter2\n```\n', 'line 1 is a Markdown fence'],
+  ['Apply this\n\n```\na: hunter2\n```\n', 'line 3 is a Markdown fence'],
+  ['a:\u00a0hunter2\nb: 2\n', 'line 1 has a no-break space'],
+  ['a:\u00a0hunter2\nb:\u00a02\n', 'line 1 has a no-break space'],
+  ['a:\n\u00a0\u00a0b: hunter2\n  c: 2\n', 'line 2 has a no-break space'],
 ])('says what is wrong with %j without quoting it', (text, said) => {
   expect(() => parseSettings(text)).toThrow(said)
   expect(() => parseSettings(text)).not.toThrow(/hunter2|[A-Z]_[A-Z]/)
@@ -38,4 +45,12 @@ test('warns about names that kubectl would change', () => {
     'line 1: kubectl reads yes as true: quote it to keep the name',
     'line 2: kubectl reads 007 as 7: quote it to keep the name',
   ])
+})
+
+test('a no-break space is a warning in a key, and text anywhere else', () => {
+  const warnings: string[] = []
+  const text = 'metadata:\n\u00a0\u00a0name: a\nnote: |\n  \u00a0b\n  ```\n'
+  const [document] = parseManifests(text, (line) => warnings.push(line))
+  expect(warnings).toEqual([expect.stringContaining('line 2 has a no-break space')])
+  expect(document).toHaveProperty('note', '\u00a0b\n```\n')
 })

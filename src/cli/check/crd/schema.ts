@@ -49,7 +49,15 @@ function findProblemsOfForm(schema: Schema, value: unknown, path: string): reado
   if (schema.type === 'object') return checkObject(schema, value, path)
   if (schema.type === 'array') return checkList(schema, value, path)
   const problem = checkScalar(schema, value, path)
-  return problem ? [`${path}: ${problem}`] : []
+  return problem ? [`${path}: ${findProblemAsText(schema, value, path) ?? problem}`] : []
+}
+
+/** Quotes do not mend `maxTTL: 8`. If the number would be wrong as a string too, says why. */
+function findProblemAsText(schema: Schema, value: unknown, path: string): string | undefined {
+  if (schema.type !== 'string' || typeof value !== 'number') return undefined
+  const text = String(value)
+  const rules = schema['x-kubernetes-validations'] ?? []
+  return checkText(schema, text, path) || findBrokenRules(rules, text)[0]?.message
 }
 
 function checkObject(schema: Schema, value: unknown, path: string): readonly string[] {
