@@ -171,6 +171,8 @@ test('no password or verifier is in a log, an Event or a status', async () => {
     kubectl('get accountsets,logins,events,credentials -A -o json'),
     kubectl('-n db logs orders-0'),
   ])
+  // `kubectl logs` succeeds if its selector finds no pod.
+  for (const event of ['credential', 'account_set']) expect(texts[0]).toContain(`"event":"${event}"`)
   const secrets = [...passwords, 'SCRAM-SHA-256$']
   expect(secrets.filter((each) => texts.join().includes(each))).toEqual([])
 })

@@ -248,6 +248,8 @@ test('no password or verifier is in a log, an Event or a status', async () => {
     kubectl('-n db logs blog-0'),
     kubectl('-n db logs billing-1 -c postgres'),
   ])
+  // `kubectl logs` succeeds if its selector finds no pod.
+  for (const event of ['credential', 'account_set']) expect(texts[0]).toContain(`"event":"${event}"`)
   const secrets = [...passwords, 'SCRAM-SHA-256$']
   expect(secrets.filter((each) => texts.join().includes(each))).toEqual([])
   expect(texts.join()).not.toMatch(/\*[0-9A-F]{40}/)
