@@ -1,0 +1,100 @@
+/** docs/tools.md, and the hidden table of docs/access.md. The operator makes the users, and the plug-in's code starts the tools. */
+import { spawn } from 'node:child_process'
+import { dirname, join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { prepareProgram } from '../../src/kubectl/programs.ts'
+import { installMariadb, installMysql, startMariadb, startMysql } from '../support/databases/mysql.ts'
+import { startPostgresql } from '../support/databases/postgresql.ts'
+import { type DatabaseServer, HOST } from '../support/databases/server.ts'
+import { temporaryFolder } from '../support/network/loopback.ts'
+import { type BlockId, codeOf } from '../support/pages/code.ts'
+import { ended } from '../support/processes/cli.ts'
+import { installEngines } from '../support/tools/debian.ts'
+import { addLevels, createShop, may } from './account-sets/access-kit.ts'
+import { type Account, createKit } from './account-sets/kit.ts'
+
+/** The arguments that a block gives its tool. */
+const argumentsIn = (id: BlockId): string[] =>
+  / -- \S+ ([^>\n]*)/.exec(codeOf(id))?.[1]?.trim().split(' ') ?? []
+
+async function openShop(server: DatabaseServer) {
+  onTestFinished(server.stop)
+  const shop = await createShop(
+    createKit(server.endpoint.engine, () => server),
+    {
+      database: 'shop',
+      createDatabase: true,
+    },
+  )
+  const levels = await addLevels(shop)
+  await shop.apply()
+  const cwd = await temporaryFolder()
+
+  /** As `kubectl mint ACCOUNT -- COMMAND`. Sessions that are open stay. */
+  async function runAs(account: Account, argv: readonly string[]) {
+    const password = await account.mint()
+    await shop.apply()
+    const at = { host: HOST, port: server.endpoint.port }
+    const login = { username: account.username, password, at, tls: { mode: 'require' } } as const
+    const { name, args, env, files } = prepareProgram(argv, 'DB_')(login)
+    return ended(spawn(name, args, { cwd, env, stdio: ['ignore', 'pipe', 'pipe', ...files] }))
+  }
+  const [owner, write, read] = await Promise.all(
+    [levels.owner, levels.write, levels.read].map((account) => shop.enter(account)),
+  )
+  if (!owner || !write || !read) throw new Error('a level has no session')
+  return { levels, sessions: { owner, write, read }, runAs }
+}
+
+const mysql = async () => ({
+  server: await startMysql({ flags: ['--gtid-mode=ON', '--enforce-gtid-consistency=ON'] }),
+  dump: [join(await installMysql(), 'mysqldump'), ...argumentsIn('#tools-mysqldump')],
+})
+const mariadb = async () => ({
+  server: await startMariadb({ version: '11.8' }),
+  dump: [
+    join(dirname((await installMariadb('11.8')).programs.mariadb), 'mariadb-dump'),
+    ...argumentsIn('#tools-mysqldump').filter((flag) => !/tablespaces|gtid/.test(flag)),
+  ],
+})
+
+test.each([
+  ['MySQL', mysql],
+  ['MariaDB', mariadb],
+])("on %s, a trigger needs the setting, and a reader's dump silently lacks it", async (_, start) => {
+  const { server, dump } = await start()
+  const { levels, sessions, runAs } = await openShop(server)
+  await sessions.owner.query("CREATE TABLE orders (item text); INSERT INTO orders VALUES ('a teapot')")
+  const trigger = 'CREATE TRIGGER shout BEFORE INSERT ON orders FOR EACH ROW SET NEW.item = upper(NEW.item)'
+  await server.asAdmin('SET GLOBAL log_bin_trust_function_creators = OFF')
+  await expect(sessions.owner.query(trigger)).rejects.toMatchObject({ errno: 1419 })
+  await server.asAdmin('SET GLOBAL log_bin_trust_function_creators = ON')
+  await sessions.owner.query(trigger)
+  await sessions.owner.query('CREATE PROCEDURE tidy() DELETE FROM orders')
+
+  const dumped = await runAs(levels.read, [...dump, '--routines'])
+  expect(dumped).toMatchObject({ code: 0, stderr: '', stdout: expect.stringContaining('a teapot') })
+  expect(dumped.stdout).not.toMatch(/shout|tidy/)
+  const withoutTransaction = dump.filter((flag) => flag !== '--single-transaction')
+  expect((await runAs(levels.read, withoutTransaction)).stderr).toContain('LOCK TABLES')
+})
+
+test('on PostgreSQL, an owner restores a dump, which shows a hidden table again', async () => {
+  const bin = dirname((await installEngines()).postgres)
+  const { levels, sessions, runAs } = await openShop(await startPostgresql('debian'))
+  const { owner, write, read } = sessions
+  const whoReads = async () => [await may(read, 'TABLE salaries'), await may(write, 'TABLE salaries')]
+  await owner.query('CREATE TABLE salaries AS SELECT 42 AS amount')
+  await owner.query('REVOKE ALL ON salaries FROM shop_read')
+  expect(await whoReads()).toEqual([false, true])
+  await owner.query(codeOf('#access-hide-table'))
+  expect(await whoReads()).toEqual([false, false])
+
+  const dump = [join(bin, 'pg_dump'), '--format=custom', '--file=shop.dump', 'shop']
+  expect(await runAs(levels.owner, dump)).toMatchObject({ code: 0, stderr: '' })
+  await owner.query('DELETE FROM salaries')
+  const restore = [join(bin, 'pg_restore'), ...argumentsIn('#tools-pg-restore')]
+  expect(await runAs(levels.owner, restore)).toMatchObject({ code: 0, stderr: '' })
+  expect(await read.query('TABLE salaries')).toEqual([{ amount: 42 }])
+  expect(await whoReads()).toEqual([true, true])
+})
