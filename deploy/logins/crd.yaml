@@ -75,8 +75,9 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     names:
                       description: >-
-                        One Credential, or two that take turns. Only two can rotate without a refused login. A Credential has the
-                        name of its account's Secret, without `.account`.
+                        One Credential, or two that take turns. Only two can rotate without a refused login. If neither is in use
+                        yet, the first delivery takes the first one. A Credential has the name of its account's Secret, without
+                        `.account`.
                       type: array
                       minItems: 1
                       maxItems: 2
@@ -133,8 +134,10 @@ spec:
                     data:
                       description: >-
                         More keys for the Secret. In their values, the helper replaces `{username}` and `{password}`, and also
-                        `{host}`, `{port}` and `{dbname}` from the account's address. It percent-encodes them, unless the
-                        placeholder is the whole value.
+                        `{host}`, `{port}` and `{dbname}` from the account's address. It percent-encodes what it puts into a
+                        longer value, so that a user name cannot break a URI, and gives an IPv6 host brackets there. A placeholder
+                        that is the whole value is not encoded. There is no template language: any other word in braces, such as
+                        `{user}`, is refused. Other braces are text, so JSON works.
                       type: object
                       maxProperties: 32
                       x-kubernetes-validations:
@@ -169,7 +172,8 @@ spec:
                     schedule:
                       description: >-
                         When to rotate, as in a CronJob. It has five fields, or is a macro such as `@monthly`. If several times
-                        are missed, the Login rotates once.
+                        are missed, the Login rotates once. A step must fit into its field: `*/90` days looks like a quarter, but
+                        a CronJob would fire every month, so the helper refuses it.
                       type: string
                       maxLength: 256
                       x-kubernetes-validations:
@@ -181,7 +185,9 @@ spec:
                       type: string
                       maxLength: 64
                     suspend:
-                      description: If true, the schedule is paused. A request still rotates.
+                      description: >-
+                        If true, the schedule is paused. A request still rotates. If a scheduled time passes during the pause, the
+                        Login rotates once when the pause ends.
                       type: boolean
                     request:
                       description: >-
@@ -198,8 +204,9 @@ spec:
                       type: boolean
                 restart:
                   description: >-
-                    Whether the helper restarts the Deployments, StatefulSets and DaemonSets that name the Secret. The default
-                    is true. See docs/logins.md#without-restarts.
+                    Whether the helper restarts the Deployments, StatefulSets and DaemonSets that name the Secret. To restart
+                    them, it sets the annotation `login.credentials.cozystack.io/LOGIN` in their pod templates, where `LOGIN` is
+                    the Login's name. The default is true. See docs/logins.md#without-restarts.
                   type: boolean
                 overlapSeconds:
                   description: >-

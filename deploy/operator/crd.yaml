@@ -111,9 +111,9 @@ spec:
                           message: cannot change, because the stored verifiers fit only one engine. Create another AccountSet
                     adminSecret:
                       description: >-
-                        The name of the admin Secret, which holds the operator's login. It must be in the AccountSet's
-                        namespace. The operator reads it again every 30 seconds and after any failure, so a change needs no
-                        restart. See docs/account-sets.md#the-admin-secret for its keys.
+                        The name of the admin Secret, which holds the operator's login. It must be in the AccountSet's namespace.
+                        The operator reads it again every 30 seconds and after any failure, so a change needs no restart. See
+                        docs/reference/accountset.md#the-admin-secret for its keys.
                       type: string
                       maxLength: 253
                       pattern: &subdomain ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -206,8 +206,9 @@ spec:
                     clientHost:
                       description: >-
                         The `HOST` or `HOST:PORT` that clients should connect to, such as a pooler's. It goes into the accounts'
-                        address. The default is the host and port that the operator connects to. A name without a dot means a
-                        Service in the AccountSet's namespace. See docs/account-sets.md#the-address.
+                        address, such as `postgresql://orders.db.svc:5432/app`. The default is the host and port that the operator
+                        connects to. A name without a dot means a Service in the AccountSet's namespace. See
+                        docs/accounts.md#an-address-beside-the-password.
                       type: string
                       maxLength: 260
                       pattern: &hostAndPort ^([-.\w]+|\[[0-9a-fA-F:.]+\])(:[1-9][0-9]{0,4})?$
@@ -215,7 +216,9 @@ spec:
                       description: >-
                         The server's replicas, each as `HOST` or `HOST:PORT`. A name stands for all its IP addresses, and the
                         primary may be among them. The operator counts the sessions there too, and a revoke ends them. A name
-                        without a dot means a Service in the AccountSet's namespace. See
+                        without a dot means a Service in the AccountSet's namespace. The operator warns if the primary knows of
+                        more replicas than this list leads to. MySQL and MariaDB cannot tell a replica from another reader of the
+                        binary log, such as Debezium, so you can ignore the warning for those. See
                         docs/account-sets.md#replicas-and-clusters.
                       type: array
                       maxItems: 16
@@ -614,7 +617,7 @@ spec:
                 strayUsers:
                   description: >-
                     Up to 20 users that can log in, and have this AccountSet's note in the database, but have no entry. See
-                    docs/account-sets.md#restoring-the-database.
+                    docs/guarantees.md#a-removed-user-that-comes-back.
                   type: array
                   items:
                     type: object

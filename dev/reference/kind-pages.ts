@@ -1,4 +1,5 @@
 /** A page for each kind: its fields, and the reasons of its conditions. */
+import { readFileSync } from 'node:fs'
 import { REASONS } from '../../src/logins/status.ts'
 import { childrenOf, fieldSections, fieldsOf, fieldTable } from './fields.ts'
 import { code, fromPlainText, listOf, type Page, tableByName } from './markdown.ts'
@@ -14,11 +15,18 @@ const REQUIRED = 'A field that is marked *required* must be present wherever the
 
 const describe = ({ schema }: Kind): string => fromPlainText(schema.description ?? '')
 
+/** Samples and prose, which are easier to edit as Markdown. Their links start from docs/reference. */
+const readSections = (source: string): readonly string[] =>
+  readFileSync(new URL(`../../${source}`, import.meta.url), 'utf8').trim().split('\n\n')
+
+const ACCOUNT_SET_SECTIONS = 'dev/reference/sections/account-set.md'
+const LOGIN_SECTIONS = 'dev/reference/sections/login.md'
+
 const accountSet: Page = {
   file: 'accountset.md',
   title: 'AccountSet',
-  subject: 'the fields of an AccountSet, and the reasons of its conditions',
-  sources: [KINDS.AccountSet.source, 'dev/reference/tables/account-set.ts'],
+  subject: 'the fields of an AccountSet, the reasons of its conditions, and the keys of its admin Secret',
+  sources: [KINDS.AccountSet.source, 'dev/reference/tables/account-set.ts', ACCOUNT_SET_SECTIONS],
   blocks: [
     describe(KINDS.AccountSet),
     `${CRD_VERSION} ${REQUIRED}`,
@@ -26,6 +34,7 @@ const accountSet: Page = {
     '## Reasons',
     'The condition `Ready` has one of these reasons. `UserFailed` also sets the condition `Stalled`.',
     tableByName(['reason', 'meaning'], ACCOUNT_SET_REASONS),
+    ...readSections(ACCOUNT_SET_SECTIONS),
   ],
 }
 
@@ -37,7 +46,7 @@ const login: Page = {
   file: 'login.md',
   title: 'Login',
   subject: 'the fields of a Login, its conditions, and what to do for each reason',
-  sources: [KINDS.Login.source, 'dev/reference/tables/login.ts'],
+  sources: [KINDS.Login.source, 'dev/reference/tables/login.ts', LOGIN_SECTIONS],
   blocks: [
     describe(KINDS.Login),
     `${CRD_VERSION} ${REQUIRED}`,
@@ -48,10 +57,11 @@ const login: Page = {
     `${listOf(stallingReasons, 'conjunction')} also set the condition \`Stalled\`.`,
     tableByName(['reason', 'meaning', 'what to do'], READY_REASONS),
     '### Reasons of Rotatable',
-    'An obstacle that blocks makes the condition `False`. Any other is a warning, and makes it `Unknown`. [Some that would block are only warnings](../rotation-problems.md#what-the-helper-checks) if the workload has come through a rotation before.',
+    'An obstacle that blocks makes the condition `False`. Any other is a warning, and makes it `Unknown`. [Some that would block are only warnings](../guarantees.md#when-an-obstacle-only-warns) if the workload has come through a rotation before.',
     tableByName(['reason', 'what the helper has seen', 'blocks', 'what to do'], ROTATABLE_REASONS),
     '### Reasons of Degraded',
     tableByName(['reason', 'meaning', 'what to do'], DEGRADED_REASONS),
+    ...readSections(LOGIN_SECTIONS),
   ],
 }
 

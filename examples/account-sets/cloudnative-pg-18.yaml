@@ -21,7 +21,9 @@ spec:
   managed:
     services:
       additional:
-        # This name has the address of every instance, so that a revoke ends the sessions on all of them.
+        # A revoke must end the sessions on every instance, but billing-ro and billing-r send each connection to only
+        # one. This name has the address of each, also of one that is not ready, because that can still have sessions.
+        # CloudNativePG puts the name into the servers' certificate.
         - selectorType: r
           serviceTemplate:
             metadata: { name: billing-instances }

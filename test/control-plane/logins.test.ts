@@ -1,4 +1,4 @@
-/** What the helper does in each situation of docs/logins.md. */
+/** What the helper does in each situation of docs/logins.md and docs/guarantees.md. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ADDRESS } from '../../src/credentials/secret/address.ts'
 import { TLS_CA } from '../../src/credentials/secret/tls.ts'

@@ -127,7 +127,7 @@ export const METRICS = {
       type: 'gauge',
       labels: ['namespace', 'accountset'],
       meaning:
-        "How many users can log in, and have the AccountSet's note, but [have no entry](../account-sets.md#restoring-the-database), up to 20.",
+        "How many users can log in, and have the AccountSet's note, but [have no entry](../guarantees.md#a-removed-user-that-comes-back), up to 20.",
     },
     mintonce_accountset_operator_ready: {
       type: 'gauge',

@@ -1,4 +1,4 @@
-# Follow "Moving an application" in docs/logins.md: it also sets this account's role, and locks app.
+# Follow docs/moving-to-a-login.md: it also sets this account's role, and locks app.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/basic-auth

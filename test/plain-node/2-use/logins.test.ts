@@ -147,7 +147,10 @@ test("an application moves from its role's Secret to a Login without a refused l
   // Without its Deployment, the Login would have a warning in the later tests of doctor.
   onTestFinished(async () => void (await kubectl('-n db scale --replicas=0 deployment reports')))
   await kubectl('-n db rollout status deployment/reports --timeout=3m')
-  await page.run('#logins-move')
+  const guide = await openAfterReadme('docs/moving-to-a-login.md')
+  onTestFinished(guide.remove)
+  await guide.run('#logins-move')
+  expect(guide.left()).toEqual([])
   expect(await kubectl('-n db logs deployment/reports')).toMatch(/^(reports\|app\n)+$/)
   expect(await refusals('db')).toEqual([])
   const old = atob((await get('-n db secret orders-app')).data.uri)
@@ -207,6 +210,9 @@ test('for chosen namespaces it still rotates, and can read no other; --once agre
   await expect(
     kubectl('-n db get secrets --as=system:serviceaccount:mintonce:mintonce-logins'),
   ).rejects.toThrow('Forbidden')
-  expect(await page.run('#logins-once')).toMatch(/^shop\/orders +Delivered/m)
+  const guide = await openAfterReadme('docs/deploying-a-login.md')
+  onTestFinished(guide.remove)
+  expect(await guide.run('#logins-once')).toMatch(/^shop\/orders +Delivered/m)
+  expect(guide.left()).toEqual([])
   expect(page.left()).toEqual([])
 })

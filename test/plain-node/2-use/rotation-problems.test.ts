@@ -280,7 +280,9 @@ describe.concurrent('a rotation', () => {
     expect(await page.run('#rotation-roll-back').finally(page.remove)).toMatch(/^3 /m)
     await app.run('rollout status deployment/app --timeout=3m')
     await logsInAs(app, 'undo-b')
-    expect([await app.run('exec deployment/app -- printenv VERSION'), page.left()]).toEqual(['good\n', []])
+    expect(await app.run('exec deployment/app -- printenv VERSION')).toBe('good\n')
+    // The wait for sessions needs an AccountSet, so account-sets.test.ts runs that block.
+    expect(page.left()).toEqual(['#sets-waiting'])
   })
 
   test("survives a Helm upgrade, if the Login is a hook that runs before the chart's migration", async () => {

@@ -241,7 +241,7 @@ test.each<[Values, string]>([
 })
 
 test('the manual lists every key', async () => {
-  const page = await readText('docs/account-sets.md')
+  const page = await readText('docs/reference/accountset.md')
   const keys = [USUAL_KEYS, OTHER_KEYS].flatMap((table) => Object.values(table).flat())
   expect(keys.filter((key) => !page.includes(`\`${key}\``))).toEqual([])
 })
