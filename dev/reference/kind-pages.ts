@@ -17,7 +17,9 @@ const describe = ({ schema }: Kind): string => fromPlainText(schema.description 
 
 /** Samples and prose, which are easier to edit as Markdown. Their links start from docs/reference. */
 const readSections = (source: string): readonly string[] =>
-  readFileSync(new URL(`../../${source}`, import.meta.url), 'utf8').trim().split('\n\n')
+  readFileSync(new URL(`../../${source}`, import.meta.url), 'utf8')
+    .trim()
+    .split('\n\n')
 
 const ACCOUNT_SET_SECTIONS = 'dev/reference/sections/account-set.md'
 const LOGIN_SECTIONS = 'dev/reference/sections/login.md'

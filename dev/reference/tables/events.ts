@@ -25,12 +25,12 @@ export const EVENTS = {
     Rendered: ['Normal', 'The helper has updated the Secret, and kept its password.'],
     Prepared: [
       'Normal',
-      'The helper has given the idle account [a first password](../logins.md#the-idle-accounts-first-password) that is never shown.',
+      'The helper has given the idle account [a first password](../guarantees.md#the-idle-accounts-first-password) that is never shown.',
     ],
   },
   accountSet: {
     UserFailed: ['Warning', 'A user, a team or a person is `Failed`. The message says what to do.'],
-    UserWarning: ['Warning', 'A user or a team has a new [warning](../account-sets.md#warnings).'],
+    UserWarning: ['Warning', 'A user or a team has a new [warning](../account-sets.md#the-status).'],
     AccountRemoved: [
       'Normal',
       'An account has left the list, and its Secret is deleted. The message says what became of its user.',

@@ -65,7 +65,7 @@ function describeUser({ name, isAdministrator }: Role, definers: readonly string
   if (isAdministrator)
     return `${name} is an administrator, so no step revokes its password. Change it afterwards, because the application has known it. As owner, the application cannot create roles or most extensions.`
   if (definers.length === 0) return undefined
-  return `${name} owns the SECURITY DEFINER code ${listOf(definers)}. The last step locks ${name}, but reports Failed until that code has another owner: see docs/account-sets-login.md#stored-code.`
+  return `${name} owns the SECURITY DEFINER code ${listOf(definers)}. The last step locks ${name}, but reports Failed until that code has another owner: see docs/guarantees.md#stored-code.`
 }
 
 const describeLimit = ({ name, connectionLimit }: Role): string | false =>
