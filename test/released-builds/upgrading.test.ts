@@ -96,7 +96,12 @@ async function declare({ name, server }: Site): Promise<void> {
     },
   }
   const credentials = { namespace: 'db', names: [`${name}.web-a`, `${name}.web-b`] }
-  const login = { apiVersion: API_VERSION, kind: 'Login', metadata: { name, namespace: 'shop' }, spec: { credentials } }
+  const login = {
+    apiVersion: API_VERSION,
+    kind: 'Login',
+    metadata: { name, namespace: 'shop' },
+    spec: { credentials },
+  }
   await createAdminSecret(admin, accountSet, server)
   await plane.apply([accountSet, login])
 }
@@ -107,7 +112,9 @@ const readyIn = ({ metadata, status }: Anything) =>
 
 async function changeSpec(site: Site, change: (spec: Anything) => void): Promise<void> {
   await admin.change(pathOf(site), ({ spec }) => change(spec))
-  await expect.poll(async () => readyIn(await admin.get(pathOf(site))), SOON).toMatchObject({ status: 'True' })
+  await expect
+    .poll(async () => readyIn(await admin.get(pathOf(site))), SOON)
+    .toMatchObject({ status: 'True' })
 }
 
 async function mint({ name }: Site, entry: string): Promise<Login> {
@@ -297,19 +304,21 @@ describe('the rollback', () => {
   test('a rotation works on MariaDB', () => rotate(mariadb))
 
   test("on PostgreSQL, a rotation waits until the other role's table has the application's owner", async () => {
-    const failed = { state: 'Failed', message: expect.stringContaining('migrations') }
-    const readUsers = async () => (await readStatus(postgresql)).users
-    await expect.poll(readUsers, SOON).toContainEqual(expect.objectContaining(failed))
-    console.log(JSON.stringify([await readStatus(postgresql), (await readLogin(postgresql)).status]))
+    const handOver = 'ALTER TABLE public.steps OWNER TO "app"'
+    async function expectRefusalOf(account: string): Promise<void> {
+      const message = expect.stringMatching(`^db/orders.${account}: .*${handOver}`)
+      const readReady = async () => readyIn(await readLogin(postgresql))
+      await expect.poll(readReady, SOON).toMatchObject({ status: 'False', reason: 'EngineRefuses', message })
+    }
+    await expectRefusalOf('web-b')
     const old = await readLoginSecret(postgresql)
     await requestRotation(postgresql)
-    await new Promise((r) => setTimeout(r, 20000))
-    console.log(JSON.stringify([await readStatus(postgresql), (await readLogin(postgresql)).status]))
-    expect.soft(await readLoginSecret(postgresql)).toEqual(old)
-    expect.soft(await admits(postgresql, old)).toBe(true)
+    await expectRefusalOf('web-a')
+    expect(await readLoginSecret(postgresql)).toEqual(old)
+    expect(await admits(postgresql, old)).toBe(true)
 
     await postgresql.server.asAdmin('GRANT app TO migrations')
-    await query(postgresql, MIGRATIONS, 'my_app', 'ALTER TABLE steps OWNER TO app')
+    await query(postgresql, MIGRATIONS, 'my_app', handOver)
     await expectRotated(postgresql, old)
   })
 })
