@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { anchorOf } from '../../../dev/reference/markdown.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
-import { fencesOf, PAGES } from '../../support/pages/code.ts'
+import { blocksOf, codeOf, fencesOf, PAGES } from '../../support/pages/code.ts'
 import { readObjects, readPage, readText, scriptsIn } from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
 
@@ -66,13 +66,17 @@ test('the npm scripts that pages name exist', async () => {
     for (const name of scriptsIn(await readPage(page))) expect(Object.keys(scripts), page).toContain(name)
 })
 
-test('the blocks of engines are those that the engines are tested with', async () => {
-  const page = await readText('docs/platform/install-apiservice.md')
-  const [, yaml = ''] = /```yaml\n(credentials:[\s\S]*?)```/.exec(page) ?? []
-  const [, patch = ''] = /<<'EOF'\nspec:\n([\s\S]*?)^EOF$/m.exec(page) ?? []
-  const shown = [patch, ...yaml.split('---\n')].map((block) => parse(block))
+test('the blocks of engines are those that the engines are tested with', () => {
+  const [, postgres = ''] = /<<'EOF'\n([\s\S]*?)^EOF$/m.exec(codeOf('#apiservice-accounts')) ?? []
+  const shown = [postgres, ...blocksOf('#apiservice-other-accounts')].map((block) => JSON.parse(block))
   const definitions = exampleDefinitions().map((definition) => Reflect.get(definition, 'spec'))
-  expect(shown).toEqual(definitions.map(({ credentials }) => ({ credentials })))
+  expect(shown).toEqual(definitions.map(({ credentials }) => credentials))
+  expect(codeOf('#knative-accounts')).toBe(codeOf('#apiservice-accounts'))
+})
+
+test('docs/cozystack.md shows the AccountSet of its example', async () => {
+  const example = await readText('examples/cozystack/account-sets/postgres.yaml')
+  expect(example).toContain(`\n${codeOf('#cozystack-account-set')}---`)
 })
 
 test.each([
