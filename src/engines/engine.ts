@@ -79,10 +79,18 @@ export interface Reference {
   readonly warning?: Sentence
   /** The operator does not read the Secret, so a wrong name does no harm. */
   readonly isUnused?: boolean
+  /** Set if a change takes minutes to arrive, and nothing reports it. */
+  readonly delay?: Delay
   /** Set if the user is a role in PostgreSQL. */
   readonly postgres?: PostgresRole
   /** For remarks that depend on the account or on other objects. Its result replaces this reference for the account that it names. */
   readonly examine?: (context: Context) => readonly Reference[]
+}
+
+interface Delay {
+  readonly why: string
+  /** What a Login needs. */
+  readonly settleSeconds: number
 }
 
 interface PostgresRole {

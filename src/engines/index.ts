@@ -20,6 +20,7 @@ import {
   unknown,
   type Watcher,
 } from './engine.ts'
+import { envoyGateway } from './envoy-gateway.ts'
 import { firstStart } from './first-start.ts'
 import { ingressNginx } from './ingress-nginx.ts'
 import { mariadb } from './mariadb.ts'
@@ -27,6 +28,7 @@ import { percona } from './percona.ts'
 import { perconaPostgresql } from './percona-postgresql.ts'
 import { providerSql } from './provider-sql.ts'
 import { rabbitmq } from './rabbitmq.ts'
+import { strimzi } from './strimzi.ts'
 import { traefik } from './traefik.ts'
 import { workloads } from './workloads.ts'
 
@@ -37,7 +39,9 @@ export const OPERATORS: readonly EngineOperator[] = [
   perconaPostgresql,
   providerSql,
   rabbitmq,
+  strimzi,
   traefik,
+  envoyGateway,
   ingressNginx,
   firstStart,
   workloads,

@@ -5,6 +5,8 @@ import { NAMED, read, SECRET_KEY, type Shaped } from './shape.ts'
 export const HASH_CANNOT_LOG_IN =
   'a hash cannot log in, so a client needs a Login, which puts the password into another Secret: see docs/logins.md'
 
+const KUBELET = { why: 'the kubelet takes a minute or two to update it', settleSeconds: 150 }
+
 const ITEMS = [{ key: String }]
 const CONTAINER = {
   env: [{ name: String, value: String, valueFrom: { secretKeyRef: { ...SECRET_KEY, optional: Boolean } } }],
@@ -74,6 +76,7 @@ function podReferences(pod: Shaped<typeof POD>): readonly Reference[] {
         name,
         optional,
         warning,
+        delay: KUBELET,
         ...item,
       })),
     )

@@ -15,6 +15,7 @@ import { type Entry, findHookWeight, type Located } from './entry.ts'
 import { FEW, type Input } from './input.ts'
 import { type Account, findAccounts } from './login-accounts.ts'
 import { warnOfContainers } from './login-containers.ts'
+import { warnOfEngines } from './login-engines.ts'
 import { fullName, isClearedByHelper, type LoginManifest } from './login-manifest.ts'
 import { mayBeSame } from './namespaces.ts'
 import { distinct, failed, type Outcome, quote } from './outcome.ts'
@@ -50,6 +51,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
     warnings: distinct([
       spec.rotation.schedule && names.length === 1 && warnOfOneAccount(login, accounts, input),
       warnOfLargeRequest(login),
+      ...warnOfEngines(login, input),
       ...tableOwner.warnings,
       ...obstacles.map(({ message }) => message),
       // Of a cluster's other Secrets, `doctor` does not know the keys.

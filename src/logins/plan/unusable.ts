@@ -1,5 +1,5 @@
 /** A phase of the planner: it stops before any mint if the helper must not write the Secret, or cannot. */
-import type { V1Secret } from '@kubernetes/client-node'
+import type { V1OwnerReference, V1Secret } from '@kubernetes/client-node'
 import { type Login, secretName } from '../login.ts'
 import { LOGIN_LABEL, readDelivery } from '../secret/secret.ts'
 import { type LoginStep, rest, type Seen } from './step.ts'
@@ -16,17 +16,24 @@ export function refuseUnusableSecret({ login, secret }: Seen): LoginStep | undef
 }
 
 function findOtherOwner(login: Login, secret: V1Secret): string | undefined {
-  const controller = secret.metadata?.ownerReferences?.find((owner) => owner.controller)
+  const owners = secret.metadata?.ownerReferences ?? []
+  const controller = owners.find((owner) => owner.controller)
   const hasDelivery = readDelivery(secret) !== undefined
-  if (controller && !hasDelivery) return `belongs to ${controller.kind} ${controller.name}: ${RENAME}`
+  if (controller && !hasDelivery) return belongsTo(controller)
 
   const { namespace, name } = login.metadata
-  const owner = secret.metadata?.labels?.[LOGIN_LABEL]
-  if (owner === name) return undefined
-  const whose = owner ? `belongs to the Login ${owner}` : 'exists, and does not belong to this Login'
+  const labelled = secret.metadata?.labels?.[LOGIN_LABEL]
+  if (labelled === name) return undefined
+  // An owner may write the Secret without being its controller. Strimzi does, and would remove the label again.
+  const owner = controller ?? owners[0]
+  if (owner) return belongsTo(owner)
+
+  const whose = labelled ? `belongs to the Login ${labelled}` : 'exists, and does not belong to this Login'
   const handOver = `kubectl -n ${namespace} label --overwrite secret ${secretName(login)} ${LOGIN_LABEL}=${name}`
   return `${whose}: ${RENAME}. Or, if only the application uses it, hand it over: ${handOver}`
 }
+
+const belongsTo = ({ kind, name }: V1OwnerReference): string => `belongs to ${kind} ${name}: ${RENAME}`
 
 function findWriteProblem(login: Login, secret: V1Secret): string | undefined {
   if (secret.metadata?.deletionTimestamp) return 'is being deleted: remove its finalizers'

@@ -4,7 +4,7 @@ import { fullName } from '../login.ts'
 import type { Delivery } from '../secret/secret.ts'
 import { type LoginStep, rest, type Seen } from './step.ts'
 
-const SETTLE_SECONDS = 10
+export const SETTLE_SECONDS = 10
 
 /** Waits until every account in the spec exists, names this Login, and has the address that the Secret needs. */
 export function awaitAccounts({ login, accounts }: Seen): LoginStep | undefined {

@@ -72,6 +72,22 @@ describe('accounts and Logins', () =>
       /^error accounts .* env PASS of Pod "app" reads the stored hash/,
     ],
     [
+      'a KafkaUser that reads the username',
+      (c) => {
+        c.add(...EXAMPLES)
+        c.find('KafkaUser', 'orders').spec.authentication.password.valueFrom.secretKeyRef.key = 'username'
+      },
+      /^error accounts .* of KafkaUser "orders" must have the key password/,
+    ],
+    [
+      'a hash that Envoy Gateway does not take',
+      (c) => {
+        c.add(...EXAMPLES)
+        c.find('Secret', 'docs.admin.account').metadata.annotations[`${PREFIX}format`] = 'bcrypt'
+      },
+      /^error accounts .* of SecurityPolicy "docs" takes only .* => use the format htpasswd-sha1/,
+    ],
+    [
       'an ExternalSecret that owns an account',
       (c) => c.add(object('external-secrets.io/v1', 'ExternalSecret', 'db/orders.web-a.account')),
       /^error accounts externalsecret.* overwrite every mint.* => declare that Secret/,

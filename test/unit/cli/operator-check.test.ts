@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { runDefinitionCheck } from '../../../src/cli/check/check.ts'
+import { codeOf } from '../../support/pages/code.ts'
 import { check } from '../../support/processes/check.ts'
 import { malformed } from '../malformed.ts'
 
@@ -67,7 +68,16 @@ const PERCONA_PG = inGroup('pgv2.percona.com/v2')(
   'PerconaPGCluster',
   `users: [{name: web, secretName: ${NAME}}]`,
 )
-const KAFKA_USER = inGroup('kafka.strimzi.io/v1')('KafkaUser', `password: {${FROM}}`)
+const UNKNOWN_USER = inGroup('opensearch.opster.io/v1')('OpensearchUser', `passwordFrom: ${REF}`)
+const KAFKA_USER = inGroup('kafka.strimzi.io/v1')(
+  'KafkaUser',
+  `authentication: {type: scram-sha-512, password: {${FROM}}}`,
+  'web',
+)
+const securityPolicy = (spec: string) => inGroup('gateway.envoyproxy.io/v1alpha1')('SecurityPolicy', spec)
+const ENVOY_USERS = securityPolicy(`basicAuth: {users: {name: ${NAME}}}`)
+const ENVOY_KEYS = securityPolicy(`apiKeyAuth: {credentialRefs: [{name: ${NAME}}]}`)
+const opaque = (format: string, key: string) => htpasswd(format, key).replace('htpasswd-key', 'key')
 
 const FINE = [
   ['provider-sql', secret('scram-sha-256'), sqlRole(COPY)],
@@ -88,6 +98,13 @@ const FINE = [
     `the example ${name}`,
     readFileSync(`examples/any-cluster/${name}.yaml`, 'utf8'),
   ]),
+  ['a KafkaUser', PLAIN, KAFKA_USER],
+  ['Envoy Gateway with an API key', opaque('plaintext', 'web'), ENVOY_KEYS],
+  [
+    'Envoy Gateway with a template',
+    opaque('htpasswd-sha1, credentials.cozystack.io/template: "web:{value}"', '.htpasswd'),
+    ENVOY_USERS,
+  ],
   ['RabbitMQ with plaintext', RABBIT_PLAIN, RABBIT_USER],
   ['Traefik with {SHA}', htpasswd('htpasswd-sha1'), middleware(), ingress()],
   ['Traefik with plaintext', PLAIN, middleware()],
@@ -105,10 +122,18 @@ const WARNINGS = [
   ],
   ['the value "yes"', RABBIT.replace(`${TOPOLOGY}: "true"`, `${TOPOLOGY}: "yes"`)],
   [
-    'not checked against KafkaUser "db" (kafka.strimzi.io/v1), whose kind mintonce does not know',
+    'not checked against OpensearchUser "db" (opensearch.opster.io/v1), whose kind mintonce does not know',
     PLAIN,
-    KAFKA_USER,
+    UNKNOWN_USER,
   ],
+  [
+    'ignores every mint and revoke while it is paused',
+    PLAIN,
+    KAFKA_USER.replace('name: web', '$&, annotations: {strimzi.io/pause-reconciliation: "true"}'),
+  ],
+  ['of KafkaUser "web" is for this user, but does not name', PLAIN, KAFKA_USER.replace(FROM, '')],
+  ['change it in Grafana, as docs/recipes.md shows', codeOf('#recipes-grafana-account')],
+  ['change it in Harbor, as docs/recipes.md shows', codeOf('#recipes-harbor-account')],
   ['not checked against Cluster "db" (cnpg.io/v1)', PG, inGroup('cnpg.io/v1')('Cluster', roles())],
   [`only with the label ${TOPOLOGY}`, withKey('rabbitmq-sha512', 'passwordHash')],
   ['takes a hash under the key password for the password itself', secret('rabbitmq-sha512', TOPOLOGY)],
@@ -207,6 +232,15 @@ const ERRORS = [
   ['use the format plaintext', secret('sha256'), mongo('roles: [{name: read}]')],
   ['without roles', PLAIN, mongo('')],
   ['use password_sha256_hex', secret('sha256'), clickhouse(`password: {${FROM}}`)],
+  ['KafkaUser "web" must have the key password', PLAIN, KAFKA_USER.replace('key: password', 'key: username')],
+  ['KafkaUser "web" cannot take the format sha256', secret('sha256'), KAFKA_USER],
+  ['is for the user "api"', PLAIN, KAFKA_USER.replace('name: web', 'name: api')],
+  ['set authentication.type: scram-sha-512', PLAIN, KAFKA_USER.replace('scram-sha-512', 'tls')],
+  ['use the format htpasswd-sha1', htpasswd('bcrypt', '.htpasswd'), ENVOY_USERS],
+  ['htpasswd-key: .htpasswd', htpasswd('htpasswd-sha1'), ENVOY_USERS],
+  ['reads an htpasswd file', opaque('htpasswd-sha1', '.htpasswd'), ENVOY_USERS],
+  ['for an API key, also after a revoke: remove the key "username"', PLAIN, ENVOY_KEYS],
+  ['credentialRefs of SecurityPolicy "db" cannot take the format', opaque('sha256', 'web'), ENVOY_KEYS],
   ['use the format bcrypt', htpasswd('sha512-crypt'), middleware()],
   ['use the type Opaque', secret('bcrypt'), middleware()],
   ['exactly one key', `${htpasswd()}stringData: {realm: a}`, middleware()],
@@ -228,7 +262,7 @@ test.each(FINE)('accepts %s', async (_, ...files) => {
 
 test('RBAC, and a kind that names another Secret, leave a plain "ok"', async () => {
   const rbac = inGroup('rbac.authorization.k8s.io/v1')('ClusterRole', `resourceNames: [${NAME}]`)
-  const { stdout } = await check([[PLAIN, rbac, KAFKA_USER.replace(NAME, `other.${NAME}`)].join('\n---\n')])
+  const { stdout } = await check([[PLAIN, rbac, UNKNOWN_USER.replace(NAME, `other.${NAME}`)].join('\n---\n')])
   expect(stdout).toMatch(/^.*: ok: .*, key password$/)
 })
 

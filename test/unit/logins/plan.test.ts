@@ -241,12 +241,22 @@ const CLAIMS_B = 'note that me claims b'
 /** The situation, what the planner sees, its step, and a part of its message. */
 type Row = readonly [string, Given, string, string?]
 
+const KAFKA_USER = {
+  apiVersion: 'kafka.strimzi.io/v1',
+  kind: 'KafkaUser',
+  name: 'orders',
+  uid: '1',
+  controller: false,
+}
+
 // biome-ignore format: one row on each line
 const TABLE: Readonly<Record<string, readonly Row[]>> = {
   'a Secret that the helper must not write': [
     ['it has no label', { secret: { metadata: {} } }, 'SecretUnusable', `secret orders ${LOGIN_LABEL}=orders`],
     ['another Login has it', { secret: withMetadata({ labels: { [LOGIN_LABEL]: 'x' } }) }, 'SecretUnusable', 'the Login x'],
     ['a controller has it', { secret: withMetadata({ annotations: {}, ownerReferences: [{ controller: true, kind: 'Cluster', name: 'x' }] }) }, 'SecretUnusable', 'Cluster x'],
+    ['it has an owner that is not its controller', { secret: { metadata: { ownerReferences: [KAFKA_USER] } } }, 'SecretUnusable', 'belongs to KafkaUser orders'],
+    ['another Login has it, and so does an owner', { secret: withMetadata({ labels: { [LOGIN_LABEL]: 'x' }, ownerReferences: [{ ...KAFKA_USER, controller: true }] }) }, 'SecretUnusable', 'belongs to KafkaUser orders'],
     ['it is being deleted', { secret: withMetadata({ deletionTimestamp: new Date(NOW) }) }, 'SecretUnusable', 'finalizers'],
     ['it is immutable', { secret: { ...SECRET, immutable: true } }, 'SecretUnusable', 'immutable'],
     ['it has another type', { spec: { secret: { type: 'kubernetes.io/basic-auth' } } }, 'SecretUnusable', 'the type Opaque'],
