@@ -1,7 +1,8 @@
-# Not run: written from the source of Strimzi 1.2.0. It takes no hash.
+# One Kafka user for a person, with Strimzi 1.2.0, which takes no hash. For an application, take rotating/kafka.yaml.
 # The Kafka "events" needs the User Operator, and "authentication: { type: scram-sha-512 }" on every listener:
 # a listener without authentication lets everybody in.
-# Strimzi does not watch this Secret, but reads it every 2 minutes: give a Login settleSeconds: 150.
+# Strimzi does not watch this Secret, but reads it every 2 minutes. To apply a mint or revoke at once,
+# change any annotation of the KafkaUser. A paused KafkaUser ignores every mint and revoke.
 # Until the first mint, the KafkaUser is not ready and has no password. Open connections outlive a revoke.
 apiVersion: v1
 kind: Secret

@@ -1,3 +1,6 @@
+# For a server with exactly one user: each mint or revoke deletes all other users and roles.
+# Prefer rotating/opensearch.yaml, which has a Secret for each user.
+#
 # Not run: written from the sources of OpenSearch's security plug-in 3.5.
 # A Login needs settleSeconds: 180, because the kubelet takes a minute or two to update the file, and then it is uploaded.
 #

@@ -27,6 +27,8 @@ spec:
       sourceRef: { kind: HelmRepository, name: qdrant } # create this for Qdrant's charts
   install: { disableWait: true } # the pod waits for the first mint
   values:
+    config:
+      cluster: { enabled: false } # in cluster mode, port 6335 needs no key
     podAnnotations:
       secret.reloader.stakater.com/reload: vectors.api.account
     # Not apiKey.valueFrom: that copies the key into Helm's history, and lets everybody in before the first mint.

@@ -1,6 +1,6 @@
 /** Stands in for the kubelet: runs a Pod's containers as processes, with its volumes in a temporary folder. */
 import { existsSync, rmSync } from 'node:fs'
-import { mkdir, mkdtemp, rename, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rename, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -17,9 +17,11 @@ export interface Host {
 }
 
 export interface LocalPod {
-  /** Updates the volumes from the Secret, and starts the containers the first time. Throws if a key is missing. */
-  readonly sync: (secret: Anything) => Promise<void>
+  /** Updates the volumes from the Secrets, and starts the containers the first time. Throws if a key is missing. */
+  readonly sync: (...secrets: readonly Anything[]) => Promise<void>
   readonly logs: () => Promise<string>
+  /** All that a container has printed. */
+  readonly output: (container: string) => Promise<string>
   readonly stop: () => Promise<void>
 }
 
@@ -36,6 +38,7 @@ export async function createPod(pod: Anything, configMap: Anything, host: Host):
   const forget = onProcessEnd(remove)
   const env = { PATH: [...host.programs, process.env.PATH].join(delimiter), HOME: root }
   const daemons = new Map<string, Daemon>()
+  const logOf = (container: string) => join(root, `${container}.log`)
   let supervisors: Promise<unknown> | undefined
   let isStopped = false
 
@@ -50,9 +53,9 @@ export async function createPod(pod: Anything, configMap: Anything, host: Host):
     return host.readdress(text).replace(paths, (path) => folders.get(path) ?? path)
   }
 
-  function filesOf(source: Anything, secret: Anything): readonly File[] {
-    if (source.projected) return source.projected.sources.flatMap((one: Anything) => filesOf(one, secret))
-    if (source.secret) return secretFiles(source.secret, secret)
+  function filesOf(source: Anything, secrets: readonly Anything[]): readonly File[] {
+    if (source.projected) return source.projected.sources.flatMap((one: Anything) => filesOf(one, secrets))
+    if (source.secret) return secretFiles(source.secret, secrets)
     if (source.configMap === undefined) return []
     if (source.configMap.name !== configMap.metadata.name) throw new Error('no such ConfigMap')
     const texts = Object.entries<string>(configMap.data)
@@ -67,7 +70,7 @@ export async function createPod(pod: Anything, configMap: Anything, host: Host):
     ]
     const probe = container.livenessProbe?.exec.command
     const isAlive = async () => probe === undefined || (await command('env', inContainer(probe))).code === 0
-    const log = join(root, `${container.name}.log`)
+    const log = logOf(container.name)
     while (!isStopped) {
       const daemon = await startDaemon(container.name, 'env', inContainer(container.command), log, env)
       daemons.set(container.name, daemon)
@@ -80,12 +83,13 @@ export async function createPod(pod: Anything, configMap: Anything, host: Host):
   }
 
   return {
-    async sync(secret) {
-      for (const volume of pod.spec.volumes) await project(join(root, volume.name), filesOf(volume, secret))
+    async sync(...secrets) {
+      for (const volume of pod.spec.volumes) await project(join(root, volume.name), filesOf(volume, secrets))
       supervisors ??= Promise.all(pod.spec.containers.map(supervise))
     },
     logs: async () =>
       (await Promise.all([...daemons.values()].map(({ lastLines }) => lastLines()))).join('\n'),
+    output: async (container) => (daemons.has(container) ? readFile(logOf(container), 'utf8') : ''),
     async stop() {
       isStopped = true
       await supervisors
@@ -98,9 +102,10 @@ export async function createPod(pod: Anything, configMap: Anything, host: Host):
 /** Without `items`, or with `optional`, the kubelet would mount an empty folder and start the pod. */
 function secretFiles(
   { name, secretName = name, items, optional }: Anything,
-  secret: Anything,
+  secrets: readonly Anything[],
 ): readonly File[] {
-  if (secretName !== secret.metadata.name) throw new Error('no such Secret')
+  const secret = secrets.find(({ metadata }) => metadata.name === secretName)
+  if (secret === undefined) throw new Error('no such Secret')
   if (items === undefined || optional) throw new Error('the volume does not require a key')
   return items.map(({ key, path }: Anything) => {
     if (secret.data?.[key] === undefined) throw new Error(`the Secret has no key ${key}`)

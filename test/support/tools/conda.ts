@@ -15,13 +15,21 @@ export async function fromCondaForge(...packages: readonly string[]): Promise<st
     if (existsSync(finished)) return
     report(`installing ${packages.join(', ')} from conda-forge (once)`)
     await rm(prefix, { recursive: true, force: true })
-    const create = ['create', '--yes', '--prefix', prefix, '--override-channels', '--channel', 'conda-forge']
-    await succeed('micromamba', [...create, ...packages]).catch((cause: Error) => {
-      throw new Error(`micromamba is needed to install ${packages.join(', ')}: ${cause.message}`, { cause })
-    })
+    await createEnvironment(prefix, packages)
     await writeFile(finished, '')
   })
   return join(prefix, 'bin')
+}
+
+/** Puts one package into a new folder, without its dependencies. */
+export const unpackFromCondaForge = (name: string, prefix: string): Promise<void> =>
+  withLock('conda', () => createEnvironment(prefix, [name], ['--no-deps']))
+
+async function createEnvironment(prefix: string, packages: readonly string[], flags: readonly string[] = []) {
+  const create = ['create', '--yes', '--prefix', prefix, '--override-channels', '--channel', 'conda-forge']
+  await succeed('micromamba', [...create, ...flags, ...packages]).catch((cause: Error) => {
+    throw new Error(`micromamba is needed to install ${packages.join(', ')}: ${cause.message}`, { cause })
+  })
 }
 
 /** The files of one installed package, relative to the environment's prefix. */

@@ -11,6 +11,7 @@ import { prepareNode } from '../node/prepare.ts'
 import { installEngines } from './debian.ts'
 import { fluxNotificationCrds } from './flux-notification.ts'
 import { goTools } from './go.ts'
+import { installKafka, installOpenSearch } from './java.ts'
 import { controlPlanePrograms } from './programs.ts'
 import { buildRelease, EARLIER_RELEASES, LAST_RELEASE } from './releases.ts'
 
@@ -32,6 +33,8 @@ async function forOtherSuites(): Promise<void> {
   for (const module of ['external-secrets', 'flux-values', 'oauth2-proxy', 'terraform-provider-caller'])
     await goTools(module)
   await fluxNotificationCrds()
+  await installOpenSearch()
+  await installKafka()
 }
 
 // Two at once, so that one compiles while the other downloads.
