@@ -23,7 +23,7 @@ function warnOfDelay({ object, accounts, accountNamespace }: LoginManifest, inpu
   const slow = servers.find(({ delay }) => delay)
   return (
     slow?.delay &&
-    `it delivers a password after ${SETTLE_SECONDS} seconds, before that reaches ${slow.where}, because ${slow.delay.why}: set spec.settleSeconds: ${slow.delay.settleSeconds}`
+    `it delivers a password after ${SETTLE_SECONDS} seconds, before that reaches ${slow.where}, because ${slow.delay.why}: set spec.settleSeconds to ${slow.delay.settleSeconds} or more`
   )
 }
 

@@ -23,11 +23,11 @@ test.each([
 })
 
 test.each([
-  ['a KafkaUser', KAFKA, /KafkaUser "billing-a", because Strimzi .*: set spec.settleSeconds: 150$/],
+  ['a KafkaUser', KAFKA, /KafkaUser "billing-a", because Strimzi .*: set spec.settleSeconds to 150 or more$/],
   [
     'a mounted file',
     OPENSEARCH,
-    /volume users of Pod "logs", because the kubelet .*: set spec.settleSeconds: 150$/,
+    /volume users of Pod "logs", because the kubelet .*: set spec.settleSeconds to 150 or more$/,
   ],
 ])('the default settleSeconds is too short for %s', async (_, example, warning) => {
   expect(await warningsAbout(example.replace(SETTLE, ''))).toEqual([expect.stringMatching(warning)])
