@@ -111,7 +111,10 @@ spec:
     - name: admin
       secret:
         secretName: logs-admin-tls
-        items: [{ key: ca.crt, path: ca.crt }, { key: tls.crt, path: tls.crt }, { key: tls.key, path: tls.key }]
+        items:
+          - { key: ca.crt, path: ca.crt }
+          - { key: tls.crt, path: tls.crt }
+          - { key: tls.key, path: tls.key }
     # Each path is a username. The pod waits until every account has a value, which the Login's helper gives it.
     - name: users
       projected:
