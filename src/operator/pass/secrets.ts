@@ -34,7 +34,11 @@ async function writeSecret(cluster: Cluster, set: AccountSet, item: Listed): Pro
   const stored = await cluster.getSecret({ namespace: set.metadata.namespace, name })
   const found = stored && summarizeSecret(stored)
   if (found && found.set !== set.metadata.name) {
-    const message = `Secret "${name}" exists, and this AccountSet did not create it: rename the account, delete the Secret, or hand it over with the label ${ACCOUNT_SET_LABEL}=${set.metadata.name}`
+    // An owner would create its Secret again, or take our label away.
+    const advice = stored.metadata.ownerReferences?.length
+      ? 'another object owns it, so rename the account'
+      : `rename the account, delete the Secret, or hand it over with the label ${ACCOUNT_SET_LABEL}=${set.metadata.name}`
+    const message = `Secret "${name}" exists, and this AccountSet did not create it: ${advice}`
     return refuse({ ...item, secret: undefined }, 'Failed', message)
   }
   if (found?.team !== undefined) {

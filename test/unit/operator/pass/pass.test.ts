@@ -77,6 +77,15 @@ describe('account Secrets', () => {
     expect(world.user('jane').secretVersion).toBe(world.secret('jane').metadata.resourceVersion)
   })
 
+  test('it does not ask for a Secret that another object owns', async () => {
+    const world = createWorld([JANE])
+    const foreign = secretWith('orders.jane.account', { username: 'jane', password: 'theirs' })
+    const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'other', uid: '1', controller: false }
+    world.store({ ...foreign, metadata: { ...foreign.metadata, ownerReferences: [owner] } })
+    await world.pass()
+    expect(world.user('jane').message).toMatch(/another object owns it, so rename the account$/)
+  })
+
   test('a Secret of that name that is not ours stays as it is, until it gets the label', async () => {
     const world = createWorld([JANE, WEB])
     const foreign = world.store(secretWith('orders.jane.account', { username: 'jane', password: 'theirs' }))
