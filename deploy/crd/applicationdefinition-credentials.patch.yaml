@@ -144,7 +144,8 @@
       chartNamesSecrets:
         description: >-
           If true, the chart finds its account Secrets in its own way, and not by Helm's release name. A HelmRelease may then set
-          `releaseName`, `targetNamespace` or `kubeConfig`, or have a long name.
+          `releaseName`, `targetNamespace` or `kubeConfig`, or have a long name. A conversion then does not check that the
+          deployed chart uses the account Secrets.
         type: boolean
       accounts:
         description: >-
@@ -243,13 +244,18 @@
                     pattern: *dotted
       legacy:
         description: >-
-          Where an older chart keeps its passwords, so that a conversion can read them. The default is the Secret
-          `{release}-credentials`, with each username as a key. See docs/platform/converting.md.
+          Where an older chart keeps its passwords, so that a conversion can read them. While a user's password is
+          there, a mint or revoke warns, and the account is not seeded. The default is the Secret
+          `{release}-credentials`, with each username as a key. Cozystack's Redis needs
+          `{secretName: "{release}-auth", key: password}`. See docs/platform/converting.md.
         type: object
         x-kubernetes-preserve-unknown-fields: true
         properties:
           secretName:
-            description: That Secret's name, in which `{release}` stands for the name of the application's release.
+            description: >-
+              That Secret's name, in which `{release}` stands for the name of the application's release. It cannot depend
+              on the user. So a chart that keeps one Secret for each user, as Cozystack's RabbitMQ and MongoDB do, cannot
+              be converted, and a mint or revoke does not warn of its passwords.
             type: string
             maxLength: 253
             pattern: ^[a-z0-9.{}-]+$

@@ -28,6 +28,8 @@ export interface Account extends ValueLocation {
   /** The Secret to write: the existing one with its changes if it is ours, otherwise a new one. */
   readonly secretWith: (stored: string, record: AccountRecord) => Secret
   readonly warnings: readonly string[]
+  /** Finds further warnings, about whether anything uses the Secret. It may read, so it runs beside the write. */
+  readonly checkUse?: (signal: AbortSignal) => Promise<readonly string[]>
 }
 
 /** The Secret whose annotations say how long a password may live, and whether a mint needs a reason. */

@@ -17,7 +17,7 @@ export interface Definitions {
    * with `definition_wrong` or `definitions_ambiguous`, for this kind only.
    */
   readonly rulesFor: (kind: string) => Result<CredentialRules | undefined>
-  /** `spec.secrets` of a kind: which Secrets a tenant sees. Undefined if it is unset or ambiguous. */
+  /** `spec.secrets` of a kind: which Secrets a tenant sees. Undefined unless the kind has exactly one definition. */
   readonly secretsOf: (kind: string) => unknown
 }
 
@@ -103,7 +103,7 @@ export function indexDefinitions(
     },
     secretsOf(kind) {
       const [definition, second] = byKind.get(kind) ?? []
-      return second === undefined ? own(definition?.spec, 'secrets') : undefined
+      return definition && !second ? (own(definition.spec, 'secrets') ?? {}) : undefined
     },
   }
 }

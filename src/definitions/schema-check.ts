@@ -47,12 +47,16 @@ function sourceProblem(source: unknown, schema: unknown): string | undefined {
   const type = textAt(node, 'type') ?? reads.type
   if (type !== reads.type)
     return `${reads.field}: must point to the type ${reads.type}, but openAPISchema says ${JSON.stringify(type)}`
-  return reads.entry && entryProblem(source, own(node, reads.entry))
+  return reads.entry && entryProblem(source, own(node, reads.entry), schemaPathOf(path, reads.entry))
 }
 
-function entryProblem(source: unknown, entry: unknown): string | undefined {
+/** Where the schema describes one entry, such as `properties.users.additionalProperties`. */
+const schemaPathOf = (path: string, keyword: string): string =>
+  [...path.split('.').map((name) => `properties.${name}`), keyword].join('.')
+
+function entryProblem(source: unknown, entry: unknown, where: string): string | undefined {
   if (own(source, 'owner') !== 'platform' && requiresPassword(entry)) {
-    return 'path: openAPISchema requires a password for each user, but passwords are minted: remove it from "required"'
+    return `path: openAPISchema requires a password for each user, but passwords are minted: remove "password" from ${where}.required, there and in the chart's values.schema.json`
   }
   const nameField = textAt(source, 'nameField')
   const unknown = nameField && unknownField(entry, nameField)

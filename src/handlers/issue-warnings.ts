@@ -1,6 +1,6 @@
 /** What the response to a mint or revoke warns of, besides the findings of the write itself. */
 import { timeLimit, whenAborted } from '../core/time-limit.ts'
-import type { Target } from '../credentials/account.ts'
+import type { Account, Target } from '../credentials/account.ts'
 import type { Member } from '../credentials/team/member.ts'
 import { warnOfUnsafeName } from '../credentials/team/unsafe-names.ts'
 import { readCredential } from '../credentials/view/view.ts'
@@ -20,8 +20,15 @@ export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): r
   return [`you have no password in this team, so nothing was revoked: ${endAll}`, ...warnOfTeamMint(member)]
 }
 
-/** The revoke is stored by now, so a slow read must not hold back the response for long. */
+/** The password may be stored by now, so a slow read must not hold back the response for long. */
 const CHECK_MS = 2000
+
+/** Asks whether anything uses the account's Secret. Only a platform's account takes a read for that. */
+export async function warnIfUnused({ checkUse }: Account, deadline: AbortSignal): Promise<readonly string[]> {
+  if (!checkUse) return []
+  const { signal, end } = timeLimit(CHECK_MS, deadline)
+  return checkUse(signal).finally(end)
+}
 
 /**
  * Asks whether the account's AccountSet can apply a revoke. It reads after the write, so it never delays the revoke

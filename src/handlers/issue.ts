@@ -18,7 +18,7 @@ import { afterResponse, type Env, readSearchParams } from './context.ts'
 import { type CredentialRequest, parseCredentialRequest } from './credential-request.ts'
 import { deferredEmitter, immediateEmitter } from './emit.ts'
 import { authorize, toAuthor } from './identity.ts'
-import { warnOfStuckRevoke, warnOfTeamMint, warnOfTeamRevoke } from './issue-warnings.ts'
+import { warnIfUnused, warnOfStuckRevoke, warnOfTeamMint, warnOfTeamRevoke } from './issue-warnings.ts'
 import { timeout } from './middleware.ts'
 import { parseTarget } from './params.ts'
 import { API_VERSION, type Services } from './services.ts'
@@ -119,7 +119,7 @@ async function replacePassword(
   // The process may be killed during a wait, so the Event must not wait for the response.
   const createEmitter = waitMs ? immediateEmitter : deferredEmitter
   const emit = createEmitter(services, afterResponse(c))
-  const issued = await issue({ kube, deps, emit }, target, account, {
+  const order = {
     operation,
     lifetimeSeconds: lifetime.value,
     preconditions,
@@ -129,8 +129,14 @@ async function replacePassword(
     ...toAuthor(c.get('caller')),
     signal,
     writeSignal: c.get('writeSignal'),
-  })
-  if (!issued.ok || dryRun || issued.value.hadNothingToRevoke) return issued
+  }
+  const [written, unused] = await Promise.all([
+    issue({ kube, deps, emit }, target, account, order),
+    warnIfUnused(account, order.writeSignal),
+  ])
+  if (!written.ok) return written
+  const issued = ok({ ...written.value, warnings: [...written.value.warnings, ...unused] })
+  if (dryRun || issued.value.hadNothingToRevoke) return issued
 
   const { secret, issuedAt, expiresAt } = issued.value
   addLogFields(c, { expiresAt })

@@ -107,6 +107,7 @@ const definitions = (): readonly object[] => [
     {
       format: { kind: 'BuiltIn', name: 'plaintext' },
       accounts: [{ kind: 'Static', name: 'default', when: 'authEnabled' }],
+      legacy: { secretName: '{release}-auth', key: 'password' },
     },
     { type: 'object', properties: { authEnabled: { type: 'boolean', default: true } } },
   ),

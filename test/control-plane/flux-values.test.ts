@@ -5,7 +5,7 @@ import { generatePassword } from '../../src/credentials/password.ts'
 import { deriveStored } from '../../src/formats/derive.ts'
 import type { Format } from '../../src/formats/format.ts'
 import { formats } from '../../src/formats/index.ts'
-import { referencesTo, wired } from '../../src/platform/sync/values-from.ts'
+import { referencesTo, wired } from '../../src/platform/accounts/values-from.ts'
 import { sized } from '../support/soak.ts'
 import { type Composed, type Composition, fluxValues } from '../support/tools/flux-values.ts'
 

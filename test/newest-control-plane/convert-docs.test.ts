@@ -7,6 +7,7 @@ import { type ControlPlane, startControlPlane } from '../support/control-plane/s
 import { adminOf, decode } from '../support/kube.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { accepts } from '../support/passwords/verify.ts'
+import { wiringOf } from '../support/samples/wiring.ts'
 import { releasePath, statusOf } from './convert-flux.ts'
 import { type Run, startPart } from './convert-place.ts'
 
@@ -103,6 +104,13 @@ describe('docs/platform/converting.md', () => {
   })
 
   test('4. the switch can be watched', async () => {
+    // For admission, which does not run here.
+    await adminOf(plane.adminFetch).change(
+      releasePath({ namespace: TENANT, name: 'clickhouse-events' }),
+      ({ spec }) => {
+        spec.valuesFrom = wiringOf('clickhouse-events', ['etl'])
+      },
+    )
     for (const release of RELEASES) {
       const label = 'internal.cozystack.io/tenantresource=false'
       await succeed(plane, ['label', 'secret', `${release}-credentials`, '-n', TENANT, label, '--overwrite'])

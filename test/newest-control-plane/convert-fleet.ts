@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { releaseOf } from '../support/contract/tenant.ts'
+import { wiringOf } from '../support/samples/wiring.ts'
 
 /** What is unusual about a release. */
 type Oddity =
@@ -80,7 +81,12 @@ function fleetRelease(index: number): FleetRelease {
     // The chart of MariaDB has them in the values as well.
     Object.entries(tenants).map(([user, password]) => [user, kind === 'MariaDB' ? { password } : {}]),
   )
-  const more = { metadata: { namespace }, spec: oddity === 'suspended' ? { suspend: true } : {} }
+  const spec = {
+    ...(oddity === 'suspended' && { suspend: true }),
+    // Admission adds these before the switch.
+    ...(kind === 'ClickHouse' && { valuesFrom: wiringOf(name, Object.keys(users)) }),
+  }
+  const more = { metadata: { namespace }, spec }
   const object = releaseOf(kind, `r${index}`, { size: '1Gi', users }, more)
   return {
     namespace,

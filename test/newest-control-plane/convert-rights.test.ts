@@ -135,9 +135,15 @@ describe('the legacy Secret', () => {
     expect(await asJob('DELETE', path())).toMatchObject({ status: 200 })
   })
 
+  test("may be Redis's `<release>-auth`", async () => {
+    await asAdmin('POST', secrets(), secret('redis-cache-auth', 'Opaque'))
+    expect(await asJob('DELETE', `${secrets()}/redis-cache-auth`)).toMatchObject({ status: 200 })
+  })
+
   test.each([
     ['of another type', 'typed-credentials', ACCOUNT, NAMESPACE],
     ['of another name', 'postgres-orders-ca', 'Opaque', NAMESPACE],
+    ["with Redis's ending only", 'clickhouse-events-backup-api-auth', 'Opaque', NAMESPACE],
     ['of the platform', 'function-credentials', 'Opaque', PLATFORM],
     ['of another part of the platform', 'cozystack-credentials', 'Opaque', OTHER],
     ['of Helm', 'sh.helm.release.v1.orders.v1', 'helm.sh/release.v1', NAMESPACE],

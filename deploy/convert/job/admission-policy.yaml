@@ -2,7 +2,8 @@
 # If yours have other names, change each of these policies.
 #
 # Secrets: the job may write account Secrets that the hook skipped, change or remove keys in the legacy Secret, and keep
-# rotation state in this namespace. If a kind's `legacy.secretName` is not <release>-credentials, add that name here.
+# rotation state in this namespace. If a kind's `legacy.secretName` is neither <release>-credentials nor Redis's
+# <release>-auth, add that name to `isFromBefore`.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -35,7 +36,8 @@ spec:
     - name: isFromBefore
       expression: >-
         request.namespace.startsWith('tenant-') && variables.it.type == 'Opaque'
-        && variables.it.metadata.name.endsWith('-credentials')
+        && (variables.it.metadata.name.endsWith('-credentials')
+        || (variables.it.metadata.name.startsWith('redis-') && variables.it.metadata.name.endsWith('-auth')))
     - name: originBefore
       expression: >-
         oldObject == null ? '' : oldObject.metadata.?annotations['credentials.cozystack.io/origin'].orValue('')

@@ -1,26 +1,18 @@
 import { isObject, type Json, own, textAt } from '../../core/json.ts'
-import { toCredentialName } from '../../credentials/naming.ts'
-import { readApplication } from '../../credentials/secret/application.ts'
 import { DEFINITION_ANNOTATION } from '../../definitions/block.ts'
 import { type Definitions, indexDefinitions } from '../../definitions/lookup.ts'
-import { resolveDeclared } from '../../definitions/resolve.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'
 import { schemaProblem } from '../../definitions/schema-check.ts'
 import type { Webhooks } from '../../definitions/webhook.ts'
 import { toStatus } from '../../handlers/status.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
-import type { HelmRelease } from '../../k8s/objects.ts'
-import { findChartNameProblems } from '../../platform/accounts/chart-names.ts'
-import { nameAccounts, reservedNames } from '../../platform/accounts/release-accounts.ts'
 import {
   type DefinitionFileOptions,
   definitionOf,
   type Found,
-  metadataOf,
   readAll,
   readFiles,
 } from '../definition-files.ts'
-import { formatColumns } from '../table.ts'
 import { checkAccountSet } from './account-set.ts'
 import { isAccountSet } from './account-set-manifest.ts'
 import { asFinished, type Draft, readDraft, warnOfDraft } from './draft/draft.ts'
@@ -31,6 +23,7 @@ import { findIntendedKind, NEIGHBORS } from './kinds.ts'
 import { checkLogin } from './login.ts'
 import { isLogin } from './login-manifest.ts'
 import { distinct, failed, type Outcome } from './outcome.ts'
+import { BAD_NAME, checkRelease, NOT_ASKED } from './release.ts'
 import { checkSecret, checkWriter, writesAccountSecret } from './secret.ts'
 import { isMeantAsAccount } from './secret-manifest.ts'
 
@@ -43,9 +36,6 @@ interface DefinitionCheckOptions extends DefinitionFileOptions {
   readonly hosts: Webhooks['hosts']
   readonly print: Print
 }
-
-const BAD_NAME = 'metadata.name: required, in lower-case letters, digits, "-" and "."'
-const NOT_ASKED = 'this check does not call webhooks'
 
 /**
  * Checks definitions with the server's own code, without a cluster. Returns the exit code: 0 if all is well, 1
@@ -94,7 +84,7 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
     const outcome = checkObject(each, input)
     report(each, { ...outcome, warnings: distinct([...warnOfDraft(each.draft), ...outcome.warnings]) })
   }
-  for (const each of releases) report(each, failed(await checkRelease(each.object, definitions, print)))
+  for (const each of releases) report(each, await checkRelease(each.object, definitions, input, print))
   return code
 }
 
@@ -205,41 +195,4 @@ function ignoredBlock({ metadata, spec }: Json): string | undefined {
 function summaryOf(kind: string, { format, sources, valuesPath }: CredentialRules): string {
   const values = valuesPath === undefined ? '' : `, values at ${valuesPath}`
   return `ok: ${kind}, format ${format.name}, accounts from ${sources.map((source) => source.kind).join(', ')}${values}`
-}
-
-/** Prints the accounts of a release, and returns its problems. */
-async function checkRelease(object: Json, { kinds, rulesFor }: Definitions, print: Print): Promise<string[]> {
-  const spec = isObject(object.spec) ? object.spec : {}
-  const release: HelmRelease = { metadata: { ...metadataOf(object.metadata), uid: '' }, spec }
-  const application = readApplication(release)
-  if (application === undefined) return ['lacks the application labels']
-  if (!isDnsSubdomain(release.metadata.name)) return [BAD_NAME]
-  if (!kinds.includes(application.kind)) return [`no definition of its kind ${application.kind} was given`]
-  const rules = rulesFor(application.kind)
-  if (!rules.ok) return [`its kind ${application.kind} is not served while its definition is wrong`]
-  if (rules.value === undefined) return [`its kind ${application.kind} has no minted credentials`]
-
-  const declared = await resolveDeclared(rules.value, release)
-  const { accounts, problems } = nameAccounts(declared, release.metadata.name)
-  const platform = declared.accounts.filter(({ owner }) => owner === 'platform')
-  print(
-    formatColumns([
-      ['CREDENTIAL', 'USERNAME', 'OWNER'],
-      ...accounts.map(({ name, username }) => [toCredentialName(name), username, 'tenant']),
-      ...platform.map(({ username }) => ['-', username, 'platform']),
-    ]),
-  )
-  if (declared.valuesFrom.length > 0) {
-    print(`values that it takes from references (${declared.valuesFrom.join(', ')}) are not read`)
-  }
-  const hasWebhook = rules.value.sources.some(({ kind }) => kind === 'Webhook')
-  if (hasWebhook) print(`${NOT_ASKED}: the accounts that a Webhook source would return are not shown`)
-  const all = [
-    ...problems,
-    ...reservedNames(declared),
-    ...findChartNameProblems(rules.value, release, accounts),
-  ]
-  return [...all.map(({ cause }) => cause), ...declared.causes]
-    .filter(({ message }) => !message.endsWith(NOT_ASKED))
-    .map(({ field, message }) => (field === undefined ? message : `${field}: ${message}`))
 }

@@ -1,5 +1,6 @@
 /** Compares a self-declared Secret with the objects in the same input that name it. `src/engines` has the facts. */
 import { own } from '../../core/json.ts'
+import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { type DeclaredSecret, findMismatch, type Reference, type Sentence } from '../../engines/engine.ts'
 import { askForLabel, findWatcher, OPERATORS } from '../../engines/index.ts'
@@ -127,6 +128,8 @@ const withoutPrefixes = (name: string): readonly string[] =>
 /** For a Secret that no operator reads. */
 function findHints(account: DeclaredSecret, input: Input): readonly Sentence[] {
   const { username, format, secret } = account
+  // mintonce's own operator reads it. A user of the same name in another object belongs to another database.
+  if (own(secret.metadata.labels, ACCOUNT_SET_LABEL) !== undefined) return []
   const forUser = input.users(keyOf(username, format), readNamespace(secret), FEW)
   return [
     ...forUser.map(({ where }) => `${where} is for this user, but does not name this Secret`),

@@ -16,6 +16,7 @@ import {
   checkNetwork,
   checkProvider,
 } from './cluster.ts'
+import { checkDefinitions } from './definitions.ts'
 import { checkExpiry, checkOverdue } from './expiry.ts'
 import {
   arrange,
@@ -234,6 +235,7 @@ async function examineAccounts(
   )
   if (!live) return
   if (secrets) await run('accounts', () => checkAccounts(reader, live))
+  if (secrets) await run('definitions', () => checkDefinitions(reader, live, namespace))
   if (accountSets) await run('account-sets', () => checkAccountSets(live, installation))
   await run('logins', () => checkLogins(live, installation))
   await run('logins', () =>

@@ -23,6 +23,7 @@ export type Check =
   | 'logins'
   | 'operator'
   | 'account-sets'
+  | 'definitions'
 
 export interface Remark {
   readonly level: 'ok' | 'warning' | 'error' | 'skipped'

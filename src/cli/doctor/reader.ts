@@ -5,7 +5,7 @@ import { METADATA_LIST, readPages, readPath } from '../../controller/responses.t
 import type { Fetch } from '../../core/deps.ts'
 import { parseJson } from '../../core/json.ts'
 import { joinPath, toScopeSegments } from '../../k8s/names.ts'
-import type { StoredSecret } from '../../k8s/objects.ts'
+import type { ApplicationDefinition, HelmRelease, StoredSecret } from '../../k8s/objects.ts'
 import type { Login } from '../../logins/login.ts'
 import type { AccountSet } from '../../operator/account-set.ts'
 
@@ -31,6 +31,8 @@ interface Kinds {
   'apiregistration.k8s.io/v1/apiservices': k8s.V1APIService
   'discovery.k8s.io/v1/endpointslices': k8s.V1EndpointSlice
   'networking.k8s.io/v1/networkpolicies': k8s.V1NetworkPolicy
+  'cozystack.io/v1alpha1/applicationdefinitions': ApplicationDefinition
+  'helm.toolkit.fluxcd.io/v2/helmreleases': HelmRelease
   'serving.knative.dev/v1/services': KnativeService
   'delivery.credentials.cozystack.io/v1alpha1/logins': Login
   'delivery.credentials.cozystack.io/v1alpha1/accountsets': AccountSet

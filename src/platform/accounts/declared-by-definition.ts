@@ -7,12 +7,14 @@ import { type CredentialName, toCredentialName, toSecretName } from '../../crede
 import { type Application, isSuspended, KIND_LABEL } from '../../credentials/secret/application.ts'
 import { resolveDeclared } from '../../definitions/resolve.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'
+import type { Kube } from '../../k8s/kube.ts'
 import type { HelmRelease, StoredSecret } from '../../k8s/objects.ts'
 import { findChartNameProblems } from './chart-names.ts'
 import { regardingApplication, regardingRelease } from './regarding.ts'
 import { findAccount, isPlatformAccount, ownUsername } from './release-accounts.ts'
 import { describeCause } from './release-problems.ts'
 import { changedSecret, classifySecret, newSecret } from './release-secret.ts'
+import { warnOfUnusedAccount } from './unused-accounts.ts'
 
 /** A Credential's name, and the application that it points to. */
 export interface CredentialInRelease {
@@ -24,6 +26,7 @@ export interface CredentialInRelease {
 
 /** A mint needs a declared account. For a revoke, an account Secret of this release is enough. */
 export async function declaredByDefinition(
+  kube: Pick<Kube, 'getSecret'>,
   served: CredentialInRelease,
   secret: StoredSecret | undefined,
   isRevoke: boolean,
@@ -31,7 +34,12 @@ export async function declaredByDefinition(
   const { name, application, release, rules } = served
   const declared = await resolveDeclared(rules, release)
   const found = findAccount(declared, name)
-  if (found.ok) return ifDeliverable(served, buildAccount(served, found.value.username, secret), isRevoke)
+  if (found.ok) {
+    const { username } = found.value
+    const named = { username, name, secretName: toSecretName(name) }
+    const checkUse = (signal: AbortSignal) => warnOfUnusedAccount(kube, served, named, { isRevoke, signal })
+    return ifDeliverable(served, { ...buildAccount(served, username, secret), checkUse }, isRevoke)
+  }
   if (!isRevoke || isPlatformAccount(declared, name)) return found
   // A Secret made for another kind needs that kind's format.
   if (textAt(secret, 'metadata', 'labels', KIND_LABEL) !== application.kind) return found

@@ -11,7 +11,7 @@ import { type CredentialInRelease, declaredByDefinition } from './declared-by-de
 import { declaredByTemplate } from './declared-by-template.ts'
 
 interface Readers {
-  readonly kube: Pick<Kube, 'getCredentialTemplate' | 'getHelmRelease'>
+  readonly kube: Pick<Kube, 'getCredentialTemplate' | 'getHelmRelease' | 'getSecret'>
   readonly definitions: DefinitionLookup
 }
 
@@ -34,7 +34,8 @@ export const createPlatformAccounts =
       const served = findServed(target.name, release, definitions.value)
       if (!served.ok) return { account: served, isClaimed: false }
       if (!('rules' in served.value)) return served.value
-      return { account: await declaredByDefinition(served.value, secret, isRevoke), isClaimed: true }
+      const account = await declaredByDefinition(readers.kube, served.value, secret, isRevoke)
+      return { account, isClaimed: true }
     }
   }
 

@@ -89,7 +89,7 @@ export const reservedNames = ({ reserved = [] }: Declarations): readonly NamePro
     cause: {
       reason: 'FieldValueInvalid',
       field: 'spec.values',
-      message: `the username ${JSON.stringify(username)} is reserved for a platform account: choose another name`,
+      message: `the username ${JSON.stringify(username)} is reserved for a platform account: remove the key from the values, and give a separate user another name`,
     },
   }))
 

@@ -2,15 +2,10 @@ import { fail, ok, type Result } from '../../core/result.ts'
 import type { Declarations } from '../../definitions/resolve.ts'
 import type { JsonPatchOperation } from '../../k8s/conversion-kube.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
+import { legacyNameOf } from '../accounts/legacy.ts'
 import { isRace } from '../sync/carry-out.ts'
 import { takesUnreadValues } from '../sync/release-state.ts'
-import {
-  LAST_APPLIED,
-  legacyNameOf,
-  legacyPassword,
-  passwordsInValues,
-  readLegacySecret,
-} from './find-plaintext.ts'
+import { LAST_APPLIED, legacyPassword, passwordsInValues, readLegacySecret } from './find-plaintext.ts'
 import type { WriteTarget } from './migrated-secret.ts'
 import { rotatorOf } from './rotate/rotator.ts'
 import { type ConvertServices, MAX_CONFLICTS } from './services.ts'
@@ -130,5 +125,19 @@ export function leftoverNotes(target: ConvertedTarget, secret: StoredSecret | un
       `the values of release ${quoteName(release.metadata.name)} keep the plaintext passwords of users that were not converted: ${quoteAll(others)}`,
     )
   }
+  const required = findRequiredPasswords(target)
+  if (required.length > 0) {
+    notes.push(
+      `the values of release ${quoteName(release.metadata.name)} keep the plaintext passwords of ${quoteAll(required)}, because the schema requires them: remove "password" from "required" in the definition and the chart, and then from the values`,
+    )
+  }
   return notes
+}
+
+/** The converted users whose password must stay in the values, because Helm would reject them without it. */
+function findRequiredPasswords({ rules, release, converted }: ConvertedTarget): readonly string[] {
+  const removable = new Set(passwordsInValues(rules, release).map(({ path }) => path))
+  return passwordsInValues({ ...rules, schema: undefined }, release)
+    .filter(({ username, path }) => converted.has(username) && !removable.has(path))
+    .map(({ username }) => username)
 }

@@ -2,15 +2,10 @@ import { ok, type Result } from '../../core/result.ts'
 import { decodeData } from '../../core/text.ts'
 import { matches } from '../../formats/matches.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
+import { legacyNameOf } from '../accounts/legacy.ts'
 import { readExistingSecret } from '../sync/existing-secrets.ts'
 import { listConvertibleAccounts, type ReleaseToConvert } from './accounts.ts'
-import {
-  lastAppliedNotes,
-  legacyNameOf,
-  legacyPassword,
-  passwordsInValues,
-  readLegacySecret,
-} from './find-plaintext.ts'
+import { lastAppliedNotes, legacyPassword, passwordsInValues, readLegacySecret } from './find-plaintext.ts'
 import { type AccountState, stateOf, storePassword, type WriteTarget } from './migrated-secret.ts'
 import type { ConvertServices } from './services.ts'
 import { quoteName, type Skip, skip, skipUser } from './skip-causes.ts'

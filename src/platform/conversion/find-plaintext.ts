@@ -5,14 +5,11 @@ import { pointerTo } from '../../k8s/conversion-kube.ts'
 import type { KubeCallOptions } from '../../k8s/kube.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
 import type { HelmRelease, StoredSecret } from '../../k8s/objects.ts'
+import { legacyNameOf } from '../accounts/legacy.ts'
 import { listAccountEntries } from '../accounts/release-problems.ts'
 import type { ReleaseToConvert } from './accounts.ts'
 import type { ConvertServices } from './services.ts'
 import { quoteName } from './skip-causes.ts'
-
-/** The name of the legacy Secret, in which the old chart kept plaintext passwords. */
-export const legacyNameOf = ({ rules, release }: ReleaseToConvert): string =>
-  rules.legacy.secretName(release.metadata.name)
 
 export async function readLegacySecret(
   { kube }: ConvertServices,

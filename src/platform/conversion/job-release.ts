@@ -6,7 +6,7 @@ import type { HelmRelease } from '../../k8s/objects.ts'
 import { type ConvertedTarget, clearSecret, clearValues, leftoverNotes } from './clear-plaintext.ts'
 import { convertRelease } from './convert-release.ts'
 import type { ConvertedKind } from './definitions.ts'
-import { readLegacySecret } from './find-plaintext.ts'
+import { passwordsInValues, readLegacySecret } from './find-plaintext.ts'
 import { chartVersionOf, type RecordedRelease, type ReleaseName } from './record.ts'
 import { pendingNameOf } from './rotate/pending.ts'
 import { rotate, unrotatedUsers } from './rotate/rotate.ts'
@@ -15,7 +15,7 @@ import { dropStaleMark, isMarked, isSuspendedElsewhere, resume } from './rotate/
 import type { ReleaseReport } from './run.ts'
 import { isTransient, type JobServices, MAX_ATTEMPTS } from './services.ts'
 import { quoteName, type Skip, skip, skipRelease } from './skip-causes.ts'
-import { hasSwitched, notSwitched, stillReadable } from './switched.ts'
+import { findObstacle, hasSwitched, notSwitched } from './switched.ts'
 
 /** A recorded release, and what the job remembers about it from one poll to the next. */
 export interface Task extends ReleaseName {
@@ -153,9 +153,9 @@ async function clearAndRotate(
 ): Promise<Progress> {
   const legacy = await readLegacySecret(services, target)
   if (!legacy.ok) return legacy
-  const readable = await stillReadable(services, legacy.value, target.release)
-  if (!readable.ok) return readable
-  if (readable.value !== undefined) return ok(withSkip(converted, readable.value))
+  const obstacle = await findObstacle(services, target, legacy.value)
+  if (!obstacle.ok) return obstacle
+  if (obstacle.value !== undefined) return ok(withSkip(converted, obstacle.value))
 
   const passwords = await clearValues(services, target)
   if (!passwords.ok) return passwords
@@ -166,6 +166,8 @@ async function clearAndRotate(
   const { due, notRotated } = unrotatedUsers(target, secret)
   const notes = [...converted.notes, ...leftoverNotes(target, secret)]
   const report = { ...converted, notes, passwords: passwords.value, keys, isSecretDeleted, notRotated }
+  // The chart would put such a password back over the rotated one. The skip `NameReserved` says what to do.
+  if (due.some((username) => hasReservedPassword(target, username))) return ok(report)
 
   const withRotated = (rotated: readonly string[]) =>
     ok({ ...report, rotated, notes: [...notes, ...sideEffectNotes(target.application.kind, rotated)] })
@@ -175,6 +177,15 @@ async function clearAndRotate(
   if (rotation.value.is === 'rotated') return withRotated(rotation.value.usernames)
   if (rotation.value.is === 'skipped') return ok(withSkip(report, rotation.value.skip))
   return ok(rotation.value.is === 'gone' ? 'gone' : 'waiting')
+}
+
+/** Whether a tenant has set the password of a platform account in the values, as with `users.root.password`. */
+function hasReservedPassword({ rules, release, declared }: ConvertedTarget, username: string): boolean {
+  if (!declared.reserved?.includes(username)) return false
+  // Without the schema, a password that the schema requires counts too.
+  return passwordsInValues({ ...rules, schema: undefined }, release).some(
+    (each) => each.username === username && each.password,
+  )
 }
 
 /**

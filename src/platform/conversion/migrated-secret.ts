@@ -51,7 +51,9 @@ export function stateOf(existing: ExistingSecret, account: NamedAccount): Secret
   if (secret.metadata.deletionTimestamp !== undefined) return skipped('SecretTerminating', account)
   if (existing.is === 'leftover') return skipped('SecretLeftover', account)
   const { origin, history } = existing.record
-  if (origin === 'NotIssued' && history.every(({ operation }) => operation === 'Create')) {
+  // A sync refills an emptied Secret with a seed, also after a conversion. The legacy password is then needed again.
+  const wasNeverIssued = history.every(({ operation }) => operation === 'Create' || operation === 'Migrate')
+  if (origin === 'NotIssued' && wasNeverIssued) {
     return secret.immutable === true ? skipped('SecretImmutable', account) : { is: 'seed', secret, history }
   }
   const isMigrated = origin === 'Migrated' && history[0]?.operation === 'Migrate'

@@ -1,10 +1,12 @@
+import { HOW_TO_WIRE } from '../accounts/unused-accounts.ts'
+
 const AGAIN = 'then run the conversion again'
 
 /** Why a release or an account is skipped, and what to do. The names appear in the record, log and Events. */
 export const CAUSES = {
   CredentialsMissing: {
     what: 'the legacy Secret with the passwords does not exist',
-    hint: 'mint the passwords of its accounts after the chart has switched, or restore the Secret, then run the conversion again',
+    hint: `restore the Secret, or set legacy.secretName in the definition if the chart uses another name, ${AGAIN}; or mint the passwords of its accounts after the chart has switched`,
   },
   PasswordMissing: {
     what: 'the Secret has no password for the account, or an empty one',
@@ -56,7 +58,7 @@ export const CAUSES = {
   },
   NameReserved: {
     what: 'the username collides with a platform account',
-    hint: `rename the user, ${AGAIN}`,
+    hint: `remove the key from the application's values, ${AGAIN}; the platform's account stays, and a separate user needs another name`,
   },
   ValuesUnreadable: {
     what: 'some values of the release cannot be read as its definition describes',
@@ -80,11 +82,11 @@ export const CAUSES = {
   },
   NotSwitched: {
     what: 'the release is not Ready on a new chart version',
-    hint: 'see why Flux has not upgraded it, then run the job again',
+    hint: 'give it a chart that reads the account Secrets, or see why Flux has not upgraded it, then run the job again',
   },
   StillTenantReadable: {
     what: 'tenants can still read the Secret with the passwords',
-    hint: 'upgrade to a chart that hides it from tenants, then run the job again; a label that the chart does not render as "false" stays until kubectl label --overwrite',
+    hint: 'upgrade to a chart that reads the account Secrets and hides this one from tenants, then run the job again; a label that the chart does not render as "false" stays until kubectl label --overwrite',
   },
   SuspendedElsewhere: {
     what: 'somebody else has suspended the release',
@@ -102,6 +104,10 @@ export const CAUSES = {
     what: 'the release was deleted during a rotation, and its engine may still use the pending password',
     hint: 'if the engine still runs, give its owner the password that works (the pending or the previous one); then delete the pending Secret in the platform namespace, and run the job again',
   },
+  NotWired: {
+    what: 'spec.valuesFrom does not name the account Secrets, so the chart gets no verifiers',
+    hint: `${HOW_TO_WIRE}; then run the job again`,
+  },
 } as const satisfies Readonly<Record<string, { readonly what: string; readonly hint: string }>>
 
 export type CauseName = keyof typeof CAUSES
@@ -114,6 +120,7 @@ const JOB_CAUSES: ReadonlySet<CauseName> = new Set<CauseName>([
   'RotationFailed',
   'ReleaseReplaced',
   'RotationAbandoned',
+  'NotWired',
 ])
 
 /** Whether the cause comes from converting accounts, which the hook does and the job repeats. */

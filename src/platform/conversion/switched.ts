@@ -1,11 +1,16 @@
-/** The two conditions for deleting or rotating anything: a new chart, and a legacy Secret hidden from tenants. */
+/** The conditions for deleting or rotating anything: a new chart that gets the accounts, and a legacy Secret hidden from tenants. */
 
 import { own, textAt, textsOf } from '../../core/json.ts'
 import { ok, type Result } from '../../core/result.ts'
 import { isSuspended, readApplication } from '../../credentials/secret/application.ts'
 import { selectsSecret } from '../../definitions/secret-selectors.ts'
 import type { HelmRelease, StoredSecret } from '../../k8s/objects.ts'
+import { nameAccounts } from '../accounts/release-accounts.ts'
+import { listUsers } from '../accounts/unused-accounts.ts'
+import { findUnwired } from '../accounts/values-from.ts'
 import { hasLanded } from '../sync/release-state.ts'
+import type { ConvertedTarget } from './clear-plaintext.ts'
+import { ignoresAccounts } from './deployed-chart.ts'
 import { chartVersionOf, type RecordedRelease } from './record.ts'
 import { isMarked } from './rotate/suspension.ts'
 import type { ConvertServices } from './services.ts'
@@ -29,6 +34,30 @@ export function notSwitched(release: HelmRelease, { chartVersion }: RecordedRele
       : `recorded ${chartVersion}, now ${now}`
   return skipRelease('NotSwitched', release.metadata.name, why)
 }
+
+/** Returns a skip if the release is on a new chart version, but its plaintext passwords must stay for now. */
+export async function findObstacle(
+  services: ConvertServices,
+  target: ConvertedTarget,
+  legacy: StoredSecret | undefined,
+): Promise<Result<Skip | undefined>> {
+  const { name } = target.release.metadata
+  const accounts = nameAccounts(target.declared, name).accounts.filter(({ username }) =>
+    target.converted.has(username),
+  )
+  const unwired = await findUnwired(target, accounts)
+  if (unwired.length > 0) return ok(skipRelease('NotWired', name, listUsers(unwired)))
+
+  const readable = await stillReadable(services, legacy, target.release)
+  if (!readable.ok || readable.value !== undefined) return readable
+
+  const isOldChart = await ignoresAccounts(services, target, accounts)
+  if (!isOldChart.ok) return isOldChart
+  return ok(isOldChart.value ? skipRelease('NotSwitched', name, OLD_CHART) : undefined)
+}
+
+const OLD_CHART =
+  'its version has changed, but the chart uses no account Secret; if it does, set chartNamesSecrets in the definition'
 
 const itemsOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
 

@@ -21,10 +21,10 @@ import {
   readStoredValue,
   undeclaredSince,
 } from '../accounts/release-secret.ts'
+import { referencesTo, valuesFromOf, wired } from '../accounts/values-from.ts'
 import { isAbandonedSeed, isTerminating, needsAdoption } from './existing-secrets.ts'
 import { hasLanded, isNewSince, takesUnreadValues, takesValuesFrom, wasDeployed } from './release-state.ts'
 import type { ServedRelease } from './served.ts'
-import { referencesTo, valuesFromOf, wired } from './values-from.ts'
 
 type Held<Is extends ExistingSecret['is']> = Extract<ExistingSecret, { readonly is: Is }>
 

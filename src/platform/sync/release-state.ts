@@ -2,7 +2,7 @@ import { own, textAt } from '../../core/json.ts'
 import { parseTimestamp } from '../../core/text.ts'
 import { isSuspended } from '../../credentials/secret/application.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
-import { isAccountSecretOf, referencedSecret, valuesFromOf } from './values-from.ts'
+import { isAccountSecretOf, referencedSecret, valuesFromOf } from '../accounts/values-from.ts'
 
 /**
  * Whether Helm has ever applied the release, even unsuccessfully. Any sign counts: a history entry, a

@@ -1,6 +1,6 @@
-import { canonicalJson, isSameJson, own, textAt } from '../../core/json.ts'
+import { isSameJson, own, textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
-import { fromBase64, toHex, utf8 } from '../../core/text.ts'
+import { fromBase64 } from '../../core/text.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
 import type { StoredSecret, TenantProjection } from '../../k8s/objects.ts'
 import { publishable, type Refused } from './certificates.ts'
@@ -9,6 +9,7 @@ import { certificateEvents, secretEvent } from './events.ts'
 import { isSecretKey, targetName } from './names.ts'
 import { type AnchorVerdict, judgeFailedWrite, verdict } from './outcome.ts'
 import { isLockedKey } from './private-key.ts'
+import { digestSelectors } from './selectors-digest.ts'
 import { isNotServed, type Scope } from './services.ts'
 import {
   CA_KEY,
@@ -149,13 +150,13 @@ function written(
   return ok({ ...done, wrote: true })
 }
 
-/** SHA-256 of `spec.secrets` in the kind's definition, or empty. `load` uses the cache and `read` bypasses it. */
+/** The digest of `spec.secrets` in the kind's definition, or empty without one. `load` uses the cache and `read` bypasses it. */
 async function selectorsDigest(scope: Scope, kind: string, how: 'load' | 'read'): Promise<Result<string>> {
   if (kind === '') return ok('')
   const definitions = await scope.definitions[how](scope.options)
   if (!definitions.ok) return isNotServed(definitions) ? ok('') : definitions
-  const secrets = canonicalJson(definitions.value.secretsOf(kind))
-  return ok(secrets === undefined ? '' : toHex(await crypto.subtle.digest('SHA-256', utf8(secrets))))
+  const secrets = definitions.value.secretsOf(kind)
+  return ok(secrets === undefined ? '' : await digestSelectors(secrets))
 }
 
 /**

@@ -17,6 +17,7 @@ import { createSandbox } from '../../../src/sandbox/sandbox.ts'
 import { exampleDefinitions } from '../backends/manifests.ts'
 import { releaseOf } from '../contract/tenant.ts'
 import { type Anything, adminOf, decode } from '../kube.ts'
+import { wiringOf } from '../samples/wiring.ts'
 import { type FakeEngine, nativeHash, primaryPod, runClient, setHash } from './fake-mariadb.ts'
 
 export const PLATFORM = 'cozy-system'
@@ -251,13 +252,27 @@ export class Cluster {
     this.files = this.files.map((file) => merged(file, { definition: { spec } }))
   }
 
-  /** Applies the new definitions, which hide the legacy Secret, and upgrades to the new charts. */
+  /** Applies the new definitions, which hide the legacy Secret, wires each ClickHouse, and upgrades to the new charts. */
   async switchCharts(): Promise<void> {
     for (const { definition } of this.files) {
       await this.patchDefinition(definition.metadata.name, { ...definition.spec, secrets: { include: [] } })
     }
+    await this.#wire()
     this.chartVersion = '2.0.0'
     await this.flux()
+  }
+
+  /** Does what admission does when a release is written. */
+  async #wire(): Promise<void> {
+    const { items } = await this.admin.get(`${FLUX}/helmreleases`)
+    for (const { metadata, spec } of items.filter(({ metadata }: Anything) =>
+      metadata.name.startsWith('clickhouse'),
+    )) {
+      const valuesFrom = wiringOf(metadata.name, Object.keys(spec.values.users))
+      await this.patch(`${FLUX}/namespaces/${metadata.namespace}/helmreleases/${metadata.name}`, {
+        spec: { valuesFrom },
+      })
+    }
   }
 
   async hookAndSwitch(): Promise<void> {

@@ -66,7 +66,7 @@ test('a forbidden mint reveals nothing that was read, and writes nothing', async
   }
 })
 
-test('a mint reads while the access review is in flight, and then only writes', async () => {
+test('a mint reads while the access review is in flight, and then only writes, with the legacy Secret read beside that', async () => {
   const review = Promise.withResolvers<Result<boolean>>()
   const reads = Promise.withResolvers<void>()
   const { call, called } = scriptedApp({
@@ -84,7 +84,7 @@ test('a mint reads while the access review is in flight, and then only writes', 
     called()
       .filter((method) => method !== 'createEvent')
       .slice(3),
-  ).toEqual(['updateSecret'])
+  ).toEqual(['getSecret', 'updateSecret'])
 })
 
 test('the access review names the credential and the subresource', async () => {

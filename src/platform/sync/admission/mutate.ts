@@ -3,9 +3,15 @@ import { readApplication } from '../../../credentials/secret/application.ts'
 import { resolveDeclared } from '../../../definitions/resolve.ts'
 import type { KubeCallOptions } from '../../../k8s/kube.ts'
 import { type NamedAccount, nameAccounts } from '../../accounts/release-accounts.ts'
+import {
+  isGeneratedReference,
+  referencedSecret,
+  referencesTo,
+  valuesFromOf,
+  wired,
+} from '../../accounts/values-from.ts'
 import { type KnownSecrets, readExistingSecrets } from '../existing-secrets.ts'
 import type { ServedRelease } from '../served.ts'
-import { isGeneratedReference, referencedSecret, referencesTo, valuesFromOf, wired } from '../values-from.ts'
 import { dropPasswords } from './inline-passwords.ts'
 import {
   type AdmissionServices,

@@ -6,6 +6,7 @@ import { mayBeKnown } from '../../../credentials/secret/origin.ts'
 import { resolveDeclared } from '../../../definitions/resolve.ts'
 import type { KubeCallOptions } from '../../../k8s/kube.ts'
 import type { StoredSecret } from '../../../k8s/objects.ts'
+import { legacyPasswordCheck } from '../../accounts/legacy.ts'
 import { type NamedAccount, nameAccounts } from '../../accounts/release-accounts.ts'
 import { adoptedSecret, hasOwner, readReleaseUid, reassignedSeed } from '../../accounts/release-secret.ts'
 import { type AuthoredOptions, isRace, logWrite, seed } from '../carry-out.ts'
@@ -17,7 +18,6 @@ import {
   readExistingSecret,
   readExistingSecrets,
 } from '../existing-secrets.ts'
-import { legacyPasswordCheck } from '../legacy.ts'
 import type { ServedRelease } from '../served.ts'
 import { type AdmissionServices, readServed } from './reads.ts'
 import { type AdmissionRequest, type AdmissionVerdict, allowed, deny, denyAsForbidden } from './verdict.ts'

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { decode } from '../../kube.ts'
+import { wiringOf } from '../../samples/wiring.ts'
 import { GROUP } from '../backend.ts'
 import type { Contract } from '../contract.ts'
 import type { Tenant } from '../tenant.ts'
@@ -18,7 +19,8 @@ export async function withClickHouse(acme: Tenant) {
       spec: { configuration: { users: { 'etl/password_sha256_hex': value } } },
     }),
   })
-  await acme.release('ClickHouse', 'events', { users: { etl: {}, other: {} } })
+  const spec = { valuesFrom: wiringOf('clickhouse-events', ['etl', 'other']) }
+  await acme.release('ClickHouse', 'events', { users: { etl: {}, other: {} } }, { spec })
   await acme.admin.create(maps, {
     apiVersion: 'v1',
     kind: 'ConfigMap',

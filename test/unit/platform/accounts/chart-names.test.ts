@@ -14,6 +14,7 @@ import {
   users,
 } from '../../../support/in-memory/sync-place.ts'
 import { createOf, newRelease, refusalIn, updateOf } from '../../../support/samples/admission.ts'
+import { wiringOf } from '../../../support/samples/wiring.ts'
 
 let place: SyncPlace
 beforeEach(async () => {
@@ -84,7 +85,7 @@ describe.each([
     await define(block)
     const other = newRelease('Postgres', 'other', users('web'), spec)
     expect(await admit(createOf(other))).toMatchObject({ is: 'allowed', warnings: [] })
-    await place.orders(users('web'), { spec })
+    await place.orders(users('web'), { spec: { ...spec, valuesFrom: wiringOf(RELEASE, ['web']) } })
     expect(await post('web/mint')).toMatchObject({ status: 201, warning: null })
   })
 })

@@ -51,7 +51,11 @@ describe('a password in the values', () => {
     const schema = { type: 'object', properties: { users: { type: 'object', additionalProperties: user } } }
     cluster.define({ application: { openAPISchema: JSON.stringify(schema) } })
     await prepare({ app: 'hunter2' })
-    expect(await jobReport()).toMatchObject({ passwords: 0, keys: ['app'] })
+    expect(await jobReport()).toMatchObject({
+      passwords: 0,
+      keys: ['app'],
+      notes: [expect.stringContaining('passwords of "app", because the schema requires them')],
+    })
   })
 
   test.each([

@@ -111,15 +111,44 @@ describe("the digest of the definition's selectors", () => {
     await markAsSeen()
   })
 
-  test('is SHA-256 of canonical JSON', async () => {
-    // printf '%s' '{"exclude":[],"include":[{"matchLabels":{"internal.cozystack.io/tenant-ca":"true"}}]}' | sha256sum
-    const digest = '8c4b17e87d5e5118cd575408f5da1ad85a823f320c0acd746498cae0a72dbd5f'
+  const matchExpressions = [
+    { values: [], operator: 'Exists', key: 'k' },
+    { values: ['b', 'a'], operator: 'In', key: 'k' },
+  ]
+  const UNUSUAL = {
+    include: [{ resourceNames: ['<a>&\u2028é'], matchExpressions, matchLabels: { b: '', 10: 'x', 9: 'y' } }],
+    exclude: [{ resourceNames: [], matchLabels: {} }],
+  }
+
+  // The digests come from Go's json.Marshal, with types that have the fields and tags of Cozystack's.
+  test.each([
+    [{ include, exclude: [] }, '5097a928c9396ec6142dbaa01736b178b338d0b61928369ef862a17ce3daa3ae'],
+    [undefined, '44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a'],
+    [UNUSUAL, 'f39d283826d3c5da750881c6761c174fe1ba90585b31f9f8629b7b49e1c63c58'],
+  ])("is that of Cozystack's controller for %j", async (secrets, digest) => {
+    await select(secrets)
+    acme.pass(60_000)
+    await acme.reconcile()
     expect((await acme.target()).metadata.annotations[SELECTORS]).toBe(digest)
   })
 
+  test('replaces that of 0.4.0 in one write, and keeps the CA', async () => {
+    const earlier = '8c4b17e87d5e5118cd575408f5da1ad85a823f320c0acd746498cae0a72dbd5f'
+    const { data } = await acme.change(TARGET, ({ metadata }) =>
+      assign(metadata.annotations, { [SELECTORS]: earlier }),
+    )
+    await acme.reconcile()
+    await acme.reconcile()
+    expect(acme.writes().slice(2)).toEqual([`PUT secrets/${TARGET}`])
+    expect(await acme.target()).toMatchObject({
+      data,
+      metadata: { annotations: { [SELECTORS]: expect.stringMatching(/^5097/) } },
+    })
+  })
+
   test.each([
-    ['other selectors', () => select({ include: [] }), /^(?!8c4b)[0-9a-f]{64}$/],
-    ['no selectors', () => select(undefined), /^$/],
+    ['other selectors', () => select({ include: [] }), /^(?!5097)[0-9a-f]{64}$/],
+    ['no selectors', () => select(undefined), /^4413/],
     ['no CRD for definitions', () => acme.unserve('applicationdefinitions'), /^$/],
   ])("changes with %s, and the same write drops the platform's mark", async (_, change, digest) => {
     await change()

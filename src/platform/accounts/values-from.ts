@@ -1,7 +1,8 @@
 import { isObject, isSameJson, own, textAt } from '../../core/json.ts'
 import { toHex, utf8 } from '../../core/text.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
-import type { NamedAccount } from '../accounts/release-accounts.ts'
+import type { ReleaseWithRules } from './legacy.ts'
+import type { NamedAccount } from './release-accounts.ts'
 
 /** One entry of a HelmRelease's `spec.valuesFrom` (`helm.toolkit.fluxcd.io/v2`), as we write it. Never `optional`. */
 export interface ValuesReference {
@@ -56,6 +57,25 @@ export function wired(
   })
   return missing.size === 0 && kept.length === current.length ? current : [...kept, ...missing.values()]
 }
+
+/** The accounts whose stored value does not reach the chart, because `spec.valuesFrom` lacks their entry. */
+export async function findUnwired(
+  { release, rules: { valuesPath } }: ReleaseWithRules,
+  accounts: readonly NamedAccount[],
+): Promise<readonly NamedAccount[]> {
+  if (valuesPath === undefined) return []
+  const current = Map.groupBy(valuesFromOf(release) ?? [], referencedSecret)
+  const isPresent = (wanted: ValuesReference) =>
+    current.get(wanted.name)?.some((entry) => deliversSameValue(entry, wanted))
+  const present = new Set(
+    (await referencesTo(accounts, valuesPath)).filter(isPresent).map(({ name }) => name),
+  )
+  return accounts.filter(({ secretName }) => !present.has(secretName))
+}
+
+/** An entry that somebody wrote by hand may have further fields, such as `optional`. */
+const deliversSameValue = (entry: unknown, { valuesKey, targetPath }: ValuesReference): boolean =>
+  own(entry, 'valuesKey') === valuesKey && own(entry, 'targetPath') === targetPath
 
 /** Whether an entry has the shape that `referencesTo` gives it. */
 export const isGeneratedReference = (entry: unknown, valuesPath: string): boolean =>

@@ -1,0 +1,89 @@
+/**
+ * Finds signs that a release's chart does not use its account Secrets, so that a mint or revoke changes nothing.
+ *
+ * A password in the legacy Secret is such a sign until the conversion's job deletes it. The account Secret's origin
+ * proves nothing, because the hook and a mint write it whichever chart runs. A chart that has switched keeps the
+ * legacy Secret until the job has run, so the messages say "unless".
+ */
+import type { Kube, KubeCallOptions } from '../../k8s/kube.ts'
+import { hasLegacyPassword, legacyNameOf, legacyPasswordCheck, type ReleaseWithRules } from './legacy.ts'
+import type { NamedAccount } from './release-accounts.ts'
+import { findUnwired } from './values-from.ts'
+
+const UNLESS = 'Unless the chart already reads the account Secrets'
+const GUIDE = 'docs/cozystack.md'
+
+export const HOW_TO_WIRE =
+  'add its kind to the admission webhooks, and then write the HelmRelease again, for example with a new annotation'
+
+/** The warnings for a mint or revoke. A failed read becomes a warning too. */
+export async function warnOfUnusedAccount(
+  kube: Pick<Kube, 'getSecret'>,
+  served: ReleaseWithRules,
+  account: NamedAccount,
+  { isRevoke, ...options }: KubeCallOptions & { readonly isRevoke: boolean },
+): Promise<readonly string[]> {
+  const [hasLegacy, unwired] = await Promise.all([
+    legacyPasswordCheck(kube, served, options)(account.username),
+    findUnwired(served, [account]),
+  ])
+  const secret = `Secret ${legacyNameOf(served)}`
+  const user = `user ${JSON.stringify(account.username)}`
+  const effect = isRevoke ? 'this revoke has no effect' : 'the new password does not work'
+  const warnings: string[] = []
+  if (!hasLegacy.ok) {
+    const toCheck = isRevoke ? 'the old password is refused' : 'the new password works'
+    warnings.push(
+      `${secret} could not be read, and may hold an old password for ${user}: check that ${toCheck}`,
+    )
+  } else if (hasLegacy.value) {
+    warnings.push(
+      `${secret} still holds an old password for ${user}. ${UNLESS}, ${effect}, and the old password still logs in: ask the platform's administrator to convert the application (${GUIDE})`,
+    )
+  }
+  if (unwired.length > 0) {
+    warnings.push(
+      `spec.valuesFrom of HelmRelease ${served.release.metadata.name} does not name Secret ${account.secretName}, so ${effect}: ask the platform's administrator to ${HOW_TO_WIRE}`,
+    )
+  }
+  return warnings
+}
+
+/** A problem of a whole release, for `check` and `doctor`. */
+export interface Unused {
+  readonly problem: string
+  readonly remedy: string
+}
+
+export function findLegacyPasswords(
+  served: ReleaseWithRules,
+  accounts: readonly NamedAccount[],
+  legacy: unknown,
+): readonly Unused[] {
+  const held = accounts.filter(({ username }) => hasLegacyPassword(served.rules, legacy, username))
+  if (held.length === 0) return []
+  return [
+    {
+      problem: `Secret ${legacyNameOf(served)} still holds a password for ${listUsers(held)}. ${UNLESS}, a minted password does not work, and a revoke has no effect`,
+      remedy: `switch to a chart that reads them (${GUIDE}), and finish the conversion (docs/platform/converting.md)`,
+    },
+  ]
+}
+
+export async function findMissingWiring(
+  served: ReleaseWithRules,
+  accounts: readonly NamedAccount[],
+): Promise<readonly Unused[]> {
+  const unwired = await findUnwired(served, accounts)
+  if (unwired.length === 0) return []
+  const problem = `spec.valuesFrom names no account Secret for ${listUsers(unwired)}, so the chart gets no verifier for them`
+  return [{ problem, remedy: HOW_TO_WIRE }]
+}
+
+const MAX_LISTED = 5
+
+export function listUsers(accounts: readonly NamedAccount[]): string {
+  const listed = accounts.slice(0, MAX_LISTED).map(({ username }) => JSON.stringify(username))
+  const more = accounts.length > MAX_LISTED ? ` and ${accounts.length - MAX_LISTED} more` : ''
+  return `${accounts.length === 1 ? 'user' : 'users'} ${listed.join(', ')}${more}`
+}

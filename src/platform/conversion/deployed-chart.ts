@@ -1,0 +1,62 @@
+/** Asks Helm's own record whether a chart reads account Secrets. An upgrade of the platform gives an old chart a new version too. */
+import { at, own, parseJson, textAt } from '../../core/json.ts'
+import { ok, type Result } from '../../core/result.ts'
+import { decodeData, fromBase64 } from '../../core/text.ts'
+import { isDnsSubdomain } from '../../k8s/names.ts'
+import type { HelmRelease } from '../../k8s/objects.ts'
+import type { ReleaseWithRules } from '../accounts/legacy.ts'
+import type { NamedAccount } from '../accounts/release-accounts.ts'
+import type { ConvertServices } from './services.ts'
+
+/**
+ * Whether the deployed chart shows no sign of using any of these accounts. False when in doubt: Helm's record is
+ * missing or unreadable, or the definition says that the chart finds its Secrets in its own way.
+ */
+export async function ignoresAccounts(
+  { kube }: ConvertServices,
+  { release, rules }: ReleaseWithRules,
+  accounts: readonly NamedAccount[],
+): Promise<Result<boolean>> {
+  const location = locateRevision(release)
+  if (rules.chartNamesSecrets || accounts.length === 0 || location === undefined) return ok(false)
+  const secret = await kube.getSecret(location.namespace, location.name)
+  if (!secret.ok) return secret
+  const revision = await decodeRevision(textAt(secret.value, 'data', 'release'))
+  if (revision === undefined) return ok(false)
+
+  if (rules.valuesPath === undefined) {
+    const manifests = manifestsOf(revision)
+    return ok(!accounts.some(({ secretName }) => manifests.some((text) => text.includes(secretName))))
+  }
+  // The manifests prove nothing here: an old chart may render the same hash from the plaintext.
+  const [topValue = ''] = rules.valuesPath.split('.')
+  return ok(!templatesOf(revision).some((text) => text.includes(topValue)))
+}
+
+/** Helm keeps each revision in a Secret (`pkg/storage/storage.go`). */
+function locateRevision({ metadata, status }: HelmRelease) {
+  const [newest] = listAt(status, 'history')
+  const [release, version] = [textAt(newest, 'name'), own(newest, 'version')]
+  const name = `sh.helm.release.v1.${release}.v${version}`
+  if (release === undefined || typeof version !== 'number' || !isDnsSubdomain(name)) return undefined
+  return { namespace: textAt(status, 'storageNamespace') || (metadata.namespace ?? ''), name }
+}
+
+/** Inside the Secret's own base64, Helm stores base64 of gzip of JSON (`pkg/storage/driver/util.go`). */
+async function decodeRevision(encoded: string | undefined): Promise<unknown> {
+  const compressed = fromBase64(decodeData(encoded) ?? '')
+  if (!compressed?.length) return undefined
+  const stream = new Blob([compressed]).stream().pipeThrough(new DecompressionStream('gzip'))
+  return new Response(stream).text().then(parseJson, () => undefined)
+}
+
+const manifestsOf = (revision: unknown): readonly string[] =>
+  [revision, ...listAt(revision, 'hooks')].map((each) => textAt(each, 'manifest') ?? '')
+
+const templatesOf = (revision: unknown): readonly string[] =>
+  listAt(revision, 'chart', 'templates').map((each) => decodeData(textAt(each, 'data')) ?? '')
+
+function listAt(value: unknown, ...path: readonly string[]): readonly unknown[] {
+  const list = at(value, ...path)
+  return Array.isArray(list) ? list : []
+}

@@ -1,0 +1,53 @@
+/**
+ * The digest of a definition's `spec.secrets`. Cozystack's controller writes the same annotation, so the two must
+ * agree, or each would keep replacing the other's. It hashes what Go's `json.Marshal` makes of its type
+ * `ApplicationDefinitionResources`: the fields in the order of their declaration, without the empty ones.
+ */
+import { isObject, own, textAt, textsOf } from '../../core/json.ts'
+import { toHex, utf8 } from '../../core/text.ts'
+
+export async function digestSelectors(secrets: unknown): Promise<string> {
+  const json = writeObject([
+    ['exclude', writeList(own(secrets, 'exclude'), writeSelector)],
+    ['include', writeList(own(secrets, 'include'), writeSelector)],
+  ])
+  return toHex(await crypto.subtle.digest('SHA-256', utf8(json)))
+}
+
+const writeSelector = (selector: unknown): string =>
+  writeObject([
+    ['matchLabels', writeLabels(own(selector, 'matchLabels'))],
+    ['matchExpressions', writeList(own(selector, 'matchExpressions'), writeExpression)],
+    ['resourceNames', writeTexts(own(selector, 'resourceNames'))],
+  ])
+
+const writeExpression = (expression: unknown): string =>
+  writeObject([
+    ['key', writeText(textAt(expression, 'key'))],
+    ['operator', writeText(textAt(expression, 'operator'))],
+    ['values', writeTexts(own(expression, 'values'))],
+  ])
+
+/** Go sorts a map's keys as text. A JavaScript object would put those that look like numbers first. */
+function writeLabels(labels: unknown): string | undefined {
+  const keys = isObject(labels) ? Object.keys(labels).sort() : []
+  return keys.length === 0 ? undefined : writeObject(keys.map((key) => [key, writeText(textAt(labels, key))]))
+}
+
+/** Each field has a name, and its JSON unless it is omitted. */
+function writeObject(fields: readonly (readonly [string, string | undefined])[]): string {
+  const present = fields.filter(([, json]) => json !== undefined)
+  return `{${present.map(([name, json]) => `${writeText(name)}:${json}`).join(',')}}`
+}
+
+const writeList = <T>(list: unknown, writeItem: (item: T) => string): string | undefined =>
+  Array.isArray(list) && list.length > 0 ? `[${list.map(writeItem).join(',')}]` : undefined
+
+const writeTexts = (list: unknown): string | undefined => writeList(textsOf(list), writeText)
+
+/** Go also escapes the characters that are special in HTML, and the two Unicode separators. */
+const writeText = (text = ''): string =>
+  JSON.stringify(text).replace(
+    /[<>&\u2028\u2029]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )

@@ -1,0 +1,89 @@
+/** What a mint and a revoke say while the release's chart may not use the account. */
+import { beforeEach, describe, expect, test, vi } from 'vitest'
+import { callOver } from '../../../support/in-memory/app-over.ts'
+import {
+  cluster,
+  failCalls,
+  putLegacy,
+  reads,
+  resetCluster,
+  setRules,
+  setSpec,
+} from '../../../support/in-memory/sync-fixture.ts'
+import { encode, RELEASE, users } from '../../../support/in-memory/sync-place.ts'
+import { wiringOf } from '../../../support/samples/wiring.ts'
+
+beforeEach(async () => {
+  await resetCluster()
+  await cluster.orders(users('web', 'report'))
+})
+
+const LEGACY = `${RELEASE}-credentials`
+
+describe.each([
+  ['mint', 'the new password does not work'],
+  ['revoke', 'this revoke has no effect'],
+])('a %s', (verb, effect) => {
+  async function warning(): Promise<string | null> {
+    const answer = await callOver(cluster, 'POST', `credentials/${RELEASE}.web/${verb}`)
+    expect(answer.status).toBe(201)
+    for (const form of ['hunter2', encode('hunter2')])
+      expect(JSON.stringify([answer, cluster.logged])).not.toContain(form)
+    return answer.warning
+  }
+
+  test.each([undefined, 'NotIssued', 'Migrated', 'Minted', 'Revoked'])(
+    'warns while the legacy Secret holds the user, if the origin is %s',
+    async (origin) => {
+      await putLegacy()
+      if (origin) await cluster.put('web', { origin })
+      expect(await warning()).toMatch(new RegExp(`Secret ${LEGACY} still holds .*web.*, ${effect}, `))
+    },
+  )
+
+  test('looks where the definition says', async () => {
+    await setRules({ legacy: { secretName: '{release}-auth', key: 'password' } })
+    await putLegacy({ password: encode('hunter2') }, `${RELEASE}-auth`)
+    expect(await warning()).toContain(`Secret ${RELEASE}-auth still holds`)
+  })
+
+  test.each([
+    ['is gone', undefined],
+    ['holds only other users', { root: encode('hunter2'), report: encode('hunter2') }],
+    ['has an empty key', { web: '' }],
+  ])('is silent if the legacy Secret %s', async (_, data) => {
+    if (data) await putLegacy(data)
+    expect(await warning()).toBeNull()
+  })
+
+  test('succeeds if the legacy Secret cannot be read, and says so', async () => {
+    failCalls(/-credentials$/, { answer: 403 })
+    expect(await warning()).toContain(`Secret ${LEGACY} could not be read`)
+  })
+
+  test('warns until `valuesFrom` passes the account to the chart', async () => {
+    await setRules({ format: { name: 'sha256' }, valuesPath: '_accounts' })
+    const [web, report] = wiringOf(RELEASE, ['web', 'report'])
+    const unwired = `does not name Secret ${RELEASE}.web.account, so ${effect}`
+    expect(await warning()).toContain(unwired)
+    await setSpec({ valuesFrom: [report, { ...web, targetPath: '_elsewhere' }] })
+    expect(await warning()).toContain(unwired)
+    await setSpec({ valuesFrom: [{ ...web, optional: true }] })
+    expect(await warning()).toBeNull()
+  })
+})
+
+test('the write does not wait for the legacy Secret, and the response waits only for a while', async () => {
+  failCalls(/-credentials$/, { silent: 'before' })
+  const answering = callOver(cluster, 'POST', `credentials/${RELEASE}.web/mint`)
+  await vi.waitUntil(() => cluster.secret('web'), { timeout: 20_000 })
+  expect(await answering).toMatchObject({
+    status: 201,
+    warning: expect.stringContaining('could not be read'),
+  })
+})
+
+test('the legacy Secret is not read for a name that is not an account', async () => {
+  expect(await callOver(cluster, 'POST', `credentials/${RELEASE}.nobody/mint`)).toMatchObject({ status: 404 })
+  expect(reads()).not.toContain(LEGACY)
+})
