@@ -280,6 +280,18 @@ describe('doctor', () => {
   const cases: readonly Case[] = [
     ['all is well', () => undefined],
     [
+      'another database in the namespace has a user of the same name',
+      (cluster) =>
+        cluster.add({
+          apiVersion: 'postgresql.cnpg.io/v1',
+          kind: 'Cluster',
+          metadata: { name: 'reports', namespace: 'db' },
+          spec: {
+            managed: { roles: [{ name: 'web-a', login: true, passwordSecret: { name: 'reports-web' } }] },
+          },
+        }),
+    ],
+    [
       'the operator is missing',
       (cluster) => cluster.remove('Deployment', 'mintonce-operator'),
       /^error account-sets deployment\/mintonce-operator: is missing.* => kubectl apply -k deploy\/operator/,

@@ -110,7 +110,11 @@ describe('a sync during the conversion', () => {
 test('a password is never decoded or escaped', async () => {
   const password = 'p@ss/w%25rd$"x'
   await install(password)
-  await cluster.install('redis-cache', { default: password }, { values: { authEnabled: true } })
+  await cluster.install(
+    'redis-cache',
+    { password },
+    { values: { authEnabled: true }, legacy: { metadata: { name: 'redis-cache-auth' } } },
+  )
   await cluster.hook()
   expect([await logsIn(password), await cluster.stored('redis-cache.default')]).toEqual([true, password])
 })

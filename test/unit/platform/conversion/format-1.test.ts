@@ -9,6 +9,7 @@ import {
 } from '../../../support/in-memory/conversion-cluster.ts'
 import { nativeHash } from '../../../support/in-memory/fake-mariadb.ts'
 import { type Anything, decode } from '../../../support/kube.ts'
+import { wiringOf } from '../../../support/samples/wiring.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -83,6 +84,8 @@ test.each([
     .filter(({ metadata }: Anything) => JSON.stringify(metadata).includes(name))
   const [{ key, password }] = JSON.parse(decode(written[1].data.rotation)).accounts
   for (const each of [conversion.afterHook, ...written.slice(0, count)]) await load(each)
+  // The fixture's release never went through admission.
+  if (name === EVENTS) await cluster.patchRelease(name, { spec: { valuesFrom: wiringOf(name, ['etl']) } })
   // MariaDB gets the password before the Secret does.
   if (name === SHOP && count === 3) cluster.engines[name] = { hash: nativeHash(password), changes: 1 }
   await cluster.job()

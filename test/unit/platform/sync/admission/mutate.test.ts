@@ -16,7 +16,7 @@ import {
   startDeleting,
   WEB,
 } from '../../../../support/in-memory/sync-fixture.ts'
-import { RELEASE, users } from '../../../../support/in-memory/sync-place.ts'
+import { DEFINITION, RELEASE, users } from '../../../../support/in-memory/sync-place.ts'
 import { createOf, newRelease, updateOf } from '../../../../support/samples/admission.ts'
 
 beforeEach(resetCluster)
@@ -73,6 +73,14 @@ describe('valuesFrom', () => {
     ['the kind has no rules', newRelease('Kafka', 'shop', users('web'))],
   ])('is left alone if %s', async (_, release) => {
     expect(await admit(createOf(release))).toEqual(ALLOWED)
+  })
+
+  test('is added by a block in the annotation too', async () => {
+    await cluster.admin.change(DEFINITION, ({ metadata, spec }) => {
+      metadata.annotations = { 'credentials.cozystack.io/definition': JSON.stringify(spec.credentials) }
+      delete spec.credentials
+    })
+    expect(await create(users('web'))).toMatchObject({ patch: [{ value: expect.arrayContaining([web]) }] })
   })
 
   test('waits for a generated name', async () => {
