@@ -14,7 +14,7 @@ export function warnOfTeamMint({ person }: Member): readonly string[] {
 
 /** After a leak, an administrator may believe that a revoke of the team's name ends everybody's password. */
 export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): readonly string[] {
-  const endAll = `to end those of all its people, run "kubectl revoke --everyone ${name} -n ${namespace}"`
+  const endAll = `an administrator can end the passwords of the whole team with "kubectl revoke --everyone ${name} -n ${namespace}"`
   if (member.secret) return [`this ends only your own password: ${endAll}`]
   // The caller may have minted under an earlier name.
   return [`you have no password in this team, so nothing was revoked: ${endAll}`, ...warnOfTeamMint(member)]

@@ -16,7 +16,13 @@ import type { PluginVerb } from './flags.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
 import { type Waited, waitUntilApplied } from './wait.ts'
 
-export type Called<T> = { readonly ok: true; readonly value: T } | ({ readonly ok: false } & Exit)
+export type Called<T> = { readonly ok: true; readonly value: T } | Failed
+
+interface Failed extends Exit {
+  readonly ok: false
+  /** The HTTP status, if the server has refused the call. */
+  readonly status?: number | undefined
+}
 
 export type Calls = ReturnType<typeof createCalls>
 
@@ -46,14 +52,15 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
       warned.add(warning)
     }
     if (answer.ok) return answer
-    return { ok: false, ...chooseExit(kubectlError ?? answer.failure, { ...attempt, ...kind }) }
+    const status = answer.failure.kind === 'status' ? answer.failure.code : undefined
+    return { ok: false, status, ...chooseExit(kubectlError ?? answer.failure, { ...attempt, ...kind }) }
   }
 
   return {
     async get(limitMs: number | undefined): Promise<Called<Credential>> {
       // Like a dry run, a read stores nothing.
       const read = await call({ dryRun: true }, limitMs, (client) => client.get(address))
-      // The usual hint names the right to mint.
+      // The usual advice is about a mint or a revoke.
       return read.ok || read.code !== EXIT.forbidden ? read : { ...read, lines: read.lines.slice(0, 1) }
     },
     /** All pages of the credential's namespace, or of the cluster. */
@@ -69,7 +76,7 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
       })
       if (last.ok) return { ok: true, value: items }
       const hint = `RBAC has to allow "list" on "credentials" in ${group}, as the ClusterRole mintonce:view does.`
-      return last.code === EXIT.forbidden ? { ...last, lines: [...last.lines.slice(0, 1), hint] } : last
+      return last.status === 403 ? { ...last, lines: [...last.lines.slice(0, 1), hint] } : last
     },
     issue: (verb: PluginVerb, options: IssueOptions, limitMs: number | undefined): Promise<Called<Issued>> =>
       call({ verb, dryRun: options.dryRun ?? false }, limitMs, (client) => client[verb](address, options)),

@@ -11,6 +11,7 @@ export type PluginCommand =
   | { readonly is: 'mistake'; readonly message: string }
   | Issue
   | RevokeAll
+  | Unnamed
 
 /** A request to mint or revoke. */
 export interface Issue {
@@ -44,11 +45,20 @@ export interface RevokeAll extends Pick<Issue, 'target' | 'dryRun' | 'reason' | 
   readonly allNamespaces: boolean
 }
 
+/** `kubectl mint` without a name. */
+export interface Unnamed extends Pick<Issue, 'target' | 'timeoutMs'> {
+  readonly is: 'unnamed'
+}
+
 export type Whose = { readonly person: string } | { readonly team: string }
 
-/** The command after `--`, and its flags. */
+/** The command after `--`, or `--hold`, and its flags. */
 export interface Run {
+  /** Empty with `--hold`. */
   readonly argv: readonly string[]
+  readonly hold: boolean
+  /** It replaces the local port of the tunnel. */
+  readonly localPort: number | undefined
   readonly prefix: string
   readonly forward: Forward | undefined
   readonly keep: boolean
@@ -100,30 +110,33 @@ export function parsePluginArguments(verb: PluginVerb, args: readonly string[]):
   return message === undefined ? toCommand(verb, given) : { is: 'mistake', message }
 }
 
-function toCommand(verb: PluginVerb, { values, positionals, argv }: Args): Issue | RevokeAll {
+function toCommand(verb: PluginVerb, given: Args): Issue | RevokeAll | Unnamed {
+  const { values, positionals, argv } = given
   const name = nameIn(positionals[0] ?? '')
   const shared = {
     target: targetIn(values),
     dryRun: isDryRun(values),
     reason: last(values, 'reason'),
     timeoutMs: durationIn(values, 'request-timeout'),
-    waitMs: argv.length > 0 && !values.has('wait') ? COMMAND_WAIT_MS : durationIn(values, 'wait'),
+    waitMs: hasSession(given) && !values.has('wait') ? COMMAND_WAIT_MS : durationIn(values, 'wait'),
   }
   const person = last(values, 'person')
   if (person || values.has('everyone')) {
     const whose = person ? { person } : { team: name }
     return { is: 'revoke-all', ...shared, whose, allNamespaces: values.has('all-namespaces') }
   }
+  if (positionals.length === 0) return { is: 'unnamed', target: shared.target, timeoutMs: shared.timeoutMs }
   const format = FORMATS[last(values, 'output') ?? (values.has('to-file') ? 'password' : '')]
-  const run =
-    argv.length === 0
-      ? undefined
-      : {
-          argv,
-          prefix: last(values, 'prefix') ?? 'DB_',
-          forward: parseForward(last(values, 'forward')),
-          keep: values.has('keep'),
-        }
+  const run = hasSession(given)
+    ? {
+        argv,
+        hold: values.has('hold'),
+        localPort: parsePort(last(values, 'local-port')),
+        prefix: last(values, 'prefix') ?? 'DB_',
+        forward: parseForward(last(values, 'forward')),
+        keep: values.has('keep'),
+      }
+    : undefined
   const [resourceVersion, uid] = [last(values, 'resource-version'), last(values, 'uid')]
   return {
     is: 'issue',
@@ -223,6 +236,14 @@ function parseForward(text = ''): Forward | undefined {
   return resource && port && localPort <= HIGHEST_PORT ? { text, resource, localPort, port } : undefined
 }
 
+/** Undefined for a missing or invalid value. */
+function parsePort(text = ''): number | undefined {
+  return /^[1-9]\d*$/.test(text) && Number(text) <= HIGHEST_PORT ? Number(text) : undefined
+}
+
+/** Whether the plug-in stays until the password is no longer needed. */
+const hasSession = ({ values, argv }: Args): boolean => argv.length > 0 || values.has('hold')
+
 const isDryRun = (values: Values): boolean => last(values, 'dry-run') === 'server'
 
 /** The longest delay that `setTimeout` supports, about 24 days. */
@@ -263,11 +284,13 @@ function usageError(verb: PluginVerb, given: Args): string | undefined {
     return '--ttl must be a duration of 10s or more, in s, m or h: 90s, 15m, 24h'
   const reasonProblem = findReasonProblem(last(values, 'reason') ?? '')
   if (reasonProblem) return `--reason ${reasonProblem}`
+  const needsNoName = values.has('person') || (verb === 'mint' && positionals.length === 0)
   return (
     wrongSelection(given) ??
-    (values.has('person') ? undefined : wrongName(positionals)) ??
+    (needsNoName ? undefined : wrongName(positionals)) ??
     wrongTarget(values) ??
     wrongDestination(given) ??
+    wrongLocalPort(given) ??
     wrongOutput(given) ??
     wrongImpersonation(values)
   )
@@ -303,14 +326,18 @@ function wrongTarget(values: Values): string | undefined {
   return group && !isName(group) ? `${JSON.stringify(group)} is not a valid API group` : undefined
 }
 
-function wrongDestination({ values, argv }: Args): string | undefined {
-  const chosen = ['to-file', 'to-secret'].filter((name) => values.has(name)).map((name) => `--${name}`)
+function wrongDestination(given: Args): string | undefined {
+  const { values, argv } = given
+  const chosen = ['to-file', 'to-secret', 'hold']
+    .filter((name) => values.has(name))
+    .map((name) => `--${name}`)
   if (argv.length > 0) chosen.push('a command')
   if (chosen.length > 1) return `the password goes to one place: choose ${oneOf(chosen)}`
+  if (values.has('output') && values.has('hold')) return '--hold prints the login in one format: leave out -o'
   if (values.has('output') && chosen.length > 0 && !values.has('to-file'))
     return `nothing is printed with ${chosen[0]}: leave out -o`
-  const stray = ['forward', 'keep'].find((name) => values.has(name) && argv.length === 0)
-  if (stray) return `--${stray} requires a command: kubectl mint NAME [options] -- psql`
+  const stray = ['forward', 'keep', 'local-port'].find((name) => values.has(name) && !hasSession(given))
+  if (stray) return `--${stray} requires a command or --hold: kubectl mint NAME [options] -- psql`
   if (last(values, 'to-file') === '-') return '--to-file needs a file: for standard output, use only -o'
   const [forward, secret] = [last(values, 'forward'), last(values, 'to-secret')]
   if (forward && !parseForward(forward))
@@ -319,6 +346,13 @@ function wrongDestination({ values, argv }: Args): string | undefined {
   return secret?.endsWith('.account')
     ? '--to-secret: an account\'s Secret must never hold a password: choose a name without ".account"'
     : undefined
+}
+
+function wrongLocalPort({ values }: Args): string | undefined {
+  if (!values.has('local-port')) return undefined
+  if (!parsePort(last(values, 'local-port'))) return `--local-port must be a number from 1 to ${HIGHEST_PORT}`
+  const hasTwo = parseForward(last(values, 'forward'))?.localPort
+  return hasTwo ? '--forward has a local port too: leave out one of them' : undefined
 }
 
 function wrongOutput({ values, argv }: Args): string | undefined {

@@ -6,6 +6,8 @@ import { whenAborted } from '../core/time-limit.ts'
 import { type KubectlScope, targetSoFar } from './command-line.ts'
 import { AGGREGATED_GROUP, flagsOf, type PluginVerb } from './flags.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
+import { describeCredential, isPersonal, isTeam } from './mintable/describe.ts'
+import { askForRights } from './mintable/rights.ts'
 
 /** Values of cobra's ShellCompDirective (github.com/spf13/cobra/completions.go). */
 const DEFAULT = 0
@@ -48,40 +50,46 @@ export async function completionsOf(
       flags.map(({ name, help }) => `--${name}\t${help}`),
     )
   const target = targetSoFar(verb, before)
-  // Nobody can mint a person's account by its own name.
-  const isCandidate = (credential: Credential) =>
-    before.includes('--everyone') ? isTeam(credential) : verb === 'revoke' || !credential.spec.person
-  return offer(word, target ? (await listCredentials(target, io)).filter(isCandidate).map(lineOf) : [])
+  if (!target) return offer(word, [])
+  const { credentials, allowedNames } = await findNames(verb, target, io)
+  if (before.includes('--everyone')) return offer(word, credentials.filter(isTeam).map(lineOf))
+  const candidates = credentials.filter((credential) => verb === 'revoke' || !isPersonal(credential))
+  return offer(word, [...candidates.map(lineOf), ...allowedNames])
 }
 
 const offer = (start: string, lines: readonly string[]): string =>
   [...lines.filter((line) => line.startsWith(start)), `:${NO_FILES}\n`].join('\n')
 
+interface Names {
+  readonly credentials: readonly Credential[]
+  /** For a caller without the right to list: the names in their Roles. */
+  readonly allowedNames: readonly string[]
+}
+
 /** Lists credentials until the last page or the deadline. */
-async function listCredentials(
+async function findNames(
+  verb: PluginVerb,
   target: KubectlScope,
   { env, open, signal }: Completing,
-): Promise<Credential[]> {
+): Promise<Names> {
   const found: Credential[] = []
+  let allowedNames: readonly string[] = []
   async function readAll() {
-    const { fetch, namespace } = await open(target.flags)
+    const kubectl = await open(target.flags)
+    const namespace = target.namespace ?? kubectl.namespace
     const group = target.group ?? (env.MINTONCE_API_GROUP || AGGREGATED_GROUP)
-    const client = createClient({ baseUrl: BASE_URL, fetch, group })
-    await readPages(found, (next) =>
-      client.list(target.namespace ?? namespace, { limit: PAGE, signal, continue: next }),
+    const client = createClient({ baseUrl: BASE_URL, fetch: kubectl.fetch, group })
+    const last = await readPages(found, (next) =>
+      client.list(namespace, { limit: PAGE, signal, continue: next }),
     )
+    if (last.ok || last.failure.code !== 403) return
+    const rights = await askForRights(kubectl.fetch, { verb, group, namespace })
+    if (rights.to === 'names') allowedNames = rights.names
   }
   // Completion cannot show errors.
   await Promise.race([readAll(), whenAborted(signal)]).catch(() => undefined)
-  return found.filter(({ metadata }) => isName(metadata.name))
+  return { credentials: found.filter(({ metadata }) => isName(metadata.name)), allowedNames }
 }
 
-const isTeam = ({ metadata, spec }: Credential): boolean => spec.team === metadata.name
-
-function lineOf(credential: Credential): string {
-  const { metadata, spec, status } = credential
-  if (isTeam(credential)) return `${metadata.name}\tteam`
-  const { application, user } = spec
-  const about = application ? `${application.kind} ${application.name}` : `user ${user}`
-  return `${metadata.name}\t${visible(`${about}, ${status.password.origin}`)}`
-}
+const lineOf = (credential: Credential): string =>
+  `${credential.metadata.name}\t${visible(describeCredential(credential))}`

@@ -26,7 +26,7 @@ export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
   [EXIT.failed, 'refused for another reason, or something is broken; nothing was changed'],
   [
     EXIT.usage,
-    'the command line or the kubeconfig is wrong, or nobody would see the password; nothing was sent',
+    'the command line or the kubeconfig is wrong, or nobody would see the password; nothing was changed',
   ],
   [EXIT.forbidden, 'not logged in or not allowed (401, 403, or a credential plug-in failed)'],
   [EXIT.notFound, 'no such account, or the cluster has no such API (404)'],
@@ -73,6 +73,8 @@ export interface Attempt {
   readonly namespace: string
   readonly group: string
   readonly dryRun: boolean
+  /** What the command line names. */
+  readonly target?: { readonly namespace: string | undefined }
 }
 
 /** Maps a failure to an exit code and a message. When in doubt, the outcome is unknown. */
@@ -81,7 +83,8 @@ export function chooseExit(failure: ClientFailure | KubectlError, attempt: Attem
     failure instanceof KubectlError
       ? [failure.exitCode, failure.message.split('\n').map(visible)]
       : [exitCodeOf(failure), [messageOf(failure, attempt)], hintFor(failure, attempt)]
-  if (code !== EXIT.unknown) return { code, lines: hint === undefined ? lines : [...lines, hint] }
+  if (code !== EXIT.unknown)
+    return { code, lines: hint === undefined ? lines : [...lines, ...hint.split('\n')] }
   // A dry run never stores anything.
   return attempt.dryRun
     ? { code: EXIT.unavailable, lines }
@@ -139,7 +142,8 @@ function messageOf(failure: ClientFailure, { group }: Attempt): string {
   }
 }
 
-function hintFor(failure: ClientFailure, { verb, namespace, group }: Attempt): string | undefined {
+function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
+  const { group } = attempt
   if (failure.kind === 'silence') return undefined
   if (failure.kind === 'foreign') {
     if (failure.undelivered || failure.code === 404) {
@@ -164,10 +168,21 @@ function hintFor(failure: ClientFailure, { verb, namespace, group }: Attempt): s
   if (failure.code === 403 && failure.message.includes(' cannot impersonate')) {
     return 'RBAC has to let you impersonate them: the verb "impersonate" on users, and on any groups, uids and extras that you name.'
   }
-  if (failure.code === 403) {
-    return `RBAC has to allow "create" on "credentials/${verb}" in ${group}, as the ClusterRole mintonce:mint does for all accounts. If a Role names yours, check the name, -n, and "kubectl auth whoami".`
-  }
-  return failure.code === 404
-    ? `kubectl -n ${namespace} get credentials.${group} shows the existing credentials.`
-    : undefined
+  if (failure.code === 403) return [...adviseOnName(attempt), ASK_FOR_RIGHT].join('\n')
+  return failure.code === 404 ? adviseOnName(attempt).join('\n') || undefined : undefined
+}
+
+/** The server's message names the right. A role that has it would also allow far more than most callers need. */
+const ASK_FOR_RIGHT =
+  'If you need this right, or had it before, send an administrator this error and the output of "kubectl auth whoami".'
+
+/** A wrong name or namespace looks like a missing right to a member of a team, and like a missing account to others. */
+function adviseOnName({ namespace, target }: Attempt): readonly string[] {
+  // The caller did not type this name.
+  if (!target) return []
+  if (target.namespace) return [`"kubectl mint -n ${namespace}" lists your accounts and teams there.`]
+  return [
+    `You gave no -n, so the namespace was ${namespace}. If the database is in another one, add -n.`,
+    '"kubectl mint" without a name lists your accounts and teams.',
+  ]
 }

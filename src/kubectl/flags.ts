@@ -97,10 +97,12 @@ const mintFlags: readonly Flag[] = [
   {
     name: 'forward',
     value: 'TYPE/NAME:[LOCAL:]PORT',
-    help: 'with a command: connect it through a tunnel to this service or pod',
+    help: 'with a command or --hold: open a tunnel to this service or pod',
   },
-  { name: 'keep', help: 'with a command: do not revoke afterwards' },
+  { name: 'keep', help: 'with a command or --hold: do not revoke afterwards' },
   { name: 'force', help: "mint even if a Login gets this account's password" },
+  { name: 'hold', help: 'show the login, keep the tunnel open, and revoke at Ctrl-C' },
+  { name: 'local-port', value: 'PORT', help: "the tunnel's port on 127.0.0.1 (default: any free one)" },
 ]
 
 const revokeFlags: readonly Flag[] = [

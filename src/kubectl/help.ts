@@ -25,6 +25,7 @@ the database needs to check it, and nobody can read it again.
 Usage:
   kubectl mint NAME [options]        flags go after "mint": kubectl takes none before a plug-in
   kubectl mint NAME [options] -- COMMAND [ARGUMENTS]
+  kubectl mint [-n NAMESPACE]        lists what you can mint, on standard error, and exits with 2
 
 Examples:
   # User name, password and time, on the terminal
@@ -35,6 +36,9 @@ Examples:
 
   # As a member of a team: you get your own user, and the history keeps your reason
   kubectl mint orders.analysts --reason INC-2041 -- psql
+
+  # For a graphical client: shows the login and 127.0.0.1:15432, and revokes at Ctrl-C
+  kubectl mint orders.analysts --hold --local-port 15432
 
   # With the local port 15432, instead of any free one
   kubectl mint postgres-orders.web --ttl 1h --forward svc/postgres-orders-rw:15432:5432 -- psql app
@@ -72,6 +76,10 @@ With a command:
   If the account has an address, the command gets its host and database, through a tunnel if it is a Service.
   An account has one password. A second command for the same account replaces the first one's, and warns.
   In an AccountSet, if the passwords have a deadline, only the last command on this machine to end revokes.
+
+With --hold:
+  The plug-in takes the same steps, but prints the login and the address instead of running a command.
+  It revokes at Ctrl-C, at SIGTERM and when the terminal closes. The exit code is 128 plus the signal's number.
 `
 
 const REVOKE = `

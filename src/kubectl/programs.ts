@@ -129,6 +129,8 @@ const xmlText = (text: string): string =>
 
 const optionValue = (text: string): string => `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`
 
+export type WithLogin = ReturnType<typeof prepareProgram>
+
 /** Checks the command, and returns a function that adds the login to it. */
 export function prepareProgram([name = '', ...args]: readonly string[], prefix: string) {
   if (!isExecutable(name))

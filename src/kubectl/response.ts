@@ -27,7 +27,7 @@ export const USERNAME_PROMPT = 'Please enter Username'
 const INFO_LINES = /I\d{4} [\d:.]+ +\d+ \S+\.go:\d+\] (?:.*=<\n(?:\t.*\n?)*)?.*\n?/g
 /** Logged when a request ends, with or without a response. The format changed in kubectl 1.33. */
 const REQUEST_ENDED =
-  /I\d{4} [\d:.]+ +\d+ round_trippers\.go:\d+\] .*\/v1(?:alpha1)?\/namespaces\/\S+ (?:status=")?(\d{3})?/
+  /I\d{4} [\d:.]+ +\d+ round_trippers\.go:\d+\] .*\/v1(?:alpha1)?\/(?:namespaces|credentials|selfsubject)\S* (?:status=")?(\d{3})?/
 const STATUS_OBJECT = /\] server response object: .*\[(\{\n[\s\S]*?\n\})\]$/m
 const ERROR = /^(error: |Error |Unable to connect |The )[\s\S]*/m
 

@@ -27,6 +27,7 @@ export async function run(verb: PluginVerb, args: readonly string[], io: Io): Pr
   }
   const command = parsePluginArguments(verb, args)
   if (command.is === 'mistake') return misused(command.message)
+  if (command.is === 'unnamed') return (await import('./mintable/show.ts')).showMintable(command, io)
   if (command.is !== 'issue' && command.is !== 'revoke-all')
     return show(command.is === 'help' ? helpOf(verb) : `kubectl-${verb} ${VERSION}\n`, io)
   const unseen = command.is === 'issue' && showsPassword(command) && io.whyUnseen()
@@ -66,7 +67,7 @@ const TEAM_WARNING = /^Warning: .*kubectl revoke --everyone/
 
 const isPrinted = ({ toFile, toSecret, run }: Issue): boolean => !(toFile || toSecret || run)
 const showsPassword = (command: Issue): boolean =>
-  command.verb === 'mint' && !command.dryRun && isPrinted(command)
+  command.verb === 'mint' && !command.dryRun && (isPrinted(command) || command.run?.hold === true)
 
 /** It asks before the mint, because without an address the password could not be printed. */
 async function withAddress(command: Issue & Attempt, calls: Calls): Promise<Issue & Attempt> {
@@ -92,7 +93,7 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
     command.run &&
     (await (
       await import('./session.ts')
-    ).prepareSession(command.run, { command, kubectl, calls, say: io.say }))
+    ).prepareSession(command.run, { command, kubectl, calls, say: io.say, print: io.print }))
   // An interruption can lose the password until it has been delivered.
   const cancelWarning = dryRun ? undefined : io.whenInterrupted(`interrupted. ${retryAdvice(command)}`)
   const read = waitMs || session ? await calls.get(timeoutMs ?? waitMs) : undefined

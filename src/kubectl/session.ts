@@ -13,8 +13,9 @@ import { throughTunnel, withAddressOptions } from './address-options.ts'
 import type { Called, Calls } from './calls.ts'
 import type { Issue, Run } from './command-line.ts'
 import { type Attempt, EXIT, KubectlError, SIGNALS, signalExitCode } from './exit-codes.ts'
+import { holdLogin } from './hold.ts'
 import type { Kubectl } from './kubectl.ts'
-import { prepareProgram } from './programs.ts'
+import { prepareProgram, type WithLogin } from './programs.ts'
 import { revokeAfterCommand } from './revoke-after-command.ts'
 import { ALONE, joinTerminals, type Leaving, terminalsFolder } from './terminals.ts'
 import { withCaFile } from './tls.ts'
@@ -31,6 +32,7 @@ interface Context {
   readonly kubectl: Kubectl
   readonly calls: Calls
   readonly say: (line: string) => void
+  readonly print: (text: string) => Promise<void>
 }
 
 /** For an engine that does not report when it has applied a password. */
@@ -39,12 +41,12 @@ const CANNOT_RUN = 126
 
 /** Checks all that can fail before the mint. Throws a KubectlError. */
 export async function prepareSession(
-  { argv, prefix, forward, keep }: Run,
+  { argv, prefix, forward, keep, hold, localPort }: Run,
   context: Context,
 ): Promise<Session> {
   const { command, kubectl, calls, say } = context
   const { waitMs, namespace, target } = command
-  const withLogin = prepareProgram(argv, prefix)
+  const withLogin = hold ? undefined : prepareProgram(argv, prefix)
   const read = keep && forward ? undefined : await calls.get(command.timeoutMs)
   const revokes = !keep && read !== undefined && (await mayRevoke(read, context))
   const route = forward ? { forward, namespace } : findService(await findAddress(read, context))
@@ -52,13 +54,14 @@ export async function prepareSession(
   if (route) {
     const { openTunnel } = await import('./tunnel/tunnel.ts')
     tunnel = await openTunnel(
-      route.forward,
+      localPort ? { ...route.forward, localPort } : route.forward,
       { kubectl, namespace: route.namespace, flags: target.flags },
       say,
     )
   }
 
   let child: ChildProcess | undefined
+  let hasStarted = false
   let interruption = new AbortController()
   const onSignal = (signal: NodeJS.Signals) => {
     interruption.abort(signal)
@@ -75,11 +78,15 @@ export async function prepareSession(
     if (code === EXIT.notReported) await pause(Math.min(BLIND_PAUSE_MS, waitMs), 0, { signal }).catch(() => 0)
     if (signal.aborted) return signalExitCode(signal.reason)
     if (code !== EXIT.notApplied) return undefined
-    say(`error: the command was not run: the password is stored, but ${visible(but)}`)
+    say(notAppliedError(hold, but))
     return code
   }
 
-  async function spawnCommand({ status }: Issued, tls: TlsWithFile | undefined): Promise<number> {
+  async function spawnCommand(
+    withLogin: WithLogin,
+    { status }: Issued,
+    tls: TlsWithFile | undefined,
+  ): Promise<number> {
     const { username, password = '' } = status
     const address = parseServerAddress(status.address)
     const direct = address?.port ? { host: address.host, port: address.port } : undefined
@@ -100,8 +107,10 @@ export async function prepareSession(
   }
 
   async function runCommand(minted: Issued): Promise<number> {
+    hasStarted = true
+    if (!withLogin) return holdLogin(minted, { ...context, tunnel, revokes, signal: interruption.signal })
     try {
-      return await withCaFile(toClientTls(minted.status.tls), (tls) => spawnCommand(minted, tls))
+      return await withCaFile(toClientTls(minted.status.tls), (tls) => spawnCommand(withLogin, minted, tls))
     } catch (error) {
       say(`error: cannot run ${visible(argv[0] ?? '')} (${codeOf(error) ?? 'no reason'})`)
       return CANNOT_RUN
@@ -111,10 +120,11 @@ export async function prepareSession(
   async function endPassword(minted: Issued, { othersRun, isLeftOver }: Leaving): Promise<void> {
     if (othersRun) return say(putOffNotice(command.name))
     const revoked = await revokeAfterCommand({ minted, isLeftOver }, context)
-    if (!revoked || !child || !waitMs) return
+    if (!revoked || !hasStarted || !waitMs) return
     const waited = await calls.wait(revoked.issued, waitMs, revoked.before, interruption.signal)
     if (waited.but)
       say(`warning: the password may still work. The revoke is stored, but ${visible(waited.but)}`)
+    else if (hold) say('The password is revoked.')
   }
 
   return {
@@ -124,7 +134,7 @@ export async function prepareSession(
       if (before && isInUse(before)) say(replacedPasswordWarning(command.name, before))
       const { expiresAt } = minted.status
       if (expiresAt) say(`The password expires at ${visible(expiresAt)}.`)
-      if (expiresAt && revokes) say('It is revoked earlier, when the command exits.')
+      if (expiresAt && revokes && !hold) say('It is revoked earlier, when the command exits.')
       const leave = await announce(minted, keep, context)
       const code = (await awaitPassword(minted, before)) ?? (await runCommand(minted))
       tunnel?.close()
@@ -158,6 +168,9 @@ async function announce({ status }: Issued, keep: boolean, { command, kubectl, s
     return undefined
   })
 }
+
+const notAppliedError = (hold: boolean, but: string): string =>
+  `error: ${hold ? 'the login was not shown' : 'the command was not run'}: the password is stored, but ${visible(but)}`
 
 const putOffNotice = (name: string): string =>
   `Another command still uses ${name}. The password ends with the last command, or at its deadline.`

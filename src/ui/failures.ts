@@ -90,7 +90,7 @@ export function explainWrite(failure: Failure, verb: 'mint' | 'revoke', caller: 
     return { title: 'The account has changed', advice }
   }
   if (failure.code === 403) {
-    const advice = `Nothing was changed. An administrator can give you the right to create credentials/${verb}, as the role mintonce:mint does.`
+    const advice = `Nothing was changed. If you need this, ask an administrator for the right to create credentials/${verb} for this account.`
     return { title: `You may not ${verb} this password`, advice, detail }
   }
   const next = failure.retry.advice === 'after' ? ' Try again in a moment.' : ''

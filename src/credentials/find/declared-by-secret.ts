@@ -72,8 +72,17 @@ export function howToDeclare(name: string, secret: Secret | undefined): string {
   const declared = secret && hasAccountLabel(secret) ? readDeclaration(secret) : undefined
   return declared?.ok === false
     ? `Secret "${name}${SECRET_SUFFIX}" does not declare an account: ${declared.failure.join('; ')}`
-    : `to declare an account, create a Secret "${name}${SECRET_SUFFIX}" with the label ${ACCOUNT_LABEL}=true, the annotation ${FORMAT} (such as scram-sha-256) and the key username, or list the account or the team in an AccountSet`
+    : describeMissing(name)
 }
+
+/** Most callers have the wrong namespace, or their team was removed. Few of them can declare an account. */
+const describeMissing = (name: string): string =>
+  [
+    'this namespace has no such account or team. Check the namespace and the name.',
+    'If they worked before, ask an administrator whether it was removed.',
+    `An administrator declares one in an AccountSet, or in a Secret "${name}${SECRET_SUFFIX}" with the label`,
+    `${ACCOUNT_LABEL}=true, the annotation ${FORMAT} (such as scram-sha-256) and the key username`,
+  ].join(' ')
 
 /** What the Secret declares, or everything that is missing or wrong. */
 export function readDeclaration(

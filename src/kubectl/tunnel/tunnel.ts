@@ -65,11 +65,11 @@ export async function openTunnel(
   }
 }
 
-async function listen(listener: Server, { text, resource, localPort, port }: Forward): Promise<number> {
+async function listen(listener: Server, { text, localPort }: Forward): Promise<number> {
   await once(listener.listen(localPort, HOST), 'listening').catch((error: unknown) => {
     const code = codeOf(error)
     const problem = code === 'EADDRINUSE' ? 'is already in use' : `cannot be opened (${code})`
-    const advice = `Choose another port, or write ${resource}:${port} to get a free one`
+    const advice = 'Choose another local port, or leave it out to get a free one'
     throw new KubectlError(
       EXIT.failed,
       `error: --forward ${text}: ${HOST}:${localPort} ${problem}. ${advice}. Nothing was minted`,

@@ -1,0 +1,90 @@
+/** `kubectl mint NAME --hold`: takes the place of a command, for a client that the user starts by hand. */
+import { once } from 'node:events'
+import type { Issued } from '../client/client.ts'
+import { toClientTls } from '../core/client-tls.ts'
+import { codeOf } from '../core/error-code.ts'
+import { parseServerAddress } from '../core/server-address.ts'
+import { visible } from '../core/text.ts'
+import type { TlsWithFile } from '../core/tls-options.ts'
+import { throughTunnel } from './address-options.ts'
+import { EXIT, signalExitCode } from './exit-codes.ts'
+import type { Io } from './io.ts'
+import { withCaFile } from './tls.ts'
+
+interface Holding extends Pick<Io, 'print' | 'say'> {
+  readonly tunnel: { readonly host: string; readonly port: number } | undefined
+  /** Whether the password is revoked afterwards. */
+  readonly revokes: boolean
+  /** Its reason is the name of the process's signal. */
+  readonly signal: AbortSignal
+}
+
+const CLOCK_CHECK_MS = 5000
+
+/** Shows the login, and returns the exit code when a signal has come. */
+export async function holdLogin({ status }: Issued, holding: Holding): Promise<number> {
+  const { tunnel, print, say, signal } = holding
+  const stopWatching = watchDeadline(status, say)
+  try {
+    await withCaFile(toClientTls(status.tls), async (tls) => {
+      await print(renderLogin(status, tunnel, tls))
+      for (const line of explain(status, holding)) say(line)
+      if (!signal.aborted) await once(signal, 'abort')
+    })
+    return signalExitCode(signal.reason)
+  } catch (error) {
+    say(`error: the password is stored, but the login could not be shown (${codeOf(error) ?? 'no reason'})`)
+    return EXIT.unknown
+  } finally {
+    stopWatching()
+  }
+}
+
+/** In the order in which a client's dialog asks. */
+function renderLogin(
+  status: Issued['status'],
+  tunnel: Holding['tunnel'],
+  tls: TlsWithFile | undefined,
+): string {
+  const address = parseServerAddress(status.address)
+  const { host, port } = tunnel ?? address ?? {}
+  const { mode, caFile } = (tunnel ? throughTunnel(tls) : tls) ?? {}
+  const fields = {
+    host,
+    port,
+    database: address?.database,
+    username: status.username,
+    password: status.password,
+    sslmode: mode,
+    sslrootcert: caFile,
+    options: address?.rest.split('?')[1],
+  }
+  return Object.entries(fields)
+    .filter(([, value]) => value)
+    .map(([name, value]) => `${name}: ${visible(`${value}`)}\n`)
+    .join('')
+}
+
+function explain({ address }: Issued['status'], { tunnel, revokes }: Holding): string[] {
+  const ending = revokes ? 'Press Ctrl-C to revoke the password.' : 'Ctrl-C will not revoke the password.'
+  if (tunnel) return [`The tunnel is open while this command runs. ${ending}`]
+  const why = address
+    ? 'No tunnel is open: your client connects to the server itself.'
+    : 'No tunnel is open, because the account has no address. For a tunnel, add --forward.'
+  return [why, ending]
+}
+
+/**
+ * Says when the password has expired. It reads the clock, because a timer stands still while a laptop sleeps. Its timer
+ * also keeps the process alive if there is no tunnel.
+ */
+function watchDeadline({ issuedAt, expiresAt }: Issued['status'], say: Io['say']): () => void {
+  // The server's clock may differ from ours.
+  let deadline = expiresAt ? Date.now() + Date.parse(expiresAt) - Date.parse(issuedAt) : undefined
+  const timer = setInterval(() => {
+    if (deadline === undefined || Date.now() < deadline) return
+    deadline = undefined
+    say('The password has expired. For a new one, press Ctrl-C and run this command again.')
+  }, CLOCK_CHECK_MS)
+  return () => clearInterval(timer)
+}

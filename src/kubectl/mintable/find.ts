@@ -1,0 +1,108 @@
+/** Finds what the caller can mint, from their rights and from the Credentials that they may read. */
+import { isName } from '../../client/address.ts'
+import { send } from '../../client/call.ts'
+import type { Credential } from '../../client/client.ts'
+import type { Fetch } from '../../core/deps.ts'
+import { createCalls } from '../calls.ts'
+import { EXIT, KubectlError } from '../exit-codes.ts'
+import { BASE_URL, type Kubectl } from '../kubectl.ts'
+import { askForRights, type Rights } from './rights.ts'
+
+export interface Cluster {
+  readonly kubectl: Kubectl
+  readonly group: string
+  /** For each request. */
+  readonly limitMs: number
+}
+
+export interface Account {
+  readonly name: string
+  /** Undefined if the caller may not read it. */
+  readonly credential: Credential | undefined
+}
+
+export interface Found {
+  readonly namespace: string
+  readonly rights: Rights
+  readonly mayList: boolean
+  readonly accounts: readonly Account[]
+  /** A Role names these, but they do not exist. */
+  readonly missing: readonly string[]
+}
+
+/** Each namespace costs at least two requests. */
+export const MOST_NAMESPACES = 100
+const AT_ONCE = 10
+
+const callsFor = ({ kubectl, group }: Cluster, namespace: string, name = '') =>
+  createCalls({ verb: 'mint', group, namespace, name, dryRun: true }, kubectl, () => undefined)
+
+const fetchOf =
+  ({ kubectl, limitMs }: Cluster): Fetch =>
+  (request) =>
+    kubectl.fetch(request, limitMs)
+
+/** Throws a KubectlError if the caller is not signed in, or mintonce cannot be reached. */
+export async function findInNamespace(cluster: Cluster, namespace: string): Promise<Found> {
+  const listed = await callsFor(cluster, namespace).list(false, cluster.limitMs)
+  const isForbidden = !listed.ok && listed.status === 403
+  if (!listed.ok && !isForbidden) throw new KubectlError(listed.code, listed.lines.join('\n'))
+
+  const rights = await askForRights(fetchOf(cluster), { verb: 'mint', group: cluster.group, namespace })
+  const found = { namespace, rights, mayList: listed.ok }
+  if (rights.to !== 'names') {
+    const credentials = listed.ok ? listed.value : []
+    const accounts = credentials.map((credential) => ({ name: credential.metadata.name, credential }))
+    return { ...found, accounts, missing: [] }
+  }
+  const read = await inBatches(rights.names, (name) => readAccount(cluster, namespace, name))
+  const missing = rights.names.filter((_, index) => read[index] === undefined)
+  return { ...found, accounts: read.filter((account) => account !== undefined), missing }
+}
+
+/** Undefined if there is no such account. */
+async function readAccount(cluster: Cluster, namespace: string, name: string): Promise<Account | undefined> {
+  const calls = callsFor(cluster, namespace, name)
+  const read = await calls.get(cluster.limitMs)
+  if (read.ok) return { name, credential: read.value }
+  // The caller may have no right to read it, and an application's account has no Credential before its first mint.
+  const trial = await calls.issue('mint', { dryRun: true }, cluster.limitMs)
+  return !trial.ok && trial.code === EXIT.notFound ? undefined : { name, credential: undefined }
+}
+
+export interface Search {
+  readonly found: readonly Found[]
+  /** There were more than MOST_NAMESPACES. */
+  readonly isCut: boolean
+}
+
+/** Undefined if the caller cannot learn the names of other namespaces. */
+export async function findElsewhere(cluster: Cluster, except: string): Promise<Search | undefined> {
+  const others = (await listNamespaces(cluster))?.filter((name) => isName(name) && name !== except)
+  if (!others) return undefined
+  // One namespace that fails must not hide the others.
+  const found = await inBatches(others.slice(0, MOST_NAMESPACES), (namespace) =>
+    findInNamespace(cluster, namespace).catch(() => undefined),
+  )
+  return { found: found.filter((each) => each !== undefined), isCut: others.length > MOST_NAMESPACES }
+}
+
+interface NamespaceList {
+  readonly items: readonly { readonly metadata: { readonly name: string } }[]
+}
+
+/** Those that have Credentials, if the caller may know that, and otherwise all. */
+async function listNamespaces(cluster: Cluster): Promise<readonly string[] | undefined> {
+  const credentials = await callsFor(cluster, '').list(true, cluster.limitMs)
+  if (credentials.ok) return [...new Set(credentials.value.map(({ metadata }) => metadata.namespace))]
+  const call = { url: `${BASE_URL}/api/v1/namespaces`, apiVersion: 'v1', kind: 'NamespaceList' }
+  const namespaces = await send<NamespaceList>(fetchOf(cluster), undefined, call)
+  return namespaces.ok ? namespaces.value.items.map(({ metadata }) => metadata.name) : undefined
+}
+
+async function inBatches<T>(names: readonly string[], ask: (name: string) => Promise<T>): Promise<T[]> {
+  const answers: T[] = []
+  for (let start = 0; start < names.length; start += AT_ONCE)
+    answers.push(...(await Promise.all(names.slice(start, start + AT_ONCE).map(ask))))
+  return answers
+}

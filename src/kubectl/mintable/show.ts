@@ -1,0 +1,115 @@
+/**
+ * `kubectl mint` without a name. That may be a script with an empty variable, which must not take the list for its
+ * password. So the list goes to standard error, and the command fails as any other incomplete command line does.
+ */
+import { isName } from '../../client/address.ts'
+import { visible } from '../../core/text.ts'
+import type { Unnamed } from '../command-line.ts'
+import { EXIT, KubectlError } from '../exit-codes.ts'
+import { AGGREGATED_GROUP } from '../flags.ts'
+import type { Io } from '../io.ts'
+import { describeCredential, isPersonal } from './describe.ts'
+import {
+  type Account,
+  type Found,
+  findElsewhere,
+  findInNamespace,
+  MOST_NAMESPACES,
+  type Search,
+} from './find.ts'
+
+/** A script must not hang where it used to fail at once. */
+const REQUEST_TIMEOUT_MS = 10_000
+
+export async function showMintable(command: Unnamed, io: Io): Promise<number> {
+  io.say('error: a credential is missing: give its name, as in "kubectl mint -n NAMESPACE NAME"')
+  const lines = await listMintable(command, io).catch((error: unknown) => {
+    if (!(error instanceof KubectlError)) throw error
+    return ['What you can mint could not be listed:', ...error.message.split('\n')]
+  })
+  for (const line of lines) io.say(visible(line))
+  return EXIT.usage
+}
+
+async function listMintable({ target, timeoutMs }: Unnamed, io: Io): Promise<readonly string[]> {
+  const kubectl = await io.open(target.flags)
+  const group = target.group ?? (io.env.MINTONCE_API_GROUP || AGGREGATED_GROUP)
+  const namespace = target.namespace ?? kubectl.namespace
+  const invalid = [group, namespace].find((name): boolean => !isName(name))
+  if (invalid) throw new KubectlError(EXIT.usage, `error: ${invalid} is not a valid API group or namespace`)
+  const cluster = { kubectl, group, limitMs: timeoutMs ?? REQUEST_TIMEOUT_MS }
+
+  const here = await findInNamespace(cluster, namespace)
+  if (hasMintable(here)) return [...toTable([here]), ...listCaveats([here])]
+  const nothingHere = [describeNothing(here), ...listCaveats([here])]
+  if (target.namespace) return [...nothingHere, ...adviseOnRights(here)]
+
+  const search = await findElsewhere(cluster, namespace)
+  if (!search) return [...nothingHere, ASK_FOR_NAMESPACE]
+  const elsewhere = search.found.filter(hasMintable)
+  if (elsewhere.length > 0) return [...toTable(elsewhere), ...listCaveats(elsewhere), ...noteCut(search)]
+  const nothingElsewhere = 'Nothing was found in other namespaces.'
+  return [...nothingHere, nothingElsewhere, ...noteCut(search), ...adviseOnRights(here)]
+}
+
+const ASK_FOR_NAMESPACE =
+  "That is your context's namespace, and you may not list the others. Ask an administrator for the database's namespace, and add -n."
+
+const noteCut = ({ isCut }: Search): string[] =>
+  isCut ? [`Only ${MOST_NAMESPACES} other namespaces were searched: name one with -n.`] : []
+
+/** A mint of such an account would lock an application out. */
+const isDelivered = ({ credential }: Account): boolean => credential?.spec.deliverTo !== undefined
+
+function isMintable(account: Account): boolean {
+  const { credential } = account
+  return !credential || !(isPersonal(credential) || isDelivered(account))
+}
+
+const hasMintable = ({ accounts }: Found): boolean => accounts.some(isMintable)
+
+function describeAccount({ credential }: Account): string {
+  if (!credential) return ''
+  return describeCredential(credential) + (credential.spec.requireReason ? ', needs --reason' : '')
+}
+
+function toTable(all: readonly Found[]): string[] {
+  const header = { namespace: 'NAMESPACE', name: 'NAME', about: 'ACCOUNT' }
+  const rows = all.flatMap(({ namespace, accounts }) =>
+    accounts.filter(isMintable).map((each) => ({ namespace, name: each.name, about: describeAccount(each) })),
+  )
+  const table = [header, ...rows]
+  const widthOf = (column: 'namespace' | 'name') => Math.max(...table.map((row) => row[column].length)) + 3
+  const [first, second] = [widthOf('namespace'), widthOf('name')]
+  const lines = table.map(
+    ({ namespace, name, about }) => namespace.padEnd(first) + name.padEnd(second) + about,
+  )
+  return ['You can mint these:', ...lines.map((line) => line.trimEnd())]
+}
+
+function describeNothing({ namespace, rights, mayList }: Found): string {
+  if (rights.to === 'all' && !mayList)
+    return `You may mint every account in the namespace ${namespace}, but not list them: ask an administrator for the name.`
+  return `Nothing that you can mint was found in the namespace ${namespace}.`
+}
+
+const adviseOnRights = ({ rights, missing }: Found): string[] =>
+  rights.to === 'all' || missing.length > 0
+    ? []
+    : ['If you should be in a team, send an administrator the output of "kubectl auth whoami".']
+
+function listCaveats(all: readonly Found[]): string[] {
+  const lines = all.flatMap(({ namespace, missing }) =>
+    missing.map(
+      (name) =>
+        `You have the right to mint ${name}, but the namespace ${namespace} has no such account or team. Ask an administrator whether it was removed.`,
+    ),
+  )
+  if (all.some(({ accounts }) => accounts.some(isDelivered)))
+    lines.push('Accounts whose passwords go to a Login are left out.')
+  if (all.some(({ rights }) => rights.to === 'names' && !rights.isComplete))
+    lines.push('This cluster lists only some of your rights, so a name that is missing here may still work.')
+  if (all.some(({ rights }) => rights.to === 'unknown'))
+    lines.push('This cluster does not list your rights. To check a name, mint it with --dry-run=server.')
+  return lines
+}
