@@ -1,4 +1,4 @@
-/** The tests of docs/teams.md. account-sets.test.ts runs them, because that file has the page's database. */
+/** The tests of docs/teams.md and docs/offboarding.md. account-sets.test.ts runs them, because it has their database. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { get, kubectl, retry } from '../../support/node/cluster.ts'
 import { type BlockId, codeOf } from '../../support/pages/code.ts'
@@ -16,13 +16,14 @@ const TEAM = '-n db orders.analysts'
 const FORBIDDEN = { code: 3, stdout: '', stderr: expect.stringContaining('is forbidden') }
 
 let page: Followed
+let offboarding: Followed
 let kubeconfigs: Record<Name, string>
 /** Who pastes the next block. Undefined for the administrator. */
 let reader: Name | undefined
 
-function runAs(name: Name, id: BlockId): Promise<string> {
+function runAs(name: Name, id: BlockId, from = page): Promise<string> {
   reader = name
-  const output = page.run(id)
+  const output = from.run(id)
   reader = undefined
   return output
 }
@@ -51,9 +52,10 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
 
   beforeAll(async () => {
     // The administrator's samples also show what goes to standard error.
-    page = await openAfterReadme('docs/teams.md', (block) =>
-      reader ? `export KUBECONFIG=${kubeconfigs[reader]}\n${block}` : `exec 2>&1\n${block}`,
-    )
+    const asReader = (block: string) =>
+      reader ? `export KUBECONFIG=${kubeconfigs[reader]}\n${block}` : `exec 2>&1\n${block}`
+    page = await openAfterReadme('docs/teams.md', asReader)
+    offboarding = await openAfterReadme('docs/offboarding.md', asReader)
     const signedIn = Object.entries(GROUPS).map(async ([name, group]) => [
       name,
       await signIn(page.folder, `${name}@example.org`, group),
@@ -63,6 +65,7 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
   afterAll(async () => {
     await kubectl('apply -f deploy/operator/people.yaml')
     await page?.remove()
+    await offboarding?.remove()
   })
 
   test("two members each get psql, and the server's log names each", async () => {
@@ -127,18 +130,18 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
   })
 
   test('a reviewer sees the groups that may mint, and the people who have a password', async () => {
-    expectSample(await page.run('#teams-review-bindings'), '#teams-review-bindings-output')
-    await page.run('#teams-reviewer')
-    const review = await retry(() => runAs('auditor', '#teams-review'))
+    expectSample(await offboarding.run('#teams-review-bindings'), '#teams-review-bindings-output')
+    await offboarding.run('#teams-reviewer')
+    const review = await retry(() => runAs('auditor', '#teams-review', offboarding))
     // The tutorial's people are in this team too.
     expectSample(review.replace(/^(admin|jane).*\n/gm, ''), '#teams-review-output')
     expect(await kubectlAs('auditor', `mint ${TEAM} --reason audit`)).toMatchObject(FORBIDDEN)
   })
 
   test('a reviewer sees the users that have no Credential', async () => {
-    await page.run('#teams-reviewer-of-sets')
-    expect(await retry(() => runAs('auditor', '#teams-review-strays'))).toMatch(/^orders +<none>$/m)
-    expect(await runAs('auditor', '#teams-review-others')).toMatch(/^orders +\d+ +\S*postgres/m)
+    await offboarding.run('#teams-reviewer-of-sets')
+    expect(await retry(() => runAs('auditor', '#teams-review-strays', offboarding))).toMatch(/^orders +<none>$/m)
+    expect(await runAs('auditor', '#teams-review-others', offboarding)).toMatch(/^orders +\d+ +\S*postgres/m)
   })
 
   test("the first terminal's query survives the exit of the second, and the last exit revokes", async () => {
@@ -163,11 +166,11 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     const [maria, li] = await Promise.all([openTerminal('maria'), openTerminal('li')])
     const { user } = (await accountOf('li')).spec
 
-    expectSample(await page.run('#teams-offboard'), '#teams-offboard-output')
+    expectSample(await offboarding.run('#teams-offboard'), '#teams-offboard-output')
     expect(await maria.run('select user')).toContain('terminating connection due to administrator command')
     expect([await li.run('select user'), await unlockedUsers()]).toEqual([user, user])
 
-    await page.run('#teams-everyone')
+    await offboarding.run('#teams-everyone')
     expect(await li.run('select user')).toContain('terminating connection due to administrator command')
     expect(await unlockedUsers()).toBe('')
   })
@@ -178,6 +181,6 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     expect(await unlockedUsers()).toBe('')
     expect(await li.run('select user')).toContain('terminating connection due to administrator command')
     expect(await kubectl('-n db get credentials -o name')).not.toContain('analysts')
-    expect(page.left()).toEqual([])
+    expect([...page.left(), ...offboarding.left()]).toEqual([])
   })
 }

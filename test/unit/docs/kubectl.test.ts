@@ -4,6 +4,7 @@ import { flagsOf } from '../../../src/kubectl/flags.ts'
 import { readPage, rowsOf } from '../../support/pages/page.ts'
 
 const page = await readPage('docs/kubectl.md')
+const details = await readPage('docs/plug-ins.md')
 
 describe('docs/kubectl.md', () => {
   test('has the exit codes that there are, in the words of --help', () => {
@@ -23,7 +24,7 @@ describe('docs/kubectl.md', () => {
   test('names flags that both or one of the plug-ins have, and kubectl’s own where those are used', () => {
     const ours = [...flagsOf('mint'), ...flagsOf('revoke')].map(({ name }) => `--${name}`)
     const ofKubectl = ['--name-only', '--raw']
-    const named = new Set(page.text.match(/(?<![\w-])--[a-z][a-z-]+/g))
+    const named = new Set(`${page.text}${details.text}`.match(/(?<![\w-])--[a-z][a-z-]+/g))
     expect(named.size).toBeGreaterThan(10)
     for (const flag of named) expect([...ours, ...ofKubectl]).toContain(flag)
   })
