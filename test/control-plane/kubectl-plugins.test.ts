@@ -122,24 +122,21 @@ describe('a refusal changes nothing, and has an exit code', () => {
     expect(await secret()).toEqual(before)
   })
 
-  test.each(['victor', 'bob'] as const)(
-    '%s is not allowed (3), and told what RBAC would need',
-    async (who) => {
-      const before = await secret()
-      for (const verb of ['mint', 'revoke']) {
-        const { code, stdout, stderr } = await as(who)(verb, WEB, ...IN)
-        expect({ code, stdout }).toEqual({ code: 3, stdout: '' })
-        expect(stderr).toContain(`User "${who}" cannot create resource "credentials/${verb}"`)
-        expect(stderr).toContain(`RBAC has to allow "create" on "credentials/${verb}" in ${GROUP}`)
-      }
-      expect(await secret()).toEqual(before)
-    },
-  )
+  test.each(['victor', 'bob'] as const)('%s is not allowed (3), and told whom to ask', async (who) => {
+    const before = await secret()
+    for (const verb of ['mint', 'revoke']) {
+      const { code, stdout, stderr } = await as(who)(verb, WEB, ...IN)
+      expect({ code, stdout }).toEqual({ code: 3, stdout: '' })
+      expect(stderr).toContain(`User "${who}" cannot create resource "credentials/${verb}"`)
+      expect(stderr).toContain('send an administrator this error')
+    }
+    expect(await secret()).toEqual(before)
+  })
 
   test('a missing account or API (4)', async () => {
     const account = await as('jane')('mint', 'postgres-orders.nobody', ...IN)
     expect(account).toMatchObject({ code: 4, stdout: '' })
-    expect(account.stderr).toContain(`kubectl -n tenant-acme get credentials.${GROUP} shows`)
+    expect(account.stderr).toContain('"kubectl mint -n tenant-acme" lists')
     const api = await as('admin')('mint', WEB, ...IN, '--group', 'nobody.example')
     expect(api).toMatchObject({ code: 4, stdout: '' })
     expect(api.stderr).toContain('the cluster serves no nobody.example/v1alpha1\n')
@@ -168,7 +165,7 @@ describe('the identity of the caller', () => {
     // KEP-5284 has more verbs than "impersonate".
     expect(stderr).toMatch(/ User "victor" cannot impersonate/)
     expect(stderr).toContain('RBAC has to let you impersonate')
-    expect(stderr).not.toContain('RBAC has to allow "create"')
+    expect(stderr).not.toContain('send an administrator')
   })
 
   test('--context takes another person, and the namespace of that context', async () => {

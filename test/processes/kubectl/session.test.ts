@@ -240,9 +240,7 @@ describe('--forward', () => {
     expect(await session([forward, '--', 'true'])).toMatchObject({
       code: 1,
       writes: [],
-      stderr: expect.stringMatching(
-        `127.0.0.1:${port} is already in use. .* write svc/db:5432 to get a free one`,
-      ),
+      stderr: expect.stringMatching(`127.0.0.1:${port} is already in use. .* leave it out to get a free one`),
     })
   })
 
@@ -273,6 +271,34 @@ describe('--forward', () => {
       await expect.poll(() => Promise.all(ports.map(isFree))).toEqual(Array(5).fill(true))
     },
   )
+})
+
+describe('--hold', () => {
+  test.each([
+    ['SIGINT', 130],
+    ['SIGTERM', 143],
+    ['SIGHUP', 129],
+  ] as const)('stays without a tunnel, and revokes at %s', async (signal, code) => {
+    const api = Object.assign(account(), { address: 'postgresql://db.example.org/app' })
+    const { child, result } = await start(['--hold'], api)
+    await once(child.stdout, 'data')
+    expect(api.writes).toEqual(['mint'])
+    child.kill(signal)
+    expect(await result).toEqual({
+      code,
+      stdout: 'host: db.example.org\nport: 5432\ndatabase: app\nusername: web\npassword: hunter2\n',
+      stderr: expect.stringMatching(/Press Ctrl-C to revoke the password\.\nThe password is revoked\.\n$/),
+      writes: BOTH,
+    })
+  })
+
+  test('revokes at once if the login cannot be shown', async () => {
+    const api = account((call) => void (call === 'mint' && child.stdout.destroy()))
+    const { child, result } = await start(['--hold'], api)
+    result.catch(() => undefined)
+    expect(await once(child, 'exit')).toEqual([6, null])
+    expect(api.writes).toEqual(BOTH)
+  })
 })
 
 describe('an account with an address', () => {

@@ -90,8 +90,11 @@ test.each([['--help'], ['-h'], ['nonsense --help']])('%s asks for help, whatever
 })
 
 describe('usage errors', () => {
+  test('a revoke needs a name', () => {
+    expect(mistake('revoke')).toMatch(/credential is missing/)
+  })
+
   test.each([
-    ['no name', [], /credential is missing/],
     ['two names', [NAME, 'x.y'], /"x\.y" is one too many/],
     ['an empty name', [''], /"" is not a valid name/],
     ['capitals', ['Orders.web'], /"Orders\.web" is not a valid name/],
@@ -126,6 +129,13 @@ describe('usage errors', () => {
     ['output with a Secret', [NAME, '-o', 'env', '--to-secret=a'], /leave out -o/],
     ['a tunnel alone', [NAME, '--forward=svc/a:1'], /--forward requires a command/],
     ['--keep alone', [NAME, '--keep'], /--keep requires a command/],
+    ['a local port alone', [NAME, '--local-port=1'], /--local-port requires a command or --hold/],
+    ['a local port of zero', [NAME, '--hold', '--local-port=0'], /--local-port must be a number from 1 to/],
+    ['a local port above the range', [NAME, '--hold', '--local-port=65536'], /from 1 to 65535/],
+    ['two local ports', [NAME, '--hold', '--local-port=1', '--forward=svc/a:2:3'], /leave out one of them/],
+    ['--hold with a command', [NAME, '--hold', '--', 'psql'], /choose --hold or a command/],
+    ['--hold with a file', [NAME, '--hold', '--to-file=a'], /choose --to-file or --hold/],
+    ['--hold with a format', [NAME, '--hold', '-o', 'json'], /one format: leave out -o/],
     ['a tunnel without a port', [NAME, '--forward=svc/a', '--', 'psql'], /must be TYPE\/NAME:PORT/],
     ['a named local port', [NAME, '--forward=svc/a:sql:2', '--', 'psql'], /A local port, up to 65535/],
     ['a local port that is too high', [NAME, '--forward=svc/a:65536:2', '--', 'psql'], /up to 65535/],

@@ -326,7 +326,7 @@ describe('failures', () => {
     expect({ code, live }).toEqual({ code: 3, live: ['a', 'b', 'c'] })
     for (const name of live)
       expect(stderr).toContain(`error: db/${name} may still work: Error from server (No): not ${name}`)
-    expect(stderr.match(/RBAC has to allow "create"/g)).toHaveLength(1)
+    expect(stderr.match(/send an administrator this error/g)).toHaveLength(1)
     expect(stderr).toMatch(/\nRevoked only 3 of 6 passwords of jane/)
   })
 

@@ -89,7 +89,7 @@ describe('exit codes', () => {
   })
 
   test.each([
-    ['a command line', { args: [] }, 'error: a credential is missing'],
+    ['a command line', { args: [NAME, NAME] }, 'error: one credential at a time'],
     ['an API group', { env: { MINTONCE_API_GROUP: 'a/b' } }, 'error: MINTONCE_API_GROUP: a/b'],
     ['a namespace of the context', { namespace: 'A' }, 'error: the kubeconfig: A is not a valid'],
   ])('a wrong %s is 2, and nothing is sent', async (_what, script, said) => {
@@ -108,6 +108,7 @@ describe('exit codes', () => {
     )
     expect((await runWith(answer, { unseen, args: [NAME, '--dry-run=server'] })).code).toBe(0)
     expect((await runWith(answer, { unseen, verb: 'revoke' })).code).toBe(0)
+    expect(await runWith(answer, { unseen, args: [NAME, '--hold'] })).toMatchObject({ code: 2, requests: [] })
   })
 
   test('a dry run never has an unknown outcome', async () => {
@@ -280,12 +281,17 @@ describe('standard error', () => {
   )
 
   test.each([
-    [403, 'Forbidden', 'RBAC has to allow "create" on "credentials/mint"'],
-    [404, 'NotFound', 'kubectl -n tenant-acme get credentials.credentials.cozystack.io'],
-  ])('has a hint after a %i', async (code, reason, hint) => {
-    expect((await runWith(status(code, reason, 'no'))).stderr).toMatch(
-      `Error from server (${reason}): no\n${hint}`,
-    )
+    [
+      403,
+      [],
+      /^You gave no -n, so the namespace was tenant-acme\..*\n"kubectl mint" without.*\n.*whoami"\.\n$/,
+    ],
+    [403, ['-n', 'db'], /^"kubectl mint -n db" lists .*\n.*send an administrator .*whoami"\.\n$/],
+    [404, [], /^You gave no -n, so the namespace was tenant-acme\..*\n"kubectl mint" without.*\n$/],
+    [404, ['-n', 'db'], /^"kubectl mint -n db" lists .*\n$/],
+  ])('advises the caller after a %i with the flags %j', async (code, flags, advice) => {
+    const { stderr } = await runWith(status(code, 'No', 'no'), { args: [NAME, ...flags] })
+    expect(stderr.replace('Error from server (No): no\n', '')).toMatch(advice)
   })
 })
 

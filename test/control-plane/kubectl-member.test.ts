@@ -1,0 +1,137 @@
+/** A member's day, with only the Role of docs/teams.md: kube-apiserver, the operator and PostgreSQL are real. */
+import { spawn } from 'node:child_process'
+import { delimiter, dirname, join } from 'node:path'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import {
+  type AccountSetPlace,
+  setsIn,
+  startAccountSetPlace,
+} from '../support/control-plane/account-set-place.ts'
+import { succeed } from '../support/control-plane/stand-ins.ts'
+import { startPostgresql } from '../support/databases/postgresql.ts'
+import type { DatabaseServer } from '../support/databases/server.ts'
+import { codeOf } from '../support/pages/code.ts'
+import { command } from '../support/processes/command.ts'
+import { freePorts } from '../support/processes/ports.ts'
+import { bareEnv, type Running, startProgram } from '../support/processes/program.ts'
+import { logsIn, SOON } from './leak-holder.ts'
+import { buildPlugins, type Plugins } from './plugins.ts'
+import { serveAsPod } from './stand-in-kubelet.ts'
+
+let place: AccountSetPlace
+let plugins: Plugins
+let server: DatabaseServer
+let operator: Running
+let env: Record<string, string>
+
+const asAdmin = (line: string) => succeed(place.plane, line.split(' '))
+const asMaria = (line: string) => command('sh', ['-c', line], { env })
+const setTeams = (teams: readonly object[]) =>
+  place.admin.change(`${setsIn('db')}/orders`, ({ spec }) => Object.assign(spec, { teams }))
+
+beforeAll(async () => {
+  ;[place, plugins, server] = await Promise.all([
+    startAccountSetPlace(),
+    buildPlugins(),
+    startPostgresql('debian'),
+  ])
+  const { plane, kubeconfig } = place
+  operator = await startProgram([join(plugins.bin, 'mintonce'), 'operator', `--kubeconfig=${kubeconfig}`], {
+    ready: /"event":"started"/,
+  })
+  await place.createNamespace('db', server.endpoint)
+  await place.createSet('db', 'orders', [{ name: 'report' }], {
+    database: 'app',
+    clientHost: 'orders.db.svc:5432',
+    clientTLS: { mode: 'require' },
+  })
+  await setTeams([{ name: 'analysts', maxTTL: '8h' }])
+  await asAdmin('apply -f examples/account-sets/team-rbac.yaml')
+  env = {
+    KUBECONFIG: await plane.kubeconfigFor('maria@example.org', ['analysts']),
+    KUBECACHEDIR: join(plane.folder, 'kubectl-cache'),
+    KUBERC: 'off',
+    PATH: [plugins.bin, dirname(plane.binaries.kubectl), process.env.PATH].join(delimiter),
+  }
+  await expect
+    .poll(() => asMaria('kubectl get -n db credential orders.analysts'), SOON)
+    .toMatchObject({ code: 0 })
+})
+afterAll(async () => {
+  await operator?.stop()
+  await Promise.all([plugins?.remove(), server?.stop(), place?.stop()])
+})
+
+test('the list and the completion have her team, and nothing else', async () => {
+  expect(await asMaria(codeOf('#kubectl-list'))).toEqual({
+    code: 2,
+    stdout: '',
+    stderr: codeOf('#kubectl-list-output'),
+  })
+  expect((await asMaria('kubectl __complete mint -n db ord')).stdout).toBe('orders.analysts\n:4\n')
+})
+
+test('without -n, she is told to add it, or finds the namespace if she may list those', async () => {
+  expect((await asMaria('kubectl mint orders.analysts')).stderr).toContain('the namespace was default')
+  expect((await asMaria('kubectl mint')).stderr).toMatch(
+    /^error: .*\nNothing .* default\.\n.* and add -n\.\n$/,
+  )
+
+  await asAdmin('create clusterrole namespaces --verb=list --resource=namespaces')
+  await asAdmin('create clusterrolebinding namespaces --clusterrole=namespaces --group=analysts')
+  await expect
+    .poll(async () => (await asMaria('kubectl mint')).stderr, SOON)
+    .toBe(codeOf('#kubectl-list-output'))
+})
+
+test('a search of all namespaces is refused, which is not an outage', async () => {
+  expect(await asMaria('kubectl revoke -A --person li@example.org')).toMatchObject({
+    code: 3,
+    stderr: expect.stringMatching(/^Error from server \(Forbidden\).*\nRBAC has to allow "list"/),
+  })
+})
+
+test('a revoke before her first mint does not say "revoked"', async () => {
+  expect(await asMaria('kubectl revoke -n db orders.analysts')).toEqual({
+    code: 0,
+    stdout: 'credential/orders.analysts unchanged: maria@example.org has no password in this team\n',
+    stderr: expect.stringMatching(/^Warning: you have no password .* an administrator can end .*\n$/),
+  })
+})
+
+test('--hold serves a client on the chosen port, and revokes when the terminal closes', async () => {
+  await serveAsPod(place.admin, server.endpoint.port)
+  const [port = 0] = await freePorts(1)
+  const line = codeOf('#kubectl-hold').trim().replace('15432', `${port}`)
+  const terminal = spawn('script', ['-qefc', `exec ${line} --wait=2m`, '/dev/null'], { env: bareEnv(env) })
+  onTestFinished(() => void terminal.kill('SIGKILL'))
+  let screen = ''
+  terminal.stdout.on('data', (chunk) => {
+    screen += `${chunk}`.replaceAll('\r', '')
+  })
+  await expect.poll(() => screen, SOON).toContain('Press Ctrl-C')
+
+  const [, username = '', password = ''] = /username: (.*)\npassword: (.*)/.exec(screen) ?? []
+  const sample = codeOf('#kubectl-hold-output')
+    .replace('15432', `${port}`)
+    .replace(/(?<=password: ).*/, password)
+  expect(screen).toContain(sample)
+  const connect = () => server.connect(username, password, { port, database: 'postgres' })
+  for (const client of await Promise.all([connect(), connect()])) {
+    onTestFinished(client.close)
+    expect(await client.query('select session_user as name')).toEqual([{ name: username }])
+  }
+
+  terminal.kill('SIGKILL')
+  await expect.poll(() => logsIn(server, { username, password }), SOON).toBe(false)
+  await expect(connect()).rejects.toThrow('ECONNREFUSED')
+})
+
+test('after her team is removed, she is told to ask whether it was', async () => {
+  await setTeams([])
+  const mint = () => asMaria('kubectl mint -n db orders.analysts -- true')
+  await asAdmin('-n db wait --for=delete --timeout=2m secret/orders.analysts.account')
+  const advice = expect.stringMatching(/sk an administrator whether it was removed/)
+  expect(await mint()).toMatchObject({ code: 4, stderr: advice })
+  expect(await asMaria('kubectl mint -n db')).toMatchObject({ code: 2, stderr: advice })
+})

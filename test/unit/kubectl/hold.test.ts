@@ -1,0 +1,71 @@
+/** test/processes/kubectl/session.test.ts has the signals, and test/control-plane/kubectl-member.test.ts the tunnel. */
+import { existsSync, readFileSync } from 'node:fs'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { Issued } from '../../../src/client/client.ts'
+import { holdLogin } from '../../../src/kubectl/hold.ts'
+
+const TUNNEL = { host: '127.0.0.1', port: 15432 }
+const LOGIN = { username: 'web', password: 'hunter2', issuedAt: '2026-01-01T00:00:00Z' }
+
+function hold(status: Partial<Issued['status']>, more: { tunnel?: typeof TUNNEL; revokes?: boolean } = {}) {
+  const interruption = new AbortController()
+  const output = { stdout: '', said: [] as string[] }
+  const minted = { metadata: { name: 'web', namespace: 'db' }, status: { ...LOGIN, ...status } }
+  const ended = holdLogin(minted, {
+    tunnel: more.tunnel,
+    revokes: more.revokes ?? true,
+    signal: interruption.signal,
+    print: async (text) => {
+      output.stdout += text
+    },
+    say: (line) => void output.said.push(line),
+  })
+  function interrupt(): Promise<number> {
+    interruption.abort('SIGINT')
+    return ended
+  }
+  return { output, interrupt }
+}
+
+test("shows the tunnel's address, a mode that works through it, and a CA that lasts until the end", async () => {
+  const address = 'postgresql://orders.db.svc/app?connect_timeout=5'
+  const { output, interrupt } = hold({ address, tls: { mode: 'verify-full', ca: 'PEM' } }, { tunnel: TUNNEL })
+  const [, caFile = ''] = /^sslrootcert: (.*)$/m.exec(output.stdout) ?? []
+  expect(output.stdout.split('\n')).toEqual([
+    'host: 127.0.0.1',
+    'port: 15432',
+    'database: app',
+    'username: web',
+    'password: hunter2',
+    'sslmode: verify-ca',
+    `sslrootcert: ${caFile}`,
+    'options: connect_timeout=5',
+    '',
+  ])
+  expect(readFileSync(caFile, 'utf8')).toBe('PEM')
+  expect(await interrupt()).toBe(130)
+  expect(existsSync(caFile)).toBe(false)
+  expect(output.said.join()).not.toContain('hunter2')
+})
+
+test('says what is missing without an address, and promises no revoke that will not come', async () => {
+  const { output, interrupt } = hold({}, { revokes: false })
+  await interrupt()
+  expect(output).toEqual({
+    stdout: 'username: web\npassword: hunter2\n',
+    said: [expect.stringContaining('add --forward'), 'Ctrl-C will not revoke the password.'],
+  })
+})
+
+test("says once that the password has expired, whatever the server's clock shows", async () => {
+  vi.useFakeTimers({ now: Date.parse('2026-06-01T00:00:00Z') })
+  onTestFinished(() => void vi.useRealTimers())
+  const { output, interrupt } = hold({ expiresAt: '2026-01-01T00:10:00Z' })
+  const notices = () => output.said.filter((line) => line.includes('has expired'))
+  await vi.advanceTimersByTimeAsync(9 * 60_000)
+  expect(notices()).toHaveLength(0)
+  await vi.advanceTimersByTimeAsync(2 * 60_000)
+  expect(notices()).toHaveLength(1)
+  await interrupt()
+  expect(vi.getTimerCount()).toBe(0)
+})
