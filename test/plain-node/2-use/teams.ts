@@ -140,7 +140,9 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
 
   test('a reviewer sees the users that have no Credential', async () => {
     await offboarding.run('#teams-reviewer-of-sets')
-    expect(await retry(() => runAs('auditor', '#teams-review-strays', offboarding))).toMatch(/^orders +<none>$/m)
+    expect(await retry(() => runAs('auditor', '#teams-review-strays', offboarding))).toMatch(
+      /^orders +<none>$/m,
+    )
     expect(await runAs('auditor', '#teams-review-others', offboarding)).toMatch(/^orders +\d+ +\S*postgres/m)
   })
 
