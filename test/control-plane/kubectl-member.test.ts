@@ -1,7 +1,9 @@
 /** A member's day, with only the Role of docs/teams.md: kube-apiserver, the operator and PostgreSQL are real. */
 import { spawn } from 'node:child_process'
 import { delimiter, dirname, join } from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { completionsOf } from '../../src/kubectl/complete.ts'
+import { openKubectl } from '../../src/kubectl/kubectl.ts'
 import {
   type AccountSetPlace,
   setsIn,
@@ -10,6 +12,7 @@ import {
 import { succeed } from '../support/control-plane/stand-ins.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import type { DatabaseServer } from '../support/databases/server.ts'
+import { eventually } from '../support/eventually.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { command } from '../support/processes/command.ts'
 import { freePorts } from '../support/processes/ports.ts'
@@ -53,9 +56,10 @@ beforeAll(async () => {
     KUBERC: 'off',
     PATH: [plugins.bin, dirname(plane.binaries.kubectl), process.env.PATH].join(delimiter),
   }
-  await expect
-    .poll(() => asMaria('kubectl get -n db credential orders.analysts'), SOON)
-    .toMatchObject({ code: 0 })
+  await eventually(
+    'she can read her team',
+    async () => (await asMaria('kubectl get -n db credential orders.analysts')).code === 0,
+  )
 })
 afterAll(async () => {
   await operator?.stop()
@@ -68,7 +72,13 @@ test('the list and the completion have her team, and nothing else', async () => 
     stdout: '',
     stderr: codeOf('#kubectl-list-output'),
   })
-  expect((await asMaria('kubectl __complete mint -n db ord')).stdout).toBe('orders.analysts\n:4\n')
+
+  // In this process, completion has no time limit that a busy machine could miss.
+  for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const open = async (flags: readonly string[]) => (await openKubectl(flags)) ?? expect.unreachable()
+  const completing = { env: {}, open, signal: new AbortController().signal }
+  expect(await completionsOf('mint', ['-n', 'db', 'ord'], completing)).toBe('orders.analysts\n:4\n')
 })
 
 test('without -n, she is told to add it, or finds the namespace if she may list those', async () => {
