@@ -8,7 +8,7 @@ test.each([
   ['README.md', 'docs/leak.md#open-sessions', '/docs/leak.md#open-sessions'],
   ['docs/leak.md', '../README.md', '/index.md'],
   ['docs/leak.md', 'reference', '/docs/reference/index.md'],
-  ['docs/leak.md', '#open-sessions', '#open-sessions'],
+  ['docs/leak.md', '#limits', '#limits'],
   ['docs/leak.md', 'https://semver.org/', 'https://semver.org/'],
   ['docs/teams.md', '../examples/quick-start', `${REPOSITORY}/tree/main/examples/quick-start`],
   ['README.md', 'docs/images/page.png', './docs/images/page.png'],
@@ -18,7 +18,7 @@ test.each([
 
 test('code that looks like a link stays as it is', () => {
   const code = '`a[0](b)`\n\n```js\nc[1](d)\n```\n'
-  expect(convertPage('docs/a.md', `${code}[\`leak\`](leak.md)`)).toBe(`${code}[\`leak\`](/docs/leak.md)`)
+  expect(convertPage('docs/teams.md', `${code}[\`leak\`](leak.md)`)).toBe(`${code}[\`leak\`](/docs/leak.md)`)
 })
 
 test('the site has every page, and its sidebar lists each guide once', async () => {
