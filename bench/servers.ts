@@ -4,6 +4,7 @@ import { cp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { build } from 'esbuild'
+import { optionsOf } from '../dev/bundles.ts'
 import { backendOf } from '../test/support/backends/node-process.ts'
 import { startRealApiServer } from '../test/support/backends/real-api-server.ts'
 import { createTenant } from '../test/support/contract/tenant.ts'
@@ -26,10 +27,23 @@ export const workFolder = shared(async () => {
 })
 
 /** Bundles a baseline as mintonce is bundled, and returns its path. */
-export async function bundleBare(bench: Bench, name: 'script' | 'server' | 'hono'): Promise<string> {
+export async function bundleBare(
+  bench: Bench,
+  name: 'script' | 'server' | 'hono' | 'plugin',
+): Promise<string> {
   const outfile = join(await workFolder(bench), `${name}.mjs`)
   const entryPoints = [join(import.meta.dirname, `bare-${name}.ts`)]
-  await build({ entryPoints, outfile, bundle: true, format: 'esm', platform: 'node', minify: true })
+  // The plug-in uses a CommonJS dependency, which needs `require`.
+  const banner = name === 'plugin' ? optionsOf('plugins').banner : undefined
+  await build({
+    entryPoints,
+    outfile,
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    minify: true,
+    ...(banner && { banner }),
+  })
   return outfile
 }
 

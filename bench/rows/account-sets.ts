@@ -16,21 +16,18 @@ const FLOOR_PLAN = { ...LOGIN_PLAN, rounds: 60 }
 const FLOOR = { namespace: 'default', credential: 'bare.floor' }
 const FLOOR_SECRET = `${FLOOR.credential}.account`
 
-async function installAccountSet(bench: Bench, password: string): Promise<void> {
+/** Installs the operator until the row ends, and an AccountSet with the account `client` and the team `people`. */
+export async function installAccountSet(bench: Bench, name: string, password: string): Promise<void> {
   bench.doing('installing the operator')
+  bench.atEnd(() => kubectl('delete --ignore-not-found -k deploy/operator'))
   await kubectl('apply -k deploy/operator')
-  await kubectl(
-    'exec orders-1 -c postgres -- psql -c',
-    `create user bench_operator createrole password '${password}' in role pg_signal_backend, pg_read_all_stats`,
-    '-c',
-    `create user bench_observer superuser password '${password}'`,
-    '-c',
-    'create user floor in role app; alter role floor set role = app',
+  const stringData = { username: `${name}_operator`, password }
+  await runSql(
+    `create user ${stringData.username} createrole password '${password}' in role pg_signal_backend, pg_read_all_stats`,
   )
-  const stringData = { username: 'bench_operator', password }
   const server = {
     engine: 'postgresql',
-    adminSecret: 'bench-admin',
+    adminSecret: `${name}-admin`,
     host: 'orders-rw',
     database: 'app',
     tls: { caSecret: 'orders-ca' },
@@ -38,33 +35,32 @@ async function installAccountSet(bench: Bench, password: string): Promise<void> 
   const accountSet = {
     apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
     kind: 'AccountSet',
-    metadata: { name: 'bench' },
+    metadata: { name },
     spec: {
       server,
-      accounts: [{ name: 'client', role: 'app' }],
+      accounts: [{ name: 'client', username: `${name}_client`, role: 'app' }],
       teams: [{ name: 'people', role: 'app', maxTTL: '1h' }],
     },
   }
-  // It lacks the label of an AccountSet, so the operator does not see it.
-  const floorSecret = {
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata: {
-      name: FLOOR_SECRET,
-      labels: { 'credentials.cozystack.io/account': 'true' },
-      annotations: { 'credentials.cozystack.io/format': 'scram-sha-256' },
-    },
-    stringData: { username: 'floor' },
-  }
-  await retry(() =>
-    apply([
-      { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'bench-admin' }, stringData },
-      floorSecret,
-      accountSet,
-    ]),
-  )
+  const adminSecret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: server.adminSecret }, stringData }
+  await retry(() => apply([adminSecret, accountSet]))
   await rolledOut('mintonce')
-  await kubectl('wait --for=condition=Ready --timeout=3m accountset/bench')
+  await kubectl(`wait --for=condition=Ready --timeout=3m accountset/${name}`)
+}
+
+const runSql = (statements: string) => kubectl('exec orders-1 -c postgres -- psql -c', statements)
+
+/** Creates the floor's account, and the user that reads the write-ahead log. */
+async function prepareFloor(password: string): Promise<void> {
+  await runSql(`create user bench_observer superuser password '${password}'`)
+  await runSql('create user floor in role app; alter role floor set role = app')
+  // It lacks the label of an AccountSet, so the operator does not see it.
+  const metadata = {
+    name: FLOOR_SECRET,
+    labels: { 'credentials.cozystack.io/account': 'true' },
+    annotations: { 'credentials.cozystack.io/format': 'scram-sha-256' },
+  }
+  await apply([{ apiVersion: 'v1', kind: 'Secret', metadata, stringData: { username: 'floor' } }])
 }
 
 /**
@@ -127,9 +123,9 @@ async function prepareNewcomers(bench: Bench): Promise<() => Promise<Login>> {
 
 export const sets: Row = async (bench) => {
   const { send } = await readmeInstallation(bench)
-  bench.atEnd(() => kubectl('delete --ignore-not-found -k deploy/operator'))
   const adminPassword = randomUUID()
-  await installAccountSet(bench, adminPassword)
+  await installAccountSet(bench, 'bench', adminPassword)
+  await prepareFloor(adminPassword)
   const post = async (verb: string, spec = {}) =>
     (await send('POST', `${GROUP}/namespaces/default/credentials/bench.client/${verb}`, { spec })).status
   const { compare, measure, vault, host } = await compareWithVault(

@@ -10,12 +10,13 @@ import { operator } from './operator.ts'
 import { page } from './page.ts'
 import { pods, standalone, wait } from './pods.ts'
 import { release } from './release.ts'
+import { session } from './session.ts'
 import { start } from './start.ts'
 import { tables } from './tables.ts'
 import { teams } from './teams.ts'
 
 /** These run on the test node, in this order: `pods` replaces the installation of the others. */
-export const IN_PODS: Readonly<Record<string, Row>> = { standalone, wait, sets, pods }
+export const IN_PODS: Readonly<Record<string, Row>> = { standalone, wait, sets, session, pods }
 
 /** These run in this order. The later ones fill the control plane that they share. */
 export const IN_PROCESSES: Readonly<Record<string, Row>> = {

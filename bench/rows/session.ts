@@ -1,0 +1,65 @@
+/** How long a person waits for `kubectl mint NAME -- psql`, on the README's database. This row runs on the test node. */
+import { spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
+import { delimiter, dirname, join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { ROOT } from '../../test/support/root.ts'
+import { installEngines } from '../../test/support/tools/debian.ts'
+import { type Bench, inRounds, type Row } from '../measure.ts'
+import { bundleBare } from '../servers.ts'
+import { installAccountSet } from './account-sets.ts'
+import { GROUP, readmeInstallation } from './pods.ts'
+
+const TEAM = 'session.people'
+const QUERY = ['app', '-Atc', 'select 6 * 7']
+const EXEC = 'kubectl exec -- psql'
+
+/** Returns an environment in which kubectl finds the clone's plug-ins, and the floor as `kubectl bare`. */
+async function withPlugins(bench: Bench): Promise<NodeJS.ProcessEnv> {
+  const bundle = await bundleBare(bench, 'plugin')
+  const folder = dirname(bundle)
+  const script = `#!/bin/sh\nexec '${process.execPath}' '${bundle}' "$@"\n`
+  await writeFile(join(folder, 'kubectl-bare'), script, { mode: 0o755 })
+  return {
+    ...process.env,
+    PATH: [join(ROOT, 'bin'), folder, process.env.PATH].join(delimiter),
+    TMPDIR: folder,
+  }
+}
+
+/** The milliseconds from the start of kubectl until psql prints its answer. It then waits for kubectl's end. */
+async function timeAnswer(args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
+  const start = performance.now()
+  const kubectl = spawn('kubectl', args, { env, stdio: ['ignore', 'pipe', 'pipe'] })
+  const ended = Promise.all([once(kubectl, 'exit'), text(kubectl.stderr)])
+  await once(kubectl.stdout, 'readable')
+  const time = performance.now() - start
+  const [stdout, [[code], stderr]] = await Promise.all([text(kubectl.stdout), ended])
+  if (code !== 0 || stdout !== '42\n')
+    throw new Error(`kubectl ${args[0]} ended with ${code}: ${stdout}${stderr}`)
+  return time
+}
+
+export const session: Row = async (bench) => {
+  await readmeInstallation(bench)
+  await installAccountSet(bench, 'session', randomUUID())
+  const [{ psql }, env] = await Promise.all([installEngines(), withPlugins(bench)])
+  const credential = `${GROUP}/namespaces/default/credentials/${TEAM}`
+  const pod = '/api/v1/namespaces/default/pods/orders-1'
+  const { ours, floor, exec } = await inRounds(
+    bench,
+    { rounds: 30, warmUp: 6, pauseMs: 300 },
+    {
+      ours: () => timeAnswer(['mint', TEAM, '--', psql, ...QUERY], env),
+      floor: () => timeAnswer(['bare', credential, pod, psql, ...QUERY], env),
+      exec: () => timeAnswer(['exec', 'orders-1', '-c', 'postgres', '--', 'psql', ...QUERY], env),
+    },
+  )
+  return [
+    { what: 'kubectl mint -- psql, to the first answer', against: EXEC, goal: 3.5, ours, baseline: exec },
+    { what: 'to the first answer', against: 'the floor', ours, baseline: floor },
+    { what: 'floor: to the first answer', against: EXEC, ours: floor, baseline: exec },
+  ]
+}
