@@ -5,11 +5,13 @@ import { type BuildOptions, build, type Metafile, type Plugin, transform } from 
 import { embedPageFiles } from './page-files.ts'
 
 /** The bundles that ship. Each is built by itself, and shares no file with another. */
-export type BundleName = 'node' | 'cli' | 'worker' | 'client'
+export type BundleName = 'node' | 'cli' | 'worker' | 'client' | 'plugins'
 
+/** Those in `dist`. `cli` includes the kubectl plug-ins, and `plugins` has only them, for a release's archive. */
 export const BUNDLES: readonly BundleName[] = ['node', 'cli', 'worker', 'client']
 
 const SERVER = 'src/node.ts'
+const KUBERNETES_CLIENT = /@kubernetes\/client-node/
 
 const MINIFIED = { minify: true, legalComments: 'none' } as const
 
@@ -26,6 +28,12 @@ const NODE: BuildOptions = {
   chunkNames: 'chunks/[name]-[hash]',
   // The code that `lazyBeside` generates triggers this warning. tsc checks the real sources.
   logOverride: { 'import-is-undefined': 'silent' },
+}
+
+const COMMANDS: BuildOptions = {
+  ...NODE,
+  // Lets CommonJS dependencies require Node's modules.
+  banner: { js: "import{createRequire}from'node:module';const require=createRequire(import.meta.url)" },
 }
 
 /** `mintonce check` needs the CRDs' schemas, also where no folder `deploy` stands beside it. */
@@ -46,20 +54,13 @@ const OPTIONS: Readonly<Record<BundleName, BuildOptions>> = {
     entryPoints: [SERVER],
     plugins: [lazyBeside(SERVER), embedPageFiles],
   },
-  cli: {
-    ...NODE,
-    plugins: [embedPageFiles, embedSchemas],
-    // Lets CommonJS dependencies require Node's modules.
-    banner: {
-      js: "import{createRequire}from'node:module';const require=createRequire(import.meta.url)",
-    },
-    entryPoints: [
-      'src/cli.ts',
-      'src/kubectl/kubectl-mint.ts',
-      'src/kubectl/kubectl-revoke.ts',
-      'src/kubectl/kubectl-complete-mint.ts',
-      'src/kubectl/kubectl-complete-revoke.ts',
-    ],
+  cli: { ...COMMANDS, entryPoints: ['src/cli.ts'], plugins: [embedPageFiles, embedSchemas] },
+  plugins: {
+    ...COMMANDS,
+    entryPoints: ['mint', 'revoke', 'complete-mint', 'complete-revoke'].map(
+      (name) => `src/kubectl/kubectl-${name}.ts`,
+    ),
+    plugins: [lazyBeside('src/kubectl/main.ts')],
   },
   worker: {
     ...MINIFIED,
@@ -80,7 +81,25 @@ export async function bundle(
   changes: Omit<BuildOptions, 'outdir' | 'metafile'> = {},
 ): Promise<Metafile> {
   const options = { ...optionsOf(name), ...changes, outdir, metafile: true } as const
-  return name === 'node' && changes.write !== false ? bundleServer(options) : (await build(options)).metafile
+  if (name === 'node' && changes.write !== false) return bundleServer(options)
+  const { metafile } = await build(options)
+  if (name !== 'cli') return metafile
+
+  // In one build with `mintonce`, a plug-in would start from two dozen chunks, and a person would wait for each.
+  const plugins = [borrowClient(metafile), ...(OPTIONS.plugins.plugins ?? [])]
+  const { inputs, outputs } = await bundle('plugins', outdir, { ...changes, plugins })
+  return { inputs: { ...inputs, ...metafile.inputs }, outputs: { ...outputs, ...metafile.outputs } }
+}
+
+/** Imports the Kubernetes client, which has 4 MB, from the chunks of another bundle in the same folder. */
+function borrowClient({ outputs }: Metafile): Plugin {
+  const chunk = Object.keys(outputs).find((path) => KUBERNETES_CLIENT.test(outputs[path]?.entryPoint ?? ''))
+  if (chunk === undefined) throw new Error('the Kubernetes client has no chunk')
+  return {
+    name: 'borrow-client',
+    setup: ({ onResolve }) =>
+      onResolve({ filter: KUBERNETES_CLIENT }, () => ({ path: `./${basename(chunk)}`, external: true })),
+  }
 }
 
 /** Only scripts can use a code cache, and esbuild splits only ES modules. So each chunk is converted to CommonJS. */

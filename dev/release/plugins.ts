@@ -16,7 +16,7 @@ export async function writePlugins(out: string, homepage: string): Promise<void>
   await using scratch = await scratchFolder()
   const folder = scratch.path
   const entryPoints = Object.keys(PLUGINS).map((name) => `src/kubectl/kubectl-${name}.ts`)
-  await bundle('cli', folder, { entryPoints, legalComments: 'eof' })
+  await bundle('plugins', folder, { entryPoints, legalComments: 'eof' })
   await writeFile(join(folder, 'package.json'), '{"type":"module"}\n')
   await cp(join(ROOT, 'LICENSE'), join(folder, 'LICENSE'))
   await run(process.execPath, ['dev/release/third-party.ts', join(folder, 'third-party'), ...entryPoints])

@@ -10,7 +10,7 @@ const [, , folder = 'dist/third-party', ...entryPoints] = process.argv
 
 const bundles = await Promise.all(
   entryPoints.length > 0
-    ? [bundle('cli', folder, { entryPoints, write: false })]
+    ? [bundle('plugins', folder, { entryPoints, write: false })]
     : (['node', 'cli'] as const).map((name) => bundle(name, folder, { write: false })),
 )
 const inputs = bundles.flatMap((each) => Object.keys(each.inputs))

@@ -62,6 +62,11 @@ describe('the bundles that ship', () => {
       }
     })
 
+    test('starts from few files, because each costs a person time', async () => {
+      const [main = ''] = globSync('chunks/main-*.js', { cwd: file('dist') })
+      expect((await filesLoadedBy(file('dist'), main)).length).toBeLessThanOrEqual(4)
+    })
+
     test('loads the kubeconfig reader only on demand', async () => {
       const [main = ''] = globSync('chunks/main-*.js', { cwd: file('dist') })
       const hasReader = async (lazy: boolean) => {
