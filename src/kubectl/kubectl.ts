@@ -10,6 +10,7 @@ import { own, parseJson, textAt } from '../core/json.ts'
 import { readText } from '../k8s/node-files.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 import { flagValues } from './flags.ts'
+import { startProxy } from './proxy.ts'
 import {
   type FinishedProcess,
   LOGGED_IN,
@@ -50,12 +51,18 @@ class KubectlMissing extends KubectlError {}
 
 /**
  * Checks the kubeconfig without sending anything. `flags` are passed to every run of kubectl. Undefined if kubectl is
- * missing, or would not send the token.
+ * missing, or would not send the token. With `needsProxy`, the proxy starts at once, instead of at the second request.
  */
-export async function openKubectl(flags: readonly string[], show?: Show): Promise<Kubectl | undefined> {
+export async function openKubectl(
+  flags: readonly string[],
+  show?: Show,
+  needsProxy = false,
+): Promise<Kubectl | undefined> {
+  const viewing = viewConfig(['--minify', ...flags])
+  const early = needsProxy ? startProxy(flags) : undefined
   let config: unknown
   try {
-    config = await viewConfig(['--minify', ...flags])
+    config = await viewing
   } catch (error) {
     if (error instanceof KubectlMissing) return undefined
     throw error
@@ -70,15 +77,21 @@ export async function openKubectl(flags: readonly string[], show?: Show): Promis
   const [context] = [own(config, 'contexts')].flat()
   const namespace = config === undefined ? await podNamespace() : textAt(context, 'context', 'namespace')
   const prefix = await missingPrefix(server, flags)
+  // A credential plug-in may need the terminal. The early proxy then stays idle until an ordinary kubectl has logged in.
+  let idle = hasPlugin ? early : undefined
+  async function nextProxy() {
+    const starting = idle ?? startProxy(flags)
+    idle = undefined
+    return (await starting)?.logIn(show)
+  }
   const { proxySocket, ...requests } = shareProxy(
     {
       fetch: (request, timeoutMs) => send(request, { prefix, flags, show, hasPlugin, timeoutMs }),
       watch: (path, onLine, signal) =>
         runKubectl(['get', `--raw=${prefix}${path}`, ...flags], { signal, onLine }),
     },
-    // The proxy needs `sh` and a Unix socket.
-    async () =>
-      process.platform === 'win32' ? undefined : (await import('./proxy.ts')).startProxy(flags, show),
+    nextProxy,
+    hasPlugin ? undefined : early,
   )
   return {
     namespace: namespace || 'default',

@@ -15,8 +15,12 @@ export async function main(verb: PluginVerb): Promise<void> {
   process.stderr.on('error', () => undefined)
   process.exitCode = await run(verb, process.argv.slice(2), {
     env: process.env,
-    open: (flags, isWanted = () => true) =>
-      open(flags, (text) => process.stderr.write(text.split(AFTER_LINE).filter(isWanted).join(''))),
+    open: (flags, isWanted = () => true, needsProxy = false) =>
+      open(
+        flags,
+        (text) => process.stderr.write(text.split(AFTER_LINE).filter(isWanted).join('')),
+        needsProxy,
+      ),
     print,
     whyUnseen,
     isTerminal: process.stdout.isTTY === true,
@@ -37,8 +41,9 @@ export async function mainOfCompletion(verb: PluginVerb): Promise<void> {
 }
 
 /** The kubeconfig reader is slow to load, so it is imported only when kubectl cannot be used. */
-const open = async (flags: readonly string[], show?: (text: string) => void) =>
-  (await openKubectl(flags, show)) ?? (await import('./direct.ts')).openDirect(flags, show !== undefined)
+const open = async (flags: readonly string[], show?: (text: string) => void, needsProxy = false) =>
+  (await openKubectl(flags, show, needsProxy)) ??
+  (await import('./direct.ts')).openDirect(flags, show !== undefined)
 
 const say = (line: string): void => {
   process.stderr.write(`${line}\n`)

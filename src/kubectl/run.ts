@@ -33,9 +33,14 @@ export async function run(verb: PluginVerb, args: readonly string[], io: Io): Pr
   if (unseen) return misused(`${unseen}: the password would be lost. Nothing was sent`)
   const group = command.target.group ?? (io.env.MINTONCE_API_GROUP || AGGREGATED_GROUP)
   if (!isName(group)) return misused(`MINTONCE_API_GROUP: ${group} is not a valid API group`)
-  const isWanted = (line: string) => !(command.is === 'issue' && command.run && TEAM_WARNING.test(line))
+  const isSession = command.is === 'issue' && command.run !== undefined
+  const isWanted = (line: string) => !(isSession && TEAM_WARNING.test(line))
   try {
-    const kubectl = await io.open(command.target.flags, isWanted)
+    const [kubectl] = await Promise.all([
+      io.open(command.target.flags, isWanted, isSession),
+      // This loads while kubectl starts.
+      isSession && import('./session.ts'),
+    ])
     const namespace = command.target.namespace ?? kubectl.namespace
     if (!isName(namespace)) return misused(`the kubeconfig: ${namespace} is not a valid namespace`)
     if (command.is === 'revoke-all') {
@@ -95,7 +100,7 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
     ).prepareSession(command.run, { command, kubectl, calls, say: io.say }))
   // An interruption can lose the password until it has been delivered.
   const cancelWarning = dryRun ? undefined : io.whenInterrupted(`interrupted. ${retryAdvice(command)}`)
-  const read = waitMs || session ? await calls.get(timeoutMs ?? waitMs) : undefined
+  const read = session?.read ?? (waitMs || session ? await calls.get(timeoutMs ?? waitMs) : undefined)
   const before = read?.ok ? read.value : undefined
   const answer = await calls.issue(
     verb,

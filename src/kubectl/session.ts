@@ -18,9 +18,11 @@ import { prepareProgram } from './programs.ts'
 import { revokeAfterCommand } from './revoke-after-command.ts'
 import { ALONE, joinTerminals, type Leaving, terminalsFolder } from './terminals.ts'
 import { withCaFile } from './tls.ts'
-import type { Tunnel } from './tunnel/tunnel.ts'
+import { openTunnel, type Tunnel } from './tunnel/tunnel.ts'
 
 export interface Session {
+  /** The Credential before the mint, if the checks have read it. */
+  readonly read: Called<Credential> | undefined
   /** Takes over the signals at once. Returns the exit code. */
   readonly run: (minted: Issued, before: Credential | undefined) => Promise<number>
   readonly close: () => void
@@ -48,15 +50,9 @@ export async function prepareSession(
   const read = keep && forward ? undefined : await calls.get(command.timeoutMs)
   const revokes = !keep && read !== undefined && (await mayRevoke(read, context))
   const route = forward ? { forward, namespace } : findService(await findAddress(read, context))
-  let tunnel: Tunnel | undefined
-  if (route) {
-    const { openTunnel } = await import('./tunnel/tunnel.ts')
-    tunnel = await openTunnel(
-      route.forward,
-      { kubectl, namespace: route.namespace, flags: target.flags },
-      say,
-    )
-  }
+  const tunnel =
+    route &&
+    (await openTunnel(route.forward, { kubectl, namespace: route.namespace, flags: target.flags }, say))
 
   let child: ChildProcess | undefined
   let interruption = new AbortController()
@@ -118,6 +114,7 @@ export async function prepareSession(
   }
 
   return {
+    read,
     close: () => tunnel?.close(),
     async run(minted, before) {
       for (const signal of SIGNALS) process.on(signal, onSignal)

@@ -1,21 +1,25 @@
 /**
  * Each kubectl process runs the credential plug-in again, so a command with several requests shares one `kubectl proxy`.
- * An ordinary kubectl still sends the first request: it has the terminal for a login, and it explains a wrong kubeconfig.
- * It also takes over whenever the proxy fails, for example because its token has expired.
+ * An ordinary kubectl sends the first request if there may be a login, because it has the terminal. It also takes over
+ * whenever the proxy fails: it explains a wrong kubeconfig, and renews an expired token.
  */
 import { wasNeverSent } from '../core/error-code.ts'
 import { whenAborted } from '../core/time-limit.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 import type { Kubectl } from './kubectl.ts'
-import type { KubectlProxy } from './proxy.ts'
+import type { KubectlProxy } from './proxy-client.ts'
 
-/** `start` resolves to undefined if a proxy does not work here. It is then not called again. */
+/**
+ * `start` resolves to undefined if a proxy does not work here. It is then not called again. `first` is a proxy that needs
+ * no login, and so gets the first request too.
+ */
 export function shareProxy(
   ordinary: Required<Pick<Kubectl, 'fetch' | 'watch'>>,
   start: () => Promise<KubectlProxy | undefined>,
+  first?: Promise<KubectlProxy | undefined>,
 ): Required<Omit<Kubectl, 'namespace' | 'server'>> {
-  let isLoggedIn = false
-  let shared: Promise<KubectlProxy | undefined> | undefined
+  let isLoggedIn = first !== undefined
+  let shared = first
   const retired = new Set<KubectlProxy>()
 
   async function currentProxy(signal: AbortSignal): Promise<KubectlProxy | undefined> {
@@ -45,8 +49,8 @@ export function shareProxy(
       if (request.signal.aborted) throw error
       retire(proxy)
       if (signal.aborted) throw new KubectlError(EXIT.unknown, 'error: no response within --request-timeout')
-      if (isRead || wasNeverSent(error)) return undefined
-      throw new KubectlError(EXIT.unknown, 'error: the connection broke before the response arrived')
+      requireRepeatable(error, isRead)
+      return undefined
     }
   }
 
@@ -63,4 +67,11 @@ export function shareProxy(
       ((await currentProxy(signal)) ?? ordinary).watch(path, onLine, signal),
     proxySocket: async (signal) => (await currentProxy(signal))?.socketPath,
   }
+}
+
+/** Throws a KubectlError unless an ordinary kubectl should repeat the request that has failed in the proxy. */
+function requireRepeatable(error: unknown, isRead: boolean): void {
+  if (error instanceof KubectlError) throw error
+  if (isRead || wasNeverSent(error)) return
+  throw new KubectlError(EXIT.unknown, 'error: the connection broke before the response arrived')
 }

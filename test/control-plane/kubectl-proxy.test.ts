@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
 import { connect } from 'node:net'
-import { delimiter, join } from 'node:path'
+import { basename, delimiter, join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
@@ -66,6 +66,8 @@ interface Setup {
   readonly cluster?: object
   /** A command that the credential plug-in runs first. */
   readonly login?: string
+  /** A user without a credential plug-in. */
+  readonly user?: object
 }
 
 const CREDENTIAL = {
@@ -77,7 +79,7 @@ const CREDENTIAL = {
 async function start(
   server: { cluster: object },
   args: readonly string[],
-  { cluster, login = ':' }: Setup = {},
+  { cluster, user, login = ':' }: Setup = {},
 ) {
   const cwd = await temporaryFolder()
   const script = `echo >> logins; ${login}; printf '${JSON.stringify(CREDENTIAL)}' "$(cat token)"`
@@ -89,7 +91,7 @@ async function start(
   }
   const KUBECONFIG = await kubeconfig(join(cwd, 'config'), {
     cluster: { ...server.cluster, ...cluster },
-    user: { exec },
+    user: user ?? { exec },
   })
   const counting = `#!/bin/sh
     echo "$1" >> started
@@ -168,11 +170,56 @@ test('a command with many connections and a Ctrl-C starts four kubectl processes
   expect(await result).toEqual({ code: 0, stdout: '', stderr: 'Warning: suspended\n' })
   expect(server.api.writes).toEqual(BOTH)
   // Only a gateway's path needs `version`.
-  expect(await lines('started')).toEqual(['config', 'version', 'get', 'proxy'])
+  expect((await lines('started')).toSorted()).toEqual(['config', 'get', 'proxy', 'version'])
   expect(await lines('logins')).toHaveLength(2)
   const requests = [...server.received, ...server.upgrades]
   expect(new Set(requests.map(({ headers }) => headers['impersonate-user']))).toEqual(new Set(['jane']))
   expect(server.upgrades[0]?.url).toBe(`${PREFIX}/api/v1/namespaces/default/pods/db/portforward?ports=5432`)
+  await leavesNothing()
+})
+
+test('a credential plug-in prompts once, although the proxy starts before the login', async () => {
+  // Like a real one, it keeps its token. It prompts until the proxy listens, which is the worst case.
+  const prompt = 'echo "$VERB prompts" >&2; until [ -S mintonce-*/api ]; do sleep 0.1; done; : > cached'
+  const { result, lines } = await start(await startServer(), ['--', 'true'], {
+    login: `echo $VERB >> verbs; [ -e cached ] || { ${prompt}; }`,
+  })
+  expect(await result).toEqual({ code: 0, stdout: '', stderr: 'get prompts\nWarning: suspended\n' })
+  expect(await lines('verbs')).toEqual(['get', 'proxy'])
+})
+
+test('without a credential plug-in, the proxy sends every request, and the checks come before the mint', async () => {
+  const server = await startServer()
+  const calls: string[] = []
+  server.server.prependListener('request', ({ url = '' }) => calls.push(basename(url)))
+  server.server.prependListener('upgrade', ({ url = '' }) => calls.push(basename(url)))
+  const { result, lines } = await start(server, ['--wait=0', '--forward=pod/db:5432', '--', 'true'], {
+    user: { token: server.token },
+  })
+  expect(await result).toMatchObject({ code: 0 })
+  expect(calls).toEqual(['web', 'revoke?dryRun=All', 'db', 'portforward?ports=5432', 'mint', 'web', 'revoke'])
+  expect((await lines('started')).toSorted()).toEqual(['config', 'proxy', 'version'])
+})
+
+test.each<[string, Setup, number, RegExp]>([
+  ['no credentials', { user: {} }, 3, /^error: the kubeconfig has no credentials for this context\n$/],
+  [
+    'a missing token file',
+    { user: { tokenFile: '/nowhere' } },
+    2,
+    /^error: .*\/nowhere.*\nNothing was sent\.\n$/,
+  ],
+  [
+    'a closed port',
+    { user: { token: 't' }, cluster: { server: 'https://127.0.0.1:1' } },
+    7,
+    /^[^\n]* was refused/,
+  ],
+])('a proxy that starts with %s leaves the explanation to kubectl', async (_what, setup, code, said) => {
+  const server = await startServer()
+  const { result, leavesNothing } = await start(server, TUNNEL, setup)
+  expect(await result).toEqual({ code, stdout: '', stderr: expect.stringMatching(said) })
+  expect(server.received).toEqual([])
   await leavesNothing()
 })
 
@@ -211,7 +258,7 @@ test('a mint whose response is lost is sent once, and its outcome is unknown', a
     stderr: expect.stringMatching(/^error: .*\n.*Mint again.*\n$/),
   })
   expect(server.api.writes).toEqual(['mint'])
-  expect((await lines('started')).at(-1)).toBe('proxy')
+  expect(await lines('started')).not.toContain('create')
 })
 
 test('a credential plug-in that fails without a terminal is left to ordinary kubectl processes', async () => {
@@ -220,7 +267,7 @@ test('a credential plug-in that fails without a terminal is left to ordinary kub
     login: '[ $VERB != proxy ] || exit 1',
   })
   expect(await result).toEqual({ code: 0, stdout: '', stderr: 'Warning: suspended\n' })
-  expect((await lines('started')).slice(-4)).toEqual(['get', 'proxy', 'get', 'create'])
+  expect((await lines('started')).toSorted()).toEqual(['config', 'create', 'get', 'proxy', 'version'])
 })
 
 const LEFT_TO_KUBECTL = {

@@ -9,6 +9,7 @@ import { EXIT, KubectlError } from '../exit-codes.ts'
 import type { Kubectl } from '../kubectl.ts'
 import { findPod } from './find-pod.ts'
 import { connectThroughKubectl, HOST, SOCKET, startPortForward } from './port-forward.ts'
+import { type Connect, withSpare } from './spare.ts'
 import { connectOverWebSocket } from './websocket.ts'
 
 export interface Tunnel {
@@ -25,16 +26,14 @@ interface Cluster {
   readonly flags: readonly string[]
 }
 
-/** Opens one connection to the pod. The signal ends it, and releases all that it holds. */
-type Connect = (signal: AbortSignal) => Promise<Duplex>
-
 /** Throws a KubectlError if the local port is taken, or the pod cannot be reached. */
 export async function openTunnel(
   forward: Forward,
   cluster: Cluster,
   say: (line: string) => void,
 ): Promise<Tunnel> {
-  const connect = await chooseRoute(forward, cluster)
+  const trial = new AbortController()
+  const connect = await chooseRoute(forward, cluster, trial)
   const clients = new Set<Socket>()
   let wasUsed = false
 
@@ -54,11 +53,16 @@ export async function openTunnel(
   }
 
   const listener = createServer(SOCKET, (client) => void serve(client))
+  const port = await listen(listener, forward).catch((error: unknown) => {
+    trial.abort()
+    throw error
+  })
   return {
     host: HOST,
-    port: await listen(listener, forward),
+    port,
     wasUsed: () => wasUsed,
     close() {
+      trial.abort()
       listener.close()
       for (const client of clients) client.destroy()
     },
@@ -82,21 +86,17 @@ async function listen(listener: Server, { text, resource, localPort, port }: For
  * A WebSocket through the shared proxy needs no further process. Where that fails, `kubectl port-forward` takes over: it
  * knows more protocols and kinds of targets, waits for a pod, and explains what is wrong.
  */
-async function chooseRoute(forward: Forward, cluster: Cluster): Promise<Connect> {
+async function chooseRoute(forward: Forward, cluster: Cluster, trial: AbortController): Promise<Connect> {
   const flags = [`--namespace=${cluster.namespace}`, ...cluster.flags]
   const throughKubectl: Connect = (signal) => connectThroughKubectl(forward, flags, signal)
   const throughProxy = (signal: AbortSignal) =>
     connectThroughProxy(forward, cluster, signal).catch(() => undefined)
+  const throughEither: Connect = async (signal) => (await throughProxy(signal)) ?? throughKubectl(signal)
 
-  const trial = new AbortController()
-  try {
-    if (await throughProxy(trial.signal))
-      return async (signal) => (await throughProxy(signal)) ?? throughKubectl(signal)
-    await startPortForward(forward, flags, trial.signal)
-    return throughKubectl
-  } finally {
-    trial.abort()
-  }
+  const opened = await throughProxy(trial.signal)
+  if (opened) return withSpare(throughEither, opened, trial)
+  await startPortForward(forward, flags, trial.signal).finally(() => trial.abort())
+  return throughKubectl
 }
 
 async function connectThroughProxy(

@@ -15,7 +15,7 @@ import { bareEnv } from '../../support/processes/program.ts'
 import { builtFile } from '../../support/tools/own-build.ts'
 
 // The real plug-in, with a small server for the API and a script for kubectl. test/plain-node/2-use/connect.test.ts has the real ones.
-// The server is http://, so no proxy starts: test/control-plane/kubectl-proxy.test.ts has that.
+// The server is http://, so no proxy is used: test/control-plane/kubectl-proxy.test.ts has that.
 
 /** Like `kubectl port-forward` with PostgreSQL, it exits after one connection. The far end is an echo. */
 const PORT_FORWARD = `const server = require('net').createServer((socket) => socket.on('close', () => process.exit(1)).pipe(socket))
@@ -36,6 +36,7 @@ async function start(args: readonly string[], api = account(), env: Record<strin
   const scripts = {
     kubectl: `case "$*" in
       config*) cat config;;
+      proxy*) exit 1;;
       *svc/closed*) echo 'error: pods "db" is forbidden' >&2; exit 1;;
       *) echo "$@" > forwarded; exec '${process.execPath}' forward.cjs;;
     esac`,

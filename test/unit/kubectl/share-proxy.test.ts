@@ -1,15 +1,16 @@
 import { expect, test } from 'vitest'
 import { markNeverSent } from '../../../src/core/error-code.ts'
 import { whenAborted } from '../../../src/core/time-limit.ts'
+import { EXIT, KubectlError } from '../../../src/kubectl/exit-codes.ts'
 import { BASE_URL } from '../../../src/kubectl/kubectl.ts'
 import { shareProxy } from '../../../src/kubectl/share-proxy.ts'
 
 // test/control-plane/kubectl-proxy.test.ts has the real kubectl.
 
-type Outcome = number | 'unsent' | 'broken' | 'silent'
+type Outcome = number | 'unsent' | 'broken' | 'silent' | 'unreachable'
 
 /** Each request takes the next outcome, and then 200. `sent` says who sent what. */
-function cluster(outcomes: Outcome[], canStart = true) {
+function cluster(outcomes: Outcome[], { canStart = true, hasFirst = false } = {}) {
   const sent: string[] = []
   let starts = 0
   const sender = (name: string) => ({
@@ -18,14 +19,16 @@ function cluster(outcomes: Outcome[], canStart = true) {
       const outcome = outcomes.shift() ?? 200
       if (typeof outcome === 'number') return new Response(null, { status: outcome })
       if (outcome === 'silent') return whenAborted(signal as AbortSignal)
+      if (outcome === 'unreachable') throw new KubectlError(EXIT.unavailable, 'i/o timeout')
       throw outcome === 'unsent' ? markNeverSent(new Error()) : new Error()
     },
     watch: async () => void sent.push(`${name} watch`),
   })
-  const shared = shareProxy(sender('kubectl'), async () => {
+  const start = async () => {
     starts++
     return canStart ? { socketPath: `socket${starts}`, ...sender(`proxy${starts}`) } : undefined
-  })
+  }
+  const shared = shareProxy(sender('kubectl'), start, hasFirst ? start() : undefined)
   return {
     ...shared,
     sent,
@@ -47,6 +50,24 @@ test('one request starts no proxy, and all further ones share one', async () => 
   expect(await proxySocket(signal)).toBe('socket1')
 })
 
+test('a proxy that needs no login gets the first request too', async () => {
+  const { read, write, sent } = cluster([], { hasFirst: true })
+  for (const send of [read, write]) await send()
+  expect(sent).toEqual(['proxy1 GET', 'proxy1 POST{}'])
+})
+
+test.each<Outcome>([401, 'unsent'])('if that request fails (%s), kubectl explains why', async (outcome) => {
+  const { read, sent } = cluster([outcome, 401], { hasFirst: true })
+  expect((await read()).status).toBe(401)
+  expect(sent).toEqual(['proxy1 GET', 'kubectl GET'])
+})
+
+test('kubectl does not wait again for a server that the proxy has waited for', async () => {
+  const { read, sent } = cluster(['unreachable'], { hasFirst: true })
+  await expect(read()).rejects.toMatchObject({ exitCode: 7 })
+  expect(sent).toEqual(['proxy1 GET'])
+})
+
 test.each([401, 503])('no proxy starts after a %i', async (status) => {
   const { read, starts } = cluster([status])
   await read()
@@ -55,7 +76,7 @@ test.each([401, 503])('no proxy starts after a %i', async (status) => {
 })
 
 test('a proxy that does not work is tried once', async () => {
-  const { read, write, proxySocket, sent, starts } = cluster([], false)
+  const { read, write, proxySocket, sent, starts } = cluster([], { canStart: false })
   for (const send of [read, write, read]) await send()
   expect(sent).toEqual(['kubectl GET', 'kubectl POST{}', 'kubectl GET'])
   expect([await proxySocket(signal), starts()]).toEqual([undefined, 1])

@@ -1,0 +1,63 @@
+/** Sends requests through a running `kubectl proxy`. */
+import { request as httpRequest, type IncomingMessage } from 'node:http'
+import { createInterface } from 'node:readline'
+import { text } from 'node:stream/consumers'
+import { markNeverSent } from '../core/error-code.ts'
+import { VERSION } from '../version.ts'
+import { EXIT, KubectlError } from './exit-codes.ts'
+import { failedBeforeSending } from './response.ts'
+
+export interface KubectlProxy {
+  readonly socketPath: string
+  /** Rejects if the server's response did not arrive. `wasNeverSent` tells whether the request has left. */
+  readonly fetch: (request: Request, signal: AbortSignal) => Promise<Response>
+  /** Passes on each line of a watch. Resolves when the watch ends or is refused. */
+  readonly watch: (path: string, onLine: (line: string) => void, signal: AbortSignal) => Promise<void>
+}
+
+/** Another kubectl would only wait as long again. */
+const CONNECT_TIMEOUT = /^(dial .*i\/o timeout|net\/http: TLS handshake timeout)/
+
+export function clientOf(socketPath: string): KubectlProxy {
+  const send = (method: string, path: string, body: string, signal: AbortSignal) =>
+    new Promise<IncomingMessage>((resolve, reject) => {
+      const headers = {
+        'User-Agent': `kubectl-mintonce/${VERSION}`,
+        Accept: 'application/json, */*',
+        ...(body && { 'Content-Type': 'application/json' }),
+      }
+      // Each request has a new connection, so a proxy that has died refuses it before anything is sent.
+      httpRequest({ socketPath, agent: false, method, path, headers, signal }, resolve)
+        .on('error', reject)
+        .end(body)
+    })
+
+  return {
+    socketPath,
+    async fetch(request, signal) {
+      const { pathname, search } = new URL(request.url)
+      return readResponse(await send(request.method, pathname + search, await request.text(), signal))
+    },
+    async watch(path, onLine, signal) {
+      const events = await send('GET', path, '', signal)
+      if (events.statusCode !== 200) return void events.destroy()
+      for await (const line of createInterface(events)) onLine(line)
+    },
+  }
+}
+
+async function readResponse(incoming: IncomingMessage): Promise<Response> {
+  const { statusCode: status = 0, headers } = incoming
+  const body = await text(incoming)
+  // The proxy reports its own failures in this way. Kubernetes would send a Status.
+  const isProxyError = status === 500 && headers['content-type']?.startsWith('text/plain')
+  if (isProxyError) throw errorOf(body.trim())
+  return new Response(body || null, { status, headers: headers.warning ? { Warning: headers.warning } : {} })
+}
+
+function errorOf(reason: string): Error {
+  if (CONNECT_TIMEOUT.test(reason))
+    return new KubectlError(EXIT.unavailable, `Unable to connect to the server: ${reason}`)
+  const error = new Error('kubectl proxy got no response')
+  return failedBeforeSending(reason) ? markNeverSent(error) : error
+}

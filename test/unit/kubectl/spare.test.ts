@@ -1,0 +1,30 @@
+import { PassThrough } from 'node:stream'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { withSpare } from '../../../src/kubectl/tunnel/spare.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+function tunnel() {
+  const [spare, fresh] = [new PassThrough(), new PassThrough()]
+  const [trial, client] = [new AbortController(), new AbortController()]
+  const connect = withSpare(async () => fresh, spare, trial)
+  return { spare, fresh, trial, client, connect: () => connect(client.signal) }
+}
+
+test('only the first client gets the spare connection, and keeps it until it leaves', async () => {
+  const { spare, fresh, trial, client, connect } = tunnel()
+  expect(await connect()).toBe(spare)
+  expect(await connect()).toBe(fresh)
+  vi.runAllTimers()
+  expect(trial.signal.aborted).toBe(false)
+  client.abort()
+  expect(trial.signal.aborted).toBe(true)
+})
+
+test('a spare connection ends before a server would stop waiting for its login', async () => {
+  const { fresh, trial, connect } = tunnel()
+  vi.advanceTimersByTime(5000)
+  expect(trial.signal.aborted).toBe(true)
+  expect(await connect()).toBe(fresh)
+})
