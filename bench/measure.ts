@@ -1,5 +1,5 @@
 /** What a row is, and how it takes its samples. */
-import { readFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Figure, Pairs } from './figures.ts'
 
@@ -107,6 +107,15 @@ export async function timed(work: () => Promise<unknown>): Promise<number> {
 /** Resident memory. Needs Linux. */
 export async function mebibytes(pid: number): Promise<number> {
   return Number(/VmRSS:\s+(\d+)/.exec(await readFile(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024
+}
+
+/** The first number in a thread's `schedstat` is its time on a CPU, in nanoseconds. */
+export async function readCpuMs(pids: readonly number[]): Promise<number> {
+  let nanoseconds = 0
+  for (const pid of pids)
+    for (const thread of await readdir(`/proc/${pid}/task`))
+      nanoseconds += Number.parseInt(await readFile(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10)
+  return nanoseconds / 1e6
 }
 
 export async function until(what: string, isSo: () => unknown): Promise<void> {

@@ -5,7 +5,17 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startProgram } from '../../test/support/processes/program.ts'
 import { createBareClient } from '../bare-client.ts'
-import { type Bench, field, inPairs, mebibytes, numbered, type Row, timed, until } from '../measure.ts'
+import {
+  type Bench,
+  field,
+  inPairs,
+  mebibytes,
+  numbered,
+  type Row,
+  readCpuMs,
+  timed,
+  until,
+} from '../measure.ts'
 import { bundleBare, controlPlane, podFlags, startMintonce, withUsers } from '../servers.ts'
 
 const BARE = 'a bare server'
@@ -61,13 +71,16 @@ export const throughput: Row = async (bench) => {
     const client = async (path: string) => {
       for (let done = 0; done < each; done += 1) await send('POST', path)
     }
+    const cpuBefore = await readCpuMs([pid])
     const ms = await timed(() => Promise.all(ours.paths.map(client)))
-    return { rate: (clients * each * 1000) / ms, memory: await mebibytes(pid) }
+    const cpu = ((await readCpuMs([pid])) - cpuBefore) / (clients * each)
+    return { rate: (clients * each * 1000) / ms, cpu, memory: await mebibytes(pid) }
   }
   const sides = { ours: () => burst(ours), baseline: () => burst(bare) }
   const pairs = await inPairs(bench, { rounds: 8, pauseMs: 300 }, sides)
   return [
     { what: `mints by ${clients} clients`, against: BARE, unit: '/s', ...field(pairs, 'rate') },
+    { what: "part: the server's CPU time for a mint", against: BARE, ...field(pairs, 'cpu') },
     { what: 'memory meanwhile', against: BARE, unit: 'MiB', ...field(pairs, 'memory') },
   ]
 }

@@ -1,5 +1,4 @@
 /** This build's operator against the last release's, each with a team of 1,000 people on a real PostgreSQL server. Needs Linux. */
-import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { codeOf } from '../../src/core/error-code.ts'
@@ -10,7 +9,7 @@ import {
 import { startPostgresql } from '../../test/support/databases/postgresql.ts'
 import { startProgram } from '../../test/support/processes/program.ts'
 import { buildRelease, LAST_RELEASE } from '../../test/support/tools/releases.ts'
-import { type Bench, inPairs, inRounds, type Row, timed } from '../measure.ts'
+import { type Bench, inPairs, inRounds, type Row, readCpuMs, timed } from '../measure.ts'
 import { workFolder } from '../servers.ts'
 import { createTeam } from './team.ts'
 
@@ -91,13 +90,4 @@ async function startSide(bench: Bench, place: AccountSetPlace, { namespace, fold
     }
   }
   return { timeMint, measureRound }
-}
-
-/** The first number in a thread's `schedstat` is its time on a CPU, in nanoseconds. */
-async function readCpuMs(pids: readonly number[]): Promise<number> {
-  let nanoseconds = 0
-  for (const pid of pids)
-    for (const thread of await readdir(`/proc/${pid}/task`))
-      nanoseconds += Number.parseInt(await readFile(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10)
-  return nanoseconds / 1e6
 }
