@@ -202,7 +202,7 @@ test('without a credential plug-in, the proxy sends every request, and the check
 })
 
 test.each<[string, Setup, number, RegExp]>([
-  ['no credentials', { user: {} }, 3, /^(error: EOF\n)?error: the kubeconfig has no credentials.*\n$/],
+  ['no credentials', { user: {} }, 3, /the kubeconfig has no credentials for this context\n$/],
   [
     'a missing token file',
     { user: { tokenFile: '/nowhere' } },
