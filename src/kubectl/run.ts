@@ -8,7 +8,7 @@ import { visible } from '../core/text.ts'
 import { VERSION } from '../version.ts'
 import { askForAddress } from './address.ts'
 import { type Calls, createCalls } from './calls.ts'
-import { type Issue, parsePluginArguments } from './command-line.ts'
+import { type Issue, parsePluginArguments, type RevokeAll } from './command-line.ts'
 import { type Attempt, EXIT, type Exit, KubectlError, retryAdvice } from './exit-codes.ts'
 import { AGGREGATED_GROUP, type PluginVerb } from './flags.ts'
 import { helpOf } from './help.ts'
@@ -20,16 +20,22 @@ import type { Waited } from './wait.ts'
 
 /** Runs `kubectl mint` or `kubectl revoke` and returns the exit code. Never repeats a mint. */
 export async function run(verb: PluginVerb, args: readonly string[], io: Io): Promise<number> {
-  const misused = (message: string) => {
-    io.say(`error: ${visible(message)}`)
-    io.say(`See 'kubectl ${verb} --help'.`)
-    return EXIT.usage
-  }
   const command = parsePluginArguments(verb, args)
-  if (command.is === 'mistake') return misused(command.message)
+  if (command.is === 'mistake') return reportMisuse(verb, command.message, io)
   if (command.is === 'unnamed') return (await import('./mintable/show.ts')).showMintable(command, io)
   if (command.is !== 'issue' && command.is !== 'revoke-all')
     return show(command.is === 'help' ? helpOf(verb) : `kubectl-${verb} ${VERSION}\n`, io)
+  return runOnCluster(verb, command, io)
+}
+
+function reportMisuse(verb: PluginVerb, message: string, io: Io): number {
+  io.say(`error: ${visible(message)}`)
+  io.say(`See 'kubectl ${verb} --help'.`)
+  return EXIT.usage
+}
+
+async function runOnCluster(verb: PluginVerb, command: Issue | RevokeAll, io: Io): Promise<number> {
+  const misused = (message: string) => reportMisuse(verb, message, io)
   const unseen = command.is === 'issue' && showsPassword(command) && io.whyUnseen()
   if (unseen) return misused(`${unseen}: the password would be lost. Nothing was sent`)
   const group = command.target.group ?? (io.env.MINTONCE_API_GROUP || AGGREGATED_GROUP)
