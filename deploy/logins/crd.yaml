@@ -216,8 +216,8 @@ spec:
                   maximum: 2592000
                 settleSeconds:
                   description: >-
-                    How long a new password needs to work, if the engine does not report that. The default is 10. See
-                    docs/engines.md.
+                    How many seconds the helper waits after a mint before it writes the Secret, if the engine does not report that
+                    the password works. The default is 10. See docs/engines.md.
                   type: integer
                   minimum: 0
                   maximum: 3600

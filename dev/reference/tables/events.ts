@@ -41,8 +41,7 @@ export const EVENTS = {
     ],
     UserLockedAgain: [
       'Warning',
-      'A user whose account or team has left the list, or whose deadline has passed, had a password again. The operator has locked it.',
-      'Nothing after a restore of the database. Otherwise find out who has changed the user.',
+      'A user whose account or team has left the list, or whose deadline has passed, had a password again. The operator has locked it. Unless the database was restored, find out who has changed the user.',
     ],
   },
   sync: {
