@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { tenantAccess } from '../support/control-plane/cozystack.ts'
 import { buildOverlay } from '../support/control-plane/shipped.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import { eventually } from '../support/eventually.ts'
 import { adminOf } from '../support/kube.ts'
 
 const TENANT = 'tenant-acme'
-const RBAC = 'rbac.authorization.k8s.io'
 
 let plane: ControlPlane
 beforeAll(async () => {
@@ -63,7 +63,10 @@ describe('the function', () => {
 
 describe.each(['core.cozystack.io', 'credentials.cozystack.io'])('of %s', (group) => {
   beforeAll(async () => {
-    await plane.apply(PLATFORM)
+    await plane.apply([
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: TENANT } },
+      ...tenantAccess(),
+    ])
     const last = 'cozy:tenant:super-admin'
     await eventually('the roles are aggregated', async () => {
       const { stdout } = await plane.kubectl(['get', 'clusterrole', last, '-o', 'jsonpath={.rules}'])
@@ -97,42 +100,6 @@ describe.each(['core.cozystack.io', 'credentials.cozystack.io'])('of %s', (group
     expect(await allowedVerbs(who, { group, resource: 'credentials', namespace: 'tenant-other' })).toEqual([])
   })
 })
-
-/** The platform's tenant roles and bindings, as far as aggregation goes. */
-const aggregated = (name: string, label: string, feeds: readonly string[]): object => ({
-  apiVersion: `${RBAC}/v1`,
-  kind: 'ClusterRole',
-  metadata: {
-    name,
-    labels: Object.fromEntries(feeds.map((feed) => [`rbac.cozystack.io/aggregate-to-${feed}`, 'true'])),
-  },
-  aggregationRule: {
-    clusterRoleSelectors: [{ matchLabels: { [`rbac.cozystack.io/aggregate-to-${label}`]: 'true' } }],
-  },
-})
-
-const bound = (name: string, subject: object): object => ({
-  apiVersion: `${RBAC}/v1`,
-  kind: 'RoleBinding',
-  metadata: { name, namespace: TENANT },
-  roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name },
-  subjects: [subject],
-})
-
-const tier = (level: string, feeds: readonly string[]): readonly object[] => [
-  aggregated(`cozy:tenant:${level}`, `tenant-${level}`, feeds),
-  bound(`cozy:tenant:${level}`, { kind: 'Group', apiGroup: RBAC, name: `${TENANT}-${level}` }),
-]
-
-const PLATFORM: readonly object[] = [
-  { apiVersion: 'v1', kind: 'Namespace', metadata: { name: TENANT } },
-  aggregated('cozy:tenant', 'tenant', []),
-  bound('cozy:tenant', { kind: 'ServiceAccount', name: TENANT, namespace: TENANT }),
-  ...tier('view', ['tenant-use', 'tenant-admin', 'tenant-super-admin']),
-  ...tier('use', ['tenant-admin', 'tenant-super-admin']),
-  ...tier('admin', ['tenant-super-admin']),
-  ...tier('super-admin', []),
-]
 
 const VERBS = [
   ...['get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'deletecollection'],

@@ -1,12 +1,20 @@
+import { hash } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { VERSION } from '../../src/version.ts'
+import { exampleDefinitions } from '../support/backends/manifests.ts'
+import { forkedDefinitions } from '../support/control-plane/cozystack.ts'
 import { applyPlatform } from '../support/control-plane/platform.ts'
 import { build } from '../support/control-plane/shipped.ts'
 import { read, succeed } from '../support/control-plane/stand-ins.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
-import { adminOf, decode } from '../support/kube.ts'
+import { eventually } from '../support/eventually.ts'
+import { type Anything, adminOf, decode } from '../support/kube.ts'
+import { codeOf } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { accepts } from '../support/passwords/verify.ts'
+import { command } from '../support/processes/command.ts'
 import { releasePath, statusOf } from './convert-flux.ts'
 import { type Run, startPart } from './convert-place.ts'
 
@@ -65,13 +73,50 @@ describe('docs/platform/converting.md', () => {
     expect(await mintRoles()).toEqual([])
   })
 
+  test("the key root is removed from a MariaDB's users, and the others stay", async () => {
+    const release = ['helmrelease', 'mariadb-shop', '-n', TENANT]
+    const withRoot = '{"spec":{"values":{"users":{"root":{"password":"chosen"}}}}}'
+    await succeed(plane, ['patch', ...release, '--type=merge', '--patch', withRoot])
+    await page.run('#convert-mariadb-root')
+    expect(Object.keys((await read(plane, ...release)).spec.values.users)).toEqual(['app'])
+    await deployed('mariadb-shop', '1.0.0', 1)
+  })
+
+  test("Redis's password is found with `legacy`, and not without it", async () => {
+    const metadata = { name: 'redis-cache-auth', namespace: TENANT }
+    await plane.apply([{ apiVersion: 'v1', kind: 'Secret', metadata, stringData: { password: 'old' } }])
+    const dryRun = async (definition: string) => {
+      const file = join(page.folder, 'redis.yaml')
+      await writeFile(file, definition)
+      const flags = [
+        `--kubeconfig=${plane.kubeconfig}`,
+        `--definitions=${file}`,
+        '--platform-namespace=mintonce',
+      ]
+      const cli = join(page.folder, 'dist/cli.js')
+      const { stdout, stderr } = await command(process.execPath, [
+        cli,
+        'convert',
+        'hook',
+        ...flags,
+        '--dry-run',
+      ])
+      return stdout + stderr
+    }
+    const definition = codeOf('#convert-redis')
+    expect(await dryRun(definition)).toMatch(/redis-cache\.default\.account +created with the value/)
+    expect(await dryRun(definition.replace(/^ +legacy: .*\n/m, ''))).toMatch(
+      /redis-cache +CredentialsMissing/,
+    )
+  })
+
   test('2. a dry run says what would be, and writes nothing', async () => {
     const printed = await page.run('#convert-hook-dry')
     expect(printed.match(/created with the value of the existing password$/gm)).toHaveLength(3)
     expect(await succeed(plane, ['get', 'secrets', '-n', TENANT, '-o', 'name'])).not.toContain('.account')
   })
 
-  test('3. the hook converts them, and the page shows it', async () => {
+  test('2. the hook converts them, and the page shows it', async () => {
     await page.run('#convert-hook')
     const job = await read(plane, 'job/mintonce-convert-hook', '-n', 'mintonce')
     expect(job.spec.template.spec.containers[0].image).toBe(`registry.example.org/mintonce:${VERSION}`)
@@ -102,14 +147,35 @@ describe('docs/platform/converting.md', () => {
     }
   })
 
+  test('3. each definition gets its block as an annotation', async () => {
+    await page.run('#convert-declare')
+    for (const { metadata, spec } of exampleDefinitions().slice(0, 3) as readonly Anything[]) {
+      const { annotations } = (await read(plane, 'applicationdefinition', metadata.name)).metadata
+      expect(JSON.parse(annotations['credentials.cozystack.io/definition'])).toEqual(spec.credentials)
+    }
+    // For the webhook, which does not run here.
+    const targetPath = `_accounts.u${hash('sha256', 'etl')}`
+    const entry = { kind: 'Secret', name: 'clickhouse-events.etl.account', valuesKey: 'password', targetPath }
+    const path = releasePath({ namespace: TENANT, name: 'clickhouse-events' })
+    await adminOf(plane.adminFetch).change(path, (release) => void release.spec.valuesFrom.push(entry))
+  })
+
+  test('4. the check finds a Role that covers every Secret, which the job would miss', async () => {
+    const inTenant = (line: string) => succeed(plane, [...line.split(' '), '-n', TENANT])
+    expect(await page.run('#convert-who-reads')).not.toContain('yes')
+    await inTenant('create role all-secrets --verb=get --resource=secrets')
+    await inTenant(`create rolebinding all-secrets --role=all-secrets --group=${TENANT}-use`)
+    await eventually('the binding counts', async () => (await page.run('#convert-who-reads')).includes('yes'))
+    expect(await page.run('#convert-who-reads')).toBe(
+      'view: no\nuse: yes\nadmin: no\nsuper-admin: no\nServiceAccount: no\n',
+    )
+  })
+
   test('4. the switch can be watched', async () => {
+    await plane.apply(forkedDefinitions())
     for (const release of RELEASES) {
       const label = 'internal.cozystack.io/tenantresource=false'
       await succeed(plane, ['label', 'secret', `${release}-credentials`, '-n', TENANT, label, '--overwrite'])
-      await succeed(plane, [
-        ...['patch', 'applicationdefinition', release.split('-')[0] ?? '', '--type=merge'],
-        ...['--patch', '{"spec":{"secrets":{"include":[]}}}'],
-      ])
       await deployed(release, '2.0.0', 2)
     }
     const shown = await page.run('#convert-switch')

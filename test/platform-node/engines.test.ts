@@ -1,4 +1,3 @@
-import { hash } from 'node:crypto'
 import { appendFile, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -25,6 +24,7 @@ import { installApiService, prepareApiService, sweep, uninstall } from '../suppo
 import { delivered, installHelper, uninstallHelper } from '../support/node/logins.ts'
 import { deployed, installMariadbOperator, order } from '../support/node/platform.ts'
 import { codeOf } from '../support/pages/code.ts'
+import { clickhouse, mariadb } from './clients.ts'
 
 const REFUSED = 'password authentication failed'
 const shown: string[] = []
@@ -168,24 +168,22 @@ test('the cluster accepts the manifests of docs/platform/definitions.md', async 
 })
 
 test('helm-controller renders the seed, and then each minted value, through valuesFrom', async () => {
-  await order('ClickHouse', 'events', ['Jane.Doe'])
+  await order('ClickHouse', 'events', ['Jane_Doe'])
   await deployed('clickhouse-events')
-  const rendered = () => secretValue('clickhouse-events-users', 'Jane.Doe')
-  expect(await rendered()).toBe(await secretValue('clickhouse-events.jane-doe.account'))
+  const rendered = () => secretValue('clickhouse-events-users', 'accounts.xml')
+  const seed = await secretValue('clickhouse-events.jane-doe.account')
+  expect(await rendered()).toMatch(new RegExp(`<Jane_Doe>\\s*<password_sha256_hex>${seed}<`))
   const password = await minted('clickhouse-events.jane-doe')
-  await retry(async () => expect(await rendered()).toBe(hash('sha256', password)))
+  await retry(async () => expect(await clickhouse('clickhouse-events', 'Jane_Doe', password)).toBe('1'))
+  expect(await rendered()).not.toContain(seed)
 })
 
 test('mariadb-operator applies a mint, a second one and a revoke', async () => {
-  const logIn = (password: string) =>
-    kubectl(
-      `-n ${TENANT} exec mariadb-shop-0 -- env MYSQL_PWD=${password} mariadb -h mariadb-shop -u web -Ne`,
-      'select current_user()',
-    ).catch(String)
+  const logIn = (password: string) => mariadb('mariadb-shop', 'web', password)
   const first = await minted('mariadb-shop.web')
-  await retry(async () => expect(await logIn(first)).toBe('web@%\n'))
+  await retry(async () => expect(await logIn(first)).toBe('web@%'))
   const second = await minted('mariadb-shop.web')
-  await retry(async () => expect(await logIn(second)).toBe('web@%\n'))
+  await retry(async () => expect(await logIn(second)).toBe('web@%'))
   expect(await logIn(first)).toContain('Access denied')
   await revoke('mariadb-shop.web')
   await retry(async () => expect(await logIn(second)).toContain('Access denied'))

@@ -1,5 +1,6 @@
+{{- if not .Values.managedRoles }}
 {{- range $username, $user := .Values.users }}
-{{- $credential := printf "%s.%s" $.Release.Name (regexReplaceAll "[^a-z0-9-]" (lower $username) "-") }}
+{{- $credential := include "credential" (list $.Release.Name $username) }}
 ---
 apiVersion: postgresql.cnpg.io/v1
 kind: DatabaseRole
@@ -12,4 +13,5 @@ spec:
   inRoles: [app]                      # the owner of the database "app"
   databaseRoleReclaimPolicy: delete   # a removed user is dropped
   passwordSecret: {name: {{ $credential }}.account}
+{{- end }}
 {{- end }}

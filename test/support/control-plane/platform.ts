@@ -1,4 +1,5 @@
 import { exampleFunction, exampleTenant } from '../../../src/sandbox/example.ts'
+import { stockDefinitions, tenantAccess } from './cozystack.ts'
 import { applyForeignCrds } from './crds.ts'
 import type { ControlPlane } from './start.ts'
 
@@ -11,24 +12,24 @@ const [, , FUNCTION] = exampleFunction.username.split(':')
  */
 export async function applyPlatform(plane: Pick<ControlPlane, 'apply' | 'kubectl'>): Promise<void> {
   await applyForeignCrds(plane)
-  await plane.apply(exampleTenant().filter(isOfPlatform).map(asWritten))
+  const tenant = exampleTenant().filter(isOfTenant).map(withoutStatus)
+  await plane.apply([...tenant, ...tenantAccess(), ...stockDefinitions()])
 }
 
-function isOfPlatform(object: object): boolean {
+function isOfTenant(object: object): boolean {
   const { kind, metadata } = object as Named
+  if (kind === 'ApplicationDefinition') return false
   return !(metadata.namespace === FUNCTION || (kind === 'Namespace' && metadata.name === FUNCTION))
 }
 
-/** Nor a status, which is for Flux to write. */
-function asWritten(object: object): object {
-  const { kind, spec, status: _, ...rest } = object as Named
-  const { credentials: __, ...known } = spec ?? {}
-  return { kind, ...rest, ...(spec && { spec: kind === 'ApplicationDefinition' ? known : spec }) }
+/** A status is for Flux to write. */
+function withoutStatus(object: object): object {
+  const { status: _, ...rest } = object as Named
+  return rest
 }
 
 interface Named {
   readonly kind: string
   readonly metadata: { readonly name: string; readonly namespace?: string }
-  readonly spec?: { readonly credentials?: object }
   readonly status?: object
 }

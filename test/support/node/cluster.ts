@@ -61,13 +61,13 @@ export const secretValue = async (name: string, key = 'password'): Promise<strin
 export const inToolbox = (container: 'node' | 'psql', ...args: readonly string[]): Promise<string> =>
   kubectl(`-n toolbox exec toolbox -c ${container} --`, ...args)
 
-/** Logs in to the application "orders" from another pod. Returns what the statement prints, or the error. */
+/** Logs in to a PostgreSQL, by default the application "orders", from another pod. Returns what the statement prints, or the error. */
 export function psql(
   user: string,
   password: string,
-  { sql = 'select current_user', options = '' } = {},
+  { sql = 'select current_user', options = '', release = 'postgres-orders' } = {},
 ): Promise<string> {
-  const connection = `host=postgres-orders-rw.${TENANT}.svc dbname=app user=${user} connect_timeout=10 ${options}`
+  const connection = `host=${release}-rw.${TENANT}.svc dbname=app user=${user} connect_timeout=10 ${options}`
   return inToolbox('psql', 'env', `PGPASSWORD=${password}`, 'psql', connection, '-qAtc', sql).then(
     (printed) => printed.trim(),
     String,

@@ -59,6 +59,12 @@ export async function prepareApiService(): Promise<Followed> {
 
 /** Steps 6 to 8. */
 export async function installApiService(page: Followed): Promise<void> {
+  await installInStages(page)
+  await declareAccounts(page)
+}
+
+/** Step 6. */
+export async function installInStages(page: Followed): Promise<void> {
   await Promise.all([page.run('#apiservice-pods'), issueCertificate()])
   await Promise.all([
     page.run('#apiservice-apiservice'),
@@ -69,7 +75,6 @@ export async function installApiService(page: Followed): Promise<void> {
     injectCa('validatingwebhookconfiguration/mintonce'),
     injectCa('mutatingwebhookconfiguration/mintonce'),
   ])
-  await declareAccounts(page)
 }
 
 /** Steps 7 and 8. */

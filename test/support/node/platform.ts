@@ -3,21 +3,25 @@ import { hash } from 'node:crypto'
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { exampleDefinitions } from '../backends/manifests.ts'
+import {
+  forkedDefinitions,
+  PLATFORM_VALUES_FROM,
+  platformValues,
+  stockDefinitions,
+  tenantAccess,
+} from '../control-plane/cozystack.ts'
 import { certManagerCrds, platformCrds, readManifests } from '../control-plane/crds.ts'
 import type { Anything } from '../kube.ts'
 import { succeed } from '../processes/command.ts'
 import { goSource } from '../tools/go.ts'
 import { program } from '../tools/programs.ts'
-import { apply, kubectl, patch, retry, rolledOut, TENANT } from './cluster.ts'
+import { apply, get, kubectl, patch, retry, rolledOut, TENANT } from './cluster.ts'
 import { IMAGES } from './images.ts'
 
 const here = (path: string) => join(import.meta.dirname, path)
-const CHARTS = {
-  postgres: '../../../examples/postgres-chart',
-  mariadb: 'charts/mariadb',
-  clickhouse: 'charts/clickhouse',
-}
+const CHARTS = ['postgres', 'mariadb', 'clickhouse']
+const exampleChart = (name: string) => here(`../../../examples/${name}-chart`)
+const STOCK_VERSION = '0.0.1'
 
 /** The manifests that the operators release, from their Go modules. */
 export const downloadManifests = async () => ({
@@ -61,12 +65,7 @@ export async function installPlatform(): Promise<void> {
   await apply([namespace('toolbox'), namespace(TENANT), ...sources])
   await established()
   await inTemporaryFolder(serveCharts)
-  await apply(
-    exampleDefinitions().map(({ spec: { credentials: _, ...spec }, ...rest }: Anything) => ({
-      ...rest,
-      spec,
-    })),
-  )
+  await apply([...stockDefinitions(), ...tenantAccess(), platformValues()])
   await Promise.all(['cnpg-system', 'toolbox'].map(rolledOut))
   await kubectl('-n toolbox wait --for=condition=Ready --timeout=5m pod/toolbox')
   await order('Postgres', 'orders', ['web'])
@@ -113,9 +112,18 @@ const packageLogins = (destination: string) =>
     await helm('package', '--destination', destination, chart)
   })
 
+/** Makes the chart from before a conversion: see stock-charts/README.md. */
+const packageStock = (name: string, destination: string) =>
+  inTemporaryFolder(async (chart) => {
+    for (const layer of [exampleChart(name), here('stock-charts/all'), here(`stock-charts/${name}`)])
+      await cp(layer, chart, { recursive: true })
+    await helm('package', '--destination', destination, '--version', STOCK_VERSION, chart)
+  })
+
 async function serveCharts(folder: string): Promise<void> {
-  await helm('package', '--destination', folder, ...Object.values(CHARTS).map(here))
+  await helm('package', '--destination', folder, ...CHARTS.map(exampleChart))
   await packageLogins(folder)
+  for (const name of CHARTS) await packageStock(name, folder)
   await apply(
     await kubectl(
       '-n toolbox create configmap toolbox --dry-run=client -o yaml',
@@ -124,27 +132,32 @@ async function serveCharts(folder: string): Promise<void> {
     ),
   )
   await retry(async () => apply(await readManifests(here('toolbox.yaml'))))
-  for (const name of [...Object.keys(CHARTS), 'logins']) {
-    const file = `${name}-0.1.0.tgz`
-    const digest = `sha256:${hash('sha256', await readFile(join(folder, file)))}`
-    const artifact = { url: `http://toolbox.toolbox.svc:81/${file}`, digest, revision: `0.1.0@${digest}` }
-    const conditions = [{ type: 'Ready', status: 'True', observedGeneration: 1 }]
-    await apply([
-      {
-        apiVersion: 'source.toolkit.fluxcd.io/v1',
-        kind: 'OCIRepository',
-        metadata: { name, namespace: 'toolbox' },
-      },
-    ])
-    await patch(`-n toolbox ocirepository ${name} --subresource=status`, {
-      status: { observedGeneration: 1, conditions, artifact },
-    })
-  }
+  for (const name of [...CHARTS, 'logins']) await publish(name, folder, name, '0.1.0')
+  for (const name of CHARTS) await publish(`${name}-stock`, folder, name, STOCK_VERSION)
+}
+
+/** Creates the OCIRepository `name` for a chart that was packaged into `folder`. */
+async function publish(name: string, folder: string, chart: string, version: string): Promise<void> {
+  const file = `${chart}-${version}.tgz`
+  const digest = `sha256:${hash('sha256', await readFile(join(folder, file)))}`
+  const artifact = { url: `http://toolbox.toolbox.svc:81/${file}`, digest, revision: `${version}@${digest}` }
+  const conditions = [{ type: 'Ready', status: 'True', observedGeneration: 1 }]
+  const metadata = { name, namespace: 'toolbox' }
+  await apply([{ apiVersion: 'source.toolkit.fluxcd.io/v1', kind: 'OCIRepository', metadata }])
+  await patch(`-n toolbox ocirepository ${name} --subresource=status`, {
+    status: { observedGeneration: 1, conditions, artifact },
+  })
 }
 
 /** Writes the HelmRelease of an application, as the platform does. Returns the warnings. */
-export function order(kind: string, name: string, users: readonly string[]): Promise<string> {
-  const chart = kind.toLowerCase()
+export const order = (kind: string, name: string, users: readonly string[]): Promise<string> =>
+  writeRelease(kind, name, kind.toLowerCase(), { users: Object.fromEntries(users.map((user) => [user, {}])) })
+
+/** Orders an application whose chart generates its passwords. */
+export const orderStock = (kind: string, name: string, values: object): Promise<string> =>
+  writeRelease(kind, name, `${kind.toLowerCase()}-stock`, values)
+
+function writeRelease(kind: string, name: string, repository: string, values: object): Promise<string> {
   const labels = {
     'apps.cozystack.io/application.group': 'apps.cozystack.io',
     'apps.cozystack.io/application.kind': kind,
@@ -152,13 +165,32 @@ export function order(kind: string, name: string, users: readonly string[]): Pro
   }
   const spec = {
     interval: '5m',
-    chartRef: { kind: 'OCIRepository', name: chart, namespace: 'toolbox' },
+    chartRef: { kind: 'OCIRepository', name: repository, namespace: 'toolbox' },
     install: { remediation: { retries: -1 } },
     uninstall: { disableWait: true },
-    values: { users: Object.fromEntries(users.map((user) => [user, {}])) },
+    valuesFrom: PLATFORM_VALUES_FROM,
+    values,
   }
-  const metadata = { name: `${chart}-${name}`, namespace: TENANT, labels }
+  const metadata = { name: `${kind.toLowerCase()}-${name}`, namespace: TENANT, labels }
   return apply([{ apiVersion: 'helm.toolkit.fluxcd.io/v2', kind: 'HelmRelease', metadata, spec }])
+}
+
+/**
+ * Upgrades the platform to a fork that has the charts in `examples`. That replaces the CRD of the definitions, and the
+ * definitions themselves. The platform's controller then gives each release its new chart, and resets `valuesFrom`.
+ */
+export async function upgradePlatform(releases: readonly string[]): Promise<void> {
+  await apply(await readManifests(here('../control-plane/crd-applicationdefinition.yaml')))
+  await retry(async () => {
+    const { items } = await get('applicationdefinitions')
+    if (items.some(({ spec }: Anything) => spec.credentials)) throw new Error('the old CRD is still served')
+  })
+  await apply(forkedDefinitions())
+  for (const release of releases) {
+    const [chart] = release.split('-')
+    const spec = { chartRef: { name: chart }, valuesFrom: PLATFORM_VALUES_FROM }
+    await patch(`-n ${TENANT} helmrelease ${release}`, { spec })
+  }
 }
 
 export const deployed = (release: string): Promise<string> =>

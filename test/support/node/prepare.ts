@@ -21,7 +21,6 @@ const UNUSED_BY: Readonly<Record<string, readonly string[]>> = {
     IMAGES.postgres18,
     IMAGES.pgbouncer,
     IMAGES.traefik,
-    IMAGES.clickhouse,
     IMAGES.valkey,
     IMAGES.wordpress,
     IMAGES.django,
