@@ -99,7 +99,14 @@ const adminCanMint = () =>
     `auth can-i create credentials.credentials.cozystack.io --subresource=mint -n ${TENANT} --as somebody --as-group ${TENANT}-admin`,
   ).then(Boolean, () => false)
 
+/** Leaves no accounts declared, neither in a field nor in an annotation. */
+async function resetDefinitions(): Promise<void> {
+  await kubectl('delete applicationdefinitions --all')
+  await apply(stockDefinitions())
+}
+
 beforeAll(async () => {
+  await resetDefinitions()
   // The suite's own application never had a legacy Secret. Without this label, the conversion does not see it.
   await kubectl(`-n ${TENANT} label helmrelease postgres-orders apps.cozystack.io/application.kind-`)
   await installMariadbOperator()
@@ -123,8 +130,7 @@ afterAll(async () => {
   await kubectl(`-n ${TENANT} delete --ignore-not-found helmrelease`, ...RELEASES)
   await kubectl(`-n ${TENANT} delete --ignore-not-found pvc data-${CLICKHOUSE}-0 storage-${MARIADB}-0`)
   await uninstall('deploy/apiserver')
-  await kubectl('annotate applicationdefinitions --all credentials.cozystack.io/definition-')
-  await apply(stockDefinitions())
+  await resetDefinitions()
   await order('Postgres', 'orders', ['web'])
 })
 
