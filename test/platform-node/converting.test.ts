@@ -5,7 +5,6 @@ import { stockDefinitions } from '../support/control-plane/cozystack.ts'
 import type { Anything } from '../support/kube.ts'
 import {
   apply,
-  CREDENTIALS,
   get,
   kubectl,
   mint,
@@ -208,7 +207,12 @@ test('the upgrade loses a patched field for good, and the annotation still serve
   await kubectl(PATCH_CRD)
   await retry(() => kubectl('explain applicationdefinition.spec.credentials'))
   expect(await fieldOfRedis()).toBeUndefined()
-  for (const release of RELEASES) expect(await kubectl(`get --raw ${CREDENTIALS}`)).toContain(`"${release}.`)
+  // The upgrade has reset this list. The webhook reads the definition afresh to put the account Secrets back.
+  const { valuesFrom } = (await get(`-n ${TENANT} helmrelease ${CLICKHOUSE}`)).spec
+  expect(valuesFrom.map(({ name }: Anything) => name)).toEqual([
+    'cozystack-values',
+    ...['early', 'etl', 'web-ui'].map((account) => `${CLICKHOUSE}.${account}.account`),
+  ])
 })
 
 test('after the switch, no user is lost, and nobody in the tenant can read the passwords', async () => {
