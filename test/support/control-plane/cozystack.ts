@@ -28,7 +28,7 @@ const RIGHTS: Readonly<Record<Level, readonly object[]>> = {
 const SERVICE_ACCOUNT = { kind: 'ServiceAccount', name: TENANT, namespace: TENANT }
 
 /** The groups that have at least this level, and the tenant's ServiceAccount, which has every level. */
-export const subjectsFrom = (level: Level): readonly object[] => [
+const subjectsFrom = (level: Level): readonly object[] => [
   SERVICE_ACCOUNT,
   ...LEVELS.slice(LEVELS.indexOf(level)).map((each) => group(`${TENANT}-${each}`)),
 ]
