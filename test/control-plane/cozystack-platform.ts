@@ -1,46 +1,14 @@
 /** What cozystack.test.ts needs of Cozystack 1.6: its tenant roles, and what its charts and their operators leave behind. */
+import { tenantAccess } from '../support/control-plane/cozystack.ts'
 import { startMariadb } from '../support/databases/mysql.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, newPassword, type Replica, runOnce } from '../support/databases/server.ts'
 
 export const TENANT = 'tenant-acme'
 
-const RBAC = 'rbac.authorization.k8s.io'
-const LEVELS = ['view', 'use', 'admin', 'super-admin']
-
-/** A role that collects the ClusterRoles with one of these labels, and its binding in the tenant's namespace. */
-const tenantRole = (name: string, labels: readonly string[], subject: object) => [
-  {
-    apiVersion: `${RBAC}/v1`,
-    kind: 'ClusterRole',
-    metadata: { name },
-    aggregationRule: {
-      clusterRoleSelectors: labels.map((label) => ({
-        matchLabels: { [`rbac.cozystack.io/aggregate-to-${label}`]: 'true' },
-      })),
-    },
-  },
-  {
-    apiVersion: `${RBAC}/v1`,
-    kind: 'RoleBinding',
-    metadata: { name, namespace: TENANT },
-    roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name },
-    subjects: [subject],
-  },
-]
-
-/** Each level includes the lower ones. The ServiceAccount's role has a separate label. */
 export const tenant = (): readonly object[] => [
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: TENANT } },
-  { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: TENANT, namespace: TENANT } },
-  ...tenantRole('tenant', ['tenant'], { kind: 'ServiceAccount', name: TENANT, namespace: TENANT }),
-  ...LEVELS.flatMap((level, index) =>
-    tenantRole(
-      `tenant-${level}`,
-      LEVELS.slice(0, index + 1).map((each) => `tenant-${each}`),
-      { apiGroup: RBAC, kind: 'Group', name: `${TENANT}-${level}` },
-    ),
-  ),
+  ...tenantAccess(),
 ]
 
 /** An application from the catalogue, with two servers and the chart's user `shop`. */
