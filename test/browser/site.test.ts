@@ -33,8 +33,8 @@ async function open(path: string) {
 }
 
 test.each([
-  ['leaked', '/docs/leak.html', 'A leaked password'],
-  ['existing database', '/docs/existing-database.html', 'Your existing database'],
+  ['leaked', '/docs/leak', 'A leaked password'],
+  ['existing database', '/docs/existing-database', 'Your existing database'],
 ])('the first result for "%s" is %s', async (words, path, title) => {
   const page = await open('/')
   await page
