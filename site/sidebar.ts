@@ -9,7 +9,6 @@ interface Item {
 
 interface Group {
   readonly text: string
-  readonly collapsed: boolean
   readonly items: readonly Item[]
 }
 
@@ -33,9 +32,9 @@ function itemOf(source: string): Item {
 export function buildSidebar(): readonly Group[] {
   const [, ...sections] = readSource(CONTENTS).split(/^## /m)
   const listed = new Set<string>()
-  return sections.map((section, index) => {
+  return sections.map((section) => {
     const pages = [...new Set(findPages(section))].filter((page) => !listed.has(page))
     for (const page of pages) listed.add(page)
-    return { text: section.slice(0, section.indexOf('\n')), collapsed: index > 0, items: pages.map(itemOf) }
+    return { text: section.slice(0, section.indexOf('\n')), items: pages.map(itemOf) }
   })
 }
