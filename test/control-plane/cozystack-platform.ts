@@ -77,3 +77,22 @@ export async function startMariadbRelease(): Promise<Release> {
   ]
   return { server, replica: await server.startReplica(), database: 'cart', passwordOfShop, secrets }
 }
+
+/** Every tenant role can read these two, so a tunnel fails only for the lack of its own right. */
+export function primaryBehindService({ server }: Release): readonly object[] {
+  const labels = { role: 'primary' }
+  return [
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name: 'postgres-orders-rw', namespace: TENANT },
+      spec: { selector: labels, ports: [{ port: server.endpoint.port }] },
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'postgres-orders-1', namespace: TENANT, labels },
+      spec: { serviceAccountName: TENANT, containers: [{ name: 'postgres', image: 'postgres' }] },
+    },
+  ]
+}

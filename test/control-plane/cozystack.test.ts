@@ -19,6 +19,7 @@ import { freePorts } from '../support/processes/ports.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import {
   asSuperuser,
+  primaryBehindService,
   type Release,
   runInitJob,
   startMariadbRelease,
@@ -207,7 +208,18 @@ describe('on PostgreSQL', () => {
   })
 
   test('a member can run psql only when the address is not a Service', async () => {
-    await expect(runAs(member, '#cozystack-psql')).rejects.toThrow(/forbidden/i)
+    await platform.apply(primaryBehindService(releases.orders))
+    const running = '{"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}'
+    await succeed(platform, [
+      '-n',
+      TENANT,
+      'patch',
+      'pod/postgres-orders-1',
+      '--subresource=status',
+      '-p',
+      running,
+    ])
+    await expect(runAs(member, '#cozystack-psql')).rejects.toThrow(/forbidden.*portforward/is)
 
     const address = `${HOST}:${releases.orders.server.endpoint.port}`
     const file = join(page.folder, 'examples/cozystack/account-sets/postgres.yaml')
