@@ -14,7 +14,7 @@ const UNLESS = 'Unless the chart already reads the account Secrets'
 const GUIDE = 'docs/cozystack.md'
 
 export const HOW_TO_WIRE =
-  'add its kind to the admission webhooks, and then write the HelmRelease again, for example with a new annotation'
+  'write the HelmRelease again, for example with a new annotation, after checking that the admission webhooks cover its kind'
 
 /** The warnings for a mint or revoke. A failed read becomes a warning too. */
 export async function warnOfUnusedAccount(

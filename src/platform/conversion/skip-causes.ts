@@ -45,7 +45,7 @@ export const CAUSES = {
     hint: 'run the conversion again when it is gone',
   },
   SecretImmutable: {
-    what: 'the account Secret is immutable, and holds the value of a password that nobody knows',
+    what: 'the account Secret is immutable, and holds the value of a random password',
     hint: `delete it, ${AGAIN}`,
   },
   NamesCollide: {
@@ -81,20 +81,20 @@ export const CAUSES = {
     hint: 'name the file of the definition (--definitions) or apply it, then run the job again',
   },
   NotSwitched: {
-    what: 'the release is not Ready on a new chart version',
+    what: 'the release is not Ready on a new chart that reads the account Secrets',
     hint: 'give it a chart that reads the account Secrets, or see why Flux has not upgraded it, then run the job again',
   },
   StillTenantReadable: {
     what: 'tenants can still read the Secret with the passwords',
-    hint: 'upgrade to a chart that reads the account Secrets and hides this one from tenants, then run the job again; a label that the chart does not render as "false" stays until kubectl label --overwrite',
+    hint: 'take this Secret out of spec.secrets.include in the definition and out of the Roles of the chart, then run the job again; a label that the chart does not render as "false" stays until kubectl label --overwrite',
   },
   SuspendedElsewhere: {
     what: 'somebody else has suspended the release',
-    hint: 'resume it when whoever suspended it is done, then run the job again',
+    hint: 'resume it when that work is done, then run the job again',
   },
   RotationFailed: {
-    what: 'a password of the platform could not be changed in the engine',
-    hint: 'check that the engine is up, then run the job again: it continues with the same pending password',
+    what: 'the rotation of a password of the platform did not finish',
+    hint: 'check that the engine is up and that Flux reconciles the HelmRelease, then run the job again: it continues with the same pending password',
   },
   ReleaseReplaced: {
     what: 'the release that was recorded is gone, and another one has its name: the new release was not changed',

@@ -48,12 +48,11 @@ export async function findObstacle(
   const unwired = await findUnwired(target, accounts)
   if (unwired.length > 0) return ok(skipRelease('NotWired', name, listUsers(unwired)))
 
-  const readable = await stillReadable(services, legacy, target.release)
-  if (!readable.ok || readable.value !== undefined) return readable
-
   const isOldChart = await ignoresAccounts(services, target, accounts)
   if (!isOldChart.ok) return isOldChart
-  return ok(isOldChart.value ? skipRelease('NotSwitched', name, OLD_CHART) : undefined)
+  if (isOldChart.value) return ok(skipRelease('NotSwitched', name, OLD_CHART))
+
+  return stillReadable(services, legacy, target.release)
 }
 
 const OLD_CHART =

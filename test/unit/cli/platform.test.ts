@@ -77,7 +77,7 @@ describe('doctor', () => {
       [
         'a release that is not wired',
         (c) => set(definition(c).spec, { credentials: BY_VALUES }),
-        /^warning definitions helmrelease\S+ in acme: spec.valuesFrom .* user "web".* => add its kind to the admission webhooks/,
+        /^warning definitions helmrelease\S+ in acme: spec.valuesFrom .* user "web".* => write the HelmRelease again.* webhooks cover its kind/,
       ],
       [
         'a release that is wired',

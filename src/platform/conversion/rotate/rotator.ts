@@ -28,6 +28,6 @@ export const sideEffectNotes = (kind: string, rotated: readonly string[]): reado
   rotated.flatMap((username) => {
     const rotator = rotatorOf(kind, username)
     return rotator?.by === 'exec'
-      ? `user ${quoteName(username)} has a new password: ${rotator.sideEffect}`
+      ? `a new password for user ${quoteName(username)} has a side effect: ${rotator.sideEffect}`
       : []
   })

@@ -48,7 +48,8 @@ type Waited = { readonly is: 'reached'; readonly release: HelmRelease } | Stoppe
  * one object concurrently, so after that no upgrade with the old passwords can be running.
  */
 export function suspend(services: ConvertServices, watch: Watch): Promise<Result<Waited>> {
-  return waitFor(services, watch, 'it was not Ready in time', async (release) => {
+  const timedOut = 'the HelmRelease was not Ready in time, or Flux has not seen its suspension'
+  return waitFor(services, watch, timedOut, async (release) => {
     const { generation } = release.metadata
     const isObserved = generation !== undefined && own(release.status, 'observedGeneration') === generation
     if (isSuspended(release)) return ok(isObserved)
