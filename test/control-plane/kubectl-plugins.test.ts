@@ -250,7 +250,8 @@ describe('docs/kubectl.md', () => {
     expect(await run('#kubectl-revoke')).toMatch(/^credential\/orders\.web revoked at /)
     expect(await run('#kubectl-exit-codes')).toBe('')
     expect(await isCurrent((await readFile(join(page.folder, 'orders.password'), 'utf8')).trim())).toBe(true)
-    expect(await run('#kubectl-completion')).toMatch(/^orders\.web\t.*Minted\n:4\n$/)
+    // Completion gives up after three seconds, which a busy machine can exceed.
+    await expect.poll(() => run('#kubectl-completion'), SOON).toMatch(/^orders\.web\t.*Minted\n:4\n$/)
     const output = await run('#kubectl-without-plug-ins')
     expect(output).toMatch(/^orders\.web +<none> +web +Minted /m)
     expect(await isCurrent(passwords.at(-1))).toBe(true)
