@@ -72,7 +72,7 @@ function testLevels(kit: Kit, isImitation: boolean): void {
   test("quotes in the database's name stay text", async () => {
     const shop = await createShop(kit, { database: 'a"b\'c`d\\e; --?$1_%', createDatabase: true })
     const levels = await addLevels(shop)
-    expect(await shop.warnings()).toEqual([])
+    expect(await shop.warnings()).toEqual([expect.stringContaining('and not for a pattern or a list')])
     await expectLevels(kit, shop, levels)
   })
 

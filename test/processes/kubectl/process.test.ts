@@ -55,9 +55,15 @@ async function shell(script: string, { create = ANSWER, config = 'echo {}', vers
 }
 
 test('the examples in the help run', async () => {
-  const [, examples] = /Examples:\n(.*?)\n\n\S/s.exec(helpOf('mint')) ?? []
-  const { code, stdout, stderr } = await shell(`${examples}\ncat orders.env`)
+  const [, examples = ''] = /Examples:\n(.*?)\n\n\S/s.exec(helpOf('mint')) ?? []
+  // This example runs until it gets a signal.
+  const untilShown = (line: string) => `touch held; ${line} > held &
+    until grep -q hunter2 held; do kill -0 $!; sleep 0.1; done
+    kill $!; wait $! || echo "held until $?"`
+  const script = examples.replace(/kubectl mint .*--hold.*/, untilShown)
+  const { code, stdout, stderr } = await shell(`${script}\ncat orders.env`)
   expect(code, stderr).toBe(0)
+  expect(stdout).toContain('held until 143')
   expect(stdout).toContain("DB_PASSWORD='hunter2'")
 })
 
