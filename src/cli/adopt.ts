@@ -1,8 +1,8 @@
+import { formatColumns } from '../core/columns.ts'
 import type { Kube } from '../k8s/kube.ts'
 import { type AdoptRow, adopt, type ReleaseFilter } from '../platform/sync/adopt.ts'
 import type { SeedRow } from '../platform/sync/seed-missing.ts'
 import { describeFailure } from './sweep.ts'
-import { formatColumns } from './table.ts'
 
 export interface AdoptCommandOptions extends ReleaseFilter {
   readonly dryRun: boolean

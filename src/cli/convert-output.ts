@@ -1,9 +1,9 @@
+import { formatColumns } from '../core/columns.ts'
 import type { Log } from '../core/deps.ts'
 import type { Json } from '../core/json.ts'
 import { visible } from '../core/text.ts'
 import type { ReleaseSkip } from '../platform/conversion/run.ts'
 import { hintOf } from '../platform/conversion/skip-causes.ts'
-import { formatColumns } from './table.ts'
 
 /** Reports the progress and the result of a conversion. */
 export interface ConvertOutput {

@@ -3,6 +3,7 @@ import { createClient } from '../client/client.ts'
 import type { Config } from '../config/config.ts'
 import { withUserAgent } from '../controller/client.ts'
 import { IDLE_CONNECTION_MS } from '../controller/watch.ts'
+import { formatColumns } from '../core/columns.ts'
 import type { Fetch } from '../core/deps.ts'
 import { codeOf } from '../core/error-code.ts'
 import { createLog } from '../core/log.ts'
@@ -15,7 +16,6 @@ import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../login
 import { createMonitor } from '../logins/monitor.ts'
 import { type ClusterOptions, openCluster } from './cluster.ts'
 import { listenForStop, nameInstance, serveUntilStopped } from './run-controller.ts'
-import { formatColumns } from './table.ts'
 
 export interface DeliverCommand {
   readonly cluster: ClusterOptions

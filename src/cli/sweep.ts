@@ -1,9 +1,9 @@
+import { formatColumns } from '../core/columns.ts'
 import type { Failure } from '../core/failure.ts'
 import { type Expiry, scanForTick } from '../credentials/expiry/expiry.ts'
 import { type Swept, sweepOnce } from '../platform/sweep-once.ts'
 import type { SweepReport } from '../platform/sync/sweep.ts'
 import type { AnchorSweepReport } from '../platform/trust-anchor/sweep.ts'
-import { formatColumns } from './table.ts'
 
 interface SweepCommandOptions {
   readonly print: (text: string) => void

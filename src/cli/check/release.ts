@@ -1,4 +1,6 @@
 /** Checks a HelmRelease against the definition of its kind. */
+
+import { formatColumns } from '../../core/columns.ts'
 import { isObject, type Json, textAt } from '../../core/json.ts'
 import { toCredentialName } from '../../credentials/naming.ts'
 import { readApplication } from '../../credentials/secret/application.ts'
@@ -11,7 +13,6 @@ import { legacyNameOf } from '../../platform/accounts/legacy.ts'
 import { nameAccounts, reservedNames } from '../../platform/accounts/release-accounts.ts'
 import { findLegacyPasswords, findMissingWiring } from '../../platform/accounts/unused-accounts.ts'
 import { metadataOf } from '../definition-files.ts'
-import { formatColumns } from '../table.ts'
 import type { Input } from './input.ts'
 import { readNamespace } from './namespaces.ts'
 import { failed, type Outcome } from './outcome.ts'

@@ -1,11 +1,11 @@
 /** The README's story: the members of a team get their own passwords. It prints what the kubectl plug-ins would. */
 import { type Answer, createClient, type Issued } from '../../client/client.ts'
+import { formatColumns } from '../../core/columns.ts'
 import { namePerson } from '../../credentials/team/names.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
 import { renderText } from '../../kubectl/output.ts'
 import { group } from '../../sandbox/example.ts'
 import { teamSecret } from '../../sandbox/team.ts'
-import { formatColumns } from '../table.ts'
 import {
   check,
   checkRefusal,

@@ -1,6 +1,7 @@
 /** What a check finds, and how findings become a report. */
+
+import { formatColumns } from '../../core/columns.ts'
 import { cutBytes, visible } from '../../core/text.ts'
-import { formatColumns } from '../table.ts'
 
 export type Check =
   | 'kubernetes'

@@ -3,6 +3,7 @@
  * password. So the list goes to standard error, and the command fails as any other incomplete command line does.
  */
 import { isName } from '../../client/address.ts'
+import { formatColumns } from '../../core/columns.ts'
 import { visible } from '../../core/text.ts'
 import type { Unnamed } from '../command-line.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
@@ -74,17 +75,10 @@ function describeAccount({ credential }: Account): string {
 }
 
 function toTable(all: readonly Found[]): string[] {
-  const header = { namespace: 'NAMESPACE', name: 'NAME', about: 'ACCOUNT' }
   const rows = all.flatMap(({ namespace, accounts }) =>
-    accounts.filter(isMintable).map((each) => ({ namespace, name: each.name, about: describeAccount(each) })),
+    accounts.filter(isMintable).map((each) => [namespace, each.name, visible(describeAccount(each))]),
   )
-  const table = [header, ...rows]
-  const widthOf = (column: 'namespace' | 'name') => Math.max(...table.map((row) => row[column].length)) + 3
-  const [first, second] = [widthOf('namespace'), widthOf('name')]
-  const lines = table.map(
-    ({ namespace, name, about }) => namespace.padEnd(first) + name.padEnd(second) + about,
-  )
-  return ['You can mint these:', ...lines.map((line) => line.trimEnd())]
+  return ['You can mint these:', ...formatColumns([['NAMESPACE', 'NAME', 'ACCOUNT'], ...rows]).split('\n')]
 }
 
 function describeNothing({ namespace, rights, mayList }: Found): string {

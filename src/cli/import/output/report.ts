@@ -1,5 +1,5 @@
 /** What `import` prints. It should fit on about one screen. */
-import { formatColumns } from '../../table.ts'
+import { formatColumns } from '../../../core/columns.ts'
 import type { Clients } from '../cluster/clients.ts'
 import type { Findings, User } from '../findings.ts'
 import { titleOf } from '../plan.ts'
