@@ -78,7 +78,7 @@ export async function startMariadbRelease(): Promise<Release> {
   return { server, replica: await server.startReplica(), database: 'cart', passwordOfShop, secrets }
 }
 
-/** Every tenant role can read these two, so a tunnel fails only for the lack of its own right. */
+/** Every tenant role can read these two, so only the missing right to forward a port stops the tunnel. */
 export function primaryBehindService({ server }: Release): readonly object[] {
   const labels = { role: 'primary' }
   return [

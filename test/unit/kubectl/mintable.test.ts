@@ -152,7 +152,7 @@ describe('an empty list advises', () => {
       ['-n', 'db'],
       ['Nothing', 'was removed'],
     ],
-    ['a caller who may only mint', { rules: { db: [MINT] } }, ['-n', 'db'], ['but not list them']],
+    ['a caller with only the right to mint', { rules: { db: [MINT] } }, ['-n', 'db'], ['but not list them']],
   ])('%s', async (_who, caller, args, texts) => {
     expect(await list(caller, ...args)).toEqual(texts.map(says))
   })
