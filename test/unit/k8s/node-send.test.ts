@@ -4,8 +4,8 @@ import { createHttpsClient, type HttpsClient } from '../../../src/k8s/node-https
 import { openAnswer } from '../../../src/k8s/node-send.ts'
 import { type Send, sendOver } from '../../../src/k8s/send.ts'
 import { answerJson, rawServer, serve } from '../../support/network/loopback.ts'
+import { stopTimers } from '../../support/vitest/stop-timers.ts'
 import { failed, kubeBy, secret, unreachable } from './scripted-fetch.ts'
-import { stopTimers } from './stop-timers.ts'
 
 const HALF = 'HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"kind":'
 const UPGRADE = 'HTTP/1.1 101 Switching Protocols\r\nUpgrade: x\r\nConnection: Upgrade\r\n\r\n'

@@ -4,6 +4,7 @@ import { fail, ok } from '../../../../src/core/result.ts'
 import type { Kube } from '../../../../src/k8s/kube.ts'
 import { EVENTS_KEY, type ScriptedApp, scriptedApp } from '../../../support/in-memory/scripted-app.ts'
 import { binary, reference, structured } from '../../../support/samples/cloud-events.ts'
+import { stopTimers } from '../../../support/vitest/stop-timers.ts'
 
 /** Never deployed, and no account Secret yet: until it was made. */
 function fresh(): Partial<Kube> {
@@ -175,7 +176,9 @@ function holding(options: Parameters<typeof scriptedApp>[1] = {}) {
 }
 
 test('a slow sync is answered with 202, and continues', async () => {
-  const { app, letGo } = holding({ deadlineMs: 1000 })
+  // The same deadline limits the reading of the request. Stop that timer: only the wait for the sync may run out.
+  stopTimers()
+  const { app, letGo } = holding({ deadlineMs: 1 })
   const answer = await post(app, { ...key, ...binary({}).headers })
   expect([answer.status, await answer.text(), app.writes()]).toEqual([202, '', 0])
   letGo()

@@ -5,6 +5,7 @@ import type { PlatformServices } from '../../../../src/platform/services.ts'
 import { EVENTS_KEY, type ScriptedApp, scriptedApp } from '../../../support/in-memory/scripted-app.ts'
 import { binary, structured } from '../../../support/samples/cloud-events.ts'
 import { NOW } from '../../../support/samples/orders.ts'
+import { stopTimers } from '../../../support/vitest/stop-timers.ts'
 
 const key = { Authorization: `Bearer ${EVENTS_KEY}` }
 const tick = ({ call }: ScriptedApp, headers: Readonly<Record<string, string>> = key, body = '') =>
@@ -75,8 +76,10 @@ test('a tick within ten seconds of a sweep starts no other', async () => {
 })
 
 test('a hung sweep is answered with 202, and blocks others for only ten minutes', async () => {
+  // The same deadline limits the reading of the request. Stop that timer: only the wait for the sweep may run out.
+  stopTimers()
   const { swept } = held()
-  const { app, clock, sweeps } = ticking(swept, 30)
+  const { app, clock, sweeps } = ticking(swept, 1)
   expect(await codeOf(tick(app))).toBe(202)
   clock.now += 600_000
   expect(await codeOf(tick(app))).toBe(202)
