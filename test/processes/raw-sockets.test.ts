@@ -349,7 +349,7 @@ describe('a client that hangs up', () => {
         abandon(socket)
       }),
     )
-    await expect.poll(() => api.logged.length - logged, { timeout: 8000 }).toBeGreaterThanOrEqual(TIMES)
+    await expect.poll(() => api.logged.length - logged).toBeGreaterThanOrEqual(TIMES)
     Object.assign(behaviour, idle)
     await expectHealthy(before)
     expect(api.writes()).toBe(writes)

@@ -50,7 +50,7 @@ test('under the mutex, the server is checked while the Secret is read, and the w
     return answer.promise.then(holding(MINTED))
   }
   const passing = mint({ reread })
-  await vi.waitFor(() => expect(calls).toContain('checkLogin'))
+  await expect.poll(() => calls).toContain('checkLogin')
   expect(calls.splice(0)).toEqual([
     'requireWritable',
     'findUsers',
