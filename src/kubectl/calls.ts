@@ -57,6 +57,7 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
   }
 
   return {
+    hasWarned: (): boolean => warned.size > 0,
     async get(limitMs: number | undefined): Promise<Called<Credential>> {
       // Like a dry run, a read stores nothing.
       const read = await call({ dryRun: true }, limitMs, (client) => client.get(address))

@@ -122,7 +122,12 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
   }
   session?.close()
   const { code, lines } = answer.ok
-    ? await deliver(command, answer.value, dryRun ? undefined : store, io)
+    ? await deliver(
+        command,
+        answer.value,
+        { store: dryRun ? undefined : store, hasWarned: calls.hasWarned() },
+        io,
+      )
     : answer
   for (const line of lines) io.say(line)
   cancelWarning?.()
@@ -166,15 +171,32 @@ const SCROLL_BACK =
   'warning: the password stays in the scroll-back of your terminal: clear it, or pipe with -o password'
 
 /** For standard error, after a change that was printed. */
-function adviceAfter({ verb, dryRun, waitMs }: Issue, hasFormat: boolean, issued: Issued): readonly string[] {
+function adviceAfter(
+  { verb, dryRun, waitMs }: Issue,
+  issued: Issued,
+  { hasFormat, hasWarned }: { readonly hasFormat: boolean; readonly hasWarned: boolean },
+): readonly string[] {
   if (dryRun || hadNoAccount(issued)) return []
-  const next = hasFormat || waitMs ? [] : [WHAT_NEXT[verb]]
+  // The server's warning may say that logins will not stop.
+  const isInDoubt = verb === 'revoke' && hasWarned
+  const next = hasFormat || waitMs || isInDoubt ? [] : [WHAT_NEXT[verb]]
   const leavesSessions = verb === 'revoke' && issued.status.accountSet === undefined
   return leavesSessions ? [...next, ...NOT_ENDED] : next
 }
 
+interface Delivery {
+  readonly store: Store | undefined
+  /** Whether the server has sent a warning. */
+  readonly hasWarned: boolean
+}
+
 /** The change is stored by now, so a password that cannot be written is lost. */
-async function deliver(command: Issue, issued: Issued, store: Store | undefined, io: Io): Promise<Exit> {
+async function deliver(
+  command: Issue,
+  issued: Issued,
+  { store, hasWarned }: Delivery,
+  io: Io,
+): Promise<Exit> {
   const { verb, name, dryRun } = command
   if (showsPassword(command) && io.isTerminal) io.say(SCROLL_BACK)
   try {
@@ -187,7 +209,10 @@ async function deliver(command: Issue, issued: Issued, store: Store | undefined,
     await io.print(`${render ? render(issued) : renderText(issued, verb, name, dryRun)}\n`)
     const { expiresAt } = issued.status
     if (render && expiresAt && !dryRun) io.say(`The password expires at ${visible(expiresAt)}.`)
-    return { code: EXIT.done, lines: adviceAfter(command, render !== undefined, issued) }
+    return {
+      code: EXIT.done,
+      lines: adviceAfter(command, issued, { hasFormat: render !== undefined, hasWarned }),
+    }
   } catch (error) {
     const line = `error: the request succeeded, but ${visible(store?.name ?? 'the output')} could not be written (${codeOf(error) ?? 'no reason'})`
     if (dryRun) return { code: EXIT.failed, lines: [line] }

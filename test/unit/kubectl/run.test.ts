@@ -264,6 +264,14 @@ describe('standard error', () => {
     },
   )
 
+  test('does not say that logins stop if the server has warned of the revoke', async () => {
+    const headers = { Warning: '299 - "this revoke has no effect"' }
+    const warned = await runWith(() => Response.json(ISSUED, { status: 201, headers }), { verb: 'revoke' })
+    expect(warned.stderr).toContain('Warning: this revoke has no effect')
+    expect(warned.stderr).not.toContain('Logins stop')
+    expect((await runWith(answer, { verb: 'revoke' })).stderr).toContain('Logins stop')
+  })
+
   test('says nothing about sessions after a dry run', async () => {
     expect((await runWith(answer, { verb: 'revoke', args: [NAME, '--dry-run=server'] })).stderr).toBe('')
   })
