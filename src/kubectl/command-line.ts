@@ -91,6 +91,8 @@ interface Args {
   readonly positionals: readonly string[]
   /** The words after `NAME --`. */
   readonly argv: readonly string[]
+  /** Whether `--` comes before any name. */
+  readonly startsWithDashes: boolean
 }
 
 const COMMAND_WAIT_MS = 30_000
@@ -184,6 +186,7 @@ function readArgs(verb: PluginVerb, args: readonly string[]): Args | string {
       values: new Map(texts),
       positionals: positionals.slice(0, positionals.length - argv.length),
       argv,
+      startsWithDashes: rest.length > 0 && rest.length === positionals.length,
     }
   } catch (error) {
     const message = error instanceof Error ? error.message : 'not understood'
@@ -287,7 +290,7 @@ function usageError(verb: PluginVerb, given: Args): string | undefined {
   const needsNoName = values.has('person') || (verb === 'mint' && positionals.length === 0)
   return (
     wrongSelection(given) ??
-    (needsNoName ? undefined : wrongName(positionals)) ??
+    (needsNoName ? undefined : wrongName(verb, given)) ??
     wrongTarget(values) ??
     wrongDestination(given) ??
     wrongLocalPort(given) ??
@@ -311,9 +314,16 @@ function wrongSelection({ values, positionals }: Args): string | undefined {
   return stray && `--${stray} is for one credential: leave it out with --person and --everyone`
 }
 
-function wrongName([name, ...more]: readonly string[]): string | undefined {
+function wrongName(verb: PluginVerb, { positionals, startsWithDashes }: Args): string | undefined {
+  const [name, another] = positionals
   if (name === undefined) return 'a credential is missing: give its name, such as postgres-orders.web'
-  if (more.length > 0) return `one credential at a time: ${JSON.stringify(more[0])} is one too many`
+  if (another !== undefined) {
+    const tooMany = `one credential at a time: ${JSON.stringify(another)} is one too many`
+    if (verb !== 'mint') return tooMany
+    return startsWithDashes
+      ? 'a credential is missing: give its name before "--"'
+      : `${tooMany}. Put "--" before a command`
+  }
   return isName(nameIn(name))
     ? undefined
     : `${JSON.stringify(name)} is not a valid name: use lower-case letters, digits, "-" and "."`

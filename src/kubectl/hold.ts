@@ -1,18 +1,22 @@
 /** `kubectl mint NAME --hold`: takes the place of a command, for a client that the user starts by hand. */
 import { once } from 'node:events'
-import type { Issued } from '../client/client.ts'
+import type { Credential, Issued } from '../client/client.ts'
 import { toClientTls } from '../core/client-tls.ts'
 import { codeOf } from '../core/error-code.ts'
 import { parseServerAddress } from '../core/server-address.ts'
 import { visible } from '../core/text.ts'
 import type { TlsWithFile } from '../core/tls-options.ts'
 import { throughTunnel } from './address-options.ts'
+import type { Called } from './calls.ts'
 import { EXIT, signalExitCode } from './exit-codes.ts'
 import type { Io } from './io.ts'
 import { withCaFile } from './tls.ts'
+import type { Tunnel } from './tunnel/tunnel.ts'
+import { describeNameChange } from './wait.ts'
 
 interface Holding extends Pick<Io, 'print' | 'say'> {
-  readonly tunnel: { readonly host: string; readonly port: number } | undefined
+  readonly tunnel: Pick<Tunnel, 'host' | 'port' | 'onConnection'> | undefined
+  readonly read: () => Promise<Called<Credential>>
   /** Whether the password is revoked afterwards. */
   readonly revokes: boolean
   /** Its reason is the name of the process's signal. */
@@ -20,11 +24,13 @@ interface Holding extends Pick<Io, 'print' | 'say'> {
 }
 
 const CLOCK_CHECK_MS = 5000
+const FOR_A_NEW_ONE = 'For a new one, press Ctrl-C and run this command again.'
 
 /** Shows the login, and returns the exit code when a signal has come. */
 export async function holdLogin({ status }: Issued, holding: Holding): Promise<number> {
   const { tunnel, print, say, signal } = holding
   const stopWatching = watchDeadline(status, say)
+  checkAtConnections(status, holding)
   try {
     await withCaFile(toClientTls(status.tls), async (tls) => {
       await print(renderLogin(status, tunnel, tls))
@@ -84,7 +90,34 @@ function watchDeadline({ issuedAt, expiresAt }: Issued['status'], say: Io['say']
   const timer = setInterval(() => {
     if (deadline === undefined || Date.now() < deadline) return
     deadline = undefined
-    say('The password has expired. For a new one, press Ctrl-C and run this command again.')
+    say(`The password has expired. ${FOR_A_NEW_ONE}`)
   }, CLOCK_CHECK_MS)
   return () => clearInterval(timer)
+}
+
+/**
+ * Says once that the password has been revoked or replaced. It asks only when a client connects: a call from a timer
+ * could make kubectl open a sign-in while the person is away.
+ */
+function checkAtConnections(status: Issued['status'], { tunnel, read, say, signal }: Holding): void {
+  let isReading = false
+  let hasSaid = false
+  tunnel?.onConnection(async () => {
+    if (isReading || hasSaid) return
+    isReading = true
+    const now = await read()
+    isReading = false
+    const ending = now.ok && !signal.aborted && describeEnding(status, now.value)
+    if (!ending) return
+    hasSaid = true
+    say(visible(`${ending}. ${FOR_A_NEW_ONE}`))
+  })
+}
+
+/** Undefined while the account has this password, or if the Credential does not tell. */
+function describeEnding(minted: Issued['status'], now: Credential): string | undefined {
+  const { id, origin, by = 'somebody' } = now.status.password
+  const hasOtherPassword = id !== undefined && minted.id !== undefined && id !== minted.id
+  if (!hasOtherPassword || describeNameChange(minted, now)) return undefined
+  return `The password has been ${origin === 'Revoked' ? 'revoked' : 'replaced'} by ${by}`
 }

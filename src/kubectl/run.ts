@@ -25,7 +25,13 @@ export async function run(verb: PluginVerb, args: readonly string[], io: Io): Pr
   if (command.is === 'unnamed') return (await import('./mintable/show.ts')).showMintable(command, io)
   if (command.is !== 'issue' && command.is !== 'revoke-all')
     return show(command.is === 'help' ? helpOf(verb) : `kubectl-${verb} ${VERSION}\n`, io)
-  return runOnCluster(verb, command, io)
+  const code = await runOnCluster(verb, command, io)
+  // `kubectl mint -- NAME` is valid, so a command without a name looks the same.
+  const isNameAfterDashes = command.is === 'issue' && args.at(-2) === '--' && !command.run?.argv.length
+  const isUnknown = code === EXIT.forbidden || code === EXIT.notFound
+  if (verb === 'mint' && isNameAfterDashes && isUnknown)
+    io.say(`If ${command.name} is a command, give a credential's name before "--".`)
+  return code
 }
 
 function reportMisuse(verb: PluginVerb, message: string, io: Io): number {

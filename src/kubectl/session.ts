@@ -39,26 +39,25 @@ interface Context {
 
 /** For an engine that does not report when it has applied a password. */
 const BLIND_PAUSE_MS = 2000
+/** A read during `--hold` must not keep the process from ending. */
+const CHECK_TIMEOUT_MS = 10_000
 const CANNOT_RUN = 126
 
 /** Checks all that can fail before the mint. Throws a KubectlError. */
-export async function prepareSession(
-  { argv, prefix, forward, keep, hold, localPort }: Run,
-  context: Context,
-): Promise<Session> {
-  const { command, kubectl, calls, say } = context
-  const { waitMs, namespace, target } = command
+export async function prepareSession(run: Run, context: Context): Promise<Session> {
+  const { argv, prefix, forward, keep, hold } = run
+  const { command, calls, say } = context
+  const { waitMs } = command
   const withLogin = hold ? undefined : prepareProgram(argv, prefix)
   const read = keep && forward ? undefined : await calls.get(command.timeoutMs)
   const revokes = !keep && read !== undefined && (await mayRevoke(read, context))
-  const route = forward ? { forward, namespace } : findService(await findAddress(read, context))
-  const tunnel =
-    route &&
-    (await openTunnel(
-      localPort ? { ...route.forward, localPort } : route.forward,
-      { kubectl, namespace: route.namespace, flags: target.flags },
-      say,
-    ))
+  const tunnel = await openRoute(run, read, context)
+  const holding = {
+    ...context,
+    tunnel,
+    revokes,
+    read: () => calls.get(command.timeoutMs ?? CHECK_TIMEOUT_MS),
+  }
 
   let child: ChildProcess | undefined
   let hasStarted = false
@@ -108,7 +107,7 @@ export async function prepareSession(
 
   async function runCommand(minted: Issued): Promise<number> {
     hasStarted = true
-    if (!withLogin) return holdLogin(minted, { ...context, tunnel, revokes, signal: interruption.signal })
+    if (!withLogin) return holdLogin(minted, { ...holding, signal: interruption.signal })
     try {
       return await withCaFile(toClientTls(minted.status.tls), (tls) => spawnCommand(withLogin, minted, tls))
     } catch (error) {
@@ -122,8 +121,8 @@ export async function prepareSession(
     const revoked = await revokeAfterCommand({ minted, isLeftOver }, context)
     if (!revoked || !hasStarted || !waitMs) return
     const waited = await calls.wait(revoked.issued, waitMs, revoked.before, interruption.signal)
-    if (waited.but)
-      say(`warning: the password may still work. The revoke is stored, but ${visible(waited.but)}`)
+    const but = interruption.signal.aborted && waited.but ? WAIT_INTERRUPTED : waited.but
+    if (but) say(unconfirmedRevokeWarning(but))
     else if (hold) say('The password is revoked.')
   }
 
@@ -173,8 +172,28 @@ async function announce({ status }: Issued, keep: boolean, { command, kubectl, s
 const notAppliedError = (hold: boolean, but: string): string =>
   `error: ${hold ? 'the login was not shown' : 'the command was not run'}: the password is stored, but ${visible(but)}`
 
+const WAIT_INTERRUPTED = 'the wait for the engine was interrupted'
+
+const unconfirmedRevokeWarning = (but: string): string =>
+  `warning: the password may still work. The revoke is stored, but ${visible(but)}`
+
 const putOffNotice = (name: string): string =>
   `Another command still uses ${name}. The password ends with the last command, or at its deadline.`
+
+/** Opens the tunnel that `--forward` names, or one to the Service in the account's address, if there is one. */
+async function openRoute(
+  { forward, localPort }: Run,
+  read: Called<Credential> | undefined,
+  context: Context,
+): Promise<Tunnel | undefined> {
+  const { command, kubectl, say } = context
+  const route = forward
+    ? { forward, namespace: command.namespace }
+    : findService(await findAddress(read, context))
+  if (!route) return undefined
+  const cluster = { kubectl, namespace: route.namespace, flags: command.target.flags }
+  return openTunnel(localPort ? { ...route.forward, localPort } : route.forward, cluster, say)
+}
 
 async function findAddress(read: Called<Credential> | undefined, { command, calls }: Context) {
   if (read?.ok) return parseServerAddress(read.value.spec.address)

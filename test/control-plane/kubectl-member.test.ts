@@ -109,8 +109,8 @@ test('a revoke before her first mint does not say "revoked"', async () => {
   })
 })
 
-test('--hold serves a client on the chosen port, and revokes when the terminal closes', async () => {
-  await serveAsPod(place.admin, server.endpoint.port)
+/** Runs the manual's `--hold` in a terminal, until it has shown the login. */
+async function hold() {
   const [port = 0] = await freePorts(1)
   const line = codeOf('#kubectl-hold').trim().replace('15432', `${port}`)
   const terminal = spawn('script', ['-qefc', `exec ${line} --wait=2m`, '/dev/null'], { env: bareEnv(env) })
@@ -122,11 +122,17 @@ test('--hold serves a client on the chosen port, and revokes when the terminal c
   await expect.poll(() => screen, SOON).toContain('Press Ctrl-C')
 
   const [, username = '', password = ''] = /username: (.*)\npassword: (.*)/.exec(screen) ?? []
+  const connect = () => server.connect(username, password, { port, database: 'postgres' })
+  return { terminal, screen: () => screen, port, username, password, connect }
+}
+
+test('--hold serves a client on the chosen port, revokes when the terminal closes, and reports another revoke', async () => {
+  await serveAsPod(place.admin, server.endpoint.port)
+  const { terminal, screen, port, username, password, connect } = await hold()
   const sample = codeOf('#kubectl-hold-output')
     .replace('15432', `${port}`)
     .replace(/(?<=password: ).*/, password)
-  expect(screen).toContain(sample)
-  const connect = () => server.connect(username, password, { port, database: 'postgres' })
+  expect(screen()).toContain(sample)
   for (const client of await Promise.all([connect(), connect()])) {
     onTestFinished(client.close)
     expect(await client.query('select session_user as name')).toEqual([{ name: username }])
@@ -135,6 +141,11 @@ test('--hold serves a client on the chosen port, and revokes when the terminal c
   terminal.kill('SIGKILL')
   await expect.poll(() => logsIn(server, { username, password }), SOON).toBe(false)
   await expect(connect()).rejects.toThrow('ECONNREFUSED')
+
+  const second = await hold()
+  expect(await asMaria('kubectl revoke -n db orders.analysts --wait=2m')).toMatchObject({ code: 0 })
+  await expect(second.connect()).rejects.toThrow()
+  await expect.poll(second.screen, SOON).toContain('The password has been revoked by maria@example.org.')
 })
 
 test('after her team is removed, she is told to ask whether it was', async () => {

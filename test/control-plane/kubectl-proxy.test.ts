@@ -273,7 +273,7 @@ test('a credential plug-in that fails without a terminal is left to ordinary kub
 const LEFT_TO_KUBECTL = {
   code: 1,
   stdout: '',
-  stderr: 'error: --forward pod/db:5432: no tunnel, says kubectl\n',
+  stderr: 'error: cannot open a tunnel to pod/db:5432: no tunnel, says kubectl\n',
 }
 
 test('a refused WebSocket leaves the tunnel to kubectl port-forward', async () => {

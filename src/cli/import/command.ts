@@ -1,6 +1,7 @@
 /** Connects `mintonce import` to the cluster of a kubeconfig, and to the plug-in's tunnel. */
 import { KubectlError } from '../../kubectl/exit-codes.ts'
 import { openKubectl } from '../../kubectl/kubectl.ts'
+import { errorPrefixOf } from '../../kubectl/tunnel/port-forward.ts'
 import { openTunnel } from '../../kubectl/tunnel/tunnel.ts'
 import { openCluster } from '../cluster.ts'
 import { ImportError } from './findings.ts'
@@ -23,7 +24,7 @@ export async function runImportCommand(
     const failure = `the Service ${namespace}/${forward.resource.replace('svc/', '')} cannot be reached through a tunnel`
     if (!kubectl)
       throw new ImportError(`${failure}: install kubectl, or give a --host that this machine can reach`)
-    const reasonIn = (message: string) => message.replace(`error: --forward ${forward.text}: `, '')
+    const reasonIn = (message: string) => message.replace(errorPrefixOf(forward.text), '')
     const say = (message: string) => io.complain(`${failure}: ${reasonIn(message)}`)
     return openTunnel(forward, { kubectl, namespace, flags }, say).catch((error: unknown) => {
       if (!(error instanceof KubectlError)) throw error

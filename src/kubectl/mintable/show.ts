@@ -41,18 +41,21 @@ async function listMintable({ target, timeoutMs }: Unnamed, io: Io): Promise<rea
   const cluster = { kubectl, group, limitMs: timeoutMs ?? REQUEST_TIMEOUT_MS }
 
   const here = await findInNamespace(cluster, namespace)
-  if (hasMintable(here)) return [...toTable([here]), ...listCaveats([here])]
+  if (hasMintable(here)) return [...toTable([here]), ...listCaveats([here]), HOW_TO_LOG_IN]
   const nothingHere = [describeNothing(here), ...listCaveats([here])]
-  if (target.namespace) return [...nothingHere, ...adviseOnRights(here)]
+  if (target.namespace) return [...nothingHere, ...adviseOnNamespace(here), ...adviseOnRights(here)]
 
   const search = await findElsewhere(cluster, namespace)
   if (!search) return [...nothingHere, ASK_FOR_NAMESPACE]
   const elsewhere = search.found.filter(hasMintable)
-  if (elsewhere.length > 0) return [...toTable(elsewhere), ...listCaveats(elsewhere), ...noteCut(search)]
+  if (elsewhere.length > 0)
+    return [...toTable(elsewhere), ...listCaveats(elsewhere), ...noteCut(search), HOW_TO_LOG_IN]
   const nothingElsewhere = 'Nothing was found in other namespaces.'
   return [...nothingHere, nothingElsewhere, ...noteCut(search), ...adviseOnRights(here)]
 }
 
+const HOW_TO_LOG_IN =
+  'To log in, add the name and a command such as "-- psql". For a graphical client, add the name and --hold.'
 const ASK_FOR_NAMESPACE =
   "That is your context's namespace, and you may not list the others. Ask an administrator for the database's namespace, and add -n."
 
@@ -85,6 +88,15 @@ function describeNothing({ namespace, rights, mayList }: Found): string {
   if (rights.to === 'all' && !mayList)
     return `You may mint every account in the namespace ${namespace}, but not list them: ask an administrator for the name.`
   return `Nothing that you can mint was found in the namespace ${namespace}.`
+}
+
+/** Kubernetes answers for a namespace that does not exist as for an empty one. */
+function adviseOnNamespace({ rights, mayList, accounts, missing }: Found): string[] {
+  const isEmpty = accounts.length === 0 && missing.length === 0
+  const mayHideAccounts = rights.to === 'all' && !mayList
+  return isEmpty && !mayHideAccounts
+    ? ["Check the namespace's name, or leave out -n to search the others."]
+    : []
 }
 
 const adviseOnRights = ({ rights, missing }: Found): string[] =>

@@ -41,8 +41,11 @@ export function startPortForward(
     const fail = (why: string) => {
       const code = /forbidden|unauthorized/i.test(why) ? EXIT.forbidden : EXIT.failed
       const reason = visible(why.trim().replace(/^error: /, ''))
-      reject(new KubectlError(code, `error: --forward ${text}: ${reason}`))
+      reject(new KubectlError(code, errorPrefixOf(text) + reason))
     }
     child.on('error', ({ message }) => fail(message)).on('close', () => fail(stderr || 'kubectl has ended'))
   })
 }
+
+/** What stands before kubectl's reason in an error. */
+export const errorPrefixOf = (target: string): string => `error: cannot open a tunnel to ${target}: `

@@ -16,6 +16,8 @@ export interface Tunnel {
   readonly host: string
   readonly port: number
   readonly wasUsed: () => boolean
+  /** Calls the listener whenever a client connects. */
+  readonly onConnection: (listener: () => void) => void
   readonly close: () => void
 }
 
@@ -61,6 +63,7 @@ export async function openTunnel(
     host: HOST,
     port,
     wasUsed: () => wasUsed,
+    onConnection: (hear) => void listener.on('connection', () => hear()),
     close() {
       trial.abort()
       listener.close()
@@ -69,14 +72,14 @@ export async function openTunnel(
   }
 }
 
-async function listen(listener: Server, { text, localPort }: Forward): Promise<number> {
+async function listen(listener: Server, { localPort }: Forward): Promise<number> {
   await once(listener.listen(localPort, HOST), 'listening').catch((error: unknown) => {
     const code = codeOf(error)
     const problem = code === 'EADDRINUSE' ? 'is already in use' : `cannot be opened (${code})`
     const advice = 'Choose another local port, or leave it out to get a free one'
     throw new KubectlError(
       EXIT.failed,
-      `error: --forward ${text}: ${HOST}:${localPort} ${problem}. ${advice}. Nothing was minted`,
+      `error: ${HOST}:${localPort} ${problem}. ${advice}. Nothing was minted`,
     )
   })
   return (listener.address() as AddressInfo).port

@@ -199,6 +199,20 @@ describe('the revoke', () => {
     expect(await result).toMatchObject({ code: 130, stdout: '', writes: BOTH })
   })
 
+  test('says so if the wait after it is interrupted', async () => {
+    const api: ReturnType<typeof account> = account((call) => {
+      if (call !== 'get' || !api.writes.includes('revoke')) return undefined
+      api.applied = 'False'
+      if (!child.killed) child.kill('SIGINT')
+      return undefined
+    })
+    const { child, result } = await start(['--wait=1h', '--', 'true'], api)
+    expect(await result).toMatchObject({
+      stderr: expect.stringMatching(/may still work\. .* was interrupted\n$/),
+      writes: BOTH,
+    })
+  })
+
   test.each([
     ['SIGTERM', 143],
     ['SIGHUP', 129],

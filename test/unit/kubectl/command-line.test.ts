@@ -96,6 +96,12 @@ describe('usage errors', () => {
 
   test.each([
     ['two names', [NAME, 'x.y'], /"x\.y" is one too many/],
+    ['a command without dashes', [NAME, 'psql'], /Put "--" before a command$/],
+    [
+      'a command without a name',
+      ['--', 'psql', '-c', 'select 1'],
+      /^a credential is missing: .* before "--"$/,
+    ],
     ['an empty name', [''], /"" is not a valid name/],
     ['capitals', ['Orders.web'], /"Orders\.web" is not a valid name/],
     ['another path', ['../secrets.x'], /not a valid name/],

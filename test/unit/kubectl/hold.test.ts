@@ -1,18 +1,29 @@
 /** test/processes/kubectl/session.test.ts has the signals, and test/control-plane/kubectl-member.test.ts the tunnel. */
 import { existsSync, readFileSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { Issued } from '../../../src/client/client.ts'
+import type { Credential, Issued } from '../../../src/client/client.ts'
 import { holdLogin } from '../../../src/kubectl/hold.ts'
 
 const TUNNEL = { host: '127.0.0.1', port: 15432 }
 const LOGIN = { username: 'web', password: 'hunter2', issuedAt: '2026-01-01T00:00:00Z' }
 
-function hold(status: Partial<Issued['status']>, more: { tunnel?: typeof TUNNEL; revokes?: boolean } = {}) {
+interface More {
+  readonly tunnel?: typeof TUNNEL
+  readonly revokes?: boolean
+  readonly read?: Parameters<typeof holdLogin>[1]['read']
+}
+
+function hold(status: Partial<Issued['status']>, more: More = {}) {
+  let connect: () => unknown = () => undefined
+  const onConnection = (listener: () => void) => {
+    connect = listener
+  }
   const interruption = new AbortController()
   const output = { stdout: '', said: [] as string[] }
   const minted = { metadata: { name: 'web', namespace: 'db' }, status: { ...LOGIN, ...status } }
   const ended = holdLogin(minted, {
-    tunnel: more.tunnel,
+    tunnel: more.tunnel && { ...more.tunnel, onConnection },
+    read: more.read ?? expect.unreachable,
     revokes: more.revokes ?? true,
     signal: interruption.signal,
     print: async (text) => {
@@ -24,7 +35,7 @@ function hold(status: Partial<Issued['status']>, more: { tunnel?: typeof TUNNEL;
     interruption.abort('SIGINT')
     return ended
   }
-  return { output, interrupt }
+  return { output, interrupt, connect: () => connect() }
 }
 
 test("shows the tunnel's address, a mode that works through it, and a CA that lasts until the end", async () => {
@@ -69,3 +80,36 @@ test("says once that the password has expired, whatever the server's clock shows
   await interrupt()
   expect(vi.getTimerCount()).toBe(0)
 })
+
+const holding = (password: object, person?: string) =>
+  ({ ok: true, value: { spec: { person }, status: { password } } as Credential }) as const
+
+test.each([
+  ['Revoked', 'The password has been revoked by root. For a new one'],
+  ['Minted', 'The password has been replaced by root. For a new one'],
+])(
+  'says once, when a client connects, that the password has become another, %s one',
+  async (origin, notice) => {
+    const read = vi.fn<NonNullable<More['read']>>()
+    const { output, interrupt, connect } = hold({ id: 'a', person: 'jane' }, { tunnel: TUNNEL, read })
+    const notices = () => output.said.filter((line) => line.includes('has been'))
+
+    const tellNothing = [
+      holding({ id: 'a', origin: 'Minted' }, 'jane'),
+      holding({ id: 'b', origin }, 'jane.doe'),
+      { ok: false, code: 3, lines: ['forbidden'] } as const,
+    ]
+    for (const answer of tellNothing) {
+      read.mockResolvedValue(answer)
+      await connect()
+    }
+    expect(notices()).toEqual([])
+
+    read.mockClear().mockResolvedValue(holding({ id: 'b', origin, by: 'root' }, 'jane'))
+    await Promise.all([connect(), connect()])
+    await connect()
+    expect(notices()).toEqual([expect.stringContaining(notice)])
+    expect(read).toHaveBeenCalledOnce()
+    await interrupt()
+  },
+)

@@ -83,6 +83,7 @@ describe('the list', () => {
       'NAMESPACE   NAME              ACCOUNT',
       'db          orders.analysts   team',
       'db          orders.report     user user, NotIssued, needs --reason',
+      expect.stringMatching(/"-- psql".*--hold/),
     ])
   })
 
@@ -111,12 +112,12 @@ describe('the list', () => {
     const caller = { rules: { db: [mintOf(TEAM)] }, incomplete: true, mayList: true }
     expect(namesIn(await list({ ...caller, allowed: true }))).toEqual([TEAM, 'orders.report'])
     const lines = await list({ ...caller, allowed: false })
-    expect([namesIn(lines), lines.at(-1)]).toEqual([[TEAM], says('only some of your rights')])
+    expect([namesIn(lines), lines.at(-2)]).toEqual([[TEAM], says('only some of your rights')])
   })
 
   test('shows what exists if the cluster reviews nothing, and says so', async () => {
     const lines = await list({ mayList: true })
-    expect([namesIn(lines), lines.at(-1)]).toEqual([
+    expect([namesIn(lines), lines.at(-2)]).toEqual([
       [TEAM, 'orders.report'],
       says('does not list your rights'),
     ])
@@ -129,7 +130,7 @@ describe('other namespaces', () => {
   test.each([{ mayList: true }, { namespaces: ['db', 'shop', 'billing'] }])(
     'are searched without -n, by a caller with %j',
     async (caller) => {
-      expect((await list({ rules, ...caller })).at(-1)).toBe('billing     billing.clerks   team')
+      expect((await list({ rules, ...caller })).at(-2)).toBe('billing     billing.clerks   team')
       expect(namesIn(await list({ rules, ...caller }, '-n', 'db'))).toEqual([])
       expect(namesIn(await list({ rules }, '-n', 'billing'))).toEqual(['billing.clerks'])
     },
@@ -144,7 +145,18 @@ describe('other namespaces', () => {
 
 describe('an empty list advises', () => {
   test.each<[string, Caller, string[], string[]]>([
-    ['a stranger', { rules: {} }, ['-n', 'db'], ['in the namespace db', 'kubectl auth whoami']],
+    [
+      'a stranger',
+      { rules: {} },
+      ['-n', 'db'],
+      ['in the namespace db', 'leave out -n', 'kubectl auth whoami'],
+    ],
+    [
+      'an administrator with a typo',
+      { rules: { dbb: [MINT] }, mayList: true },
+      ['-n', 'dbb'],
+      ['in the namespace dbb', "Check the namespace's name"],
+    ],
     ['a member in the wrong namespace', { rules: {} }, [], ['in the namespace db', 'and add -n']],
     [
       'a member of a removed team',

@@ -272,6 +272,13 @@ describe('standard error', () => {
     expect((await runWith(answer, { verb: 'revoke' })).stderr).toContain('Logins stop')
   })
 
+  test.each([403, 404])('says after a %i that a command may have been taken for the name', async (code) => {
+    const refuse = () => statusOf(code, 'No', 'why')
+    expect((await runWith(refuse, { args: ['--', 'psql'] })).stderr).toContain('If psql is a command')
+    expect((await runWith(refuse, { args: ['psql'] })).stderr).not.toContain('is a command')
+    expect((await runWith(answer, { args: ['--', NAME] })).stderr).not.toContain('is a command')
+  })
+
   test('says nothing about sessions after a dry run', async () => {
     expect((await runWith(answer, { verb: 'revoke', args: [NAME, '--dry-run=server'] })).stderr).toBe('')
   })
