@@ -28,6 +28,21 @@ async function warningWith(shop: Shop, text: string): Promise<string> {
 /** What each account's Credential would show. */
 const missingRightsIn = async (shop: Shop) => (await shop.apply()).map(({ missingRights }) => missingRights)
 
+/** Runs the SQL when the operator grants a sequence, which it does after the tables. */
+const afterGrants = (sql: string): string => `
+  CREATE FUNCTION migrate() RETURNS event_trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
+    IF EXISTS (SELECT FROM pg_event_trigger_ddl_commands() WHERE object_type = 'SEQUENCE') THEN ${sql}; END IF; END $$;
+  REVOKE ALL ON FUNCTION migrate FROM PUBLIC;
+  CREATE EVENT TRIGGER migrate ON ddl_command_end WHEN TAG IN ('GRANT') EXECUTE FUNCTION migrate()`
+
+async function expectGrantedAtNextLook(shop: Shop, read: Account): Promise<void> {
+  expect((await shop.warnings()).join()).not.toContain('Unless that is intended')
+  const reader = await shop.enter(read)
+  await expect(reader.query('TABLE sales.meanwhile')).rejects.toThrow('permission denied')
+  await shop.warnings()
+  expect(await may(reader, 'TABLE sales.meanwhile')).toBe(true)
+}
+
 function testOwners(kit: Kit): void {
   test("a DBA's scratch table is a warning, and holds up no password", async () => {
     const { shop, asApp } = await existingShop(kit)
@@ -127,6 +142,15 @@ function testOwners(kit: Kit): void {
     expect(await shop.warnings()).toEqual([])
   })
 
+  test('a table that is handed over during a look is not called hidden', async () => {
+    const { shop, app, asApp } = await existingShop(kit)
+    await asApp(OBJECTS)
+    await shop.asAdmin(
+      `CREATE TABLE sales.meanwhile (a INT); ${afterGrants(`ALTER TABLE sales.meanwhile OWNER TO ${app}`)}`,
+    )
+    await expectGrantedAtNextLook(shop, await shop.add({ access: 'read' }))
+  })
+
   test('a table that 0.4.0 has hidden stays hidden, although nothing has a mark', async () => {
     const { shop, asApp } = await existingShop(kit)
     await asApp(`${OBJECTS}; CREATE TABLE salaries (a INT)`)
@@ -198,6 +222,12 @@ function testAdministrators(kit: Kit): void {
 
     await kit.asAdmin(`GRANT TEMP ON DATABASE ${shop.sql} TO PUBLIC`)
     await warningWith(shop, 'To prevent that')
+  })
+
+  test("an administrator's table that appears during a look is not called hidden, and the next look grants it", async () => {
+    const { shop, read, asPostgres } = await shopOfPostgres(await superuserOf(kit))
+    await asPostgres(afterGrants('CREATE TABLE IF NOT EXISTS sales.meanwhile (a INT)'))
+    await expectGrantedAtNextLook(shop, read)
   })
 
   test("a login that cannot grant on a superuser's objects prints SQL that does the same", async () => {

@@ -63,7 +63,8 @@ export async function warnOfMissingRights(
     for (const { condition, advice } of listCauses(site, level, source, granted)) {
       const all = `${ownedBy([source.name])} AND ${lacks} AND ${condition}`
       const found = await findObjects(site, all)
-      if (found.length > 0) warnings.push(`${cannotUse(found)} ${await advice(all, found)}`)
+      const remedy = found.length > 0 && (await advice(all, found))
+      if (remedy) warnings.push(`${cannotUse(found)} ${remedy}`)
     }
   }
   return warnings
@@ -72,32 +73,38 @@ export async function warnOfMissingRights(
 /** Why a level can lack a right on an object of a source. No object has two causes. */
 interface Cause {
   readonly condition: string
-  readonly advice: (condition: string, found: readonly Group[]) => Promise<string> | string
+  /** Undefined if the objects have gone since. */
+  readonly advice: (condition: string, found: readonly Group[]) => Promise<string | undefined> | string
 }
 
 function listCauses(site: Site, level: Level, source: Source, { trustsWrite }: Granted): readonly Cause[] {
   const hidden = (condition: string): Cause => ({
     condition,
-    advice: async (all, found) =>
-      `Unless that is intended, run ${runThere(site)}: ${await toShow(site, level, all, found)}`,
+    async advice(all, found) {
+      const sql = await toShow(site, level, all, found)
+      return sql && `Unless that is intended, run ${runThere(site)}: ${sql}`
+    },
   })
   const canGrant = mayActAs(site.login, source)
   const hasMarks = site.catalog.roles.notes.note !== undefined
   if (source.kind === 'released' || !hasMarks) return [hidden('TRUE')]
+  // An object that the source has got since the grants is not hidden: the next look grants it.
+  const [due] = listJobs(site, source, trustsWrite) as [Job]
+  const isSettled = canGrant ? `NOT (${due.condition})` : 'TRUE'
   // The level's problem already says which right the login lacks.
-  if (!source.isAdministrative) return isOutOfReach(site.login, source) ? [] : [hidden('TRUE')]
+  if (!source.isAdministrative) return isOutOfReach(site.login, source) ? [] : [hidden(isSettled)]
 
   const unsafe: Cause = {
     condition: `NOT (${IS_HARMLESS})`,
     advice: () =>
       "They reach the catalog, an extension, a foreign table or a table with row security, with an administrator's rights. So the operator leaves them out.",
   }
-  if (canGrant) return [unsafe, hidden(IS_HARMLESS)]
-  const [job] = listJobs(site, { ...source, kind: 'administrator' }, trustsWrite)
+  if (canGrant) return [unsafe, hidden(`${IS_HARMLESS} AND ${isSettled}`)]
+  const [job] = listJobs(site, { ...source, kind: 'administrator' }, trustsWrite) as [Job]
   const ungranted: Cause = {
     condition: `${IS_HARMLESS} AND NOT ${isMarked(site, 'relacl')}`,
     advice: () =>
-      `The operator's login cannot grant on them. Run ${runThere(site, identifier(source.name))}: ${toJobScript(site, job as Job)}`,
+      `The operator's login cannot grant on them. Run ${runThere(site, identifier(source.name))}: ${toJobScript(site, job)}`,
   }
   return [unsafe, ungranted, hidden(`${IS_HARMLESS} AND ${isMarked(site, 'relacl')}`)]
 }

@@ -15,13 +15,13 @@ function toScript(body: string): string {
 
 const NAMED_OBJECTS = 5
 
-/** The SQL that gives a level the relations that meet the condition. */
+/** The SQL that gives a level the relations that meet the condition. Undefined if none is left. */
 export async function toShow(
   site: Site,
   level: Level,
   condition: string,
   [group]: readonly Group[],
-): Promise<string> {
+): Promise<string | undefined> {
   const role = identifier(site.catalog.roles[level].name)
   const onTables: Grant = [`GRANT ${PRIVILEGES[level].TABLE} ON TABLE`, `TO ${role}`]
   const onSequences: Grant = [`GRANT ${PRIVILEGES[level].SEQUENCE} ON SEQUENCE`, `TO ${role}`]
@@ -31,6 +31,7 @@ export async function toShow(
   const objects = await site.query<{ name: string; schema: string; relkind: string }>(
     `SELECT ${RELATION_NAME} AS name, quote_ident(nspname) AS schema, relkind FROM ${RELATIONS} AND ${condition} ORDER BY 1`,
   )
+  if (objects.length === 0) return undefined
   const schemas = [...new Set(objects.map(({ schema }) => schema))]
   const grants = objects.map(({ name, relkind }) =>
     (relkind === 'S' ? onSequences : onTables).join(` ${name} `),
