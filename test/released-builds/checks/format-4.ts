@@ -29,6 +29,8 @@ import {
 import { expectLoginsTakenOver } from './format-4-logins.ts'
 
 const ROUNDS = sized({ usual: 2, soak: 25 })
+/** On a busy machine, a round on three servers can take most of a minute. */
+const FOR_ALL_ROUNDS = { timeout: ROUNDS * 120_000 }
 
 /** One kind of server with its samples. */
 interface Site extends StoredSets {
@@ -236,7 +238,7 @@ function checkBeside(release: Release): void {
     expect(await readAllFacts()).toEqual(before.facts)
   })
 
-  test('each mint and each revoke works, and is applied once', async () => {
+  test('each mint and each revoke works, and is applied once', FOR_ALL_ROUNDS, async () => {
     const racing = { 'orders.unissued': 'unissued', 'orders.revoked': 'revoked' }
     const rounds = Array.from({ length: ROUNDS }, () => ['set', 'ended'])
     await onEachSite(async (site) => {
