@@ -116,7 +116,7 @@ async function convert(place: ConvertPlace, run: Convert): Promise<{ readonly pr
   try {
     await releaseSeeded(place)
     const hooked = await run('hook', ['--concurrency=16'])
-    expect({ code: hooked.code, said: lastOf(hooked) }).toMatchObject({ code: 0 })
+    expect(hooked.code, lastOf(hooked)).toBe(0)
     await checkHook(place)
     flux.switchCharts()
     for (const definition of exampleDefinitions() as readonly Anything[]) {
@@ -128,7 +128,7 @@ async function convert(place: ConvertPlace, run: Convert): Promise<{ readonly pr
       })
     }
     const jobbed = await untilInTime(admin, () => run('job', JOB))
-    expect({ code: jobbed.code, said: lastOf(jobbed) }).toMatchObject({ code: 1 })
+    expect(jobbed.code, lastOf(jobbed)).toBe(1)
     await eventually('Flux has nothing to do', async () => flux.isSettled())
     await sweeping.once()
     for (const each of fleet) {
