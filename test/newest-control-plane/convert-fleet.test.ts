@@ -28,6 +28,9 @@ const IDLE_MS = 5000
 const SEED = Number(process.env.MINTONCE_FLEET_SEED ?? 1)
 const MINUTES = 60_000
 const JOB = ['--concurrency=48', '--deadline=25'] as const
+const TIMED_OUT = /(could not [^:]+|cannot be listed): kube_timeout/
+/** The `backoffLimit` of both Jobs. */
+const MAX_RETRIES = 4
 
 const fleet = fleetOf(RELEASES)
 const ended: { calm?: FleetState; killed?: FleetState } = {}
@@ -37,7 +40,7 @@ describe(`a fleet of ${RELEASES} releases (MINTONCE_FLEET_SEED=${SEED})`, () => 
     timeout: timeFor(10 * MINUTES),
   }, async () => {
     const place = await startPlace()
-    const { printed } = await convert(place, async (part, more) => finish(await place.start(part, more)))
+    const { printed } = await convert(place, (part, more) => finish(place, part, more))
     ended.calm = await stateOf(place.admin, fleet)
     await checkPasswords(place, printed)
     await checkPlatform(place)
@@ -71,7 +74,7 @@ describe(`a fleet of ${RELEASES} releases (MINTONCE_FLEET_SEED=${SEED})`, () => 
           if (hasKilled) killed[part] += 1
           outputs.push(output)
         }
-        const last = await finish(await place.start(part, more))
+        const last = await finish(place, part, more)
         return { code: last.code, output: [...outputs, last.output].join('\n') }
       })
       expect(killed).toEqual(KILLS)
@@ -155,8 +158,16 @@ async function untilInTime<T>(admin: Admin, run: () => Promise<T>, runsLeft = 5)
 
 const lastOf = ({ output }: { readonly output: string }) => output.slice(-1500)
 
-async function finish(run: Awaited<ReturnType<ConvertPlace['start']>>) {
-  return { code: await run.ended, output: run.output() }
+/** Runs a part to its end. If a call times out, as it can on a busy machine, the part starts again, as its Job would. */
+async function finish(place: ConvertPlace, part: 'hook' | 'job', more: readonly string[] | undefined) {
+  let output = ''
+  for (let retries = 0; ; retries += 1) {
+    const run = await place.start(part, more)
+    const code = await run.ended
+    output += run.output()
+    const hasTimedOut = code === 1 && TIMED_OUT.test(run.output())
+    if (!hasTimedOut || retries === MAX_RETRIES) return { code, output }
+  }
 }
 
 /** Runs a part until it has sent so much, has waited for long, or has ended by itself. */
