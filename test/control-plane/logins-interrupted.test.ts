@@ -3,17 +3,21 @@
  * runs here, and the others need `SOAK=1`. `test/unit/logins/interrupted.test.ts` always runs all of them in memory.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { State } from '../../src/logins/status.ts'
 import {
   createHelper,
+  type Helper,
+  MAX_PASSES,
+  moveOn,
   openShop,
   type Place,
   runningShop,
   type Shop,
   startPlace,
 } from '../support/control-plane/logins-place.ts'
-import { sized } from '../support/soak.ts'
+import { sized, timeFor } from '../support/soak.ts'
 
-const TIMEOUT_MS = 600_000
+const TIMEOUT_MS = timeFor(600_000)
 
 let place: Place
 beforeAll(async () => {
@@ -28,13 +32,40 @@ interface Scenario {
   /** The calls after which to stop. The default is all. */
   readonly counts?: (request: Request, hasDelivered: boolean) => boolean
   /** What the second helper does before the first one goes on. Without it, the first is dead. */
-  readonly takeover?: (second: ReturnType<typeof createHelper>, shop: Shop) => Promise<unknown>
+  readonly takeover?: (second: Helper, shop: Shop) => Promise<unknown>
   readonly rotations?: number
 }
 
 let requests = 0
 const rotate = (shop: Shop) => shop.edit({ rotation: { request: ++requests } })
 const isChange = ({ method, url }: Request) => method !== 'GET' && !/dryRun|\/events|\/status/.test(url)
+
+/** Makes passes until `stopped` resolves, and returns the pass that is then under way. Undefined if the helper finishes first. */
+async function runUntilStopped(shop: Shop, helper: Helper, stopped: Promise<void>) {
+  for (let passes = 0; passes < MAX_PASSES; passes += 1) {
+    const pass = helper.pass()
+    const state = await Promise.race([pass, stopped])
+    if (!state) return { pass }
+    if (state.reason === 'Delivered') return undefined
+    await moveOn(shop, [state])
+  }
+  throw new Error(`the helper in ${shop.namespace} never finishes`)
+}
+
+/**
+ * Both helpers make their passes at the same time, and the clock skips only between two passes. A skip during a pass
+ * would freeze that helper once more: the other one would see its grace period end, and rightly take over again.
+ */
+async function finishTogether(shop: Shop, first: Helper, frozenPass: Promise<State>, second: Helper) {
+  const reasons: string[] = []
+  while (reasons.length < MAX_PASSES) {
+    const states = await Promise.all([reasons.length === 0 ? frozenPass : first.pass(), second.pass()])
+    if (states.every(({ reason }) => reason === 'Delivered')) return
+    reasons.push(states.map(({ reason }) => reason).join(' and '))
+    await moveOn(shop, states)
+  }
+  throw new Error(`the helpers in ${shop.namespace} never finish:\n${reasons.join('\n')}`)
+}
 
 /** Returns false if the helper finished with fewer calls. */
 async function interrupt(shop: Shop, scenario: Scenario, calls: number): Promise<boolean> {
@@ -52,7 +83,7 @@ async function interrupt(shop: Shop, scenario: Scenario, calls: number): Promise
     return response
   }
 
-  const [stopped, resumed] = [Promise.withResolvers<true>(), Promise.withResolvers<void>()]
+  const [stopped, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   let [count, hasDelivered] = [0, false]
   const first = createHelper(place, shop, async (call, request) => {
     if (count >= calls) await resumed.promise
@@ -60,16 +91,17 @@ async function interrupt(shop: Shop, scenario: Scenario, calls: number): Promise
     const response = await checked(call, request)
     hasDelivered ||= request.url.includes('fieldManager=mintonce-deliver')
     if (!isLast) return response
-    stopped.resolve(true)
+    stopped.resolve()
     return resumed.promise.then(() => response)
-  }).until()
-  const wasStopped = await Promise.race([stopped.promise, first.then(() => false)])
+  })
+  const frozen = await runUntilStopped(shop, first, stopped.promise)
+  const wasStopped = frozen !== undefined
 
   const second = createHelper(place, shop, checked)
-  if (wasStopped && takeover) {
+  if (frozen && takeover) {
     await takeover(second, shop)
     resumed.resolve()
-    await Promise.all([first, second.until()])
+    await finishTogether(shop, first, frozen.pass, second)
   } else await second.until()
   await shop.tick()
   const where = `stopped after call ${calls}, in ${shop.namespace}`

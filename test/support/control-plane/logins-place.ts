@@ -21,6 +21,8 @@ import { build } from './shipped.ts'
 export const API_VERSION = 'delivery.credentials.cozystack.io/v1alpha1'
 export const DELIVER_TO = 'credentials.cozystack.io/deliver-to'
 export const RESTART = 'login.credentials.cozystack.io/orders'
+/** A helper that needs more passes for one rotation is stuck. */
+export const MAX_PASSES = 25
 
 export type Place = Awaited<ReturnType<typeof startPlace>>
 
@@ -269,6 +271,18 @@ export async function openShop(
   }
 }
 
+/** Skips the clock to the end of the shortest wait, and lets the engine and the rollout take one step. */
+export async function moveOn(shop: Shop, states: readonly State[]): Promise<void> {
+  const ends = states.flatMap(({ reason, until }) => (until && reason !== 'Delivered' ? [until] : []))
+  if (ends.length > 0) {
+    const aheadMs = Math.min(...ends) - Date.now()
+    shop.controls.clockAheadMs = Math.max(shop.controls.clockAheadMs, aheadMs)
+  }
+  await shop.tick()
+}
+
+export type Helper = ReturnType<typeof createHelper>
+
 /**
  * A helper in this process, for one Login, on a clock that skips every wait. `around` sees each of its calls.
  * A new one is a restarted process: it remembers nothing. With a `signal`, it watches large namespaces until that fires.
@@ -301,13 +315,11 @@ export function createHelper(
   /** Makes passes until one ends with one of these reasons. Throws if none does. */
   async function until(reason: State['reason'] = 'Delivered', or = reason): Promise<State> {
     const states = []
-    while (states.length < 25) {
+    while (states.length < MAX_PASSES) {
       const state = await pass()
       if (state.reason === reason || state.reason === or) return state
       states.push(`${state.reason}: ${state.message}`)
-      if (state.until && state.reason !== 'Delivered')
-        shop.controls.clockAheadMs += Math.max(0, state.until - now())
-      await shop.tick()
+      await moveOn(shop, [state])
     }
     throw new Error(`no pass ended with ${reason}:\n${states.join('\n')}`)
   }
