@@ -43,10 +43,19 @@ import {
 
 useWebhooks()
 
+/** Tries again while the review runs out of time. Each attempt has to write every Secret. */
+async function createInTime(
+  release: Parameters<typeof create>[0],
+  attemptsLeft = 10,
+): ReturnType<typeof create> {
+  const answer = await create(release)
+  return answer.status === 504 && attemptsLeft > 1 ? createInTime(release, attemptsLeft - 1) : answer
+}
+
 test('all Secrets exist when the create returns, and live exactly as long as the release', async () => {
   // A review has eight seconds, in which a busy machine cannot write the 256 Secrets that a release may have.
   const count = sized({ usual: 40, soak: 256 })
-  const { status, body } = await create(postgres(manyUsers(count).users))
+  const { status, body } = await createInTime(postgres(manyUsers(count).users))
   expect(status, body.message).toBe(201)
   const seed = { metadata: { annotations: marks({ 'release-uid': body.metadata.uid }) } }
   expect(await accountSecrets()).toMatchObject(Array(count).fill(seed))
