@@ -27,7 +27,8 @@ const AT_MOST = 2 * RELEASES
 const IDLE_MS = 5000
 const SEED = Number(process.env.MINTONCE_FLEET_SEED ?? 1)
 const MINUTES = 60_000
-const JOB = ['--concurrency=48', '--deadline=25'] as const
+/** Flux's stand-in looks at the whole fleet before it reacts to a release, so a larger fleet needs a later deadline. */
+const JOB = ['--concurrency=48', `--deadline=${sized({ usual: 25, soak: 120 })}`] as const
 const TIMED_OUT = /(could not [^:]+|cannot be listed): kube_timeout/
 /** The `backoffLimit` of both Jobs. */
 const MAX_RETRIES = 4
@@ -149,11 +150,13 @@ async function convert(place: ConvertPlace, run: Convert): Promise<{ readonly pr
 async function untilInTime<T>(admin: Admin, run: () => Promise<T>, runsLeft = 5): Promise<T> {
   const done = await run()
   const { record } = await stateOf(admin, fleet)
-  const hasLateRelease = fleet.some((release) => {
+  const late = fleet.flatMap((release) => {
     const { skipped = [] }: Anything = record[`${release.namespace}.${release.name}`] ?? {}
-    return skipped.some((skip: string) => isLate(skip, release))
+    return skipped.filter((skip: string) => isLate(skip, release))
   })
-  return hasLateRelease && runsLeft > 1 ? untilInTime(admin, run, runsLeft - 1) : done
+  if (late.length > 0 && runsLeft > 1) return untilInTime(admin, run, runsLeft - 1)
+  expect(late, 'still late in the last run').toEqual([])
+  return done
 }
 
 const lastOf = ({ output }: { readonly output: string }) => output.slice(-1500)

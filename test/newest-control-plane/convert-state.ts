@@ -141,10 +141,10 @@ export const CAUSES: Readonly<Record<string, string>> = {
   'no pod': 'RotationFailed',
 }
 
-/** Whether the job has skipped a release only because its deadline came before a rotation or an upgrade. The next run goes on. */
+/** Whether a release was skipped only because a call, an upgrade or a rotation took too long. The next run goes on. */
 export function isLate(skip: string, release: FleetRelease | undefined): boolean {
   if (skip.startsWith('NotSwitched:')) return CAUSES[release?.oddity ?? ''] !== 'NotSwitched'
-  return /^RotationFailed: .* in time\)/.test(skip)
+  return /^RotationFailed: .* in time\b/.test(skip) || skip.includes('(kube_timeout')
 }
 
 export const isSuspendedByUs = (object: Anything): boolean =>
