@@ -2,6 +2,7 @@
 import type { StoredCode } from '../connection.ts'
 import { Outage } from '../errors.ts'
 import { type Client, identifier, type Query } from './client.ts'
+import { printSql } from './printed-sql.ts'
 
 /** All databases share pg_shdepend, but each has its own pg_proc. */
 const DATABASES_WITH_FUNCTIONS = `
@@ -25,7 +26,7 @@ export async function findStoredCode(
     try {
       client = await enter(database)
       for (const { name } of await client.query<{ name: string }>(DEFINER_FUNCTIONS, [username])) {
-        const remedy = `If you trust it, give it another owner. Otherwise run there: DROP ROUTINE ${name};`
+        const remedy = `If you trust it, give it another owner. Otherwise run there: ${printSql([`DROP ROUTINE ${name}`])}`
         found.push({ name: `the SECURITY DEFINER function ${name} ${place}`, remedy })
       }
     } catch (error) {

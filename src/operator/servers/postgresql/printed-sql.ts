@@ -1,0 +1,16 @@
+/** Every piece of PostgreSQL that mintonce asks a person to run goes through this file. */
+
+/**
+ * Any account that can create objects may overload a function or an operator in a schema on the admin's search path.
+ * This must be a statement of its own, because the server resolves names before it runs the statement that has them.
+ */
+export const SAFE_SEARCH_PATH = 'SET search_path = pg_catalog, pg_temp;'
+
+/**
+ * Joins the statements into a script that a superuser can safely paste into psql. They must qualify every name that is
+ * not in pg_catalog.
+ */
+export function printSql(statements: readonly string[]): string {
+  const terminated = statements.map((statement) => (statement.endsWith(';') ? statement : `${statement};`))
+  return [SAFE_SEARCH_PATH, ...terminated].join(' ')
+}
