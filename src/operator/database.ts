@@ -103,6 +103,8 @@ export interface LevelRights extends Pick<Rights, 'role' | 'memberOf' | 'privile
   readonly additionalDatabases?: readonly string[]
   /** The level's role, whose settings a new user gets. Otherwise it gets those of `role`. */
   readonly settingsOf?: string
+  /** Those of `memberOf` that would open a path to an admin's privileges. A user that already has all its roles keeps them. */
+  readonly withheldRoles?: readonly string[]
 }
 
 export interface WantedUser extends Rights, LevelRights, Pick<AccountSpec, 'adopt'> {

@@ -23,6 +23,7 @@ interface Known {
   readonly wish: Wish
   /** Absent if the operator must not or cannot ask. `problem` then says why. */
   readonly found?: FoundAccess
+  readonly hasLevelRoles?: boolean
   readonly report?: Report | undefined
   readonly problem?: Problem | undefined
 }
@@ -74,6 +75,10 @@ function wishOf(input: SweepInput, { users, teams }: Wanted): Wish | undefined {
   const levels = ACCESS_LEVELS.filter((level) => rights.some(({ access }) => access === level))
   if (levels.length === 0 && !createDatabase) return undefined
   const roles = new Set(rights.flatMap(({ role }) => role ?? []))
+  const memberOf = (level: Access) => {
+    const ofLevel = rights.filter(({ access }) => access === level).flatMap((entry) => entry.memberOf ?? [])
+    return [...new Set(ofLevel)].filter((role) => role.isWellFormed() && !/\p{Cc}/u.test(role))
+  }
   const [database = '', ...additionalDatabases] = listDatabases(input)
   return {
     database,
@@ -82,6 +87,7 @@ function wishOf(input: SweepInput, { users, teams }: Wanted): Wish | undefined {
     createsDatabase: createDatabase,
     levels,
     roles: [...roles].filter((role) => findUsernameProblem(engine, role) === undefined),
+    memberOf: { read: memberOf('read'), write: memberOf('write') },
   }
 }
 
@@ -118,7 +124,7 @@ async function ask(
   const nameProblem = findNameProblem(endpoint)
   if (nameProblem !== undefined) return { wish, problem: { state: 'Failed', message: nameProblem } }
   try {
-    return { wish, report, found: await primary.findAccess(wish) }
+    return { wish, report, hasLevelRoles: primary.hasLevelRoles, found: await primary.findAccess(wish) }
   } catch (error) {
     // The revokes must go on.
     if (error instanceof Refusal) return { wish, problem: error }
@@ -139,8 +145,30 @@ function withRights<T extends Rights>(known: Known, user: T): T | Omit<T, 'acces
   // keep a higher level.
   const hasEnded = level.refusal !== undefined || reportOn(known, access) !== undefined
   if (!level.isReady && (access === 'owner' || !hasEnded)) return user
+  if (awaitsRoleCheck(known, user)) return user
   const memberOf = [...(level.rights?.memberOf ?? []), ...(user.memberOf ?? [])]
-  return { ...others, ...level.rights, memberOf }
+  const withheldRoles = findWithheldRoles(known, user)
+  return { ...others, ...level.rights, memberOf, ...(withheldRoles.length > 0 && { withheldRoles }) }
+}
+
+/** The roles in `memberOf` that are safe for `write` only if a look into the database says so. */
+function rolesToCheck({ wish, hasLevelRoles }: Known, { access, memberOf = [] }: Rights): readonly string[] {
+  if (access !== 'write' || !hasLevelRoles) return []
+  return memberOf.filter((role) => wish.memberOf.write.includes(role))
+}
+
+function awaitsRoleCheck(known: Known, rights: Rights): boolean {
+  const checked = known.report?.wish.memberOf.write ?? []
+  return rolesToCheck(known, rights).some((role) => !checked.includes(role))
+}
+
+/** If the look has failed, one of `server.owners` may be an admin, and none of the roles is known to be safe. */
+function findWithheldRoles(known: Known, rights: Rights): readonly string[] {
+  const { levels, problem } = known.report ?? {}
+  const isUnknown = problem !== undefined && known.wish.owners.length > 0
+  return rolesToCheck(known, rights).filter(
+    (role) => isUnknown || levels?.write?.withheldRoles?.includes(role),
+  )
 }
 
 const preparing = ({ database }: Wish): Problem => ({
@@ -199,8 +227,10 @@ function toTeamResults(known: Known, teams: readonly WantedTeam[], results: Read
   return withLevels
 }
 
-const findProblem = (known: Known, { access }: Rights): Problem | undefined =>
-  findDatabaseProblem(known) ?? (access && findLevelProblem(known, access))
+function findProblem(known: Known, rights: Rights): Problem | undefined {
+  const problem = findDatabaseProblem(known) ?? (rights.access && findLevelProblem(known, rights.access))
+  return problem ?? (awaitsRoleCheck(known, rights) ? preparing(known.wish) : undefined)
+}
 
 /** Adds what is known of the database and of the level. */
 function withLevel<T extends UserResult | TeamResult>(known: Known, rights: Rights, result: T): T {

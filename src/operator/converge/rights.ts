@@ -58,8 +58,28 @@ interface RightsPlan {
 
 const NAMED_RIGHTS = 3
 
-/** The note lists a right before it is granted, and until the server no longer shows it. So the operator never loses track of one. */
 export function planRights(server: Target, spec: Spec, found: FoundUser, note: Note): RightsPlan {
+  const withheld = findWithheldRoles(spec, found)
+  const memberOf = (spec.memberOf ?? []).filter((role) => !withheld.includes(role))
+  const { steps, warnings } = planGrants(server, { ...spec, memberOf }, found, note)
+  return { steps, warnings: [...withheld.map(warnOfWithheldRole), ...warnings] }
+}
+
+/** The operator does not complete an unsafe combination of roles, but it leaves one that exists. */
+function findWithheldRoles(
+  { withheldRoles = [], settingsOf: levelRole }: Spec,
+  found: FoundUser,
+): readonly string[] {
+  const isMemberOf = (role: string | undefined) =>
+    found.rights.some((right) => 'memberOf' in right && right.memberOf === role)
+  return withheldRoles.filter((role) => !(isMemberOf(role) && isMemberOf(levelRole)))
+}
+
+const warnOfWithheldRole = (role: string): string =>
+  `The operator withholds the role ${JSON.stringify(role)} from this user. It grants a role together with access: write only after checking that the user could not both create objects and modify an admin's tables. See docs/security.md#database-accounts.`
+
+/** The note lists a right before it is granted, and until the server no longer shows it. So the operator never loses track of one. */
+function planGrants(server: Target, spec: Spec, found: FoundUser, note: Note): RightsPlan {
   const wanted = wantedRights(server, spec)
   const noted = note.rights ?? []
   const unwanted = without(found.rights, wanted)

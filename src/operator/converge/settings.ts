@@ -8,7 +8,7 @@ import type { Change, FoundUser, Note, Setting } from '../servers/connection.ts'
 import { SERVERS } from '../servers/index.ts'
 import type { Target } from './rights.ts'
 
-const idOf = ({ name, value, database }: Setting): string =>
+export const idOf = ({ name, value, database }: Setting): string =>
   shortDigest('setting', JSON.stringify([database, name, value]))
 
 export const listSettingIds = (settings: readonly Setting[] = []): readonly string[] | undefined =>
@@ -17,10 +17,37 @@ export const listSettingIds = (settings: readonly Setting[] = []): readonly stri
 const without = (settings: readonly Setting[], ids: readonly string[] = []): readonly Setting[] =>
   settings.filter((setting) => !ids.includes(idOf(setting)))
 
-/** The role whose settings the user should have, and those settings. */
+const PRELOADED_LIBRARIES = ['local_preload_libraries', 'session_preload_libraries']
+const SESSION_TIMEOUTS = ['idle_session_timeout', 'transaction_timeout']
+const IS_OFF_OR_A_SECOND_AND_MORE = /^(0|[1-9]\d*\s*(s|min|h|d)|[1-9]\d{3,}\s*(ms)?)$/
+
+/** The server rejects a login if it cannot load a library, and a very short timeout ends a session as it begins. */
+export function canBlockLogin({ name, value }: Setting): boolean {
+  if (PRELOADED_LIBRARIES.includes(name)) return value !== '' && value !== '""'
+  return SESSION_TIMEOUTS.includes(name) && !IS_OFF_OR_A_SECOND_AND_MORE.test(value.trim())
+}
+
+/** The role whose settings the user should have, and those settings. Any member of that role can have made them. */
 function findSource({ role, settingsOf = role }: LevelRights, found: FoundUser) {
-  const settings = settingsOf === undefined ? [] : (found.settingsOfRoles?.get(settingsOf) ?? [])
-  return { role: settingsOf, settings }
+  const all = settingsOf === undefined ? [] : (found.settingsOfRoles?.get(settingsOf) ?? [])
+  return {
+    role: settingsOf,
+    settings: all.filter((setting) => !canBlockLogin(setting)),
+    blocking: all.filter(canBlockLogin),
+  }
+}
+
+/** See `shared-settings.ts`. */
+export const listSharedSettings = (role: string, found: FoundUser) => ({
+  ofRole: found.settingsOfRoles?.get(role) ?? [],
+  ofDatabases: found.settingsOfDatabases?.get(role) ?? [],
+})
+
+/** The next password stores this, so that its revoke can tell which of the shared settings have changed. */
+function withSharedSettings({ role }: LevelRights, found: FoundUser, note: Note): Note {
+  if (role === undefined || found.settingsOfRoles === undefined) return note
+  const { ofRole, ofDatabases } = listSharedSettings(role, found)
+  return { ...note, sharedSettings: listSettingIds([...ofRole, ...ofDatabases]) ?? [] }
 }
 
 /** The user must have its rights. If no step is needed, the next write should store `note`. */
@@ -34,19 +61,20 @@ export function planSettings(
   // An entry may name its level's role in `memberOf`, in place of `access`.
   const keepsFormerRole = source.role === undefined && found.settingsOfRoles?.has(note.settingsOf ?? '')
   const isSettled = hasBeenUsed && (note.settingsOf === source.role || keepsFormerRole)
-  if (!note.copiesSettings || isSettled) return { steps: [], note }
+  if (!note.copiesSettings || isSettled) return { steps: [], note: withSharedSettings(rights, found, note) }
 
   const next = { ...note, settingsOf: source.role, settings: listSettingIds(source.settings) }
   const copied = (found.settings ?? []).filter((setting) => note.settings?.includes(idOf(setting)))
   const [reset, set] = [without(copied, next.settings), without(source.settings, note.settings)]
   const needsWrite = hasBeenUsed || reset.length > 0 || set.length > 0
-  return { steps: needsWrite ? [{ do: 'copySettings', reset, set, note: next }] : [], note: next }
+  const steps: readonly Change[] = needsWrite ? [{ do: 'copySettings', reset, set, note: next }] : []
+  return { steps, note: withSharedSettings(rights, found, next) }
 }
 
 /** A message has room for the SQL of this many. */
-const NAMED_SETTINGS = 8
+export const NAMED_SETTINGS = 8
 
-const namesOf = (settings: readonly Setting[]): string =>
+export const namesOf = (settings: readonly Setting[]): string =>
   [...new Set(settings.map(({ name }) => name))].join(', ')
 
 /** After a revoke: the settings that neither the operator nor one of the user's roles accounts for. */
@@ -62,14 +90,17 @@ export function warnOfForeignSettings(
   const foreign = without(settings, [...(note.settings ?? []), ...ofRoles.map(idOf)]).slice(0, NAMED_SETTINGS)
   if (foreign.length === 0) return []
 
-  const sql = foreign.map((setting) => settingSql.reset(username, setting)).join(' ')
+  const sql = settingSql.print(foreign.map((setting) => settingSql.reset(username, setting)))
   return [
     `The user has settings that the operator did not make, and that outlast a revoke: ${namesOf(foreign)}. An earlier session may have made them. If they are yours, give one of the user's roles the same. Otherwise run as an administrator: ${sql}`,
   ]
 }
 
-/** An extension's or an application's own setting has a dot in its name. It may hold a key, so no message has its value. */
-const isCustom = ({ name }: Setting): boolean => name.includes('.')
+/**
+ * No message has the value of such a setting. One with a dot in its name is an extension's or an application's, and may
+ * hold a key. A value beyond ASCII could end its quotes in a client encoding that the database's owner has chosen.
+ */
+const isCustom = ({ name, value }: Setting): boolean => name.includes('.') || /[^ -~]/.test(value)
 
 /** The settings of the user's role that the user lacks. */
 export function warnOfMissingSettings(
@@ -84,11 +115,42 @@ export function warnOfMissingSettings(
 
   const custom = missing.filter(isCustom)
   const others = missing.filter((setting) => !isCustom(setting)).slice(0, NAMED_SETTINGS)
-  const sql = others.map((setting) => settingSql.set(user.username, setting)).join(' ')
+  const sql = settingSql.print(others.map((setting) => settingSql.set(user.username, setting)))
   const sentences = [
     `The role ${JSON.stringify(source.role)} has settings that the user's sessions do not get: ${namesOf(missing)}.`,
     ...(custom.length > 0 ? [`Copy ${namesOf(custom)} with ALTER ROLE … SET.`] : []),
     ...(others.length > 0 ? [`If you trust them, run as an administrator: ${sql}`] : []),
   ]
   return [sentences.join(' ')]
+}
+
+/** The settings that can block a login: those that the operator has not copied, and those that an earlier version has. */
+export function warnOfBlockingSettings(
+  { engine }: Target,
+  user: LevelRights & { readonly username: string },
+  found: FoundUser,
+): readonly string[] {
+  const { settingSql } = SERVERS[engine]
+  const { role = '', blocking } = findSource(user, found)
+  const { settings = [], note } = found
+  const skipped = without(blocking, listSettingIds(settings))
+  const copied = settings.filter(
+    (setting) => note?.copiesSettings && canBlockLogin(setting) && note.settings?.includes(idOf(setting)),
+  )
+  if (settingSql === undefined) return []
+
+  const warnings: string[] = []
+  if (skipped.length > 0) {
+    const sql = settingSql.print(skipped.map((setting) => settingSql.reset(role, setting)))
+    warnings.push(
+      `The role ${JSON.stringify(role)} has settings that can block a login, and the operator does not copy them: ${namesOf(skipped)}. Any of its members can have made them. If they are yours, set them on the user. Otherwise run as an administrator: ${sql}`,
+    )
+  }
+  if (copied.length > 0) {
+    const sql = settingSql.print(copied.map((setting) => settingSql.reset(user.username, setting)))
+    warnings.push(
+      `The user has settings from its role that can block a login: ${namesOf(copied)}. If it cannot log in, run as an administrator: ${sql}`,
+    )
+  }
+  return warnings
 }

@@ -7,7 +7,8 @@ import type { FoundRole, Survey } from '../servers/connection.ts'
 import type { Sweep } from './context.ts'
 import { findRightsProblem, rolesOf, type Target } from './rights.ts'
 import { describeGap, type Replica } from './sessions.ts'
-import { warnOfForeignSettings, warnOfMissingSettings } from './settings.ts'
+import { warnOfBlockingSettings, warnOfForeignSettings, warnOfMissingSettings } from './settings.ts'
+import { warnOfSharedSettings } from './shared-settings.ts'
 import type { Visited } from './user.ts'
 
 export interface Surroundings {
@@ -124,10 +125,19 @@ function warnOfLogin(around: Surroundings, { wanted, found }: Visited): readonly
   return warnings
 }
 
-function warnOfSettings({ server }: Surroundings, { wanted, found }: Visited): readonly string[] {
+function warnOfSettings({ server, roles }: Surroundings, { wanted, found }: Visited): readonly string[] {
   if (wanted.isRemoved || found === undefined) return []
-  const missing = isRevoked(wanted) ? [] : warnOfMissingSettings(server, wanted, found)
-  return [...warnOfForeignSettings(server, wanted.username, found), ...missing]
+  const actsAs = roles.find((role) => role.name === wanted.role)
+  const afterRevoke = [
+    ...warnOfForeignSettings(server, wanted.username, found),
+    ...warnOfSharedSettings(server, wanted, found, actsAs),
+  ]
+  if (isRevoked(wanted)) return afterRevoke
+  return [
+    ...afterRevoke,
+    ...warnOfBlockingSettings(server, wanted, found),
+    ...warnOfMissingSettings(server, wanted, found),
+  ]
 }
 
 function warnOfMissingDatabase({ database = '', createDatabase }: Target): string {
@@ -203,6 +213,12 @@ function warnOfRole(user: Rights, role: FoundRole, actsAs: FoundRole | undefined
     const danger = 'A member may be able to set its password, and to use that after a revoke.'
     warnings.push(
       `The role ${name} can log in. ${danger} Use a role that cannot log in, or adopt and revoke this one when nothing logs in as it any more.`,
+    )
+  }
+  if (role.rejectsPasswords) {
+    const harm = "Amazon RDS then expects an IAM token from this user too, and rejects the user's password."
+    warnings.push(
+      `The role ${name} is a member of rds_iam. ${harm} Revoke rds_iam from that role, or use another role.`,
     )
   }
   const broad = warnOfBroadRole(role.name)

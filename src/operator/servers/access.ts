@@ -12,6 +12,8 @@ export interface Wish {
   readonly levels: readonly Access[]
   /** The roles that its accounts name in `role`. */
   readonly roles: readonly string[]
+  /** The roles that the entries with each level add in `memberOf`. */
+  readonly memberOf: Readonly<Record<Exclude<Access, 'owner'>, readonly string[]>>
 }
 
 export const databasesOf = ({ database, additionalDatabases }: Wish): readonly string[] => [
@@ -65,6 +67,8 @@ export interface LevelReport {
   readonly missingRights?: readonly string[] | undefined
   /** These concern single users of the level, by their name. */
   readonly warningsOfUsers?: ReadonlyMap<string, string> | undefined
+  /** The roles in `memberOf` that no further user may have together with this level. */
+  readonly withheldRoles?: readonly string[] | undefined
   /** Something was busy, so the next pass should look again. */
   readonly isUnfinished?: boolean | undefined
 }

@@ -36,6 +36,8 @@ export interface Note {
   readonly copiesSettings?: true | undefined
   /** The role whose settings the operator has copied last. */
   readonly settingsOf?: string | undefined
+  /** The ids of the settings that `role` and its databases had when the operator set the last password. */
+  readonly sharedSettings?: readonly string[] | undefined
 }
 
 /** PostgreSQL: one setting from ALTER ROLE … SET, other than `role`. Its value may be a secret. */
@@ -60,6 +62,8 @@ export interface FoundRole {
   readonly isOwner?: boolean
   /** PostgreSQL: those of the roles in the same answer whose rights it has. */
   readonly includes?: readonly string[]
+  /** PostgreSQL: it is a member of `rds_iam`. */
+  readonly rejectsPasswords?: boolean
 }
 
 /** Stands for a way to log in that the server cannot keep beside a minted password. */
@@ -97,6 +101,8 @@ export interface FoundUser {
   readonly settings?: readonly Setting[] | undefined
   /** The settings of each role in `rights`. A session does not get them. */
   readonly settingsOfRoles?: ReadonlyMap<string, readonly Setting[]> | undefined
+  /** The settings of the databases that each of those roles owns. */
+  readonly settingsOfDatabases?: ReadonlyMap<string, readonly Setting[]> | undefined
   readonly rights: readonly Right[]
   /** MySQL and MariaDB: it has a grant on a pattern of names, which `rights` leaves out. The text has a remedy. */
   readonly wildcardWarning?: string | undefined
@@ -233,6 +239,15 @@ export interface Connection extends AccessCalls {
   readonly close: () => void
 }
 
+/** The statements for settings that a message prints. */
+export interface SettingSql {
+  readonly set: (role: string, setting: Setting) => string
+  readonly reset: (role: string, setting: Setting) => string
+  readonly resetOnDatabase: (setting: Setting) => string
+  /** Makes them safe to paste. */
+  readonly print: (statements: readonly string[]) => string
+}
+
 /** One kind of server. Only `connect` loads its library. */
 export interface Driver {
   /** Matches a well-formed verifier. */
@@ -243,8 +258,8 @@ export interface Driver {
   readonly builtInRoles?: RegExp
   /** The privileges on a database that the operator can grant. */
   readonly privileges: readonly string[]
-  /** The SQL that gives a user a setting, and that removes one. Absent if users have no settings. */
-  readonly settingSql?: Readonly<Record<'set' | 'reset', (username: string, setting: Setting) => string>>
+  /** Absent if users have no settings. */
+  readonly settingSql?: SettingSql
   readonly findNameProblem: (name: string) => string | undefined
   /** Rejects with an `Outage`. */
   readonly connect: (endpoint: Endpoint, host: HostAndPort) => Promise<Connection>

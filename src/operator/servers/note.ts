@@ -45,6 +45,7 @@ export function readNote(text: string | null | undefined): Note | undefined {
   const passwords = own(note, 'passwords')
   const revokeIds = own(note, 'revokeIds')
   const settings = own(note, 'settings')
+  const sharedSettings = own(note, 'sharedSettings')
   return {
     owner,
     identity: readIdentity(own(note, 'identity')),
@@ -58,6 +59,7 @@ export function readNote(text: string | null | undefined): Note | undefined {
     role: filledAt(note, 'role'),
     rights: Array.isArray(rights) ? rights.filter(isRight) : [],
     ...(Array.isArray(settings) && { settings: settings.filter(isText) }),
+    ...(Array.isArray(sharedSettings) && { sharedSettings: sharedSettings.filter(isText) }),
     ...(own(note, 'copiesSettings') === true && {
       copiesSettings: true,
       settingsOf: filledAt(note, 'settingsOf'),
@@ -78,10 +80,22 @@ export interface DatabaseNote {
   readonly ownerRole?: string | undefined
   /** For `read` and `write`: `done` when the level has first got all its rights. A role of 0.4.0 has neither. */
   readonly grants?: 'begun' | 'done' | undefined
+  /** For `notes`: the admin that owned the database when the levels were created without `server.owners`. */
+  readonly adminSource?: string | undefined
+  /** For `notes`: how far the grants of each source have got, by a digest of the source and its database. */
+  readonly sources?: Readonly<Record<string, string>> | undefined
 }
 
-export const writeDatabaseNote = ({ database, is, creation, ownerRole, grants }: DatabaseNote): string =>
-  JSON.stringify({ mintonce: { database, is, creation, ownerRole, grants } })
+export const writeDatabaseNote = ({
+  database,
+  is,
+  creation,
+  ownerRole,
+  grants,
+  adminSource,
+  sources,
+}: DatabaseNote): string =>
+  JSON.stringify({ mintonce: { database, is, creation, ownerRole, grants, adminSource, sources } })
 
 export function readDatabaseNote(text: string | null | undefined): DatabaseNote | undefined {
   const note = own(parseJson(text ?? ''), 'mintonce')
@@ -90,7 +104,22 @@ export function readDatabaseNote(text: string | null | undefined): DatabaseNote 
   if (database === undefined || is === undefined) return undefined
   const creation = (['begun', 'seen'] as const).find((step) => step === own(note, 'creation'))
   const grants = (['begun', 'done'] as const).find((step) => step === own(note, 'grants'))
-  return { database, is, creation, ownerRole: filledAt(note, 'ownerRole'), grants }
+  return {
+    database,
+    is,
+    creation,
+    ownerRole: filledAt(note, 'ownerRole'),
+    grants,
+    adminSource: filledAt(note, 'adminSource'),
+    sources: readTexts(own(note, 'sources')),
+  }
+}
+
+function readTexts(value: unknown): Readonly<Record<string, string>> | undefined {
+  if (!isObject(value)) return undefined
+  return Object.fromEntries(
+    Object.entries(value).filter((entry): entry is [string, string] => isText(entry[1])),
+  )
 }
 
 function readIdentity(value: unknown): Identity | undefined {

@@ -1,10 +1,12 @@
 /** PostgreSQL databases whose objects were there first: `owners`, the grants in batches, and the roles' settings. */
+
 import { expect, test } from 'vitest'
 import type { Endpoint } from '../../../src/operator/database.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, startListener, superuserOf } from './access-kit.ts'
 import { actsAs, existingShop, versionOf } from './access-postgresql.ts'
 import { type Account, type Kit, sqlIn } from './kit.ts'
+import { warningWith } from './printed-sql.ts'
 
 export function testExistingDatabases(kit: Kit): void {
   testOwners(kit)
@@ -17,13 +19,6 @@ const OBJECTS = `CREATE SCHEMA sales; CREATE TABLE sales.orders (id SERIAL); CRE
   CREATE MATERIALIZED VIEW sales.totals AS SELECT count(*) FROM sales.orders`
 const READS = ['TABLE sales.orders', 'TABLE sales.recent', 'TABLE sales.totals', 'TABLE sales.orders_id_seq']
 const INSERT = 'INSERT INTO sales.orders DEFAULT VALUES'
-
-/** Expects exactly one warning with this text, and returns it. */
-async function warningWith(shop: Shop, text: string): Promise<string> {
-  const found = (await shop.warnings()).filter((warning) => warning.includes(text))
-  expect(found).toHaveLength(1)
-  return found.join()
-}
 
 /** What each account's Credential would show. */
 const missingRightsIn = async (shop: Shop) => (await shop.apply()).map(({ missingRights }) => missingRights)

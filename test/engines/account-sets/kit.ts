@@ -1,4 +1,4 @@
-/** What the tests of this folder share. It also checks every answer of `converge` for secrets. */
+/** What the tests of this folder share. It also checks every answer of `converge` for secrets, and for SQL that is unsafe to paste. */
 import { randomBytes } from 'node:crypto'
 import { expect, onTestFinished } from 'vitest'
 import { formats } from '../../../src/formats/index.ts'
@@ -37,6 +37,9 @@ interface Ways {
 export const REFUSED =
   /authentication failed|not permitted to log in|Access denied|ccount is locked|Plugin '\w+' is not loaded/
 
+/** A script that does not start by setting its search path. */
+const UNSAFE_SQL = /: (DO \$|GRANT |REVOKE |ALTER |DROP |ROLLBACK |CREATE )/
+
 export const isAlive = (client: Client): Promise<boolean> =>
   client.query('SELECT 1').then(
     () => true,
@@ -70,6 +73,7 @@ export function createKit(engine: Endpoint['engine'], server: () => DatabaseServ
         ]
         const text = JSON.stringify(answer, (_, value) => (value instanceof Map ? [...value] : value))
         expect(secrets.filter((secret) => text.includes(secret))).toEqual([])
+        if (isPostgresql) expect(text).not.toMatch(UNSAFE_SQL)
         return answer
       },
     }

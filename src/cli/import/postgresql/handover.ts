@@ -1,14 +1,11 @@
 /** The text of handover.sql. Only its first statement has names from the database, so the rest is the same for all. */
+
 import { writeDatabaseNote } from '../../../operator/servers/note.ts'
 import { roleNameOf } from '../../../operator/servers/postgresql/level-roles.ts'
+import { SAFE_SEARCH_PATH } from '../../../operator/servers/postgresql/printed-sql.ts'
+import { DEFINER_CODE } from '../../../operator/servers/postgresql/privileged-code.ts'
 import { MOVE } from './handover-move.ts'
 import { quoteText } from './quote.ts'
-
-/** A query for the `kind`, `owner` and `name` of code that runs with its owner's rights. */
-export const BLOCKERS = `SELECT 'routine' AS kind, proowner AS owner, p.oid::regprocedure::text AS name FROM pg_proc p
-    WHERE prosecdef AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = p.tableoid AND objid = p.oid AND deptype = 'e')
-    UNION ALL SELECT 'event trigger', evtowner, quote_ident(evtname) FROM pg_event_trigger e
-    WHERE evtenabled <> 'D' AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = e.tableoid AND objid = e.oid AND deptype = 'e')`
 
 const INTRODUCTION = `-- Written by "mintonce import". Run it with psql in the application's database, as the administrator named below or as a superuser.
 --
@@ -19,7 +16,7 @@ const INTRODUCTION = `-- Written by "mintonce import". Run it with psql in the a
 \\set QUIET on
 \\set SHOW_CONTEXT never
 SET client_encoding = 'UTF8';
-SET search_path = pg_catalog, pg_temp;
+${SAFE_SEARCH_PATH}
 SET statement_timeout = 0;
 SET lock_timeout = '200ms';
 SET jit = off;`
@@ -31,11 +28,11 @@ DECLARE
 BEGIN
   SELECT string_agg(CASE kind WHEN 'routine' THEN format('ALTER ROUTINE %s SECURITY INVOKER;', name)
     ELSE format('ALTER EVENT TRIGGER %s DISABLE;', name) END, E'\\n' ORDER BY name) INTO code
-  FROM (${BLOCKERS}) found, names
+  FROM (${DEFINER_CODE}) found, names
   WHERE pg_get_userbyid(owner) = old_owner;
   IF code IS NOT NULL THEN
     RAISE 'Nothing has moved, because this database has code that runs as the administrator.'
-      USING DETAIL = E'Give that code another owner. Or, if only the application needs it, run this and start again:\\n' || code,
+      USING DETAIL = E'Give that code another owner. Or, if only the application needs it, run this and start again:\\n${SAFE_SEARCH_PATH}\\n' || code,
         HINT = 'A routine then moves with the rest, and you can make it SECURITY DEFINER again.';
   END IF;
 END $$;`

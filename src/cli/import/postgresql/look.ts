@@ -1,13 +1,14 @@
 /** Reads who owns what in PostgreSQL, and who can log in. It needs three queries, and five more for each database. */
 import { readNote } from '../../../operator/servers/note.ts'
 import { openClient, type Query } from '../../../operator/servers/postgresql/client.ts'
-import { DOORS, openFunctionsFor } from '../../../operator/servers/postgresql/escalations.ts'
-import { IS_ADMINISTRATIVE } from '../../../operator/servers/postgresql/level-roles.ts'
-import { RELATIONS, SCHEMAS } from '../../../operator/servers/postgresql/objects.ts'
+import { DOORS } from '../../../operator/servers/postgresql/escalations.ts'
+import { isAdministrative, RELATIONS, SCHEMAS } from '../../../operator/servers/postgresql/objects.ts'
+import { printSql } from '../../../operator/servers/postgresql/printed-sql.ts'
+import { DEFINER_CODE, openFunctionsFor } from '../../../operator/servers/postgresql/privileged-code.ts'
+import { locksOutCurrentUser } from '../../../operator/servers/postgresql/rds-iam.ts'
 import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
 import type { Reached } from '../reach.ts'
 import { countOf, listOf } from '../words.ts'
-import { BLOCKERS } from './handover.ts'
 import { quoteName } from './quote.ts'
 
 export interface Role {
@@ -27,6 +28,8 @@ export interface Role {
   readonly loginHasAdmin: boolean
   readonly loginMaySet: boolean
   readonly loginInherits: boolean
+  /** As its member, the admin user could no longer log in with a password. */
+  readonly locksOutLogin: boolean
 }
 
 interface Login {
@@ -110,14 +113,14 @@ const ROLES = `
       SELECT refobjid, dbid FROM pg_shdepend WHERE deptype = 'o' AND classid = 'pg_class'::regclass
       UNION SELECT datdba, oid FROM pg_database) owned (role, dbid) ON dbid = d.oid
     WHERE datname <> ALL($1::text[]) AND NOT datistemplate)
-  SELECT rolname AS name, ${IS_ADMINISTRATIVE} AS "isAdministrator", rolsuper AS "isSuperuser",
+  SELECT rolname AS name, ${isAdministrative('r.oid')} AS "isAdministrator", rolsuper AS "isSuperuser",
     rolcanlogin AND EXISTS (SELECT FROM pg_database d
       WHERE datname = ANY($1::text[]) AND has_database_privilege(r.oid, d.oid, 'CONNECT')) AS "canLogIn",
     shobj_description(r.oid, 'pg_authid') AS comment, nullif(rolconnlimit, -1) AS "connectionLimit",
     nullif(${settingOf('role')}, 'none') AS "actsAs", ${settingOf('search_path')} AS "searchPath",
     ARRAY(SELECT datname::text FROM uses WHERE role = r.oid ORDER BY 1) AS "otherDatabases",
     pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "loginHasAdmin", pg_has_role(r.oid, $2::text) AS "loginMaySet",
-    pg_has_role(r.oid, 'USAGE') AS "loginInherits"
+    pg_has_role(r.oid, 'USAGE') AS "loginInherits", ${locksOutCurrentUser('r.oid')} AS "locksOutLogin"
   FROM pg_roles r WHERE NOT starts_with(rolname, 'pg_') ORDER BY rolname`
 
 /** Without pg_read_all_stats, the address and the type of another user's session are null. */
@@ -149,7 +152,7 @@ const REACHES = `
   FROM pg_roles r JOIN alike ON has_schema_privilege(r.oid, relnamespace, 'USAGE') WHERE rolcanlogin GROUP BY 1`
 
 const OBSTACLES = `
-  SELECT kind, pg_get_userbyid(owner) AS owner, name FROM (${BLOCKERS}
+  SELECT kind, pg_get_userbyid(owner) AS owner, name FROM (${DEFINER_CODE}
     UNION ALL SELECT 'forced row security', relowner, c.oid::regclass::text FROM ${RELATIONS} AND relforcerowsecurity
   ) found ORDER BY 1, 3`
 
@@ -232,7 +235,7 @@ function requireDatabase(all: readonly Database[], name: string, login: Login): 
   }
   if (database.admitsLogin) return database
   const grant = `GRANT CONNECT ON DATABASE ${quoteName(name)} TO ${quoteName(login.name)};`
-  throw new ImportError(`the login may not connect to the database. Run as its owner: ${grant}`)
+  throw new ImportError(`the login may not connect to the database. Run as its owner: ${printSql([grant])}`)
 }
 
 /** Adds up the rows that several databases have for one role. */

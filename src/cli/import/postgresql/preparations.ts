@@ -1,5 +1,8 @@
 /** The SQL that an administrator must run before the operator can serve the proposed AccountSet. */
+import { toSafeStatements } from '../../../operator/servers/postgresql/printed-sql.ts'
+import { adviseOnIam } from '../../../operator/servers/postgresql/rds-iam.ts'
 import { splitList } from '../../../operator/servers/postgresql/settings.ts'
+import { ImportError } from '../findings.ts'
 import type { Handover, Request } from '../plan.ts'
 import { distinct } from '../words.ts'
 import type { PostgresqlFindings, Role } from './look.ts'
@@ -28,12 +31,13 @@ export function findPreparations(
   const mustEndSessions = !endsSessions && !request.server.allowOpenSessions
   // handover.sql gives its new owner the administrator's settings.
   const moves = needs.moves.filter(({ user }) => user.name !== needs.handover?.administrator)
-  return distinct([
+  const statements = distinct([
     ...(mustEndSessions ? [`GRANT pg_signal_backend TO ${login};`] : []),
     ...(seesSessions ? [] : [`GRANT pg_monitor TO ${login};`]),
     ...(needsAdmin ? grantRoles(found, needs) : []),
     ...moves.flatMap((move) => copySearchPath(move, request.databases[0])),
   ])
+  return statements.length > 0 ? toSafeStatements(statements) : []
 }
 
 /** The login hands out a role or locks a user with ADMIN, and grants on an owner's objects with SET. */
@@ -45,6 +49,7 @@ function grantRoles({ login, roles, databaseOwners }: PostgresqlFindings, { owne
     const lacksAdmin = !role.loginHasAdmin && (isHandedOut || adopted.includes(role))
     const lacksSet = !role.loginMaySet && (isHandedOut || sources.includes(role.name))
     if (role.isAdministrator || !(lacksAdmin || lacksSet)) return []
+    if (role.locksOutLogin) throw new ImportError(`${adviseOnIam(role.name)} Then run import again.`)
     // An application may log in as this login, so it keeps what it has.
     const options = [
       ...(lacksAdmin ? ['ADMIN TRUE'] : []),

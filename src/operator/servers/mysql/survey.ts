@@ -28,7 +28,9 @@ export function createSurvey(server: Server): Connection['survey'] {
   let known: readonly Definer[] | undefined
 
   async function lookWithDefiners(database: string) {
-    const definers = queryDefiners(server, database)
+    const additional = server.endpoint.additionalDatabases ?? []
+    const names = additional.map((name) => (server.lowersDatabaseNames ? name.toLowerCase() : name))
+    const definers = queryDefiners(server, [...new Set([database, ...names])])
     const both = `SELECT * FROM (${sql}) survey LEFT JOIN (${definers.sql}) definers ON TRUE`
     const limited = dialect.limitTime(both, DEFINERS_SECONDS)
     return query<Row & DefinerRow>(limited, [...values, ...definers.values]).catch((error: unknown) => {
@@ -40,7 +42,7 @@ export function createSurvey(server: Server): Connection['survey'] {
   return async (database, _usernames, needsDefiners) => {
     const mustLook = needsDefiners && known === undefined && database !== undefined
     const rows = mustLook ? await lookWithDefiners(database) : []
-    if (mustLook) known = readDefiners(rows)
+    if (mustLook) known = readDefiners(rows, database)
     const [row] = rows.length > 0 ? rows : await query<Row>(sql, values)
     return { ...(await toSurvey(server, database, row as Row)), definers: known ?? [] }
   }

@@ -23,8 +23,9 @@ import {
 import type { Login } from './login.ts'
 import { listBegun, look, mergeReports } from './look.ts'
 import { chooseOwner, findWrongChoice, grantOwner, type Owner } from './owner-role.ts'
+import { printSql } from './printed-sql.ts'
 import { setSetting } from './settings.ts'
-import { LEVELS, type Level, type Site } from './site.ts'
+import { isMainDatabase, LEVELS, type Level, type Site } from './site.ts'
 import { findSearchPaths } from './users.ts'
 
 /** `enter` connects to the named database, or else to the operator's own. */
@@ -111,14 +112,26 @@ async function prepareRoles(query: Query, { login, wish }: Preparation): Promise
   const levels = needsLevels ? LEVELS.filter((level) => before.roles[level].refusal === undefined) : []
   const newLevels = levels.filter((level) => before.roles[level].note === undefined)
   const needsMark = needsLevels && before.roles.notes.refusal === undefined
+  const adminSource =
+    newLevels.length === LEVELS.length ? await findAdminSource(query, login, before, wish) : undefined
   await runTogether(query, [
     ...(await toCreateLevels(query, before, wish, newLevels)),
     ...(isOwnRole ? toKeepRole(before, 'owner') : []),
-    ...(needsMark ? toKeepRole(before, 'notes') : []),
+    ...(needsMark ? toKeepRole(before, 'notes', adminSource ? { adminSource } : {}) : []),
   ])
   if (isOwnRole || before.roles.owner.note !== undefined)
     await joinOwnRole(query, login, before.roles.owner.name)
   return owner
+}
+
+/**
+ * Without `server.owners`, a cloud's master user that owns the database is a source. This is decided only when the levels
+ * are created, so that removing `server.owners` later gives them nothing new.
+ */
+async function findAdminSource(query: Query, login: Login, { database }: Catalog, { owners }: Wish) {
+  if (owners.length > 0 || database === null) return undefined
+  const [owner] = await findActors(query, login, [database.owner])
+  return owner?.isAdministrative && !owner.isSuperuser ? owner.name : undefined
 }
 
 /** A level's role starts with the first owner's search_path, so that its users find the same tables. */
@@ -140,10 +153,10 @@ function requireEntry(login: Login, { database, databaseName }: Catalog): void {
   if (!database?.allowsConnections)
     throw new Refusal(
       'Failed',
-      `It admits nobody. Run as its owner: ALTER DATABASE ${name} ALLOW_CONNECTIONS true;`,
+      `It admits nobody. Run as its owner: ${printSql([`ALTER DATABASE ${name} ALLOW_CONNECTIONS true`])}`,
     )
   if (!database.admitsLogin) {
-    const grant = `GRANT CONNECT ON DATABASE ${name} TO ${identifier(login.name)};`
+    const grant = printSql([`GRANT CONNECT ON DATABASE ${name} TO ${identifier(login.name)}`])
     throw new Refusal('Failed', `The operator's login may not connect to it. Run as its owner: ${grant}`)
   }
 }
@@ -169,7 +182,10 @@ async function startOwner(preparation: Preparation, role: string): Promise<Owner
   const { wish, within } = preparation
   let failure: string | undefined
   await inEachSite(preparation, { role }, async (site) => {
-    failure ??= (await grantOwner(site, role)) ?? (await findWrongChoice(site, role))
+    if (failure !== undefined) return
+    const { problem, withheld } = await grantOwner(site, role)
+    // An account is of use even if it cannot create objects in an additional database.
+    failure = problem ?? (isMainDatabase(site) ? withheld : undefined) ?? (await findWrongChoice(site, role))
   })
   if (failure !== undefined) return { role, failure }
   await within(undefined, async (query) => {

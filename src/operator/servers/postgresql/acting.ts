@@ -1,7 +1,9 @@
 /** How the operator's login acts as another role. A GRANT that runs as a role can give only what that role has. */
 import { identifier, type Query } from './client.ts'
-import { IS_ADMINISTRATIVE } from './level-roles.ts'
 import type { Login } from './login.ts'
+import { isAdministrative } from './objects.ts'
+import { printSql } from './printed-sql.ts'
+import { adviseOnIam, locksOutCurrentUser } from './rds-iam.ts'
 
 export interface Actor {
   readonly name: string
@@ -10,12 +12,14 @@ export interface Actor {
   readonly isSuperuser: boolean
   readonly isAdministrative: boolean
   readonly loginMaySet: boolean
+  /** As its member, the admin user could no longer log in with a password. */
+  readonly locksOutLogin: boolean
 }
 
 const ACTORS = `
-  SELECT rolname AS name, rolcanlogin AS "canLogIn", ${IS_ADMINISTRATIVE} AS "isAdministrative",
+  SELECT rolname AS name, rolcanlogin AS "canLogIn", ${isAdministrative('r.oid')} AS "isAdministrative",
     EXISTS (SELECT FROM pg_roles s WHERE s.rolsuper AND pg_has_role(r.oid, s.oid, 'MEMBER')) AS "isSuperuser",
-    pg_has_role(r.oid, $2::text) AS "loginMaySet"
+    pg_has_role(r.oid, $2::text) AS "loginMaySet", ${locksOutCurrentUser('r.oid')} AS "locksOutLogin"
   FROM pg_roles r WHERE rolname = ANY($1::text[]) ORDER BY rolname`
 
 /** Those of the roles that exist. */
@@ -40,7 +44,9 @@ export const toJoin = (login: Login, role: string): string =>
   `GRANT ${identifier(role)} TO SESSION_USER${login.needsAdmin ? ' WITH INHERIT FALSE, SET TRUE' : ''}`
 
 /** `isHandedOut` means that accounts act as the role, so the login needs ADMIN on it too. */
-export function adviseSet(login: Login, role: string, isHandedOut: boolean): string {
+export function adviseSet(login: Login, role: Actor, isHandedOut: boolean): string {
+  if (role.locksOutLogin) return adviseOnIam(role.name)
   const options = `${isHandedOut ? 'ADMIN TRUE, ' : ''}INHERIT FALSE, SET TRUE`
-  return `Run as an administrator: GRANT ${identifier(role)} TO ${identifier(login.name)} WITH ${options};`
+  const grant = `GRANT ${identifier(role.name)} TO ${identifier(login.name)} WITH ${options}`
+  return `Run as an administrator: ${printSql([grant])}`
 }

@@ -2,7 +2,7 @@
  * Grants on many objects without disturbing the application. One transaction for all of them would fill the server's lock
  * table. And while a GRANT is open, a TRUNCATE or an ALTER of the same object fails, unless a lock makes it wait.
  */
-import { Blocked, refusalOf } from '../errors.ts'
+import { type Refusal, refusalOf } from '../errors.ts'
 import { type Actor, runAs } from './acting.ts'
 import { literal, type Query } from './client.ts'
 import type { Grant } from './grant-statements.ts'
@@ -11,62 +11,81 @@ import { runTogether } from './level-roles.ts'
 const BATCH_SIZE = 250
 /** Far below the server's deadlock_timeout, so that the operator gives way, and never the application. */
 const LOCK_TIMEOUT = '100ms'
-/** After this many objects have failed, the cause is probably common to all of them. */
-const MAX_FAILURES = 25
+/** After this many objects have failed in a row, the cause is probably common to all of them. */
+const MAX_FAILURES = 100
 
 export interface DatabaseObject {
   /** Quoted, and with its schema. */
   readonly name: string
   /** Its `relkind`. A schema has none. */
   readonly relkind?: string
+  /** False if its owner has revoked the privileges that the usual lock needs from itself. */
+  readonly isLockable?: boolean
 }
 
+/** The column `isLockable` for the relation `c`. */
+export const IS_LOCKABLE = `has_table_privilege(relowner, c.oid, CASE relkind WHEN 'S' THEN 'SELECT' ELSE 'UPDATE, DELETE, TRUNCATE' END) AS "isLockable"`
+
 function toLock(objects: readonly DatabaseObject[]): readonly string[] {
-  const namesOf = (...kinds: string[]) =>
-    objects.filter(({ relkind = '' }) => kinds.includes(relkind)).map(({ name }) => name)
-  const [tables, sequences, others] = [namesOf('r', 'p'), namesOf('S'), namesOf('v', 'm', 'f')]
+  const { tables, sequences, others } = Object.groupBy(objects, lockKindOf)
+  const namesOf = (group: readonly DatabaseObject[]) => group.map(({ name }) => name)
   const statements: string[] = []
   // This mode lets queries, writes and VACUUM go on.
-  if (tables.length > 0) statements.push(`LOCK ONLY ${tables.join(', ONLY ')} IN ROW EXCLUSIVE MODE NOWAIT`)
+  if (tables) statements.push(`LOCK ONLY ${namesOf(tables).join(', ONLY ')} IN ROW EXCLUSIVE MODE NOWAIT`)
   // LOCK refuses a sequence. This function takes the same lock, and changes nothing.
-  if (sequences.length > 0)
+  if (sequences)
     statements.push(
-      `SELECT count(pg_sequence_last_value(id)) FROM unnest(ARRAY[${sequences.map(literal)}]::regclass[]) id`,
+      `SELECT count(pg_sequence_last_value(id)) FROM unnest(ARRAY[${namesOf(sequences).map(literal)}]::regclass[]) id`,
     )
-  // PREPARE locks the other kinds. Unlike a query, it runs none of their owner's functions.
-  if (others.length > 0)
-    statements.push(`PREPARE locking AS SELECT FROM ${others.join(', ')}`, 'DEALLOCATE locking')
+  // PREPARE takes a weaker lock, and needs no privilege. Unlike a query, it runs none of the owner's functions.
+  if (others)
+    statements.push(`PREPARE locking AS SELECT FROM ${namesOf(others).join(', ')}`, 'DEALLOCATE locking')
   return statements
 }
 
-/** Makes the grants as `owner`. Resolves to the objects that another transaction has held, so that they are still to do. */
+function lockKindOf({ relkind, isLockable }: DatabaseObject) {
+  if (relkind === undefined) return 'schemas'
+  if (isLockable && (relkind === 'r' || relkind === 'p')) return 'tables'
+  return isLockable && relkind === 'S' ? 'sequences' : 'others'
+}
+
+/** An object that is still to do. */
+export interface Ungranted {
+  readonly name: string
+  /** It is `Blocked` if another transaction has held the object. */
+  readonly refusal: Refusal
+}
+
+/** Makes the grants as `owner`. Resolves to the objects whose grants have failed. */
 export async function grantInBatches(
   query: Query,
   owner: Actor,
   objects: readonly DatabaseObject[],
   grants: readonly Grant[],
-): Promise<readonly DatabaseObject[]> {
-  const busy: DatabaseObject[] = []
-  let failures = 0
+): Promise<readonly Ungranted[]> {
+  const ungranted: Ungranted[] = []
+  let failuresInARow = 0
 
   /** One object that fails must not fail the others, so a batch that fails is halved. */
   async function run(batch: readonly DatabaseObject[]): Promise<void> {
-    if (failures >= MAX_FAILURES) return
+    if (failuresInARow >= MAX_FAILURES) return
     const names = batch.map(({ name }) => name).join(', ')
     const statements = [...toLock(batch), ...grants.map(([before, after]) => `${before} ${names} ${after}`)]
     const refusal = await refusalOf(
       runTogether(query, [`SET LOCAL lock_timeout = '${LOCK_TIMEOUT}'`, ...runAs(owner, statements)]),
     )
-    if (refusal === undefined) return
-    if (batch.length > 1) {
+    if (refusal === undefined) {
+      failuresInARow = 0
+    } else if (batch.length > 1) {
       await run(batch.slice(0, batch.length / 2))
-      return run(batch.slice(batch.length / 2))
+      await run(batch.slice(batch.length / 2))
+    } else {
+      failuresInARow++
+      ungranted.push({ name: names, refusal })
     }
-    failures++
-    if (refusal instanceof Blocked) busy.push(...batch)
   }
 
   for (let start = 0; start < objects.length; start += BATCH_SIZE)
     await run(objects.slice(start, start + BATCH_SIZE))
-  return busy
+  return ungranted
 }

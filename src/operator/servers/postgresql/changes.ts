@@ -1,10 +1,13 @@
 /** The SQL for each change of a user. */
+
 import { toTimestamp } from '../../../core/text.ts'
 import type { Change, Right } from '../connection.ts'
 import { Blocked, Denied, Refusal, refusalOf } from '../errors.ts'
 import { writeNote } from '../note.ts'
 import { identifier, literal, type Query } from './client.ts'
 import { adviseAdmin, type Login } from './login.ts'
+import { printSql } from './printed-sql.ts'
+import { locksOutCurrentUser } from './rds-iam.ts'
 import { resetSetting, setSetting } from './settings.ts'
 
 const rolesIn = (rights: readonly Right[]): readonly string[] =>
@@ -102,22 +105,23 @@ async function revokeGrants(query: Query, username: string, roles: readonly stri
   const [first] = others
   if (first === undefined) return
   const cause = `The user still has the role ${identifier(first.role)}, because the operator's login cannot revoke what ${identifier(first.grantor)} has granted.`
-  throw new Refusal('Failed', `${cause} Run as a superuser: ${others.map(toRevoke).join(' ')}`)
+  throw new Refusal('Failed', `${cause} Run as a superuser: ${printSql(others.map(toRevoke))}`)
 }
 
 const WITHOUT_ADMIN = `
-  SELECT rolname, pg_has_role(oid, 'MEMBER') AS "isMember" FROM pg_roles
+  SELECT rolname AS name, pg_has_role(oid, 'MEMBER') AS "isMember", ${locksOutCurrentUser('r.oid')} AS "locksOutLogin" FROM pg_roles r
   WHERE rolname = ANY($1::text[]) AND NOT rolsuper AND NOT pg_has_role(oid, 'USAGE WITH ADMIN OPTION')`
 
 async function adviseGrant(query: Query, login: Login, roles: readonly string[]): Promise<string> {
-  const missing = await query<{ rolname: string; isMember: boolean }>(WITHOUT_ADMIN, [roles])
-  const names = missing.map((row) => row.rolname)
+  const missing = await query<{ name: string; isMember: boolean; locksOutLogin: boolean }>(WITHOUT_ADMIN, [
+    roles,
+  ])
   // Before version 16, CREATEROLE is enough for every role that a GRANT could help with.
-  const wouldHelp = login.needsAdmin && names.length > 0
+  const wouldHelp = login.needsAdmin && missing.length > 0
   return wouldHelp
     ? adviseAdmin(
         login,
-        names,
+        missing,
         missing.every((row) => row.isMember),
       )
     : 'Only a superuser may change or grant this role.'
@@ -136,8 +140,9 @@ async function findPreparedTransactions(query: Query): Promise<Refusal | undefin
   const rows = await query<{ gid: string; database: string }>(PREPARED)
   if (rows.length === 0) return undefined
   const commands = rows.map(
-    ({ gid, database }) => `in the database ${identifier(database)}: ROLLBACK PREPARED ${literal(gid)};`,
+    ({ gid, database }) =>
+      `in the database ${identifier(database)}: ${printSql([`ROLLBACK PREPARED ${literal(gid)}`])}`,
   )
   const what = 'A prepared transaction that changes a role blocks this user, and the operator may not end it.'
-  return new Blocked('Failed', `${what} Run as a superuser, ${commands.join(' ')}`)
+  return new Blocked('Failed', `${what} Run in psql as a superuser, ${commands.join(' ')}`)
 }

@@ -1,10 +1,12 @@
 /** Creates a database that the server has never had, and notes that it has seen it. */
+
 import type { Wish } from '../access.ts'
 import { Denied, Refusal, refusalOf } from '../errors.ts'
 import { type Actor, adviseSet, findActors, runAs, toJoin } from './acting.ts'
 import { identifier, type Query } from './client.ts'
 import { type Catalog, readCatalog, roleNameOf, runTogether, toKeepRole } from './level-roles.ts'
 import type { Login } from './login.ts'
+import { printSql } from './printed-sql.ts'
 
 /**
  * CREATE DATABASE cannot be part of a transaction. So the new database admits nobody, until one transaction closes it to
@@ -36,7 +38,7 @@ async function begin(query: Query, login: Login, first: Catalog, catalog: Catalo
   const { owner } = first.roles
   if (owner.refusal !== undefined) throw new Refusal('Failed', owner.refusal)
   if ((await query(MAY_CREATE)).length === 0) {
-    const advice = `Create the database yourself, or run as an administrator: ALTER ROLE ${identifier(login.name)} CREATEDB;`
+    const advice = `Create the database yourself, or run as an administrator: ${printSql([`ALTER ROLE ${identifier(login.name)} CREATEDB`])}`
     throw new Refusal('Failed', `The operator's login may not create databases. ${advice}`)
   }
   await runTogether(query, [
@@ -77,7 +79,7 @@ export async function joinOwnRole(query: Query, login: Login, role: string): Pro
   const refusal = await refusalOf(query(toJoin(login, role)))
   // Another login has created the role.
   if (refusal instanceof Denied && login.needsAdmin)
-    throw new Refusal('Failed', `${refusal.message} ${adviseSet(login, role, true)}`)
+    throw new Refusal('Failed', `${refusal.message} ${adviseSet(login, actor, true)}`)
   if (refusal !== undefined) throw refusal
   return { ...actor, loginMaySet: true }
 }

@@ -1,12 +1,22 @@
-/** Looks for the ways in which a level could run code with a higher one's rights. */
+/** Warns of the paths to a more privileged role that exist now, and explains what `grant-policy.ts` has withheld. */
 import { mayActAs } from './acting.ts'
 import { identifier } from './client.ts'
-import { countObjects, findObjects } from './findings.ts'
-import { isWithheld } from './grant-statements.ts'
-import { type Granted, listJobs } from './level-grants.ts'
-import { roleId } from './objects.ts'
-import { toClose, toJobScript } from './scripts.ts'
-import { type Level, runThere, type Site, whereIs } from './site.ts'
+import { countObjects, findObjects, ownedBy, RECOMMEND_HANDOVER } from './findings.ts'
+import {
+  type Creator,
+  callableBy,
+  findCreators,
+  findWritableAdminTables,
+  IS_HARMLESS,
+  type WriteRisk,
+} from './grant-policy.ts'
+import { isMarked, isWithheld } from './grant-statements.ts'
+import { type Granted, jobForWithheld } from './level-grants.ts'
+import { isGranted, roleId } from './objects.ts'
+import { printSql } from './printed-sql.ts'
+import { openFunctionsFor } from './privileged-code.ts'
+import { toClose, toJobScript, toRevokeOnRelations } from './scripts.ts'
+import { type Level, levelsOf, runThere, type Site, whereIs } from './site.ts'
 
 const DATABASE_OWNER = 'SELECT datdba FROM pg_database WHERE datname = current_database()'
 const PUBLIC_OWNER = `SELECT CASE nspowner WHEN 'pg_database_owner'::regrole THEN (${DATABASE_OWNER}) ELSE nspowner END FROM pg_namespace WHERE nspname = 'public'`
@@ -26,13 +36,14 @@ export async function warnOfEscalations(
   level: Level,
   granted: Granted,
 ): Promise<readonly string[]> {
-  const [doors] = await site.query<{ hasTemp: boolean; isPublicOpen: boolean }>(DOORS, [
-    site.catalog.roles[level].name,
-  ])
+  const [doors] = await site.query<{ isPublicOpen: boolean }>(DOORS, [site.catalog.roles[level].name])
   return [
     ...(doors?.isPublicOpen ? [warnOfPublicSchema(site)] : []),
-    ...(level === 'write' ? await warnOfAdministrators(site, granted, doors?.hasTemp === true) : []),
-    ...(doors?.hasTemp ? await warnOfSearchPath(site, level) : []),
+    ...(level === 'write' ? await warnOfWritableAdminTables(site, granted) : []),
+    ...(level === 'write' ? await warnOfWithheldTables(site, granted) : []),
+    ...(await warnOfAdminViews(site, level)),
+    ...(await warnOfPrivilegedFunctions(site, level)),
+    ...(await warnOfSearchPath(site, level)),
   ]
 }
 
@@ -42,61 +53,136 @@ function warnOfPublicSchema(site: Site): string {
   return `${danger} Run this ${runThere(site, 'a superuser')}. It takes that right away from read, write and later roles only: ${sql}`
 }
 
-/** `write` gets an administrator's tables only while it cannot leave code or a table in that administrator's way. */
-async function warnOfAdministrators(site: Site, { sources, trustsWrite }: Granted, hasTemp: boolean) {
-  const administrators = sources.filter(({ kind }) => kind === 'administrator')
-  if (administrators.length === 0) return []
-  const isTheirs = `relkind <> 'S' AND relowner IN (${administrators.map(({ name }) => roleId(name)).join(', ')})`
+/** The next migration can add a trigger, and anybody can grant TEMP again. The operator would notice only afterwards. */
+async function warnOfWritableAdminTables(site: Site, { policy }: Granted): Promise<readonly string[]> {
+  const writable = await findWritableAdminTables(site)
+  if (writable.length === 0) return []
   const role = identifier(site.catalog.roles.write.name)
-  const withheld = await findObjects(site, `${isTheirs} AND ${isWithheld(site)}`)
+  const fact = `The role ${role} can modify ${countObjects(writable)}${whereIs(site)}. A write to an admin's table can run triggers as that admin, and the operator cannot guarantee that this is safe. ${RECOMMEND_HANDOVER}`
+  if (policy.writeRisks.length === 0) return [fact]
+  const remedy = describeRemedies(site, policy.writeRisks)
+  return [`${fact} A session may already be able to run its own code that way. To prevent that, ${remedy}`]
+}
+
+async function warnOfWithheldTables(site: Site, { sources, policy }: Granted): Promise<readonly string[]> {
+  const admins = sources.filter((source) => source.isAdministrative)
+  if (admins.length === 0) return []
+  const withheld = await findObjects(
+    site,
+    `${ownedBy(admins.map(({ name }) => name))} AND ${isWithheld(site)}`,
+  )
+  if (withheld.length === 0) return []
+  const role = identifier(site.catalog.roles.write.name)
   const harm = `The role ${role} can only read ${countObjects(withheld)}${whereIs(site)}.`
 
-  if (trustsWrite) {
-    const left = administrators.filter(
-      (source) => !mayActAs(site.login, source) && withheld.some(({ owner }) => owner === source.name),
-    )
-    return left.flatMap((source) =>
-      listJobs(site, source, true)
-        .slice(1)
-        .map(
-          (job) =>
-            `${harm} The operator's login cannot grant on them. Run ${runThere(site, identifier(source.name))}: ${toJobScript(site, job)}`,
-        ),
-    )
+  if (policy.writeRisks.length > 0) {
+    const danger = "Otherwise a session could make an admin's trigger run its own code."
+    return [`${harm} ${danger} To let it write, ${describeRemedies(site, policy.writeRisks)}`]
   }
+  return admins
+    .filter((source) => !mayActAs(site.login, source) && withheld.some(({ owner }) => owner === source.name))
+    .map((source) => {
+      const sql = toJobScript(site, jobForWithheld(site, source))
+      return `${harm} The operator's login cannot grant on them. Run ${runThere(site, identifier(source.name))}: ${sql}`
+    })
+}
 
-  const remedy = hasTemp ? closeTemp(site) : 'take away its right to create objects in the schema public.'
-  const danger = "a session could make an administrator's trigger run its own code"
-  if (withheld.length > 0) return [`${harm} Otherwise ${danger}. To let it write, ${remedy}`]
-  const mayInsert = `has_table_privilege(${roleId(site.catalog.roles.write.name)}, c.oid, 'INSERT')`
-  const writable = await findObjects(site, `${isTheirs} AND ${mayInsert}`)
-  if (writable.length === 0) return []
+/** The end of a sentence. Only the last risk can have SQL. */
+const describeRemedies = (site: Site, risks: readonly WriteRisk[]): string =>
+  risks.map((risk) => describeRemedy(site, risk)).join(' Also, ')
+
+function describeRemedy(site: Site, risk: WriteRisk): string {
+  switch (risk.is) {
+    case 'function':
+      return `give the function ${risk.name} a search_path that ends with pg_temp and lists only schemas in which nobody but an admin can create objects.`
+    case 'creator':
+      return describeClosing(site, 'write', risk.creator)
+    case 'temporaryObjects':
+      return `terminate the sessions of ${identifier(risk.owner)} that still have temporary objects.`
+  }
+}
+
+/** How to keep the level's sessions from creating objects, as the end of a sentence. */
+function describeClosing(site: Site, level: Level, { name, hasTemp, schema }: Creator): string {
+  const isLevelRole = name === site.catalog.roles[level].name
+  if (isLevelRole && hasTemp) return closeTemp(site)
+  const onDatabase = hasTemp ? 'TEMP on the database' : 'CREATE on the database'
+  const privilege = schema !== null && !hasTemp ? `CREATE on the schema ${schema}` : onDatabase
+  const alternative = isLevelRole ? '' : `, or stop combining that role with access: ${level}`
+  return `revoke ${privilege} from ${identifier(name)}${alternative}.`
+}
+
+/** An earlier version or an admin's default privileges may have granted such a view, or it was replaced after its grant. */
+async function warnOfAdminViews(site: Site, level: Level): Promise<readonly string[]> {
+  const { name } = site.catalog.roles[level]
+  const isGrantedView = `relkind IN ('v', 'm', 'f') AND ${isGranted('relacl', name)}`
+  const admins = (await findObjects(site, isGrantedView)).filter((group) => group.isAdministrative)
+  if (admins.length === 0) return []
+  const condition = `${ownedBy(admins.map(({ owner }) => owner))} AND ${isGrantedView} AND NOT (${IS_HARMLESS})`
+  const unsafe = await findObjects(site, condition)
+  if (unsafe.length === 0) return []
+  const danger = `The role ${identifier(name)} can use ${countObjects(unsafe)}${whereIs(site)}. ${UNSAFE_RELATIONS}`
   return [
-    `The role ${role} can write ${countObjects(writable)}${whereIs(site)}, and ${danger}. To prevent that, ${remedy}`,
+    `${danger} Unless that is intended, run ${runThere(site)}: ${toRevokeOnRelations(name, "'ALL'", condition)}`,
   ]
 }
 
-/** Without pg_temp at the end of its search_path, a function finds a session's temporary table before its own. */
-const HAS_OPEN_PATH = `prosqlbody IS NULL AND prolang NOT IN (SELECT oid FROM pg_language WHERE lanname IN ('c', 'internal'))
-  AND NOT EXISTS (SELECT FROM unnest(proconfig) s WHERE s ~ '^search_path=(.*,\\s*)?"?pg_temp"?$')`
+export const UNSAFE_RELATIONS =
+  "They reach the catalog, an extension, a foreign table, a table with row security or a SECURITY DEFINER function, with an admin's privileges."
 
-/** A cascading foreign key runs the triggers of its table as that table's owner. */
-const IS_BEHIND_CASCADE = `p.oid IN (
-  SELECT tgfoid FROM pg_trigger JOIN pg_constraint ON conrelid = tgrelid AND contype = 'f'
-  WHERE NOT tgisinternal AND (confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd')))`
+interface PrivilegedFunctions {
+  readonly schema: string
+  readonly owner: string
+  readonly names: readonly string[]
+  readonly count: number
+  readonly hasUsage: boolean
+  /** The levels need the schema for its relations, or would keep USAGE through PUBLIC. */
+  readonly isSchemaNeeded: boolean
+}
 
-/** The functions, as `p`, through which a level with temporary tables could run code with an owner's rights. */
-export function openFunctionsFor(level: Level): string {
-  const runsAsOwner = level === 'write' ? `(prosecdef OR ${IS_BEHIND_CASCADE})` : 'prosecdef'
-  return `pg_proc p WHERE p.oid >= 16384 AND ${runsAsOwner} AND ${HAS_OPEN_PATH}`
+const NAMED_FUNCTIONS = 10
+const NAMED_SCHEMAS = 3
+
+async function warnOfPrivilegedFunctions(site: Site, level: Level): Promise<readonly string[]> {
+  const { name } = site.catalog.roles[level]
+  const hasGrants = `(${isGranted('relacl', name)} OR ${site.catalog.roles.notes.note ? isMarked(site, 'relacl') : 'FALSE'})`
+  const found = await site.query<PrivilegedFunctions>(`
+    SELECT * FROM (
+      SELECT quote_ident(nspname) AS schema, pg_get_userbyid(proowner) AS owner, names[1:${NAMED_FUNCTIONS}] AS names,
+        cardinality(names) AS count, has_schema_privilege(${roleId(name)}, n.oid, 'USAGE') AS "hasUsage",
+        has_schema_privilege('public', n.oid, 'USAGE')
+          OR EXISTS (SELECT FROM pg_class WHERE relnamespace = n.oid AND ${hasGrants}) AS "isSchemaNeeded"
+      FROM pg_namespace n JOIN (
+        SELECT pronamespace, proowner, array_agg(p.oid::regprocedure::text ORDER BY p.oid) AS names
+        FROM ${callableBy([name])} GROUP BY 1, 2) callable ON pronamespace = n.oid
+      WHERE nspname !~ '^pg_temp_') found
+    WHERE "hasUsage" OR "isSchemaNeeded" ORDER BY NOT "hasUsage", schema, owner LIMIT ${NAMED_SCHEMAS}`)
+  return found.map((functions) => describePrivilegedFunctions(site, name, functions))
+}
+
+function describePrivilegedFunctions(site: Site, role: string, found: PrivilegedFunctions): string {
+  const { schema, owner, names, count, hasUsage, isSchemaNeeded } = found
+  const which = `${names[0]}${count > 1 ? ` (and ${count - 1} more)` : ''}, which runs with an admin's privileges`
+  const danger = hasUsage
+    ? `The role ${identifier(role)} can call ${which}${whereIs(site)}. Unless that is intended,`
+    : `The operator withholds the schema ${schema}${whereIs(site)} from ${identifier(role)}, because that role could then call ${which}. To grant the schema,`
+  if (!isSchemaNeeded) {
+    const levels = levelsOf(site).map((level) => identifier(site.catalog.roles[level].name))
+    return `${danger} run ${runThere(site)}: ${printSql([`REVOKE USAGE ON SCHEMA ${schema} FROM ${levels.join(', ')}`])}`
+  }
+  const sql = toClose(site, `EXECUTE ON ROUTINE ${names.join(', ')}`, `SELECT ${roleId(owner)}`)
+  return `${danger} run this ${runThere(site)}. It revokes EXECUTE from read, write and later roles only: ${sql}`
 }
 
 async function warnOfSearchPath(site: Site, level: Level): Promise<readonly string[]> {
-  const functions = await site.query<{ name: string; count: number }>(`
+  const [found] = await site.query<{ name: string; count: number }>(`
     SELECT p.oid::regprocedure::text AS name, count(*) OVER ()::int AS count FROM ${openFunctionsFor(level)} ORDER BY 1 LIMIT 1`)
-  return functions.map(({ name, count }) => {
-    const which = `${name}${count > 1 ? ` (and ${count - 1} more)` : ''}${whereIs(site)}`
-    const danger = `The function ${which} can run with an owner's rights, and this user can make it use a temporary table in place of the real one.`
-    return `${danger} End the function's search_path with pg_temp, or ${closeTemp(site)}`
-  })
+  if (found === undefined) return []
+  const [creator] = await findCreators(site, level)
+  if (creator === undefined) return []
+  const which = `${found.name}${found.count > 1 ? ` (and ${found.count - 1} more)` : ''}${whereIs(site)}`
+  const danger = `The function ${which} can run with an owner's privileges, and a user with access: ${level} can make it use that user's own table in place of the real one.`
+  return [
+    `${danger} End the function's search_path with pg_temp, or ${describeClosing(site, level, creator)}`,
+  ]
 }

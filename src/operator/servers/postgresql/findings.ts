@@ -1,7 +1,6 @@
 /** How a look counts the objects that it has found, and names them in a message. */
 import { identifier } from './client.ts'
-import { IS_ADMINISTRATIVE } from './level-roles.ts'
-import { isOurUser, RELATION_NAME, RELATIONS } from './objects.ts'
+import { isAdministrative, isOurUser, RELATION_NAME, RELATIONS, roleId } from './objects.ts'
 import type { Site } from './site.ts'
 
 /** The relations of one owner. */
@@ -18,13 +17,15 @@ export interface Group {
 /** `condition` is about a relation `c` in the schema `n`. The owner with the most comes first. */
 export const findObjects = ({ query }: Site, condition: string) =>
   query<Group>(`
-    SELECT rolname AS owner, ${IS_ADMINISTRATIVE} AS "isAdministrative", ${isOurUser('r.oid')} AS "isOfOurUser",
+    SELECT rolname AS owner, ${isAdministrative('r.oid')} AS "isAdministrative", ${isOurUser('r.oid')} AS "isOfOurUser",
       count, "hasOnlyTables", example
     FROM pg_roles r JOIN (
       SELECT relowner, count(*)::int, bool_and(relkind IN ('r', 'p')) AS "hasOnlyTables",
         coalesce(min(${RELATION_NAME}) FILTER (WHERE relkind IN ('r', 'p')), min(${RELATION_NAME})) AS example
       FROM ${RELATIONS} AND ${condition} GROUP BY relowner) found ON relowner = r.oid
     ORDER BY count DESC, rolname`)
+
+export const ownedBy = (roles: readonly string[]): string => `relowner IN (${roles.map(roleId).join(', ')})`
 
 const NAMED_OWNERS = 3
 
@@ -40,8 +41,5 @@ export function countObjects(groups: readonly Group[]): string {
     : `${count} ${noun}s of ${owners}, such as ${example}`
 }
 
-/** The line that makes these owners sources. */
-export function adviseOwners({ wish }: Site, groups: readonly Group[]): string {
-  const owners = new Set([...wish.owners, ...groups.map(({ owner }) => owner)])
-  return `Add this line to spec.server: owners: [${[...owners].map((role) => JSON.stringify(role)).join(', ')}]`
-}
+export const RECOMMEND_HANDOVER =
+  'To give these tables to a role that is not an admin, run "mintonce import" with another --name, and then the handover.sql that it writes.'

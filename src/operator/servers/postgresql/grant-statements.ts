@@ -22,20 +22,31 @@ export const MARK = { SCHEMA: 'USAGE', TABLE: 'REFERENCES', SEQUENCE: 'SELECT' }
 /** Each grant is the text of a statement before and after the objects' names. */
 export type Grant = readonly [before: string, after: string]
 
+/** Grants that are due on the relations that meet a condition. */
+export interface Job {
+  readonly condition: string
+  readonly onTables: readonly Grant[]
+  readonly onSequences: readonly Grant[]
+}
+
 const grant = (privileges: string, kind: Kind, role: string): Grant => [
   `GRANT ${privileges} ON ${kind}`,
   `TO ${identifier(role)}`,
 ]
 
 /** With `withholdsWrite`, `write` can only read a table. A second mark, SELECT, says that the rest is still due. */
-export function grantsForNew(site: Site, kind: Kind, withholdsWrite: boolean): readonly Grant[] {
+export function grantsForNew(
+  site: Site,
+  kind: Kind,
+  withholdsWrite: boolean,
+  levels = levelsOf(site),
+): readonly Grant[] {
   const { roles } = site.catalog
   const isWithheld = withholdsWrite && kind === 'TABLE'
+  const mark = grant(isWithheld ? `${MARK.TABLE}, SELECT` : MARK[kind], kind, roles.notes.name)
   return [
-    ...levelsOf(site).map((level) =>
-      grant(PRIVILEGES[isWithheld ? 'read' : level][kind], kind, roles[level].name),
-    ),
-    grant(isWithheld ? `${MARK.TABLE}, SELECT` : MARK[kind], kind, roles.notes.name),
+    ...levels.map((level) => grant(PRIVILEGES[isWithheld ? 'read' : level][kind], kind, roles[level].name)),
+    ...(roles.notes.note ? [mark] : []),
   ]
 }
 

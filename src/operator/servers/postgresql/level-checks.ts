@@ -1,12 +1,18 @@
 /** Asks the server what a level cannot do in one database, and says what to do about it. */
+
 import { mayActAs } from './acting.ts'
 import { identifier } from './client.ts'
-import { adviseOwners, countObjects, findObjects, type Group } from './findings.ts'
-import { isMarked, isWithheld } from './grant-statements.ts'
-import { type Granted, type Job, listJobs } from './level-grants.ts'
-import { IS_HARMLESS, isOurUser, RELATIONS, roleId, SCHEMAS } from './objects.ts'
-import { toJobScript, toRevokeAll, toShow } from './scripts.ts'
+import { UNSAFE_RELATIONS } from './escalations.ts'
+import { countObjects, findObjects, type Group, ownedBy } from './findings.ts'
+import { IS_HARMLESS, isGrantableOf, isGrantableSchema, mayWriteTablesOf } from './grant-policy.ts'
+import { grantsForNew, isWithheld } from './grant-statements.ts'
+import { type Granted, jobForNew } from './level-grants.ts'
+import { isOurUser, RELATIONS, roleId, SCHEMAS } from './objects.ts'
+import { adviseOwners } from './owner-role.ts'
+import { printSql } from './printed-sql.ts'
+import { toJobScript, toShow } from './scripts.ts'
 import { type Level, runThere, type Site, whereIs } from './site.ts'
+import { isNew } from './source-progress.ts'
 import { isOutOfReach, type Source } from './sources.ts'
 
 /** A condition on the relation `c`: the level lacks a right on it, or on its schema. */
@@ -17,8 +23,6 @@ function lacksRight(site: Site, level: Level): string {
   return `NOT (${mayRead} AND CASE WHEN relkind = 'S' THEN has_sequence_privilege(${role}, c.oid, 'USAGE')
     ELSE has_table_privilege(${role}, c.oid, 'INSERT') OR ${isWithheld(site)} END)`
 }
-
-const ownedBy = (roles: readonly string[]): string => `relowner IN (${roles.map(roleId).join(', ')})`
 
 /** For the level's own users. It has no cause and no remedy, because those could show them a way to a higher level. */
 export async function describeMissingRights(
@@ -54,7 +58,7 @@ export async function warnOfMissingRights(
   const strangers = groups.filter((group) => !sourceOf(group) && !group.isOfOurUser)
   if (strangers.length > 0)
     warnings.push(
-      `${cannotUse(strangers)} Ignore this if they are not the application's. ${adviseOwners(site, strangers)}`,
+      `${cannotUse(strangers)} Ignore this if they are not the application's. ${await adviseOwners(site, strangers)}`,
     )
 
   // Until the operator has finished, the rest would look hidden.
@@ -62,7 +66,8 @@ export async function warnOfMissingRights(
   for (const source of granted.sources.filter(({ name }) => groups.some(({ owner }) => owner === name))) {
     for (const { condition, advice } of listCauses(site, level, source, granted)) {
       const all = `${ownedBy([source.name])} AND ${lacks} AND ${condition}`
-      const found = await findObjects(site, all)
+      // `escalations.ts` explains the relations in a schema that the policy withholds.
+      const found = await findObjects(site, `${all} AND ${isGrantableSchema(site)}`)
       const remedy = found.length > 0 && (await advice(all, found))
       if (remedy) warnings.push(`${cannotUse(found)} ${remedy}`)
     }
@@ -77,36 +82,53 @@ interface Cause {
   readonly advice: (condition: string, found: readonly Group[]) => Promise<string | undefined> | string
 }
 
-function listCauses(site: Site, level: Level, source: Source, { trustsWrite }: Granted): readonly Cause[] {
+function listCauses(site: Site, level: Level, source: Source, { policy }: Granted): readonly Cause[] {
+  const isGrantable = isGrantableOf(source)
   const hidden = (condition: string): Cause => ({
-    condition,
-    async advice(all, found) {
-      const sql = await toShow(site, level, all, found)
+    condition: `${isGrantable} AND ${condition}`,
+    async advice(all, [group]) {
+      const withholdsWrite = level === 'write' && !mayWriteTablesOf(policy, source)
+      const job = {
+        condition: all,
+        onTables: grantsForNew(site, 'TABLE', withholdsWrite, [level]),
+        onSequences: grantsForNew(site, 'SEQUENCE', false, [level]),
+      }
+      const sql = await toShow(site, level, job, group?.count ?? 0)
       return sql && `Unless that is intended, run ${runThere(site)}: ${sql}`
     },
   })
-  const canGrant = mayActAs(site.login, source)
-  const hasMarks = site.catalog.roles.notes.note !== undefined
-  if (source.kind === 'released' || !hasMarks) return [hidden('TRUE')]
-  // An object that the source has got since the grants is not hidden: the next look grants it.
-  const [due] = listJobs(site, source, trustsWrite) as [Job]
-  const isSettled = canGrant ? `NOT (${due.condition})` : 'TRUE'
-  // The level's problem already says which right the login lacks.
-  if (!source.isAdministrative) return isOutOfReach(site.login, source) ? [] : [hidden(isSettled)]
-
   const unsafe: Cause = {
     condition: `NOT (${IS_HARMLESS})`,
-    advice: () =>
-      "They reach the catalog, an extension, a foreign table or a table with row security, with an administrator's rights. So the operator leaves them out.",
+    advice: () => `${UNSAFE_RELATIONS} The operator leaves them out.`,
   }
-  if (canGrant) return [unsafe, hidden(`${IS_HARMLESS} AND ${isSettled}`)]
-  const [job] = listJobs(site, { ...source, kind: 'administrator' }, trustsWrite) as [Job]
+  const common = source.isAdministrative ? [unsafe] : []
+  if (source.kind === 'released' || site.catalog.roles.notes.note === undefined)
+    return [...common, hidden('TRUE')]
+
+  // An object that the source has got since the grants is not hidden: the next look grants it.
+  const due = jobForNew(site, source, policy)
+  const isUngranted = `has_schema_privilege(relowner, n.oid, 'USAGE') AND ${isNew(site, source)}`
+  if (mayActAs(site.login, source)) return [...common, hidden(`NOT (${isUngranted})`)]
+  // The level's problem already says which right the login lacks.
+  if (!source.isAdministrative) return isOutOfReach(site.login, source) ? [] : [hidden('TRUE')]
+
   const ungranted: Cause = {
-    condition: `${IS_HARMLESS} AND NOT ${isMarked(site, 'relacl')}`,
+    condition: `${isGrantable} AND ${isUngranted}`,
     advice: () =>
-      `The operator's login cannot grant on them. Run ${runThere(site, identifier(source.name))}: ${toJobScript(site, job)}`,
+      `The operator's login cannot grant on them. Run ${runThere(site, identifier(source.name))}: ${toJobScript(site, due)}`,
   }
-  return [unsafe, ungranted, hidden(`${IS_HARMLESS} AND ${isMarked(site, 'relacl')}`)]
+  return [unsafe, ungranted, hidden(`NOT (${isUngranted})`)]
+}
+
+const LACKS_CONNECT = "SELECT WHERE NOT has_database_privilege($1, current_database(), 'CONNECT')"
+
+/** For an additional database. The survey checks each user's access to `server.database`. */
+export async function warnOfMissingConnect(site: Site, level: Level): Promise<readonly string[]> {
+  const { name } = site.catalog.roles[level]
+  if ((await site.query(LACKS_CONNECT, [name])).length === 0) return []
+  const database = identifier(site.catalog.databaseName)
+  const sql = printSql([`GRANT CONNECT ON DATABASE ${database} TO ${identifier(name)}`])
+  return [`The role ${identifier(name)} cannot connect to the database ${database}. Run as its owner: ${sql}`]
 }
 
 /**
@@ -130,24 +152,4 @@ export async function warnOfRightsBeyondLevel(site: Site): Promise<ReadonlyMap<s
   const warn = (example: string) =>
     `Apart from its level, the user owns or has a right on the ${example}${whereIs(site)}. Unless that is intended, give that object another owner, or revoke the right.`
   return new Map(rows.map(({ username, example }) => [username, warn(example)]))
-}
-
-const LEFT_DATABASES = `
-  SELECT datname AS name FROM pg_database d WHERE datname <> ALL($1::text[])
-    AND (SELECT count(DISTINCT refobjid) FROM pg_shdepend JOIN pg_roles r ON r.oid = refobjid
-      WHERE dbid = d.oid AND rolname IN ($2, $3)) = 2
-  ORDER BY 1 LIMIT 1`
-
-/** Another AccountSet may share the roles, and still list that database. So the operator takes nothing away there. */
-export async function warnOfLeftDatabase(
-  { query, wish, catalog }: Site,
-  level: Level,
-): Promise<readonly string[]> {
-  const { name } = catalog.roles[level]
-  const listed = [wish.database, ...wish.additionalDatabases]
-  const rows = await query<{ name: string }>(LEFT_DATABASES, [listed, name, catalog.roles.notes.name])
-  return rows.map(
-    (database) =>
-      `The role ${identifier(name)} still has rights in the database ${identifier(database.name)}, which server.additionalDatabases does not list. List it, or run there as a superuser: ${toRevokeAll(name)}`,
-  )
 }

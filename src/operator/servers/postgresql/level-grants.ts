@@ -1,156 +1,176 @@
-/** Gives `read` and `write` their rights within one of the application's databases. */
+/** Gives `read` and `write` their rights within one of the application's databases, as far as `grant-policy.ts` allows. */
 import { sleep } from '../../../core/time-limit.ts'
-import { type Actor, findActors, mayActAs, runAs } from './acting.ts'
-import { type DatabaseObject, grantInBatches } from './batches.ts'
+import { Blocked } from '../errors.ts'
+import { findActors, mayActAs, runAs } from './acting.ts'
+import { type DatabaseObject, grantInBatches, IS_LOCKABLE, type Ungranted } from './batches.ts'
 import { identifier } from './client.ts'
-import { type Grant, grantsForNew, grantsForWithheld, isMarked, isWithheld } from './grant-statements.ts'
+import {
+  decidePolicy,
+  findTempRisk,
+  type GrantPolicy,
+  isGrantableOf,
+  isGrantableSchema,
+  mayWriteTablesOf,
+} from './grant-policy.ts'
+import { grantsForNew, grantsForWithheld, isMarked, isWithheld, type Job } from './grant-statements.ts'
 import { runTogether } from './level-roles.ts'
-import { IS_HARMLESS, RELATION_NAME, RELATIONS, roleId, SCHEMAS } from './objects.ts'
-import { levelsOf, type Site } from './site.ts'
+import { RELATION_NAME, RELATIONS, SCHEMAS } from './objects.ts'
+import { levelsOf, type Site, whereIs } from './site.ts'
+import { isNew, isStripped, recordBegun, recordFinished } from './source-progress.ts'
 import { findMissingSet, findSources, type Source, setDefaults } from './sources.ts'
 
 /** Most migrations hold a table only for a moment. */
 const RETRY_PAUSES_MS = [50, 150, 400]
 
 export interface Granted {
+  /** As they were before the grants. */
   readonly sources: readonly Source[]
-  /** Whether `write` may change an administrator's tables. */
-  readonly trustsWrite: boolean
+  readonly policy: GrantPolicy
   /** The objects that another transaction has held. */
-  readonly busy: readonly DatabaseObject[]
+  readonly busy: readonly Ungranted[]
+  /** The objects whose grants the server has rejected. */
+  readonly failed: readonly Ungranted[]
+  /** Why `write` has just not got TEMP, as a sentence. */
+  readonly withheldTemp: string | undefined
   /** What the login may not grant, and what to do. */
   readonly problem?: string | undefined
 }
 
+const isBusy = ({ refusal }: Ungranted): boolean => refusal instanceof Blocked
+
 /** Writes nothing if every object of a source has its mark. */
 export async function grantLevels(site: Site): Promise<Granted> {
-  const { query, catalog } = site
-  const found = await findSources(site)
-  const trustsWrite = await mayTrustWrite(site)
-  await runTogether(query, await toAdmit(site))
+  const { login, catalog } = site
+  const sources = await findSources(site)
+  const withheldTemp = await admitLevels(site, sources)
+  // The policy depends on the privileges on the database, so it comes after them.
+  const policy = await decidePolicy(site)
 
   const { refusal } = catalog.roles.notes
   if (refusal !== undefined) {
-    const needsMark = found.some(({ kind }) => kind !== 'released')
-    return { sources: found, trustsWrite, busy: [], problem: needsMark ? refusal : undefined }
+    const needsMark = sources.some(({ kind }) => kind !== 'released')
+    return { sources, policy, withheldTemp, busy: [], failed: [], problem: needsMark ? refusal : undefined }
   }
 
+  const marking = sources.filter((source) => source.kind !== 'released' && mayActAs(login, source))
+  await recordBegun(site, marking)
   // In the other order, a table that is created in between would get neither.
-  await setDefaults(site, found)
-  let busy = await grantObjects(site, found, trustsWrite)
+  await setDefaults(site, sources)
+  let ungranted = await grantObjects(site, sources, policy)
   for (const pause of RETRY_PAUSES_MS) {
-    if (busy.length === 0) break
+    if (!ungranted.some(isBusy)) break
     await sleep(pause)
-    busy = await grantObjects(site, found, trustsWrite)
+    ungranted = await grantObjects(site, sources, policy)
   }
-  return { sources: found, trustsWrite, busy, problem: findMissingSet(site, found) }
+  if (ungranted.length === 0) await recordFinished(site, marking)
+  const busy = ungranted.filter(isBusy)
+  const failed = ungranted.filter((object) => !isBusy(object))
+  return { sources, policy, withheldTemp, busy, failed, problem: findMissingSet(site, sources) }
 }
 
-const CAN_LEAVE_CODE = `
-  SELECT WHERE has_database_privilege($1, current_database(), 'TEMP')
-    OR EXISTS (SELECT FROM pg_namespace WHERE nspname = 'public' AND has_schema_privilege($1, oid, 'CREATE'))`
-
-/** A cascading foreign key runs triggers as the table's owner, and those can meet a temporary table of the session. */
-async function mayTrustWrite({ query, catalog }: Site): Promise<boolean> {
-  const { name, note } = catalog.roles.write
-  return note === undefined || (await query(CAN_LEAVE_CODE, [name])).length === 0
-}
-
-async function grantObjects(site: Site, sources: readonly Source[], trustsWrite: boolean) {
-  const busy = [...(await grantSchemas(site, sources))]
+async function grantObjects(site: Site, sources: readonly Source[], policy: GrantPolicy) {
+  const ungranted: Ungranted[] = []
   for (const source of sources.filter((each) => mayActAs(site.login, each))) {
-    for (const job of listJobs(site, source, trustsWrite)) {
-      const objects = await site.query<DatabaseObject>(
-        `SELECT ${RELATION_NAME} AS name, relkind FROM ${RELATIONS} AND ${job.condition} ORDER BY c.oid`,
-      )
-      const isSequence = ({ relkind }: DatabaseObject) => relkind === 'S'
-      const tables = objects.filter((object) => !isSequence(object))
-      busy.push(...(await grantInBatches(site.query, source, tables, job.onTables)))
-      busy.push(...(await grantInBatches(site.query, source, objects.filter(isSequence), job.onSequences)))
-    }
+    const jobs = [
+      ...(source.kind === 'released' ? [] : [jobForNew(site, source, policy)]),
+      // Such a table may have got another owner since, so each source looks for them.
+      ...(mayWriteTablesOf(policy, source) ? [jobForWithheld(site, source)] : []),
+    ]
+    for (const job of jobs) ungranted.push(...(await runJob(site, source, job)))
   }
-  return busy
+  // Some schemas are granted only for the sake of a relation in them.
+  return [...ungranted, ...(await grantSchemas(site, sources))]
 }
 
-/** Grants that are due on the relations that meet a condition. */
-export interface Job {
-  readonly condition: string
-  readonly onTables: readonly Grant[]
-  readonly onSequences: readonly Grant[]
+async function runJob({ query }: Site, source: Source, job: Job): Promise<readonly Ungranted[]> {
+  const objects = await query<DatabaseObject>(
+    `SELECT ${RELATION_NAME} AS name, relkind, ${IS_LOCKABLE} FROM ${RELATIONS} AND ${job.condition} ORDER BY c.oid`,
+  )
+  const tables = objects.filter(({ relkind }) => relkind !== 'S')
+  const sequences = objects.filter(({ relkind }) => relkind === 'S')
+  return [
+    ...(await grantInBatches(query, source, tables, job.onTables)),
+    ...(await grantInBatches(query, source, sequences, job.onSequences)),
+  ]
 }
 
-export function listJobs(site: Site, source: Source, trustsWrite: boolean): readonly Job[] {
-  const isAdministrator = source.kind === 'administrator'
-  const withholdsWrite = isAdministrator && !trustsWrite
-  const isOwn = `relowner = ${roleId(source.name)} AND has_schema_privilege(relowner, n.oid, 'USAGE')`
-  const ofSource = isAdministrator ? `${isOwn} AND ${IS_HARMLESS}` : isOwn
+const isReachable = (source: Source): string =>
+  `${isGrantableOf(source)} AND has_schema_privilege(relowner, n.oid, 'USAGE')`
 
-  const forNew = {
-    condition: `${ofSource} AND NOT ${isMarked(site, 'relacl')}`,
-    onTables: grantsForNew(site, 'TABLE', withholdsWrite),
-    onSequences: grantsForNew(site, 'SEQUENCE', withholdsWrite),
-  }
-  // Such a table may have got another owner since, so each source looks for them.
-  const forWithheld = {
-    condition: `${ofSource} AND ${isWithheld(site)}`,
-    onTables: grantsForWithheld(site),
-    onSequences: [],
-  }
-  return [...(source.kind === 'released' ? [] : [forNew]), ...(withholdsWrite ? [] : [forWithheld])]
-}
+export const jobForNew = (site: Site, source: Source, policy: GrantPolicy): Job => ({
+  condition: `${isReachable(source)} AND ${isNew(site, source)}`,
+  onTables: grantsForNew(site, 'TABLE', !mayWriteTablesOf(policy, source)),
+  onSequences: grantsForNew(site, 'SEQUENCE', false),
+})
 
-/** A source's own schemas, and those of another owner that have its tables. `public` may belong to the database's owner. */
+/** Only if the policy lets `write` modify this source's tables. */
+export const jobForWithheld = (site: Site, source: Source): Job => ({
+  condition: `${isReachable(source)} AND ${isWithheld(site)}`,
+  onTables: grantsForWithheld(site),
+  onSequences: [],
+})
+
+/**
+ * The schemas of the roles $1, and those of any other owner that have a granted relation of the roles $2. `public` may
+ * belong to the database's owner, $3.
+ */
 const unmarkedSchemas = (site: Site): string => `
-  SELECT name, owner FROM (
-    SELECT n.oid, quote_ident(nspname) AS name,
-      CASE nspowner WHEN 'pg_database_owner'::regrole THEN $2::name ELSE pg_get_userbyid(nspowner) END AS owner
-    FROM ${SCHEMAS} AND NOT ${isMarked(site, 'nspacl')}) unmarked
-  WHERE owner = ANY($1::name[]) OR (NOT has_schema_privilege('public', oid, 'USAGE') AND oid IN (
-    SELECT relnamespace FROM pg_class WHERE relowner IN (SELECT oid FROM pg_roles WHERE rolname = ANY($1::name[]))))`
+  SELECT name, owner, "isStripped" FROM (
+    SELECT n.oid, quote_ident(nspname) AS name, ${isStripped('nspacl', 'nspowner')} AS "isStripped",
+      CASE nspowner WHEN 'pg_database_owner'::regrole THEN $3::name ELSE pg_get_userbyid(nspowner) END AS owner
+    FROM ${SCHEMAS} AND NOT ${isMarked(site, 'nspacl')} AND ${isGrantableSchema(site)}) unmarked
+  WHERE owner = ANY($1::name[]) OR ((owner = ANY($2::name[]) OR NOT has_schema_privilege('public', oid, 'USAGE')) AND oid IN (
+    SELECT relnamespace FROM pg_class
+    WHERE relowner IN (SELECT oid FROM pg_roles WHERE rolname = ANY($2::name[])) AND ${isMarked(site, 'relacl')}))`
 
-async function grantSchemas(site: Site, sources: readonly Source[]): Promise<readonly DatabaseObject[]> {
+async function grantSchemas(site: Site, sources: readonly Source[]): Promise<readonly Ungranted[]> {
   const { query, login, databaseOwner } = site
-  const namesOf = (actors: readonly Actor[]) => actors.map(({ name }) => name)
-  const released = sources.filter(({ kind }) => kind === 'released')
-  const others = sources.filter((source) => !released.includes(source) && mayActAs(login, source))
-  if (others.length === 0) return []
-  const schemas = await query<{ name: string; owner: string }>(unmarkedSchemas(site), [
-    namesOf(others),
+  const marking = sources.filter((source) => source.kind !== 'released' && mayActAs(login, source))
+  if (marking.length === 0) return []
+  const schemas = await query<{ name: string; owner: string; isStripped: boolean }>(unmarkedSchemas(site), [
+    marking.filter((source) => !source.isAdministrative).map(({ name }) => name),
+    marking.map(({ name }) => name),
     databaseOwner.name,
   ])
-
-  const byOwner = Map.groupBy(schemas, ({ owner }) => owner)
   // A released source has granted its schemas already, so one that lacks the grant is hidden.
-  for (const name of namesOf(released)) byOwner.delete(name)
-  const busy: DatabaseObject[] = []
+  const due = schemas.filter(({ owner, isStripped }) => {
+    const source = sources.find(({ name }) => name === owner)
+    return source?.kind !== 'released' && !(source?.isSettled && isStripped)
+  })
+
+  const byOwner = Map.groupBy(due, ({ owner }) => owner)
+  const ungranted: Ungranted[] = []
   for (const owner of byOwner.size > 0 ? await findActors(query, login, [...byOwner.keys()]) : []) {
     const owned = mayActAs(login, owner) ? (byOwner.get(owner.name) ?? []) : []
-    busy.push(...(await grantInBatches(query, owner, owned, grantsForNew(site, 'SCHEMA', false))))
+    ungranted.push(...(await grantInBatches(query, owner, owned, grantsForNew(site, 'SCHEMA', false))))
   }
-  return busy
+  return ungranted
 }
 
 const CONNECTING = `
   SELECT pg_get_userbyid(grantee) AS role FROM pg_database, aclexplode(datacl)
   WHERE datname = current_database() AND privilege_type = 'CONNECT'`
 
-/** Lets new levels connect, also if the database is closed to PUBLIC. If the login may not, the survey warns. */
-async function toAdmit(site: Site): Promise<readonly string[]> {
+/**
+ * Lets new levels connect, also if the database is closed to PUBLIC. If the login may not, the status warns. In a database
+ * that the operator has created, `write` gets TEMP too. Resolves to a warning if that would be unsafe.
+ */
+async function admitLevels(site: Site, sources: readonly Source[]): Promise<string | undefined> {
   const { query, login, catalog, databaseOwner } = site
   const newLevels = levelsOf(site).filter((level) => !catalog.roles[level].hasDefaults)
-  if (newLevels.length === 0 || !mayActAs(login, databaseOwner)) return []
+  if (newLevels.length === 0 || !mayActAs(login, databaseOwner)) return undefined
   const admitted = (await query<{ role: string }>(CONNECTING)).map((row) => row.role)
+  const due = newLevels.filter((level) => !admitted.includes(catalog.roles[level].name))
   const isOperators =
     databaseOwner.name === catalog.roles.owner.name && catalog.roles.owner.note !== undefined
+  const isTempDue = isOperators && due.includes('write')
+  const risk = isTempDue ? await findTempRisk(site, sources) : undefined
 
-  const statements: string[] = []
-  for (const level of newLevels) {
-    const { name } = catalog.roles[level]
-    if (admitted.includes(name)) continue
-    const privileges = level === 'write' && isOperators ? 'CONNECT, TEMP' : 'CONNECT'
-    statements.push(
-      `GRANT ${privileges} ON DATABASE ${identifier(catalog.databaseName)} TO ${identifier(name)}`,
-    )
-  }
-  return runAs(databaseOwner, statements)
+  const statements = due.map((level) => {
+    const privileges = level === 'write' && isTempDue && risk === undefined ? 'CONNECT, TEMP' : 'CONNECT'
+    return `GRANT ${privileges} ON DATABASE ${identifier(catalog.databaseName)} TO ${identifier(catalog.roles[level].name)}`
+  })
+  await runTogether(query, runAs(databaseOwner, statements))
+  const role = identifier(catalog.roles.write.name)
+  return risk && `The role ${role} cannot create temporary tables${whereIs(site)}, because ${risk}.`
 }

@@ -23,12 +23,6 @@ export function roleNameOf(database: string, kind: Kind): string {
   return `${cutBytes(database, MAX_NAME_BYTES - end.length)}${end}`
 }
 
-/** A condition on the role `r`: it can become a role that administers the server, or reaches beyond one database. */
-export const IS_ADMINISTRATIVE = `EXISTS (SELECT FROM pg_roles a
-  WHERE (a.rolsuper OR a.rolcreaterole OR a.rolreplication OR a.rolbypassrls
-      OR (starts_with(a.rolname, 'pg_') AND a.rolname <> 'pg_database_owner'))
-    AND pg_has_role(r.oid, a.oid, 'MEMBER'))`
-
 interface RoleRow {
   readonly name: string
   readonly comment: string | null

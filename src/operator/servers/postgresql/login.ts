@@ -1,7 +1,10 @@
 /** What the operator's login is, and whether it and the server are fit for a revoke. */
+
 import type { Endpoint, HostAndPort } from '../../database.ts'
 import { cannotEndSessions, notPrepared, readOnly } from '../errors.ts'
 import { identifier, type Query } from './client.ts'
+import { printSql } from './printed-sql.ts'
+import { adviseOnIam } from './rds-iam.ts'
 
 export interface Login {
   readonly name: string
@@ -51,19 +54,26 @@ export async function checkLogin(query: Query, login: Login, endpoint: Endpoint,
   const mustEndSessions = !endsSessions && !endpoint.allowOpenSessions
 
   if (createsRoles && seesSessions) {
-    if (mustEndSessions) throw cannotEndSessions(host, toEndSessions)
+    if (mustEndSessions) throw cannotEndSessions(host, printSql([toEndSessions]))
     return { endsSessions }
   }
-  const advice = ['Run as an administrator:']
-  if (mustEndSessions) advice.push(toEndSessions)
-  if (!seesSessions) advice.push(`GRANT pg_read_all_stats TO ${name};`)
-  if (!createsRoles) advice.push(`ALTER ROLE ${name} CREATEROLE;`)
-  if (!seesSessions) advice.push(OR_MONITOR)
-  throw notPrepared(host, advice.join(' '), { endsSessions })
+  const sql = printSql([
+    ...(mustEndSessions ? [toEndSessions] : []),
+    ...(seesSessions ? [] : [`GRANT pg_read_all_stats TO ${name}`]),
+    ...(createsRoles ? [] : [`ALTER ROLE ${name} CREATEROLE`]),
+  ])
+  const advice = `Run as an administrator: ${sql}${seesSessions ? '' : ` ${OR_MONITOR}`}`
+  throw notPrepared(host, advice, { endsSessions })
 }
 
 /** The login can then manage the roles, but does not have their rights. A member keeps SET, which the levels' grants need. */
-export function adviseAdmin(login: Login, roles: readonly string[], isMember = false): string {
-  const grant = `GRANT ${roles.map(identifier).join(', ')} TO ${identifier(login.name)}`
-  return `Run as an administrator: ${grant} WITH ADMIN TRUE${isMember ? '' : ', INHERIT FALSE, SET FALSE'};`
+export function adviseAdmin(
+  login: Login,
+  roles: readonly { readonly name: string; readonly locksOutLogin: boolean }[],
+  isMember = false,
+): string {
+  const harmful = roles.find((role) => role.locksOutLogin)
+  if (harmful) return adviseOnIam(harmful.name)
+  const grant = `GRANT ${roles.map(({ name }) => identifier(name)).join(', ')} TO ${identifier(login.name)}`
+  return `Run as an administrator: ${printSql([`${grant} WITH ADMIN TRUE${isMember ? '' : ', INHERIT FALSE, SET FALSE'}`])}`
 }

@@ -3,7 +3,7 @@ import { identifier, literal } from './client.ts'
 
 export const roleId = (role: string): string => `${literal(identifier(role))}::regrole`
 
-const inExtension = (catalog: string, id: string): string =>
+export const inExtension = (catalog: string, id: string): string =>
   `EXISTS (SELECT FROM pg_depend WHERE classid = '${catalog}'::regclass AND objid = ${id} AND deptype = 'e')`
 
 const IS_USER_SCHEMA = "nspname !~ '^pg_|^information_schema$'"
@@ -23,24 +23,25 @@ export const isGranted = (acl: string, role: string, privilege?: string): string
 
 /**
  * A query for the views and rules that reach, at any depth, the catalog, an extension's relation, or a relation that meets
- * the condition. pg_depend has no row for a catalog, so this reads the rules' own text.
+ * the condition. pg_depend has no row for a catalog, so this reads the rules' own text. `others` is a query for more views that
+ * count as such a relation.
  */
-export const viewsReaching = (condition: string): string => `
+export const viewsReaching = (condition: string, others?: string): string => `
   WITH RECURSIVE uses AS (
     SELECT DISTINCT ev_class AS rel, m[1]::oid AS used
     FROM pg_rewrite, regexp_matches(ev_action::text || ev_qual::text, ':relid ([0-9]+)', 'g') m
     WHERE ev_class >= 16384 AND m[1]::oid NOT IN (0, ev_class)
   ), unsafe AS (
     SELECT rel FROM uses JOIN pg_class target ON target.oid = used
-    WHERE used < 16384 OR ${condition} OR ${inExtension('pg_class', 'used')}
+    WHERE used < 16384 OR ${condition} OR ${inExtension('pg_class', 'used')}${others ? ` UNION ${others}` : ''}
     UNION SELECT uses.rel FROM uses JOIN unsafe ON used = unsafe.rel
   ) SELECT rel FROM unsafe`
 
-/** A view has its owner's rights, so an administrator's would give those to a level. */
-const UNSAFE_VIEWS = viewsReaching("relkind = 'f' OR relrowsecurity")
-
-/** A condition on `c`: a level may get this relation even from an administrator. */
-export const IS_HARMLESS = `relkind <> 'f' AND c.oid NOT IN (${UNSAFE_VIEWS})`
+/** A condition on a role's oid: it can become a role that administers the server, or reaches beyond one database. */
+export const isAdministrative = (id: string): string => `EXISTS (SELECT FROM pg_roles a
+  WHERE (a.rolsuper OR a.rolcreaterole OR a.rolreplication OR a.rolbypassrls
+      OR (starts_with(a.rolname, 'pg_') AND a.rolname <> 'pg_database_owner'))
+    AND pg_has_role(${id}, a.oid, 'MEMBER'))`
 
 /** A condition on a role's oid: it is one of the operator's users. */
 export const isOurUser = (id: string): string =>

@@ -9,7 +9,7 @@ import { openClient } from './client.ts'
 import { MAX_NAME_BYTES } from './level-roles.ts'
 import { checkLogin, readLogin, requireWritable } from './login.ts'
 import { sessionCalls } from './sessions.ts'
-import { resetSetting, setSetting } from './settings.ts'
+import { settingSql } from './settings.ts'
 import { findStoredCode } from './stored-code.ts'
 import { survey } from './survey.ts'
 import { warnOfTrust } from './trust.ts'
@@ -20,7 +20,7 @@ export const postgresql: Driver = {
   roleFields: ['role', 'memberOf'],
   builtInRoles: /^pg_\w{1,60}$/,
   privileges: [],
-  settingSql: { set: setSetting, reset: resetSetting },
+  settingSql,
   findNameProblem(name) {
     if (utf8(name).length > MAX_NAME_BYTES) return `is longer than ${MAX_NAME_BYTES} bytes`
     const isReserved = name.startsWith('pg_') || name === 'public' || name === 'none'

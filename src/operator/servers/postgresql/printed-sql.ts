@@ -6,11 +6,11 @@
  */
 export const SAFE_SEARCH_PATH = 'SET search_path = pg_catalog, pg_temp;'
 
-/**
- * Joins the statements into a script that a superuser can safely paste into psql. They must qualify every name that is
- * not in pg_catalog.
- */
-export function printSql(statements: readonly string[]): string {
-  const terminated = statements.map((statement) => (statement.endsWith(';') ? statement : `${statement};`))
-  return [SAFE_SEARCH_PATH, ...terminated].join(' ')
-}
+/** Statements that a superuser can safely paste into psql. They must qualify every name that is not in pg_catalog. */
+export const toSafeStatements = (statements: readonly string[]): readonly string[] => [
+  SAFE_SEARCH_PATH,
+  ...statements.map((statement) => (statement.endsWith(';') ? statement : `${statement};`)),
+]
+
+/** The same on one line, for a message. */
+export const printSql = (statements: readonly string[]): string => toSafeStatements(statements).join(' ')

@@ -1,67 +1,67 @@
-/** The SQL that a message prints. Each script is complete for any number of objects, and keeps the application working. */
+/** The longer scripts that messages print. Each is complete for any number of objects, and keeps the application working. */
 import { identifier, literal } from './client.ts'
-import type { Group } from './findings.ts'
-import { type Grant, KINDS, PRIVILEGES } from './grant-statements.ts'
-import type { Job } from './level-grants.ts'
+import { isGrantableSchema } from './grant-policy.ts'
+import { type Grant, type Job, KINDS } from './grant-statements.ts'
 import { isGranted, RELATION_NAME, RELATIONS } from './objects.ts'
+import { printSql } from './printed-sql.ts'
 import { LEVELS, type Level, levelsOf, type Site } from './site.ts'
 
 /** A DO statement on one line. No name in `body` can end its quotes. */
 function toScript(body: string): string {
   let tag = '$$'
   for (let count = 1; body.includes(tag); count++) tag = `$sql${count}$`
-  return `DO ${tag} ${body.trim().replace(/\n\s*/g, ' ')} ${tag};`
+  return printSql([`DO ${tag} ${body.trim().replace(/\n\s*/g, ' ')} ${tag}`])
 }
 
 const NAMED_OBJECTS = 5
 
-/** The SQL that gives a level the relations that meet the condition. Undefined if none is left. */
-export async function toShow(
-  site: Site,
-  level: Level,
-  condition: string,
-  [group]: readonly Group[],
-): Promise<string | undefined> {
-  const role = identifier(site.catalog.roles[level].name)
-  const onTables: Grant = [`GRANT ${PRIVILEGES[level].TABLE} ON TABLE`, `TO ${role}`]
-  const onSequences: Grant = [`GRANT ${PRIVILEGES[level].SEQUENCE} ON SEQUENCE`, `TO ${role}`]
-  if ((group?.count ?? 0) > NAMED_OBJECTS)
-    return toLoop({ condition, onTables: [onTables], onSequences: [onSequences] }, role)
-
+/** The SQL for a job that concerns one level and about `count` relations. Undefined if none is left. */
+export async function toShow(site: Site, level: Level, job: Job, count: number): Promise<string | undefined> {
+  if (count > NAMED_OBJECTS) return toJobScript(site, job, [level])
   const objects = await site.query<{ name: string; schema: string; relkind: string }>(
-    `SELECT ${RELATION_NAME} AS name, quote_ident(nspname) AS schema, relkind FROM ${RELATIONS} AND ${condition} ORDER BY 1`,
+    `SELECT ${RELATION_NAME} AS name, quote_ident(nspname) AS schema, relkind FROM ${RELATIONS} AND ${job.condition} AND ${isGrantableSchema(site)} ORDER BY 1`,
   )
   if (objects.length === 0) return undefined
   const schemas = [...new Set(objects.map(({ schema }) => schema))]
-  const grants = objects.map(({ name, relkind }) =>
-    (relkind === 'S' ? onSequences : onTables).join(` ${name} `),
+  const grants = objects.flatMap(({ name, relkind }) =>
+    (relkind === 'S' ? job.onSequences : job.onTables).map((grant) => grant.join(` ${name} `)),
   )
-  return `GRANT USAGE ON SCHEMA ${schemas.join(', ')} TO ${role}; ${grants.join('; ')};`
+  const role = identifier(site.catalog.roles[level].name)
+  return printSql([`GRANT USAGE ON SCHEMA ${schemas.join(', ')} TO ${role}`, ...grants])
 }
 
-export const toJobScript = (site: Site, job: Job): string =>
-  toLoop(
-    job,
-    levelsOf(site)
-      .map((level) => identifier(site.catalog.roles[level].name))
-      .join(', '),
-  )
-
 /** One object in each transaction, behind a lock, so that it disturbs the application as little as the operator does. */
-function toLoop({ condition, onTables, onSequences }: Job, grantees: string): string {
+const forEachRelation = (columns: string, condition: string, statement: string): string =>
+  toScript(`DECLARE o record; BEGIN
+    FOR o IN SELECT c.oid, ${RELATION_NAME} AS name, relkind, ${columns} FROM ${RELATIONS} AND ${condition} LOOP
+      IF o.relkind IN ('r', 'p') AND has_table_privilege(o.oid, 'UPDATE') THEN EXECUTE format('LOCK ONLY %s IN ROW EXCLUSIVE MODE', o.name); END IF;
+      EXECUTE ${statement};
+      COMMIT;
+    END LOOP; END`)
+
+/** The script checks each schema when it runs, because an admin may run it again for later tables. */
+export function toJobScript(site: Site, job: Job, levels = levelsOf(site)): string {
+  const grantees = levels.map((level) => identifier(site.catalog.roles[level].name)).join(', ')
   const toText = (grants: readonly Grant[]) => {
     const statements = grants.map(([before, after]) => `${before} %1$s ${after.replaceAll('%', '%%')}`)
     return literal(
       [...statements, `GRANT USAGE ON SCHEMA %2$I TO ${grantees.replaceAll('%', '%%')}`].join('; '),
     )
   }
-  return toScript(`DECLARE o record; BEGIN
-    FOR o IN SELECT ${RELATION_NAME} AS name, nspname, relkind FROM ${RELATIONS} AND ${condition} LOOP
-      IF o.relkind IN ('r', 'p') THEN EXECUTE format('LOCK ONLY %s IN ROW EXCLUSIVE MODE', o.name); END IF;
-      EXECUTE format(CASE o.relkind WHEN 'S' THEN ${toText(onSequences)} ELSE ${toText(onTables)} END, o.name, o.nspname);
-      COMMIT;
-    END LOOP; END`)
+  return forEachRelation(
+    'nspname',
+    `${job.condition} AND ${isGrantableSchema(site)}`,
+    `format(CASE o.relkind WHEN 'S' THEN ${toText(job.onSequences)} ELSE ${toText(job.onTables)} END, o.name, o.nspname)`,
+  )
 }
+
+/** `privileges` is an SQL expression about the relation `c`. */
+export const toRevokeOnRelations = (role: string, privileges: string, condition: string): string =>
+  forEachRelation(
+    `${privileges} AS privileges`,
+    condition,
+    `format('REVOKE %s ON %s FROM %I CASCADE', o.privileges, o.name, ${literal(role)})`,
+  )
 
 /** DROP OWNED would be shorter, but it also takes away CONNECT on the other databases. */
 export function toRevokeAll(role: string): string {

@@ -1,6 +1,7 @@
 /** The SQL for a role's settings. */
-import type { Setting } from '../connection.ts'
+import type { Setting, SettingSql } from '../connection.ts'
 import { identifier, literal } from './client.ts'
+import { printSql } from './printed-sql.ts'
 
 const alterRole = (role: string, { database }: Setting): string =>
   `ALTER ROLE ${identifier(role)}${database === undefined ? '' : ` IN DATABASE ${identifier(database)}`}`
@@ -27,3 +28,11 @@ function toSqlValue({ name, value }: Setting): string {
 
 export const setSetting = (role: string, setting: Setting): string =>
   `${alterRole(role, setting)} SET ${nameOf(setting)} = ${toSqlValue(setting)};`
+
+export const settingSql: SettingSql = {
+  set: setSetting,
+  reset: resetSetting,
+  resetOnDatabase: (setting) =>
+    `ALTER DATABASE ${identifier(setting.database ?? '')} RESET ${nameOf(setting)};`,
+  print: printSql,
+}

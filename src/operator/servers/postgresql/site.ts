@@ -21,14 +21,17 @@ export interface Site {
   readonly handedOut: readonly string[]
 }
 
+/** Whether it is `server.database`. */
+export const isMainDatabase = ({ catalog }: Site): boolean => catalog.databaseName === catalog.name
+
 /** The levels that have their role. */
 export const levelsOf = ({ catalog }: Site): readonly Level[] =>
   LEVELS.filter((level) => catalog.roles[level].note !== undefined)
 
-/** How a message introduces its SQL. */
+/** How a message introduces its SQL. psql sends each statement separately, which a script with COMMIT needs. */
 export const runThere = ({ catalog }: Site, who = 'an administrator'): string =>
-  `as ${who} in the database ${identifier(catalog.databaseName)}`
+  `in psql as ${who} in the database ${identifier(catalog.databaseName)}`
 
 /** How a message names a database that is not `server.database`. */
-export const whereIs = ({ catalog }: Site): string =>
-  catalog.databaseName === catalog.name ? '' : ` in the database ${identifier(catalog.databaseName)}`
+export const whereIs = (site: Site): string =>
+  isMainDatabase(site) ? '' : ` in the database ${identifier(site.catalog.databaseName)}`

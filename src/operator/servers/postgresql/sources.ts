@@ -4,7 +4,8 @@ import { identifier } from './client.ts'
 import { KINDS, MARK, PRIVILEGES } from './grant-statements.ts'
 import { runTogether } from './level-roles.ts'
 import type { Login } from './login.ts'
-import { LEVELS, levelsOf, type Site } from './site.ts'
+import { LEVELS, type Level, levelsOf, type Site } from './site.ts'
+import { isSettled } from './source-progress.ts'
 
 export interface Source extends Actor {
   /**
@@ -14,31 +15,62 @@ export interface Source extends Actor {
   readonly kind: 'ordinary' | 'released' | 'administrator'
   /** Those of the operator's roles that its default privileges name. */
   readonly defaultsFor: readonly string[]
+  /** Those that they name for tables. */
+  readonly tableDefaultsFor: readonly string[]
+  /** The operator has finished granting its objects: see `source-progress.ts`. */
+  readonly isSettled: boolean
 }
 
+/** The rollback to 0.4.0 adds a default privilege on types, which grants nothing: see docs/upgrading.md. */
 const DEFAULTS = `
-  SELECT DISTINCT pg_get_userbyid(defaclrole) AS source, pg_get_userbyid(grantee) AS role
-  FROM pg_default_acl, aclexplode(defaclacl) WHERE defaclnamespace = 0`
+  SELECT pg_get_userbyid(defaclrole) AS source, pg_get_userbyid(grantee) AS role, bool_or(defaclobjtype = 'r') AS "hasTables"
+  FROM pg_default_acl, aclexplode(defaclacl) WHERE defaclnamespace = 0 AND defaclobjtype IN ('n', 'r', 'S') GROUP BY 1, 2`
 
 export async function findSources(site: Site): Promise<readonly Source[]> {
-  const { query, wish, catalog } = site
-  const defaults = await query<{ source: string; role: string }>(DEFAULTS)
-  const levelRoles = LEVELS.map((level) => catalog.roles[level].name)
-  const ourRoles = [...levelRoles, catalog.roles.notes.name]
+  const { query, catalog } = site
+  const defaults = await query<{ source: string; role: string; hasTables: boolean }>(DEFAULTS)
+  const ourRoles = [...LEVELS.map((level) => catalog.roles[level].name), catalog.roles.notes.name]
 
-  return site.actors.flatMap((actor): readonly Source[] => {
-    if (levelRoles.includes(actor.name) || actor.name.startsWith('pg_')) return []
-    const defaultsFor = ourRoles.filter((name) =>
-      defaults.some(({ source, role }) => source === actor.name && role === name),
-    )
-    const hasLevel = defaultsFor.some((role) => levelRoles.includes(role))
-    const isReleased = hasLevel && !defaultsFor.includes(catalog.roles.notes.name)
-    if (actor.isAdministrative && !hasLevel && wish.owners.includes(actor.name))
-      return [{ ...actor, kind: 'administrator', defaultsFor }]
-    // An AccountSet that lists its owners gets no administrator as a source unless it asks for one.
-    const isLeftOut = actor.isSuperuser || (actor.isAdministrative && !hasLevel && wish.owners.length > 0)
-    return isLeftOut ? [] : [{ ...actor, kind: isReleased ? 'released' : 'ordinary', defaultsFor }]
-  })
+  const sources: Source[] = []
+  for (const actor of site.actors) {
+    const own = defaults.filter(({ source, role }) => source === actor.name && ourRoles.includes(role))
+    const defaultsFor = own.map(({ role }) => role)
+    const tableDefaultsFor = own.filter(({ hasTables }) => hasTables).map(({ role }) => role)
+    const kind = kindOf(site, actor, defaultsFor)
+    if (kind === undefined) continue
+    const source = { ...actor, kind, defaultsFor, tableDefaultsFor }
+    sources.push({ ...source, isSettled: await isSettled(site, source) })
+  }
+  return sources
+}
+
+/** Undefined if the role is not a source. A role that leaves `server.owners` never makes another one a source. */
+function kindOf(
+  { wish, catalog }: Site,
+  actor: Actor,
+  defaultsFor: readonly string[],
+): Source['kind'] | undefined {
+  const { notes } = catalog.roles
+  const levelRoles = LEVELS.map((level) => catalog.roles[level].name)
+  if (levelRoles.includes(actor.name) || actor.name.startsWith('pg_')) return undefined
+  const hasLevel = defaultsFor.some((role) => levelRoles.includes(role))
+  // An admin that has default privileges for a level got them from an earlier version, and stays what it was.
+  if (actor.isAdministrative && !hasLevel) {
+    const isChosen = wish.owners.includes(actor.name) || notes.note?.adminSource === actor.name
+    return isChosen ? 'administrator' : undefined
+  }
+  if (actor.isSuperuser) return undefined
+  return hasLevel && !defaultsFor.includes(notes.name) ? 'released' : 'ordinary'
+}
+
+/** Anybody who can act as a level's role can remove its default privileges, with DROP OWNED. */
+export function findLostDefaults(site: Site, sources: readonly Source[], level: Level): readonly Source[] {
+  const { name, note } = site.catalog.roles[level]
+  if (note?.grants === 'begun') return []
+  return sources.filter(
+    ({ kind, defaultsFor, tableDefaultsFor }) =>
+      kind !== 'administrator' && defaultsFor.length > 0 && !tableDefaultsFor.includes(name),
+  )
 }
 
 /** Makes each source's later objects start with the levels' rights, and with the mark. */
@@ -68,6 +100,6 @@ export const isOutOfReach = (login: Login, source: Source): boolean =>
 export function findMissingSet({ login, handedOut }: Site, sources: readonly Source[]): string | undefined {
   const source = sources.find((each) => isOutOfReach(login, each) && !each.isAdministrative)
   if (source === undefined) return undefined
-  const advice = adviseSet(login, source.name, handedOut.includes(source.name))
+  const advice = adviseSet(login, source, handedOut.includes(source.name))
   return `The operator's login may not act as ${identifier(source.name)}, so it cannot give access to the tables of that role. ${advice}`
 }

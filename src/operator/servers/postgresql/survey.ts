@@ -1,8 +1,10 @@
 /** Asks PostgreSQL, in one query, for everything that leads to a warning. */
+
 import { toTimestamp } from '../../../core/text.ts'
 import type { Survey } from '../connection.ts'
 import { identifier, type Query } from './client.ts'
 import type { Login } from './login.ts'
+import { printSql } from './printed-sql.ts'
 
 interface Row {
   readonly hasDatabase: boolean
@@ -39,7 +41,7 @@ export async function survey(
 }
 
 const warnOfDeadline = ({ name }: Login, ends: number): string =>
-  `The password of the operator's login ends at ${toTimestamp(ends)}, and no revoke will work after that. Replace it in time, or run: ALTER ROLE ${identifier(name)} VALID UNTIL 'infinity';`
+  `The password of the operator's login ends at ${toTimestamp(ends)}, and no revoke will work after that. Replace it in time, or run: ${printSql([`ALTER ROLE ${identifier(name)} VALID UNTIL 'infinity'`])}`
 
 const warnOfConnect = (username: string, database: string): string =>
-  `The user may not connect to its database. Give that right to one of its roles, or run as the database's owner: GRANT CONNECT ON DATABASE ${identifier(database)} TO ${identifier(username)};`
+  `The user may not connect to its database. Give that right to one of its roles, or run as the database's owner: ${printSql([`GRANT CONNECT ON DATABASE ${identifier(database)} TO ${identifier(username)}`])}`

@@ -1,10 +1,13 @@
 /** Reads users and roles from PostgreSQL's catalog. */
+
 import type { OtherUsers } from '../../account-set.ts'
 import type { Scope } from '../../database.ts'
 import { type FoundRole, type FoundUser, MAX_OTHER_USERS, type NoteRow, type Setting } from '../connection.ts'
 import { openNotesIn, ownerInNote, readDatabaseNote, readNote } from '../note.ts'
 import { identifier, type Query } from './client.ts'
 import { adviseAdmin, type Login } from './login.ts'
+import { printSql } from './printed-sql.ts'
+import { locksOutCurrentUser, usesIam } from './rds-iam.ts'
 
 interface UserRow {
   readonly name: string
@@ -14,6 +17,7 @@ interface UserRow {
   readonly canLogIn: boolean
   readonly replicates: boolean
   readonly loginHasAdmin: boolean
+  readonly locksOutLogin: boolean
   readonly loginIsSuperuser: boolean
   readonly validUntil: number | null
   readonly comment: string | null
@@ -27,6 +31,8 @@ interface SettingRow {
   /** NAME=VALUE */
   readonly setting: string
   readonly database: string | null
+  /** It is a setting of the database itself, and `role` owns that database. */
+  readonly isOfDatabase?: true
 }
 
 /**
@@ -40,10 +46,13 @@ const USERS = `
     stored AS MATERIALIZED (
       SELECT setrole, json_build_object('role', pg_get_userbyid(setrole), 'setting', setting, 'database', datname) AS setting
       FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
-      WHERE setrole = ANY(ARRAY(TABLE wanted UNION SELECT roleid FROM memberships)))
+      WHERE setrole = ANY(ARRAY(TABLE wanted UNION SELECT roleid FROM memberships))
+      UNION ALL SELECT datdba, json_build_object('role', pg_get_userbyid(datdba), 'setting', setting, 'database', datname, 'isOfDatabase', TRUE)
+      FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting WHERE setrole = 0)
   SELECT rolname AS name, rolname = session_user AS "isOwnLogin", rolcanlogin AS "canLogIn",
     power."isSuperuser", power."managesUsers", rolreplication AS replicates,
     pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "loginHasAdmin",
+    ${locksOutCurrentUser('r.oid')} AS "locksOutLogin",
     current_setting('is_superuser')::boolean AS "loginIsSuperuser",
     extract(epoch FROM rolvaliduntil)::float8 * 1000 AS "validUntil",
     shobj_description(r.oid, 'pg_authid') AS comment,
@@ -76,15 +85,26 @@ function toUser(login: Login, row: UserRow): FoundUser {
 /** These say who a session is. They are never copied. */
 const IDENTITY = ['role', 'session_authorization']
 
-function readSettings(row: UserRow): Pick<FoundUser, 'actsAs' | 'settings' | 'settingsOfRoles'> {
+function readSettings(
+  row: UserRow,
+): Pick<FoundUser, 'actsAs' | 'settings' | 'settingsOfRoles' | 'settingsOfDatabases'> {
   const byRole = Map.groupBy(row.settings ?? [], ({ role }) => role)
-  const settingsOf = (role: string) => (byRole.get(role) ?? []).map(toSetting)
+  const rowsOf = (role: string) => byRole.get(role) ?? []
+  const settingsOf = (role: string) =>
+    rowsOf(role)
+      .filter((each) => !each.isOfDatabase)
+      .map(toSetting)
+  const ofDatabases = (role: string) =>
+    rowsOf(role)
+      .filter((each) => each.isOfDatabase)
+      .map(toSetting)
   const othersOf = (role: string) => settingsOf(role).filter(({ name }) => !IDENTITY.includes(name))
   const roleSettings = settingsOf(row.name).filter(({ name }) => name === 'role')
   return {
     actsAs: roleSettings.map(({ value, database }) => ({ role: value, database })),
     settings: othersOf(row.name),
     settingsOfRoles: new Map(row.memberOf.map((role) => [role, othersOf(role)])),
+    settingsOfDatabases: new Map(row.memberOf.map((role) => [role, ofDatabases(role)])),
   }
 }
 
@@ -109,8 +129,10 @@ function whyUnfit(row: UserRow): FoundUser['unfit'] {
 /** Undefined if the login may alter the user. */
 function adviseOnLocking(login: Login, row: UserRow): string | undefined {
   if (row.loginIsSuperuser) return undefined
-  if (login.needsAdmin) return row.loginHasAdmin ? undefined : adviseAdmin(login, [row.name])
-  return row.replicates ? `Run as a superuser: ALTER ROLE ${identifier(row.name)} NOREPLICATION;` : undefined
+  if (login.needsAdmin) return row.loginHasAdmin ? undefined : adviseAdmin(login, [row])
+  return row.replicates
+    ? `Run as a superuser: ${printSql([`ALTER ROLE ${identifier(row.name)} NOREPLICATION`])}`
+    : undefined
 }
 
 const openNotes = (scope: Scope): string => `
@@ -140,7 +162,8 @@ const ROLES = `
     EXISTS (SELECT FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND refobjid = r.oid AND deptype = 'o'
       AND classid IN ('pg_database'::regclass, 'pg_class'::regclass)) AS "isOwner",
     ARRAY(SELECT other.rolname::text FROM pg_roles other
-      WHERE other.rolname = ANY($1::text[]) AND pg_has_role(r.oid, other.oid, 'USAGE')) AS includes
+      WHERE other.rolname = ANY($1::text[]) AND pg_has_role(r.oid, other.oid, 'USAGE')) AS includes,
+    NOT rolsuper AND ${usesIam('r.oid')} AS "rejectsPasswords"
   FROM pg_roles r WHERE rolname = ANY($1::text[])`
 
 export const findRoles = (query: Query, names: readonly string[]) => query<FoundRole>(ROLES, [names])

@@ -30,6 +30,7 @@ export const role = (name: string, more: Partial<Role> = {}): Role => ({
     actsAs: null,
     searchPath: null,
   },
+  locksOutLogin: false,
   ...{ otherDatabases: [], loginHasAdmin: true, loginMaySet: true, loginInherits: true, ...more },
 })
 

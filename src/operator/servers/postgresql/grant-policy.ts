@@ -1,0 +1,146 @@
+/**
+ * Decides whether a grant could give an account a path to a more privileged role. The operator and the SQL that it prints
+ * both follow these decisions. Each one is about the state after the grants, including memberships that are still to come.
+ *
+ * The policy only withholds. It never withdraws a privilege, because an application may depend on it: see `escalations.ts`.
+ */
+import type { Actor } from './acting.ts'
+import { findObjects, type Group } from './findings.ts'
+import { isAdministrative, isOurUser, roleId, viewsReaching } from './objects.ts'
+import { DEFINER_CODE, HIJACKABLE_BY_WRITES, IS_PRIVILEGED, openFunctionsFor } from './privileged-code.ts'
+import { type Level, levelsOf, type Site } from './site.ts'
+
+/** A role with which a session can create objects. More privileged code could then use them in place of its own. */
+export interface Creator {
+  readonly name: string
+  readonly hasTemp: boolean
+  /** A schema in which it can create objects. */
+  readonly schema: string | null
+}
+
+/** Why `write` must not modify an admin's tables. */
+export type WriteRisk =
+  | { readonly is: 'function'; readonly name: string }
+  | { readonly is: 'creator'; readonly creator: Creator }
+  | { readonly is: 'temporaryObjects'; readonly owner: string }
+
+export interface GrantPolicy {
+  /** Empty if `write` may modify an admin's tables. */
+  readonly writeRisks: readonly WriteRisk[]
+}
+
+export async function decidePolicy(site: Site): Promise<GrantPolicy> {
+  const { query, catalog } = site
+  const { write } = catalog.roles
+  if (write.note === undefined) return { writeRisks: [] }
+  const hijackable = await findFunction(site, HIJACKABLE_BY_WRITES)
+  const [creator] = await findCreators(site, 'write')
+  const [leftOver] = await query<{ owner: string }>(TEMPORARY_OBJECTS, [write.name])
+
+  const writeRisks: WriteRisk[] = []
+  if (hijackable) writeRisks.push({ is: 'function', name: hijackable })
+  if (creator) writeRisks.push({ is: 'creator', creator })
+  else if (leftOver) writeRisks.push({ is: 'temporaryObjects', owner: leftOver.owner })
+  return { writeRisks }
+}
+
+export const mayWriteTablesOf = ({ writeRisks }: GrantPolicy, owner: Actor): boolean =>
+  !owner.isAdministrative || writeRisks.length === 0
+
+/** A session keeps the temporary objects that it created before TEMP was revoked. Each table has a type. */
+const TEMPORARY_OBJECTS = `
+  SELECT pg_get_userbyid(typowner) AS owner FROM pg_type
+  WHERE typnamespace IN (SELECT oid FROM pg_namespace WHERE starts_with(nspname, 'pg_temp_'))
+    AND pg_has_role(typowner, $1, 'MEMBER') AND NOT ${isAdministrative('typowner')} LIMIT 1`
+
+/** A session can use each role of which its user is a member, even without inheriting from it. */
+const CREATORS = `
+  WITH RECURSIVE reachable AS (
+    SELECT oid AS id, rolname AS origin FROM pg_roles WHERE rolname = $1 OR rolname = ANY($2::text[])
+    UNION SELECT member, NULL FROM pg_auth_members WHERE pg_get_userbyid(roleid) = $1 AND ${isOurUser('member')}
+    UNION SELECT roleid, origin FROM pg_auth_members JOIN reachable ON member = id
+  ), abilities AS (
+    SELECT coalesce(origin, pg_get_userbyid(id)) AS name, origin, has_database_privilege(id, current_database(), 'TEMP') AS "hasTemp",
+      has_database_privilege(id, current_database(), 'CREATE') AS "createsSchemas",
+      (SELECT min(quote_ident(nspname)) FROM pg_namespace n
+        WHERE nspname !~ '^pg_' AND has_schema_privilege(id, n.oid, 'CREATE')) AS schema
+    FROM reachable)
+  SELECT name, bool_or("hasTemp") AS "hasTemp", min(schema) AS schema FROM abilities
+  WHERE "hasTemp" OR "createsSchemas" OR schema IS NOT NULL
+  GROUP BY name ORDER BY name <> $1, bool_and(origin IS NULL), name`
+
+/** The level's own role comes first, then the roles in `memberOf`, and then the level's users and their other roles. */
+export const findCreators = ({ query, catalog, wish }: Site, level: Level) =>
+  query<Creator>(CREATORS, [catalog.roles[level].name, wish.memberOf[level]])
+
+/** One of the `functions`, which is a piece of SQL that lists them as `p`. */
+async function findFunction({ query }: Site, functions: string): Promise<string | undefined> {
+  const [found] = await query<{ name: string }>(
+    `SELECT p.oid::regprocedure::text AS name FROM ${functions} ORDER BY 1 LIMIT 1`,
+  )
+  return found?.name
+}
+
+/** A condition on the relation `c`: `write` can modify it. */
+export const isWritable = ({ catalog }: Site): string =>
+  `relkind <> 'S' AND has_table_privilege(${roleId(catalog.roles.write.name)}, c.oid, 'INSERT, UPDATE, DELETE')`
+
+export const findWritableAdminTables = async (site: Site): Promise<readonly Group[]> =>
+  (await findObjects(site, isWritable(site))).filter((group) => group.isAdministrative)
+
+/** The roles in `memberOf` that would let a user with `write` create objects, while it can modify an admin's tables. */
+export async function findUnsafeMemberships(site: Site): Promise<readonly string[]> {
+  const { wish, catalog } = site
+  if (wish.memberOf.write.length === 0) return []
+  const creators = (await findCreators(site, 'write')).map(({ name }) => name)
+  // If the level itself can create objects, another role adds nothing.
+  if (creators.includes(catalog.roles.write.name)) return []
+  const unsafe = wish.memberOf.write.filter((role) => creators.includes(role))
+  return unsafe.length > 0 && (await findWritableAdminTables(site)).length > 0 ? unsafe : []
+}
+
+/** Why `write` must not get TEMP, as the end of a sentence. */
+export async function findTempRisk(site: Site, sources: readonly Actor[]): Promise<string | undefined> {
+  if (sources.some((source) => source.isAdministrative)) return "it gets privileges on an admin's tables"
+  const open = await findFunction(site, openFunctionsFor('write'))
+  return open && `the function ${open} would use them with its owner's privileges`
+}
+
+const ADMIN_CODE = `SELECT kind, name FROM (${DEFINER_CODE}) code WHERE ${isAdministrative('code.owner')} ORDER BY name LIMIT 1`
+
+/**
+ * Why the role behind `owner` must not be allowed to create objects, such as "the routine public.f()". This is the
+ * check of handover.sql. Even a fixed search_path proves nothing, because a qualified name can be overloaded too.
+ */
+export async function findCreateRisk({ query }: Site): Promise<string | undefined> {
+  const [code] = await query<{ kind: string; name: string }>(ADMIN_CODE)
+  return code && `the ${code.kind} ${code.name}`
+}
+
+/** A view reads with its owner's privileges. It also calls a function without USAGE on that function's schema. */
+const UNSAFE_VIEWS = viewsReaching(
+  "relkind = 'f' OR relrowsecurity",
+  `SELECT ev_class FROM pg_rewrite w JOIN pg_depend ON (classid, objid) = (w.tableoid, w.oid)
+    JOIN pg_proc p ON (p.tableoid, p.oid) = (refclassid, refobjid) WHERE prosecdef`,
+)
+
+/** A condition on `c`: a level may get this relation even from an admin. */
+export const IS_HARMLESS = `relkind <> 'f' AND c.oid NOT IN (${UNSAFE_VIEWS})`
+
+/** A condition on `c`: it belongs to this owner, and a level may get it. */
+export function isGrantableOf(owner: Actor): string {
+  const isOwn = `relowner = ${roleId(owner.name)}`
+  return owner.isAdministrative ? `${isOwn} AND ${IS_HARMLESS}` : isOwn
+}
+
+/** The privileged functions, as `p`, that one of the roles could call if it had USAGE on their schema. */
+export function callableBy(roles: readonly string[]): string {
+  const mayExecute = roles.map((role) => `has_function_privilege(${roleId(role)}, p.oid, 'EXECUTE')`)
+  return `pg_proc p WHERE ${IS_PRIVILEGED} AND (${mayExecute.join(' OR ')})`
+}
+
+/** A condition on the schema `n`: USAGE on it gives the levels no privileged function that they lack now. */
+export function isGrantableSchema(site: Site): string {
+  const roles = levelsOf(site).map((level) => site.catalog.roles[level].name)
+  return `(has_schema_privilege('public', n.oid, 'USAGE') OR n.oid NOT IN (SELECT pronamespace FROM ${callableBy(roles)}))`
+}

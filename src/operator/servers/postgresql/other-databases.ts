@@ -1,0 +1,64 @@
+/** Roles belong to the whole server. This finds the databases that a role reaches, but that the AccountSet does not list. */
+import { databasesOf, type Wish } from '../access.ts'
+import { identifier, type Query } from './client.ts'
+import { toRevokeAll } from './scripts.ts'
+import type { Level, Site } from './site.ts'
+
+export interface OtherDatabase {
+  readonly role: string
+  readonly name: string
+  /** Otherwise the role only owns objects in it. */
+  readonly isOwner: boolean
+}
+
+/** A member of a role can become that role, so the query includes what each of its roles owns. */
+const OWNED_ELSEWHERE = `
+  WITH owned AS MATERIALIZED (
+    SELECT datdba AS owner, oid AS id, TRUE AS "isOwner" FROM pg_database
+    UNION SELECT refobjid, dbid, FALSE FROM pg_shdepend
+    WHERE deptype = 'o' AND classid IN ('pg_class'::regclass, 'pg_namespace'::regclass))
+  SELECT DISTINCT ON (rolname) rolname AS role, datname AS name, "isOwner"
+  FROM pg_roles r JOIN owned ON pg_has_role(r.oid, owner, 'MEMBER') JOIN pg_database d ON d.oid = id
+  WHERE rolname = ANY($1::text[]) AND datname <> ALL($2::text[]) ORDER BY rolname, NOT "isOwner", datname`
+
+/** At most one for each role. */
+export const findOtherDatabases = (query: Query, wish: Wish, roles: readonly string[]) =>
+  query<OtherDatabase>(OWNED_ELSEWHERE, [roles, databasesOf(wish)])
+
+export const describeOtherDatabase = ({ role, name, isOwner }: OtherDatabase): string =>
+  `The role ${identifier(role)} also owns ${isOwner ? '' : 'objects in '}the database ${identifier(name)}, which this AccountSet does not list.`
+
+export const ADVISE_ON_OTHER_DATABASE =
+  'If both belong to one application, add that database to server.additionalDatabases. Otherwise give each its own owner. Do not use REASSIGN OWNED, which also moves whole databases.'
+
+/** `role` is the one that `owner` acts as. */
+export async function warnOfOwnedDatabase({ query, wish }: Site, role: string): Promise<readonly string[]> {
+  const others = await findOtherDatabases(query, wish, [role])
+  return others.map(
+    (other) =>
+      `${describeOtherDatabase(other)} This user acts as that role, and can change or delete data there. ${ADVISE_ON_OTHER_DATABASE}`,
+  )
+}
+
+const LEFT_DATABASES = `
+  SELECT datname AS name FROM pg_database d WHERE datname <> ALL($1::text[])
+    AND (SELECT count(DISTINCT refobjid) FROM pg_shdepend JOIN pg_roles r ON r.oid = refobjid
+      WHERE dbid = d.oid AND rolname IN ($2, $3)) = 2
+  ORDER BY 1 LIMIT 1`
+
+/** Another AccountSet may share the roles, and still list that database. So the operator takes nothing away there. */
+export async function warnOfLeftDatabase(
+  { query, wish, catalog }: Site,
+  level: Level,
+): Promise<readonly string[]> {
+  const { name } = catalog.roles[level]
+  const rows = await query<{ name: string }>(LEFT_DATABASES, [
+    databasesOf(wish),
+    name,
+    catalog.roles.notes.name,
+  ])
+  return rows.map(
+    (database) =>
+      `The role ${identifier(name)} still has rights in the database ${identifier(database.name)}, which server.additionalDatabases does not list. List it, or run there as a superuser: ${toRevokeAll(name)}`,
+  )
+}
