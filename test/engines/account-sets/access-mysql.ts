@@ -27,6 +27,46 @@ export function testMysqlAccess(kit: Kit): void {
     expect(await allowedOf(owner, [`GRANT DELETE ON ${shop.sql}.* TO ${levels.read.sql}`])).toEqual([])
   })
 
+  test("an admin's view and routine run with that admin's privileges, unless they use the invoker's", async () => {
+    const shop = await createShop(kit, { createDatabase: true })
+    const levels = await addLevels(shop)
+    await shop.apply()
+    const define = (security: string) =>
+      shop.asAdmin(`CREATE SQL SECURITY ${security} VIEW ${security}_view AS SELECT User FROM mysql.db;
+        CREATE PROCEDURE ${security}_routine() SQL SECURITY ${security} DO (SELECT COUNT(*) FROM mysql.db)`)
+    await define('DEFINER')
+    await define('INVOKER')
+    const [reads, calls] = ['SELECT * FROM DEFINER_view', 'CALL DEFINER_routine()']
+    expect(await allowedOf(await shop.enter(levels.read), [reads, calls])).toEqual([reads])
+    for (const level of [levels.write, levels.owner]) {
+      const session = await shop.enter(level)
+      expect(await allowedOf(session, [reads, calls, 'CALL INVOKER_routine()'])).toEqual([reads, calls])
+      await expect(session.query('SELECT * FROM INVOKER_view')).rejects.toThrow(/lack rights|denied/)
+    }
+  })
+
+  test("a revoked user's stored code is reported in each additional database", async () => {
+    const login = await superuserOf(kit)
+    const additionalDatabases = ['cache', 'queue'].map((name) => `${login.username}_${name}`)
+    const shop = await createShop(kit, { ...login, createDatabase: true, additionalDatabases })
+    const owner = await shop.add({ access: 'owner' })
+    await shop.apply()
+    const [cache, queue] = additionalDatabases
+    await (await shop.enter(owner, cache)).query(
+      'CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DISABLE DO DO 0',
+    )
+    await (await shop.enter(owner, queue)).query(
+      'CREATE TABLE jobs (a INT); CREATE TRIGGER copy BEFORE INSERT ON jobs FOR EACH ROW SET @a = 1',
+    )
+    owner.revoke()
+    expect(await shop.warnings()).toEqual(
+      expect.arrayContaining([
+        expect.stringContaining(`the event \`${cache}\`.\`nightly\``),
+        expect.stringContaining(`the trigger \`${queue}\`.\`copy\``),
+      ]),
+    )
+  })
+
   test('an adopted user keeps what a wildcard has given it', async () => {
     const shop = await createShop(kit, { database: 'cms_db', createDatabase: true })
     await shop.pass()

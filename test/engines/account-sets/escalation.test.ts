@@ -2,9 +2,11 @@
  * Each test runs an attack with which an account once gained a more privileged role, and shows that it fails. Together
  * with `threat-model.ts` and `privilege-drift.ts`, they are the evidence for "Database accounts" in docs/security.md.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import { type Client, type DatabaseServer, newPassword } from '../../support/databases/server.ts'
+import { codeOf } from '../../support/pages/code.ts'
 import { allowedOf, createShop, may, type Shop, superuserOf } from './access-kit.ts'
 import { actsAs, existingShop } from './access-postgresql.ts'
 import { createKit, type Kit } from './kit.ts'
@@ -304,6 +306,21 @@ function testAdminFunctions(kit: Kit): void {
     const read = await shop.add({ access: 'read' })
     await followAllAdvice(kit, shop)
     expect(await allowedOf(await shop.enter(read), ['TABLE shown', 'TABLE indirect'])).toEqual([])
+  })
+
+  test("the upgrade guide's query lists the code that can run as an admin", async () => {
+    const { shop, asApp } = await existingShop(kit)
+    const [setPath, query = ''] = codeOf('#upgrading-admin-code').split(/(?<=;)\n/)
+    const login = await superuserOf(kit)
+    const session = await kit.connect(login.username, login.password, { database: shop.name })
+    await session.query(setPath ?? '')
+    await asApp('CREATE FUNCTION own() RETURNS int SECURITY DEFINER RETURN 1')
+    expect(await session.query(query)).toEqual([])
+    await shop.asAdmin(`CREATE SCHEMA vault; ${LEAK} ${AUDITED} ${AUDIT_TRIGGER}`)
+    expect(await session.query(query)).toEqual([
+      { kind: 'function', name: 'vault.verifier()' },
+      { kind: 'trigger on', name: 'public.items' },
+    ])
   })
 
   const GREET = `CREATE FUNCTION greet() RETURNS text SECURITY DEFINER SET search_path = public LANGUAGE plpgsql
