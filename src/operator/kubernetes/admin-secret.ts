@@ -1,9 +1,9 @@
 /** Finds the operator's login and the server's address in the keys of an admin Secret. No message quotes a value. */
 import { isObject, parseJson, textAt } from '../../core/json.ts'
-import { decodeData } from '../../core/text.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import type { ServerSpec } from '../account-set.ts'
 import { readLenientUri, readUri, type UriParts } from './admin-uri.ts'
+import { type KeyReader, readText, readVerbatim } from './secret-text.ts'
 
 /** The AccountSet and its Secrets do not describe a login. The message is safe to show. */
 export class EndpointError extends Error {}
@@ -70,14 +70,11 @@ type Requirement = (typeof REQUIRED)[number]
 /** CloudNativePG writes this as the database of its superuser. */
 const ANY_DATABASE = '*'
 
-export const readKey = (secret: Secret, key: string): string | undefined =>
-  decodeData(textAt(secret.data, key)) || undefined
-
 export interface AdminLogin {
   readonly username: string
   readonly password: string | undefined
   readonly passwordHint: string | undefined
-  /** Only for the superuser, if other keys may hold its password too. */
+  /** To try next: the superuser's other keys, and the password without its byte order mark. */
   readonly otherPasswords: readonly string[] | undefined
   /** HOST or HOST:PORT. */
   readonly host: string
@@ -87,6 +84,53 @@ export interface AdminLogin {
 
 /** A field of `server` wins over the Secret. Throws an `EndpointError`. */
 export function readAdminLogin(server: ServerSpec, admin: Secret, hasCertificate: boolean): AdminLogin {
+  const login = parseLogin(server, admin, hasCertificate, readText)
+  const legacy = readLegacyLogin(server, admin)
+  // A server that was initialized from the same Secret has the byte order mark in its password.
+  const [password, ...others] = new Set([...listPasswords(legacy), ...listPasswords(login)])
+  return { ...login, password, otherPasswords: others.length > 0 ? others : undefined }
+}
+
+const listPasswords = (login: AdminLogin | undefined): readonly string[] =>
+  login?.password === undefined ? [] : [login.password, ...(login.otherPasswords ?? [])]
+
+/** The database name as 0.5.0 read it, if that is not the name that `readAdminLogin` returns. It may exist. */
+export const findLegacyDatabaseName = (server: ServerSpec, admin: Secret): string | undefined =>
+  findLegacyName(server, admin, 'database')
+
+/** The same for the admin user. */
+export const findLegacyUsername = (server: ServerSpec, admin: Secret): string | undefined =>
+  findLegacyName(server, admin, 'username')
+
+function findLegacyName(
+  server: ServerSpec,
+  admin: Secret,
+  field: 'database' | 'username',
+): string | undefined {
+  const legacy = readLegacyLogin(server, admin)?.[field]
+  return legacy === tryParseLogin(server, admin, readText)?.[field] ? undefined : legacy
+}
+
+/** Version 0.5.0 kept byte order marks and ignored values in UTF-16. Undefined if it rejected the Secret. */
+const readLegacyLogin = (server: ServerSpec, admin: Secret): AdminLogin | undefined =>
+  tryParseLogin(server, admin, readVerbatim)
+
+function tryParseLogin(server: ServerSpec, admin: Secret, readKey: KeyReader): AdminLogin | undefined {
+  const hasCertificate = server.tls?.mode !== 'disable' && readKey(admin, 'tls.crt') !== undefined
+  try {
+    return parseLogin(server, admin, hasCertificate, readKey)
+  } catch (error) {
+    if (error instanceof EndpointError) return undefined
+    throw error
+  }
+}
+
+function parseLogin(
+  server: ServerSpec,
+  admin: Secret,
+  hasCertificate: boolean,
+  readKey: KeyReader,
+): AdminLogin {
   const isGiven: Readonly<Record<Field, unknown>> = {
     username: server.adminUser,
     password: hasCertificate,
@@ -97,12 +141,12 @@ export function readAdminLogin(server: ServerSpec, admin: Secret, hasCertificate
   const findMissing = (fields: Fields) =>
     REQUIRED.find(({ field }) => !isGiven[field] && isEmpty(field, fields[field]?.value))
 
-  const values = readValues(admin)
+  const values = readValues(admin, readKey)
   const usual = readUsualKeys(server, values)
   const found = findMissing(usual) ? readAllKeys(server, values, isGiven) : usual
   const fields = withSuperuser(server, values, found)
   const missing = findMissing(fields)
-  if (missing) throw new EndpointError(describeMissing(server, admin, missing))
+  if (missing) throw new EndpointError(describeMissing(server, admin, values, missing))
 
   const username = server.adminUser ?? readName(server, fields, 'username') ?? ''
   const others = findOtherPasswords(server, values, username, fields.password, found.password)
@@ -169,7 +213,7 @@ function readDatabase(server: ServerSpec, fields: Fields): string | undefined {
   return name === ANY_DATABASE ? undefined : name
 }
 
-function readValues(secret: Secret): Values {
+function readValues(secret: Secret, readKey: KeyReader): Values {
   const values = new Map<string, string>()
   for (const key of Object.keys(secret.data ?? {})) {
     const value = readKey(secret, key)
@@ -267,10 +311,14 @@ function unpackJson({ adminSecret }: ServerSpec, values: Values): Values {
   return new Map([...first.login, ...otherKeys])
 }
 
-function describeMissing({ adminSecret }: ServerSpec, admin: Secret, requirement: Requirement): string {
+function describeMissing(
+  { adminSecret }: ServerSpec,
+  admin: Secret,
+  values: Values,
+  requirement: Requirement,
+): string {
   const { field, what, otherWay } = requirement
   const lack = `Secret "${adminSecret}" has no ${what}`
-  const values = readValues(admin)
 
   const uri = findUri(values)
   const problem = uri && readLenientUri(uri.value).problem

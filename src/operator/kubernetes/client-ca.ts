@@ -2,7 +2,7 @@
 import { CA_KEY, checksCertificate, type PublicCa, toPublicCa } from '../../core/client-tls.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import type { ServerSpec } from '../account-set.ts'
-import { readKey } from './admin-secret.ts'
+import { readPem } from './secret-text.ts'
 
 /**
  * Empty if clients need none. `operatorsCa` is the Secret in which the operator looks for its own CA.
@@ -20,7 +20,7 @@ export async function readClientCa(
   if (!secret) return { problem: `Secret "${caSecret}" does not exist: create it, or correct ${field}` }
 
   const where = `Secret "${secret.metadata.name}"`
-  const text = readKey(secret, CA_KEY)
+  const text = readPem(secret, CA_KEY)
   if (text === undefined) {
     const usesPublicCas = mode === 'verify-full' && !caSecret
     if (usesPublicCas) return {}

@@ -3,7 +3,8 @@ import type { Secret } from '../../k8s/objects.ts'
 import type { AccountSet, ServerSpec } from '../account-set.ts'
 import type { Endpoint, HostAndPort } from '../database.ts'
 import { SERVERS } from '../servers/index.ts'
-import { EndpointError, readAdminLogin, readKey } from './admin-secret.ts'
+import { EndpointError, readAdminLogin } from './admin-secret.ts'
+import { readPem } from './secret-text.ts'
 
 /** `ca` is the Secret that `tls.caSecret` names. Throws an `EndpointError`. */
 export function readEndpoint(
@@ -48,7 +49,7 @@ function readTls(
   caSecret?: Secret,
 ): Endpoint['tls'] {
   if (mode === 'disable') return { mode }
-  const ca = readKey(caSecret ?? admin, 'ca.crt')
+  const ca = readPem(caSecret ?? admin, 'ca.crt')
   if (caSecret && !ca)
     throw new EndpointError(
       `Secret "${caSecret.metadata.name}" has no key ca.crt: add the server's CA, or correct spec.server.tls.caSecret`,
@@ -58,7 +59,7 @@ function readTls(
     throw new EndpointError(
       `spec.server.tls.mode is verify-ca, which needs the server's CA: set spec.server.tls.caSecret, or add ca.crt to Secret "${admin.metadata.name}"`,
     )
-  const [cert, key] = [readKey(admin, 'tls.crt'), readKey(admin, 'tls.key')]
+  const [cert, key] = [readPem(admin, 'tls.crt'), readPem(admin, 'tls.key')]
   if (Boolean(cert) !== Boolean(key))
     throw new EndpointError(
       `Secret "${admin.metadata.name}" has only one of tls.crt and tls.key: a client certificate needs both`,
