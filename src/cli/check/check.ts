@@ -19,9 +19,10 @@ import { asFinished, type Draft, readDraft, warnOfDraft } from './draft/draft.ts
 import { readSecretDraft } from './draft/secret.ts'
 import { type Entry, toEntry } from './entry.ts'
 import { type Input, indexInput } from './input.ts'
-import { findIntendedKind, NEIGHBORS } from './kinds.ts'
+import { NEIGHBORS } from './kinds.ts'
 import { checkLogin } from './login.ts'
 import { isLogin } from './login-manifest.ts'
+import { findTypeProblem } from './misspelled-type.ts'
 import { distinct, failed, type Outcome } from './outcome.ts'
 import { BAD_NAME, checkRelease, NOT_ASKED } from './release.ts'
 import { checkSecret, checkWriter, writesAccountSecret } from './secret.ts'
@@ -61,7 +62,7 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
 
   let code: 0 | 1 = 0
   const locate = ({ file, object }: Found) =>
-    `${file}: ${object.kind} ${JSON.stringify(textAt(object, 'metadata', 'name') ?? '')}`
+    `${file}: ${textAt(object, 'kind') ?? 'object'} ${JSON.stringify(textAt(object, 'metadata', 'name') ?? '')}`
   function report(subject: Found, { problems, summary, warnings }: Outcome): void {
     const where = locate(subject)
     if (summary) print(`${where}: ok: ${summary}`)
@@ -71,8 +72,8 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
   }
 
   for (const each of read) {
-    const intended = findIntendedKind(each.object)
-    if (intended) report(each, failed([`kind: must be ${intended}`]))
+    const problem = findTypeProblem(each.object)
+    if (problem) report(each, failed([problem]))
   }
   for (const each of found) {
     const note = (text: string) => print(`${locate(each)}: ${text}`)
@@ -142,7 +143,7 @@ const isSubject = ({ object }: Read): boolean =>
   isLogin(object) ||
   isAccountSet(object) ||
   writesAccountSecret(object) ||
-  findIntendedKind(object) !== undefined
+  findTypeProblem(object) !== undefined
 
 const isRelated = ({ entry: { kind, mentions, alteredRoles } }: Read): boolean =>
   NEIGHBORS.some(({ kinds }) => kinds.includes(kind)) || mentions.size > 0 || alteredRoles.size > 0
