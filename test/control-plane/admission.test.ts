@@ -43,7 +43,7 @@ import {
 
 useWebhooks()
 
-/** Tries again while the review runs out of time. Each attempt has to write every Secret. */
+/** Tries again while the review runs out of time. Each attempt creates the Secrets that are still missing. */
 async function createInTime(
   release: Parameters<typeof create>[0],
   attemptsLeft = 10,
@@ -57,9 +57,12 @@ test('all Secrets exist when the create returns, and live exactly as long as the
   const count = sized({ usual: 40, soak: 256 })
   const { status, body } = await createInTime(postgres(manyUsers(count).users))
   expect(status, body.message).toBe(201)
+  expect(await accountSecrets()).toHaveLength(count)
+  await collectorHasPassed()
+  // After a retry, only a sync adopts the seeds of the earlier attempts.
+  await sweepAt(Date.now())
   const seed = { metadata: { annotations: marks({ 'release-uid': body.metadata.uid }) } }
   expect(await accountSecrets()).toMatchObject(Array(count).fill(seed))
-  await collectorHasPassed()
   await adopted()
   await collectorHasPassed()
   expect(await accountSecrets()).toHaveLength(count)

@@ -26,7 +26,7 @@ export type SecretReader = { readonly kube: Pick<Kube, 'getSecret' | 'listSecret
 export type KnownSecrets = ReadonlyMap<string, StoredSecret | undefined>
 
 /** From this many accounts, one list is faster than separate reads. */
-const MANY = 32
+export const MANY = 32
 
 /** Lists the account Secrets of one application, as entries for a map by name. */
 export function listSecretsOf(

@@ -65,7 +65,7 @@ export function isOrphan(
  * instead. Returns the counter of the sweep's report to increase.
  */
 export async function sweepOrphan(
-  { kube, deps, emit }: SyncServices,
+  { kube, deps, emit, graceMs }: SyncServices,
   { secret, release: name }: ListedSecret,
   options: KubeCallOptions,
 ): Promise<'orphansDeleted' | 'warnings' | 'failures' | undefined> {
@@ -81,6 +81,9 @@ export async function sweepOrphan(
     emit(orphanEvent(secret))
     return 'warnings'
   }
+  // A release that was stored during this sweep may use the seed of an earlier attempt to create it.
+  const createdAt = parseTimestamp(release.value?.metadata.creationTimestamp ?? '')
+  if (createdAt !== undefined && kube.serverNow() - createdAt < graceMs) return undefined
   const deleted = await deleteIfUnchanged(kube, secret, options)
   if (!deleted.ok) return isRace(deleted.failure) ? undefined : failed(deleted.failure.reason)
   deps.log('info', 'account_secret', { what: 'deleted', namespace, secret: secretName })

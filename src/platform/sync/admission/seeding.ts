@@ -8,12 +8,20 @@ import type { KubeCallOptions } from '../../../k8s/kube.ts'
 import type { StoredSecret } from '../../../k8s/objects.ts'
 import { legacyPasswordCheck } from '../../accounts/legacy.ts'
 import { type NamedAccount, nameAccounts } from '../../accounts/release-accounts.ts'
-import { adoptedSecret, hasOwner, readReleaseUid, reassignedSeed } from '../../accounts/release-secret.ts'
+import {
+  adoptedSecret,
+  classifySecret,
+  hasOwner,
+  readReleaseUid,
+  reassignedSeed,
+} from '../../accounts/release-secret.ts'
 import { type AuthoredOptions, isRace, logWrite, seed } from '../carry-out.ts'
 import { mapConcurrently } from '../concurrency.ts'
 import {
   isAbandonedSeed,
   isTerminating,
+  listSecretsOf,
+  MANY,
   needsAdoption,
   readExistingSecret,
   readExistingSecrets,
@@ -36,6 +44,11 @@ type Decision =
   | { readonly do: 'adopt'; readonly secret: StoredSecret }
   /** Another Secret has the name. `why` says what to do. */
   | { readonly do: 'refuse'; readonly why: string }
+
+interface PlannedAccount {
+  readonly account: NamedAccount
+  readonly planned: Result<Decision>
+}
 
 /** Decides what to do for one account. Never deletes or replaces a Secret. */
 export function decide(existing: ExistingSecret, account: NamedAccount, seeding: Seeding): Decision {
@@ -75,9 +88,16 @@ function whyLeftover({ secret }: Extract<ExistingSecret, { is: 'leftover' }>, us
     : `${what}, and nothing owns it: delete it, or wait until a sweep deletes it after the grace period, then try again`
 }
 
+/** How long a create spends on marking the seeds of earlier attempts with its own UID. */
+const REASSIGN_MS = 2000
+
 /**
- * Creates, takes over or adopts a Secret for each account. Writes nothing if a name is already taken. Accounts with a
- * legacy password are left for conversion. After a failure, a retry continues from what was written.
+ * Creates, takes over or adopts a Secret for each account. Writes nothing if it finds that a name is taken. Accounts
+ * with a legacy password are left for conversion.
+ *
+ * A retry continues from what was written. Each retry of a create has a new UID, and a slow API server may never allow
+ * for rewriting every seed. The chart can use a seed as it is, so missing Secrets come first, and a sync adopts the
+ * seeds for which no time was left.
  */
 export async function seedAccounts(
   services: AdmissionServices,
@@ -90,8 +110,7 @@ export async function seedAccounts(
   const conflicts: string[] = []
   const warnings: string[] = []
 
-  async function plan(account: NamedAccount): Promise<Result<Decision>> {
-    const existing = await readExistingSecret(services, seeding, account, options)
+  function plan(account: NamedAccount, existing: Result<ExistingSecret>): Result<Decision> {
     if (!existing.ok) return existing
     const decision = decide(existing.value, account, seeding)
     if (decision.do === 'refuse') conflicts.push(decision.why)
@@ -117,6 +136,13 @@ export async function seedAccounts(
     return written
   }
 
+  /** After a lost race, reads again and retries once. */
+  async function writeOrRetry({ account, planned }: PlannedAccount): Promise<Result<unknown>> {
+    const written = await write(account, planned)
+    if (written.ok || !isRace(written.failure)) return written
+    return write(account, plan(account, await readExistingSecret(services, seeding, account, options)))
+  }
+
   function refusalAfter(results: readonly Result<unknown>[]): AdmissionVerdict | undefined {
     const failures = results.flatMap((result) => (result.ok ? [] : result.failure))
     // A refusal, such as a full quota, tells the tenant more than a timeout does.
@@ -125,19 +151,42 @@ export async function seedAccounts(
     return conflicts.length > 0 ? denyAsForbidden(conflicts.toSorted()) : undefined
   }
 
-  // Most of these Secrets do not exist yet, so a list would not help.
+  const findExisting = await createSecretFinder(services, seeding, accounts.length, options)
   const plans = await mapConcurrently(accounts, async (account) => ({
     account,
-    planned: await plan(account),
+    planned: plan(account, await findExisting(account)),
   }))
   const refusal = refusalAfter(plans.map(({ planned }) => planned))
   if (refusal !== undefined) return refusal
-  const writes = await mapConcurrently(plans, async ({ account, planned }) => {
-    const written = await write(account, planned)
-    // After a lost race, read again and retry once.
-    return written.ok || !isRace(written.failure) ? written : write(account, await plan(account))
-  })
-  return refusalAfter(writes) ?? allowed({ warnings })
+
+  const canWait = ({ planned }: PlannedAccount) =>
+    !seeding.isStored && planned.ok && planned.value.do === 'take'
+  const required = plans.filter((each) => !canWait(each))
+  const failure = refusalAfter(await mapConcurrently(required, writeOrRetry))
+  if (failure !== undefined) return failure
+
+  const stopAt = services.deps.now() + REASSIGN_MS
+  const reassigned = await mapConcurrently(plans.filter(canWait), async (each) =>
+    services.deps.now() < stopAt ? writeOrRetry(each) : ok(undefined),
+  )
+  return refusalAfter(reassigned) ?? allowed({ warnings: warnings.toSorted() })
+}
+
+/**
+ * For many accounts, one list replaces the reads, which alone could use up the time of a review. The list misses a
+ * Secret without our labels. Creating that one then fails as a lost race, after which it is read.
+ */
+async function createSecretFinder(
+  services: AdmissionServices,
+  seeding: Seeding,
+  count: number,
+  options: KubeCallOptions,
+): Promise<(account: NamedAccount) => Promise<Result<ExistingSecret>>> {
+  const listed = count < MANY ? undefined : await listSecretsOf(services, seeding, options)
+  if (!listed?.ok) return (account) => readExistingSecret(services, seeding, account, options)
+  const secrets = new Map(listed.value)
+  const { uid } = seeding.release.metadata
+  return async ({ secretName, username }) => ok(classifySecret(secrets.get(secretName), username, uid))
 }
 
 /** Clients retry conflicts, so only a race is reported as one. */
