@@ -175,3 +175,14 @@ spec:
               No revoke or expiry reaches its password. Read status.strayUsers in
               `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
               See docs/account-sets.md#restoring-the-database and docs/operations.md#when-something-is-wrong.
+        # The AccountSet stays ready, because each repair succeeds.
+        - alert: MintonceRepeatedRepairs
+          expr: max by (namespace, accountset) (mintonce_accountset_repeated_repairs) > 0
+          labels: {severity: warning}
+          annotations:
+            summary: "Something keeps changing the users of AccountSet {{ $labels.namespace }}/{{ $labels.accountset }}."
+            description: >-
+              A revoked password may work between repairs. The likely cause is a second writer, such as an operator in
+              another cluster or a chart's init job. Read status.repairs in
+              `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
+              See docs/guarantees.md#repeated-repairs and docs/operations.md#when-something-is-wrong.

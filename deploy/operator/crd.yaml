@@ -616,8 +616,8 @@ spec:
                               type: string
                 strayUsers:
                   description: >-
-                    Up to 20 users that can log in, and have this AccountSet's note in the database, but have no entry. See
-                    docs/guarantees.md#a-removed-user-that-comes-back.
+                    Up to 20 users that can log in without an entry, and have this AccountSet's ownership marker or a name in
+                    `status.removed`. See docs/guarantees.md#a-removed-user-that-comes-back.
                   type: array
                   items:
                     type: object
@@ -658,6 +658,20 @@ spec:
                       description: The names of the last 200 teams that have left `spec.teams`.
                       type: array
                       items: {type: string}
+                    teamTimes:
+                      description: When those teams were removed. The operator leaves a password alone that was set later.
+                      type: array
+                      items:
+                        type: object
+                        required: [name, removedAt]
+                        properties:
+                          name:
+                            description: The team's name.
+                            type: string
+                          removedAt:
+                            description: The time at which its last member was locked.
+                            type: string
+                            format: date-time
                 otherUsers:
                   description: >-
                     Who else can get in: the users that can log in to the application's databases, and that no AccountSet manages.
@@ -672,6 +686,43 @@ spec:
                       description: The first 20 of them, in the order of their names.
                       type: array
                       items: {type: string}
+                    orphaned:
+                      description: >-
+                        Up to 20 of them whose ownership marker names an AccountSet that does not exist in this cluster, or that
+                        manages another server. See docs/guarantees.md#who-can-log-in.
+                      type: array
+                      items:
+                        type: object
+                        required: [name, accountSet]
+                        properties:
+                          name:
+                            description: The user, as in `names`.
+                            type: string
+                          accountSet:
+                            description: The AccountSet in the marker, as `NAMESPACE/NAME` or `CLUSTER/NAMESPACE/NAME`.
+                            type: string
+                repairs:
+                  description: >-
+                    Up to 20 users that something else has changed, and that the operator has repaired. A row stays until a later
+                    repair replaces the list. See docs/guarantees.md#repairs.
+                  type: array
+                  items:
+                    type: object
+                    required: [username, change, count, repairedAt]
+                    properties:
+                      username:
+                        description: The user's name in the database.
+                        type: string
+                      change:
+                        description: What the last repair undid, such as `Unlocked` or `Password`.
+                        type: string
+                      count:
+                        description: The number of repairs in a row that were less than 30 minutes apart.
+                        type: integer
+                      repairedAt:
+                        description: The time of the last repair.
+                        type: string
+                        format: date-time
                 conditions:
                   description: The state of the AccountSet as a whole.
                   type: array
@@ -683,8 +734,9 @@ spec:
                     properties:
                       type:
                         description: >-
-                          `Ready`, or `Stalled`. `Stalled` appears only while a user or a team is `Failed`, so that GitOps tools
-                          stop waiting.
+                          `Ready`, `Stalled` or `RepeatedRepairs`. `Stalled` appears only while a user or a team is `Failed`, so
+                          that GitOps tools stop waiting. `RepeatedRepairs` appears with the reason `SecondWriter` while the operator
+                          keeps repairing the same user, and does not affect `Ready`.
                         type: string
                       status:
                         description: Whether the condition holds. The operator writes only `True` or `False`.

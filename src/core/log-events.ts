@@ -56,4 +56,5 @@ export type LogEvent =
   | 'sync'
   | 'sync_failed'
   | 'token_review_error'
+  | 'user_repaired'
   | 'watch_failed'

@@ -126,9 +126,10 @@ export interface AccountSetStatus {
   readonly strayUsers?: readonly StrayUser[]
   readonly removed?: Removals
   readonly otherUsers?: OtherUsers
+  readonly repairs?: readonly RepairedUser[]
   /** `Ready` comes first. If the server cannot be used, its reason and message say why. */
   readonly conditions?: readonly {
-    readonly type: 'Ready' | 'Stalled'
+    readonly type: 'Ready' | 'Stalled' | 'RepeatedRepairs'
     readonly status: 'True' | 'False'
     readonly reason: string
     readonly message: string
@@ -137,7 +138,29 @@ export interface AccountSetStatus {
   }[]
 }
 
-/** A user that can log in, and has this AccountSet's note, but has no entry. */
+/** What something other than the operator has done to a user. */
+export type Drift =
+  | 'Dropped'
+  | 'Unlocked'
+  | 'Locked'
+  | 'Password'
+  | 'Expiry'
+  | 'Privileges'
+  | 'Role'
+  | 'Session'
+  | 'Marker'
+  | 'Renamed'
+
+/** A user whose latest change the operator has undone. */
+export interface RepairedUser {
+  readonly username: string
+  readonly change: Drift
+  /** The repairs in a row, each of which followed the previous one closely. */
+  readonly count: number
+  readonly repairedAt: string
+}
+
+/** A user without an entry that can log in, and has this AccountSet's ownership marker or a name that it has removed. */
 export interface StrayUser {
   readonly username: string
   /** Only if the operator has tried to lock the user, and could not. */
@@ -149,6 +172,8 @@ export interface StrayUser {
 export interface Removals {
   readonly users?: readonly { readonly username: string; readonly revokeId: string }[]
   readonly teams?: readonly string[]
+  /** Teams that version 0.5.0 removed have no entry here. */
+  readonly teamTimes?: readonly { readonly name: string; readonly removedAt: string }[]
 }
 
 /** The users that can log in to the application's databases, and that no AccountSet manages. */
@@ -156,6 +181,8 @@ export interface OtherUsers {
   readonly count: number
   /** At most 20. */
   readonly names?: readonly string[]
+  /** Up to 20 of the counted users, whose ownership marker names an AccountSet that does not manage this server. */
+  readonly orphaned?: readonly { readonly name: string; readonly accountSet: string }[]
 }
 
 /** `state` is about the team's Secret and its rights, and not about its people. The function reads this too. */

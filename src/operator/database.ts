@@ -1,5 +1,5 @@
 /** What the operator asks of a database. Nothing behind this interface knows Kubernetes. */
-import type { AccountSpec, OtherUsers, Rights, ServerSpec, UserStatus } from './account-set.ts'
+import type { AccountSpec, Drift, OtherUsers, Rights, ServerSpec, UserStatus } from './account-set.ts'
 
 export interface HostAndPort {
   readonly host: string
@@ -78,7 +78,7 @@ export interface Identity {
   readonly person: string
 }
 
-/** A user with an AccountSet's note that can log in, or whose password or revoke has not been ended. */
+/** A user with an AccountSet's ownership marker that can log in, has a session, or whose revoke is unfinished. */
 export interface OpenUser {
   readonly username: string
   /** Only for one of a team's people. */
@@ -88,6 +88,13 @@ export interface OpenUser {
   readonly passwordId?: string | undefined
   readonly revokeId?: string | undefined
   readonly expiresAt?: string | undefined
+  readonly passwordSetAt?: number | undefined
+  /** With `dualPassword`, in place of `passwordId`. */
+  readonly passwordIds?: readonly string[] | undefined
+  /** It is locked and its revoke is finished, but it has a session. */
+  readonly hasOnlySessions?: true
+  /** It lacks this AccountSet's ownership marker, but has a removed user's name. The SQL locks it. */
+  readonly foreign?: { readonly lockSql: string }
 }
 
 export interface OpenPerson extends OpenUser {
@@ -96,6 +103,9 @@ export interface OpenPerson extends OpenUser {
 
 /** Which of an AccountSet's users to look for. */
 export type Scope = 'accounts' | 'people' | 'all'
+
+/** People to look for in addition to a `Scope`: all members of a team, or one person in every team. */
+export type PeopleFilter = Pick<Identity, 'team'> | Pick<Identity, 'person'>
 
 /** What a level of `access` stands for on one server. */
 export interface LevelRights extends Pick<Rights, 'role' | 'memberOf' | 'privileges'> {
@@ -117,9 +127,22 @@ export interface WantedUser extends Rights, LevelRights, Pick<AccountSpec, 'adop
   /** How a Login rotates its password, if one does. */
   readonly rotates?: 'oneUser' | 'twoUsers' | undefined
   readonly countsSessions: boolean
+  /** The `versionOf` that the status reports as applied for the current spec. */
+  readonly appliedVersion?: string | undefined
+  /** The user has no Secret any more, and an earlier reconciliation has finished its revoke. */
+  readonly wasRevoked?: true
+  /** For a team member: the time to store in the ownership marker together with a new password, in milliseconds. */
+  readonly requestedAt?: number
   /** Reads the Secret again, without a cache. Undefined if it is gone. Call it under the lock, before each write. */
   readonly reread: () => Promise<Pick<WantedUser, 'password' | 'secretVersion'> | undefined>
 }
+
+/** Identifies the state of the user's Secrets. */
+export const versionOf = ({
+  password,
+  secretVersion,
+}: Pick<WantedUser, 'password' | 'secretVersion'>): string =>
+  password.is === 'dual' ? password.accounts.map((account) => account.secretVersion).join() : secretVersion
 
 /** A team has no user. The database only checks whether it could give these rights to the team's people. */
 export interface WantedTeam extends Rights {
@@ -136,6 +159,8 @@ export interface UserResult extends Omit<UserStatus, 'credential'>, Pick<WantedU
   readonly accounts?: ReadonlyMap<string, AccountResult>
   /** For a person who is leaving: what their removal has not ended. Their warnings go with their Secret. */
   readonly leftBehind?: string
+  /** The account has left the list, and the operator has not touched its user. */
+  readonly isLeftAlone?: true
 }
 
 /** What would be wrong for each of the team's people. */
@@ -183,6 +208,39 @@ export interface Converged {
   readonly lacksDatabase?: string | undefined
 }
 
+/** A write that has undone a change by something other than the operator. */
+export interface Repair {
+  readonly username: string
+  readonly change: Drift
+}
+
+/** The desired state that the server was last seen to hold for a user. Never log or show this. */
+export interface Baseline {
+  readonly password: WantedUser['password']
+  /** Absent until the user's privileges have been compared. They are not while it is revoked. */
+  readonly rights?: { readonly wanted: object; readonly generation: number | undefined } | undefined
+}
+
+/** Follows the sweeps of one AccountSet. It also hears of a sweep that an outage interrupts. */
+export interface Observer {
+  /** By username. The sweeps maintain it. */
+  readonly baselines: Map<string, Baseline>
+  /** False after `spec.server` has changed, because the status may then describe another server. */
+  readonly trustsStatus: boolean
+  readonly onServer: (serverId: string) => void
+  readonly onRepair: (repair: Repair) => void
+}
+
+/** What Kubernetes knows about the users that a sweep is not asked about. */
+export interface Directory {
+  /** The names in `status.removed`. */
+  readonly removed: readonly string[]
+  /** Whether an account or a team member of this AccountSet has that username. */
+  readonly isListed: (username: string) => boolean
+  /** Whether the AccountSet that an ownership marker names exists and manages this server. */
+  readonly managesServer: (owner: string) => boolean
+}
+
 /** Why a pass runs. This changes what it waits for and what it reports, but not what the server holds in the end. */
 export interface Occasion {
   /** The AccountSet's. When it changes, the operator looks into the database again. */
@@ -191,8 +249,11 @@ export interface Occasion {
   readonly hurry?: AbortSignal | undefined
   /** The answer then has `openUsers`. */
   readonly looksFor?: Scope
-  /** The answer then has `otherUsers`. */
+  readonly alsoLooksFor?: readonly PeopleFilter[]
+  /** The answer then has `otherUsers`. With a `directory`, `openUsers` also covers removed names and leftover sessions. */
   readonly countsOtherUsers?: boolean
+  readonly directory?: Directory
+  readonly observer?: Observer
 }
 
 export interface Database {

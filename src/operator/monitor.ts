@@ -2,14 +2,16 @@
 import type { Hono } from 'hono'
 import { createProbes } from '../controller/probes.ts'
 import type { AccountSet } from './account-set.ts'
-import { readyCondition } from './pass/status.ts'
+import { readyCondition, repeatedRepairsCondition } from './pass/status.ts'
 
 interface Source {
   readonly sets: () => readonly AccountSet[]
+  /** How many repairs this process has made for the AccountSet. */
+  readonly countRepairs?: (set: AccountSet) => number
   readonly isReady: () => boolean
 }
 
-export function createMonitor({ sets, isReady }: Source): Hono {
+export function createMonitor({ sets, countRepairs, isReady }: Source): Hono {
   const probes = createProbes()
   const ready = probes.gauge({
     name: 'mintonce_accountset_ready',
@@ -28,7 +30,17 @@ export function createMonitor({ sets, isReady }: Source): Hono {
   })
   const strays = probes.gauge({
     name: 'mintonce_accountset_stray_users',
-    help: "The users that can log in, and have an AccountSet's note, but have no entry, up to 20.",
+    help: "The users without an entry that can log in, and have an AccountSet's ownership marker or a removed name, up to 20.",
+    labelNames: ['namespace', 'accountset'],
+  })
+  const repairs = probes.counter({
+    name: 'mintonce_accountset_repairs_total',
+    help: "The changes to an AccountSet's users that something else made, and that this process has undone.",
+    labelNames: ['namespace', 'accountset'],
+  })
+  const repeatedRepairs = probes.gauge({
+    name: 'mintonce_accountset_repeated_repairs',
+    help: '1 while an AccountSet has the condition RepeatedRepairs, and 0 otherwise.',
     labelNames: ['namespace', 'accountset'],
   })
   const readiness = {
@@ -36,7 +48,8 @@ export function createMonitor({ sets, isReady }: Source): Hono {
     help: '1 while the operator can watch AccountSets and their Secrets, and 0 otherwise.',
   }
 
-  function measureSet({ metadata, status }: AccountSet): void {
+  function measureSet(set: AccountSet): void {
+    const { metadata, status } = set
     const labels = { namespace: metadata.namespace, accountset: metadata.name }
     const condition = readyCondition(status)
     ready.set({ ...labels, reason: condition?.reason ?? 'NotStarted' }, Number(condition?.status === 'True'))
@@ -45,10 +58,18 @@ export function createMonitor({ sets, isReady }: Source): Hono {
     for (const { name, unapplied = [] } of status?.teams ?? [])
       people.set({ ...labels, team: name }, unapplied.length)
     strays.set(labels, status?.strayUsers?.length ?? 0)
+    repairs.inc(labels, countRepairs?.(set) ?? 0)
+    repeatedRepairs.set(labels, Number(repeatedRepairsCondition(status) !== undefined))
+  }
+
+  function measure(): void {
+    // Each AccountSet has a sample from the start, so that increase() sees its first repair. A deleted one has none.
+    repairs.reset()
+    sets().forEach(measureSet)
   }
 
   return probes.createApp({
-    measure: () => sets().forEach(measureSet),
+    measure,
     isReady,
     readiness,
     kinds: 'AccountSets',

@@ -9,8 +9,10 @@ import type { AccountSet } from './account-set.ts'
 import { type AccountSecret, summarizeSecret } from './kubernetes/account-secret.ts'
 import { secretsPath, setsPath, summarizeSet } from './kubernetes/cluster.ts'
 import { createKeeper } from './pass/keeper.ts'
+import type { FindNeighbor } from './pass/neighbors.ts'
 import { type Memory, runPass } from './pass/pass.ts'
 import type { OperatorServices } from './pass/services.ts'
+import { ownerOf } from './pass/wanted.ts'
 
 export interface OperatorOptions extends OperatorServices {
   /** Calls the Kubernetes API, for the watches. */
@@ -46,6 +48,19 @@ function nextDelay({ retries, overlap }: Entry, now: number, resyncMs: number): 
 const keyOf = ({ metadata }: AccountSet): string => `${metadata.namespace}/${metadata.name}`
 const setKeyOf = ({ namespace, set }: AccountSecret): string => `${namespace}/${set ?? ''}`
 
+function findNeighbor(
+  owner: string,
+  sets: ReadonlyMap<string, AccountSet>,
+  entries: ReadonlyMap<string, Entry>,
+  isWatching: boolean,
+): ReturnType<FindNeighbor> {
+  // An owner is [CLUSTER/]NAMESPACE/NAME.
+  const key = owner.split('/').slice(-2).join('/')
+  const set = sets.get(key)
+  if (set === undefined) return isWatching ? 'missing' : 'unknown'
+  return ownerOf(set) === owner ? (entries.get(key)?.sighting ?? 'unknown') : 'missing'
+}
+
 /** Serves AccountSets until `signal` fires. */
 export function startOperator(options: OperatorOptions) {
   const { namespaces, resyncMs, now, log, signal } = options
@@ -76,6 +91,7 @@ export function startOperator(options: OperatorOptions) {
       secrets: isReady() ? secrets.of(key) : undefined,
       lacksPeople: crowded.has(key),
       outdated: entry.outdated.signal,
+      findNeighbor: (owner: string) => findNeighbor(owner, sets, entries, isReady()),
     }
     const outcome = await runPass(options, watched, entry)
     // The next pass may begin before the watch reports this one's status.
@@ -147,6 +163,7 @@ export function startOperator(options: OperatorOptions) {
 
   return {
     sets: (): readonly AccountSet[] => [...sets.values()],
+    countRepairs: (set: AccountSet): number => entries.get(keyOf(set))?.repairLog?.total ?? 0,
     isReady,
     async finish(): Promise<void> {
       await queue.finishRunning()

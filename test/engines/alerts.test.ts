@@ -84,6 +84,7 @@ const DEGRADED = 'mintonce_login_degraded{namespace="shop",login="orders"}'
 const OPERATOR = 'up{job="mintonce-operator-metrics"}'
 const PEOPLE = 'mintonce_accountset_unapplied_people{namespace="db",accountset="orders",team="analysts"}'
 const STRAYS = 'mintonce_accountset_stray_users{namespace="db",accountset="orders"}'
+const REPAIRS = 'mintonce_accountset_repeated_repairs{namespace="db",accountset="orders"}'
 const WATCHES = 'mintonce_accountset_operator_ready'
 const set = (reason: string) =>
   `mintonce_accountset_ready{namespace="db",accountset="orders",reason="${reason}"}`
@@ -161,6 +162,8 @@ const CASES: readonly (readonly [what: string, series: Record<string, string>, a
   ['an AccountSet is repaired', { [set('A')]: '0x25 stale', [set('Applied')]: '_x26 1x4' }],
   ["a person's revoke fails", { [PEOPLE]: '1x30' }, 'PersonNotApplied'],
   ['a user without an entry can log in', { [STRAYS]: '1x30' }, 'StrayUser'],
+  ['the operator keeps repairing a user', { [REPAIRS]: '0x28 1x2' }, 'RepeatedRepairs'],
+  ['the repairs have stopped', { [REPAIRS]: '1x20 0x9' }],
   ["a person's revoke waits for a moment", { [PEOPLE]: '0x25 1x4' }],
   ['the operator works', { [OPERATOR]: '1x30', [WATCHES]: '1x30' }],
   ['the operator cannot watch', { [OPERATOR]: '1x30', [WATCHES]: '0x30' }, 'OperatorDown'],

@@ -43,6 +43,14 @@ export const EVENTS = {
       'Warning',
       'A user whose account or team has left the list, or whose deadline has passed, had a password again. The operator has locked it. Unless the database was restored, find out who has changed the user.',
     ],
+    UserRepaired: [
+      'Warning',
+      'Something else has changed a user, and the operator has [undone the change](../guarantees.md#repairs). Unless the database was restored, find out what changed it.',
+    ],
+    RepeatedRepairs: [
+      'Warning',
+      'The operator keeps repairing the same user. Look for [a second writer](../guarantees.md#repeated-repairs).',
+    ],
   },
   sync: {
     AccountSecretReplaced: ['Warning', 'A mint or revoke has replaced a leftover.', 'Nothing.'],

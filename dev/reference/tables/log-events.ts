@@ -17,6 +17,10 @@ export const LOG_EVENTS = {
     expiry_failed: ['warn or error', '[Overdue passwords](../expiry.md#overdue-passwords) may still work.'],
     login: ['info or warn', 'The helper has taken a step for a Login.'],
     account_set: ['info or warn', 'The operator has written an Event for an AccountSet.'],
+    user_repaired: [
+      'warn',
+      'The operator has [undone a change](../guarantees.md#repairs) to a database user. The line has the `username` and the kind of `change`.',
+    ],
   },
   normal: {
     listening: ['info', 'mintonce has started, and accepts requests.'],

@@ -127,7 +127,18 @@ export const METRICS = {
       type: 'gauge',
       labels: ['namespace', 'accountset'],
       meaning:
-        "How many users can log in, and have the AccountSet's note, but [have no entry](../guarantees.md#a-removed-user-that-comes-back), up to 20.",
+        "How many users can log in [without an entry](../guarantees.md#a-removed-user-that-comes-back), and have the AccountSet's ownership marker or the name of a removed user, up to 20.",
+    },
+    mintonce_accountset_repairs_total: {
+      type: 'counter',
+      labels: ['namespace', 'accountset'],
+      meaning: 'How many [repairs](../guarantees.md#repairs) this process has made.',
+    },
+    mintonce_accountset_repeated_repairs: {
+      type: 'gauge',
+      labels: ['namespace', 'accountset'],
+      meaning:
+        '1 while the AccountSet has the condition [`RepeatedRepairs`](../guarantees.md#repeated-repairs), and otherwise 0.',
     },
     mintonce_accountset_operator_ready: {
       type: 'gauge',

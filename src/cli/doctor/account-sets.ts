@@ -22,6 +22,7 @@ export function checkAccountSets(
     ...accountSets.flatMap((set) => [
       ...checkProgress(set, installation),
       ...warnOfStrayUsers(set),
+      ...warnOfRepeatedRepairs(set),
       ...toRemarks('accountset', set.metadata, checkAccountSet(manifestOf(set), input)),
     ]),
     ...findMissingSets(accounts, accountSets),
@@ -65,13 +66,31 @@ const warnOfStrayUsers = ({ metadata, status }: AccountSet): readonly Remark[] =
     warning(nameOf(metadata), `its user ${quote(username)} can still log in, but has no entry`, message),
   )
 
-/** Not a warning, because every server has some. */
+function warnOfRepeatedRepairs({ metadata, status }: AccountSet): readonly Remark[] {
+  const condition = status?.conditions?.find(({ type }) => type === 'RepeatedRepairs')
+  if (condition?.status !== 'True') return []
+  return [
+    warning(
+      nameOf(metadata),
+      `something keeps changing its users since ${condition.lastTransitionTime}`,
+      condition.message,
+    ),
+  ]
+}
+
+/** Not a warning, because every server has some, and another cluster may manage those with an ownership marker. */
 function listOtherUsers({ metadata, status }: AccountSet): readonly Remark[] {
   if (!status?.otherUsers) return []
-  const { count, names = [] } = status.otherUsers
+  const { count, names = [], orphaned = [] } = status.otherUsers
   const rest = count > names.length ? [`and ${count - names.length} more`] : []
   const list = names.length > 0 ? ` (${[...names.map(quote), ...rest].join(', ')})` : ''
-  return [fine(`${nameOf(metadata)}, other users that can log in: ${count}${list}`)]
+  const byOwner = [...Map.groupBy(orphaned, ({ accountSet }) => accountSet)].map(([owner, users]) => {
+    const quoted = users.map(({ name }) => quote(name)).join(', ')
+    return fine(
+      `${nameOf(metadata)}, other users of AccountSet ${quote(owner)}, which does not manage this server from this cluster: ${quoted}`,
+    )
+  })
+  return [fine(`${nameOf(metadata)}, other users that can log in: ${count}${list}`), ...byOwner]
 }
 
 function explainNoOperator(namespace: string, { operator, release }: Installation): Remark | undefined {

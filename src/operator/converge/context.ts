@@ -3,10 +3,11 @@ import { timeLimit, whenAborted } from '../../core/time-limit.ts'
 import type { Endpoint, Occasion, WantedUser } from '../database.ts'
 import type { Connection } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
+import { type RepairTracker, trackRepairs } from './repairs.ts'
 import type { Target } from './rights.ts'
 import type { Hosts } from './sessions.ts'
 
-export interface SweepInput extends Pick<Occasion, 'looksFor' | 'countsOtherUsers'> {
+export interface SweepInput extends Omit<Occasion, 'hurry'> {
   readonly endpoint: Endpoint
   readonly owner: string
   readonly primary: Connection
@@ -18,6 +19,7 @@ export interface Sweep extends Hosts {
   readonly owner: string
   /** Asks the primary at most once. */
   readonly checkLogin: Connection['checkLogin']
+  readonly repairs: RepairTracker
 }
 
 /** The application's databases as the server stores their names, each once. The first is `server.database`. */
@@ -38,6 +40,7 @@ export function beginSweep(input: SweepInput): Sweep {
     primary,
     replicas: once(findReplicas),
     checkLogin: once(primary.checkLogin),
+    repairs: trackRepairs(input),
   }
 }
 

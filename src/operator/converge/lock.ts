@@ -14,11 +14,12 @@ const ATTEMPTS = 4
 
 /**
  * Locks a revoked user and signals its sessions. It waits for no replica, no other operator and no other right, and it
- * reports no refusal: the rest of the sweep tries again.
+ * reports no refusal: the rest of the sweep tries again. Resolves to whether it has locked the user.
  */
-export async function lockAtOnce(sweep: Sweep, watched: WantedUser): Promise<void> {
+export async function lockAtOnce(sweep: Sweep, watched: WantedUser): Promise<boolean> {
   const { server, owner, primary } = sweep
   const { username } = watched
+  let hasLocked = false
   const locking = withMutexIfFree(primary, username, async (hasMutex) => {
     const [users, current] = await Promise.all([
       primary.findUsers([username]),
@@ -26,15 +27,20 @@ export async function lockAtOnce(sweep: Sweep, watched: WantedUser): Promise<voi
     ])
     const found = users.get(username)
     const wanted = current ?? watched
-    if (plan({ server, owner, wanted, found, hasSessions: false }).steps[0]?.do !== 'lock') return
+    const next = plan({ server, owner, wanted, found, hasSessions: false })
+    const [step] = next.steps
+    if (step?.do !== 'lock') return
 
     // Without the mutex or the Secret, the user may already have the password of a later mint.
     const isCertain = hasMutex && current !== undefined
     if (!isCertain && !isNewRevoke(wanted, found)) return
-    await changeDespiteSessions(sweep, username, { do: 'lock' })
+    await changeDespiteSessions(sweep, username, step)
+    hasLocked = true
+    sweep.repairs.recordWrite({ wanted, found, plan: next }, step)
     await trySignal(sweep, username)
   })
   await refusalOf(locking)
+  return hasLocked
 }
 
 function isNewRevoke({ password }: WantedUser, found: FoundUser | undefined): boolean {

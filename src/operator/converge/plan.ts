@@ -13,7 +13,9 @@ import {
 } from '../database.ts'
 import type { Change, FoundUser, Note } from '../servers/connection.ts'
 import { findUsernameProblem, SERVERS } from '../servers/index.ts'
+import { withoutPassword } from '../servers/note.ts'
 import { planDualPasswords, planDualRevoke } from './dual-password.ts'
+import { planAroundOtherHosts } from './other-hosts.ts'
 import { findRightsProblem, planRights, type Target } from './rights.ts'
 import { listSettingIds, planSettings } from './settings.ts'
 
@@ -45,6 +47,10 @@ export interface Plan {
   readonly isForRights?: true
   /** The user still has a right that it should have lost. */
   readonly withholdsPassword?: true
+  /** The user's privileges were compared, and are as desired. */
+  readonly hasRights?: true
+  /** Sessions with the user's name may belong to another account. */
+  readonly sparesSessions?: true
   /** Why the user is `Failed` when no step is left. */
   readonly refusal?: string | undefined
   readonly warnings?: readonly string[]
@@ -66,12 +72,11 @@ export function plan(situation: Situation): Plan {
 
   const refusal = findRefusal(situation)
   // An account that was refused must be able to leave the list.
-  if (refusal !== undefined && isLeaving && !isOwnNote(situation))
-    return {
-      steps: [],
-      leftAlone: 'This AccountSet does not own the user, so the operator left it as it is.',
-    }
-  if (refusal !== undefined) return refuse(refusal)
+  if (refusal !== undefined && isLeaving && !isOwnNote(situation)) {
+    const notOwned = 'This AccountSet does not own the user, so the operator left it as it is.'
+    return { steps: [], leftAlone: describeLostMarker(situation) ?? notOwned }
+  }
+  if (refusal !== undefined) return refuse(describeLostMarker(situation) ?? refusal)
 
   if (found === undefined && isLeaving)
     return { steps: [], leftAlone: 'The server has no user of that name, so the operator locked nobody.' }
@@ -91,6 +96,22 @@ export function plan(situation: Situation): Plan {
   return planOwnUser(situation, found, note)
 }
 
+/** For a revoked user that can log in. Without an ownership marker, the operator cannot tell whose user it is. */
+function describeLostMarker({ server, wanted, found }: Situation): string | undefined {
+  if (!isRevoked(wanted) || found === undefined || found.note !== undefined || found.isLocked)
+    return undefined
+  const { username, identity } = wanted
+  const isNeverAdopted = found.unfit === 'ownLogin' || (found.unfit === 'superuser' && !identity)
+  if (isNeverAdopted) return undefined
+  const holder = identity ? 'this person' : 'this account'
+  const problem = `The user ${JSON.stringify(username)} can still log in. It has no ownership marker, so the operator left it as it is.`
+  const otherwise = identity
+    ? ''
+    : ` If it belongs to something else, give this account another name, or ${adviseOnAdoption(wanted)}`
+  const sql = SERVERS[server.engine].lockSql(username, found.openHosts ?? [])
+  return `${problem}${wanted.isRemoved ? '' : otherwise} If it belongs to ${holder}, lock it as an administrator: ${sql}`
+}
+
 const firstNote = ({ server, owner, wanted: { identity } }: Situation): Note => ({
   owner,
   ...(identity && { identity }),
@@ -99,6 +120,8 @@ const firstNote = ({ server, owner, wanted: { identity } }: Situation): Note => 
 
 function planOwnUser(situation: Situation, found: FoundUser, note: Note): Plan {
   const { server, wanted } = situation
+  const aroundOtherHosts = planAroundOtherHosts(situation, found, note)
+  if (aroundOtherHosts !== undefined) return aroundOtherHosts
   const revoke = planRevoke(situation, found, note)
   if (revoke.length > 0) return { steps: revoke }
   if (found.unfit === 'otherHost' && isRevoked(wanted)) return { steps: [], warnings: [LOCKED_AT_OTHER_HOST] }
@@ -123,6 +146,7 @@ function planOwnUser(situation: Situation, found: FoundUser, note: Note): Plan {
   const password = planPasswords(situation, found, settings.note)
   return {
     ...password,
+    ...(hasItsRights && { hasRights: true }),
     refusal: password.refusal ?? rightsProblem,
     warnings: [...(password.warnings ?? []), ...rights.warnings],
   }
@@ -216,8 +240,7 @@ function planRevoke(
       ? (wasSeen && note.unfinishedRevokeId === undefined) || note.passwordId === password.id
       : wasSeen && found.isLocked && !hasSessions
   if (isDone) return []
-  const withoutPassword = { ...note, passwordId: undefined, expiresAt: undefined }
-  const begun = { ...withoutPassword, revokeId: undefined, unfinishedRevokeId: revokeId }
+  const begun = { ...withoutPassword(note), revokeId: undefined, unfinishedRevokeId: revokeId }
   const finished = { ...begun, revokeId, unfinishedRevokeId: undefined }
   // Such a role is revoked for good, and must go on owning the application's functions.
   const isOwnerRole = password.is === 'revoked' && server.owners?.includes(username)
@@ -231,14 +254,12 @@ function planRevoke(
   return found.isLocked ? [finish] : [{ do: 'lock' }, finish]
 }
 
-function planPasswords(
-  { server, wanted: { password }, hasSessions }: Situation,
-  found: FoundUser,
-  note: Note,
-): Plan {
+function planPasswords(situation: Situation, found: FoundUser, note: Note): Plan {
+  const { server, wanted, hasSessions } = situation
+  const { password } = wanted
   if (password.is === 'dual')
     return planDualPasswords({ server, hasSessions, accounts: password.accounts, found, note })
-  return password.is === 'live' ? planPassword(server, password, found, note) : keepPassword(found)
+  return password.is === 'live' ? planPassword(situation, password, found, note) : keepPassword(found)
 }
 
 function keepPassword(found: FoundUser): Plan {
@@ -248,7 +269,10 @@ function keepPassword(found: FoundUser): Plan {
   return { steps: [], warnings: [warning], hasOtherPassword: true }
 }
 
-function planPassword(server: Target, password: Live, found: FoundUser, note: Note): Plan {
+const CHANGED_PASSWORD =
+  "The user's password differs from the minted one, so something else has changed it. Mint or rotate to replace it. From then on, the operator undoes such a change."
+
+function planPassword({ server, wanted }: Situation, password: Live, found: FoundUser, note: Note): Plan {
   const { verifier, format } = SERVERS[server.engine]
   // PostgreSQL would take anything else as the password itself.
   if (!verifier.test(password.verifier)) {
@@ -264,12 +288,24 @@ function planPassword(server: Target, password: Live, found: FoundUser, note: No
   const hasVerifier =
     note.passwordId === password.id && (found.verifier ?? password.verifier) === password.verifier
   const hasDeadline = (found.validUntil ?? validUntil) === validUntil
-  if (hasVerifier && hasDeadline && !found.isLocked)
-    return { steps: found.hasLifetime ? [{ do: 'removeLifetime' }] : [] }
+  if (hasVerifier && hasDeadline && !found.isLocked) {
+    const isChanged = (found.observedVerifier ?? password.verifier) !== password.verifier
+    return {
+      steps: found.hasLifetime ? [{ do: 'removeLifetime' }] : [],
+      ...(isChanged && { warnings: [CHANGED_PASSWORD] }),
+    }
+  }
   const step = {
     verifier: password.verifier,
     validUntil,
-    note: { ...note, passwordId: password.id, expiresAt: password.expiresAt, passwords: undefined },
+    note: {
+      ...note,
+      passwordId: password.id,
+      expiresAt: password.expiresAt,
+      passwordSetAt: wanted.requestedAt,
+      enforcesVerifier: found.observedVerifier === undefined ? undefined : (true as const),
+      passwords: undefined,
+    },
   }
   return { steps: [{ do: 'setPassword', ...step }] }
 }

@@ -35,6 +35,7 @@ export function toUserResult(visited: Visited, around: Surroundings, look: Look)
     ...stateOf(visited),
     ...(warnings.length > 0 && { warnings }),
     ...(leftBehind && { leftBehind }),
+    ...(leftAlone.length > 0 && { isLeftAlone: true }),
     ...(plan?.hasOtherPassword && { hasOtherPassword: true }),
     ...(wanted.password.is === 'dual' && { accounts: toAccountResults(wanted.password, plan) }),
     ...(!around.endsSessions && { keepsSessions: true }),

@@ -2,24 +2,16 @@
  * A sweep goes over the users of an AccountSet once, on one connection. A pass usually needs one sweep.
  * It reads all users together, and visits only those that need a write.
  */
-import type { OtherUsers } from '../account-set.ts'
-import {
-  type Converged,
-  isRevoked,
-  type OpenUser,
-  type Scope,
-  type WantedTeam,
-  type WantedUser,
-} from '../database.ts'
+import { type Converged, isRevoked, type WantedTeam, type WantedUser } from '../database.ts'
 import type { FoundUser } from '../servers/connection.ts'
-import { Refusal } from '../servers/errors.ts'
+import { Refusal, refusalOf } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
-import { listOpenUsers } from '../servers/note.ts'
-import { beginSweep, listDatabases, type Sweep, type SweepInput } from './context.ts'
+import { beginSweep, type Sweep, type SweepInput } from './context.ts'
 import { lockAtOnce } from './lock.ts'
 import { plan } from './plan.ts'
 import { describeRevokeProblems, toTeamResult, toUserResult } from './results.ts'
 import { type Look, lookAtSessions, sessionsOf } from './sessions.ts'
+import { findOpenUsers, findOtherUsers } from './unlisted.ts'
 import { convergeUser, type Visited } from './user.ts'
 import { readSurroundings } from './warnings.ts'
 
@@ -36,13 +28,15 @@ export interface Swept extends Converged {
 /** The phases run in this order, the most urgent first. The last three only read. */
 export async function sweepUsers(input: SweepInput, { users, teams }: Wanted): Promise<Swept> {
   const sweep = beginSweep(input)
+  input.observer?.onServer(input.primary.serverId)
   const planned = await readAndPlan(sweep, users)
-  await lockRevokedUsers(sweep, planned)
-  const written = await writeUsers(sweep, planned)
+  const locked = await lockRevokedUsers(sweep, planned)
+  await followRenames(sweep, locked)
+  const written = await writeUsers(sweep, locked)
   const look = await findSessions(sweep, written)
   const finished = await endStraySessions(sweep, written, look)
-  const openUsers = input.looksFor && (await findOpenUsers(sweep, input.looksFor))
-  const otherUsers = input.countsOtherUsers ? await findOtherUsers(input) : undefined
+  const openUsers = await findOpenUsers(sweep, input)
+  const otherUsers = input.countsOtherUsers ? await findOtherUsers(input, openUsers) : undefined
   return { ...(await report(sweep, finished, teams, look)), openUsers, otherUsers }
 }
 
@@ -52,7 +46,9 @@ async function readAndPlan(sweep: Sweep, users: readonly WantedUser[]): Promise<
   const onServer = await findUsers(sweep, namesOf(withValidNames(sweep, users)))
   return users.map((wanted) => {
     const found = onServer.get(wanted.username)
-    return { wanted, found, plan: plan({ server, owner, wanted, found, hasSessions: false }) }
+    const planned = { wanted, found, plan: plan({ server, owner, wanted, found, hasSessions: false }) }
+    if (planned.plan.steps.length === 0) sweep.repairs.recordState(planned)
+    return planned
   })
 }
 
@@ -71,10 +67,21 @@ async function findUsers(
 }
 
 /** Every revoked user is locked before anything can wait or fail. */
-async function lockRevokedUsers(sweep: Sweep, users: readonly Visited[]): Promise<void> {
-  for (const { wanted, plan } of users) {
-    if (plan?.steps[0]?.do === 'lock') await lockAtOnce(sweep, wanted)
+async function lockRevokedUsers(sweep: Sweep, users: readonly Visited[]): Promise<readonly Visited[]> {
+  const after: Visited[] = []
+  for (const user of users) {
+    const isJustLocked = user.plan?.steps[0]?.do === 'lock' && (await lockAtOnce(sweep, user.wanted))
+    after.push(isJustLocked ? { ...user, isJustLocked } : user)
   }
+  return after
+}
+
+/** This must precede creating a missing user again, which replaces its ownership marker. A first mint skips it. */
+async function followRenames(sweep: Sweep, users: readonly Visited[]): Promise<void> {
+  const { primary, owner, repairs } = sweep
+  const missing = wantedOf(users.filter(({ found }) => found === undefined))
+  const lost = withValidNames(sweep, missing).filter((user) => isRevoked(user) || repairs.hasExisted(user))
+  if (primary.followRenames && lost.length > 0) await refusalOf(primary.followRenames(owner, namesOf(lost)))
 }
 
 function writeUsers(sweep: Sweep, users: readonly Visited[]): Promise<readonly Visited[]> {
@@ -104,8 +111,8 @@ async function endStraySessions(
 ): Promise<readonly Visited[]> {
   const { endsSessions } = await sweep.checkLogin()
   if (!endsSessions) return users
-  const hasStraySessions = ({ wanted, refusal }: Visited) =>
-    isRevoked(wanted) && !refusal && sessionsOf(look, wanted.username).length > 0
+  const hasStraySessions = ({ wanted, plan, refusal }: Visited) =>
+    isRevoked(wanted) && !refusal && !plan?.sparesSessions && sessionsOf(look, wanted.username).length > 0
   return visit(sweep, users, users.filter(hasStraySessions))
 }
 
@@ -118,21 +125,6 @@ async function visit(
   const after = new Map<Visited, Visited>()
   for (const user of due) after.set(user, await convergeUser(sweep, user))
   return users.map((user) => after.get(user) ?? user)
-}
-
-/** The AccountSet's list does not show a user that a restore has brought back, or whose entry was lost. */
-async function findOpenUsers({ primary, owner }: Sweep, scope: Scope): Promise<readonly OpenUser[]> {
-  return listOpenUsers(owner, await primary.findOpenNotes(owner, scope))
-}
-
-/** This is only information, so a server that refuses it must not hold up a revoke. */
-async function findOtherUsers(input: SweepInput): Promise<OtherUsers | undefined> {
-  try {
-    return await input.primary.findOtherUsers(listDatabases(input))
-  } catch (error) {
-    if (error instanceof Refusal) return undefined
-    throw error
-  }
 }
 
 /** Asks the server what else a person should know, and makes the results. */

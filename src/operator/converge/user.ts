@@ -17,6 +17,8 @@ export interface Visited {
   /** The last plan, which has no steps. */
   readonly plan?: Plan
   readonly refusal?: Refusal | undefined
+  /** This sweep has just locked it, so its password and sessions remain even if the marker says otherwise. */
+  readonly isJustLocked?: boolean
 }
 
 /** Enough for each phase of the plan, and for a Secret that changes meanwhile. */
@@ -30,21 +32,28 @@ interface Latest {
 }
 
 /** Rejects only if the primary cannot be used. */
-export async function convergeUser(sweep: Sweep, seen: Readonly<Latest>): Promise<Visited> {
+export async function convergeUser(sweep: Sweep, seen: Visited): Promise<Visited> {
   const latest = { wanted: seen.wanted, found: seen.found }
   try {
-    return await withMutex(sweep, latest.wanted.username, (hasMutex) => runRounds(sweep, latest, hasMutex))
+    return await withMutex(sweep, latest.wanted.username, (hasMutex) =>
+      runRounds(sweep, latest, { ...seen, hasMutex }),
+    )
   } catch (error) {
     if (error instanceof Refusal) return { ...latest, refusal: error }
     throw error
   }
 }
 
-async function runRounds(sweep: Sweep, latest: Latest, hasMutex: boolean): Promise<Visited> {
+async function runRounds(
+  sweep: Sweep,
+  latest: Latest,
+  { hasMutex, isJustLocked }: { readonly hasMutex: boolean; readonly isJustLocked?: boolean },
+): Promise<Visited> {
   const { server, owner, primary } = sweep
   const { username } = latest.wanted
   let rightsRefusal: Refusal | undefined
   let rightsRounds = 0
+  let hasSessions = false
 
   async function readUser(): Promise<void> {
     latest.found = (await primary.findUsers([username])).get(username)
@@ -54,8 +63,9 @@ async function runRounds(sweep: Sweep, latest: Latest, hasMutex: boolean): Promi
   async function readSecret(): Promise<void> {
     latest.wanted = await reread(latest.wanted, REREAD_MS)
   }
-  async function planNext(): Promise<Plan> {
-    const hasSessions = await hasSessionsToEnd(sweep, latest)
+  async function planNext(round: number): Promise<Plan> {
+    const mustFinish = isJustLocked === true && round === 0 && isRevoked(latest.wanted)
+    hasSessions = mustFinish || (await hasSessionsToEnd(sweep, latest))
     return plan({ server, owner, ...latest, hasSessions, skipsRights: rightsRefusal !== undefined })
   }
 
@@ -63,16 +73,23 @@ async function runRounds(sweep: Sweep, latest: Latest, hasMutex: boolean): Promi
     // The last round only checks the writes. With the mutex, that needs no call to Kubernetes.
     const needsSecret = round === 0 || !hasMutex
     await (needsSecret ? allToTheEnd([readUser(), readSecret()]) : readUser())
-    let next = await planNext()
+    let next = await planNext(round)
     if (!needsSecret && dependsOnSecret(next, latest.found)) {
       await readSecret()
-      next = await planNext()
+      next = await planNext(round)
     }
-    if (next.steps.length === 0) return { ...latest, plan: next, refusal: rightsRefusal }
+    const planned = { ...latest, plan: next, hasSessions }
+    if (next.steps.length === 0) {
+      sweep.repairs.recordState(planned)
+      return { ...latest, plan: next, refusal: rightsRefusal }
+    }
 
     try {
       if (next.isForRights && ++rightsRounds > 2) throw new Refusal('Failed', RIGHTS_DO_NOT_STAY)
-      for (const step of next.steps) await runStep(sweep, username, step)
+      for (const step of next.steps) {
+        await runStep(sweep, username, step)
+        sweep.repairs.recordWrite(planned, step)
+      }
     } catch (error) {
       if (!(next.isForRights && error instanceof Refusal)) throw error
       rightsRefusal = error

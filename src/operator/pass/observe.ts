@@ -3,6 +3,7 @@ import type { AccountSet } from '../account-set.ts'
 import type { AccountSecret } from '../kubernetes/account-secret.ts'
 import type { Keeper } from './keeper.ts'
 import { type Item, isSettled, match } from './match.ts'
+import type { FindNeighbor } from './neighbors.ts'
 import type { OperatorServices } from './services.ts'
 import { areTeamsSettled, hasTeams, type SeenTeams } from './teams/teams.ts'
 
@@ -15,6 +16,8 @@ export interface Watched {
   readonly lacksPeople?: boolean
   /** Fires when the watches have seen something newer, so that another pass is waiting. */
   readonly outdated?: AbortSignal
+  /** Without it, there is no other AccountSet. */
+  readonly findNeighbor?: FindNeighbor
 }
 
 export interface Seen extends SeenTeams {

@@ -1,13 +1,15 @@
 /** One pass over one AccountSet: read, write the Secrets, converge the database, delete what has left, and report. */
 import { describeError, isConflict } from '../../controller/call-error.ts'
-import { isFresh } from '../../core/time-limit.ts'
 import type { AccountSet, UserStatus } from '../account-set.ts'
-import type { Converged, Occasion, WantedUser } from '../database.ts'
+import type { Converged, Repair } from '../database.ts'
 import type { Keeper } from './keeper.ts'
 import type { Item } from './match.ts'
 import { observe, type Seen, type Watched } from './observe.ts'
+import { prepareQuestion, type ServerMemory, type Work } from './question.ts'
 import { nextRemovals } from './remembered.ts'
 import { finishRemoval, rememberLocked } from './removal.ts'
+import { listRepairs, openRepairLog, type RepairLog, recordRepairs } from './repair-log.ts'
+import { reportRepairs, selectRepairs } from './repairs.ts'
 import { report } from './report.ts'
 import { writeSecrets } from './secrets.ts'
 import type { OperatorServices } from './services.ts'
@@ -20,29 +22,19 @@ import {
   statusOfRefused,
   statusOfServed,
 } from './status.ts'
-import { askAndAccount } from './strays.ts'
+import { type Accounted, askAndAccount } from './strays.ts'
 import { createRoster, type Roster } from './teams/roster.ts'
 import { beginTeams, hasTeams, NO_TEAMS, type TeamWork } from './teams/teams.ts'
-import {
-  byCredential,
-  findOverlapping,
-  isAwaited,
-  isServed,
-  type Known,
-  ownerOf,
-  type Served,
-  toWantedUsers,
-} from './wanted.ts'
+import { findOverlapping, isServed, type Known, type Served } from './wanted.ts'
 
 /** What a process remembers about an AccountSet between passes. Losing it costs only time. */
-export interface Memory {
+export interface Memory extends ServerMemory {
   readonly keeper: Keeper
   /** Passes in a row that have left something to try again. */
   retries: number
   /** Only while the AccountSet has teams. */
   roster?: Roster | undefined
-  /** When the database last counted its other users. */
-  countedAt?: number | undefined
+  repairLog?: RepairLog | undefined
 }
 
 export interface Outcome {
@@ -65,7 +57,7 @@ export async function runPass(
 ): Promise<Outcome> {
   try {
     const seen = await observe(services, watched, memory.keeper, memory.retries > 0)
-    return seen ? await apply(services, seen, memory, watched.outdated) : { set: undefined, overlap: '' }
+    return seen ? await apply(services, seen, memory, watched) : { set: undefined, overlap: '' }
   } catch (error) {
     memory.retries += 1
     return { set: await reportFailure(services, watched.set, memory, error), overlap: '' }
@@ -77,23 +69,34 @@ async function apply(
   services: OperatorServices,
   seen: Seen,
   memory: Memory,
-  outdated?: AbortSignal,
+  { outdated, findNeighbor }: Watched,
 ): Promise<Outcome> {
   const teamWork = await beginTeamsIfAny(services, seen, memory)
   const { items, failures } = await writeSecrets(services.cluster, seen.set, seen.items)
   const served = items.filter(isServed)
 
-  const ask = prepareQuestion(services, seen, { served, teamWork, memory }, outdated)
-  const { answer, strayUsers } = await askAndAccount(services, { set: seen.set, items }, ask)
+  const repairLog = openRepairLog(memory.repairLog, seen.set)
+  memory.repairLog = repairLog
+  const work = { items, teamWork, memory, repairLog, outdated, findNeighbor }
+  const { answer, strayUsers } = await convergeAndReport(services, seen, work)
+  if ('problem' in answer) memory.sighting ??= { serverId: undefined, seenAt: services.now() }
+  const { results = [], openUsers = [], otherUsers }: Partial<Converged> = 'problem' in answer ? {} : answer
   const statuses = statusOfServed(seen.set, served, answer)
 
   const teams = await teamWork.finish(answer)
-  const set = await rememberLocked(services, seen.set, served, statuses)
+  const set = await rememberLocked(services, seen.set, served, statuses, results)
   const users = await finishAccounts(services, set, items, statuses)
-  const { openUsers = [], otherUsers }: Partial<Converged> = 'problem' in answer ? {} : answer
   if (otherUsers) memory.countedAt = services.now()
-  const removed = nextRemovals(set, { items, teams, openUsers })
-  const found = { users, teams, strayUsers, removed, otherUsers: otherUsers ?? set.status?.otherUsers }
+  const removed = nextRemovals(set, { items, teams, openUsers }, services.now())
+  const repairs = listRepairs(set, repairLog, services.now())
+  const found = {
+    users,
+    teams,
+    strayUsers,
+    removed,
+    repairs,
+    otherUsers: otherUsers ?? set.status?.otherUsers,
+  }
 
   const rows = rowsOf(found)
   const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
@@ -113,26 +116,24 @@ async function beginTeamsIfAny(services: OperatorServices, seen: Seen, memory: M
   return memory.roster ? beginTeams(services, seen, memory.roster) : NO_TEAMS
 }
 
-/** Returns a function that converges the database with this pass's users, and with any more. */
-function prepareQuestion(
-  { cluster, now, resyncMs }: OperatorServices,
-  { set, server }: Seen,
-  { served, teamWork, memory }: { served: readonly Served[]; teamWork: TeamWork; memory: Memory },
-  outdated: AbortSignal | undefined,
-): (more: readonly WantedUser[]) => Promise<Answer> {
-  if ('problem' in server) return async () => server
-  const known = byCredential(set.status?.users)
-  const users = [...toWantedUsers(cluster, served, known), ...teamWork.people]
-  const isUrgent = teamWork.isAwaited || served.some((item) => isAwaited(item, known))
-  const hasNewSpec = set.status?.observedGeneration !== set.metadata.generation
-  const occasion: Occasion = {
-    generation: set.metadata.generation,
-    hurry: isUrgent ? AbortSignal.abort() : outdated,
-    // While there is a team, its roster looks for the people once in each round. A mint must not read a thousand of them.
-    looksFor: teamWork === NO_TEAMS ? 'all' : 'accounts',
-    countsOtherUsers: hasNewSpec || !(isUrgent || isFresh(memory.countedAt, resyncMs / 2, now())),
+/** Converges the database, and reports the repairs even if a later call fails. */
+async function convergeAndReport(
+  services: OperatorServices,
+  seen: Seen,
+  work: Omit<Work, 'onRepair'>,
+): Promise<Accounted> {
+  const { set } = seen
+  const writes: Repair[] = []
+  const question = prepareQuestion(services, seen, { ...work, onRepair: (write) => void writes.push(write) })
+  let accounted: Accounted | undefined
+  try {
+    accounted = await askAndAccount(services, set, question)
+    return accounted
+  } finally {
+    const repairs = await selectRepairs(services, set, writes)
+    recordRepairs(set, work.repairLog, repairs, services.now())
+    await reportRepairs(services, set, repairs, accounted?.causes)
   }
-  return (more) => server.database.converge(ownerOf(set), [...users, ...more], teamWork.teams, occasion)
 }
 
 /** Returns the rows of `status.users`. A removed account has none once its Secret is gone. */

@@ -3,6 +3,7 @@ import { CallError } from '../../controller/call-error.ts'
 import { tidy } from '../../controller/report.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import type { AccountSet, UserStatus } from '../account-set.ts'
+import type { UserResult } from '../database.ts'
 import { loginOf } from '../kubernetes/account-secret.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
 import type { Item } from './match.ts'
@@ -20,18 +21,24 @@ export async function rememberLocked(
   set: AccountSet,
   served: readonly Served[],
   statuses: Known,
+  results: readonly UserResult[],
 ): Promise<AccountSet> {
   const known = byCredential(set.status?.users)
   const isGoing = ({ is, credential, secret }: Served) =>
     is === 'removed' && !isInUse(secret, known) && statuses.get(credential)?.state === 'Applied'
   const staying = new Set(served.filter((item) => !isGoing(item)).map(({ username }) => username))
   const locked = served
-    .filter(({ username }) => !staying.has(username))
+    .filter((item) => !staying.has(item.username) && !wasNeverManaged(item, results))
     .map(({ username, secret }) => ({ username, revokeId: removalIdOf(secret) }))
   if (locked.length === 0) return set
   const removed = addRemovedUsers(set.status?.removed, locked)
   return report(services, set, { observedGeneration: -1, ...set.status, ...(removed && { removed }) })
 }
+
+/** The entry named somebody else's user by mistake, so it is no incident that this user can log in. */
+const wasNeverManaged = ({ username, secret }: Served, results: readonly UserResult[]): boolean =>
+  secret.password.is === 'notIssued' &&
+  results.some((result) => result.username === username && result.isLeftAlone)
 
 /** Returns the status of a removed account, or undefined if its Secret is gone now. */
 export async function finishRemoval(

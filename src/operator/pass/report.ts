@@ -4,10 +4,10 @@ import { type News, sendEvent } from '../../controller/report.ts'
 import { cutBytes, utf8 } from '../../core/text.ts'
 import { ACCOUNT_SET_API_VERSION, type AccountSet, type AccountSetStatus } from '../account-set.ts'
 import type { OperatorServices } from './services.ts'
-import { type Row, readyCondition, rowsOf } from './status.ts'
+import { type Row, readyCondition, repeatedRepairsCondition, rowsOf } from './status.ts'
 
 /** One mistake can fail every user of an AccountSet. The status lists them all. */
-const MAX_EVENTS = 10
+export const MAX_EVENTS = 10
 
 /** Writes the status, if it has changed. Returns the AccountSet as it is then. */
 export async function report(
@@ -17,8 +17,15 @@ export async function report(
 ): Promise<AccountSet> {
   if (isDeepStrictEqual(JSON.parse(JSON.stringify(status)), set.status)) return set
   const written = await services.cluster.setStatus(set, status)
-  for (const news of findNews(set.status, status).slice(0, MAX_EVENTS)) await announce(services, set, news)
+  const allNews = [...findSecondWriter(set.status, status), ...findNews(set.status, status)]
+  for (const news of allNews.slice(0, MAX_EVENTS)) await announce(services, set, news)
   return written
+}
+
+function findSecondWriter(before: AccountSetStatus | undefined, status: AccountSetStatus): readonly News[] {
+  const condition = repeatedRepairsCondition(status)
+  if (condition === undefined || repeatedRepairsCondition(before) !== undefined) return []
+  return [{ reason: 'RepeatedRepairs', note: condition.message, isWarning: true }]
 }
 
 /** A reason, a failure or a warning gets an Event when it appears. */
@@ -75,6 +82,6 @@ const SEE_STATUS = "… The AccountSet's status has the whole message."
 /** Half a script must not look like something to run, so a long note ends before its first statement. */
 function fitEvent(note: string): string {
   if (utf8(note).length <= MAX_EVENT_BYTES) return note
-  const [beforeSql = ''] = note.split(/(?<=: )(?=DO \$|GRANT |REVOKE |ALTER )/)
+  const [beforeSql = ''] = note.split(/(?<=: )(?=SET search_path |DO \$|GRANT |REVOKE |ALTER )/)
   return `${cutBytes(beforeSql, MAX_EVENT_BYTES - utf8(SEE_STATUS).length)}${SEE_STATUS}`
 }

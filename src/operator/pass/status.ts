@@ -6,12 +6,14 @@ import type {
   AccountSetStatus,
   OtherUsers,
   Removals,
+  RepairedUser,
   StrayUser,
   TeamStatus,
   UserStatus,
 } from '../account-set.ts'
 import { type Converged, indexByUser, type ServerProblem, type UserResult } from '../database.ts'
 import type { Refused } from './match.ts'
+import { describeRepeatedRepairs } from './repair-log.ts'
 import { byCredential, type Known, type Served } from './wanted.ts'
 
 /** Something that is wrong with the AccountSet as a whole. The message is safe to show. */
@@ -31,6 +33,9 @@ export type Condition = NonNullable<AccountSetStatus['conditions']>[number]
 
 export const readyCondition = (status: AccountSetStatus | undefined): Condition | undefined =>
   status?.conditions?.find(({ type }) => type === 'Ready')
+
+export const repeatedRepairsCondition = (status: AccountSetStatus | undefined): Condition | undefined =>
+  status?.conditions?.find(({ type }) => type === 'RepeatedRepairs')
 
 export function statusOfRefused({ credential, username, secret, state, message }: Refused): UserStatus {
   return { credential, username, ...(secret && { secretVersion: secret.version }), state, message }
@@ -56,7 +61,7 @@ export function statusOfServed(set: AccountSet, served: readonly Served[], answe
 /** The part of a user's result that is about one of its Credentials. */
 export function resultFor(
   credential: string,
-  { accounts, ...user }: UserResult,
+  { accounts, isLeftAlone: _isLeftAlone, ...user }: UserResult,
 ): Omit<UserStatus, 'credential'> {
   const { state, message, warnings = [], afterRevoke, ...own } = accounts?.get(credential) ?? {}
   const allWarnings = [...warnings, ...(user.warnings ?? [])]
@@ -97,6 +102,7 @@ export interface Found {
   readonly strayUsers?: readonly StrayUser[]
   readonly removed?: Removals | undefined
   readonly otherUsers?: OtherUsers | undefined
+  readonly repairs?: readonly RepairedUser[]
 }
 
 export function nextStatus(
@@ -108,18 +114,26 @@ export function nextStatus(
   const users = (found.users ?? []).map(tidyRow)
   const teams = (found.teams ?? []).map(tidyRow)
   const strayUsers = (found.strayUsers ?? []).map((user) => ({ ...user, message: tidy(user.message) }))
-  const { removed, otherUsers } = found
+  const { removed, otherUsers, repairs = [] } = found
   const observedGeneration = set.metadata.generation
-  const { reason, message } = problem ?? summarize({ users, teams, strayUsers })
-  const status = reason === 'Applied' ? 'True' : 'False'
+  const summary = problem ?? summarize({ users, teams, strayUsers })
+  const status = summary.reason === 'Applied' ? 'True' : 'False'
 
-  function toCondition(type: Condition['type'], status: Condition['status']): Condition {
+  function toCondition(
+    type: Condition['type'],
+    status: Condition['status'],
+    { reason, message } = summary,
+  ): Condition {
     const before = set.status?.conditions?.find((condition) => condition.type === type)
     const lastTransitionTime = before?.status === status ? before.lastTransitionTime : toTimestamp(now)
     return { type, status, reason, message: tidy(message), observedGeneration, lastTransitionTime }
   }
   // Stalled tells GitOps tools to stop waiting. A server or an admin Secret may still be on its way.
-  const stalled = reason === 'UserFailed' ? [toCondition('Stalled', 'True')] : []
+  const stalled = summary.reason === 'UserFailed' ? [toCondition('Stalled', 'True')] : []
+  const message = describeRepeatedRepairs(repairs, now)
+  const repeated = message
+    ? [toCondition('RepeatedRepairs', 'True', { reason: 'SecondWriter', message })]
+    : []
   return {
     observedGeneration,
     users,
@@ -127,7 +141,8 @@ export function nextStatus(
     ...(strayUsers.length > 0 && { strayUsers }),
     ...(removed && { removed }),
     ...(otherUsers && { otherUsers }),
-    conditions: [toCondition('Ready', status), ...stalled],
+    ...(repairs.length > 0 && { repairs }),
+    conditions: [toCondition('Ready', status), ...stalled, ...repeated],
   }
 }
 

@@ -64,9 +64,11 @@ export function findOverlapping(items: readonly Served[], known: Known): readonl
 /** One for each user in the database. Only with `dualPassword` do several items have the same one. */
 export function toWantedUsers(
   cluster: Cluster,
+  set: AccountSet,
   items: readonly Served[],
-  known: Known,
 ): readonly WantedUser[] {
+  const known = byCredential(set.status?.users)
+  const isStatusCurrent = set.status?.observedGeneration === set.metadata.generation
   const overlapping = new Set(findOverlapping(items, known))
   return [...Map.groupBy(items, (item) => item.username)].map(([username, accounts]) => {
     const listed = accounts.find((item) => item.is === 'listed')
@@ -76,12 +78,20 @@ export function toWantedUsers(
       ...(listed?.account.deliverTo && { rotates: rotationOf(listed.account) }),
       ...readPasswords(accounts, known),
       countsSessions: accounts.some((item) => overlapping.has(item)),
+      ...(isStatusCurrent && findAppliedVersion(accounts, known)),
       async reread() {
         const current = await Promise.all(accounts.map((item) => rereadSecret(cluster, item)))
         return current.every((item) => item !== undefined) ? readPasswords(current, known) : undefined
       },
     }
   })
+}
+
+/** An account that has left the list is revoked although its Secret has not changed, so its version means nothing. */
+function findAppliedVersion(accounts: readonly Served[], known: Known): Pick<WantedUser, 'appliedVersion'> {
+  const rows = accounts.map(({ is, credential }) => (is === 'listed' ? known.get(credential) : undefined))
+  const isApplied = rows.every((row) => row?.state === 'Applied' && row.username === accounts[0]?.username)
+  return isApplied ? { appliedVersion: rows.map((row) => row?.secretVersion).join() } : {}
 }
 
 const rotationOf = (account: AccountSpec): WantedUser['rotates'] =>

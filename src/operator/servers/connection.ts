@@ -1,6 +1,5 @@
 /** What each kind of server must be able to do, and the words that all kinds share. */
-import type { OtherUsers } from '../account-set.ts'
-import type { Endpoint, HostAndPort, Identity, Scope } from '../database.ts'
+import type { Endpoint, HostAndPort, Identity, PeopleFilter, Scope } from '../database.ts'
 import type { AccessCalls } from './access.ts'
 
 /** A membership in a role, or a privilege on one database. */
@@ -18,6 +17,10 @@ export interface Note {
   readonly passwordId?: string | undefined
   /** That password's deadline. With it, the operator can end a password whose Secret is lost. */
   readonly expiresAt?: string | undefined
+  /** For a team member: when the operator set that password, in milliseconds. */
+  readonly passwordSetAt?: number | undefined
+  /** PostgreSQL: the admin user could read that password's verifier, so the operator undoes a change of it. */
+  readonly enforcesVerifier?: true | undefined
   /** The last revoke whose sessions have all ended. */
   readonly revokeId?: string | undefined
   /** A revoke that has begun. It must finish before an unlock, even if the Secret no longer remembers it. If it equals `revokeId`, only stored code is left. */
@@ -53,6 +56,18 @@ export interface NoteRow {
   readonly canLogIn: boolean | number
 }
 
+/** An account on the server. MySQL and MariaDB have one for each host of a username. */
+export interface AccountRow {
+  readonly username: string
+  readonly host?: string | undefined
+  /** On MySQL and MariaDB, only the account at the host '%' has the ownership marker of its name. */
+  readonly note: string | null
+  readonly canLogIn: boolean | number
+}
+
+/** An account that can log in. */
+export type OtherUserRow = Omit<AccountRow, 'canLogIn'>
+
 export interface FoundRole {
   readonly name: string
   readonly canLogIn: boolean
@@ -75,7 +90,11 @@ export interface FoundUser {
   readonly cannotBeLocked?: string | undefined
   /** On MySQL and MariaDB: at every host that has this name. */
   readonly isLocked: boolean
+  /** MySQL and MariaDB: the hosts at which this name is not locked. */
+  readonly openHosts?: readonly string[] | undefined
   readonly note?: Note | undefined
+  /** PostgreSQL: the verifier, if the admin user can read it. Unlike `verifier`, a difference causes only a warning. */
+  readonly observedVerifier?: string | undefined
   /** Absent if the server does not show it. Empty if the user has any other way to log in, or an expired password. */
   readonly verifier?: string | undefined
   /** MySQL and MariaDB: the verifiers of all its passwords, or only `UNKEEPABLE`. */
@@ -109,7 +128,7 @@ export type Change =
   /** The new user is locked, and has no usable password. */
   | { readonly do: 'create'; readonly note: Note }
   /** The least statement that keeps the user out, at every host. No password policy can refuse it. */
-  | { readonly do: 'lock' }
+  | { readonly do: 'lock'; readonly sparesOtherHosts?: true }
   /** The user stays locked. */
   | { readonly do: 'removePassword'; readonly note: Note }
   | { readonly do: 'removeLifetime' }
@@ -208,9 +227,20 @@ export interface Connection extends AccessCalls {
   /** Needs the same few queries for any number of names. */
   readonly findUsers: (usernames: readonly string[]) => Promise<ReadonlyMap<string, FoundUser>>
   /** The notes that match `openNotesIn`. */
-  readonly findOpenNotes: (owner: string, scope: Scope) => Promise<readonly NoteRow[]>
-  /** The users without a note that can log in to one of the databases. Without any database, to the server. */
-  readonly findOtherUsers: (databases: readonly string[]) => Promise<OtherUsers>
+  readonly findOpenNotes: (
+    owner: string,
+    scope: Scope,
+    people?: readonly PeopleFilter[],
+  ) => Promise<readonly NoteRow[]>
+  /** Much cheaper than `findUsers`. */
+  readonly findAccounts: (usernames: readonly string[]) => Promise<readonly AccountRow[]>
+  /** The users without this owner's marker that can log in to one of the databases. Without any database, to the server. */
+  readonly findOtherUsers: (owner: string, databases: readonly string[]) => Promise<readonly OtherUserRow[]>
+  /**
+   * For servers whose ownership markers belong to a name. If one of these missing users was renamed, it copies the marker
+   * to the new name.
+   */
+  readonly followRenames?: (owner: string, usernames: readonly string[]) => Promise<void>
   /** What lets one person log in as another. Only an AccountSet with a team asks. */
   readonly warnOfTeams?: () => Promise<readonly string[]>
   /** Those of the roles that exist. */
@@ -245,12 +275,12 @@ export interface Driver {
   readonly privileges: readonly string[]
   /** The SQL that gives a user a setting, and that removes one. Absent if users have no settings. */
   readonly settingSql?: Readonly<Record<'set' | 'reset', (username: string, setting: Setting) => string>>
+  /** The SQL with which an administrator locks a user. `hosts` is for MySQL and MariaDB. */
+  readonly lockSql: (username: string, hosts: readonly string[]) => string
   readonly findNameProblem: (name: string) => string | undefined
   /** Rejects with an `Outage`. */
   readonly connect: (endpoint: Endpoint, host: HostAndPort) => Promise<Connection>
 }
-
-export const MAX_OTHER_USERS = 20
 
 export const CONNECT_MS = 15_000
 export const QUERY_MS = 20_000

@@ -1,15 +1,25 @@
 /** The stored form of a note. */
 import { filledAt, isObject, own, parseJson } from '../../core/json.ts'
 import { ACCESS_LEVELS, type Access } from '../account-set.ts'
-import type { Identity, OpenUser, Scope } from '../database.ts'
+import type { Identity, OpenUser, PeopleFilter, Scope } from '../database.ts'
 import type { Note, NoteRow, Right } from './connection.ts'
 
 /** A person's name can have characters that the server's encoding lacks, so the text is ASCII. */
-export const writeNote = (note: Note): string =>
-  JSON.stringify({ mintonce: note }).replace(
+const toAsciiJson = (value: object): string =>
+  JSON.stringify(value).replace(
     /[\u0080-\uffff]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
+
+export const writeNote = (note: Note): string => toAsciiJson({ mintonce: note })
+
+export const withoutPassword = (note: Note): Note => ({
+  ...note,
+  passwordId: undefined,
+  expiresAt: undefined,
+  passwordSetAt: undefined,
+  enforcesVerifier: undefined,
+})
 
 const IN_SCOPE: Readonly<Record<Scope, string>> = {
   accounts: `note NOT LIKE '%"identity":%'`,
@@ -17,22 +27,35 @@ const IN_SCOPE: Readonly<Record<Scope, string>> = {
   all: 'TRUE',
 }
 
-/** A condition in SQL on the column `note`. It keeps the answer short, and `listOpenUsers` decides. */
-export const openNotesIn = (scope: Scope, canLogIn: string): string =>
-  `${IN_SCOPE[scope]} AND (note LIKE '%"passwordId":%' OR note LIKE '%"unfinishedRevokeId":%' OR ${canLogIn})`
+/**
+ * A condition in SQL on the column `note`. It keeps the answer short, and `listOpenUsers` decides. `isAlsoWanted` is a
+ * condition that extends the scope.
+ */
+export const openNotesIn = (scope: Scope, isAlsoWanted: string, canLogIn: string): string =>
+  `(${IN_SCOPE[scope]} OR ${isAlsoWanted})
+    AND (note LIKE '%"passwordId":%' OR note LIKE '%"unfinishedRevokeId":%' OR ${canLogIn})`
 
 /** Each note of this AccountSet has that text. */
 export const ownerInNote = (owner: string): string => `"owner":${JSON.stringify(owner)}`
+
+/** The ownership marker of each matching person has that text. */
+export const filterInNote = (filter: PeopleFilter): string => toAsciiJson(filter).slice(1, -1)
+
+export function toOpenUser(username: string, note: Note, canLogIn: boolean): OpenUser {
+  const { identity, passwordId, revokeId, expiresAt, passwordSetAt } = note
+  const passwordIds = note.passwords?.map(({ id }) => id)
+  return { username, identity, canLogIn, passwordId, passwordIds, revokeId, expiresAt, passwordSetAt }
+}
 
 export function listOpenUsers(owner: string, rows: readonly NoteRow[]): readonly OpenUser[] {
   return rows.flatMap((row) => {
     const note = readNote(row.note)
     if (note?.owner !== owner) return []
-    const { identity, passwordId, revokeId, unfinishedRevokeId, expiresAt } = note
+    const { passwordId, revokeId, unfinishedRevokeId } = note
     const canLogIn = Boolean(row.canLogIn)
     const isRevoking = unfinishedRevokeId !== undefined && unfinishedRevokeId !== revokeId
     const isOpen = canLogIn || passwordId !== undefined || isRevoking
-    return isOpen ? { username: row.username, identity, canLogIn, passwordId, revokeId, expiresAt } : []
+    return isOpen ? toOpenUser(row.username, note, canLogIn) : []
   })
 }
 
@@ -45,12 +68,15 @@ export function readNote(text: string | null | undefined): Note | undefined {
   const passwords = own(note, 'passwords')
   const revokeIds = own(note, 'revokeIds')
   const settings = own(note, 'settings')
+  const passwordSetAt = own(note, 'passwordSetAt')
   return {
     owner,
     identity: readIdentity(own(note, 'identity')),
     formerOwner: filledAt(note, 'formerOwner'),
     passwordId: filledAt(note, 'passwordId'),
     expiresAt: filledAt(note, 'expiresAt'),
+    ...(typeof passwordSetAt === 'number' && { passwordSetAt }),
+    ...(own(note, 'enforcesVerifier') === true && { enforcesVerifier: true }),
     revokeId: filledAt(note, 'revokeId'),
     unfinishedRevokeId: filledAt(note, 'unfinishedRevokeId'),
     ...(Array.isArray(passwords) && { passwords: passwords.flatMap(readPassword) }),

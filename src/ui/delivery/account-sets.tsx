@@ -10,7 +10,7 @@ import { saveFile } from '../save-file.ts'
 import { plural } from '../time.ts'
 import type { Tone } from '../tone.ts'
 import { ResourceList } from './list.tsx'
-import { describeUnnamed, toOtherUsersCsv } from './other-users.ts'
+import { describeUnnamed, listOtherUsers, toOtherUsersCsv } from './other-users.ts'
 import {
   type AccountSet,
   describeReadiness,
@@ -137,7 +137,7 @@ const StrayUsers = ({ users }: { readonly users: readonly StrayUser[] }) => (
 )
 
 function OtherUsers({ set }: { readonly set: AccountSet }) {
-  const { count = 0, names = [] } = set.status?.otherUsers ?? {}
+  const { count = 0 } = set.status?.otherUsers ?? {}
   const save = () => saveFile(`${set.metadata.name}-other-users.csv`, 'text/csv', toOtherUsersCsv(set))
   return (
     <Card title="Who else can get in">
@@ -146,9 +146,10 @@ function OtherUsers({ set }: { readonly set: AccountSet }) {
         server has some, such as the operator's login.
       </p>
       <ul class="users">
-        {names.map((name) => (
+        {listOtherUsers(set).map(({ name, remark }) => (
           <li key={name}>
             <code>{visible(name)}</code>
+            {remark && <p class="muted">{visible(remark)}</p>}
           </li>
         ))}
       </ul>

@@ -3,10 +3,25 @@ import { formatCsv } from '../csv.ts'
 import { plural } from '../time.ts'
 import type { AccountSet } from './resources.ts'
 
+/** A user with an ownership marker is named even if it is not among the first 20. */
+export function listOtherUsers({
+  status,
+}: AccountSet): readonly { readonly name: string; readonly remark?: string }[] {
+  const { names = [], orphaned = [] } = status?.otherUsers ?? {}
+  const owners = new Map(orphaned.map(({ name, accountSet }) => [name, accountSet]))
+  return [...new Set([...names, ...owners.keys()])].map((name) => {
+    const owner = owners.get(name)
+    if (owner === undefined) return { name }
+    return {
+      name,
+      remark: `Its ownership marker names the AccountSet ${owner}, which does not manage this server from this cluster.`,
+    }
+  })
+}
+
 /** Undefined if the status names all the other users. */
-export function describeUnnamed({ status }: AccountSet): string | undefined {
-  const { count = 0, names = [] } = status?.otherUsers ?? {}
-  const unnamed = count - names.length
+export function describeUnnamed(set: AccountSet): string | undefined {
+  const unnamed = (set.status?.otherUsers?.count ?? 0) - listOtherUsers(set).length
   return unnamed > 0 ? `The status does not name ${plural(unnamed, 'more user')}.` : undefined
 }
 
@@ -16,13 +31,13 @@ const HEADINGS = ['Namespace', 'AccountSet', 'User', 'Kind', 'Message']
 /** If names are missing, the last row says so. A reviewer must not take the file for complete. */
 export function toOtherUsersCsv(set: AccountSet): string {
   const { namespace, name } = set.metadata
-  const { strayUsers = [], otherUsers } = set.status ?? {}
+  const { strayUsers = [] } = set.status ?? {}
   const unnamed = describeUnnamed(set)
   const row = (user: string, kind: string, message = '') => [namespace, name, user, kind, message]
   return formatCsv([
     HEADINGS,
     ...strayUsers.map(({ username, message }) => row(username, 'Stray', message)),
-    ...(otherUsers?.names ?? []).map((username) => row(username, 'Other')),
+    ...listOtherUsers(set).map((user) => row(user.name, 'Other', user.remark)),
     ...(unnamed ? [row('', 'Other', unnamed)] : []),
   ])
 }

@@ -39,7 +39,11 @@ export interface AccountSet extends Resource {
     readonly teams?: readonly Reported[]
     readonly strayUsers?: readonly StrayUser[]
     /** `names` has only the first 20. */
-    readonly otherUsers?: { readonly count: number; readonly names?: readonly string[] }
+    readonly otherUsers?: {
+      readonly count: number
+      readonly names?: readonly string[]
+      readonly orphaned?: readonly { readonly name: string; readonly accountSet: string }[]
+    }
   }
 }
 

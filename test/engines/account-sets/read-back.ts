@@ -167,6 +167,7 @@ function testHosts({ account, asAdmin }: Kit): void {
 
     await asAdmin(`ALTER USER ${local} ACCOUNT UNLOCK`)
     expect(await admitsLocal()).toBe(true)
+    user.revoke()
     await user.apply()
     expect(await admitsLocal()).toBe(false)
   })

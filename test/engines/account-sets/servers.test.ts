@@ -13,9 +13,11 @@ import { testMint } from './mint.ts'
 import { testMysql } from './mysql.ts'
 import { testPostgresql } from './postgresql.ts'
 import { testReadBack } from './read-back.ts'
+import { testRepairs } from './repairs.ts'
 import { testRevokes } from './revokes.ts'
 import { testStoredCode } from './stored-code.ts'
 import { testTeams } from './teams.ts'
+import { testUnlistedUsers } from './unlisted-users.ts'
 import { testUsers } from './users.ts'
 import { testWarnings } from './warnings.ts'
 
@@ -44,5 +46,7 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
     if (engine !== 'postgresql') testDualPassword(kit)
     testAccess(kit, isImitation)
     testTeams(kit, isImitation)
+    testRepairs(kit)
+    testUnlistedUsers(kit)
   },
 )

@@ -1,7 +1,7 @@
 /** A database server in memory, behind the operator's interface for connections. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Change, Connection, FoundUser } from '../../../src/operator/servers/connection.ts'
-import { writeNote } from '../../../src/operator/servers/note.ts'
+import { filterInNote, writeNote } from '../../../src/operator/servers/note.ts'
 
 export const OWNER = 'db/orders'
 let servers = 0
@@ -43,6 +43,13 @@ export function serverInMemory(live: readonly string[] = []) {
     })
   }
 
+  const listAccounts = () =>
+    [...users].map(([username, { note, isLocked }]) => ({
+      username,
+      note: note ? writeNote(note) : null,
+      canLogIn: !isLocked,
+    }))
+
   function connect(): Connection {
     server.connections.opened++
     return {
@@ -51,12 +58,21 @@ export function serverInMemory(live: readonly string[] = []) {
       requireWritable: async () => undefined,
       checkLogin: async () => ({ endsSessions: true }),
       findUsers: async () => new Map(users),
-      findOpenNotes: async (_owner, scope) =>
+      findOpenNotes: async (_owner, scope, people = []) =>
         [...users].flatMap(([username, { note, isLocked }]) => {
           const isInScope = scope === 'all' || (scope === 'people') === (note?.identity !== undefined)
-          return note && isInScope ? { username, note: writeNote(note), canLogIn: !isLocked } : []
+          const isAlsoWanted = people.some((filter) => note && writeNote(note).includes(filterInNote(filter)))
+          return note && (isInScope || isAlsoWanted)
+            ? { username, note: writeNote(note), canLogIn: !isLocked }
+            : []
         }),
-      findOtherUsers: async () => ({ count: 1, names: ['postgres'] }),
+      findAccounts: async (names) => listAccounts().filter(({ username }) => names.includes(username)),
+      findOtherUsers: async (owner) => [
+        { username: 'postgres', note: null },
+        ...listAccounts().filter(
+          ({ username, canLogIn }) => canLogIn && users.get(username)?.note?.owner !== owner,
+        ),
+      ],
       findRoles: async () => [],
       survey: async () => ({ isDatabaseMissing: false, otherServers: server.otherServers, warnings: [] }),
       findStoredCode: async () => [],

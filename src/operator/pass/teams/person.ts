@@ -100,6 +100,7 @@ export function toWantedPerson(
           ...rightsOf(team),
           password: secret.password,
           secretVersion: secret.version,
+          requestedAt: now,
           reread: () => rereadMember(cluster, set, person),
         }
       : toRemoval(cluster, set, person)

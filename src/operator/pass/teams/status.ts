@@ -50,7 +50,10 @@ const listVersions = (members: readonly Member[]): string =>
     .join(' ')
 
 /** The team's last row, if that was `Applied` for the present AccountSet. */
-function findApplied({ metadata, status }: AccountSet, { spec }: ListedTeam): TeamStatus | undefined {
+export function findApplied(
+  { metadata, status }: AccountSet,
+  { spec }: Pick<ListedTeam, 'spec'>,
+): TeamStatus | undefined {
   if (status?.observedGeneration !== metadata.generation) return undefined
   return status.teams?.find(({ name, state }) => name === spec.name && state === 'Applied')
 }

@@ -16,6 +16,8 @@ import {
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import type { Cluster } from '../../kubernetes/cluster.ts'
 import type { Reached } from '../keeper.ts'
+import { listRemovedTeams } from '../remembered.ts'
+import { type Revoking, toRevokingPerson } from '../renamed.ts'
 import { announce } from '../report.ts'
 import type { OperatorServices } from '../services.ts'
 import type { Answer, Problem } from '../status.ts'
@@ -23,7 +25,7 @@ import { ownerOf, rightsOf } from '../wanted.ts'
 import type { Finding, Member } from './members.ts'
 import { isLeaving, type Person, personOfUser, rereadPerson, toWantedPerson } from './person.ts'
 import type { Roster } from './roster.ts'
-import { statusOfListed, statusOfRemoved } from './status.ts'
+import { findApplied, statusOfListed, statusOfRemoved } from './status.ts'
 import { hasItsSecret, isTeamSecret, type ListedTeam, listTeams, writeTeamSecret } from './team-secret.ts'
 
 export interface SeenTeams {
@@ -53,10 +55,21 @@ export interface TeamWork {
   readonly people: readonly WantedUser[]
   /** Somebody may be waiting for a person's mint or revoke. */
   readonly isAwaited: boolean
+  /** The people whose revoke is not applied yet. */
+  readonly revoking: readonly Revoking[]
+  /** Whether one of the people has that username, whether or not it is their turn. */
+  readonly hasUser: (username: string) => boolean
   readonly finish: (answer: Answer) => Promise<readonly TeamStatus[]>
 }
 
-export const NO_TEAMS: TeamWork = { teams: [], people: [], isAwaited: false, finish: async () => [] }
+export const NO_TEAMS: TeamWork = {
+  teams: [],
+  people: [],
+  isAwaited: false,
+  revoking: [],
+  hasUser: () => false,
+  finish: async () => [],
+}
 
 /** One person's part in this pass. */
 interface Turn {
@@ -90,19 +103,35 @@ export async function beginTeams(
   const awaited = roster.findAwaited()
   const turns = [...awaited, ...roster.findDue(set, now)].map((member) => ({
     member,
-    wanted: toWantedPerson(cluster, set, member, now),
+    wanted: withAppliedVersion(set, member, toWantedPerson(cluster, set, member, now)),
     isLeaving: isLeaving(set, member, now),
   }))
+  let usernames: ReadonlySet<string | undefined> | undefined
 
   return {
     teams: teams.map(({ spec }) => ({ name: spec.name, ...rightsOf(spec) })),
     people: turns.flatMap(({ wanted }) => wanted ?? []),
     isAwaited: awaited.length > 0,
+    revoking: turns.flatMap(({ member: { user, secret, finding } }) => {
+      const isRevoking = secret?.password.is === 'revoked' && finding?.state !== 'Applied'
+      return user && isRevoking ? toRevokingPerson(user.username, user.identity) : []
+    }),
+    hasUser(username) {
+      usernames ??= new Set(roster.all().map(({ user }) => user?.username))
+      return usernames.has(username)
+    },
     async finish(answer) {
       if ('results' in answer) await finishTurns(context, turns, answer)
       return report(context, teams, answer, obstacles)
     },
   }
+}
+
+/** The status lists a person as applied even before they have been checked against a changed team. */
+function withAppliedVersion(set: AccountSet, member: Member, wanted: WantedUser | undefined) {
+  const spec = set.spec.teams?.find(({ name }) => name === member.team)
+  const isApplied = member.finding?.state === 'Applied' && spec !== undefined && findApplied(set, { spec })
+  return wanted && isApplied && !wanted.isRemoved ? { ...wanted, appliedVersion: member.version } : wanted
 }
 
 /** By the name of each team whose Secret this pass has tried to delete: why that Secret is still there, if it is. */
@@ -143,7 +172,11 @@ async function findLost(
     JSON.stringify([username, identity.team, identity.person])
   const known = new Set(roster.all().map(({ user }) => user && keyOf(user)))
   const lost: Person[] = []
-  for (const user of open.filter((each) => !known.has(keyOf(each)))) {
+  // The people of a team that has left are stray users, because another cluster may have taken the team over.
+  const removedTeams = listRemovedTeams(set)
+  for (const user of open.filter(
+    (each) => !known.has(keyOf(each)) && !removedTeams.includes(each.identity.team),
+  )) {
     const person = personOfUser(set, user)
     // Another operator may have applied a first mint that this one has not seen yet.
     if (!(await rereadPerson(cluster, set, person))) lost.push(person)

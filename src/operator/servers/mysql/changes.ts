@@ -31,14 +31,14 @@ export async function applyChange(server: Server, username: string, change: Chan
 }
 
 /**
- * Somebody may have renamed the user to another host, or created its name there. A lock reaches each of them. The
+ * Somebody may have renamed the user to another host, or created its name there. A new revoke locks each of them. The
  * operator changes nothing else at another host, because that password may be somebody's only copy.
  */
 async function statementsOf(server: Server, username: string, change: Change): Promise<readonly string[]> {
-  if (change.do === 'lock')
-    return (await findHosts(server, username)).map(
-      (host) => `ALTER USER ${accountOf(username, host)} ACCOUNT LOCK`,
-    )
+  if (change.do === 'lock') {
+    const hosts = change.sparesOtherHosts ? ['%'] : await findHosts(server, username)
+    return hosts.map((host) => `ALTER USER ${accountOf(username, host)} ACCOUNT LOCK`)
+  }
   const isPartOfRevoke = change.do === 'removePassword' || (change.do === 'setPasswords' && change.isLocked)
   if (isPartOfRevoke && !(await findHosts(server, username)).includes('%')) return []
   const sql = statementOf(server.dialect, accountOf(username), change)

@@ -8,7 +8,8 @@ import { applyChange } from './changes.ts'
 import { identifier, openClient, type Query } from './client.ts'
 import { createLoginCheck, type Powers, requireWritable } from './login.ts'
 import { findOpenNotes, withNotesTable } from './notes-table.ts'
-import { findOtherUsers } from './other-users.ts'
+import { findAccounts, findOtherUsers } from './other-users.ts'
+import { followRenames } from './renames.ts'
 import type { Dialect, Server } from './server.ts'
 import { sessionCalls } from './sessions.ts'
 import { createSurvey } from './survey.ts'
@@ -103,8 +104,10 @@ function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
       return powers
     },
     findUsers: (usernames) => withNotesTable(server, () => findUsers(server, usernames)),
-    findOpenNotes: (owner, scope) => findOpenNotes(server, owner, scope),
-    findOtherUsers: (databases) => findOtherUsers(server, databases),
+    findOpenNotes: (owner, scope, people) => findOpenNotes(server, owner, scope, people),
+    findAccounts: (usernames) => findAccounts(server, usernames),
+    followRenames: (owner, usernames) => followRenames(server, owner, usernames),
+    findOtherUsers: (owner, databases) => findOtherUsers(server, owner, databases),
     findRoles: (names) => findRoles(server, names),
     survey: createSurvey(server),
     findStoredCode: async (username) => (await dialect.findStoredCode?.(query, username)) ?? [],

@@ -3,7 +3,7 @@ import { mysqlNative } from '../../../formats/mysql-native.ts'
 import type { Driver, StoredCode } from '../connection.ts'
 import { identifier, type Query } from './client.ts'
 import { connectWith } from './connect.ts'
-import { DEFINER_NAME, findNameProblem, PRIVILEGES } from './names.ts'
+import { DEFINER_NAME, findNameProblem, lockSql, PRIVILEGES } from './names.ts'
 import type { Dialect } from './server.ts'
 
 /**
@@ -68,6 +68,7 @@ const DIALECT: Dialect = {
         WHEN ${otherWay('plugin')} = 'mysql_native_password' THEN COALESCE(${otherWay('authentication_string')}, '')
         ELSE '' END AS secondVerifier
     FROM mysql.global_priv WHERE User IN (?) AND ${IS_USER}`,
+  accounts: `mysql.global_priv WHERE ${IS_USER}`,
   unlocked: `mysql.global_priv WHERE ${IS_USER} AND NOT JSON_CONTAINS(Priv, 'true', '$.account_locked') <=> 1`,
   memberships: { table: 'mysql.roles_mapping', user: 'User', host: 'Host' },
   plugin: 'mysql_native_password',
@@ -89,6 +90,7 @@ export const mariadb: Driver = {
   verifier: mysqlNative.canonical,
   roleFields: [],
   privileges: PRIVILEGES,
+  lockSql,
   findNameProblem: (name) => findNameProblem(name, 128),
   connect: (endpoint, host) => connectWith(DIALECT, endpoint, host),
 }

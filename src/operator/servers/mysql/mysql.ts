@@ -3,7 +3,7 @@ import { toHex, utf8 } from '../../../core/text.ts'
 import { cachingSha2Password } from '../../../formats/caching-sha2-password.ts'
 import type { Driver } from '../connection.ts'
 import { connectWith } from './connect.ts'
-import { findNameProblem, PRIVILEGES } from './names.ts'
+import { findNameProblem, lockSql, PRIVILEGES } from './names.ts'
 import type { Dialect } from './server.ts'
 
 /** The users and roles that can administer the server. */
@@ -37,6 +37,7 @@ const DIALECT: Dialect = {
       CONCAT('0x', HEX(authentication_string)) AS firstVerifier,
       CONCAT('0x', HEX(JSON_UNQUOTE(JSON_EXTRACT(User_attributes, '$.additional_password')))) AS secondVerifier
     FROM mysql.user WHERE User IN (?)`,
+  accounts: 'mysql.user WHERE TRUE',
   unlocked: "mysql.user WHERE account_locked = 'N'",
   memberships: { table: 'mysql.role_edges', user: 'TO_USER', host: 'TO_HOST' },
   roles: `
@@ -74,6 +75,7 @@ export const mysql: Driver = {
   verifier: cachingSha2Password.canonical,
   roleFields: ['memberOf'],
   privileges: PRIVILEGES,
+  lockSql,
   findNameProblem: (name) => findNameProblem(name, 32),
   connect: (endpoint, host) => connectWith(DIALECT, endpoint, host),
 }

@@ -37,6 +37,12 @@ export function findNameProblem(name: string, maxCharacters: number): string | u
 
 export const accountOf = (name: string, host = '%'): string => `${identifier(name)}@${identifier(host)}`
 
+export const lockSql = (name: string, hosts: readonly string[]): string =>
+  hosts.map((host) => `ALTER USER ${accountOf(name, host)} ACCOUNT LOCK;`).join(' ')
+
+/** For comparing columns of the system tables, which have different collations. */
+export const bytes = (column: string): string => `CAST(CONVERT(${column} USING utf8mb4) AS BINARY)`
+
 /** The column `definer` without its host. A user's name may contain @ too. */
 export const DEFINER_NAME =
   "LEFT(definer, CHAR_LENGTH(definer) - CHAR_LENGTH(SUBSTRING_INDEX(definer, '@', -1)) - 1)"

@@ -1,19 +1,31 @@
 /** The table mintonce.users, which the operator creates if its login may. */
-import type { Scope } from '../../database.ts'
+import type { PeopleFilter, Scope } from '../../database.ts'
 import type { NoteRow } from '../connection.ts'
 import { Blocked, Denied, Refusal, refusalOf } from '../errors.ts'
-import { openNotesIn, ownerInNote } from '../note.ts'
+import { filterInNote, openNotesIn, ownerInNote } from '../note.ts'
+import { bytes } from './names.ts'
 import { isReadOnly, type Server } from './server.ts'
 
 export const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS mintonce.users
   (username VARBINARY(512) PRIMARY KEY, note TEXT NOT NULL) CHARACTER SET utf8mb4`
 
-export function findOpenNotes(server: Server, owner: string, scope: Scope) {
-  const canLogIn = `username IN (SELECT CAST(CONVERT(User USING utf8mb4) AS BINARY) FROM ${server.dialect.unlocked})`
+/** The operator's user is the account at '%'. An account of that name at another host may be unrelated. */
+export function findOpenNotes(
+  server: Server,
+  owner: string,
+  scope: Scope,
+  people: readonly PeopleFilter[] = [],
+) {
+  const canLogIn = `username IN (SELECT ${bytes('User')} FROM ${server.dialect.unlocked} AND Host = '%')`
+  // The marker outlasts DROP USER.
+  const exists = `username IN (SELECT ${bytes('User')} FROM ${server.dialect.accounts})`
+  const isAlsoWanted = ['FALSE', ...people.map(() => 'LOCATE(?, note) > 0')].join(' OR ')
   const sql = `
     SELECT CONVERT(username USING utf8mb4) AS username, note, ${canLogIn} AS canLogIn FROM mintonce.users
-    WHERE LOCATE(?, note) > 0 AND ${openNotesIn(scope, canLogIn)}`
-  return withNotesTable(server, () => server.query<NoteRow>(sql, [ownerInNote(owner)]))
+    WHERE LOCATE(?, note) > 0 AND ${openNotesIn(scope, isAlsoWanted, canLogIn)} AND ${exists}`
+  return withNotesTable(server, () =>
+    server.query<NoteRow>(sql, [ownerInNote(owner), ...people.map(filterInNote)]),
+  )
 }
 
 /** `read` uses the table. If that fails, it runs once more after the table is created. */

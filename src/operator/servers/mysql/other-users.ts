@@ -1,10 +1,8 @@
-/** Who else can get in: the accounts without a note that are not locked, and have some right on the application's data. */
-import type { OtherUsers } from '../../account-set.ts'
-import { MAX_OTHER_USERS } from '../connection.ts'
+/** Who else can get in: the accounts that are not locked, and have some privilege on the application's data. */
+import type { AccountRow, OtherUserRow } from '../connection.ts'
+import { ownerInNote } from '../note.ts'
+import { bytes } from './names.ts'
 import type { Server } from './server.ts'
-
-/** The system tables have different collations. */
-const bytes = (column: string): string => `CAST(CONVERT(${column} USING utf8mb4) AS BINARY)`
 
 const isOfAccount = (table: string, user = 'User', host = 'Host'): string =>
   `${bytes(`${table}.${user}`)} = ${bytes('account.User')} AND ${bytes(`${table}.${host}`)} = ${bytes('account.Host')}`
@@ -37,17 +35,22 @@ function hasRightOn({ dialect }: Server, count: number): string {
     OR EXISTS (SELECT 1 FROM ${table} membership WHERE ${isOfAccount('membership', user, host)})`
 }
 
-/** Each name is USER@HOST. */
-export async function findOtherUsers(server: Server, databases: readonly string[]): Promise<OtherUsers> {
+const WITH_NOTE = `LEFT JOIN mintonce.users notes
+  ON notes.username = ${bytes('account.User')} AND ${bytes('account.Host')} = '%'`
+
+export function findOtherUsers(server: Server, owner: string, databases: readonly string[]) {
   const sql = `
-    SELECT account.User AS user, account.Host AS host FROM (SELECT User, Host FROM ${server.dialect.unlocked}) account
-    WHERE NOT (${bytes('account.Host')} = '%' AND EXISTS (SELECT 1 FROM mintonce.users WHERE username = ${bytes('account.User')}))
+    SELECT account.User AS username, account.Host AS host, note
+    FROM (SELECT User, Host FROM ${server.dialect.unlocked}) account ${WITH_NOTE}
+    WHERE (note IS NULL OR LOCATE(?, note) = 0)
       AND (${databases.length > 0 ? hasRightOn(server, databases.length) : 'TRUE'})`
-  const rows = await server.query<{ user: string; host: string }>(sql, [
-    ...databases,
-    ...databases,
-    ...databases,
-  ])
-  const names = rows.map(({ user, host }) => `${user}@${host}`).sort()
-  return { count: names.length, names: names.slice(0, MAX_OTHER_USERS) }
+  return server.query<OtherUserRow>(sql, [ownerInNote(owner), ...databases, ...databases, ...databases])
+}
+
+export function findAccounts({ query, dialect }: Server, usernames: readonly string[]) {
+  const sql = `
+    SELECT account.User AS username, account.Host AS host, note,
+      (account.User, account.Host) IN (SELECT User, Host FROM ${dialect.unlocked} AND User IN (?)) AS canLogIn
+    FROM (SELECT User, Host FROM ${dialect.accounts} AND User IN (?)) account ${WITH_NOTE}`
+  return query<AccountRow>(sql, [usernames, usernames])
 }

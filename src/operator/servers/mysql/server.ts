@@ -18,7 +18,9 @@ export interface Dialect {
   readonly findMissingSetup?: (query: Query, account: string) => Promise<string | undefined>
   /** A query for the `UserRow`s of the names in `?`, without their notes. */
   readonly users: string
-  /** A table with the columns `User` and `Host`, and a WHERE that leaves the accounts that are not locked. */
+  /** A table with the columns `User` and `Host`, and a WHERE that leaves all accounts. */
+  readonly accounts: string
+  /** The same for the accounts that are not locked. */
   readonly unlocked: string
   /** The table of roles' members, and its columns for the member. */
   readonly memberships: Readonly<Record<'table' | 'user' | 'host', string>>

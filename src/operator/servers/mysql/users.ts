@@ -57,6 +57,7 @@ export async function findUsers(
     found.set(name, {
       unfit: whyUnfit(server, rows),
       isLocked: rows.every((row) => row.isLocked),
+      openHosts: rows.filter((row) => !row.isLocked).map(({ host }) => host),
       ...readPasswords(server, own),
       otherPlugin: own?.plugin === dialect.plugin ? undefined : own?.plugin,
       ...readLifetime(own),
@@ -106,6 +107,14 @@ export async function findRoles(
 ): Promise<readonly FoundRole[]> {
   const rows = await query<UserRow>(dialect.users, [names])
   return rows.filter((row) => row.host === '%').map(({ name, isLocked }) => ({ name, canLogIn: !isLocked }))
+}
+
+/** The verifiers of the accounts with these names, at any host. Never log or show them. */
+export async function findVerifiers({ query, dialect }: Server, usernames: readonly string[]) {
+  const rows = await query<UserRow>(dialect.users, [usernames])
+  return rows.flatMap(({ name, firstVerifier, secondVerifier }) =>
+    [firstVerifier, secondVerifier].flatMap((verifier) => (verifier ? { username: name, verifier } : [])),
+  )
 }
 
 /** The hosts at which this name exists, '%' first. */

@@ -13,7 +13,7 @@ import { resetSetting, setSetting } from './settings.ts'
 import { findStoredCode } from './stored-code.ts'
 import { survey } from './survey.ts'
 import { warnOfTrust } from './trust.ts'
-import { findOpenNotes, findOtherUsers, findRoles, findUsers } from './users.ts'
+import { createUserReader, findAccounts, findOpenNotes, findOtherUsers, findRoles, lockSql } from './users.ts'
 
 export const postgresql: Driver = {
   verifier: scramSha256.canonical,
@@ -21,6 +21,7 @@ export const postgresql: Driver = {
   builtInRoles: /^pg_\w{1,60}$/,
   privileges: [],
   settingSql: { set: setSetting, reset: resetSetting },
+  lockSql,
   findNameProblem(name) {
     if (utf8(name).length > MAX_NAME_BYTES) return `is longer than ${MAX_NAME_BYTES} bytes`
     const isReserved = name.startsWith('pg_') || name === 'public' || name === 'none'
@@ -43,13 +44,14 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
     lowersDatabaseNames: false,
     requireWritable: () => requireWritable(query, host),
     checkLogin: () => checkLogin(query, login, endpoint, host),
-    findUsers: (usernames) => findUsers(query, login, usernames),
-    findOpenNotes: (owner, scope) => findOpenNotes(query, owner, scope),
+    findUsers: createUserReader(query, login),
+    findAccounts: (usernames) => findAccounts(query, usernames),
+    findOpenNotes: (owner, scope, people) => findOpenNotes(query, owner, scope, people),
     async warnOfTeams() {
       trustWarnings ??= await warnOfTrust(query)
       return trustWarnings
     },
-    findOtherUsers: (databases) => findOtherUsers(query, databases),
+    findOtherUsers: (owner, databases) => findOtherUsers(query, owner, databases),
     findRoles: (names) => findRoles(query, names),
     survey: (database, usernames) => survey(query, login, database, usernames),
     findStoredCode: (username) => findStoredCode(query, username, enter),

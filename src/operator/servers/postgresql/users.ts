@@ -1,10 +1,19 @@
 /** Reads users and roles from PostgreSQL's catalog. */
-import type { OtherUsers } from '../../account-set.ts'
-import type { Scope } from '../../database.ts'
-import { type FoundRole, type FoundUser, MAX_OTHER_USERS, type NoteRow, type Setting } from '../connection.ts'
-import { openNotesIn, ownerInNote, readDatabaseNote, readNote } from '../note.ts'
-import { identifier, type Query } from './client.ts'
+import type { PeopleFilter, Scope } from '../../database.ts'
+import type {
+  AccountRow,
+  Connection,
+  FoundRole,
+  FoundUser,
+  NoteRow,
+  OtherUserRow,
+  Setting,
+} from '../connection.ts'
+import { Denied } from '../errors.ts'
+import { filterInNote, openNotesIn, ownerInNote, readDatabaseNote, readNote } from '../note.ts'
+import { identifier, literal, type Query } from './client.ts'
 import { adviseAdmin, type Login } from './login.ts'
+import { printSql } from './printed-sql.ts'
 
 interface UserRow {
   readonly name: string
@@ -17,6 +26,8 @@ interface UserRow {
   readonly loginIsSuperuser: boolean
   readonly validUntil: number | null
   readonly comment: string | null
+  /** Null if the admin user cannot read it. */
+  readonly verifier: string | null
   readonly memberOf: readonly string[]
   /** Those of the user and of its roles. */
   readonly settings: readonly SettingRow[] | null
@@ -33,7 +44,7 @@ interface SettingRow {
  * A member of a role can become that role, and so gets its attributes. The server would scan its catalogs of memberships and
  * settings again for each user, so the query first picks the rows that it needs.
  */
-const USERS = `
+const usersWith = (verifier: string): string => `
   WITH administrators AS MATERIALIZED (SELECT oid, rolsuper FROM pg_roles WHERE rolsuper OR rolcreaterole),
     wanted AS MATERIALIZED (SELECT oid FROM pg_roles WHERE rolname = ANY($1::text[])),
     memberships AS MATERIALIZED (SELECT DISTINCT member, roleid FROM pg_auth_members WHERE member = ANY(ARRAY(TABLE wanted))),
@@ -46,7 +57,7 @@ const USERS = `
     pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "loginHasAdmin",
     current_setting('is_superuser')::boolean AS "loginIsSuperuser",
     extract(epoch FROM rolvaliduntil)::float8 * 1000 AS "validUntil",
-    shobj_description(r.oid, 'pg_authid') AS comment,
+    shobj_description(r.oid, 'pg_authid') AS comment, ${verifier} AS verifier,
     ARRAY(SELECT pg_get_userbyid(roleid)::text FROM memberships WHERE member = r.oid ORDER BY 1) AS "memberOf",
     (SELECT json_agg(setting) FROM stored
       WHERE setrole = ANY(ARRAY(SELECT r.oid UNION ALL SELECT roleid FROM memberships WHERE member = r.oid))) AS settings
@@ -55,18 +66,41 @@ const USERS = `
     FROM administrators a WHERE pg_has_role(r.oid, a.oid, 'MEMBER')) power
   WHERE rolname = ANY($1::text[])`
 
-export async function findUsers(query: Query, login: Login, usernames: readonly string[]) {
-  const rows = await query<UserRow>(USERS, [usernames])
-  return new Map(rows.map((row) => [row.name, toUser(login, row)]))
+const USERS = usersWith('NULL')
+const USERS_WITH_VERIFIERS = usersWith("(SELECT coalesce(rolpassword, '') FROM pg_authid WHERE oid = r.oid)")
+
+/** Usually only a superuser can. No catalog that other users can read shows that a password has changed. */
+const READS_VERIFIERS = "SELECT WHERE has_table_privilege('pg_authid', 'SELECT')"
+
+/** For one connection. */
+export function createUserReader(query: Query, login: Login): Connection['findUsers'] {
+  let readsVerifiers: boolean | undefined
+
+  async function read(usernames: readonly string[]): Promise<readonly UserRow[]> {
+    readsVerifiers ??= (await query(READS_VERIFIERS)).length > 0
+    try {
+      return await query<UserRow>(readsVerifiers ? USERS_WITH_VERIFIERS : USERS, [usernames])
+    } catch (error) {
+      // Losing that privilege must not hold up a revoke.
+      if (!(readsVerifiers && error instanceof Denied)) throw error
+      readsVerifiers = false
+      return read(usernames)
+    }
+  }
+  return async (usernames) => new Map((await read(usernames)).map((row) => [row.name, toUser(login, row)]))
 }
 
 function toUser(login: Login, row: UserRow): FoundUser {
+  const note = readNote(row.comment)
+  const observedVerifier = row.verifier ?? undefined
   return {
     unfit: whyUnfit(row),
     managesUsers: row.managesUsers,
     cannotBeLocked: adviseOnLocking(login, row),
     isLocked: !row.canLogIn,
-    note: readNote(row.comment),
+    note,
+    observedVerifier,
+    verifier: note?.enforcesVerifier ? observedVerifier : undefined,
     validUntil: row.validUntil ?? Number.POSITIVE_INFINITY,
     ...readSettings(row),
     rights: row.memberOf.map((memberOf) => ({ memberOf })),
@@ -117,23 +151,39 @@ const openNotes = (scope: Scope): string => `
   SELECT rolname::text AS username, note, rolcanlogin AS "canLogIn"
   FROM (SELECT objoid, description AS note FROM pg_shdescription WHERE classoid = 'pg_authid'::regclass) comments
   JOIN pg_roles r ON r.oid = objoid
-  WHERE strpos(note, $1) > 0 AND ${openNotesIn(scope, 'rolcanlogin')}`
+  WHERE strpos(note, $1) > 0 AND ${openNotesIn(scope, 'note LIKE ANY($2::text[])', 'rolcanlogin')}`
 
-export const findOpenNotes = (query: Query, owner: string, scope: Scope) =>
-  query<NoteRow>(openNotes(scope), [ownerInNote(owner)])
+export const findOpenNotes = (
+  query: Query,
+  owner: string,
+  scope: Scope,
+  people: readonly PeopleFilter[] = [],
+) => query<NoteRow>(openNotes(scope), [ownerInNote(owner), people.map(filterInNote).map(toContainsPattern)])
+
+const toContainsPattern = (text: string): string => `%${text.replace(/[\\_%]/g, '\\$&')}%`
+
+const ACCOUNTS = `
+  SELECT rolname::text AS username, shobj_description(oid, 'pg_authid') AS note, rolcanlogin AS "canLogIn"
+  FROM pg_roles WHERE rolname = ANY($1::text[])`
+
+export const findAccounts = (query: Query, usernames: readonly string[]) =>
+  query<AccountRow>(ACCOUNTS, [usernames])
 
 const OTHER_USERS = `
-  SELECT rolname::text AS name, count(*) OVER ()::int AS count FROM pg_roles r
-  WHERE rolcanlogin AND NOT EXISTS (SELECT FROM pg_shdescription
-      WHERE objoid = r.oid AND classoid = 'pg_authid'::regclass AND starts_with(description, '{"mintonce":'))
-    AND (cardinality($1::text[]) = 0 OR EXISTS (SELECT FROM pg_database d
-      WHERE datname = ANY($1::text[]) AND has_database_privilege(r.oid, d.oid, 'CONNECT')))
-  ORDER BY rolname LIMIT ${MAX_OTHER_USERS}`
+  SELECT rolname::text AS username, description AS note FROM pg_roles r
+  LEFT JOIN pg_shdescription ON objoid = r.oid AND classoid = 'pg_authid'::regclass
+  WHERE rolcanlogin AND (description LIKE '{"mintonce":%}}' AND strpos(description, $1) > 0) IS NOT TRUE
+    AND (cardinality($2::text[]) = 0 OR EXISTS (SELECT FROM pg_database d
+      WHERE datname = ANY($2::text[]) AND has_database_privilege(r.oid, d.oid, 'CONNECT')))`
 
-export async function findOtherUsers(query: Query, databases: readonly string[]): Promise<OtherUsers> {
-  const rows = await query<{ name: string; count: number }>(OTHER_USERS, [databases])
-  return { count: rows[0]?.count ?? 0, names: rows.map(({ name }) => name) }
-}
+export const findOtherUsers = (query: Query, owner: string, databases: readonly string[]) =>
+  query<OtherUserRow>(OTHER_USERS, [ownerInNote(owner), databases])
+
+export const lockSql = (username: string): string =>
+  printSql([
+    `ALTER ROLE ${identifier(username)} NOLOGIN`,
+    `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = ${literal(username)}`,
+  ])
 
 const ROLES = `
   SELECT rolname AS name, rolcanlogin AS "canLogIn",

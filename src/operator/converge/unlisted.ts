@@ -1,0 +1,115 @@
+/** Finds the users that the AccountSet does not list, so that everyone who can log in appears in exactly one list. */
+import type { OtherUsers } from '../account-set.ts'
+import type { Directory, OpenUser } from '../database.ts'
+import type { AccountRow, Connection, OtherUserRow } from '../servers/connection.ts'
+import { Outage, Refusal } from '../servers/errors.ts'
+import { findUsernameProblem, SERVERS } from '../servers/index.ts'
+import { listOpenUsers, readNote, toOpenUser } from '../servers/note.ts'
+import { listDatabases, type Sweep, type SweepInput } from './context.ts'
+
+const MAX_NAMES = 20
+
+/** The AccountSet's list does not show a user that a restore has brought back, or whose entry was lost. */
+export async function findOpenUsers(
+  sweep: Sweep,
+  input: SweepInput,
+): Promise<readonly OpenUser[] | undefined> {
+  const { primary, owner, looksFor, alsoLooksFor, countsOtherUsers, directory } = input
+  if (looksFor === undefined) return undefined
+  const marked = listOpenUsers(owner, await primary.findOpenNotes(owner, looksFor, alsoLooksFor))
+  if (!countsOtherUsers || directory === undefined) return marked
+
+  const withSessions = await findUsersWithSessions(sweep)
+  const names = [...new Set([...directory.removed, ...withSessions])].filter(
+    (name) =>
+      name !== input.endpoint.username &&
+      !directory.isListed(name) &&
+      findUsernameProblem(sweep.server.engine, name) === undefined,
+  )
+  const accounts = names.length > 0 ? await primary.findAccounts(names) : []
+  const more = [...Map.groupBy(accounts, ({ username }) => username)].flatMap(([username, rows]) => {
+    const isKnown = marked.some((user) => user.username === username)
+    return [
+      ...(withSessions.has(username) && !isKnown ? toLockedWithSessions(owner, rows) : []),
+      ...(directory.removed.includes(username) ? toForeign(sweep, directory, username, rows) : []),
+    ]
+  })
+  return [...marked, ...more]
+}
+
+/** On the primary, and on each replica that answers. Empty if the admin user cannot terminate sessions. */
+async function findUsersWithSessions({ primary, replicas, checkLogin }: Sweep): Promise<ReadonlySet<string>> {
+  if (!(await checkLogin()).endsSessions) return new Set()
+  const findPeers = (connection: Connection) => connection.findPeers()
+  const orNone = (error: unknown) => {
+    if (error instanceof Outage || error instanceof Refusal) return []
+    throw error
+  }
+  const onPrimary = await findPeers(primary)
+  const onReplicas = await Promise.all((await replicas()).map(({ use }) => use(findPeers).catch(orNone)))
+  return new Set(
+    [onPrimary, ...onReplicas].flat().flatMap((peer) => (peer.is === 'known' ? peer.username : [])),
+  )
+}
+
+/** An operator that is killed right after locking a user again leaves its sessions open. */
+function toLockedWithSessions(owner: string, rows: readonly AccountRow[]): readonly OpenUser[] {
+  if (rows.some(({ canLogIn }) => canLogIn)) return []
+  return rows.flatMap((row) => {
+    const note = readNote(row.note)
+    return note?.owner === owner ? { ...toOpenUser(row.username, note, false), hasOnlySessions: true } : []
+  })
+}
+
+/** A restore from before the adoption brings a removed user back without its ownership marker. */
+function toForeign(
+  { owner, server }: Sweep,
+  directory: Directory,
+  username: string,
+  rows: readonly AccountRow[],
+): readonly OpenUser[] {
+  const open = rows.filter((row) => {
+    const note = readNote(row.note)
+    const isAccountedFor =
+      note !== undefined &&
+      (note.owner === owner || note.formerOwner === owner || directory.managesServer(note.owner))
+    return row.canLogIn && !isAccountedFor
+  })
+  if (open.length === 0) return []
+  const hosts = open.flatMap(({ host }) => host ?? [])
+  return [{ username, canLogIn: true, foreign: { lockSql: SERVERS[server.engine].lockSql(username, hosts) } }]
+}
+
+/** This is only information, so a server that refuses it must not hold up a revoke. */
+export async function findOtherUsers(
+  input: SweepInput,
+  openUsers: readonly OpenUser[] = [],
+): Promise<OtherUsers | undefined> {
+  try {
+    const rows = await input.primary.findOtherUsers(input.owner, listDatabases(input))
+    const strays = new Set(openUsers.filter(({ foreign }) => foreign).map(({ username }) => username))
+    return summarize(
+      rows.filter(({ username }) => !strays.has(username)),
+      input.directory,
+    )
+  } catch (error) {
+    if (error instanceof Refusal) return undefined
+    throw error
+  }
+}
+
+function summarize(rows: readonly OtherUserRow[], directory: Directory | undefined): OtherUsers {
+  const others = rows.flatMap(({ username, host, note }) => {
+    const accountSet = readNote(note)?.owner
+    const hasEntry = (host ?? '%') === '%' && directory?.isListed(username)
+    if (hasEntry || (accountSet !== undefined && directory?.managesServer(accountSet))) return []
+    return { name: host === undefined ? username : `${username}@${host}`, accountSet }
+  })
+  const sorted = others.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  const orphaned = sorted.flatMap(({ name, accountSet }) => (accountSet ? { name, accountSet } : []))
+  return {
+    count: sorted.length,
+    names: sorted.slice(0, MAX_NAMES).map(({ name }) => name),
+    ...(orphaned.length > 0 && { orphaned: orphaned.slice(0, MAX_NAMES) }),
+  }
+}

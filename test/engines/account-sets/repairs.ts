@@ -1,0 +1,174 @@
+/** The operator reports each write that undoes somebody else's change, and no other. */
+import { describe, expect, test } from 'vitest'
+import { superuserOf } from './access-kit.ts'
+import { isAlive, type Kit } from './kit.ts'
+import { createSet, outsideChanges, printedSql } from './whole-pass.ts'
+
+export function testRepairs(kit: Kit): void {
+  describe('repairs', () => {
+    testReports(kit)
+    testRenames(kit)
+    if (kit.isPostgresql) testHiddenVerifiers(kit)
+    else testDualPasswords(kit)
+  })
+}
+
+function testReports(kit: Kit): void {
+  const { asAdmin, isPostgresql } = kit
+  const { setPassword, eraseMarker } = outsideChanges(kit)
+
+  test('reports each change to an account once, also after a restart', async () => {
+    const set = await createSet(kit)
+    const user = set.username
+    const login = await set.mint()
+    const ofEngine = isPostgresql
+      ? [
+          [`ALTER ROLE ${user} VALID UNTIL '2001-01-01'`, 'Expiry'],
+          [`REVOKE app FROM ${user} GRANTED BY mintonce`, 'Privileges'],
+          [`ALTER ROLE ${user} RESET role`, 'Role'],
+        ]
+      : [
+          [setPassword(user, 'Replaced-1'), 'Password'],
+          [`ALTER USER ${user} PASSWORD EXPIRE`, 'Expiry'],
+          [`REVOKE SELECT ON \`my\\_app\`.* FROM ${user}`, 'Privileges'],
+        ]
+    for (const [sql = '', change] of [
+      [kit.lock(user), 'Locked'],
+      ...ofEngine,
+      [`DROP USER ${user}`, 'Dropped'],
+    ]) {
+      await asAdmin(sql)
+      expect(await set.resync(set.startTeamProcess()), sql).toEqual([`${user} ${change}`])
+      expect(await login.works(), sql).toBe(true)
+    }
+    expect(await set.resync()).toEqual([])
+  })
+
+  test('reports a revoked password that was restored, and removes it again', async () => {
+    const set = await createSet(kit)
+    const [login, jane] = [await set.mint(), await set.mintPerson('jane')]
+    jane.revoke()
+    await set.revoke()
+    expect(set.takeRepairs()).toEqual([])
+
+    set.events.length = 0
+    await asAdmin(
+      `${setPassword(set.username, login.password)}; ${setPassword(jane.username, jane.password)}`,
+    )
+    const session = await login.connect()
+    expect(await set.resync()).toEqual([`${set.username} Unlocked`, `${jane.username} Unlocked`])
+    expect(set.events.filter(({ reason }) => reason === 'UserRepaired')).toMatchObject([
+      { type: 'Warning', note: expect.stringContaining(set.username) },
+      { type: 'Warning', note: expect.stringContaining(jane.username) },
+    ])
+    await asAdmin(kit.unlock(set.username))
+    expect([await login.works(), await jane.works(), await isAlive(session)]).toEqual([false, false, false])
+  })
+
+  test('sets a condition when a second cluster keeps restoring a revoked password', async () => {
+    const first = await createSet(kit)
+    await first.mint()
+    const second = await createSet(kit, { name: first.name })
+    second.store(first.secret('app'))
+    await first.revoke()
+    for (const _ of [1, 2, 3]) for (const set of [second, first]) await set.resync()
+    expect(first.status().conditions).toMatchObject([
+      { type: 'Ready', status: 'True' },
+      { type: 'RepeatedRepairs', status: 'True', message: expect.stringContaining('second writer') },
+    ])
+  })
+
+  test('prints the SQL that locks a revoked user whose ownership marker was erased', async () => {
+    const set = await createSet(kit)
+    const [login, jane] = [await set.mint(), await set.mintPerson('jane')]
+    await asAdmin(`${eraseMarker(set.username)}; ${eraseMarker(jane.username)}`)
+    jane.revoke()
+    await set.revoke()
+    const rows = [set.user('app'), set.team()?.unapplied?.[0]]
+    expect(rows).toMatchObject([{ state: 'Failed' }, { state: 'Failed' }])
+    expect([await login.works(), await jane.works()]).toEqual([true, true])
+    for (const row of rows) await asAdmin(printedSql(row.message))
+    expect([await login.works(), await jane.works()]).toEqual([false, false])
+  })
+}
+
+function testRenames(kit: Kit): void {
+  const { rename } = outsideChanges(kit)
+
+  test.for(['a revoke', 'a resync and a revoke', 'its removal'])(
+    'locks a renamed user at %s',
+    async (when) => {
+      const set = await createSet(kit)
+      const [login, newName] = [await set.mint(), `${set.name}_new`]
+      await kit.asAdmin(rename(set.username, newName))
+      const session = await login.connect(newName)
+      if (when === 'a resync and a revoke') {
+        await set.resync()
+        expect([set.status().strayUsers?.[0]?.username, await login.works(newName)]).toEqual([newName, true])
+      }
+      await (when === 'its removal' ? set.remove() : set.revoke())
+      expect([await login.works(newName), await isAlive(session)]).toEqual([false, false])
+      expect(set.takeRepairs()).toContain(`${newName} Renamed`)
+      expect([set.ready().status, set.status().strayUsers]).toEqual(['True', undefined])
+    },
+  )
+
+  test('locks a renamed team member before their revoke is applied', async () => {
+    const set = await createSet(kit)
+    const [jane, newName] = [await set.mintPerson('jané_%'), `${set.name}_new`]
+    await kit.asAdmin(rename(jane.username, newName))
+    jane.revoke()
+    await set.pass()
+    expect([jane.isApplied(), await jane.works(newName)]).toEqual([true, false])
+  })
+}
+
+function testHiddenVerifiers(kit: Kit): void {
+  const { setPassword } = outsideChanges(kit)
+
+  test('undoes a replaced password only if the admin user could read the verifier when it set it', async () => {
+    const endpoint = {}
+    const set = await createSet(kit, { endpoint })
+    const first = await set.mint()
+    await kit.asAdmin(setPassword(set.username, 'replaced'))
+    expect([await set.resync(), set.user('app').warnings]).toEqual([[], undefined])
+
+    Object.assign(endpoint, await superuserOf(kit))
+    const asSuperuser = set.startTeamProcess()
+    expect([await set.resync(asSuperuser), await first.works()]).toEqual([[], false])
+    expect(set.user('app').warnings).toEqual([expect.stringContaining('differs from the minted one')])
+
+    const other = await createSet(kit, { endpoint })
+    const [old, current] = [await other.mint(), await other.mint()]
+    await kit.asAdmin(setPassword(other.username, old.password))
+    expect(await other.resync()).toEqual([`${other.username} Password`])
+    expect([await old.works(), await current.works()]).toEqual([false, true])
+  })
+}
+
+function testDualPasswords(kit: Kit): void {
+  const { setPassword, rename } = outsideChanges(kit)
+
+  test('reports changes to a user with two passwords, but not its rotations', async () => {
+    const set = await createSet(kit, { account: { dualPassword: true } })
+    const user = set.username
+    const [a, b] = [await set.mint('app-a'), await set.mint('app-b')]
+    await set.revoke('app-a')
+    expect(await set.resync()).toEqual([])
+
+    await kit.asAdmin(setPassword(user, a.password))
+    expect(await set.resync(set.startTeamProcess())).toEqual([`${user} Password`])
+    expect([await a.works(), await b.works()]).toEqual([false, true])
+    await kit.asAdmin(kit.lock(user))
+    expect(await set.resync()).toEqual([`${user} Locked`])
+
+    await kit.asAdmin(rename(user, `${set.name}_new`))
+    await set.revoke('app-b')
+    expect([set.takeRepairs(), await b.works(`${set.name}_new`)]).toEqual([
+      [`${user} Dropped`, `${set.name}_new Renamed`],
+      false,
+    ])
+    await kit.asAdmin(kit.unlock(user))
+    expect(await set.resync()).toEqual([`${user} Unlocked`])
+  })
+}

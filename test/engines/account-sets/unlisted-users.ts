@@ -1,0 +1,138 @@
+/** Every user who can log in appears in exactly one list of the status. */
+import { describe, expect, test } from 'vitest'
+import { createShop } from './access-kit.ts'
+import { admits, isAlive, type Kit, OWNER } from './kit.ts'
+import { createSet, outsideChanges, printedSql } from './whole-pass.ts'
+
+export function testUnlistedUsers(kit: Kit): void {
+  describe('unlisted users', () => {
+    testLists(kit)
+    if (kit.isPostgresql) testLevelRoles(kit)
+    else testOtherHosts(kit)
+  })
+}
+
+function testLists(kit: Kit): void {
+  const { asAdmin } = kit
+  const { setPassword, eraseMarker } = outsideChanges(kit)
+  const nameOf = (user: string) => (kit.isPostgresql ? user : `${user}@%`)
+
+  test('lists the users of an AccountSet that is gone', async () => {
+    // Only the first 20 are named.
+    const gone = await createSet(kit, { name: 'a0' })
+    await gone.mint()
+    const set = await createSet(kit)
+    expect(set.status().otherUsers?.names).toContain(nameOf(gone.username))
+    expect(set.status().otherUsers?.orphaned).toContainEqual({
+      name: nameOf(gone.username),
+      accountSet: 'db/a0',
+    })
+  })
+
+  test('warns when a removed name can log in without its marker, until the printed SQL has run', async () => {
+    const set = await createSet(kit, { name: 'a1' })
+    const login = await set.mint()
+    await set.remove()
+    await asAdmin(`${eraseMarker(set.username)}; ${setPassword(set.username, login.password)}`)
+    await set.resync()
+    await set.mintPerson('jane')
+    const { strayUsers, otherUsers } = set.status()
+    expect([strayUsers?.map(({ username }) => username), set.ready().status]).toEqual([
+      [set.username],
+      'True',
+    ])
+    expect(otherUsers?.names).not.toContain(nameOf(set.username))
+    expect(await login.works()).toBe(true)
+
+    await asAdmin(printedSql(strayUsers?.[0]?.message))
+    await set.resync()
+    expect([await login.works(), set.status().strayUsers]).toEqual([false, undefined])
+  })
+
+  test('terminates the sessions of removed users that were locked again just before a crash', async () => {
+    const set = await createSet(kit)
+    const [login, jane] = [await set.mint(), await set.mintPerson('jane')]
+    set.edit({ teams: [] })
+    await set.remove()
+    const sessions = []
+    for (const [user, { password, connect }] of [
+      [set.username, login],
+      [jane.username, jane],
+    ] as const) {
+      await asAdmin(setPassword(user, password))
+      sessions.push(await connect())
+      await asAdmin(kit.lock(user))
+    }
+    const repairs = await set.resync(set.startTeamProcess())
+    expect(await Promise.all(sessions.map(isAlive))).toEqual([false, false])
+    expect(repairs.toSorted()).toEqual([`${set.username} Session`, `${jane.username} Session`])
+  })
+
+  test('leaves the members of a team alone that has moved to another cluster', async () => {
+    const old = await createSet(kit)
+    await old.mintPerson('jane')
+    old.edit({ teams: [{ name: 'support', maxTTL: '1h' }] })
+    await old.settle()
+    const moved = await createSet(kit, { name: old.name })
+    moved.clock.aheadMs = old.clock.aheadMs + 1000
+    const people = [await moved.mintPerson('jane'), await moved.mintPerson('joe')]
+    expect(await old.resync()).toEqual([])
+    expect(await Promise.all(people.map(({ works }) => works()))).toEqual([true, true])
+    expect(old.status().strayUsers).toMatchObject(people.map(({ username }) => ({ username })))
+  })
+}
+
+function testLevelRoles(kit: Kit): void {
+  test("lists an access level's role that can log in", async () => {
+    const shop = await createShop(kit, { createDatabase: true })
+    await shop.add({ access: 'read' })
+    await shop.apply()
+    await kit.asAdmin(`ALTER ROLE ${shop.name}_read LOGIN`)
+    const answer = await shop.operator.converge(OWNER, [], [], { countsOtherUsers: true })
+    expect(answer).toMatchObject({ otherUsers: { names: expect.arrayContaining([`${shop.name}_read`]) } })
+  })
+}
+
+function testOtherHosts(kit: Kit): void {
+  const { asAdmin } = kit
+
+  async function createLocalUser(username: string) {
+    await asAdmin(`CREATE USER ${username}@localhost IDENTIFIED BY 'Local-1'`)
+    const session = await kit.connect(username, 'Local-1', { usesSocket: true })
+    return { session, works: () => admits(kit.server(), username, 'Local-1', { usesSocket: true }) }
+  }
+
+  test('only warns about an account at another host that was created after the revoke', async () => {
+    const set = await createSet(kit)
+    const login = await set.mint()
+    await set.revoke()
+    const local = await createLocalUser(set.username)
+    expect(await set.resync(set.startTeamProcess())).toEqual([])
+    expect([await local.works(), await isAlive(local.session), set.ready().status]).toEqual([
+      true,
+      true,
+      'True',
+    ])
+
+    await asAdmin(outsideChanges(kit).setPassword(set.username, login.password))
+    expect(await set.resync()).toEqual([`${set.username} Unlocked`])
+    expect([await local.works(), await login.works()]).toEqual([true, false])
+
+    await asAdmin(printedSql(set.user('app').warnings[0]))
+    expect(await local.works()).toBe(false)
+  })
+
+  test("reports an unrelated account that has a dropped user's name, and does not lock it", async () => {
+    const set = await createSet(kit)
+    await set.mint()
+    await set.remove()
+    await asAdmin(`DROP USER ${set.username}`)
+    const local = await createLocalUser(set.username)
+    set.events.length = 0
+    expect([await set.resync(), await local.works(), await isAlive(local.session)]).toEqual([[], true, true])
+    expect(set.status().strayUsers).toEqual([
+      { username: set.username, message: expect.stringContaining('leaves it alone') },
+    ])
+    expect(set.events.map(({ reason }) => reason)).toEqual(['UserWarning'])
+  })
+}
