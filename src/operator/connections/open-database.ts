@@ -82,6 +82,7 @@ export function openDatabase(
       // `access` or `createDatabase` may need work within the database. If that ends in time, the users get its rights now.
       preparation.startIfDue(swept.task, occasion)
       const hasEnded = await preparation.wait(occasion)
+      for (const repair of preparation.takeRepairs()) occasion.observer?.onRepair(repair)
       return toConverged(hasEnded ? await sweepAndConfirm(call, { users: swept.users, teams }) : swept)
     } catch (error) {
       return { problem: toProblem(error, endpoint) }
@@ -102,6 +103,11 @@ export function openDatabase(
     }
   }
 
+  const hasDatabase: Database['hasDatabase'] = (name) =>
+    primary
+      .use((connection) => connection.hasDatabase(name))
+      .catch((error: unknown) => ({ problem: toProblem(error, endpoint) }))
+
   let queue: Promise<unknown> = Promise.resolve()
   function afterTheLast<T>(work: () => Promise<T>): Promise<T> {
     const answer = queue.then(work)
@@ -111,6 +117,7 @@ export function openDatabase(
   return {
     converge: (owner, users, teams, occasion) => afterTheLast(() => converge(owner, users, teams, occasion)),
     findOpenPeople: (owner) => afterTheLast(() => findOpenPeople(owner)),
+    hasDatabase: (name) => afterTheLast(() => hasDatabase(name)),
     async close() {
       await queue
       isClosed = true

@@ -3,10 +3,11 @@ import { timeLimit, whenAborted } from '../../core/time-limit.ts'
 import type { Endpoint, Occasion, WantedUser } from '../database.ts'
 import type { Connection } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
+import { type RepairTracker, trackRepairs } from './repairs.ts'
 import type { Target } from './rights.ts'
 import type { Hosts } from './sessions.ts'
 
-export interface SweepInput extends Pick<Occasion, 'looksFor' | 'countsOtherUsers'> {
+export interface SweepInput extends Omit<Occasion, 'hurry'> {
   readonly endpoint: Endpoint
   readonly owner: string
   readonly primary: Connection
@@ -18,6 +19,7 @@ export interface Sweep extends Hosts {
   readonly owner: string
   /** Asks the primary at most once. */
   readonly checkLogin: Connection['checkLogin']
+  readonly repairs: RepairTracker
 }
 
 /** The application's databases as the server stores their names, each once. The first is `server.database`. */
@@ -29,15 +31,16 @@ export function listDatabases({ endpoint, primary }: SweepInput): readonly strin
 
 export function beginSweep(input: SweepInput): Sweep {
   const { endpoint, owner, primary, findReplicas } = input
-  const { engine, createDatabase, owners } = endpoint
+  const { engine, createDatabase, owners, warning } = endpoint
   const [database] = listDatabases(input)
-  const server = { engine, database, createDatabase, owners }
+  const server = { engine, database, createDatabase, owners, warning }
   return {
     server,
     owner,
     primary,
     replicas: once(findReplicas),
     checkLogin: once(primary.checkLogin),
+    repairs: trackRepairs(input),
   }
 }
 

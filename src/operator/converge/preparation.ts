@@ -4,7 +4,7 @@
  */
 import { describeCrash } from '../../core/error-code.ts'
 import { isFresh, timeLimit, whenAborted } from '../../core/time-limit.ts'
-import type { Occasion } from '../database.ts'
+import type { Occasion, Repair } from '../database.ts'
 import {
   type AccessCalls,
   DatabaseFailure,
@@ -44,6 +44,8 @@ export function createPreparation({ now, waitMs }: Timing = TIMING) {
   let started: { readonly cause: string; readonly at: number } | undefined
   let running: Promise<void> | undefined
   let report: Report | undefined
+  /** Those that no pass has reported yet. */
+  const repairs: Repair[] = []
 
   function startIfDue({ server, wish, found }: Task, { generation }: Occasion): void {
     const needsDatabase = wish.createsDatabase && !found.hasSeenDatabase
@@ -58,7 +60,7 @@ export function createPreparation({ now, waitMs }: Timing = TIMING) {
     if (isCurrent && !needsDatabase && !hasFailed(report)) return
 
     started = { cause, at: now() }
-    running = run(server, wish, closing.signal).then((ended) => {
+    running = run(server, wish, closing.signal, (repair) => void repairs.push(repair)).then((ended) => {
       report = ended
       running = undefined
     })
@@ -74,7 +76,13 @@ export function createPreparation({ now, waitMs }: Timing = TIMING) {
     return running === undefined
   }
 
-  return { startIfDue, wait, report: () => report, close: () => closing.abort() }
+  return {
+    startIfDue,
+    wait,
+    report: () => report,
+    takeRepairs: () => repairs.splice(0),
+    close: () => closing.abort(),
+  }
 }
 
 /** Somebody may be following the advice, so each pass tries again. */
@@ -83,9 +91,14 @@ const hasFailed = (report: Report | undefined): boolean =>
   Object.values(report?.levels ?? {}).some((level) => level.failure || level.isUnfinished)
 
 /** Never rejects. */
-async function run(server: AccessCalls, wish: Wish, signal: AbortSignal): Promise<Report> {
+async function run(
+  server: AccessCalls,
+  wish: Wish,
+  signal: AbortSignal,
+  onRepair: (repair: Repair) => void,
+): Promise<Report> {
   try {
-    return { wish, levels: await server.prepare(wish, signal) }
+    return { wish, levels: await server.prepare(wish, signal, onRepair) }
   } catch (error) {
     const { database, cause } = error instanceof DatabaseFailure ? error : { ...wish, cause: error }
     const { state, message } = toProblem(cause)

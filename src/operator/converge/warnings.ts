@@ -103,7 +103,7 @@ function warnOfDatabase({ server, survey }: Surroundings): readonly string[] {
   const ofName = warnOfDatabaseName(server.database ?? '', 'server.database')
   // Only a warning: the users belong to the whole server, and the database may still be on its way.
   const ofAbsence = survey.isDatabaseMissing ? warnOfMissingDatabase(server) : undefined
-  return [ofName, ofAbsence].filter((warning) => warning !== undefined)
+  return [server.warning, ofName, ofAbsence].filter((warning) => warning !== undefined)
 }
 
 function warnOfLogin(around: Surroundings, { wanted, found }: Visited): readonly string[] {

@@ -4,9 +4,10 @@ import type { PublicCa } from '../../core/client-tls.ts'
 import { isFresh } from '../../core/time-limit.ts'
 import type { AccountSet } from '../account-set.ts'
 import type { Database, Endpoint } from '../database.ts'
-import { EndpointError } from '../kubernetes/admin-secret.ts'
+import { EndpointError, findLegacyDatabaseName, findLegacyUsername } from '../kubernetes/admin-secret.ts'
 import { readClientCa } from '../kubernetes/client-ca.ts'
 import { readEndpoint, toAddress } from '../kubernetes/endpoint.ts'
+import { type LegacyNames, resolveLegacyNames } from './legacy-names.ts'
 import type { OperatorServices } from './services.ts'
 import type { Problem } from './status.ts'
 
@@ -19,6 +20,8 @@ interface Open {
   readonly address: string
   readonly clientCa: PublicCa
   readonly endpoint: Endpoint
+  /** What the admin Secret has held. */
+  readonly given: { readonly endpoint: Endpoint; readonly legacy: LegacyNames }
   /** The spec that `endpoint` comes from, and when its Secrets were read. */
   readonly spec: AccountSet['spec']['server']
   readonly readAt: number
@@ -37,17 +40,38 @@ export function createKeeper({ cluster, openDatabase, now, resyncMs }: OperatorS
     )
   }
 
-  async function reopen(set: AccountSet): Promise<Open> {
+  async function reopen(set: AccountSet): Promise<Reached> {
     const { namespace } = set.metadata
     const spec = set.spec.server
     const readAt = now()
     const admin = await readSecret(namespace, spec.adminSecret, 'adminSecret')
     const ca = spec.tls?.caSecret ? await readSecret(namespace, spec.tls.caSecret, 'tls.caSecret') : undefined
-    const endpoint = readEndpoint(set, admin, ca)
+    const legacy = {
+      username: findLegacyUsername(spec, admin),
+      database: findLegacyDatabaseName(spec, admin),
+    }
+    const given = { endpoint: readEndpoint(set, admin, ca), legacy }
+    const resolved =
+      open && isDeepStrictEqual(given, open.given)
+        ? open
+        : await resolveLegacyNames(openDatabase, given.endpoint, legacy)
+    if ('problem' in resolved) {
+      await close()
+      return resolved
+    }
+    const { endpoint } = resolved
     const address = toAddress(set, endpoint)
     const clientCa = await readClientCa(spec, ca ?? admin, (name) => cluster.getSecret({ namespace, name }))
     if (!isDeepStrictEqual(endpoint, open?.endpoint)) await close()
-    open = { database: open?.database ?? openDatabase(endpoint), address, clientCa, endpoint, spec, readAt }
+    open = {
+      database: open?.database ?? openDatabase(endpoint),
+      address,
+      clientCa,
+      endpoint,
+      given,
+      spec,
+      readAt,
+    }
     return open
   }
 

@@ -1,6 +1,6 @@
 /** What each kind of server must be able to do for `access` and `createDatabase`. */
 import type { Access } from '../account-set.ts'
-import type { LevelRights } from '../database.ts'
+import type { LevelRights, Repair } from '../database.ts'
 
 /** What an AccountSet asks of the application's database. */
 export interface Wish {
@@ -82,9 +82,13 @@ export interface AccessCalls {
   readonly findAccess: (wish: Wish) => Promise<FoundAccess>
   /**
    * Creates what is missing, and writes nothing otherwise. It can take long, so it opens its own connections, one at a
-   * time. They end when `signal` fires.
+   * time. They end when `signal` fires. `onRepair` hears of each write that restores one of the operator's roles.
    */
-  readonly prepare: (wish: Wish, signal: AbortSignal) => Promise<LevelReports>
+  readonly prepare: (
+    wish: Wish,
+    signal: AbortSignal,
+    onRepair: (repair: Repair) => void,
+  ) => Promise<LevelReports>
 }
 
 /** Runs `work` on a new connection, and closes that. */

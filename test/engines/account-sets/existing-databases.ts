@@ -237,6 +237,7 @@ function testAdministrators(kit: Kit): void {
     expect([await allowedFor(read), await allowedFor(write)]).toEqual([READS, [...READS, INSERT]])
     expect(await shop.warnings()).toEqual([
       expect.stringContaining('leaves them out'),
+      expect.stringContaining('cannot guarantee that this is safe'),
       expect.stringContaining('leaves them out'),
     ])
   })

@@ -60,11 +60,10 @@ export function createKit(engine: Endpoint['engine'], server: () => DatabaseServ
 
   function open(changes: Partial<Endpoint> = {}, { connect, resolve, timing }: Ways = {}): Database {
     const endpoint = { ...server().endpoint, ...changes }
-    const { converge, findOpenPeople, close } = openDatabase(endpoint, connect, resolve, timing)
-    onTestFinished(close)
+    const { converge, ...others } = openDatabase(endpoint, connect, resolve, timing)
+    onTestFinished(others.close)
     return {
-      close,
-      findOpenPeople,
+      ...others,
       async converge(owner, users, teams, occasion) {
         const answer = await converge(owner, users, teams, occasion)
         const secrets = [

@@ -1,6 +1,7 @@
 /** Changes of privileges and settings on PostgreSQL that the operator must respect or report. */
 import { writeFile } from 'node:fs/promises'
 import { expect, onTestFinished, test } from 'vitest'
+import type { Repair } from '../../../src/operator/database.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, superuserOf } from './access-kit.ts'
 import { existingShop, versionOf } from './access-postgresql.ts'
 import type { Kit } from './kit.ts'
@@ -8,6 +9,7 @@ import { followAllAdvice, paste, warningWith } from './printed-sql.ts'
 
 export function testPrivilegeDrift(kit: Kit): void {
   testHiddenTables(kit)
+  testRoleRepairs(kit)
   testExcess(kit)
   testFailedGrants(kit)
   testSettings(kit)
@@ -82,6 +84,30 @@ function testHiddenTables(kit: Kit): void {
     await warningWith(shop, 'Somebody removed the default privileges')
     await (await shop.enter(owner)).query('CREATE TABLE later (a INT)')
     expect(await may(session, 'TABLE later')).toBe(true)
+  })
+}
+
+function testRoleRepairs(kit: Kit): void {
+  test("each repair of the operator's roles is reported, and their first grants are not", async () => {
+    const shop = await createShop(kit, await superuserOf(kit))
+    await kit.asAdmin(`CREATE DATABASE ${shop.sql}`)
+    await addLevels(shop)
+    async function repairsAfter(sql: string): Promise<readonly string[]> {
+      await shop.asAdmin(sql.replaceAll('%', shop.name))
+      const repairs: string[] = []
+      const onRepair = ({ username, change }: Repair) =>
+        void repairs.push(`${username.replace(shop.name, '%')} ${change}`)
+      shop.generation++
+      await shop.pass(shop.operator, {
+        observer: { baselines: new Map(), trustsStatus: false, onServer() {}, onRepair },
+      })
+      return repairs.filter((repair) => repair.startsWith('%'))
+    }
+    expect(await repairsAfter('SELECT')).toEqual([])
+    expect(await repairsAfter('DROP OWNED BY %_read')).toEqual(['%_read Privileges'])
+    expect(await repairsAfter('REVOKE ALL ON SCHEMA public FROM %_owner')).toEqual(['%_owner Privileges'])
+    expect(await repairsAfter('DROP OWNED BY %_write; DROP ROLE %_write')).toEqual(['%_write Dropped'])
+    expect(await repairsAfter('SELECT')).toEqual([])
   })
 }
 

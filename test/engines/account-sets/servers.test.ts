@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe } from 'vitest'
 import { FIELD_SERVERS } from '../../support/databases/field.ts'
 import type { DatabaseServer } from '../../support/databases/server.ts'
 import { testAccess } from './access.ts'
+import { testAdminSecret } from './admin-secret.ts'
 import { testConnections } from './connections.ts'
 import { testCopies } from './copies.ts'
 import { testDualPassword } from './dual-password.ts'
@@ -13,9 +14,11 @@ import { testMint } from './mint.ts'
 import { testMysql } from './mysql.ts'
 import { testPostgresql } from './postgresql.ts'
 import { testReadBack } from './read-back.ts'
+import { testRepairs } from './repairs.ts'
 import { testRevokes } from './revokes.ts'
 import { testStoredCode } from './stored-code.ts'
 import { testTeams } from './teams.ts'
+import { testUnlistedUsers } from './unlisted-users.ts'
 import { testUsers } from './users.ts'
 import { testWarnings } from './warnings.ts'
 
@@ -39,10 +42,13 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
     testConnections(kit)
     testLogin(kit, isImitation)
     testWarnings(kit)
+    testAdminSecret(kit)
     if (engine === 'postgresql') testPostgresql(kit)
     else testMysql(kit)
     if (engine !== 'postgresql') testDualPassword(kit)
     testAccess(kit, isImitation)
     testTeams(kit, isImitation)
+    testRepairs(kit)
+    testUnlistedUsers(kit)
   },
 )

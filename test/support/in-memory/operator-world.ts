@@ -98,6 +98,7 @@ function createServer(now: () => number) {
         return { results, teams: ofTeams, cannotRevoke, lacksDatabase }
       },
       findOpenPeople: async () => [],
+      hasDatabase: async () => false,
       close: async () => void server.closed++,
     }
   }

@@ -8,10 +8,11 @@ import { applyChange } from './changes.ts'
 import { identifier, openClient, type Query } from './client.ts'
 import { createLoginCheck, type Powers, requireWritable } from './login.ts'
 import { findOpenNotes, withNotesTable } from './notes-table.ts'
-import { findOtherUsers } from './other-users.ts'
+import { findAccounts, findOtherUsers } from './other-users.ts'
+import { followRenames } from './renames.ts'
 import type { Dialect, Server } from './server.ts'
 import { sessionCalls } from './sessions.ts'
-import { createSurvey } from './survey.ts'
+import { createSurvey, hasDatabase } from './survey.ts'
 import { findRoles, findUsers } from './users.ts'
 
 /** The server's configuration can override the character set that a client asks for at its login. */
@@ -103,9 +104,12 @@ function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
       return powers
     },
     findUsers: (usernames) => withNotesTable(server, () => findUsers(server, usernames)),
-    findOpenNotes: (owner, scope) => findOpenNotes(server, owner, scope),
-    findOtherUsers: (databases) => findOtherUsers(server, databases),
+    findOpenNotes: (owner, scope, people) => findOpenNotes(server, owner, scope, people),
+    findAccounts: (usernames) => findAccounts(server, usernames),
+    followRenames: (owner, usernames) => followRenames(server, owner, usernames),
+    findOtherUsers: (owner, databases) => findOtherUsers(server, owner, databases),
     findRoles: (names) => findRoles(server, names),
+    hasDatabase: (name) => hasDatabase(server, name),
     survey: createSurvey(server),
     findStoredCode: async (username) => (await dialect.findStoredCode?.(query, username)) ?? [],
     change: (username, change) => applyChange(server, username, change),

@@ -87,3 +87,9 @@ async function isDatabaseMissing({ query }: Server, database: string): Promise<b
     throw error
   }
 }
+
+/** The server's own comparison ignores some invisible characters. */
+export async function hasDatabase({ query, lowersDatabaseNames }: Server, name: string): Promise<boolean> {
+  const rows = await query<{ name: string }>('SELECT SCHEMA_NAME AS name FROM information_schema.SCHEMATA')
+  return rows.some((row) => row.name === (lowersDatabaseNames ? name.toLowerCase() : name))
+}

@@ -41,10 +41,11 @@ export function accessCalls(
       for (const name of additionalDatabases) additional.push(await readCatalog(query, name))
       return toFoundAccess(await readCatalog(query, database), additional)
     },
-    prepare: (wish, signal) =>
+    prepare: (wish, signal, onRepair) =>
       prepare({
         login,
         wish,
+        onRepair,
         within: (database, work) => withClient(enter(database), signal, ({ query }) => work(query)),
       }),
   }
@@ -53,6 +54,7 @@ export function accessCalls(
 interface Preparation {
   readonly login: Login
   readonly wish: Wish
+  readonly onRepair: Site['onRepair']
   /** Runs the work on a new connection to the named database, or else to the operator's own. */
   readonly within: <T>(database: string | undefined, work: (query: Query) => Promise<T>) => Promise<T>
 }
@@ -97,7 +99,10 @@ function refuseMissing({ createsDatabase }: Wish, field: string): never {
 }
 
 /** Creates the roles. Undefined if nothing is left to do within the databases. */
-async function prepareRoles(query: Query, { login, wish }: Preparation): Promise<Owner | undefined> {
+async function prepareRoles(
+  query: Query,
+  { login, wish, onRepair }: Preparation,
+): Promise<Owner | undefined> {
   requireShortName(wish.database)
   const before = await readCatalog(query, wish.database)
   if (before.database === null) {
@@ -113,15 +118,30 @@ async function prepareRoles(query: Query, { login, wish }: Preparation): Promise
   const newLevels = levels.filter((level) => before.roles[level].note === undefined)
   const needsMark = needsLevels && before.roles.notes.refusal === undefined
   const adminSource =
-    newLevels.length === LEVELS.length ? await findAdminSource(query, login, before, wish) : undefined
+    newLevels.length === LEVELS.length && !hasExisted(before, 'read')
+      ? await findAdminSource(query, login, before, wish)
+      : undefined
   await runTogether(query, [
     ...(await toCreateLevels(query, before, wish, newLevels)),
     ...(isOwnRole ? toKeepRole(before, 'owner') : []),
     ...(needsMark ? toKeepRole(before, 'notes', adminSource ? { adminSource } : {}) : []),
   ])
+  const created = [
+    ...newLevels,
+    ...(isOwnRole && before.roles.owner.note === undefined ? (['owner'] as const) : []),
+  ]
+  for (const kind of created.filter((each) => hasExisted(before, each)))
+    onRepair({ username: before.roles[kind].name, change: 'Dropped' })
   if (isOwnRole || before.roles.owner.note !== undefined)
     await joinOwnRole(query, login, before.roles.owner.name)
   return owner
+}
+
+/** Whether the other roles show that the operator has created this one before. The two levels come together. */
+function hasExisted({ roles }: Catalog, kind: Level | 'owner'): boolean {
+  if (kind === 'owner') return roles.notes.note?.ownerRole === roles.owner.name
+  const otherLevel = roles[kind === 'read' ? 'write' : 'read']
+  return otherLevel.note !== undefined || roles.notes.note?.sources !== undefined
 }
 
 /**
@@ -161,7 +181,11 @@ function requireEntry(login: Login, { database, databaseName }: Catalog): void {
   }
 }
 
-function inEachSite({ login, wish, within }: Preparation, owner: Owner, work: (site: Site) => Promise<void>) {
+function inEachSite(
+  { login, wish, within, onRepair }: Preparation,
+  owner: Owner,
+  work: (site: Site) => Promise<void>,
+) {
   const handedOut = owner.role === undefined ? wish.roles : [owner.role, ...wish.roles]
   return inEachDatabase(databasesOf(wish), async (name) => {
     requireShortName(name)
@@ -172,7 +196,7 @@ function inEachSite({ login, wish, within }: Preparation, owner: Owner, work: (s
     await within(name, async (query) => {
       const actors = await findActors(query, login, [database.owner, ...wish.owners, ...handedOut])
       const databaseOwner = actors.find((actor) => actor.name === database.owner) as Actor
-      await work({ query, login, wish, catalog, databaseOwner, actors, handedOut })
+      await work({ query, login, wish, catalog, databaseOwner, actors, handedOut, onRepair })
     })
   })
 }

@@ -24,7 +24,7 @@ import {
   warnOfForeignObjects,
 } from './owner-role.ts'
 import { isMainDatabase, LEVELS, type Level, levelsOf, type Site, whereIs } from './site.ts'
-import { findLostDefaults } from './sources.ts'
+import { hasLostDefaults } from './sources.ts'
 
 /** The levels that have never had all their rights. */
 export const listBegun = ({ roles }: Catalog): readonly Level[] =>
@@ -37,7 +37,9 @@ export async function look(site: Site, owner: Owner): Promise<LevelReports> {
 /** Once `owner` has its role, a finding is only a warning. Otherwise one stray table would stop every rotation. */
 async function lookAtOwner(site: Site, { role, isNoted, failure }: Owner): Promise<LevelReport> {
   if (role === undefined || !isNoted || !site.wish.levels.includes('owner')) return { failure, warnings: [] }
-  const { problem, withheld } = await grantOwner(site, role)
+  const { problem, withheld, hasGranted } = await grantOwner(site, role)
+  // An additional database may be new to the list.
+  if (hasGranted && isMainDatabase(site)) site.onRepair({ username: role, change: 'Privileges' })
   const warnings = [
     ...[problem, withheld].filter((warning) => warning !== undefined),
     ...(await warnOfAdminCode(site, role)),
@@ -116,7 +118,8 @@ function warnOfUngranted(
 /** The operator restores them only if all of them are gone. An admin may have removed those for tables on purpose. */
 function warnOfLostDefaults(site: Site, level: Level, { sources }: Granted): readonly string[] {
   const { name } = site.catalog.roles[level]
-  return findLostDefaults(site, sources, level).map((source) => {
+  const affected = sources.filter((source) => hasLostDefaults(site, source, level))
+  return affected.map((source) => {
     const what = `Somebody removed the default privileges that give ${identifier(name)} the new tables of ${identifier(source.name)}${whereIs(site)}.`
     const isRestored = !source.defaultsFor.includes(name) && mayActAs(site.login, source)
     return isRestored

@@ -85,6 +85,7 @@ export interface OwnerGrants {
   readonly problem?: string | undefined
   /** What the policy does not allow, and what to do. */
   readonly withheld?: string | undefined
+  readonly hasGranted?: true
 }
 
 /**
@@ -114,7 +115,7 @@ export async function grantOwner(site: Site, role: string): Promise<OwnerGrants>
     return { problem, withheld }
   }
   await runTogether(query, loginIsSuperuser ? statements : runAs(databaseOwner, statements))
-  return { withheld }
+  return { withheld, hasGranted: true }
 }
 
 const describeCreateRisk = (site: Site, role: string, code: string): string =>

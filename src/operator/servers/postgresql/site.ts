@@ -1,4 +1,5 @@
 /** One of the application's databases, and the roles that matter there. */
+import type { Repair } from '../../database.ts'
 import type { Wish } from '../access.ts'
 import type { Actor } from './acting.ts'
 import { identifier, type Query } from './client.ts'
@@ -19,6 +20,7 @@ export interface Site {
   readonly actors: readonly Actor[]
   /** The names of the latter. */
   readonly handedOut: readonly string[]
+  readonly onRepair: (repair: Repair) => void
 }
 
 /** Whether it is `server.database`. */

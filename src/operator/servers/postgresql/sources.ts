@@ -64,13 +64,11 @@ function kindOf(
 }
 
 /** Anybody who can act as a level's role can remove its default privileges, with DROP OWNED. */
-export function findLostDefaults(site: Site, sources: readonly Source[], level: Level): readonly Source[] {
-  const { name, note } = site.catalog.roles[level]
-  if (note?.grants === 'begun') return []
-  return sources.filter(
-    ({ kind, defaultsFor, tableDefaultsFor }) =>
-      kind !== 'administrator' && defaultsFor.length > 0 && !tableDefaultsFor.includes(name),
-  )
+export function hasLostDefaults({ catalog }: Site, source: Source, level: Level): boolean {
+  const { name, note } = catalog.roles[level]
+  const hasHadThem =
+    note?.grants !== 'begun' && source.kind !== 'administrator' && source.defaultsFor.length > 0
+  return hasHadThem && !source.tableDefaultsFor.includes(name)
 }
 
 /** Makes each source's later objects start with the levels' rights, and with the mark. */
@@ -89,6 +87,10 @@ export async function setDefaults(site: Site, sources: readonly Source[]): Promi
       ),
     )
     await runTogether(query, runAs(source, statements))
+    for (const level of levelsOf(site).filter((each) => hasLostDefaults(site, source, each))) {
+      const { name } = catalog.roles[level]
+      if (missing.some(({ role }) => role === name)) site.onRepair({ username: name, change: 'Privileges' })
+    }
   }
 }
 
