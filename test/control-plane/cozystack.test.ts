@@ -2,12 +2,20 @@
  * docs/cozystack.md without a fork. The API servers of the platform and of the tenant's cluster are real, and so are
  * mintonce's three programs, PostgreSQL and MariaDB, each with a replica. Cozystack is imitated.
  */
-import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { DEFINITION_ANNOTATION } from '../../src/definitions/block.ts'
 import { exampleDefinitions } from '../support/backends/manifests.ts'
-import { API_SERVICE, edit, onLoopback, read, startPod, succeed } from '../support/control-plane/stand-ins.ts'
+import {
+  API_SERVICE,
+  edit,
+  onLoopback,
+  read,
+  reportPods,
+  startPod,
+  succeed,
+} from '../support/control-plane/stand-ins.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import { installPostgresql } from '../support/databases/postgresql.ts'
 import { HOST, type Login, runOnce } from '../support/databases/server.ts'
@@ -96,7 +104,7 @@ async function delivered(name: string): Promise<Login & { readonly ca: string }>
 
 beforeAll(async () => {
   ;[platform, tenantCluster, plugins] = await Promise.all([
-    startControlPlane(),
+    startControlPlane({ controllerManagerFlags: ['--controllers=replicaset-controller'] }),
     startControlPlane({ isPlain: true }),
     buildPlugins(),
   ])
@@ -230,6 +238,68 @@ describe('on PostgreSQL', () => {
       SOON,
     )
   })
+})
+
+describe('switching the installation', () => {
+  let stopReporting: () => Promise<void>
+  beforeAll(() => {
+    stopReporting = reportPods(platform)
+  })
+  afterAll(() => stopReporting())
+
+  async function expectWorkingAccounts(): Promise<void> {
+    await runOnce(await enter(releases.cart, await delivered('cart')), 'SELECT * FROM late')
+    await runOnce(await enter(releases.cart, await mintAsMember('cart')), 'SELECT * FROM late')
+  }
+
+  const readCa = async () => (await read(platform, 'secret', 'mintonce-ca', '-n', 'mintonce')).data
+
+  test('to the platform variant keeps the CA and the accounts, and leaves no conflict', async () => {
+    const unforced = [
+      'apply',
+      '--server-side',
+      '--dry-run=server',
+      '-k',
+      join(page.folder, 'deploy/apiserver'),
+    ]
+    expect((await platform.kubectl(unforced)).stderr).toContain('conflict')
+    const ca = await readCa()
+    await runAs(platform.kubeconfig, '#cozystack-to-platform')
+    await succeed(platform, ['diff', '--server-side', '-k', join(page.folder, 'overlay/platform')])
+    expect(await readCa()).toEqual(ca)
+    await expectWorkingAccounts()
+  })
+
+  test('to the variant for CredentialTemplates keeps the accounts', async () => {
+    await runAs(platform.kubeconfig, '#cozystack-to-templates')
+    await expectWorkingAccounts()
+  })
+})
+
+test("the page's resource name finds our Credential next to Cozystack's resource of the same name", async () => {
+  const schema = { openAPIV3Schema: { type: 'object' } }
+  await platform.apply([
+    {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: 'credentials.core.cozystack.io' },
+      spec: {
+        group: 'core.cozystack.io',
+        scope: 'Namespaced',
+        names: { kind: 'Credential', plural: 'credentials' },
+        versions: [{ name: 'v1alpha1', served: true, storage: true, schema }],
+      },
+    },
+  ])
+  const shortName = ['get', 'credential', 'cart.analysts', '-n', TENANT]
+  const freshCache = async () => `--cache-dir=${await mkdtemp(join(page.folder, 'cache.'))}`
+  await vi.waitFor(async () => {
+    expect((await platform.kubectl([...shortName, await freshCache()])).stderr).toContain('NotFound')
+  }, SOON)
+
+  await rm(join(page.folder, '.kube/cache'), { recursive: true })
+  await mintAsMember('cart')
+  expect(await readFile(join(page.folder, 'ca.crt'), 'utf8')).toBe(releases.cart.server.endpoint.tls.ca)
 })
 
 test('all of the page was run', () => {
