@@ -31,7 +31,7 @@ function slowServices(): AdmissionServices {
     (call: Anything) =>
     async (...args: unknown[]) => {
       elapsedMs += LATENCY_MS / CONCURRENCY
-      return elapsedMs > DEADLINE_MS ? fail({ reason: 'kube_timeout' }) : call(...args)
+      return elapsedMs > DEADLINE_MS ? fail({ reason: 'kube_timeout', call: 'Secrets' }) : call(...args)
     }
   return {
     ...cluster.services,
