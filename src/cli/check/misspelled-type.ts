@@ -10,11 +10,10 @@ import { isLogin } from './login-manifest.ts'
 const [OUR_GROUP = ''] = ACCOUNT_SET_API_VERSION.split('/')
 const API_SERVICE_GROUP = 'credentials.cozystack.io'
 
-/** Other projects use these names too, but not with these fields. */
-const OUR_KINDS = [
-  { kind: 'AccountSet', field: ['spec', 'server', 'adminSecret'] },
-  { kind: 'Login', field: ['spec', 'credentials', 'names'] },
-] as const
+const OUR_KINDS = ['AccountSet', 'Login'] as const
+
+/** The core group, Cozystack's groups and guesses at ours. Other projects have a kind Login too. */
+const LIKELY_MISTAKES = /^$|cozystack\.io$|mintonce/
 
 /** No other kind in these groups has a similar name. */
 const OTHER_KINDS = [
@@ -44,15 +43,15 @@ const hasOurGroup = (object: Json): boolean =>
 
 function findOurKind(object: Json): string | undefined {
   const written = textAt(object, 'kind') ?? ''
-  const similar = OUR_KINDS.find(({ kind }) => isSimilar(written, kind))
+  const similar = OUR_KINDS.find((kind) => isSimilar(written, kind))
   if (!similar) return undefined
   const group = groupOf(object)
   const isMeant =
     hasOurGroup(object) ||
     group === API_SERVICE_GROUP ||
-    at(object, ...similar.field) !== undefined ||
-    (written === similar.kind && (group === '' || group.endsWith('cozystack.io')))
-  return isMeant ? similar.kind : undefined
+    at(object, 'spec', 'server', 'adminSecret') !== undefined ||
+    (written === similar && LIKELY_MISTAKES.test(group))
+  return isMeant ? similar : undefined
 }
 
 function findOtherKind(object: Json): string | undefined {

@@ -27,8 +27,8 @@ test.each<[string, object]>([
   [`apiVersion: must be ${OURS}`, bare('delivery.credentials.cozystack.io/v1', 'Login')],
   [`apiVersion: must be ${OURS}`, bare('apps.cozystack.io/v1alpha1', 'AccountSet')],
   [`apiVersion: must be ${OURS}`, bare('v1', 'Login')],
-  [`apiVersion: must be ${OURS}`, { ...accountSet, apiVersion: 'mintonce.io/v1alpha1' }],
-  [`apiVersion: must be ${OURS}`, { ...login, apiVersion: 'apps/v1' }],
+  [`apiVersion: must be ${OURS}`, { ...accountSet, apiVersion: 'apps/v1' }],
+  [`apiVersion: must be ${OURS}`, { ...login, apiVersion: 'mintonce.io/v1alpha1' }],
 ])('reports "%s" alone, next to a valid object and in a List (%#)', async (problem, object) => {
   for (const objects of [[object], [accountSet, object], [{ kind: 'List', items: [accountSet, object] }]]) {
     const { code, stderr } = await checkObjects(objects)
