@@ -68,7 +68,7 @@ export async function readDefinitions(
 
 function itemsOf(document: unknown): readonly Json[] {
   const items = own(document, 'items')
-  if (Array.isArray(items)) return items.filter(isObject)
+  if (Array.isArray(items)) return items.flatMap(itemsOf)
   return isObject(document) ? [document] : []
 }
 

@@ -31,7 +31,8 @@ export async function warningWith(shop: Shop, text: string): Promise<string> {
 export async function followAllAdvice(kit: Kit, shop: Shop): Promise<readonly string[]> {
   const followed = new Set<string>()
   for (;;) {
-    const warnings = await shop.warnings()
+    shop.generation++
+    const warnings = (await shop.apply()).flatMap((result) => result.warnings ?? [])
     const next = warnings.find((warning) => SCRIPT.test(warning) && !followed.has(warning))
     if (next === undefined) return warnings
     followed.add(next)

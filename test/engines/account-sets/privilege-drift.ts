@@ -244,7 +244,7 @@ function testOwnerRole(kit: Kit): void {
   test('an owner in rds_iam gets a warning, and is never suggested to the admin user', async () => {
     await imitateIam(kit)
     const { shop, app } = await existingShop(kit, await superuserOf(kit))
-    await kit.asAdmin(`GRANT rds_iam TO ${app}`)
+    await kit.asAdmin(`REVOKE ${app} FROM mintonce; GRANT rds_iam TO ${app}`)
     const owner = await shop.add({ access: 'owner' })
     await warningWith(shop, `"${app}" is a member of rds_iam`)
     await expect(shop.enter(owner)).rejects.toThrow('pg_hba.conf rejects')

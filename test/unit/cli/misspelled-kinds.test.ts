@@ -30,7 +30,8 @@ test.each<[string, object]>([
   [`apiVersion: must be ${OURS}`, { ...accountSet, apiVersion: 'apps/v1' }],
   [`apiVersion: must be ${OURS}`, { ...login, apiVersion: 'mintonce.io/v1alpha1' }],
 ])('reports "%s" alone, next to a valid object and in a List (%#)', async (problem, object) => {
-  for (const objects of [[object], [accountSet, object], [{ kind: 'List', items: [accountSet, object] }]]) {
+  const list = { kind: 'List', items: [accountSet, object] }
+  for (const objects of [[object], [accountSet, object], [list], [{ kind: 'List', items: [list] }]]) {
     const { code, stderr } = await checkObjects(objects)
     expect([code, stderr.slice(stderr.indexOf('": ') + 3)]).toEqual([1, problem])
     expect(stderr).not.toContain('undefined')

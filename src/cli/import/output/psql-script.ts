@@ -61,6 +61,7 @@ function findCa(proposal: Proposal): readonly string[] {
   return [
     'PGSSLROOTCERT=$(mktemp)',
     `trap 'rm "$PGSSLROOTCERT"' EXIT`,
-    `${readSecret(proposal, server.tls?.caSecret ?? server.adminSecret, 'ca.crt')} > "$PGSSLROOTCERT"`,
+    '# psql reads neither UTF-16 nor a byte order mark, so keep only the ASCII text.',
+    `${readSecret(proposal, server.tls?.caSecret ?? server.adminSecret, 'ca.crt')} | LC_ALL=C tr -cd '\\n -~' > "$PGSSLROOTCERT"`,
   ]
 }

@@ -1,6 +1,7 @@
 /** Whose rights the database's stored code runs with. It keeps its definer when the operator locks that user. */
 import type { Definer } from '../connection.ts'
 import { identifier } from './client.ts'
+import { bytes } from './names.ts'
 import type { Server } from './server.ts'
 
 export interface DefinerRow {
@@ -13,11 +14,9 @@ export interface DefinerRow {
   readonly place: string
 }
 
-const asBinary = (text: string): string => `CAST(CONVERT(${text} USING utf8mb4) AS BINARY)`
-
 const select = (kind: string, name: string, canSetPassword: 0 | 1, database = "''") => `
-  SELECT ${asBinary('definer')} AS definer, ${canSetPassword} AS canSetPassword,
-    ${asBinary(`CONCAT(${kind}, ':', ${name})`)} AS example, ${asBinary(database)} AS place`
+  SELECT ${bytes('definer')} AS definer, ${canSetPassword} AS canSetPassword,
+    ${bytes(`CONCAT(${kind}, ':', ${name})`)} AS example, ${bytes(database)} AS place`
 
 /** The login sees only the code on which it has a privilege. The server opens fewer tables for = than for IN. */
 const IN_DATABASE = [

@@ -10,7 +10,7 @@ import {
   IS_HARMLESS,
   type WriteRisk,
 } from './grant-policy.ts'
-import { isMarked, isWithheld } from './grant-statements.ts'
+import { isWithheld } from './grant-statements.ts'
 import { type Granted, jobForWithheld } from './level-grants.ts'
 import { isGranted, roleId } from './objects.ts'
 import { printSql } from './printed-sql.ts'
@@ -42,7 +42,7 @@ export async function warnOfEscalations(
     ...(level === 'write' ? await warnOfWritableAdminTables(site, granted) : []),
     ...(level === 'write' ? await warnOfWithheldTables(site, granted) : []),
     ...(await warnOfAdminViews(site, level)),
-    ...(await warnOfPrivilegedFunctions(site, level)),
+    ...(await warnOfPrivilegedFunctions(site, level, granted)),
     ...(await warnOfSearchPath(site, level)),
   ]
 }
@@ -128,7 +128,7 @@ async function warnOfAdminViews(site: Site, level: Level): Promise<readonly stri
 }
 
 export const UNSAFE_RELATIONS =
-  "They reach the catalog, an extension, a foreign table, a table with row security or a SECURITY DEFINER function, with an admin's privileges."
+  "Such objects reach the catalog, an extension, a foreign table, a table with row security or a SECURITY DEFINER function, with an admin's privileges."
 
 interface PrivilegedFunctions {
   readonly schema: string
@@ -143,15 +143,16 @@ interface PrivilegedFunctions {
 const NAMED_FUNCTIONS = 10
 const NAMED_SCHEMAS = 3
 
-async function warnOfPrivilegedFunctions(site: Site, level: Level): Promise<readonly string[]> {
+async function warnOfPrivilegedFunctions(site: Site, level: Level, { sources }: Granted): Promise<readonly string[]> {
   const { name } = site.catalog.roles[level]
-  const hasGrants = `(${isGranted('relacl', name)} OR ${site.catalog.roles.notes.note ? isMarked(site, 'relacl') : 'FALSE'})`
+  const ofSources = sources.length > 0 ? ownedBy(sources.map((source) => source.name)) : 'FALSE'
+  const isForLevel = `${isGranted('relacl', name)} OR (${ofSources} AND relkind IN ('r', 'p', 'v', 'm', 'S'))`
   const found = await site.query<PrivilegedFunctions>(`
     SELECT * FROM (
       SELECT quote_ident(nspname) AS schema, pg_get_userbyid(proowner) AS owner, names[1:${NAMED_FUNCTIONS}] AS names,
         cardinality(names) AS count, has_schema_privilege(${roleId(name)}, n.oid, 'USAGE') AS "hasUsage",
         has_schema_privilege('public', n.oid, 'USAGE')
-          OR EXISTS (SELECT FROM pg_class WHERE relnamespace = n.oid AND ${hasGrants}) AS "isSchemaNeeded"
+          OR EXISTS (SELECT FROM pg_class WHERE relnamespace = n.oid AND (${isForLevel})) AS "isSchemaNeeded"
       FROM pg_namespace n JOIN (
         SELECT pronamespace, proowner, array_agg(p.oid::regprocedure::text ORDER BY p.oid) AS names
         FROM ${callableBy([name])} GROUP BY 1, 2) callable ON pronamespace = n.oid
