@@ -70,6 +70,8 @@ export interface Credential {
     readonly conditions?: readonly Condition[]
     /** The account has an AccountSet, but its operator cannot end sessions at a revoke. */
     readonly keepsSessions?: true
+    /** Its AccountSet's `spec.server.clientHost`. If that is a connection pooler, a revoke does not disconnect its idle clients. */
+    readonly clientHost?: string
     /** What the account's `access` in its AccountSet cannot read or write. */
     readonly missingRights?: string
     /** The user's open sessions. An AccountSet reports them while a Login moves between its accounts. */
@@ -136,6 +138,12 @@ export interface Issued {
     readonly tls?: ClientTls
     /** Only if the account is a person's in a team: the Kubernetes user whose it is. */
     readonly person?: string
+    /** Only for a revoke: the format of the account's verifier. */
+    readonly format?: string
+    /** Only for a revoke that is stored without a wait: the Credential's `status.clientHost`. */
+    readonly clientHost?: string
+    /** Only for a revoke, including a dry run: the caller has no account in this team, so there is nothing to revoke. */
+    readonly unchanged?: true
   }
 }
 

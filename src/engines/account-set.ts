@@ -1,4 +1,5 @@
 /** mintonce's own operator. It reports on each user in its AccountSet's status: see `src/operator/account-set.ts`. */
+import { adviseOnPooler } from '../core/pooler.ts'
 import {
   applied,
   cannotWork,
@@ -40,6 +41,7 @@ const TEAM = {
 }
 const ACCOUNT_SET = {
   metadata: NAMED,
+  spec: { server: { clientHost: String } },
   status: {
     users: [USER],
     teams: [TEAM],
@@ -51,11 +53,12 @@ const ACCOUNT_SET = {
 const ABOUT_ONE_USER = ['UserFailed', 'UserPending']
 
 const readAccountSet = oncePerObject((object) => {
-  const { metadata, status } = read(ACCOUNT_SET, object)
+  const { metadata, spec, status } = read(ACCOUNT_SET, object)
   const ready = status.conditions.find(({ type }) => type === 'Ready')
   const problem = ready?.status === 'False' ? ready.message : undefined
   return {
     name: metadata.name,
+    clientHost: spec.server.clientHost,
     users: new Map(status.users.map((user) => [`${user.credential}.account`, user])),
     teams: new Map(status.teams.map((team) => [team.credential, indexTeam(team)])),
     problem,
@@ -97,7 +100,7 @@ export const accountSet: Engine = {
       .map(readAccountSet)
       .find(({ name }) => name === stored.accountSet)
     const verdict = found
-      ? judgeStatus(who, found, stored)
+      ? withClientHost(judgeStatus(who, found, stored), found, stored)
       : pending(
           who,
           'does not exist or cannot be read, so nothing applies the password: run "mintonce doctor"',
@@ -121,6 +124,18 @@ function judgeStatus(who: string, found: Status, stored: Stored): EngineVerdict 
     who,
     `has not applied the ${stored.value ? 'password' : 'account'} yet${why ? `: ${why}` : ''}`,
   )
+}
+
+/** The operator terminates sessions on the server only, so a confirmed revoke must not imply that no client is left. */
+function withClientHost(
+  verdict: EngineVerdict,
+  { clientHost }: Status,
+  { isRevoked }: Stored,
+): EngineVerdict {
+  if (!clientHost) return verdict
+  const confirmsRevoke = isRevoked && verdict.status === 'True'
+  const message = confirmsRevoke ? `${verdict.message}. ${adviseOnPooler(clientHost)}` : verdict.message
+  return { ...verdict, message, report: { ...verdict.report, clientHost } }
 }
 
 /** A report about an earlier value counts too, because the operator has not seen a value that was just written. */

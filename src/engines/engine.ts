@@ -179,6 +179,8 @@ export interface DatabaseReport {
   readonly missingRights?: string
   /** A revoke does not end the user's sessions. */
   readonly keepsSessions?: true
+  /** The AccountSet's `spec.server.clientHost`, which may be a connection pooler. */
+  readonly clientHost?: string
   readonly sessions?: {
     readonly count: number
     readonly addresses: readonly string[]

@@ -1,5 +1,6 @@
 import type { Context } from 'hono'
 import type { Failure } from '../core/failure.ts'
+import { toWarningHeader } from '../core/warning-header.ts'
 import type { Env } from './context.ts'
 import { internal, type StatusAnswer, toStatus } from './status.ts'
 
@@ -40,9 +41,5 @@ export const statusBody = ({ message, reason, failureCode = reason, details, cod
 /** The response to an unexpected error. */
 export const crashResponse = (): Response => statusResponse(internal('internal error'))
 
-/** RFC 7234, section 5.5, as Kubernetes uses it (KEP-1693): printable ASCII, quoted. */
-const warningHeader = (warning: string): string =>
-  `299 - "${warning.replace(/[^\x20-\x7e]/g, '?').replace(/["\\]/g, '\\$&')}"`
-
 export const warningHeaders = (warnings: readonly string[]): Readonly<Record<string, string>> =>
-  warnings.length === 0 ? {} : { Warning: warnings.map(warningHeader).join(', ') }
+  warnings.length === 0 ? {} : { Warning: warnings.map(toWarningHeader).join(', ') }

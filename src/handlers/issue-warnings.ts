@@ -30,24 +30,34 @@ export async function warnIfUnused({ checkUse }: Account, deadline: AbortSignal)
   return checkUse(signal).finally(end)
 }
 
+export interface RevokeCheck {
+  readonly warnings: readonly string[]
+  /** The AccountSet's `spec.server.clientHost`. */
+  readonly clientHost?: string | undefined
+}
+
 /**
  * Asks whether the account's AccountSet can apply a revoke. It reads after the write, so it never delays the revoke
  * itself. Other operators are not asked: most of them do not report, and their failures may be about an earlier value.
  */
-export async function warnOfStuckRevoke(
+export async function checkRevoke(
   engines: Pick<Engines, 'check'>,
   written: StoredSecret,
   deadline: AbortSignal,
-): Promise<readonly string[]> {
+): Promise<RevokeCheck> {
   const credential = readCredential(written)
-  if (credential?.stored.accountSet === undefined) return []
+  if (credential?.stored.accountSet === undefined) return { warnings: [] }
   const { namespace, accountSet } = credential.stored
   const unread = `AccountSet ${namespace}/${accountSet} could not be read in time: check the Credential's condition Applied`
 
   const { signal, end } = timeLimit(CHECK_MS, deadline)
-  const checking = engines.check([credential]).then(([checked]) => checked?.obstacle)
-  const obstacle = await Promise.race([checking, whenAborted(signal)])
-    .catch(() => unread)
+  const checking = engines.check([credential]).then(([checked]) => checked)
+  const checked = await Promise.race([checking, whenAborted(signal)])
+    .catch(() => undefined)
     .finally(end)
-  return obstacle ? [`the revoke is stored, but the password may still work: ${obstacle}`] : []
+  const obstacle = checked ? checked.obstacle : unread
+  return {
+    warnings: obstacle ? [`the revoke is stored, but the password may still work: ${obstacle}`] : [],
+    clientHost: checked?.report?.clientHost,
+  }
 }

@@ -18,7 +18,13 @@ import { afterResponse, type Env, readSearchParams } from './context.ts'
 import { type CredentialRequest, parseCredentialRequest } from './credential-request.ts'
 import { deferredEmitter, immediateEmitter } from './emit.ts'
 import { authorize, toAuthor } from './identity.ts'
-import { warnIfUnused, warnOfStuckRevoke, warnOfTeamMint, warnOfTeamRevoke } from './issue-warnings.ts'
+import {
+  checkRevoke,
+  type RevokeCheck,
+  warnIfUnused,
+  warnOfTeamMint,
+  warnOfTeamRevoke,
+} from './issue-warnings.ts'
 import { timeout } from './middleware.ts'
 import { parseTarget } from './params.ts'
 import { API_VERSION, type Services } from './services.ts'
@@ -39,6 +45,12 @@ interface Admitted {
   readonly account: Account
 }
 
+/** What the handler has learned from the engine after the write. */
+interface Findings extends Partial<RevokeCheck> {
+  /** Undefined unless the caller has waited for the engine. */
+  readonly applied?: Applied
+}
+
 const NOTHING_TO_APPLY: Applied = {
   type: 'Applied',
   status: 'True',
@@ -57,20 +69,18 @@ const issueHandler =
     if (!issued.ok) return refuse(c, issued.failure)
 
     const { dryRun, waitMs } = admitted.value.request
-    const { secret, warnings, hadNothingToRevoke } = issued.value
-    if (dryRun) return respond(services, admitted.value, issued.value)
-    if (hadNothingToRevoke)
-      return respond(services, admitted.value, issued.value, waitMs ? NOTHING_TO_APPLY : undefined)
-    if (!waitMs) {
-      const stuck =
-        operation === 'Revoke' ? await warnOfStuckRevoke(services.engines, secret, c.get('writeSignal')) : []
-      return respond(services, admitted.value, { ...issued.value, warnings: [...warnings, ...stuck] })
-    }
+    const { secret, hadNothingToRevoke } = issued.value
+    const answer = (findings?: Findings) => respond(services, admitted.value, issued.value, findings)
+    if (dryRun) return answer()
+    if (hadNothingToRevoke) return answer(waitMs ? { applied: NOTHING_TO_APPLY } : {})
+    if (!waitMs && operation === 'Revoke')
+      return answer(await checkRevoke(services.engines, secret, c.get('writeSignal')))
+    if (!waitMs) return answer()
 
     // The process may be killed during the wait, so the log line comes first.
     c.get('logNow')(201)
     const applied = await awaitEngine(services, c, secret, startedAt + waitMs)
-    return respond(services, admitted.value, issued.value, applied)
+    return answer({ applied })
   }
 
 /** Reads the request. Then runs the access review and the reads of the account in parallel. */
@@ -153,12 +163,22 @@ function warnOfTeam({ operation, target, request, account: { member } }: Admitte
   return request.dryRun ? [] : warnOfTeamRevoke(member, target)
 }
 
-/** `applied` is undefined unless the caller has waited for the engine. */
-function respond({ group }: Services, admitted: Admitted, issued: IssueResult, applied?: Applied): Response {
-  const { target, request, account } = admitted
+function respond(
+  { group }: Services,
+  admitted: Admitted,
+  issued: IssueResult,
+  findings: Findings = {},
+): Response {
+  const { operation, target, request, account } = admitted
+  const { applied, clientHost } = findings
   const { username, password, id, issuedAt, expiresAt, secret } = issued
   const isApplied = applied?.status === 'True'
-  const warnings = [...request.warnings, ...issued.warnings, ...warnOfTeam(admitted)]
+  const warnings = [
+    ...request.warnings,
+    ...issued.warnings,
+    ...(findings.warnings ?? []),
+    ...warnOfTeam(admitted),
+  ]
   if (applied && !isApplied) warnings.push(`stored, but not known to be applied: ${applied.message}`)
   const body = {
     apiVersion: `${group}/${API_VERSION}`,
@@ -174,6 +194,11 @@ function respond({ group }: Services, admitted: Admitted, issued: IssueResult, a
       accountSet: textAt(secret.metadata.labels, ACCOUNT_SET_LABEL),
       tls: readTls(secret).tls,
       person: account.member?.person ?? readPerson(secret)?.person,
+      ...(operation === 'Revoke' && {
+        format: account.format.name,
+        clientHost,
+        unchanged: issued.hadNothingToRevoke,
+      }),
       ...(applied && { applied: isApplied, conditions: [applied] }),
     },
   }

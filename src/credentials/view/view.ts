@@ -62,6 +62,7 @@ export interface CredentialView {
     readonly history: readonly Omit<HistoryEntry, 'wrote'>[]
     readonly conditions?: readonly Applied[]
     readonly keepsSessions?: true
+    readonly clientHost?: string
     readonly missingRights?: string
     readonly sessions?: DatabaseReport['sessions']
   }
@@ -184,7 +185,7 @@ export function completeView(
   }: StoredCredential & { readonly applied: Applied; readonly report?: DatabaseReport | undefined },
   now: number,
 ): CredentialView {
-  const { hasOtherPassword, keepsSessions, missingRights, sessions } = report
+  const { hasOtherPassword, keepsSessions, clientHost, missingRights, sessions } = report
   const password = { ...view.status.password, ...(hasOtherPassword && { setElsewhere: true as const }) }
   // The record knows better than an operator why there is no value.
   const message = (applied.reason === 'NoPassword' && password.message) || applied.message
@@ -194,6 +195,7 @@ export function completeView(
     conditions: [{ ...applied, message }],
     ...(sessions && { sessions }),
     ...(keepsSessions && { keepsSessions }),
+    ...(clientHost && { clientHost }),
     ...(missingRights && { missingRights }),
   }
   if (!hasPassed(password.expiresAt, now)) return { ...view, status }

@@ -109,6 +109,20 @@ test('it says so if a revoke leaves the sessions open', async () => {
   expect((await viewOf(ISSUED, reporting({ keepsSessions: true }))).status.keepsSessions).toBe(true)
 })
 
+test('mentions the pooler only for an applied revoke, and always shows clientHost', async () => {
+  const { stored } = readCredential(ISSUED) as StoredCredential
+  const behindPooler = (user: object): Anything =>
+    reporting(user).map((set) => ({ ...set, spec: { server: { clientHost: 'pooler:6432' } } }))
+  const messageFor = async (isRevoked: boolean, user: object) => {
+    const objects = { list: async () => behindPooler(user), configMap: async () => undefined, failures: [] }
+    return (await judge({ ...stored, isRevoked }, objects)).message
+  }
+  expect(await messageFor(true, {})).toContain('If pooler:6432 is a connection pooler, restart it')
+  expect(await messageFor(false, {})).not.toContain('pooler')
+  expect(await messageFor(true, { state: 'Failed', message: 'why' })).not.toContain('pooler')
+  expect((await viewOf(ISSUED, behindPooler({ secretVersion: '6' }))).status.clientHost).toBe('pooler:6432')
+})
+
 test("a Credential shows the rights that its level lacks, and none of the AccountSet's warnings", async () => {
   const user = { missingRights: 'This user cannot read 1 table.', warnings: ['Run: GRANT'] }
   const { status } = await viewOf(ISSUED, reporting(user))

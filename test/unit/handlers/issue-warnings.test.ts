@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { warnOfStuckRevoke } from '../../../src/handlers/issue-warnings.ts'
+import { checkRevoke } from '../../../src/handlers/issue-warnings.ts'
 import { declare } from '../../support/contract/suite/self-declared.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { syncCluster, TENANT } from '../../support/in-memory/sync-cluster.ts'
@@ -46,9 +46,9 @@ test('a read of the AccountSet that hangs ends in a warning', async () => {
   const { admin } = await withTeam()
   const secret = await admin.get(`/api/v1/namespaces/${TENANT}/secrets/orders.analysts.account`)
   const deadline = new AbortController()
-  const warning = warnOfStuckRevoke({ check: () => new Promise(() => undefined) }, secret, deadline.signal)
+  const checking = checkRevoke({ check: () => new Promise(() => undefined) }, secret, deadline.signal)
   deadline.abort()
-  expect(await warning).toEqual([expect.stringContaining('could not be read in time')])
+  expect((await checking).warnings).toEqual([expect.stringContaining('could not be read in time')])
 })
 
 test.each([

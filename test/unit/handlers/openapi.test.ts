@@ -165,6 +165,7 @@ const adopted = {
 }
 const accountSet = {
   metadata: { namespace: secret.metadata.namespace, name: 'orders' },
+  spec: { server: { clientHost: 'pooler' } },
   status: { users: [adopted] },
 }
 const withAccountSet = {
@@ -214,6 +215,8 @@ const EXCHANGES: readonly [string, string, RequestInit, Partial<Kube>, number][]
   ['a delivered account in a file', ONE, byJane(), { getSecret: async () => ok(inFile) }, 200],
   ['an adopted user', ONE, byJane(), withAccountSet, 200],
   ['a mint in an AccountSet', MINT, POST, withAccountSet, 201],
+  ['a revoke in an AccountSet', REVOKE, POST, withAccountSet, 201],
+  ['a revoke in a team', `${TEAM}/revoke`, POST, withTeam, 201],
   ['a team', TEAM, byJane(), withTeam, 200],
   ['a mint in a team', `${TEAM}/mint`, body({ spec: { reason: 'INC-2041' } }), withTeam, 201],
   ['an overdue password', ONE, byJane(), { getSecret: async () => ok(overdue) }, 200],
