@@ -28,6 +28,9 @@ export type Calls = ReturnType<typeof createCalls>
 
 const PAGE = 500
 
+/** The server warns that a revoke of a team's name affects only the caller's password. */
+export const isTeamNotice = (warning: string): boolean => warning.includes('kubectl revoke --everyone')
+
 /** The calls for one credential. A failure comes with its exit code and message. */
 export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: string) => void) {
   const { group, namespace, name } = attempt
@@ -57,7 +60,8 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
   }
 
   return {
-    hasWarned: (): boolean => warned.size > 0,
+    /** Whether a warning from the server may mean that the password still works. */
+    hasWarned: (): boolean => [...warned].some((warning) => !isTeamNotice(warning)),
     async get(limitMs: number | undefined): Promise<Called<Credential>> {
       // Like a dry run, a read stores nothing.
       const read = await call({ dryRun: true }, limitMs, (client) => client.get(address))

@@ -48,6 +48,7 @@ export interface RevokeAll extends Pick<Issue, 'target' | 'dryRun' | 'reason' | 
 /** `kubectl mint` without a name. */
 export interface Unnamed extends Pick<Issue, 'target' | 'timeoutMs'> {
   readonly is: 'unnamed'
+  readonly allNamespaces: boolean
 }
 
 export type Whose = { readonly person: string } | { readonly team: string }
@@ -123,11 +124,13 @@ function toCommand(verb: PluginVerb, given: Args): Issue | RevokeAll | Unnamed {
     waitMs: hasSession(given) && !values.has('wait') ? COMMAND_WAIT_MS : durationIn(values, 'wait'),
   }
   const person = last(values, 'person')
+  const allNamespaces = values.has('all-namespaces')
   if (person || values.has('everyone')) {
     const whose = person ? { person } : { team: name }
-    return { is: 'revoke-all', ...shared, whose, allNamespaces: values.has('all-namespaces') }
+    return { is: 'revoke-all', ...shared, whose, allNamespaces }
   }
-  if (positionals.length === 0) return { is: 'unnamed', target: shared.target, timeoutMs: shared.timeoutMs }
+  if (positionals.length === 0)
+    return { is: 'unnamed', target: shared.target, timeoutMs: shared.timeoutMs, allNamespaces }
   const format = FORMATS[last(values, 'output') ?? (values.has('to-file') ? 'password' : '')]
   const run = hasSession(given)
     ? {
@@ -289,6 +292,7 @@ function usageError(verb: PluginVerb, given: Args): string | undefined {
   if (reasonProblem) return `--reason ${reasonProblem}`
   const needsNoName = values.has('person') || (verb === 'mint' && positionals.length === 0)
   return (
+    wrongAllNamespaces(verb, given) ??
     wrongSelection(given) ??
     (needsNoName ? undefined : wrongName(verb, given)) ??
     wrongTarget(values) ??
@@ -299,9 +303,16 @@ function usageError(verb: PluginVerb, given: Args): string | undefined {
   )
 }
 
+function wrongAllNamespaces(verb: PluginVerb, { values, positionals }: Args): string | undefined {
+  if (!values.has('all-namespaces')) return undefined
+  if (verb === 'revoke') return values.has('person') ? undefined : '-A requires --person'
+  return positionals.length > 0
+    ? '-A only lists what you can mint: to mint, give the namespace with -n'
+    : undefined
+}
+
 function wrongSelection({ values, positionals }: Args): string | undefined {
   const people = values.get('person') ?? []
-  if (values.has('all-namespaces') && people.length === 0) return '-A requires --person'
   if (people.length === 0 && !values.has('everyone')) return undefined
   // The last value would win, and the others would keep their passwords.
   if (people.length > 1) return 'one --person at a time'

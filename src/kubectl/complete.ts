@@ -12,6 +12,8 @@ import { askForRights } from './mintable/rights.ts'
 /** Values of cobra's ShellCompDirective (github.com/spf13/cobra/completions.go). */
 const DEFAULT = 0
 const NO_FILES = 4
+/** bash and zsh show a line with this prefix as a hint. kubectl drops it for other shells. */
+const ACTIVE_HELP = '_activeHelp_ '
 
 export interface Completing {
   readonly env: Readonly<Record<string, string | undefined>>
@@ -51,19 +53,27 @@ export async function completionsOf(
     )
   const target = targetSoFar(verb, before)
   if (!target) return offer(word, [])
-  const { credentials, allowedNames } = await findNames(verb, target, io)
-  if (before.includes('--everyone')) return offer(word, credentials.filter(isTeam).map(lineOf))
+  const { credentials, allowedNames, hasTimedOut } = await findNames(verb, target, io)
+  const hint = hasTimedOut ? TIMEOUT_HINT : undefined
+  if (before.includes('--everyone')) return offer(word, credentials.filter(isTeam).map(lineOf), hint)
   const candidates = credentials.filter((credential) => verb === 'revoke' || !isPersonal(credential))
-  return offer(word, [...candidates.map(lineOf), ...allowedNames])
+  return offer(word, [...candidates.map(lineOf), ...allowedNames], hint)
 }
 
-const offer = (start: string, lines: readonly string[]): string =>
-  [...lines.filter((line) => line.startsWith(start)), `:${NO_FILES}\n`].join('\n')
+const TIMEOUT_HINT =
+  'The cluster or your login did not respond in time, so names may be missing. Run kubectl mint without a name to list them.'
+
+function offer(start: string, lines: readonly string[], hint?: string): string {
+  const matching = lines.filter((line) => line.startsWith(start))
+  const help = hint ? [`${ACTIVE_HELP}${hint}`] : []
+  return [...matching, ...help, `:${NO_FILES}\n`].join('\n')
+}
 
 interface Names {
   readonly credentials: readonly Credential[]
   /** For a caller without the right to list: the names in their Roles. */
   readonly allowedNames: readonly string[]
+  readonly hasTimedOut: boolean
 }
 
 /** Lists credentials until the last page or the deadline. */
@@ -88,7 +98,11 @@ async function findNames(
   }
   // Completion cannot show errors.
   await Promise.race([readAll(), whenAborted(signal)]).catch(() => undefined)
-  return { credentials: found.filter(({ metadata }) => isName(metadata.name)), allowedNames }
+  return {
+    credentials: found.filter(({ metadata }) => isName(metadata.name)),
+    allowedNames,
+    hasTimedOut: signal.aborted,
+  }
 }
 
 const lineOf = (credential: Credential): string =>

@@ -103,6 +103,7 @@ const mintFlags: readonly Flag[] = [
   { name: 'force', help: "mint even if a Login gets this account's password" },
   { name: 'hold', help: 'show the login, keep the tunnel open, and revoke at Ctrl-C' },
   { name: 'local-port', value: 'PORT', help: "the tunnel's port on 127.0.0.1 (default: any free one)" },
+  { name: 'all-namespaces', short: 'A', help: 'instead of NAME: list what you can mint in all namespaces' },
 ]
 
 const revokeFlags: readonly Flag[] = [

@@ -25,7 +25,7 @@ the database needs to check it, and nobody can read it again.
 Usage:
   kubectl mint NAME [options]        flags go after "mint": kubectl takes none before a plug-in
   kubectl mint NAME [options] -- COMMAND [ARGUMENTS]
-  kubectl mint [-n NAMESPACE]        lists what you can mint, on standard error, and exits with 2
+  kubectl mint [-n NAMESPACE | -A]   lists what you can mint, on standard error, and exits with 2
 
 Examples:
   # User name, password and time, on the terminal
@@ -56,7 +56,8 @@ Examples:
   kubectl mint postgres-orders.web --dry-run=server
 
   # Only if the credential has not changed
-  version=$(kubectl get credentials postgres-orders.web -o jsonpath='{.metadata.resourceVersion}')
+  version=$(kubectl get credentials.credentials.cozystack.io postgres-orders.web \\
+    -o jsonpath='{.metadata.resourceVersion}')
   kubectl mint postgres-orders.web --resource-version "$version"
 
 What it means:
@@ -104,7 +105,7 @@ Examples:
   kubectl revoke postgres-orders.web --dry-run=server
 
   # Only if the credential has not been re-created
-  uid=$(kubectl get credentials postgres-orders.web -o jsonpath='{.metadata.uid}')
+  uid=$(kubectl get credentials.credentials.cozystack.io postgres-orders.web -o jsonpath='{.metadata.uid}')
   kubectl revoke postgres-orders.web --uid "$uid"
 
 What it means:
@@ -121,6 +122,7 @@ With --person or --everyone:
   still work, and exits with the lowest code of the failures; the other passwords are revoked all the same.
   A name that no credential knows is exit code 4. A person who still has the right to mint can get a new
   password. If somebody has replaced a password of the person, --person warns that a session may be left.
+  With --wait, accounts that are already revoked are revoked again, in case a user was unlocked manually.
 `
 
 const TEXTS = { mint: MINT, revoke: REVOKE } as const

@@ -3,15 +3,8 @@ import type { Kubectl } from './kubectl.ts'
 /** What a command needs from its process. */
 export interface Io {
   readonly env: Readonly<Record<string, string | undefined>>
-  /**
-   * kubectl prints the API's warnings itself, unless `isWanted` refuses their line. `needsProxy` says that many requests
-   * will follow, so `kubectl proxy` starts at once.
-   */
-  readonly open: (
-    flags: readonly string[],
-    isWanted?: (line: string) => boolean,
-    needsProxy?: boolean,
-  ) => Promise<Kubectl>
+  /** `needsProxy` says that many requests will follow, so `kubectl proxy` starts at once. */
+  readonly open: (flags: readonly string[], needsProxy?: boolean) => Promise<Kubectl>
   /** Writes to standard output. Rejects if the write fails. */
   readonly print: (text: string) => Promise<void>
   /** Returns a reason if output would be discarded. */

@@ -42,7 +42,7 @@ export interface Kubectl {
 /** The client needs a base URL. It is never contacted: kubectl chooses the server. */
 export const BASE_URL = 'https://kubectl.invalid'
 
-/** Receives login prompts and API warnings. Without it, kubectl cannot prompt. */
+/** Receives login prompts. Without it, kubectl cannot prompt. */
 type Show = ((text: string) => void) | undefined
 
 export const HTTP_ON_LOOPBACK = /^http:\/\/(127(\.\d+){3}|localhost|\[::1\])(:\d+)?(\/|$)/
@@ -189,7 +189,11 @@ async function send(
   })
   clearTimeout(timer)
   const isUnsent = body.close?.() === 'unread'
-  if (finished.code === 0 || !signal.aborted) return responseOf(finished)
+  if (finished.code === 0 || !signal.aborted) {
+    const response = responseOf(finished)
+    if (isSecret) response.headers.delete('Warning')
+    return response
+  }
   throw isUnsent
     ? new KubectlError(EXIT.unavailable, 'error: no connection within --request-timeout; nothing was changed')
     : new KubectlError(EXIT.unknown, 'error: no response within --request-timeout')

@@ -7,7 +7,6 @@ import { openKubectl } from './kubectl.ts'
 import { run } from './run.ts'
 
 const COMPLETION_TIMEOUT_MS = 3000
-const AFTER_LINE = /(?<=\n)/
 
 export async function main(verb: PluginVerb): Promise<void> {
   // The write's callback reports errors. Without a listener, the process would crash first.
@@ -15,12 +14,7 @@ export async function main(verb: PluginVerb): Promise<void> {
   process.stderr.on('error', () => undefined)
   process.exitCode = await run(verb, process.argv.slice(2), {
     env: process.env,
-    open: (flags, isWanted = () => true, needsProxy = false) =>
-      open(
-        flags,
-        (text) => process.stderr.write(text.split(AFTER_LINE).filter(isWanted).join('')),
-        needsProxy,
-      ),
+    open: (flags, needsProxy) => open(flags, (text) => process.stderr.write(text), needsProxy),
     print,
     whyUnseen,
     isTerminal: process.stdout.isTTY === true,

@@ -42,16 +42,20 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   },
 }
 
-/** A member who has never minted has no account, so their revoke stores nothing. */
-export const hadNoAccount = ({ status }: Issued): boolean =>
-  status.person !== undefined && status.id === undefined
+/**
+ * A member who has never minted has no account, so their revoke stores nothing. An older server shows that only by
+ * omitting the id, which every dry run omits too.
+ */
+export const hadNoAccount = ({ status }: Issued, dryRun: boolean): boolean =>
+  status.unchanged === true || (!dryRun && status.person !== undefined && status.id === undefined)
 
 /** The output without `-o`. */
 export function renderText(issued: Issued, verb: string, name: string, dryRun: boolean): string {
   const { username, password = '', issuedAt, expiresAt, person = '' } = issued.status
-  if (dryRun) return `credential/${name} ${verb === 'mint' ? 'minted' : 'revoked'} (server dry run)`
-  if (verb === 'revoke' && hadNoAccount(issued))
-    return `credential/${name} unchanged: ${visible(person)} has no password in this team`
+  const suffix = dryRun ? ' (server dry run)' : ''
+  if (verb === 'revoke' && hadNoAccount(issued, dryRun))
+    return `credential/${name} unchanged: ${visible(person)} has no password in this team${suffix}`
+  if (dryRun) return `credential/${name} ${verb === 'mint' ? 'minted' : 'revoked'}${suffix}`
   if (verb === 'revoke') return `credential/${name} revoked at ${visible(issuedAt)}`
   const deadline = expiresAt ? `\nexpiresAt: ${visible(expiresAt)}` : ''
   return `username: ${visible(username)}\npassword: ${visible(password)}\nissuedAt: ${visible(issuedAt)}${deadline}`
@@ -62,12 +66,6 @@ export const WHAT_NEXT = {
   mint: 'Shown this once. It works once the engine has applied the change; until then any old one does.',
   revoke: 'Logins stop once the engine has applied the change.',
 }
-export const SESSIONS_STAY =
-  'the user is locked, but its open sessions stay: see allowOpenSessions in docs/account-sets-login.md'
-export const NOT_ENDED = [
-  'A revoke does not end open sessions. On PostgreSQL, they can even set a new password for their account.',
-  'After a leak, follow "Open sessions" in mintonce\'s docs/leak.md.',
-]
 
 function checkTemplate(template: string | undefined): string | undefined {
   if (template === undefined) return undefined

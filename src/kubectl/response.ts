@@ -1,5 +1,5 @@
 import { own, parseJson, textAt } from '../core/json.ts'
-import { visible } from '../core/text.ts'
+import { toWarningHeader } from '../core/warning-header.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 
 export interface FinishedProcess {
@@ -30,6 +30,8 @@ const REQUEST_ENDED =
   /I\d{4} [\d:.]+ +\d+ round_trippers\.go:\d+\] .*\/v1(?:alpha1)?\/(?:namespaces|credentials|selfsubject)\S* (?:status=")?(\d{3})?/
 const STATUS_OBJECT = /\] server response object: .*\[(\{\n[\s\S]*?\n\})\]$/m
 const ERROR = /^(error: |Error |Unable to connect |The )[\s\S]*/m
+/** kubectl prints one line for each Warning header. */
+const WARNING_LINES = /^Warning: (.*)$/gm
 
 function split(stderr: string) {
   const ended = REQUEST_ENDED.exec(stderr)
@@ -37,15 +39,18 @@ function split(stderr: string) {
   return { before: stderr.slice(0, at), after: stderr.slice(at), status: Number(ended?.[1] ?? 0) }
 }
 
-/** What to show while kubectl runs: everything up to the request, such as login prompts, and then only warnings. */
-export function textForUser(stderr: string): string {
-  const { before, after } = split(stderr)
-  const warnings = after.match(/^Warning: .*(?=\n)/gm) ?? []
-  return before.replace(INFO_LINES, '') + warnings.map((line) => `${visible(line)}\n`).join('')
-}
+/** What to show while kubectl runs: everything up to the request, such as login prompts. */
+export const textForUser = (stderr: string): string => split(stderr).before.replace(INFO_LINES, '')
 
 /** Rebuilds the response that kubectl received. Throws a KubectlError if there was none, or only part of one. */
-export function responseOf({ code, stdout, stderr }: FinishedProcess): Response {
+export function responseOf(finished: FinishedProcess): Response {
+  const response = rebuildResponse(finished)
+  for (const [, warning = ''] of split(finished.stderr).after.matchAll(WARNING_LINES))
+    response.headers.append('Warning', toWarningHeader(warning))
+  return response
+}
+
+function rebuildResponse({ code, stdout, stderr }: FinishedProcess): Response {
   const { before, after, status } = split(stderr)
   const message = ERROR.exec(after)?.[0].trim() ?? ''
   if (status >= 300 && status < 400) return new Response(null, { status })

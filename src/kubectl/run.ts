@@ -7,14 +7,15 @@ import { fillTemplate } from '../core/template.ts'
 import { visible } from '../core/text.ts'
 import { VERSION } from '../version.ts'
 import { askForAddress } from './address.ts'
-import { type Calls, createCalls } from './calls.ts'
+import { type Calls, createCalls, isTeamNotice } from './calls.ts'
 import { type Issue, parsePluginArguments, type RevokeAll } from './command-line.ts'
 import { type Attempt, EXIT, type Exit, KubectlError, retryAdvice } from './exit-codes.ts'
 import { AGGREGATED_GROUP, type PluginVerb } from './flags.ts'
 import { helpOf } from './help.ts'
 import type { Io } from './io.ts'
 import type { Kubectl } from './kubectl.ts'
-import { hadNoAccount, NOT_ENDED, renderText, SESSIONS_STAY, WHAT_NEXT } from './output.ts'
+import { adviseOnOpenSessions, adviseOnPoolers, SESSIONS_STAY } from './open-sessions.ts'
+import { hadNoAccount, renderText, WHAT_NEXT } from './output.ts'
 import type { Session } from './session.ts'
 import type { Waited } from './wait.ts'
 
@@ -47,10 +48,9 @@ async function runOnCluster(verb: PluginVerb, command: Issue | RevokeAll, io: Io
   const group = command.target.group ?? (io.env.MINTONCE_API_GROUP || AGGREGATED_GROUP)
   if (!isName(group)) return misused(`MINTONCE_API_GROUP: ${group} is not a valid API group`)
   const isSession = command.is === 'issue' && command.run !== undefined
-  const isWanted = (line: string) => !(isSession && TEAM_WARNING.test(line))
   try {
     const [kubectl] = await Promise.all([
-      io.open(command.target.flags, isWanted, isSession),
+      io.open(command.target.flags, isSession),
       // This loads while kubectl starts.
       isSession && import('./session.ts'),
     ])
@@ -60,7 +60,8 @@ async function runOnCluster(verb: PluginVerb, command: Issue | RevokeAll, io: Io
       const { revokeAll } = await import('./revoke-all/revoke-all.ts')
       return await revokeAll({ ...command, group, namespace }, kubectl, io)
     }
-    const say = (line: string) => void (isWanted(line) && io.say(line))
+    // After a command, revoking only the caller's password is the purpose.
+    const say = (line: string) => void (!(isSession && isTeamNotice(line)) && io.say(line))
     return await issue({ ...command, group, namespace }, kubectl, { ...io, say })
   } catch (error) {
     if (!(error instanceof KubectlError)) throw error
@@ -78,9 +79,6 @@ async function show(text: string, io: Io): Promise<number> {
     return EXIT.failed
   }
 }
-
-/** The server warns that a revoke of a team's name ends only the caller's password. After a command, that is the purpose. */
-const TEAM_WARNING = /^Warning: .*kubectl revoke --everyone/
 
 const isPrinted = ({ toFile, toSecret, run }: Issue): boolean => !(toFile || toSecret || run)
 const showsPassword = (command: Issue): boolean =>
@@ -137,7 +135,7 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
     : answer
   for (const line of lines) io.say(line)
   cancelWarning?.()
-  if (!answer.ok || code !== EXIT.done || dryRun || !waitMs || hadNoAccount(answer.value)) return code
+  if (!answer.ok || code !== EXIT.done || dryRun || !waitMs || hadNoAccount(answer.value, dryRun)) return code
 
   const waited = await calls.wait(answer.value, waitMs, before)
   for (const line of describeWait(verb, waited)) io.say(visible(line))
@@ -182,12 +180,15 @@ function adviceAfter(
   issued: Issued,
   { hasFormat, hasWarned }: { readonly hasFormat: boolean; readonly hasWarned: boolean },
 ): readonly string[] {
-  if (dryRun || hadNoAccount(issued)) return []
+  if (dryRun || hadNoAccount(issued, dryRun)) return []
   // The server's warning may say that logins will not stop.
   const isInDoubt = verb === 'revoke' && hasWarned
   const next = hasFormat || waitMs || isInDoubt ? [] : [WHAT_NEXT[verb]]
-  const leavesSessions = verb === 'revoke' && issued.status.accountSet === undefined
-  return leavesSessions ? [...next, ...NOT_ENDED] : next
+  if (verb === 'mint') return next
+  const { status } = issued
+  if (status.accountSet === undefined) return [...next, ...adviseOnOpenSessions([status])]
+  // After a wait, the AccountSet's report mentions the pooler.
+  return waitMs ? next : [...next, ...adviseOnPoolers([status]).map(visible)]
 }
 
 interface Delivery {

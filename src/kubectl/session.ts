@@ -19,6 +19,7 @@ import { prepareProgram, type WithLogin } from './programs.ts'
 import { revokeAfterCommand } from './revoke-after-command.ts'
 import { ALONE, joinTerminals, type Leaving, terminalsFolder } from './terminals.ts'
 import { withCaFile } from './tls.ts'
+import { adviseOnDeniedTunnel } from './tunnel/permissions.ts'
 import { openTunnel, type Tunnel } from './tunnel/tunnel.ts'
 
 export interface Session {
@@ -192,7 +193,13 @@ async function openRoute(
     : findService(await findAddress(read, context))
   if (!route) return undefined
   const cluster = { kubectl, namespace: route.namespace, flags: command.target.flags }
-  return openTunnel(localPort ? { ...route.forward, localPort } : route.forward, cluster, say)
+  try {
+    return await openTunnel(localPort ? { ...route.forward, localPort } : route.forward, cluster, say)
+  } catch (error) {
+    if (!(error instanceof KubectlError) || error.exitCode !== EXIT.forbidden) throw error
+    const advice = adviseOnDeniedTunnel(error.message, route.namespace)
+    throw new KubectlError(error.exitCode, [error.message, ...advice].join('\n'))
+  }
 }
 
 async function findAddress(read: Called<Credential> | undefined, { command, calls }: Context) {

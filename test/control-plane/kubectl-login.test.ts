@@ -47,19 +47,22 @@ async function server(answer: Answer = (response) => answerJson(response, ISSUED
   const folder = await temporaryFolder()
   const { caFile, issue } = await createAuthority(folder, 'ca')
   const served = await serve((_, response) => answer(response), await issue('server'))
-  const mint = async ({ cluster, user = { token: 'token-1' }, args = [], env, isUtf16 }: Setup = {}) => {
+  const run = async ([script, ...words]: readonly [string, ...string[]], setup: Setup) => {
+    const { cluster, user = { token: 'token-1' }, args = [], env, isUtf16 } = setup
     const file = await kubeconfig(join(folder, 'config'), {
       cluster: { server: served.url, 'certificate-authority': caFile, ...cluster },
       user,
     })
     if (isUtf16) await writeFile(file, `\ufeff${await readFile(file, 'utf8')}`, 'utf16le')
     const PATH = [dirname(kubectl), process.env.PATH].join(delimiter)
-    const command = [await builtFile('kubectl-mint.js'), 'web', '-o=password', ...args]
+    const command = [await builtFile(script), ...words, ...args]
     return ended(
       spawn(process.execPath, command, { env: bareEnv({ PATH, HOME: folder, KUBECONFIG: file, ...env }) }),
     )
   }
-  return { ...served, mint }
+  const mint = (setup: Setup = {}) => run(['kubectl-mint.js', 'web', '-o=password'], setup)
+  const revoke = () => run(['kubectl-revoke.js', 'web'], {})
+  return { ...served, mint, revoke }
 }
 
 const plugin = (command: string, ...args: readonly string[]) => ({
@@ -151,6 +154,15 @@ test('warnings are shown', async () => {
     answerJson(response.setHeader('Warning', '299 - "suspended"'), ISSUED, 201),
   )
   expect(await mint()).toEqual({ ...MINTED, stderr: 'Warning: suspended\n' })
+})
+
+test('a warning about a revoke is shown once, and replaces "Logins stop"', async () => {
+  const { revoke } = await server((response) =>
+    answerJson(response.setHeader('Warning', '299 - "\\"web\\" may still work"'), ISSUED, 201),
+  )
+  const { stderr } = await revoke()
+  expect(stderr.match(/^Warning: .*/gm)).toEqual(['Warning: "web" may still work'])
+  expect(stderr).not.toContain('Logins stop')
 })
 
 test.each<[string, Setup, number, string]>([

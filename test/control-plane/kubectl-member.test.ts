@@ -101,7 +101,14 @@ test('a search of all namespaces is refused, which is not an outage', async () =
   })
 })
 
+test('-A lists her team', async () => {
+  expect((await asMaria('kubectl mint -A')).stderr).toBe(codeOf('#kubectl-list-output'))
+})
+
 test('a revoke before her first mint does not say "revoked"', async () => {
+  expect((await asMaria('kubectl revoke -n db orders.analysts --dry-run=server')).stdout).toBe(
+    'credential/orders.analysts unchanged: maria@example.org has no password in this team (server dry run)\n',
+  )
   expect(await asMaria('kubectl revoke -n db orders.analysts')).toEqual({
     code: 0,
     stdout: 'credential/orders.analysts unchanged: maria@example.org has no password in this team\n',
@@ -146,6 +153,37 @@ test('--hold serves a client on the chosen port, revokes when the terminal close
   expect(await asMaria('kubectl revoke -n db orders.analysts --wait=2m')).toMatchObject({ code: 0 })
   await expect(second.connect()).rejects.toThrow()
   await expect.poll(second.screen, SOON).toContain('The password has been revoked by maria@example.org.')
+})
+
+test('a denied tunnel names the missing permission', async () => {
+  expect(await asMaria('kubectl mint -n db orders.analysts --forward pod/other:5432 -- true')).toMatchObject({
+    code: 3,
+    stderr: expect.stringMatching(
+      /You lack the permission to get pods.*\n.*in the namespace db: .*pods\/portforward/,
+    ),
+  })
+})
+
+test('a revoke mentions the pooler, with and without --wait', async () => {
+  const pooler = 'If orders.db.svc:5432 is a connection pooler, restart it'
+  const { stderr } = await asMaria('kubectl revoke -n db orders.analysts')
+  expect(stderr).toContain(`Logins stop once the engine has applied the change.\n${pooler}`)
+  expect((await asMaria('kubectl revoke -n db orders.analysts --wait=2m')).stderr).toContain(pooler)
+})
+
+test("--everyone --wait fails with the operator's message if her ownership marker was erased", async () => {
+  const readOwn = async () =>
+    JSON.parse((await asMaria('kubectl get -n db credential orders.analysts -o json')).stdout)
+  const { user } = (await readOwn()).spec
+  const [before] = await server.asAdmin(`SELECT shobj_description('${user}'::regrole, 'pg_authid') AS marker`)
+  await server.asAdmin(`COMMENT ON ROLE ${user} IS NULL; ALTER ROLE ${user} LOGIN`)
+  onTestFinished(async () => void (await server.asAdmin(`COMMENT ON ROLE ${user} IS $$${before?.marker}$$`)))
+
+  const revoke = `kubectl revoke -n db --everyone orders.analysts --wait=2m --kubeconfig=${place.plane.kubeconfig}`
+  const { code, stderr } = await command('sh', ['-c', revoke], { env })
+  const [applied] = (await readOwn()).status.conditions
+  expect([code, applied.status], stderr).toEqual([8, 'False'])
+  expect(stderr).toContain(applied.message)
 })
 
 test('after her team is removed, she is told to ask whether it was', async () => {

@@ -72,6 +72,8 @@ async function readAccount(cluster: Cluster, namespace: string, name: string): P
 
 export interface Search {
   readonly found: readonly Found[]
+  /** The namespaces that could not be searched. */
+  readonly failed: readonly string[]
   /** There were more than MOST_NAMESPACES. */
   readonly isCut: boolean
 }
@@ -80,11 +82,16 @@ export interface Search {
 export async function findElsewhere(cluster: Cluster, except: string): Promise<Search | undefined> {
   const others = (await listNamespaces(cluster))?.filter((name) => isName(name) && name !== except)
   if (!others) return undefined
+  const searched = others.slice(0, MOST_NAMESPACES)
   // One namespace that fails must not hide the others.
-  const found = await inBatches(others.slice(0, MOST_NAMESPACES), (namespace) =>
+  const found = await inBatches(searched, (namespace) =>
     findInNamespace(cluster, namespace).catch(() => undefined),
   )
-  return { found: found.filter((each) => each !== undefined), isCut: others.length > MOST_NAMESPACES }
+  return {
+    found: found.filter((each) => each !== undefined),
+    failed: searched.filter((_, index) => found[index] === undefined),
+    isCut: others.length > MOST_NAMESPACES,
+  }
 }
 
 interface NamespaceList {

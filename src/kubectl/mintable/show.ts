@@ -12,6 +12,7 @@ import type { Io } from '../io.ts'
 import { describeCredential, isPersonal } from './describe.ts'
 import {
   type Account,
+  type Cluster,
   type Found,
   findElsewhere,
   findInNamespace,
@@ -32,7 +33,10 @@ export async function showMintable(command: Unnamed, io: Io): Promise<number> {
   return EXIT.usage
 }
 
-async function listMintable({ target, timeoutMs }: Unnamed, io: Io): Promise<readonly string[]> {
+async function listMintable(
+  { target, timeoutMs, allNamespaces }: Unnamed,
+  io: Io,
+): Promise<readonly string[]> {
   const kubectl = await io.open(target.flags)
   const group = target.group ?? (io.env.MINTONCE_API_GROUP || AGGREGATED_GROUP)
   const namespace = target.namespace ?? kubectl.namespace
@@ -41,6 +45,7 @@ async function listMintable({ target, timeoutMs }: Unnamed, io: Io): Promise<rea
   const cluster = { kubectl, group, limitMs: timeoutMs ?? REQUEST_TIMEOUT_MS }
 
   const here = await findInNamespace(cluster, namespace)
+  if (allNamespaces) return listEverywhere(cluster, here)
   if (hasMintable(here)) return [...toTable([here]), ...listCaveats([here]), HOW_TO_LOG_IN]
   const nothingHere = [describeNothing(here), ...listCaveats([here])]
   if (target.namespace) return [...nothingHere, ...adviseOnNamespace(here), ...adviseOnRights(here)]
@@ -49,9 +54,23 @@ async function listMintable({ target, timeoutMs }: Unnamed, io: Io): Promise<rea
   if (!search) return [...nothingHere, ASK_FOR_NAMESPACE]
   const elsewhere = search.found.filter(hasMintable)
   if (elsewhere.length > 0)
-    return [...toTable(elsewhere), ...listCaveats(elsewhere), ...noteCut(search), HOW_TO_LOG_IN]
+    return [...toTable(elsewhere), ...listCaveats(elsewhere), ...noteGaps(search), HOW_TO_LOG_IN]
   const nothingElsewhere = 'Nothing was found in other namespaces.'
-  return [...nothingHere, nothingElsewhere, ...noteCut(search), ...adviseOnRights(here)]
+  return [...nothingHere, nothingElsewhere, ...noteGaps(search), ...adviseOnRights(here)]
+}
+
+async function listEverywhere(cluster: Cluster, here: Found): Promise<readonly string[]> {
+  const search = await findElsewhere(cluster, here.namespace)
+  const all = [here, ...(search?.found ?? [])].toSorted((a, b) => a.namespace.localeCompare(b.namespace))
+  const gaps = search
+    ? noteGaps(search)
+    : [
+        `Only the namespace ${here.namespace} was searched, because you may not list the others: name one with -n.`,
+      ]
+  const notes = [...listCaveats(all), ...gaps]
+  return all.some(hasMintable)
+    ? [...toTable(all), ...notes, HOW_TO_LOG_IN]
+    : ['Nothing that you can mint was found.', ...notes, ...adviseOnRights(here)]
 }
 
 const HOW_TO_LOG_IN =
@@ -59,8 +78,11 @@ const HOW_TO_LOG_IN =
 const ASK_FOR_NAMESPACE =
   "That is your context's namespace, and you may not list the others. Ask an administrator for the database's namespace, and add -n."
 
-const noteCut = ({ isCut }: Search): string[] =>
-  isCut ? [`Only ${MOST_NAMESPACES} other namespaces were searched: name one with -n.`] : []
+function noteGaps({ isCut, failed }: Search): string[] {
+  const lines = isCut ? [`Only ${MOST_NAMESPACES} other namespaces were searched: name one with -n.`] : []
+  if (failed.length > 0) lines.push(`The search failed in ${failed.join(', ')}: name one with -n to see why.`)
+  return lines
+}
 
 /** A mint of such an account would lock an application out. */
 const isDelivered = ({ credential }: Account): boolean => credential?.spec.deliverTo !== undefined

@@ -28,6 +28,13 @@ export function standingOf(credential: Credential, whose: Whose): Standing {
   return 'live'
 }
 
+/**
+ * Whether `--wait` revokes this account again. `Applied` may predate a manual unlock, and only a new revoke makes the
+ * operator check. A Login's account is exempt: it can share its user with the application, whose sessions would end.
+ */
+export const needsRepeat = (credential: Credential, whose: Whose): boolean =>
+  standingOf(credential, whose) === 'revoked' && credential.spec.deliverTo === undefined
+
 function isOwnAccount({ spec }: Credential, whose: Whose): boolean {
   if ('person' in whose) return spec.person === whose.person
   return spec.team === whose.team && spec.person !== undefined

@@ -75,8 +75,13 @@ export function warnOfUnconfirmed(credential: Credential): string {
   return `warning: ${fullName(credential)} was revoked earlier, but the engine ${doubt} that, so the password may still work. Add --wait to see why`
 }
 
+export const SUGGEST_WAIT =
+  'Accounts that were already revoked were not checked. Add --wait to revoke them again, in case a user was unlocked manually.'
+
 export interface Counts {
   readonly revoked: number
+  /** Accounts that were already revoked, and that this run has revoked again. */
+  readonly repeated: number
   readonly failed: number
   /** The revokes of this run that the engine has not confirmed after a wait, or that follow a change that it has not applied. */
   readonly doubtful: number
@@ -85,12 +90,23 @@ export interface Counts {
 }
 
 /** The last line. */
-export function summarize(search: Search, { revoked, failed, doubtful, hasWarned }: Counts): string {
+export function summarize(search: Search, counts: Counts): string {
+  const { repeated } = counts
+  const summary = summarizePasswords(search, counts)
+  return repeated === 0
+    ? summary
+    : `Repeated ${repeated} earlier ${repeated === 1 ? 'revoke' : 'revokes'}. ${summary}`
+}
+
+function summarizePasswords(
+  search: Search,
+  { revoked, repeated, failed, doubtful, hasWarned }: Counts,
+): string {
   const [whose, place] = [describeWhose(search), describePlace(search)]
   if (revoked + failed === 0)
     return hasWarned
       ? `Nothing new to revoke for ${whose} ${place}, but a way in may be left: see above.`
-      : `Nothing to revoke: ${whose} has no live password ${place}.`
+      : `Nothing ${repeated > 0 ? 'new ' : ''}to revoke: ${whose} has no live password ${place}.`
   const verb = search.dryRun ? 'Would revoke' : 'Revoked'
   const count = failed === 0 ? `${revoked}` : `only ${revoked} of ${revoked + failed}`
   const noun = revoked + failed === 1 ? 'password' : 'passwords'

@@ -7,15 +7,17 @@ import { type Called, createCalls } from '../calls.ts'
 import { EXIT, type Exit, type ExitCode, WORTH_RETRYING } from '../exit-codes.ts'
 import type { Io } from '../io.ts'
 import type { Kubectl } from '../kubectl.ts'
-import { NOT_ENDED, SESSIONS_STAY, WHAT_NEXT } from '../output.ts'
+import { adviseOnOpenSessions, adviseOnPoolers, SESSIONS_STAY } from '../open-sessions.ts'
+import { WHAT_NEXT } from '../output.ts'
 import { isApplied, isUnapplied, judgeApplied } from '../wait.ts'
-import { standingOf } from './choose.ts'
+import { needsRepeat, standingOf } from './choose.ts'
 import {
   type Counts,
   explainDelivered,
   explainUnknownName,
   fullName,
   type Search,
+  SUGGEST_WAIT,
   summarize,
   warnOfDoubts,
   warnOfLogin,
@@ -34,15 +36,20 @@ interface Context {
   readonly search: Search
   readonly list: (limitMs?: number) => Promise<Called<readonly Credential[]>>
   readonly revoke: (credential: Credential) => Promise<Called<unknown>>
+  /** Whether the server has warned about any revoke so far. */
+  readonly hasServerWarned: () => boolean
   /** Prints a line for a password that has ended. */
   readonly report: (credential: Credential) => Promise<void>
   readonly say: (line: string) => void
 }
 
-/** By full name. A Credential is in at most one of the two. */
+/** By full name. A Credential is in at most one of `revoked`, `repeated` and `failed`. */
 interface Progress {
   readonly revoked: Map<string, Credential>
+  readonly repeated: Set<string>
   readonly failed: Map<string, Exit>
+  /** Accounts that were revoked before this run, and still have to be revoked again. */
+  readonly toRepeat: Set<string>
 }
 
 /** Returns the exit code. After several failures, that is the lowest of theirs. */
@@ -66,18 +73,20 @@ export async function revokeAll(search: Search, kubectl: Kubectl, io: Io): Promi
   const cancelWarning = dryRun
     ? undefined
     : io.whenInterrupted('interrupted. Some passwords may still work: run the command again.')
-  const { revoked, failed, latest } = await revokeInRounds(listed.value, context)
+  const progress = await revokeInRounds(listed.value, context)
+  const { revoked, repeated, failed, latest } = progress
   const doubts = [...warnOfDoubts(search, listed.value), ...warnOfSessions(search, latest)]
   for (const line of doubts) say(line)
-  if (!dryRun) for (const line of adviceAfter([...revoked.values()], waitMs)) say(line)
-  // An earlier run may have stored a revoke that the engine has not applied.
+  if (!dryRun) for (const line of adviceAfter(progress, context)) say(line)
   const earlier = listed.value
-    .filter((each) => standingOf(each, whose) === 'revoked' && isUnfinished(each))
+    .filter((each) => standingOf(each, whose) === 'revoked')
     .filter((each) => !revoked.has(fullName(each)) && !failed.has(fullName(each)))
+  const unconfirmed = earlier.filter((each) => repeated.has(fullName(each)) || isUnfinished(each))
   const { exits, doubtful, hasWarned } =
     waitMs && !dryRun
-      ? await awaitEngines([...revoked.values()], earlier, waitMs, context)
-      : judgeWithoutWait([...revoked.values()], earlier, context)
+      ? await awaitEngines([...revoked.values()], unconfirmed, waitMs, context)
+      : judgeWithoutWait([...revoked.values()], unconfirmed, context)
+  if (!waitMs && earlier.some((each) => needsRepeat(each, whose) && !isUnfinished(each))) say(SUGGEST_WAIT)
   codes.push(...exits)
   cancelWarning?.()
 
@@ -89,14 +98,17 @@ export async function revokeAll(search: Search, kubectl: Kubectl, io: Io): Promi
     code === EXIT.unknown ? [] : lines.slice(1),
   )
   for (const hint of new Set(hints)) say(hint)
-  const counts = { revoked: revoked.size, failed: failed.size, doubtful }
-  say(summarize(search, { ...counts, hasWarned: hasWarned || doubts.length > 0 }))
+  const counts = { revoked: revoked.size, repeated: repeated.size, failed: failed.size, doubtful }
+  say(
+    summarize(search, { ...counts, hasWarned: hasWarned || doubts.length > 0 || context.hasServerWarned() }),
+  )
   return codes.toSorted((one, other) => one - other)[0] ?? EXIT.done
 }
 
 function createContext(search: Search, kubectl: Kubectl, io: Io, onUnprinted: () => void): Context {
   const { group, namespace, allNamespaces, dryRun, reason, timeoutMs } = search
   const said = new Set<string>()
+  let hasServerWarned = false
   const say = (line: string) => {
     if (!said.has(line)) io.say(visible(line))
     said.add(line)
@@ -107,10 +119,14 @@ function createContext(search: Search, kubectl: Kubectl, io: Io, onUnprinted: ()
     search,
     say,
     list: (limitMs) => callsFor({ namespace, name: '' }).list(allNamespaces, timeoutMs ?? limitMs),
-    revoke({ metadata }) {
+    hasServerWarned: () => hasServerWarned,
+    async revoke({ metadata }) {
       const { resourceVersion, uid } = metadata
       const options = { preconditions: { resourceVersion, uid }, dryRun, reason }
-      return callsFor(metadata).issue('revoke', options, timeoutMs)
+      const calls = callsFor(metadata)
+      const answer = await calls.issue('revoke', options, timeoutMs)
+      hasServerWarned ||= calls.hasWarned()
+      return answer
     },
     async report(credential) {
       const { person } = credential.spec
@@ -130,7 +146,14 @@ async function revokeInRounds(
   context: Context,
 ): Promise<Progress & { readonly latest: readonly Credential[] }> {
   let latest = first
-  const progress: Progress = { revoked: new Map(), failed: new Map() }
+  const { whose, waitMs, dryRun } = context.search
+  const repeats = waitMs && !dryRun ? first.filter((each) => needsRepeat(each, whose)) : []
+  const progress: Progress = {
+    revoked: new Map(),
+    repeated: new Set(),
+    failed: new Map(),
+    toRepeat: new Set(repeats.map(fullName)),
+  }
   await revokeListed(first, progress, context)
   for (let round = 1; round < ROUNDS; round += 1) {
     const passing = [...progress.failed.values()].filter(mayPass)
@@ -150,7 +173,7 @@ const mayPass = ({ code }: Exit): boolean => WORTH_RETRYING.includes(code) || co
 
 async function revokeListed(
   listed: readonly Credential[],
-  { revoked, failed }: Progress,
+  { revoked, repeated, failed, toRepeat }: Progress,
   { search, revoke, report }: Context,
 ): Promise<void> {
   await forEachLimited(listed, AT_ONCE, async (credential) => {
@@ -159,10 +182,14 @@ async function revokeListed(
     if (standing === 'delivered')
       failed.set(name, { code: EXIT.failed, lines: [explainDelivered(credential)] })
     const isSettled = failed.has(name) || (search.dryRun && revoked.has(name))
-    if (standing !== 'live' || isSettled) return
+    const isRepeat = toRepeat.has(name) && needsRepeat(credential, search.whose)
+    if (isSettled || !(standing === 'live' || isRepeat)) return
     revoked.delete(name)
+    repeated.delete(name)
     const answer = await revoke(credential)
     if (!answer.ok) return void failed.set(name, answer)
+    toRepeat.delete(name)
+    if (isRepeat) return void repeated.add(name)
     revoked.set(name, credential)
     await report(credential)
   })
@@ -171,7 +198,7 @@ async function revokeListed(
 /** Forgets the failures that are worth another attempt, and reports those that need none. */
 async function settleFailures(
   listed: readonly Credential[],
-  { revoked, failed }: Progress,
+  { revoked, failed, toRepeat }: Progress,
   { search, report, say }: Context,
 ): Promise<void> {
   const byName = new Map(listed.map((each) => [fullName(each), each]))
@@ -183,6 +210,8 @@ async function settleFailures(
       continue
     }
     failed.delete(name)
+    // The account was revoked all along, so its state does not show whether the failed request was stored.
+    if (toRepeat.has(name) && needsRepeat(now, search.whose)) continue
     const standing = standingOf(now, search.whose)
     if (standing === 'revoked') {
       revoked.set(name, now)
@@ -200,12 +229,22 @@ function isUnfinished(credential: Credential): boolean {
   return typeof outcome === 'string' || outcome.code !== EXIT.done || outcome.keepsSessions === true
 }
 
-function adviceAfter(revoked: readonly Credential[], waitMs: number | undefined): string[] {
+function adviceAfter(progress: Progress, { search, hasServerWarned }: Context): string[] {
+  const revoked = [...progress.revoked.values()]
   const advice = revoked.filter(({ spec }) => spec.deliverTo).map(warnOfLogin)
-  if (revoked.length > 0 && !waitMs) advice.push(WHAT_NEXT.revoke)
-  const withSessions = revoked.filter(({ spec }) => spec.accountSet === undefined).map(fullName)
-  if (withSessions.length > 0) advice.push(`No AccountSet keeps ${withSessions.join(', ')}.`, ...NOT_ENDED)
-  return advice
+  // After a wait, each engine's own report takes the place of these lines.
+  if (!search.waitMs) {
+    const isInDoubt = hasServerWarned() || progress.failed.size > 0 || revoked.some(isUnapplied)
+    if (revoked.length > 0 && !isInDoubt) advice.push(WHAT_NEXT.revoke)
+    advice.push(...adviseOnPoolers(revoked.map(({ status }) => status)))
+  }
+  const unmanaged = revoked.filter(({ spec }) => spec.accountSet === undefined)
+  if (unmanaged.length === 0) return advice
+  return [
+    ...advice,
+    `No AccountSet keeps ${unmanaged.map(fullName).join(', ')}.`,
+    ...adviseOnOpenSessions(unmanaged.map(({ spec }) => spec)),
+  ]
 }
 
 /** What the engines have made of this run's revokes, and of earlier ones. */

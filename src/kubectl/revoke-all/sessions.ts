@@ -1,6 +1,6 @@
 /** A mint ends no session. So a person can still be connected to an account whose password is now somebody else's. */
 import type { Credential } from '../../client/client.ts'
-import { NOT_ENDED } from '../output.ts'
+import { adviseOnOpenSessions, adviseOnPoolers } from '../open-sessions.ts'
 import { revokeCommand } from '../revoke-command.ts'
 import { isUnapplied } from '../wait.ts'
 import { isMintBy, standingOf } from './choose.ts'
@@ -56,11 +56,15 @@ function howToEnd(search: Search, credential: Credential): string[] {
   const loser = spec.deliverTo ? `Login ${spec.deliverTo}` : (status.password.by ?? 'its holder')
   const command = `  ${revokeCommand([metadata.name], { ...search, namespace: metadata.namespace })}`
   if (spec.accountSet && !status.keepsSessions)
-    return [`To end all sessions of ${fullName(credential)}, and the password of ${loser}, run:`, command]
+    return [
+      `To end all sessions of ${fullName(credential)}, and the password of ${loser}, run:`,
+      command,
+      ...adviseOnPoolers([status]),
+    ]
   return [
     `To stop new logins to ${fullName(credential)}, also those of ${loser}, run:`,
     command,
-    ...(spec.accountSet ? [END_BY_HAND] : NOT_ENDED),
+    ...(spec.accountSet ? [END_BY_HAND] : adviseOnOpenSessions([spec])),
   ]
 }
 

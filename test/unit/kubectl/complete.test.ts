@@ -121,7 +121,17 @@ describe('names', () => {
       },
       patience.signal,
     )
-    expect(output).toBe('a.a\tPostgres orders, Minted\n:4\n')
+    expect(output).toMatch(/^a\.a\tPostgres orders, Minted\n_activeHelp_ .*names may be missing.*\n:4\n$/)
+  })
+
+  test('are replaced by a hint if the first page times out', async () => {
+    const patience = new AbortController()
+    const hang = () => {
+      patience.abort()
+      return new Promise<Response>(() => undefined)
+    }
+    const { output } = await completed(['ord'], hang, patience.signal)
+    expect(output).toMatch(/^_activeHelp_ .*did not respond in time.*kubectl mint without a name.*\n:4\n$/)
   })
 })
 

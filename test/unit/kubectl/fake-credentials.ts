@@ -40,9 +40,11 @@ export interface Hooks {
   readonly onRevoke?: (item: Anything) => Response | undefined
   readonly onList?: (url: URL) => Response | undefined
   readonly isPipeClosed?: boolean
+  /** Sent with the response to each revoke. */
+  readonly warning?: string
 }
 
-function serve(items: Anything[], { onRevoke, onList }: Hooks) {
+function serve(items: Anything[], { onRevoke, onList, warning }: Hooks) {
   function list(url: URL, namespace: string | undefined): Response {
     const shown = items.filter(({ metadata }) => !namespace || metadata.namespace === namespace)
     const start = Number(url.searchParams.get('continue'))
@@ -68,7 +70,11 @@ function serve(items: Anything[], { onRevoke, onList }: Hooks) {
       return statusOf(409, 'Conflict', 'changed')
     if (!url.searchParams.has('dryRun')) write(item, 'Revoke', 'admin', { reason })
     const status = { username: 'user', issuedAt: 'now' }
-    return Response.json({ apiVersion, kind: 'CredentialRequest', metadata, status }, { status: 201 })
+    const headers = warning ? { Warning: `299 - "${warning}"` } : {}
+    return Response.json(
+      { apiVersion, kind: 'CredentialRequest', metadata, status },
+      { status: 201, headers },
+    )
   }
 }
 

@@ -124,6 +124,37 @@ describe('the list', () => {
   })
 })
 
+describe('-A', () => {
+  const rules = { db: [mintOf(TEAM)], billing: [mintOf('billing.clerks')] }
+
+  test.each([{ mayList: true }, { namespaces: ['db', 'shop', 'billing'] }])(
+    'lists all namespaces for %j',
+    async (caller) => {
+      expect(namesIn(await list({ rules, ...caller }, '-A'))).toEqual(['billing.clerks', TEAM])
+    },
+  )
+
+  test('reports that it could search only one namespace', async () => {
+    const lines = await list({ rules }, '--all-namespaces')
+    expect([namesIn(lines), lines.at(-2)]).toEqual([[TEAM], says('Only the namespace db was searched')])
+  })
+
+  test('names a namespace in which the search failed', async () => {
+    const cluster = clusterFor({ rules, mayList: true })
+    const respond = (request: Request) =>
+      request.url.includes('/namespaces/billing/') ? statusOf(503, 'Unavailable', 'down') : cluster(request)
+    expect((await runAgainst(respond, 'mint', ['-A'])).stderr).toContain('The search failed in billing')
+  })
+
+  test('mints nothing if a name is given', async () => {
+    expect(await runAgainst(clusterFor({ rules }), 'mint', ['-A', TEAM])).toMatchObject({
+      code: 2,
+      requests: [],
+      stderr: says('give the namespace with -n'),
+    })
+  })
+})
+
 describe('other namespaces', () => {
   const rules = { billing: [mintOf('billing.clerks')] }
 

@@ -54,7 +54,9 @@ describe('--person', () => {
     const items = two().map((each) => write(each, 'Revoke', 'admin'))
     const { code, stderr, requests } = await revokeAmong(items, JANE)
     expect([code, requests.length]).toEqual([0, 1])
-    expect(stderr).toBe('Nothing to revoke: jane has no live password in the namespace db.\n')
+    expect(stderr).toMatch(
+      /^.* Add --wait to revoke them again.*\nNothing to revoke: jane has no live password in the namespace db.\n$/,
+    )
   })
 
   test('does not call a password dead while its revoke is pending', async () => {
@@ -185,7 +187,9 @@ describe('the last line does not call a password dead', () => {
       await revokeAmong([reporting(member('jane', 'a'), 'False'), member('jane', 'b')], args),
     ).toMatchObject({
       code,
-      stderr: expect.stringMatching(/\nRevoked 2 passwords .*, but 1 may still work: .*\n$/),
+      stderr: expect.stringMatching(
+        /^(?!Logins stop)(.*\n)*Revoked 2 passwords .*, but 1 may still work: .*\n$/,
+      ),
     })
   })
 
@@ -201,6 +205,81 @@ describe('the last line does not call a password dead', () => {
     const item = write(mintedBy('jane', 'a'), 'Revoke', 'admin')
     item.status.keepsSessions = true
     expect((await revokeAmong([item], JANE)).stderr).toMatch(/open sessions stay.*\nNothing new to revoke/)
+  })
+})
+
+describe.each([[JANE], [['--everyone', TEAM]]])('the advice after %j', (args) => {
+  test('omits "Logins stop" if the server has warned', async () => {
+    const { stderr } = await revokeAmong([member('jane', 'a')], args, { warning: 'it may still work' })
+    expect(stderr).toMatch(/^Warning: it may still work\nRevoked 1 .* a way in may be left: see above.\n$/)
+  })
+
+  test('omits "Logins stop" if a revoke has failed', async () => {
+    const onRevoke = ({ metadata }: Anything) =>
+      metadata.name === 'b' ? statusOf(403, 'No', 'no') : undefined
+    const { stderr } = await revokeAmong([member('jane', 'a'), member('jane', 'b')], args, { onRevoke })
+    expect(stderr).not.toContain('Logins stop')
+  })
+
+  test('mentions each pooler once', async () => {
+    const items = [member('jane', 'a'), member('jane', 'b')]
+    for (const { status } of items) status.clientHost = 'pooler'
+    expect((await revokeAmong(items, args)).stderr.match(/If pooler is a connection pooler/g)).toHaveLength(1)
+  })
+})
+
+test('the advice on open sessions fits the engine', async () => {
+  const item = mintedBy('jane', 'a', { accountSet: undefined, format: 'redis-acl' })
+  expect((await revokeAmong([item], JANE)).stderr).toContain('\nA revoke does not end open sessions.\n')
+})
+
+describe('--wait with an account that is already revoked', () => {
+  const revokedMember = () => write(member('jane', 'a'), 'Revoke', 'admin')
+  const operations = ({ status }: Anything) => status.history.map(({ operation }: Anything) => operation)
+
+  test.each([[JANE], [['--everyone', TEAM]]])('revokes it again for %j', async (args) => {
+    const item = revokedMember()
+    expect(await revokeAmong([item], [...args, '--wait'])).toMatchObject({
+      code: 0,
+      stdout: '',
+      stderr: expect.stringContaining(`db/a: ${ENDED}.\nRepeated 1 earlier revoke. Nothing new to revoke`),
+    })
+    expect(operations(item)).toEqual(['Revoke', 'Revoke', 'Mint'])
+  })
+
+  test("fails with the operator's message if the user cannot be locked", async () => {
+    const message = 'AccountSet orders reports: the ownership marker is gone. Run: ALTER ROLE "jane" NOLOGIN;'
+    const onRevoke = ({ status }: Anything) => {
+      status.conditions = [{ type: 'Applied', status: 'False', reason: 'Failed', message }]
+      return undefined
+    }
+    const { code, stderr } = await revokeAmong([revokedMember()], [...JANE, '--wait=1h'], { onRevoke })
+    expect([code, stderr]).toEqual([8, expect.stringContaining(`is stored, but ${message}\n`)])
+    expect(stderr).not.toContain('no live password')
+  })
+
+  test('does not take the earlier revoke for the result of a failed request', async () => {
+    const item = revokedMember()
+    const failures = [statusOf(409, 'Conflict', 'changed')]
+    const onRevoke = () => failures.pop()
+    expect(await revokeAmong([item], [...JANE, '--wait'], { onRevoke })).toMatchObject({
+      code: 0,
+      stdout: '',
+    })
+    expect(operations(item)).toEqual(['Revoke', 'Revoke', 'Mint'])
+  })
+
+  test('fails if the revoke is denied', async () => {
+    const onRevoke = () => statusOf(403, 'Forbidden', 'no')
+    expect(await revokeAmong([revokedMember()], [...JANE, '--wait'], { onRevoke })).toMatchObject({ code: 3 })
+  })
+
+  test("leaves a Login's account alone, and changes nothing in a dry run", async () => {
+    const ofLogin = write(mintedBy('jane', 'web-a', { deliverTo: 'shop/orders' }), 'Revoke', 'helper')
+    expect((await revokeAmong([ofLogin], [...JANE, '--wait'])).requests).toHaveLength(1)
+    expect(
+      (await revokeAmong([revokedMember()], [...JANE, '--wait', '--dry-run=server'])).requests,
+    ).toHaveLength(1)
   })
 })
 

@@ -52,6 +52,9 @@ async function runWith(respond: () => Response | Promise<Response>, script: Scri
 
 const answer = () => Response.json(ISSUED, { status: 201 })
 
+const answerWith = (fields: object) => () =>
+  Response.json({ ...ISSUED, status: { ...ISSUED.status, ...fields } }, { status: 201 })
+
 const lost = (message: string, code?: string) => () =>
   Promise.reject(Object.assign(new Error(message), { code }))
 
@@ -234,6 +237,19 @@ describe('--reason', () => {
   })
 })
 
+test.each([
+  [{ person: 'jane', unchanged: true }, 'unchanged: jane has no password in this team'],
+  [{ person: 'jane' }, 'revoked'],
+])('a dry run of a revoke with %j prints "%s"', async (fields, result) => {
+  const { stdout } = await runWith(answerWith(fields), { verb: 'revoke', args: [NAME, '--dry-run=server'] })
+  expect(stdout).toBe(`credential/${NAME} ${result} (server dry run)\n`)
+})
+
+test.each(['mint', 'revoke'] as const)('the help of kubectl %s uses the full resource name', async (verb) => {
+  const { stdout } = await runWith(answer, { verb, args: ['--help'] })
+  expect(stdout.match(/(?<=kubectl get )credential\S*/g)).toEqual(['credentials.credentials.cozystack.io'])
+})
+
 const NOT_ENDED = /does not end open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*leak\.md/s
 
 test('the help says what a revoke does not end', async () => {
@@ -258,11 +274,38 @@ describe('standard error', () => {
   test.each([[[]], [['-o=json']], [['--wait=1ms']]])(
     'says what a revoke with %j does not end',
     async (flags) => {
-      const { stdout, stderr } = await runWith(answer, { verb: 'revoke', args: [NAME, ...flags] })
+      const { stdout, stderr } = await runWith(answerWith({ format: 'scram-sha-256' }), {
+        verb: 'revoke',
+        args: [NAME, ...flags],
+      })
       expect(stderr).toMatch(NOT_ENDED)
       expect(stdout).not.toContain('sessions')
     },
   )
+
+  test.each([
+    [
+      { format: 'mysql-native' },
+      ' On MySQL and MariaDB, they can even set a new password for their account.',
+    ],
+    [
+      { format: 'plaintext', address: 'postgresql://orders/app' },
+      ' On PostgreSQL, they can even set a new password for their account.',
+    ],
+    [{ format: 'scram-sha-256', address: 'mongodb://orders' }, ''],
+    [{ format: 'bcrypt' }, ''],
+    [{}, ''],
+  ])('gives advice that fits the engine after a revoke with %j', async (fields, risk) => {
+    const { stderr } = await runWith(answerWith(fields), { verb: 'revoke' })
+    expect(stderr).toContain(`\nA revoke does not end open sessions.${risk}\n`)
+  })
+
+  test('mentions the pooler after a revoke', async () => {
+    const { stderr } = await runWith(answerWith({ accountSet: 'orders', clientHost: 'pooler' }), {
+      verb: 'revoke',
+    })
+    expect(stderr).toMatch(/^Logins stop.*\nIf pooler is a connection pooler, restart it.*\n$/)
+  })
 
   test('does not say that logins stop if the server has warned of the revoke', async () => {
     const headers = { Warning: '299 - "this revoke has no effect"' }

@@ -1,0 +1,48 @@
+/** Advice about the sessions that a revoke does not terminate. */
+import { adviseOnPooler } from '../core/pooler.ts'
+import { parseServerAddress } from '../core/server-address.ts'
+
+/** Both a Credential's spec and the response to a revoke have these fields. */
+interface EngineClues {
+  readonly format?: string | undefined
+  readonly address?: string | undefined
+}
+
+/** Engines that let a session change the password of its own user. */
+const SQL_ENGINES = [
+  { name: 'PostgreSQL', schemes: ['postgresql', 'postgres'], formats: ['scram-sha-256'] },
+  {
+    name: 'MySQL and MariaDB',
+    schemes: ['mysql', 'mariadb'],
+    formats: ['mysql-native', 'caching_sha2_password'],
+  },
+]
+
+/** The address takes precedence, because several engines can share a format. */
+function findSqlEngine({ address, format = '' }: EngineClues): string | undefined {
+  const scheme = parseServerAddress(address)?.scheme
+  const engine = SQL_ENGINES.find(({ schemes, formats }) =>
+    scheme ? schemes.includes(scheme) : formats.includes(format),
+  )
+  return engine?.name
+}
+
+/** For accounts that no AccountSet manages. */
+export function adviseOnOpenSessions(accounts: readonly EngineClues[]): string[] {
+  const engines = [...new Set(accounts.flatMap((account) => findSqlEngine(account) ?? []))]
+  const risk =
+    engines.length > 0 ? ` On ${engines.join(', ')}, they can even set a new password for their account.` : ''
+  return [
+    `A revoke does not end open sessions.${risk}`,
+    'After a leak, follow "Open sessions" in mintonce\'s docs/leak.md.',
+  ]
+}
+
+/** One line for each distinct `clientHost` of the accounts' AccountSets. */
+export function adviseOnPoolers(statuses: readonly { readonly clientHost?: string }[]): string[] {
+  const hosts = new Set(statuses.flatMap(({ clientHost }) => clientHost ?? []))
+  return [...hosts].map((host) => `${adviseOnPooler(host)}.`)
+}
+
+export const SESSIONS_STAY =
+  'the user is locked, but its open sessions stay: see allowOpenSessions in docs/account-sets-login.md'
