@@ -168,11 +168,12 @@ function declareRotate(parent: Parser, choose: Choose): void {
     .option('--wait', 'print each step, and exit when the rotation has finished')
     .option('--leaked', 'first revoke all its accounts, which locks the application out; then wait')
     .option('--timeout <TIME>', 'for --wait and --leaked (default: 10m)', duration)
-  parser.action((name, { namespace, wait = false, leaked = false, timeout, ...flags }) => {
+    .option('--force', "rotate even if the Login's Secret is the admin Secret of an AccountSet")
+  parser.action((name, { namespace, wait = false, leaked = false, force = false, timeout, ...flags }) => {
     const waits = wait || leaked
     if (timeout !== undefined && !waits) parser.error('--timeout needs --wait or --leaked')
     const timeoutMs = waits ? (timeout ?? 600_000) : undefined
-    choose({ is: 'rotate', cluster: clusterOf(flags), namespace, name, isLeaked: leaked, timeoutMs })
+    choose({ is: 'rotate', cluster: clusterOf(flags), namespace, name, isLeaked: leaked, force, timeoutMs })
   })
 }
 

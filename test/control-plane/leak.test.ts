@@ -2,6 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { parseAllDocuments } from 'yaml'
 import {
   type AccountSetPlace,
   setsIn,
@@ -35,6 +36,8 @@ const POSTGRESQL = {
   list: '#leak-list-postgresql',
   newPassword: '#leak-new-password-postgresql',
   unlockOperator: 'ALTER ROLE mintonce LOGIN',
+  unlock: ({ username, password }: Login) =>
+    `ALTER ROLE "${username}" LOGIN PASSWORD '${password}' VALID UNTIL 'infinity'`,
   /** What a thief does with the operator's login. */
   intrude: "CREATE ROLE backdoor LOGIN CREATEROLE PASSWORD 'second'",
 } as const
@@ -46,6 +49,8 @@ const MARIADB = {
   list: '#leak-list-mariadb',
   newPassword: '#leak-new-password-mariadb',
   unlockOperator: "ALTER USER mintonce@'%' ACCOUNT UNLOCK",
+  unlock: ({ username, password }: Login) =>
+    `ALTER USER '${username}'@'%' IDENTIFIED BY '${password}' ACCOUNT UNLOCK`,
   intrude: `CREATE USER backdoor IDENTIFIED BY 'second';
     ALTER USER mintonce IDENTIFIED VIA mysql_native_password USING PASSWORD('first') OR mysql_native_password USING PASSWORD('second')`,
 } as const
@@ -68,6 +73,7 @@ const programs: { deliver?: Running; operator?: Running } = {}
 /** Each server has its own namespaces, in place of the page's `db` and `shop`. */
 let db: string
 let shop: string
+const NEW_ADMIN_PASSWORD = newPassword()
 
 const kubectl = (line: string) => succeed(place.plane, line.split(' '))
 const run = (program: string, line: string, kubeconfig = place.plane.kubeconfig) =>
@@ -96,7 +102,7 @@ beforeAll(async () => {
   apiWire = await startWire(Number(new URL(place.plane.url).port))
   page = await follow('docs/leak.md', place.plane, (block) => {
     const moved = block.replaceAll('-n db', `-n ${db}`).replaceAll('-n shop', `-n ${shop}`)
-    return `PATH=${plugins.bin}:$PATH\n${moved}`
+    return `PATH=${plugins.bin}:$PATH\nNEW_PASSWORD=${NEW_ADMIN_PASSWORD}\n${moved}`
   })
   await Promise.all([start('deliver'), start('operator')])
 })
@@ -282,6 +288,39 @@ describe.each(SERVERS)('on $engine', (kind) => {
     await holder.expectOut()
   })
 
+  test.each(['--person=jane@example.org', '--everyone orders.analysts'])(
+    '%s --wait locks a revoked member who was unlocked manually',
+    async (whose) => {
+      const member = await mint('orders.analysts --as=jane@example.org --as-group=system:masters')
+      const revoke = () => run('kubectl-revoke', `-n ${db} ${whose} --wait=90s`)
+      expect((await revoke()).code).toBe(0)
+
+      // The operator must not find the change at a resync before the command has listed the Credentials.
+      await programs.operator?.stop()
+      await server.asAdmin(kind.unlock(member))
+      expect(await logsIn(server, member)).toBe(true)
+      const unconfirmed = await run('kubectl-revoke', `-n ${db} ${whose} --wait=1ms`)
+      await start('operator')
+      expect(unconfirmed.code).toBe(8)
+      expect((await revoke()).code).toBe(0)
+      expect(await logsIn(server, member)).toBe(false)
+    },
+  )
+
+  testOnce('a Login that only lists an account does not revoke it', async () => {
+    const person = await mint('orders.jane')
+    await place.admin.create(loginsPath(), {
+      apiVersion: API_VERSION,
+      kind: 'Login',
+      metadata: { name: 'unrelated' },
+      spec: { credentials: { namespace: db, names: ['orders.jane'] } },
+    })
+    const { code, stderr } = await run('mintonce', `rotate unrelated -n ${shop} --leaked --timeout=5s`)
+    await kubectl(`-n ${shop} delete login unrelated`)
+    expect(await logsIn(server, person)).toBe(true)
+    expect([code, stderr]).toEqual([1, expect.stringContaining('orders.jane was not revoked')])
+  })
+
   testOnce('while the helper is down', async () => {
     await programs.deliver?.stop()
     const holder = await holdApplication()
@@ -391,6 +430,40 @@ describe.each(SERVERS)('on $engine', (kind) => {
     await expectApplicationWorks()
     const users = (await listNames()).filter((name) => !['postgres', 'root', 'mysql'].includes(name))
     expect(users).toEqual(['mintonce', (await delivered()).username])
+  })
+
+  testOnce('a Login that delivers the admin Secret', async () => {
+    // The quick start's account and Login, for this server's admin user.
+    const [, account, login]: Anything[] = parseAllDocuments(
+      await readText('examples/quick-start/database.yaml'),
+    ).map((document) => document.toJS())
+    for (const { metadata } of [account, login]) metadata.namespace = db
+    account.metadata.annotations[`${GROUP}/deliver-to`] = `${db}/orders-admin`
+    account.stringData.username = 'mintonce'
+    await place.plane.apply([account, login])
+    await kubectl(`-n ${db} wait --for=condition=Ready --timeout=90s login/orders-admin`)
+    const readPassword = async () =>
+      decode((await place.admin.get(`/api/v1/namespaces/${db}/secrets/orders-admin`)).data.password)
+    const stolen = { username: 'mintonce', password: await readPassword() }
+    await server.asAdmin(`ALTER ROLE mintonce PASSWORD '${stolen.password}'`)
+    const { host, database } = server.endpoint
+    await place.admin.change(setPath(), ({ spec }) =>
+      Object.assign(spec.server, { adminSecret: 'orders-admin', host, port: databaseWire.port, database }),
+    )
+    await setBecomesReady('True')
+
+    const { code, stderr } = await run('mintonce', `rotate orders-admin -n ${db} --leaked`)
+    expect(await readPassword()).toBe(stolen.password)
+    expect([code, stderr]).toEqual([1, expect.stringContaining('"If a Login delivers the admin Secret"')])
+
+    const thief = await startHolder(server, stolen)
+    await lockByHand(server, 'mintonce')
+    await runSql(server, kind.newPassword, (sql) => sql.replace('CHANGE-ME', NEW_ADMIN_PASSWORD))
+    await page.run('#leak-admin-login')
+    await page.run('#leak-everything')
+    await thief.expectOut()
+    await expectApplicationWorks()
+    expect(await readPassword()).toBe(NEW_ADMIN_PASSWORD)
   })
 })
 

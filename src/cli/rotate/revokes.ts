@@ -1,10 +1,10 @@
 /** `--leaked`: revokes the accounts of a Login, and judges what has become of each revoke. */
-import type { Credential } from '../../client/client.ts'
+import { adviseOnPooler } from '../../core/pooler.ts'
 import { EXIT as PLUGIN_EXIT } from '../../kubectl/exit-codes.ts'
 import { judgeApplied } from '../../kubectl/wait.ts'
-import { isListed } from '../../logins/accounts.ts'
 import { accountNames, fullName, type Login, type Name } from '../../logins/login.ts'
 import { within } from '../../logins/pass/services.ts'
+import { findOwnership, recordedIds, recordedPasswords } from './ownership.ts'
 import type { RotateServices } from './services.ts'
 
 export interface Revoke {
@@ -34,9 +34,6 @@ export async function revokeAccounts(services: RotateServices, login: Login): Pr
   return { stored, failed }
 }
 
-const recordedPasswords = ({ status }: Login) =>
-  [status?.active ?? [], status?.retiring ?? [], status?.delivering ?? []].flat()
-
 /** The status can name accounts that have left the spec. The active one comes first. */
 function findAccounts(login: Login): readonly Name[] {
   const all = [...recordedPasswords(login), ...accountNames(login)]
@@ -47,25 +44,39 @@ function findAccounts(login: Login): readonly Name[] {
 }
 
 async function revokeAccount(
-  { mintonce, print, complain }: RotateServices,
+  services: RotateServices,
   login: Login,
   account: Name,
 ): Promise<Revoke | 'skipped' | 'failed'> {
+  const { mintonce, print, complain } = services
   const name = fullName(account)
+  const [deliveredId] = recordedIds(login, account)
   const read = await within((signal) => mintonce.get(account, { signal }))
   if (!read.ok) {
     const isMissing = read.failure.kind === 'status' && read.failure.failureCode === 'CredentialNotFound'
-    const wasDelivered = recordedPasswords(login).some((password) => fullName(password) === name)
-    if (isMissing && !wasDelivered) {
+    if (isMissing && deliveredId === undefined) {
       complain(`warning: ${name} does not exist. Check spec.credentials of the Login`)
       return 'skipped'
     }
     complain(`could not read ${name}, so it was not revoked: ${read.failure.message}`)
     return 'failed'
   }
-  if (!belongsTo(login, read.value)) {
-    complain(`warning: ${name} was not revoked, because it does not belong to this Login`)
+  const ownership = await findOwnership(services, login, read.value)
+  if (ownership === 'foreign') {
+    complain(
+      `warning: ${name} was not revoked, because it does not belong to this Login: it does not name the Login in deliverTo, and has no password that the Login delivered`,
+    )
     return 'skipped'
+  }
+  if (ownership === 'disputed') {
+    complain(
+      `${name} was not revoked, because Login ${read.value.spec.deliverTo} may be using its password. Check that Login before you revoke the account with kubectl revoke`,
+    )
+    return 'failed'
+  }
+  if (ownership === 'revoked') {
+    print(`${name} is already revoked`)
+    return { account, oldId: deliveredId }
   }
 
   // With `deliverTo`, it would count as the end of a rotation, which keeps the sessions of a user with two passwords.
@@ -77,16 +88,6 @@ async function revokeAccount(
   }
   print(`${name} revoked`)
   return { account, oldId: read.value.status.password.id }
-}
-
-/** A Login can list any name, so this keeps the command from locking out another application. */
-function belongsTo(login: Login, { metadata, spec, status }: Credential): boolean {
-  if (spec.deliverTo === fullName(login.metadata)) return true
-  const hasDeliveredPassword = recordedPasswords(login).some(
-    (password) => fullName(password) === fullName(metadata) && password.id === status.password.id,
-  )
-  // With `mintonce deliver --consent rbac`, accounts name no Login.
-  return hasDeliveredPassword || (spec.deliverTo === undefined && isListed(login, metadata))
 }
 
 export interface Verdict {
@@ -114,5 +115,9 @@ export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke):
 
   if (spec.accountSet === undefined || result.keepsSessions)
     return { is: 'applied', text: `the old password has ended. ${OPEN_SESSIONS}` }
+  if (status.clientHost) {
+    const ended = 'the old password and its sessions on the server have ended'
+    return { is: 'applied', text: `${ended}. ${adviseOnPooler(status.clientHost)}` }
+  }
   return { is: 'applied', text: 'the old password and its sessions have ended' }
 }

@@ -2,6 +2,7 @@
 import { CallError } from '../../controller/call-error.ts'
 import { own } from '../../core/json.ts'
 import { fullName, type Login, type Name } from '../../logins/login.ts'
+import { checkAdminSecret } from './admin-secret.ts'
 import { follow } from './follow.ts'
 import { FIELD_MANAGER, type StoredLogin } from './login-api.ts'
 import { type Revokes, revokeAccounts } from './revokes.ts'
@@ -9,6 +10,8 @@ import { EXIT, type RotateServices } from './services.ts'
 
 export interface RotateOptions {
   readonly isLeaked: boolean
+  /** Skips the check for an admin Secret. */
+  readonly force: boolean
   /** Set for `--wait` and for `--leaked`. */
   readonly timeoutMs: number | undefined
 }
@@ -17,9 +20,10 @@ const NO_REVOKES: Revokes = { stored: [], failed: [] }
 
 /** Returns the exit code. */
 export async function rotate(services: RotateServices, name: Name, options: RotateOptions): Promise<number> {
-  const { isLeaked, timeoutMs } = options
+  const { isLeaked, force, timeoutMs } = options
   const login = await readLogin(services, name, options)
   if (!login) return EXIT.failed
+  if (!force && !(await checkAdminSecret(services, login))) return EXIT.failed
 
   // The revokes come first: the helper delivers nothing after a revoke until the request changes.
   const { stored, failed } = isLeaked ? await revokeAccounts(services, login) : NO_REVOKES
@@ -32,7 +36,7 @@ export async function rotate(services: RotateServices, name: Name, options: Rota
     services.complain(`${passwords}. Run this command again, or follow "During an outage" in docs/leak.md`)
     return EXIT.failed
   }
-  if (!needsRotation) services.complain('nothing was revoked, because the Login has no account')
+  if (!needsRotation) services.complain('nothing was revoked, because no account belongs to the Login')
   if (!requested) return EXIT.failed
   return timeoutMs === undefined ? EXIT.done : follow(services, requested, stored, timeoutMs)
 }

@@ -9,9 +9,9 @@ import { Helper } from '../logins/simulation/helper.ts'
 import { checkReady } from '../logins/simulation/promises.ts'
 import { type Setup, World } from '../logins/simulation/world.ts'
 
-const ASK = { isLeaked: false, timeoutMs: undefined }
-const WAIT = { isLeaked: false, timeoutMs: 30_000 }
-const LEAKED = { isLeaked: true, timeoutMs: 30_000 }
+const ASK = { isLeaked: false, force: false, timeoutMs: undefined }
+const WAIT = { isLeaked: false, force: false, timeoutMs: 30_000 }
+const LEAKED = { isLeaked: true, force: false, timeoutMs: 30_000 }
 
 /** A running application, and a terminal. A test changes `hooks` and `services`. */
 async function start(setup?: Setup) {
@@ -41,6 +41,7 @@ async function start(setup?: Setup) {
         world.edit({ rotation: { ...world.login.spec.rotation, request } })
         return world.login
       }),
+      findAccountSetsUsing: async (): Promise<readonly string[]> => [],
     },
     mintonce: {
       get: hooked(async (name) => {
@@ -243,6 +244,11 @@ describe('--leaked', () => {
     ['outside an AccountSet', () => undefined, /db\/a: .*open sessions stay/],
     ['in an AccountSet', inSet, /db\/a: the old password and its sessions have ended/],
     [
+      'behind a pooler',
+      (credential) => inSet(credential) && Object.assign(credential.status, { clientHost: 'pooler:6432' }),
+      /db\/a: .*sessions on the server have ended\. If pooler:6432 is a connection pooler, restart it/,
+    ],
+    [
       'with allowOpenSessions',
       (credential) => inSet(credential) && Object.assign(credential.status, { keepsSessions: true }),
       /db\/a: .*open sessions stay/,
@@ -290,6 +296,58 @@ describe('--leaked', () => {
     expect(stderr).toContain('db/b was not revoked, because it does not belong to this Login')
   })
 
+  const withoutConsent = ({ spec }: Anything) => delete spec.deliverTo
+
+  test('does not revoke an account that the Login only lists', async () => {
+    const { world, hooks, run } = await start()
+    const other: Anything = await world.database.asAdministrator.mint(
+      { namespace: 'db', name: 'c' },
+      { force: true },
+    )
+    world.edit({ credentials: { namespace: 'db', names: ['c'] } })
+    world.login = { metadata: world.login.metadata, spec: world.login.spec }
+    hooks.editCredential = withoutConsent
+    expect(await run(LEAKED)).toMatchObject({
+      ...fails(/db\/c was not revoked, because it does not belong.*\nnothing was revoked/),
+      stdout: '',
+    })
+    expect(world.database.isStored(other.value.status)).toBe(true)
+  })
+
+  test('revokes a delivered account that names no Login, and can be repeated', async () => {
+    const { world, hooks, services, run, old } = await start()
+    hooks.editCredential = withoutConsent
+    const { setRequest } = services.logins
+    services.logins.setRequest = refuse(503)
+    expect(await run(LEAKED)).toMatchObject({ code: 1, stdout: 'db/a revoked' })
+    services.logins.setRequest = setRequest
+    expect(await run(LEAKED)).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('db/a is already revoked'),
+    })
+    expect([world.database.works(old), world.database.works(world.pair)]).toEqual([false, true])
+  })
+
+  test.each<[string, (login: Anything) => Promise<unknown>, boolean]>([
+    ['reports the same password', async (login) => login, false],
+    ['cannot be read', refuse(403), false],
+    ['has not delivered it', async ({ metadata, spec }) => ({ metadata, spec }), true],
+    ['does not exist', refuse(404), true],
+  ])(
+    'revokes a recorded password only if the Login that the account names cannot own it: it %s',
+    async (_name, readOther, isRevoked) => {
+      const { world, hooks, services, run, old } = await start()
+      hooks.editCredential = ({ metadata, spec }) =>
+        metadata.name === 'a' && Object.assign(spec, { deliverTo: 'x/y' })
+      services.logins.get = async ({ name }) => (name === 'y' ? readOther(world.login) : world.login)
+      const { code, stderr } = await run(LEAKED)
+      expect(world.database.isStored(old)).toBe(!isRevoked)
+      expect([code, stderr.includes('Login x/y may be using its password')]).toEqual(
+        isRevoked ? [0, false] : [1, true],
+      )
+    },
+  )
+
   test('goes on after a failed revoke, asks for the rotation, and fails', async () => {
     const { services, run } = await start()
     const { revoke } = services.mintonce
@@ -314,11 +372,67 @@ describe('--leaked', () => {
   })
 })
 
+describe("a Login that delivers an AccountSet's admin Secret", () => {
+  const PROCEDURE = '"If a Login delivers the admin Secret" in docs/leak.md'
+  const unreported = ({ status }: Anything) => {
+    status.conditions = [{ type: 'Applied', status: 'Unknown', reason: 'NotReported', message: 'no engine' }]
+  }
+
+  async function startAdmin() {
+    const started = await start({ accounts: ['a'] })
+    started.services.logins.findAccountSetsUsing = async () => ['main']
+    return started
+  }
+
+  test.each([ASK, WAIT, LEAKED])('is rejected before any change with %j', async (options) => {
+    const { world, hooks, run, old } = await startAdmin()
+    hooks.editCredential = unreported
+    const { generation } = world.login.metadata
+    const { code, stdout, stderr } = await run(options)
+    expect([code, stdout]).toEqual([1, ''])
+    expect(stderr).toContain('Secret shop/orders is the admin Secret of AccountSet main')
+    expect(stderr).toContain(PROCEDURE)
+    expect([world.login.metadata.generation, world.database.isStored(old)]).toEqual([generation, true])
+  })
+
+  test('is rejected if that same AccountSet would have to apply the password', async () => {
+    const { hooks, run } = await startAdmin()
+    hooks.editCredential = ({ metadata, spec }) => {
+      metadata.namespace = 'shop'
+      spec.accountSet = 'main'
+    }
+    expect(await run(ASK)).toMatchObject(fails(/nothing was changed/))
+  })
+
+  test('rotates with a warning if another operator applies the password', async () => {
+    const { run } = await startAdmin()
+    expect(await run(WAIT)).toMatchObject({ code: 0, stderr: expect.stringContaining(PROCEDURE) })
+  })
+
+  test('rotates with --force', async () => {
+    const { world, hooks, run } = await startAdmin()
+    hooks.editCredential = unreported
+    expect([(await run({ ...WAIT, force: true })).code, revision(world)]).toEqual([0, 2])
+  })
+
+  test.each([
+    [403, 0, /^warning: cannot check whether Secret shop\/orders .* list accountsets/],
+    [503, 1, /^nothing was changed: cannot check .*--force/],
+  ])('after a list of AccountSets that fails with %i, it exits with %i', async (status, code, stderr) => {
+    const { hooks, services, run } = await startAdmin()
+    services.logins.findAccountSetsUsing = refuse(status)
+    expect(await run(ASK)).toMatchObject({ code: 0, stderr: '' })
+    hooks.editCredential = unreported
+    expect(await run(ASK)).toMatchObject({ code, stderr: expect.stringMatching(stderr) })
+  })
+})
+
 describe('the command line', () => {
   const parse = (line: string) => parseCommandLine(`rotate ${line}`.trim().split(' '))
 
   test.each([
     ['orders', { name: 'orders', namespace: undefined, isLeaked: false, timeoutMs: undefined }],
+    ['orders --force', { force: true }],
     ['--wait orders -n shop', { namespace: 'shop', isLeaked: false, timeoutMs: 600_000 }],
     [
       'orders --leaked --timeout 1m --kubeconfig file',
