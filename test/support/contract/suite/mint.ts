@@ -289,6 +289,7 @@ export function mint({ tenant }: Contract): void {
       expect(answer.headers.get('cache-control')).toMatch(/\bno-store$/)
       expect(answer.body.status).toEqual({
         username: 'app',
+        format: 'mysql-native',
         id: expect.any(String),
         issuedAt: expect.stringMatching(TIMESTAMP),
       })
