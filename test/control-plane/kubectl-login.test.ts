@@ -47,7 +47,7 @@ async function server(answer: Answer = (response) => answerJson(response, ISSUED
   const folder = await temporaryFolder()
   const { caFile, issue } = await createAuthority(folder, 'ca')
   const served = await serve((_, response) => answer(response), await issue('server'))
-  const run = async ([script, ...words]: readonly [string, ...string[]], setup: Setup) => {
+  const run = async (verb: 'mint' | 'revoke', setup: Setup) => {
     const { cluster, user = { token: 'token-1' }, args = [], env, isUtf16 } = setup
     const file = await kubeconfig(join(folder, 'config'), {
       cluster: { server: served.url, 'certificate-authority': caFile, ...cluster },
@@ -55,13 +55,14 @@ async function server(answer: Answer = (response) => answerJson(response, ISSUED
     })
     if (isUtf16) await writeFile(file, `\ufeff${await readFile(file, 'utf8')}`, 'utf16le')
     const PATH = [dirname(kubectl), process.env.PATH].join(delimiter)
-    const command = [await builtFile(script), ...words, ...args]
+    const script = join(dirname(await builtFile('kubectl-mint.js')), `kubectl-${verb}.js`)
+    const command = [script, 'web', ...args]
     return ended(
       spawn(process.execPath, command, { env: bareEnv({ PATH, HOME: folder, KUBECONFIG: file, ...env }) }),
     )
   }
-  const mint = (setup: Setup = {}) => run(['kubectl-mint.js', 'web', '-o=password'], setup)
-  const revoke = () => run(['kubectl-revoke.js', 'web'], {})
+  const mint = (setup: Setup = {}) => run('mint', { ...setup, args: ['-o=password', ...(setup.args ?? [])] })
+  const revoke = () => run('revoke', {})
   return { ...served, mint, revoke }
 }
 
