@@ -49,6 +49,7 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
       ),
       ...warnOfAccessScope(set),
       warnOfManagedLogin(set, input),
+      warnOfRotatedAdminSecret(set, input),
       ...set.users.map((user) => findUnlisted(user, input)),
     ]),
   }
@@ -76,6 +77,19 @@ const warnOfAccountWithoutRights = (account: DeclaredUser['account']): Sentence 
   !account.adopt &&
   !hasRights(account) &&
   `account ${account.name} has no rights, so it can read no table until you grant some by hand: set access, such as access: read`
+
+/** The Login controller cannot read AccountSets, so nothing would stop this rotation. */
+function warnOfRotatedAdminSecret({ spec, namespace }: AccountSetManifest, input: Input): Sentence {
+  const [login] = input.loginsBySecret(spec.server.adminSecret, namespace, 1)
+  if (!login?.spec.rotation.schedule) return undefined
+  const hasApplier = login.accounts.some(
+    (name) => input.references(name + SECRET_SUFFIX, login.accountNamespace, 1).length > 0,
+  )
+  return (
+    !hasApplier &&
+    `Login ${quote(login.name)} rotates the admin Secret on a schedule, which locks the operator out unless the server applies each new password: see "If a Login delivers the admin Secret" in docs/leak.md`
+  )
+}
 
 function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {
   const user = account.username || account.name

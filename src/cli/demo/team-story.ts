@@ -127,7 +127,7 @@ function stepsOn(stage: Stage): readonly Step[] {
       status.history?.[0]?.reason ?? '',
     ])
     print(
-      `auditor$ kubectl get credentials -n ${NAMESPACE} \\\n  -o 'custom-columns=${REVIEW_COLUMNS}' | grep -v '<none>'`,
+      `auditor$ kubectl get credentials.credentials.cozystack.io -n ${NAMESPACE} \\\n  -o 'custom-columns=${REVIEW_COLUMNS}' | grep -v '<none>'`,
     )
     print(`${formatColumns([['USER', 'PERSON', 'UNTIL', 'REASON'], ...rows])}\n`)
     const showsPassword = Object.values(passwords).some((password) =>

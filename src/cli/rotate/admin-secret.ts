@@ -28,7 +28,8 @@ export async function checkAdminSecret(services: RotateServices, login: Login): 
   const isCircular = ({ metadata, spec }: Credential) =>
     metadata.namespace === secret.namespace && accountSets.includes(spec.accountSet ?? '')
   const accounts = await readAccounts(services, login)
-  if (accounts.some(hasReportingEngine) && !accounts.some(isCircular)) {
+  const hasApplier = accounts.some((account) => hasReportingEngine(account) || isSetAtEachStart(account))
+  if (hasApplier && !accounts.some(isCircular)) {
     complain(`warning: ${role}. After a leak, also follow ${PROCEDURE}`)
     return true
   }
@@ -63,6 +64,10 @@ async function checkWithoutAccountSets(
 }
 
 const hasReportingEngine = (account: Credential): boolean => isApplied(account) || isUnapplied(account)
+
+/** In the released `examples/account-sets/postgresql`, the server sets this user's password whenever it starts. */
+const isSetAtEachStart = ({ metadata, spec }: Credential): boolean =>
+  metadata.name === 'orders-admin' && spec.user === 'mintonce'
 
 /** Omits the accounts that cannot be read. */
 async function readAccounts({ mintonce }: RotateServices, login: Login): Promise<readonly Credential[]> {

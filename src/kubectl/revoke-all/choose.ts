@@ -1,5 +1,7 @@
 /** Decides which Credentials `--person` and `--everyone` mean. */
+
 import type { Credential } from '../../client/client.ts'
+import { editDistance } from '../../core/edit-distance.ts'
 import { cutBytes } from '../../core/text.ts'
 import type { Whose } from '../command-line.ts'
 
@@ -84,24 +86,8 @@ const MAX_TYPING_ERRORS = 2
 /** The names that the caller may have meant, the nearest first. */
 export function findNearNames(given: string, names: readonly string[]): string[] {
   return names
-    .map((name) => ({ name, errors: countEdits(bareName(given), bareName(name)) }))
+    .map((name) => ({ name, errors: editDistance(bareName(given), bareName(name)) }))
     .filter(({ errors }) => errors <= MAX_TYPING_ERRORS)
     .toSorted((one, other) => one.errors - other.errors)
     .map(({ name }) => name)
-}
-
-/** The Levenshtein distance. */
-function countEdits(from: string, to: string): number {
-  let above = Array.from({ length: to.length + 1 }, (_, column) => column)
-  for (let line = 0; line < from.length; line += 1) {
-    const row = [line + 1]
-    for (let column = 0; column < to.length; column += 1) {
-      const replaced = (above[column] ?? 0) + (from[line] === to[column] ? 0 : 1)
-      const removed = (above[column + 1] ?? 0) + 1
-      const inserted = (row[column] ?? 0) + 1
-      row.push(Math.min(replaced, removed, inserted))
-    }
-    above = row
-  }
-  return above[to.length] ?? 0
 }

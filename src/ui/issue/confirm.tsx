@@ -1,5 +1,7 @@
 /** Says what a mint or revoke replaces, before it is sent. */
+
 import { useRef, useState } from 'hono/jsx/dom'
+import { adviseOnPooler } from '../../core/pooler.ts'
 import { visible } from '../../core/text.ts'
 import { hasPassword, isPlaintext } from '../accounts/summary.ts'
 import { usePage } from '../context.ts'
@@ -81,6 +83,7 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
         </p>
       )}
       {!isMint && <p>{endsSessions ? 'The user’s open sessions end too.' : 'Open sessions stay open.'}</p>}
+      {!isMint && shown.status.clientHost && <p>{adviseOnPooler(shown.status.clientHost)}.</p>}
       {!isMint && deliverTo && hasPassword(shown) && (
         <p class="notice bad">
           The Login {visible(deliverTo)} gets this password. If its application uses it, the application is

@@ -143,7 +143,11 @@ interface PrivilegedFunctions {
 const NAMED_FUNCTIONS = 10
 const NAMED_SCHEMAS = 3
 
-async function warnOfPrivilegedFunctions(site: Site, level: Level, { sources }: Granted): Promise<readonly string[]> {
+async function warnOfPrivilegedFunctions(
+  site: Site,
+  level: Level,
+  { sources }: Granted,
+): Promise<readonly string[]> {
   const { name } = site.catalog.roles[level]
   const ofSources = sources.length > 0 ? ownedBy(sources.map((source) => source.name)) : 'FALSE'
   const isForLevel = `${isGranted('relacl', name)} OR (${ofSources} AND relkind IN ('r', 'p', 'v', 'm', 'S'))`
