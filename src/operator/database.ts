@@ -227,6 +227,8 @@ export interface Observer {
   readonly baselines: Map<string, Baseline>
   /** False after `spec.server` has changed, because the status may then describe another server. */
   readonly trustsStatus: boolean
+  /** Asks Kubernetes whether the AccountSet still has this spec. Never rejects. */
+  readonly isSpecCurrent: () => Promise<boolean>
   readonly onServer: (serverId: string) => void
   readonly onRepair: (repair: Repair) => void
 }

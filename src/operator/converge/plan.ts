@@ -74,9 +74,9 @@ export function plan(situation: Situation): Plan {
   // An account that was refused must be able to leave the list.
   if (refusal !== undefined && isLeaving && !isOwnNote(situation)) {
     const notOwned = 'This AccountSet does not own the user, so the operator left it as it is.'
-    return { steps: [], leftAlone: describeLostMarker(situation) ?? notOwned }
+    return { steps: [], leftAlone: withLockAdvice(situation, notOwned) }
   }
-  if (refusal !== undefined) return refuse(describeLostMarker(situation) ?? refusal)
+  if (refusal !== undefined) return refuse(withLockAdvice(situation, refusal))
 
   if (found === undefined && isLeaving)
     return { steps: [], leftAlone: 'The server has no user of that name, so the operator locked nobody.' }
@@ -96,20 +96,15 @@ export function plan(situation: Situation): Plan {
   return planOwnUser(situation, found, note)
 }
 
-/** For a revoked user that can log in. Without an ownership marker, the operator cannot tell whose user it is. */
-function describeLostMarker({ server, wanted, found }: Situation): string | undefined {
-  if (!isRevoked(wanted) || found === undefined || found.note !== undefined || found.isLocked)
-    return undefined
+/** Without an ownership marker, the operator cannot tell whose user it is, so an administrator must finish the revoke. */
+function withLockAdvice({ server, wanted, found }: Situation, refusal: string): string {
+  if (!isRevoked(wanted) || found === undefined || found.note !== undefined || found.isLocked) return refusal
   const { username, identity } = wanted
-  const isNeverAdopted = found.unfit === 'ownLogin' || (found.unfit === 'superuser' && !identity)
-  if (isNeverAdopted) return undefined
+  const isAdministrator = found.unfit === 'ownLogin' || (found.unfit === 'superuser' && !identity)
+  if (isAdministrator) return refusal
   const holder = identity ? 'this person' : 'this account'
-  const problem = `The user ${JSON.stringify(username)} can still log in. It has no ownership marker, so the operator left it as it is.`
-  const otherwise = identity
-    ? ''
-    : ` If it belongs to something else, give this account another name, or ${adviseOnAdoption(wanted)}`
   const sql = SERVERS[server.engine].lockSql(username, found.openHosts ?? [])
-  return `${problem}${wanted.isRemoved ? '' : otherwise} If it belongs to ${holder}, lock it as an administrator: ${sql}`
+  return `${refusal} The user can still log in. If it belongs to ${holder} and its ownership marker was erased, lock it as an administrator: ${sql}`
 }
 
 const firstNote = ({ server, owner, wanted: { identity } }: Situation): Note => ({

@@ -6,9 +6,10 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Drift } from '../account-set.ts'
 import { isRevoked, type Occasion, versionOf, type WantedUser } from '../database.ts'
 import type { FoundUser } from '../servers/connection.ts'
+import { Refusal } from '../servers/errors.ts'
 import type { Plan, Step } from './plan.ts'
 
-interface Planned {
+export interface Planned {
   readonly wanted: WantedUser
   readonly found: FoundUser | undefined
   readonly plan: Plan
@@ -56,6 +57,12 @@ export function trackRepairs({ observer, generation }: Pick<Occasion, 'observer'
 
   return {
     hasExisted,
+
+    /** Rejects if the plan is a repair for an outdated spec. A revoke never waits for this. */
+    async requireCurrentSpec(planned: Planned): Promise<void> {
+      if (observer === undefined || isRevoked(planned.wanted) || findDrift(planned) === undefined) return
+      if (!(await observer.isSpecCurrent())) throw new Refusal('Pending', 'The AccountSet has just changed.')
+    },
 
     /** Call it after each step of a plan has succeeded. The first one that is more than bookkeeping counts. */
     recordWrite(planned: Planned, step: Step): void {

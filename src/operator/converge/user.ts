@@ -6,6 +6,7 @@ import { reread, type Sweep } from './context.ts'
 import { changeDespiteSessions } from './lock.ts'
 import { ABANDONED_SECONDS, withMutex } from './mutex.ts'
 import { type Plan, plan, type Step } from './plan.ts'
+import type { Planned } from './repairs.ts'
 import { finishRevoke } from './revoke.ts'
 import { allToTheEnd, lookAtSessions } from './sessions.ts'
 
@@ -84,12 +85,12 @@ async function runRounds(
       return { ...latest, plan: next, refusal: rightsRefusal }
     }
 
+    // To a replica whose watch is behind, another replica's work for a newer spec looks like drift.
+    await sweep.repairs.requireCurrentSpec(planned)
+
     try {
       if (next.isForRights && ++rightsRounds > 2) throw new Refusal('Failed', RIGHTS_DO_NOT_STAY)
-      for (const step of next.steps) {
-        await runStep(sweep, username, step)
-        sweep.repairs.recordWrite(planned, step)
-      }
+      await runSteps(sweep, planned)
     } catch (error) {
       if (!(next.isForRights && error instanceof Refusal)) throw error
       rightsRefusal = error
@@ -114,6 +115,13 @@ async function hasSessionsToEnd(sweep: Sweep, { wanted, found }: Latest): Promis
 
 const RIGHTS_DO_NOT_STAY =
   "The server accepted the change of the user's rights, but does not show it. Check the spelling and the length of each name."
+
+async function runSteps(sweep: Sweep, planned: Planned): Promise<void> {
+  for (const step of planned.plan.steps) {
+    await runStep(sweep, planned.wanted.username, step)
+    sweep.repairs.recordWrite(planned, step)
+  }
+}
 
 function runStep(sweep: Sweep, username: string, step: Step): Promise<void> {
   if (step.do === 'finishRevoke') return finishRevoke(sweep, username, step)

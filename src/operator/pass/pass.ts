@@ -9,7 +9,7 @@ import { prepareQuestion, type ServerMemory, type Work } from './question.ts'
 import { nextRemovals } from './remembered.ts'
 import { finishRemoval, rememberLocked } from './removal.ts'
 import { listRepairs, openRepairLog, type RepairLog, recordRepairs } from './repair-log.ts'
-import { reportRepairs, selectRepairs } from './repairs.ts'
+import { mergeWrites, reportRepairs } from './repairs.ts'
 import { report } from './report.ts'
 import { writeSecrets } from './secrets.ts'
 import type { OperatorServices } from './services.ts'
@@ -130,7 +130,7 @@ async function convergeAndReport(
     accounted = await askAndAccount(services, set, question)
     return accounted
   } finally {
-    const repairs = await selectRepairs(services, set, writes)
+    const repairs = mergeWrites(writes)
     recordRepairs(set, work.repairLog, repairs, services.now())
     await reportRepairs(services, set, repairs, accounted?.causes)
   }

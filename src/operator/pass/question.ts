@@ -8,7 +8,7 @@ import { listRemovedTeams } from './remembered.ts'
 import { findRevokingAccounts } from './renamed.ts'
 import type { RepairLog } from './repair-log.ts'
 import type { OperatorServices } from './services.ts'
-import type { Question } from './strays.ts'
+import { isCurrent, type Question } from './strays.ts'
 import { NO_TEAMS, type TeamWork } from './teams/teams.ts'
 import { byCredential, isAwaited, isServed, ownerOf, toWantedUsers } from './wanted.ts'
 
@@ -58,6 +58,7 @@ export function prepareQuestion(
   const observer: Observer = {
     baselines: repairLog.baselines,
     trustsStatus: repairLog.trustsStatus,
+    isSpecCurrent: () => isCurrent(cluster, set).catch(() => true),
     onRepair,
     onServer(serverId) {
       memory.sighting = nextSighting(memory.sighting, serverId, now())

@@ -4,27 +4,16 @@ import type { AccountSet, Drift } from '../account-set.ts'
 import type { Repair } from '../database.ts'
 import { announce, MAX_EVENTS } from './report.ts'
 import type { OperatorServices } from './services.ts'
-import { isCurrent } from './strays.ts'
 
 const isAboutRights = ({ change }: Repair): boolean => change === 'Privileges' || change === 'Role'
 
 /** One repair can take several writes. The first says what was wrong with the user, or with its privileges. */
-function mergeWrites(writes: readonly Repair[]): readonly Repair[] {
+export function mergeWrites(writes: readonly Repair[]): readonly Repair[] {
   return [...Map.groupBy(writes, ({ username }) => username).values()].flatMap((ofUser) => {
     const ofLogin = ofUser.find((write) => !isAboutRights(write))
     const ofRights = ofLogin?.change === 'Dropped' ? undefined : ofUser.find(isAboutRights)
     return [ofLogin, ofRights].filter((repair) => repair !== undefined)
   })
-}
-
-/** If this replica's watch is behind, it has undone privileges that another replica granted for a newer spec. */
-export async function selectRepairs(
-  services: OperatorServices,
-  set: AccountSet,
-  writes: readonly Repair[],
-): Promise<readonly Repair[]> {
-  const isBehind = writes.some(isAboutRights) && !(await isCurrent(services, set).catch(() => true))
-  return mergeWrites(isBehind ? writes.filter((write) => !isAboutRights(write)) : writes)
 }
 
 const DESCRIPTIONS: Readonly<Record<Drift, string>> = {

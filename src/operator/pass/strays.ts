@@ -6,6 +6,7 @@ import { parseTimestamp } from '../../core/text.ts'
 import { shortDigest } from '../../credentials/secret/value-location.ts'
 import type { AccountSet, Removals, StrayUser } from '../account-set.ts'
 import { indexByUser, type OpenUser, type Repair, type UserResult, type WantedUser } from '../database.ts'
+import type { Cluster } from '../kubernetes/cluster.ts'
 import { isMintedSinceRemoval, isMintedSinceTeamLeft } from './remembered.ts'
 import { findOriginal, type Revoking, withRenamedUsers } from './renamed.ts'
 import { announce } from './report.ts'
@@ -55,7 +56,8 @@ export async function askAndAccount(
     const end = (await findRename(revoking, user)) ?? findEnd(set.status?.removed, user, services.now())
     if (end) ended.push(end)
   }
-  const locking = ended.length > 0 && (await isCurrent(services, set)) ? ended.slice(0, MAX_STRAYS) : []
+  const locking =
+    ended.length > 0 && (await isCurrent(services.cluster, set)) ? ended.slice(0, MAX_STRAYS) : []
   const answer = locking.length > 0 ? await ask(locking.map(({ wanted }) => wanted)) : first
   const causes = new Map(
     ended.flatMap(({ wanted, cause }) => (wanted.wasRevoked ? [[wanted.username, cause]] : [])),
@@ -92,7 +94,7 @@ export async function askAndAccount(
 }
 
 /** The watch may be behind, and another operator may have applied an entry that has come back. */
-export async function isCurrent({ cluster }: OperatorServices, { metadata }: AccountSet): Promise<boolean> {
+export async function isCurrent(cluster: Cluster, { metadata }: AccountSet): Promise<boolean> {
   return (await cluster.getSet(metadata))?.metadata.generation === metadata.generation
 }
 

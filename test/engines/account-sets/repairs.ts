@@ -1,5 +1,6 @@
 /** The operator reports each write that undoes somebody else's change, and no other. */
 import { describe, expect, test } from 'vitest'
+import { newPassword } from '../../support/databases/server.ts'
 import { superuserOf } from './access-kit.ts'
 import { isAlive, type Kit } from './kit.ts'
 import { createSet, outsideChanges, printedSql } from './whole-pass.ts'
@@ -127,8 +128,11 @@ function testHiddenVerifiers(kit: Kit): void {
   const { setPassword } = outsideChanges(kit)
 
   test('undoes a replaced password only if the admin user could read the verifier when it set it', async () => {
-    const endpoint = {}
-    const set = await createSet(kit, { endpoint })
+    // Other tests give the usual admin user pg_read_all_data, which includes pg_authid.
+    const endpoint = { username: 'least_admin', password: newPassword() }
+    await kit.asAdmin(`CREATE USER least_admin CREATEROLE PASSWORD '${endpoint.password}';
+      GRANT pg_signal_backend, pg_read_all_stats TO least_admin`)
+    const set = await createSet(kit, { endpoint, account: { role: '' } })
     const first = await set.mint()
     await kit.asAdmin(setPassword(set.username, 'replaced'))
     expect([await set.resync(), set.user('app').warnings]).toEqual([[], undefined])

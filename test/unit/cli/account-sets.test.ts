@@ -355,6 +355,17 @@ describe('doctor', () => {
       /^warning account-sets accountset\/orders in db: orders.web-a: app can log in/,
     ],
     [
+      'the operator keeps repairing a user',
+      (cluster) =>
+        accountSet(cluster).status.conditions.push({
+          type: 'RepeatedRepairs',
+          status: 'True',
+          message: 'Stop the second writer.',
+          lastTransitionTime: '2030-01-01T00:00:00Z',
+        }),
+      /^warning account-sets .*: something keeps changing its users since 2030.* => Stop the second writer\.$/,
+    ],
+    [
       'users without an entry can log in',
       (cluster) =>
         set(accountSet(cluster).status, {
@@ -422,6 +433,17 @@ describe('doctor', () => {
     const objects = ['AccountSets: 1', `accountset/orders in db, other users that can log in: ${text}`]
     expect(findings.filter(({ check }) => check === 'account-sets')).toEqual(
       objects.map((object) => ({ check: 'account-sets', level: 'ok', object, problem: '', remedy: '' })),
+    )
+  })
+
+  test('names the users of an AccountSet that is gone', async () => {
+    const cluster = createCluster('apiserver')
+    useAccountSet(cluster)
+    set(accountSet(cluster).status, {
+      otherUsers: { count: 1, orphaned: [{ name: 'web', accountSet: 'db/old' }] },
+    })
+    expect(await cluster.examine()).toContainEqual(
+      expect.objectContaining({ object: expect.stringMatching(/of AccountSet "db\/old".*: "web"$/) }),
     )
   })
 })

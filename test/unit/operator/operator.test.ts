@@ -183,3 +183,46 @@ test("a team's people need no resync for a mint or a change of rights, and their
   await wait(RESYNC_MS)
   expect(countWith('writers')).toBe(150)
 })
+
+test('the metrics count each repair, and show when they repeat', async () => {
+  const world = createTeamPlace()
+  world.edit({ accounts: [{ name: 'bob' }] })
+  const monitor = createMonitor((await start(world)).operator)
+  async function readMetrics() {
+    const text = await (await monitor.request('/metrics')).text()
+    return [...text.matchAll(/^mintonce_accountset_\w*repairs\w*\{.*\} (\d+)$/gm)].map(([, value]) =>
+      Number(value),
+    )
+  }
+  for (const expected of [
+    [0, 0],
+    [1, 0],
+    [2, 0],
+    [3, 1],
+  ]) {
+    expect(await readMetrics()).toEqual(expected)
+    world.db.users.clear()
+    await wait(RESYNC_MS)
+  }
+})
+
+test("another AccountSet's user is among the other users only while that AccountSet is gone", async () => {
+  const [world, billing] = [createTeamPlace(), createWorld([{ name: 'bill' }], 'billing')]
+  const open = (owner: string) => ({ isLocked: false, note: { owner }, actsAs: [], rights: [] })
+  world.db.users.set('bill', open('db/billing'))
+  world.db.users.set('remote', open('elsewhere/db/billing'))
+  const { send } = await start(world, { others: [billing] })
+  await wait(RESYNC_MS)
+  expect(world.set().status?.otherUsers?.names).toEqual(['postgres', 'remote'])
+
+  send('DELETED', billing.set())
+  await wait(RESYNC_MS)
+  expect(world.set().status?.otherUsers).toEqual({
+    count: 3,
+    names: ['bill', 'postgres', 'remote'],
+    orphaned: [
+      { name: 'bill', accountSet: 'db/billing' },
+      { name: 'remote', accountSet: 'elsewhere/db/billing' },
+    ],
+  })
+})

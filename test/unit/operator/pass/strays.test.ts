@@ -137,6 +137,18 @@ test('the people of the last team are locked again after a restore', async () =>
   expect([accessOf(jane), accessOf(joe)]).toEqual([OUT, OUT])
 })
 
+test("a removed entry that named somebody else's user causes no warning", async () => {
+  const world = await readyTeam()
+  world.db.users.set('app', { ...openUser({}), note: undefined })
+  for (const accounts of [[{ name: 'app' }], []]) {
+    world.edit({ accounts })
+    await world.settle()
+  }
+  await nextResync(world)
+  const { strayUsers, otherUsers } = world.set().status ?? {}
+  expect([strayUsers, otherUsers?.names]).toEqual([undefined, ['app', 'postgres']])
+})
+
 test('a person without a Secret is locked again after somebody has unlocked them', async () => {
   const { world, jane } = await withJaneAndJoe()
   jane.revoke()

@@ -27,3 +27,11 @@ test('the last row counts the users that the status does not name', () => {
     '',
   ])
 })
+
+test("the file names a user with another AccountSet's marker, even beyond the listed names", () => {
+  const otherUsers = { count: 2, names: ['app'], orphaned: [{ name: 'web', accountSet: 'db/old' }] }
+  expect(linesOf({ otherUsers }).slice(2)).toEqual([
+    expect.stringMatching(/^"db","orders","web","Other",".*db\/old/),
+    '',
+  ])
+})
