@@ -1,4 +1,4 @@
-/** A version's operator as a process, and the calls that give it work. */
+/** A version's operator as a process, and its admin Secret and status. */
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { expect } from 'vitest'
@@ -16,7 +16,11 @@ import { SOON } from './stored-server.ts'
 export const credentialsIn = (namespace: string): string =>
   `/apis/${GROUP}/v1alpha1/namespaces/${namespace}/credentials`
 
-export function createAdminSecret(admin: Admin, { metadata, spec }: Anything, { endpoint }: DatabaseServer) {
+export function createAdminSecret(
+  admin: Admin,
+  { metadata, spec }: Anything,
+  { endpoint }: Pick<DatabaseServer, 'endpoint'>,
+) {
   const { username, password, host, port, tls } = endpoint
   return admin.create(`/api/v1/namespaces/${metadata.namespace}/secrets`, {
     metadata: { name: spec.server.adminSecret },
@@ -34,7 +38,7 @@ interface Options {
 
 export type Operator = Awaited<ReturnType<typeof startOperator>>
 
-/** No release knows `otherUsers` or `removed`, so a released operator drops them from a status that has them. */
+/** Operators before 0.5.0 do not know `otherUsers` or `removed`, and drop them from a status that has them. */
 async function changesStatus(admin: Admin, request: Request): Promise<boolean> {
   const { pathname } = new URL(request.url)
   if (request.method !== 'PUT' || !pathname.endsWith('/status')) return false

@@ -61,6 +61,10 @@ export const isAlive = (session: Client | undefined) =>
     () => false,
   )
 
+/** A `SET` that affects only the session that runs it. */
+export const isSessionSetting = (statement: string): boolean =>
+  /^SET (?!PASSWORD|DEFAULT ROLE|GLOBAL|PERSIST)[^;]*$/.test(statement)
+
 /** The operator's login. */
 export function connectAsOperator({ connect, endpoint }: DatabaseServer): Promise<Client> {
   const { engine, username, password = '' } = endpoint

@@ -230,6 +230,13 @@ const MORE_VALUES: Partial<Record<Release, readonly string[]>> = {
     '--set variant=platform -f values-everything.yaml',
     '--set variant=platform -f values-gke.yaml',
   ],
+  '4e1a3021': [
+    '--set logins.enabled=true --set operator.enabled=true',
+    '-f ../e474de5e/values.yaml',
+    '-f ../e474de5e/values-everything.yaml',
+    '--set variant=platform -f ../e474de5e/values-everything.yaml',
+    '--set variant=platform -f ../e474de5e/values-gke.yaml',
+  ],
 }
 
 /** Flags that must leave out objects, and the flags to compare them with. */
@@ -248,12 +255,17 @@ const LEFT_OUT: Partial<Record<Release, readonly string[][]>> = {
     ['', '-f values-everything.yaml'],
     ['--set variant=standalone -f values.yaml', '--set logins.enabled=true --set operator.enabled=true'],
   ],
+  '4e1a3021': [
+    ['', '-f ../e474de5e/values-everything.yaml'],
+    ['-f ../e474de5e/values.yaml', '--set logins.enabled=true --set operator.enabled=true'],
+  ],
 }
 
 function checkReleaseFiles(release: Release): void {
   test('the install files keep every field', () => expectNothingLost(release, readInstallFiles))
 
-  const valueFiles = valueFilesOf(release)
+  // A release that adds no value reuses the files of earlier ones.
+  const valueFiles = RELEASES.slice(0, RELEASES.indexOf(release) + 1).flatMap(valueFilesOf)
   const variants = Object.keys(load(release, 'dev/release/manifests.ts').VARIANTS)
   test.each([
     '',
@@ -283,8 +295,7 @@ function checkReleaseFiles(release: Release): void {
           ? [path, ...Object.entries(value).flatMap(([key, item]) => pathsIn(item, `${path}.${key}`))]
           : [path]
       const read = (file: string) => pathsIn(parse(readFileSync(file, 'utf8')))
-      const upToThis = RELEASES.slice(0, RELEASES.indexOf(release) + 1)
-      const used = new Set(['.variant', ...upToThis.flatMap(valueFilesOf).flatMap(read)])
+      const used = new Set(['.variant', ...valueFiles.flatMap(read)])
       expect(
         read(join(folderOf(release), 'dev/release/chart/values.yaml')).filter((path) => !used.has(path)),
       ).toEqual([])

@@ -8,15 +8,22 @@ import { setsIn } from '../../support/control-plane/account-set-place.ts'
 import type { Client } from '../../support/databases/server.ts'
 import { collectionOf, loaderOf } from '../../support/fixtures.ts'
 import { type Anything, decode } from '../../support/kube.ts'
-import { command } from '../../support/processes/command.ts'
-import { loadSets } from '../../support/samples/stored-account-sets.ts'
+import { findAccount, loadSets } from '../../support/samples/stored-account-sets.ts'
 import { dumpOf, madeAt, type StoredTeams, storedTeams } from '../../support/samples/stored-teams.ts'
 import type { Release, Version } from '../../support/tools/releases.ts'
+import { deliverOnce, issue, waitUntilApplied } from '../calls.ts'
 import type { RealCluster } from '../control-plane.ts'
 import type { OnDemand } from '../on-demand.ts'
 import { createAdminSecret, credentialsIn, factsIn, type Operator, startOperator } from '../operator.ts'
 import { listRights } from '../rights.ts'
-import { isAlive, observe, type Servers, SOON, type StoredServer } from '../stored-server.ts'
+import {
+  isAlive,
+  isSessionSetting,
+  observe,
+  type Servers,
+  SOON,
+  type StoredServer,
+} from '../stored-server.ts'
 
 type Account = StoredTeams['accounts'][number]
 
@@ -163,7 +170,7 @@ async function expectSameRights({ server, engine, rightsAtStart }: Site): Promis
 
 /** A setting of the operator's own session, or a statement of `tryOut`. */
 const isHarmless = (statement: string) =>
-  /^SET (?!PASSWORD|DEFAULT ROLE|GLOBAL|PERSIST)[^;]*$/.test(statement) ||
+  isSessionSetting(statement) ||
   Object.values(ATTEMPTS).some((attempt) => attempt.includes(statement.trim().replace(/;$/, '')))
 
 async function expectIdle(...operators: readonly Operator[]): Promise<void> {
@@ -180,38 +187,6 @@ async function expectIdle(...operators: readonly Operator[]): Promise<void> {
       expect.soft(factsIn(await readSet(site, set.metadata.name))).toEqual(factsIn(set))
   })
   for (const { writes } of operators) expect(writes().filter((call) => call.includes('/secrets'))).toEqual([])
-}
-
-async function waitUntilApplied({ namespace }: Site, credential: string): Promise<void> {
-  const path = `${credentialsIn(namespace)}/${credential}`
-  const readApplied = async () => (await cluster.admin.get(path)).status.conditions[0]
-  await expect.poll(readApplied, { ...SOON, message: path }).toMatchObject({ status: 'True' })
-}
-
-/** Mints or revokes, and waits until that is applied. A person asks for their team. Returns the answer's status. */
-async function issue(site: Site, verb: 'mint' | 'revoke', { credential, shown }: Account, spec = {}) {
-  const { team = credential, person = 'root' } = shown.spec
-  const create = ['create', '--raw', `${credentialsIn(site.namespace)}/${team}/${verb}`, '-f', '-']
-  const { code, stdout, stderr } = await cluster.plane.kubectl(
-    [...create, `--as=${person}`, '--as-group=system:masters'],
-    JSON.stringify({ spec }),
-  )
-  expect(code, stderr).toBe(0)
-  await waitUntilApplied(site, credential)
-  return JSON.parse(stdout).status
-}
-
-function findAccount(accounts: readonly Account[], prefix: string): Account {
-  const found = accounts.find(({ credential }) => credential.startsWith(prefix))
-  if (!found) throw new Error(`the fixture has no account ${prefix}`)
-  return found
-}
-
-async function deliverOnce(): Promise<void> {
-  const flags = ['--once', ...sites.map(({ namespace }) => `--namespace=${namespace}`)]
-  const [node, ...args] = cluster.helperAt('today', CLOCK, flags)
-  const { code, stdout } = await command(node, args)
-  expect(code, stdout).toBe(0)
 }
 
 const readLoginSecret = ({ loginSecret }: Site) =>
@@ -252,7 +227,7 @@ function checkIdleTakeover(release: Release): void {
 
   test("today's helper leaves the Login's Secret alone", async () => {
     const before = await Promise.all(sites.map(readLoginSecret))
-    await deliverOnce()
+    await deliverOnce(cluster, sites, CLOCK)
     expect(await Promise.all(sites.map(readLoginSecret))).toEqual(before)
   })
 }
@@ -299,13 +274,13 @@ function checkLaterWork(): void {
     onEachSite(async (site) => {
       const { server, sessions, accounts } = site
       const maria = findAccount(accounts, 'orders.analysts.maria')
-      await issue(site, 'revoke', maria)
+      await issue(cluster, 'revoke', maria)
       expect(await server.admits(maria.username, maria.password ?? ''), site.engine).toBe(false)
       expect(await isAlive(sessions.get(maria.credential)), site.engine).toBe(false)
       const inOtherTeam = findAccount(accounts, 'orders.editors.maria')
       expect(await isAlive(sessions.get(inOtherTeam.credential)), site.engine).toBe(true)
 
-      const { username, password } = await issue(site, 'mint', maria, { reason: 'back again' })
+      const { username, password } = await issue(cluster, 'mint', maria, { reason: 'back again' })
       expect(username).toBe(maria.username)
       expect(await tryOut(site, username, password), site.engine).toEqual(allowedAt(site, 'read'))
     }))
@@ -316,7 +291,7 @@ function checkLaterWork(): void {
       if (engine === 'postgresql') return
       const [a, b] = [findAccount(accounts, 'orders.both-a'), findAccount(accounts, 'orders.both-b')]
       const admits = (password = '') => server.admits(a.username, password)
-      await issue(site, 'revoke', b, { force: true })
+      await issue(cluster, 'revoke', b, { force: true })
       const found = [
         await admits(a.password),
         await admits(b.password),
@@ -324,7 +299,7 @@ function checkLaterWork(): void {
       ]
       expect(found, engine).toEqual([true, false, false])
 
-      const { password } = await issue(site, 'mint', b, { force: true })
+      const { password } = await issue(cluster, 'mint', b, { force: true })
       expect([await admits(a.password), await admits(password)], engine).toEqual([true, true])
     }))
 
@@ -336,12 +311,12 @@ function checkLaterWork(): void {
     })
     // With two users, the Login would wait for this session.
     for (const { sessions } of sites) sessions.get('orders.web-b')?.close()
-    await deliverOnce()
+    await deliverOnce(cluster, sites, CLOCK)
     await onEachSite(async (site) => {
       const [old, now] = [site.loginSecret.data, (await readLoginSecret(site)).data]
       const [username, password] = [decode(now.username), decode(now.password)]
       expect(await tryOut(site, username, password), site.engine).toEqual(allowedAt(site, 'owner'))
-      await waitUntilApplied(site, 'orders.web-b')
+      await waitUntilApplied(cluster, site.namespace, 'orders.web-b')
       expect(await site.server.admits(decode(old.username), decode(old.password)), site.engine).toBe(false)
       for (const [key, value] of Object.entries<string>(old)) {
         const renewed = decode(value)
@@ -371,7 +346,7 @@ function checkLaterWork(): void {
       await loadSets(cluster.admin, behind)
       for (const { credential, username, password, oldPassword } of behind.accounts) {
         const where = `${engine}: ${credential}`
-        await waitUntilApplied(site, credential)
+        await waitUntilApplied(cluster, site.namespace, credential)
         if (oldPassword) expect.soft(await server.admits(username, oldPassword), where).toBe(false)
         if (password)
           expect.soft(await tryOut(site, username, password), where).toEqual(allowedAt(site, 'read'))

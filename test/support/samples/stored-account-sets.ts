@@ -30,6 +30,20 @@ export const { madeAt, items: storedSets }: { madeAt: string; items: readonly St
 export const usersIn = ({ engine }: StoredSets): string =>
   readFileSync(new URL(`../../fixtures/format-4/${engine}.sql`, import.meta.url), 'utf8')
 
+/** A person's Credential ends with a digest, so a prefix is enough. */
+export function findAccount<T extends { readonly credential: string }>(
+  accounts: readonly T[],
+  prefix: string,
+): T {
+  const found = accounts.find(({ credential }) => credential.startsWith(prefix))
+  if (!found) throw new Error(`the fixture has no account ${prefix}`)
+  return found
+}
+
+/** A message may be reworded. */
+export const withoutMessages = (value: object) =>
+  JSON.parse(JSON.stringify(value), (key, each) => (key === 'message' ? undefined : each))
+
 /** No Secret of a test has this version. */
 const EARLIER_VERSION = '1'
 

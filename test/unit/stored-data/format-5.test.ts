@@ -7,12 +7,8 @@ import { collectionOf } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { type SyncPlace, syncPlace } from '../../support/in-memory/sync-place.ts'
 import type { Anything } from '../../support/kube.ts'
-import { loadSets } from '../../support/samples/stored-account-sets.ts'
+import { loadSets, withoutMessages } from '../../support/samples/stored-account-sets.ts'
 import { madeAt, storedTeams } from '../../support/samples/stored-teams.ts'
-
-/** A message may be reworded. */
-const withoutMessages = (value: object) =>
-  JSON.parse(JSON.stringify(value), (key, each) => (key === 'message' ? undefined : each))
 
 describe.each(storedTeams)('on $engine', (stored) => {
   const { namespace, sets, teams, accounts, login, loginSecret } = stored
