@@ -1,3 +1,2 @@
-# The chart has no new value. These render the manifests that have changed.
+# This release added no value. The operator has the CRD that changed.
 operator: { enabled: true }
-monitoring: { alerts: true }

@@ -31,8 +31,7 @@ expect 0 '' curl -f "http://127.0.0.1:$port/metrics"
 metrics=$out
 expect 0 '' grep -Fx "mintonce_accountset_stray_users{namespace=\"$NAMESPACE\",accountset=\"store\"} 1" <<<"$metrics"
 
-# The exit code is 1 because this cluster has no Deployment of the operator.
-expect 1 '' mintonce doctor --kubeconfig "$KUBECONFIG" -n "$NAMESPACE" -o json
+expect 0 '' mintonce doctor --kubeconfig "$KUBECONFIG" -n "$NAMESPACE" -o json
 holds '[.findings[] | select(.check == "account-sets")] |
   any(.level == "warning" and (tostring | contains("forgotten"))) and any(.level == "ok" and (tostring | contains("report")))'
 
