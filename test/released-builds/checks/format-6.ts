@@ -148,6 +148,9 @@ async function waitForFindings(site: Site, { metadata, status }: Anything): Prom
   await expect.poll(readFindings, { ...SOON, message: site.engine }).toEqual(listFindings(status))
 }
 
+/** A later version may add fields to a database's marker. The tests of an idle operator show that it does so only once. */
+const UPDATES_DATABASE_MARKER = /^COMMENT ON ROLE "\w+_mintonce" IS [^;]*$/
+
 function checkTakeover(release: Release): void {
   const onEachSet = (check: (site: Site, set: Anything) => Promise<unknown>) =>
     Promise.all(sites.flatMap((site) => site.sets.map((set) => check(site, set))))
@@ -159,14 +162,14 @@ function checkTakeover(release: Release): void {
       expect(stored.status).toEqual({ ...status, observedGeneration: 1, conditions: expect.any(Array) })
     }))
 
-  test("today's operator reports the hidden tables and the stray user, and changes no server and no Secret", async () => {
+  test("today's operator reports the hidden tables and the stray user, and changes no user, privilege or Secret", async () => {
     await onEachSet((site, { metadata }) => forgetFindings(site, metadata.name))
     const writes = await recordWrites(async () => {
       today = await start('today')
       await onEachSet(waitForFindings)
       await today.passes()
     })
-    expect(writes).toEqual([])
+    expect(writes.filter((statement) => !UPDATES_DATABASE_MARKER.test(statement))).toEqual([])
     expect(today.writes().filter((call) => call.includes('/secrets'))).toEqual([])
     await onEachSet(async (site, set) => {
       const status = await readStatus(site, set.metadata.name)
