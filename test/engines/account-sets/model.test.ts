@@ -1,6 +1,7 @@
 /**
- * The promise, in random histories on real servers: once the status has settled, a password or right that should have
- * ended either fails, or the status names that user. `model/history.ts` has the steps, and `model/promise.ts` the rule.
+ * The promise, in random histories on real servers: once the status has settled, a password, session or privilege
+ * that should have ended is gone, or the status names that user. `model/history.ts` has the steps, and
+ * `model/promise.ts` the rules.
  */
 import { afterAll, beforeAll, describe, onTestFinished, test } from 'vitest'
 import { startMariadb } from '../../support/databases/mysql.ts'
@@ -8,12 +9,13 @@ import { startPostgresql } from '../../support/databases/postgresql.ts'
 import type { DatabaseServer } from '../../support/databases/server.ts'
 import { sized } from '../../support/soak.ts'
 import { createKit } from './kit.ts'
-import { describeStep, drawHistory } from './model/history.ts'
+import { drawHistory } from './model/draw.ts'
+import { describeStep } from './model/history.ts'
 import { openPlay } from './model/play.ts'
 import { findBrokenPromises } from './model/promise.ts'
 
-const HISTORIES = sized({ usual: 3, soak: 60 })
-const STEPS = sized({ usual: 16, soak: 30 })
+const HISTORIES = sized({ usual: 4, soak: 60 })
+const STEPS = 30
 
 const REPLAYED = process.env.MINTONCE_FUZZ_SEED
 const SEEDS = REPLAYED ? [Number(REPLAYED)] : Array.from({ length: HISTORIES }, (_, index) => index + 1)
@@ -37,15 +39,14 @@ describe.each(SERVERS)('%s', (name, engine, start) => {
     onTestFinished(play.close)
     const played: string[] = []
     try {
-      for (const step of drawHistory(seed, STEPS)) {
+      for await (const step of drawHistory(seed, STEPS, play.readState)) {
         played.push(describeStep(step))
         await play.take(step)
-        const broken = step.do === 'settle' ? await findBrokenPromises(play) : []
+        const broken = await findBrokenPromises(play, step)
         if (broken.length > 0) throw new Error(broken.join('\n'))
       }
     } catch (cause) {
-      const variables = `${sized({ usual: '', soak: 'SOAK=1 ' })}MINTONCE_FUZZ_SEED=${seed}`
-      const replay = `replay it: ${variables} npm run test:engines -- account-sets/model -t '${name}'`
+      const replay = `replay it: MINTONCE_FUZZ_SEED=${seed} npm run test:engines -- account-sets/model -t '${name}'`
       const status = `the status: ${JSON.stringify(play.cluster.status())}`
       throw new Error(
         [cause instanceof Error ? cause.message : cause, replay, ...played, status].join('\n'),

@@ -1,25 +1,35 @@
-/** What an administrator does on the server by hand. Every name here is one of the test's own. */
+/** What an administrator does directly on the server. Every name here is one of the test's own. */
 import type { Access } from '../../../../src/operator/account-set.ts'
 import { type Login, runOnce } from '../../../support/databases/server.ts'
 import { codeOf } from '../../../support/pages/code.ts'
 import type { Kit } from '../kit.ts'
 import { DATABASE } from './cluster.ts'
 
+export interface ServerUser {
+  readonly isLocked: boolean
+  /** MariaDB: its host is not '%'. */
+  readonly isAtOtherHost: boolean
+}
+
 export interface Administrator {
-  /** Lets the least login create the database. */
+  /** Lets the least-privilege admin user create the database. */
   readonly prepare: () => Promise<unknown>
   /** Gives the database its one table. */
   readonly createTable: (superuser: Login) => Promise<unknown>
   /** Removes all that a history has made, and the superuser that it has used. */
   readonly empty: () => Promise<unknown>
-  /** Follows the manual's steps for a change from a superuser to the least login. */
+  /** Follows the manual's steps for a change from a superuser to the least-privilege admin user. */
   readonly handOver: () => Promise<unknown>
-  /** Undefined if there is no such user. */
-  readonly isLocked: (username: string) => Promise<boolean | undefined>
+  readonly findUser: (username: string) => Promise<ServerUser | undefined>
   readonly unlock: (username: string, password: string) => Promise<unknown>
   /** Returns the name with which the user logs in afterwards. */
   readonly rename: (username: string) => Promise<string>
-  readonly grantWrite: (username: string, isByOther: boolean) => Promise<unknown>
+  /** Returns whether the user has gained a privilege that it did not have from any grantor. */
+  readonly grantWrite: (username: string, isByOther: boolean) => Promise<boolean>
+  /** Runs `work` as if the server's clock were ahead. Absent if the server does not enforce expiry times. */
+  readonly withClockAhead?: <T>(milliseconds: number, work: () => Promise<T>) => Promise<T>
+  /** Returns the present name of a session's user, in the column `name`. */
+  readonly selectSessionUser: string
   /** The statement with which any user sets its own password. */
   readonly setOwnPassword: (password: string) => string
   /** For each level, a statement that needs it. */
@@ -27,9 +37,9 @@ export interface Administrator {
 }
 
 const READ_AND_WRITE = { read: 'SELECT * FROM orders', write: 'DELETE FROM orders' }
-let renames = 0
 
 function onPostgresql({ asAdmin, server }: Kit): Administrator {
+  let renames = 0
   const exists = async (role: string) =>
     (await asAdmin(`SELECT FROM pg_roles WHERE rolname = '${role}'`)).length > 0
   return {
@@ -51,9 +61,9 @@ function onPostgresql({ asAdmin, server }: Kit): Administrator {
       // The status asks for this.
       await asAdmin(`GRANT ${DATABASE}_owner TO mintonce WITH ADMIN TRUE, INHERIT FALSE, SET TRUE`)
     },
-    async isLocked(username) {
+    async findUser(username) {
       const [user] = await asAdmin(`SELECT rolcanlogin FROM pg_roles WHERE rolname = '${username}'`)
-      return user && !user.rolcanlogin
+      return user && { isLocked: !user.rolcanlogin, isAtOtherHost: false }
     },
     unlock: (username, password) => asAdmin(`ALTER ROLE ${username} LOGIN PASSWORD '${password}'`),
     async rename(username) {
@@ -63,18 +73,30 @@ function onPostgresql({ asAdmin, server }: Kit): Administrator {
     },
     async grantWrite(username, isByOther) {
       const role = `${DATABASE}_write`
-      if (!(await exists(role))) return
+      if (!(await exists(role))) return false
+      const earlier = await asAdmin(`SELECT FROM pg_auth_members
+        WHERE roleid = '${role}'::regrole AND member = '${username}'::regrole`)
       if (!(await exists('dba'))) await asAdmin('CREATE ROLE dba')
       await asAdmin(`GRANT ${role} TO dba WITH ADMIN TRUE`)
       await asAdmin(`GRANT ${role} TO ${username} GRANTED BY ${isByOther ? 'dba' : 'postgres'}`)
+      return earlier.length === 0
     },
+    // A test cannot set the server's clock, but moving every VALID UNTIL back has the same effect on a login.
+    async withClockAhead(milliseconds, work) {
+      const move = (by: number) =>
+        asAdmin(`UPDATE pg_authid SET rolvaliduntil = rolvaliduntil + interval '${by} milliseconds'
+          WHERE rolvaliduntil IS NOT NULL`)
+      await move(-milliseconds)
+      return work().finally(() => move(milliseconds))
+    },
+    selectSessionUser: 'SELECT session_user AS name',
     setOwnPassword: (password) => `SET ROLE NONE; ALTER ROLE SESSION_USER PASSWORD '${password}'`,
     needs: { ...READ_AND_WRITE, owner: 'COMMENT ON TABLE orders IS NULL' },
   }
 }
 
 function onMariadb({ asAdmin }: Kit): Administrator {
-  const ACCOUNTS = `SELECT CONCAT(QUOTE(User), '@', QUOTE(Host)) AS account,
+  const ACCOUNTS = `SELECT CONCAT(QUOTE(User), '@', QUOTE(Host)) AS account, Host <> '%' AS isAtOtherHost,
     JSON_CONTAINS(Priv, 'true', '$.account_locked') AS isLocked FROM mysql.global_priv`
   const find = async (username: string) =>
     (await asAdmin(`${ACCOUNTS} WHERE User = '${username}' ORDER BY Host`))[0]
@@ -88,19 +110,23 @@ function onMariadb({ asAdmin }: Kit): Administrator {
         await asAdmin(`DROP USER ${account}`)
     },
     handOver: async () => undefined,
-    async isLocked(username) {
+    async findUser(username) {
       const user = await find(username)
-      return user && Boolean(user.isLocked)
+      return user && { isLocked: Boolean(user.isLocked), isAtOtherHost: Boolean(user.isAtOtherHost) }
     },
     unlock: async (username, password) =>
       asAdmin(`ALTER USER ${await accountOf(username)} IDENTIFIED BY '${password}' ACCOUNT UNLOCK`),
-    // Only the host changes. The note belongs to the name, so under another name the user would not be the operator's.
+    // Only the host changes. The ownership marker belongs to the name, so the operator would lose track of another name.
     async rename(username) {
-      const atOtherHost = await asAdmin(`${ACCOUNTS} WHERE User = '${username}' AND Host <> '%'`)
-      if (atOtherHost.length === 0) await asAdmin(`RENAME USER ${username}@'%' TO ${username}@'127.%'`)
+      await asAdmin(`RENAME USER ${username}@'%' TO ${username}@'127.%'`)
       return username
     },
-    grantWrite: async (username) => asAdmin(`GRANT DELETE ON ${DATABASE}.* TO ${await accountOf(username)}`),
+    async grantWrite(username) {
+      const earlier = await asAdmin(`SELECT 1 FROM mysql.db WHERE User = '${username}' AND Delete_priv = 'Y'`)
+      await asAdmin(`GRANT DELETE ON ${DATABASE}.* TO ${await accountOf(username)}`)
+      return earlier.length === 0
+    },
+    selectSessionUser: "SELECT SUBSTRING_INDEX(USER(), '@', 1) AS name",
     setOwnPassword: (password) => `SET PASSWORD = PASSWORD('${password}')`,
     needs: { ...READ_AND_WRITE, owner: "ALTER TABLE orders COMMENT ''" },
   }

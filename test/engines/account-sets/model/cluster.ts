@@ -11,13 +11,15 @@ import type { Login } from '../../../support/databases/server.ts'
 import { RESYNC_MS, secretWith } from '../../../support/in-memory/operator-world.ts'
 import { createTeamWorld, HOUR_MS } from '../../../support/in-memory/team-world.ts'
 import { type Anything, decode } from '../../../support/kube.ts'
-import { type Entry, HOLDERS, type Holder, isPerson } from './history.ts'
+import { type Entry, type Holder, isPerson } from './history.ts'
 
 export const DATABASE = 'shop'
 export const TEAM = 'analysts'
 /** Of every password. The team's world gives its people the same. */
 const LIFETIME_MS = 8 * HOUR_MS
 const MAX_PASSES = 300
+/** A busy machine can cause these. The status then keeps its earlier rows, which say nothing about the present. */
+const TRANSIENT_REASONS = ['TimedOut', 'Unreachable']
 
 export type Cluster = ReturnType<typeof createCluster>
 
@@ -36,10 +38,10 @@ export function createCluster({ engine, host, port }: Endpoint) {
   return {
     status,
     ...createSpec(world),
-    ...createPasswords(world),
+    ...createMintService(world),
     ...createBackup(world),
     ...createOperator(world),
-    setLogin: (login: Login) => void world.store(secretWith('admin', { ...login })),
+    setAdminUser: (login: Login) => void world.store(secretWith('admin', { ...login })),
   }
 }
 
@@ -61,8 +63,8 @@ function createSpec(world: World) {
   return { setEntry, levelOf }
 }
 
-/** What the function does to the Secrets. */
-function createPasswords(world: World) {
+/** What the mint service does to the Secrets. */
+function createMintService(world: World) {
   const deadlines = new Map<string, number>()
   const secretOf = (holder: Holder): Anything =>
     isPerson(holder) ? world.member(holder).secret() : world.secret(holder)
@@ -77,25 +79,29 @@ function createPasswords(world: World) {
   }
 
   function revoke(holder: Holder): void {
-    if (!secretOf(holder) || !canMint(holder)) return
     if (isPerson(holder)) world.member(holder).revoke()
     else world.revoke(holder)
   }
 
-  function revokeOverdue(): void {
-    const isOverdue = (holder: Holder) =>
-      (deadlines.get(verifierOf(holder)) ?? Number.POSITIVE_INFINITY) <= world.services.now()
-    for (const holder of HOLDERS.filter(isOverdue)) revoke(holder)
-  }
+  const hasExpired = (holder: Holder): boolean =>
+    (deadlines.get(verifierOf(holder)) ?? Number.POSITIVE_INFINITY) <= world.services.now()
 
   return {
-    ...{ canMint, mint, revoke, revokeOverdue, verifierOf },
+    canMint,
+    mint,
+    revoke,
+    hasExpired,
+    verifierOf,
+    isMinted: (holder: Holder): boolean => deadlines.has(verifierOf(holder)),
+    deleteSecret: (holder: Holder): void => world.remove(secretOf(holder)),
     namesOf: (holder: Holder): { readonly credential: string; readonly username: string } =>
       isPerson(holder) ? world.member(holder) : { credential: `orders.${holder}`, username: holder },
     versionOf: (holder: Holder): string | undefined => secretOf(holder)?.metadata.resourceVersion,
-    passDeadlines(): void {
-      world.clock.aheadMs += LIFETIME_MS
+    letPasswordsExpire(): void {
+      world.clock.aheadMs += LIFETIME_MS + HOUR_MS
     },
+    /** How far the cluster's clock is ahead of the real one, which the server uses. */
+    clockAheadMs: (): number => world.clock.aheadMs,
   }
 }
 
@@ -138,7 +144,10 @@ function createOperator(world: World) {
       const before = world.set().status
       const { peopleDelay = RESYNC_MS } = await runPass(world.services, world.watched(), memory)
       const { status } = world.set()
-      const isWorking = JSON.stringify(status).includes('"Pending"') || peopleDelay < RESYNC_MS / 2
+      const isWorking =
+        JSON.stringify(status).includes('"Pending"') ||
+        TRANSIENT_REASONS.includes(world.ready()?.reason) ||
+        peopleDelay < RESYNC_MS / 2
       if (!isWorking && isDeepStrictEqual(before, status)) return
       world.clock.aheadMs += Math.min(peopleDelay, 1000)
       // The server takes real time to end a session, or to finish a preparation.

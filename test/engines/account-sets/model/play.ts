@@ -1,150 +1,222 @@
-/** Takes the steps of a history, and remembers every password that has existed in it. */
-import { type Client, newPassword, runOnce } from '../../../support/databases/server.ts'
+/** Takes the steps of a history, and records what the rules of `promise.ts` need to know about them. */
+import { newPassword, runOnce } from '../../../support/databases/server.ts'
 import { superuserOf } from '../access-kit.ts'
-import { type Kit, REFUSED } from '../kit.ts'
+import type { Kit } from '../kit.ts'
 import { administratorOf } from './administrator.ts'
-import { createCluster, DATABASE } from './cluster.ts'
-import type { Holder, OperatorLogin, Step } from './history.ts'
-
-export interface Password {
-  readonly holder: Holder
-  readonly text: string
-  /** Where it came from, for a failure's message. */
-  readonly origin: string
-  /** It may work while the holder's Secret has this verifier. Without one, it should never work. */
-  readonly verifier?: string | undefined
-}
+import { createCluster } from './cluster.ts'
+import type { HolderState, State } from './draw.ts'
+import { type AdminUser, HOLDERS, type Holder, type Step } from './history.ts'
+import { createPasswords, type Session } from './passwords.ts'
 
 export type Play = Awaited<ReturnType<typeof openPlay>>
 
 export async function openPlay(kit: Kit) {
-  const server = kit.server()
-  const administrator = administratorOf(kit)
-  const cluster = createCluster(server.endpoint)
-  const passwords: Password[] = []
-  /** The names that users have got by hand. */
-  const otherNames: { readonly holder: Holder; readonly name: string }[] = []
-  const superuser = await superuserOf(kit)
-  const least = { username: server.endpoint.username, password: server.endpoint.password ?? '' }
-  await administrator.prepare()
-  let hasTable = false
-  let dump = ''
-
-  const usernameOf = (holder: Holder) => cluster.namesOf(holder).username
-  const hasUser = async (holder: Holder) => (await administrator.isLocked(usernameOf(holder))) !== undefined
-
-  function remember(holder: Holder, text: string, how: string, verifier?: string): void {
-    const number = passwords.filter((each) => each.holder === holder).length + 1
-    passwords.push({ holder, text, verifier, origin: `${holder}'s password ${number} (${how})` })
-  }
-
-  /** Undefined if the server refuses the password. */
-  async function logIn(username: string, { text }: Password): Promise<Client | undefined> {
-    return server.connect(username, text, { database: DATABASE }).catch((error: unknown) => {
-      if (REFUSED.test(String(error))) return undefined
-      throw error
-    })
-  }
-
-  async function mint(holder: Holder): Promise<void> {
-    if (!cluster.canMint(holder)) return
-    const text = newPassword()
-    const verifier = await kit.verifierOf(text)
-    cluster.mint(holder, verifier)
-    remember(holder, text, 'minted', verifier)
-  }
-
-  async function unlock(holder: Holder): Promise<void> {
-    if (!(await administrator.isLocked(usernameOf(holder)))) return
-    const text = newPassword()
-    await administrator.unlock(usernameOf(holder), text)
-    remember(holder, text, 'set by hand')
-  }
-
-  async function rename(holder: Holder): Promise<void> {
-    if (await hasUser(holder))
-      otherNames.push({ holder, name: await administrator.rename(usernameOf(holder)) })
-  }
-
-  async function setOwnPassword(holder: Holder): Promise<void> {
-    for (const password of passwords.filter((each) => each.holder === holder)) {
-      const session = await logIn(usernameOf(holder), password)
-      if (!session) continue
-      const text = newPassword()
-      await runOnce(session, administrator.setOwnPassword(text))
-      // PostgreSQL hides the change from the operator, so the new password lasts as long as the one that it replaces.
-      return remember(holder, text, 'their own', kit.isPostgresql ? password.verifier : undefined)
-    }
-  }
-
-  async function changeLogin(to: OperatorLogin): Promise<void> {
-    if (to === 'least' && hasTable) await administrator.handOver()
-    cluster.setLogin(to === 'least' ? least : superuser)
-  }
-
-  /** The first time, the operator creates the database, and an owner its table. */
-  async function settle(): Promise<void> {
-    cluster.revokeOverdue()
-    await cluster.settle()
-    if (!hasTable) await administrator.createTable(superuser)
-    hasTable = true
-  }
-
-  async function take(step: Step): Promise<unknown> {
-    switch (step.do) {
-      case 'mint':
-        return mint(step.holder)
-      case 'revoke':
-        return cluster.revoke(step.holder)
-      case 'let all passwords expire':
-        return cluster.passDeadlines()
-      case 'list':
-        return cluster.setEntry(step.entry, step.level)
-      case 'remove':
-        return cluster.setEntry(step.entry, undefined)
-      case 'dump the server':
-        dump = await server.dump()
-        return
-      case 'restore the dump':
-        if (step.into === 'an empty server') await administrator.empty()
-        return server.restore(dump)
-      case 'back up the cluster':
-        return cluster.backUp()
-      case 'restore the cluster':
-        if (step.what !== 'Secrets') cluster.restoreSpec()
-        if (step.what === 'everything') await cluster.restoreStatus()
-        return cluster.restoreSecrets()
-      case 'unlock with a new password':
-        return unlock(step.holder)
-      case 'rename':
-        return rename(step.holder)
-      case 'set their own password':
-        return setOwnPassword(step.holder)
-      case 'grant write':
-        if (!(await hasUser(step.holder))) return
-        return administrator.grantWrite(usernameOf(step.holder), step.by === 'another grantor')
-      case 'change the login':
-        return changeLogin(step.to)
-      case 'restart the operator':
-        return cluster.restart()
-      case 'settle':
-        return settle()
-    }
-  }
-
+  const stage = await createStage(kit)
+  const { administrator, cluster, passwords, outside } = stage
   return {
-    ...{ cluster, passwords, take, logIn },
-    needs: administrator.needs,
-    /** Every name that the holder's user has had. */
-    usernamesOf: (holder: Holder): readonly string[] => [
-      ...new Set([
-        usernameOf(holder),
-        ...otherNames.filter((each) => each.holder === holder).map(({ name }) => name),
-      ]),
-    ],
+    administrator,
+    cluster,
+    passwords,
+    outside,
+    take: (step: Step) => take(stage, step),
+    readState: () => readState(stage),
+    tryPasswords: (holder: Holder) => tryPasswords(stage, holder),
     async close(): Promise<void> {
+      passwords.closeSessions()
       await cluster.stop()
       await administrator.empty()
     },
   }
+}
+
+type Stage = Awaited<ReturnType<typeof createStage>>
+
+async function createStage(kit: Kit) {
+  const server = kit.server()
+  const administrator = administratorOf(kit)
+  const superuser = await superuserOf(kit)
+  await administrator.prepare()
+  return {
+    kit,
+    server,
+    administrator,
+    superuser,
+    cluster: createCluster(server.endpoint),
+    passwords: createPasswords(server, administrator),
+    /** What has happened outside mintonce. */
+    outside: {
+      names: [] as { readonly holder: Holder; readonly name: string }[],
+      /** Those whose user may have a privilege that the operator has no record of granting. */
+      grantees: new Set<Holder>(),
+    },
+    adminUser: 'superuser' as AdminUser,
+    hasTable: false,
+    dump: '',
+  }
+}
+
+const usernameOf = ({ cluster }: Stage, holder: Holder): string => cluster.namesOf(holder).username
+
+async function readState(stage: Stage): Promise<State> {
+  const { administrator, cluster, adminUser } = stage
+  const holders: HolderState[] = []
+  for (const holder of HOLDERS) {
+    holders.push({
+      holder,
+      level: cluster.levelOf(holder),
+      canMint: cluster.canMint(holder),
+      isMinted: cluster.isMinted(holder),
+      user: await administrator.findUser(usernameOf(stage, holder)),
+    })
+  }
+  return { holders, adminUser }
+}
+
+/** Tries every password of the holder, with every name that its user has had. The caller holds or closes each session. */
+async function tryPasswords(stage: Stage, holder: Holder): Promise<readonly Session[]> {
+  const { passwords, outside } = stage
+  const otherNames = outside.names.filter((each) => each.holder === holder).map(({ name }) => name)
+  const sessions: Session[] = []
+  for (const username of new Set([usernameOf(stage, holder), ...otherNames])) {
+    for (const password of passwords.of(holder)) {
+      const session = await passwords.logIn(username, password)
+      if (session) sessions.push(session)
+    }
+  }
+  return sessions
+}
+
+async function take(stage: Stage, step: Step): Promise<unknown> {
+  const { cluster, passwords, server } = stage
+  switch (step.do) {
+    case 'mint':
+      return mint(stage, step.holder)
+    case 'mint for everyone':
+      for (const holder of HOLDERS.filter(cluster.canMint)) await mint(stage, holder)
+      return
+    case 'revoke':
+      return revoke(stage, step.holder)
+    case 'delete the Secret':
+      passwords.forgetRevokes(step.holder)
+      return cluster.deleteSecret(step.holder)
+    case 'let all passwords expire':
+      return cluster.letPasswordsExpire()
+    case 'revoke expired passwords':
+      return revokeExpired(stage)
+    case 'list':
+      return cluster.setEntry(step.entry, step.level)
+    case 'remove':
+      return cluster.setEntry(step.entry, undefined)
+    case 'dump the server':
+      stage.dump = await server.dump()
+      return
+    case 'restore the dump':
+      return restoreDump(stage, step.into === 'an empty server')
+    case 'back up the cluster':
+      return cluster.backUp()
+    case 'restore the cluster':
+      for (const holder of HOLDERS) passwords.forgetRevokes(holder)
+      if (step.what !== 'Secrets') cluster.restoreSpec()
+      if (step.what === 'everything') await cluster.restoreStatus()
+      return cluster.restoreSecrets()
+    case 'unlock with a new password':
+      return unlock(stage, step.holder)
+    case 'rename':
+      return rename(stage, step.holder)
+    case 'set their own password':
+      return setOwnPassword(stage, step.holder)
+    case 'grant write':
+      return grantWrite(stage, step.holder, step.by === 'another grantor')
+    case 'open sessions':
+      return openSessions(stage)
+    case 'change the admin user':
+      return changeAdminUser(stage, step.to)
+    case 'restart the operator':
+      return cluster.restart()
+    case 'settle':
+      return settle(stage)
+  }
+}
+
+async function mint({ kit, cluster, passwords }: Stage, holder: Holder): Promise<void> {
+  const text = newPassword()
+  const verifier = await kit.verifierOf(text)
+  cluster.mint(holder, verifier)
+  passwords.add(holder, text, 'minted', verifier)
+}
+
+function revoke({ cluster, passwords }: Stage, holder: Holder): void {
+  cluster.revoke(holder)
+  passwords.recordRevoke(holder)
+}
+
+function revokeExpired(stage: Stage): void {
+  const { canMint, hasExpired } = stage.cluster
+  for (const holder of HOLDERS.filter(canMint).filter(hasExpired)) revoke(stage, holder)
+}
+
+async function restoreDump(stage: Stage, isIntoEmptyServer: boolean): Promise<void> {
+  const { kit, administrator, passwords, outside, server, dump } = stage
+  // Clients are disconnected for a restore.
+  passwords.closeSessions()
+  if (isIntoEmptyServer) await administrator.empty()
+  await server.restore(dump)
+
+  // PostgreSQL keeps the memberships that are newer than the dump, but gets the older ownership markers.
+  const keepsNewerGrants = kit.isPostgresql && !isIntoEmptyServer
+  for (const holder of HOLDERS) {
+    passwords.forgetRevokes(holder)
+    if (keepsNewerGrants) outside.grantees.add(holder)
+  }
+}
+
+async function unlock(stage: Stage, holder: Holder): Promise<void> {
+  const text = newPassword()
+  await stage.administrator.unlock(usernameOf(stage, holder), text)
+  stage.passwords.add(holder, text, 'set by an administrator')
+}
+
+async function rename(stage: Stage, holder: Holder): Promise<void> {
+  const name = await stage.administrator.rename(usernameOf(stage, holder))
+  stage.outside.names.push({ holder, name })
+}
+
+async function setOwnPassword(stage: Stage, holder: Holder): Promise<void> {
+  const { kit, administrator, passwords } = stage
+  for (const password of passwords.of(holder).toReversed()) {
+    const session = await passwords.logIn(usernameOf(stage, holder), password)
+    if (!session) continue
+    const text = newPassword()
+    await runOnce(session.client, administrator.setOwnPassword(text))
+    // PostgreSQL hides the change from the operator, so the new password lasts as long as the one that it replaces.
+    return passwords.add(holder, text, 'their own', kit.isPostgresql ? password.verifier : undefined)
+  }
+}
+
+async function grantWrite(stage: Stage, holder: Holder, isByOther: boolean): Promise<void> {
+  const isNew = await stage.administrator.grantWrite(usernameOf(stage, holder), isByOther)
+  if (isNew) stage.outside.grantees.add(holder)
+}
+
+async function openSessions(stage: Stage): Promise<void> {
+  for (const holder of HOLDERS) {
+    for (const session of await tryPasswords(stage, holder)) stage.passwords.hold(session)
+  }
+}
+
+async function changeAdminUser(stage: Stage, to: AdminUser): Promise<void> {
+  const { administrator, cluster, server, superuser } = stage
+  const { username, password = '' } = server.endpoint
+  if (to === 'least-privilege' && stage.hasTable) await administrator.handOver()
+  cluster.setAdminUser(to === 'least-privilege' ? { username, password } : superuser)
+  stage.adminUser = to
+}
+
+/** The first time, the operator creates the database, and an owner its table. */
+async function settle(stage: Stage): Promise<void> {
+  // A restore may have brought back the Secret of an expired password.
+  revokeExpired(stage)
+  await stage.cluster.settle()
+  if (!stage.hasTable) await stage.administrator.createTable(stage.superuser)
+  stage.hasTable = true
 }

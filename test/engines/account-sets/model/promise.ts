@@ -1,8 +1,9 @@
-/** Tries every password of a history, and what it can do, and compares that with the AccountSet and its status. */
+/** Tries every password and session of a history, and compares what they can do with the AccountSet and its status. */
 import { ACCESS_LEVELS, type Access } from '../../../../src/operator/account-set.ts'
 import { allowedOf } from '../access-kit.ts'
-import { HOLDERS, type Holder } from './history.ts'
-import type { Password, Play } from './play.ts'
+import { HOLDERS, type Holder, type Step } from './history.ts'
+import type { Password, Session } from './passwords.ts'
+import type { Play } from './play.ts'
 import { readStatus } from './status.ts'
 
 /** A password that the server has accepted. */
@@ -13,65 +14,101 @@ interface WayIn {
   readonly levels: readonly Access[]
 }
 
-/** Returns one sentence for each. */
-export async function findBrokenPromises(play: Play): Promise<readonly string[]> {
+/** Checks what must hold after this step. Returns one sentence for each violation. */
+export async function findBrokenPromises(play: Play, after: Step): Promise<readonly string[]> {
+  if (after.do === 'let all passwords expire') return checkExpiry(play)
+  if (after.do !== 'settle') return []
   const broken: string[] = []
-  for (const holder of HOLDERS) {
-    const ways = await findWaysIn(play, holder)
-    broken.push(...ways.flatMap((way) => findTooMuch(play, holder, way) ?? []))
-    broken.push(...[findTooLittle(play, holder, ways) ?? []].flat())
-  }
+  for (const holder of HOLDERS) broken.push(...(await checkHolder(play, holder)))
   return broken
 }
 
-async function findWaysIn({ passwords, usernamesOf, logIn, needs }: Play, holder: Holder) {
+/** A server that enforces expiry times rejects every minted password, before anything has revoked it. */
+async function checkExpiry({ administrator, cluster, tryPasswords }: Play): Promise<readonly string[]> {
+  async function findAccepted(): Promise<readonly string[]> {
+    const sessions: Session[] = []
+    for (const holder of HOLDERS) sessions.push(...(await tryPasswords(holder)))
+    for (const { client } of sessions) client.close()
+    return sessions
+      .filter(({ password }) => password.verifier !== undefined)
+      .map(({ password, username }) => `${password.origin} logs in as ${username} after its expiry time`)
+  }
+  return administrator.withClockAhead?.(cluster.clockAheadMs(), findAccepted) ?? []
+}
+
+async function checkHolder(play: Play, holder: Holder): Promise<readonly string[]> {
+  const sessions = await play.passwords.findOpenSessions(holder)
+  const ways = await findWaysIn(play, holder)
+  return [
+    ...ways.map((way) => (isLive(play, way.password) ? checkPrivileges(play, way) : checkEnded(play, way))),
+    ...sessions.map((session) => checkSession(play, session)),
+    checkLivePassword(play, holder, ways),
+  ].filter((violation) => violation !== undefined)
+}
+
+/** It logs in again each time, because an open session may keep privileges that its user has lost. */
+async function findWaysIn({ administrator: { needs }, passwords, tryPasswords }: Play, holder: Holder) {
   const ways: WayIn[] = []
-  for (const username of usernamesOf(holder)) {
-    for (const password of passwords.filter((each) => each.holder === holder)) {
-      const session = await logIn(username, password)
-      if (!session) continue
-      const allowed = await allowedOf(session, Object.values(needs)).finally(session.close)
-      ways.push({
-        username,
-        password,
-        levels: ACCESS_LEVELS.filter((level) => allowed.includes(needs[level])),
-      })
-    }
+  for (const session of await tryPasswords(holder)) {
+    const { username, password, client } = session
+    const allowed = await allowedOf(client, Object.values(needs)).finally(() => passwords.hold(session))
+    ways.push({ username, password, levels: ACCESS_LEVELS.filter((level) => allowed.includes(needs[level])) })
   }
   return ways
 }
 
-/** The cluster decides. So a password that comes back with its Secret and its entry is live again. */
+/** The cluster decides. A password that comes back with its Secret and its entry is live again. */
 const isLive = ({ cluster }: Play, { holder, verifier }: Password): boolean =>
   cluster.levelOf(holder) !== undefined && verifier === cluster.verifierOf(holder)
+
+const findLivePassword = (play: Play, holder: Holder): Password | undefined =>
+  play.passwords.of(holder).find((password) => isLive(play, password))
 
 function levelsOf({ cluster }: Play, holder: Holder): readonly Access[] {
   const level = cluster.levelOf(holder)
   return level ? ACCESS_LEVELS.slice(0, ACCESS_LEVELS.indexOf(level) + 1) : []
 }
 
-/** A password or right that should have ended must fail, unless the status names its user. */
-function findTooMuch(play: Play, holder: Holder, { username, password, levels }: WayIn): string | undefined {
-  const said = readStatus(play.cluster, holder, username)
-  const way = `${password.origin} logs in as ${username}`
-  if (!isLive(play, password))
-    return said.admitsPassword ? undefined : `${way} although it has ended, and the status does not say so`
-
-  const extra = levels.filter((level) => !levelsOf(play, holder).includes(level))
-  if (extra.length === 0 || said.admitsRights) return undefined
-  return `${way} with the rights of ${extra.join(' and ')}, and the status does not say so`
+/** A password that has ended must fail, unless the status names its user. After a revoke, a warning is not enough. */
+function checkEnded({ cluster, passwords }: Play, { username, password }: WayIn): string | undefined {
+  const { isUnresolved, warnsOfPassword } = readStatus(cluster, password.holder, username)
+  const wasRevoked = passwords.wasRevoked(password)
+  if (isUnresolved || (warnsOfPassword && !wasRevoked)) return undefined
+  return `${password.origin} logs in as ${username} although it ${wasRevoked ? 'was revoked' : 'has ended'}`
 }
 
-/** A live password that the status calls applied must work, with the rights of its level. */
-function findTooLittle(play: Play, holder: Holder, ways: readonly WayIn[]): string | undefined {
+/** A revoke terminates every session, even if a mint follows it at once. A mint alone terminates none. */
+function checkSession(play: Play, session: Session): string | undefined {
+  const { username, password } = session
+  const { isUnresolved, warnsOfPassword } = readStatus(play.cluster, password.holder, username)
+  if (isUnresolved) return undefined
+  const stillOpen = `the session of ${password.origin} is still open as ${username}`
+  if (play.passwords.wasRevoked(session)) return `${stillOpen} after a revoke`
+  if (warnsOfPassword || findLivePassword(play, password.holder)) return undefined
+  return `${stillOpen}, although ${password.holder} has no live password`
+}
+
+/** A user must lose what its entry no longer gives. A warning is enough only for what the operator did not grant. */
+function checkPrivileges(play: Play, { username, password, levels }: WayIn): string | undefined {
+  const { holder } = password
+  const extra = levels.filter((level) => !levelsOf(play, holder).includes(level))
+  const { isUnresolved, isLevelUnresolved, warnsOfPrivileges } = readStatus(play.cluster, holder, username)
+  if (extra.length === 0 || isUnresolved || isLevelUnresolved) return undefined
+  const way = `${password.origin} logs in as ${username} with the privileges of ${extra.join(' and ')}`
+  if (!play.outside.grantees.has(holder)) return `${way}, which the operator should have revoked`
+  return warnsOfPrivileges ? undefined : `${way}, and the status does not warn of them`
+}
+
+/** A live password that the status calls applied must work, with the privileges of its level. */
+function checkLivePassword(play: Play, holder: Holder, ways: readonly WayIn[]): string | undefined {
   const { username } = play.cluster.namesOf(holder)
-  const live = play.passwords.find((password) => password.holder === holder && isLive(play, password))
+  const live = findLivePassword(play, holder)
   if (!live || !readStatus(play.cluster, holder, username).isApplied) return undefined
 
   const way = ways.find((each) => each.username === username && isLive(play, each.password))
-  if (!way) return `${live.origin} is Applied, but the server refuses it`
+  if (!way) return `${live.origin} is Applied, but the server rejects it`
   const missing = levelsOf(play, holder).filter((level) => !way.levels.includes(level))
   return missing.length > 0
-    ? `${live.origin} is Applied, but lacks the rights of ${missing.join(' and ')}`
+    ? `${live.origin} is Applied, but lacks the privileges of ${missing.join(' and ')}`
     : undefined
 }

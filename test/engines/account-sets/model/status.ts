@@ -1,55 +1,60 @@
-/** What the status says about one user. A warning counts only if it is about the way in that was found. */
+/** What the status reports about one user. It reads fields and names, and does not depend on the wording of a message. */
 import type { AccountSetStatus } from '../../../../src/operator/account-set.ts'
-import { type Cluster, TEAM } from './cluster.ts'
+import { type Cluster, DATABASE, TEAM } from './cluster.ts'
 import { type Holder, isPerson } from './history.ts'
 
-interface Said {
-  /** The database has the present version of the holder's Secret, and the entry's rights. */
-  readonly isApplied: boolean
-  /** It tells the reader that this user may log in with a password that should not work. */
-  readonly admitsPassword: boolean
-  /** It tells the reader that this user may have more rights than its entry gives. */
-  readonly admitsRights: boolean
+interface Report {
+  /** The database has the present version of the holder's Secret, and the privileges of its entry. */
+  readonly isApplied?: boolean
+  /** The user is `Failed` or a stray user, so the status promises nothing about it. */
+  readonly isUnresolved?: boolean
+  /** Its team is `Failed`. That concerns the privileges of all members, and nobody's password. */
+  readonly isLevelUnresolved?: boolean
+  /** The user may log in with a password that its Secret does not have. */
+  readonly warnsOfPassword?: boolean
+  /** The user may have more privileges than its entry gives. */
+  readonly warnsOfPrivileges?: boolean
 }
 
-const OTHER_PASSWORD = /can log in with a password that its Secret does not have/
-const OTHER_RIGHTS = /also has .*(_write|_owner|DELETE|ALTER).* its entry does not list/
+/** MariaDB: the username exists at another host. */
+const NAMES_HOST = /\bhosts?\b|'127\.%'/
+/** A role or privilege that `Administrator.needs` can detect. */
+const NAMES_PRIVILEGE = new RegExp(`${DATABASE}_(write|owner)|\\b(DELETE|ALTER) on ${DATABASE}`, 'i')
 
-const NOTHING: Said = { isApplied: false, admitsPassword: false, admitsRights: false }
-const NOT_APPLIED: Said = { isApplied: false, admitsPassword: true, admitsRights: true }
-
-export function readStatus(cluster: Cluster, holder: Holder, username: string): Said {
+export function readStatus(cluster: Cluster, holder: Holder, username: string): Report {
   const status = cluster.status()
   const names = cluster.namesOf(holder)
-  if (status?.strayUsers?.some((stray) => stray.username === username)) return NOT_APPLIED
+  if (status?.strayUsers?.some((stray) => stray.username === username)) return { isUnresolved: true }
   // A row is about the user with the Credential's own name, and not about one that was renamed.
-  if (!status || username !== names.username) return NOTHING
+  if (!status || username !== names.username) return {}
   return (isPerson(holder) ? readPerson : readAccount)(status, names.credential, cluster.versionOf(holder))
 }
 
-const withWarnings = (isApplied: boolean, warnings: readonly string[]): Said => ({
-  isApplied,
-  admitsPassword: warnings.some((warning) => OTHER_PASSWORD.test(warning)),
-  admitsRights: warnings.some((warning) => OTHER_RIGHTS.test(warning)),
-})
-
-function readAccount({ users }: AccountSetStatus, credential: string, version: string | undefined): Said {
+function readAccount({ users }: AccountSetStatus, credential: string, version: string | undefined): Report {
   const row = users?.find((user) => user.credential === credential)
-  if (!row) return NOTHING
-  if (row.state !== 'Applied') return NOT_APPLIED
-  return withWarnings(row.secretVersion === version, row.warnings ?? [])
+  if (!row) return {}
+  if (row.state !== 'Applied') return { isUnresolved: true }
+  const { secretVersion, hasOtherPassword = false, warnings = [] } = row
+  return {
+    isApplied: secretVersion === version,
+    warnsOfPassword: hasOtherPassword || warnings.some((warning) => NAMES_HOST.test(warning)),
+    warnsOfPrivileges: warnings.some((warning) => NAMES_PRIVILEGE.test(warning)),
+  }
 }
 
-function readPerson({ teams }: AccountSetStatus, credential: string, version: string | undefined): Said {
+function readPerson({ teams }: AccountSetStatus, credential: string, version: string | undefined): Report {
   const team = teams?.find(({ name }) => name === TEAM)
-  if (!team) return NOTHING
-  if (team.unapplied?.some((row) => row.credential === credential)) return NOT_APPLIED
-  // The team's state is about its rights, and not about anybody's password.
-  if (team.state !== 'Applied') return { ...NOTHING, admitsRights: true }
+  if (!team) return {}
+  if (team.unapplied?.some((row) => row.credential === credential)) return { isUnresolved: true }
+  if (team.state !== 'Applied') return { isLevelUnresolved: true }
 
-  // One warning stands for all people. It names the first, and counts the others.
-  const isAboutPerson = (warning: string) =>
-    warning.startsWith(credential) || / \(and \d+ more\): /.test(warning)
-  const isApplied = version !== undefined && (team.appliedVersions ?? '').split(' ').includes(version)
-  return withWarnings(isApplied, team.warnings?.filter(isAboutPerson) ?? [])
+  // One warning stands for all members. It quotes the first and only counts the others, so theirs may be about anything.
+  const { warnings = [], appliedVersions = '' } = team
+  const own = warnings.find((warning) => warning.startsWith(credential))
+  const isCounted = !own && warnings.some((warning) => /^\S+ \(and \d+ more\)/.test(warning))
+  return {
+    isApplied: version !== undefined && appliedVersions.split(' ').includes(version),
+    warnsOfPassword: isCounted || NAMES_HOST.test(own ?? ''),
+    warnsOfPrivileges: isCounted || NAMES_PRIVILEGE.test(own ?? ''),
+  }
 }

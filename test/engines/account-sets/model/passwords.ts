@@ -1,0 +1,94 @@
+/** Remembers every password of a history, and holds a session open for each one that has worked. */
+import type { Client, DatabaseServer } from '../../../support/databases/server.ts'
+import { REFUSED } from '../kit.ts'
+import type { Administrator } from './administrator.ts'
+import { DATABASE } from './cluster.ts'
+import type { Holder } from './history.ts'
+
+export interface Password {
+  readonly holder: Holder
+  readonly text: string
+  /** Where it came from, for a failure's message. */
+  readonly origin: string
+  /** It may work while the holder's Secret has this verifier. Without one, it should never work. */
+  readonly verifier?: string | undefined
+}
+
+export interface Session {
+  readonly password: Password
+  readonly client: Client
+  /** PostgreSQL changes it when the user is renamed. */
+  username: string
+}
+
+export type Passwords = ReturnType<typeof createPasswords>
+
+export function createPasswords(server: DatabaseServer, { selectSessionUser }: Administrator) {
+  const passwords: Password[] = []
+  const sessions = new Set<Session>()
+  /** Those that existed when their holder's password was revoked. */
+  const revoked = new Set<Password | Session>()
+
+  const passwordsOf = (holder: Holder) => passwords.filter((password) => password.holder === holder)
+  const sessionsOf = (holder: Holder) => [...sessions].filter(({ password }) => password.holder === holder)
+  const allOf = (holder: Holder) => [...passwordsOf(holder), ...sessionsOf(holder)]
+
+  function add(holder: Holder, text: string, how: string, verifier?: string): void {
+    const origin = `${holder}'s password ${passwordsOf(holder).length + 1} (${how})`
+    passwords.push({ holder, text, verifier, origin })
+  }
+
+  /** Undefined if the server rejects the password. */
+  async function logIn(username: string, password: Password): Promise<Session | undefined> {
+    try {
+      const client = await server.connect(username, password.text, { database: DATABASE })
+      return { password, client, username }
+    } catch (error) {
+      if (REFUSED.test(String(error))) return undefined
+      throw error
+    }
+  }
+
+  /** Keeps the session open, unless an equivalent one is open already. */
+  function hold(session: Session): void {
+    const { password, username } = session
+    const isEquivalent = (other: Session) =>
+      other.password === password && other.username === username && !revoked.has(other)
+    if ([...sessions].some(isEquivalent)) session.client.close()
+    else sessions.add(session)
+  }
+
+  function close(session: Session): void {
+    sessions.delete(session)
+    session.client.close()
+  }
+
+  /** Forgets the sessions that the server has terminated. */
+  async function findOpenSessions(holder: Holder): Promise<readonly Session[]> {
+    for (const session of sessionsOf(holder)) {
+      const [row] = await session.client.query(selectSessionUser).catch(() => [])
+      if (row) session.username = String(row.name)
+      else close(session)
+    }
+    return sessionsOf(holder)
+  }
+
+  return {
+    of: passwordsOf,
+    add,
+    logIn,
+    hold,
+    findOpenSessions,
+    closeSessions(): void {
+      for (const session of sessions) close(session)
+    },
+    wasRevoked: (each: Password | Session): boolean => revoked.has(each),
+    recordRevoke(holder: Holder): void {
+      for (const each of allOf(holder)) revoked.add(each)
+    },
+    /** For when a restore or a deleted Secret may have erased them. */
+    forgetRevokes(holder: Holder): void {
+      for (const each of allOf(holder)) revoked.delete(each)
+    },
+  }
+}
