@@ -12,7 +12,7 @@ import { createKit } from './kit.ts'
 import { drawHistory } from './model/draw.ts'
 import { describeStep } from './model/history.ts'
 import { openPlay } from './model/play.ts'
-import { findBrokenPromises } from './model/promise.ts'
+import { takeAndCheck } from './model/promise.ts'
 
 const HISTORIES = sized({ usual: 4, soak: 60 })
 const STEPS = 30
@@ -41,8 +41,7 @@ describe.each(SERVERS)('%s', (name, engine, start) => {
     try {
       for await (const step of drawHistory(seed, STEPS, play.readState)) {
         played.push(describeStep(step))
-        await play.take(step)
-        const broken = await findBrokenPromises(play, step)
+        const broken = await takeAndCheck(play, step)
         if (broken.length > 0) throw new Error(broken.join('\n'))
       }
     } catch (cause) {

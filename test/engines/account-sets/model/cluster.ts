@@ -138,11 +138,12 @@ function createOperator(world: World) {
   }
 
   /** Makes passes, from the next resync on, until one of them leaves the status alone and nothing is on its way. */
-  async function settle(): Promise<void> {
+  async function settle(afterPass: () => Promise<void>): Promise<void> {
     world.clock.aheadMs += RESYNC_MS
     for (let count = 0; count < MAX_PASSES; count++) {
       const before = world.set().status
       const { peopleDelay = RESYNC_MS } = await runPass(world.services, world.watched(), memory)
+      await afterPass()
       const { status } = world.set()
       const isWorking =
         JSON.stringify(status).includes('"Pending"') ||

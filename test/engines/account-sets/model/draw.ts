@@ -45,7 +45,10 @@ const expire: Card = ({ holders }) => (holders.some(isRevocable) ? [{ do: 'let a
 const deleteSecret = forHolders(({ holder, isMinted }) => isMinted && [{ do: 'delete the Secret', holder }])
 
 const add = forHolders(({ holder, level }) => !level && listAt(holder, ACCESS_LEVELS))
-const remove = forHolders(({ holder, level }) => !!level && [{ do: 'remove', entry: entryOf(holder) }])
+const remove: Card = ({ holders }) =>
+  ENTRIES.filter((entry) =>
+    holders.some(({ holder, level, isMinted }) => entryOf(holder) === entry && level && isMinted),
+  ).map((entry) => ({ do: 'remove', entry }))
 const raise = forHolders(
   ({ holder, level }) => !!level && listAt(holder, ACCESS_LEVELS.slice(ACCESS_LEVELS.indexOf(level) + 1)),
 )
@@ -85,11 +88,11 @@ const changeAdminUser: Card = ({ adminUser }) => [
 ]
 const restart: Card = () => [{ do: 'restart the operator' }]
 
-/** Unlike independent draws, a shuffled deck gives even a short history nearly every kind of step. */
+/** Unlike independent draws, a deck gives even a short history nearly every kind of step. */
 const DECK: readonly Card[] = [
   ...[mint, mint, mint, mintForEveryone, mintForEveryone, revoke, revoke, revoke, expire, deleteSecret],
-  ...[add, add, remove, remove, raise, lower, lower],
-  ...[backUp, restoreDump, restoreCluster],
+  ...[add, add, add, remove, remove, raise, lower, lower],
+  ...[backUp, restoreDump, restoreCluster, restoreCluster],
   ...[unlock, unlock, rename, setOwnPassword, grantWrite, grantWrite],
   ...[changeAdminUser, restart],
 ]
@@ -100,27 +103,22 @@ const CHANCE_OF_SETTLING = 0.5
 
 const SETTLE: Step = { do: 'settle' }
 
-/** Afterwards everybody has a password, and both backups exist. The backup of the cluster may be from before the mints. */
+/** Afterwards everybody has a password, and both backups exist. */
 function drawOpening(random: Random): readonly Step[] {
-  const listing: readonly Step[] = [
-    { do: 'change the admin user', to: pick(random, ['superuser', 'least-privilege']) },
-    ...ENTRIES.map((entry): Step => ({ do: 'list', entry, level: pick(random, ACCESS_LEVELS) })),
-    SETTLE,
+  const phases: readonly (readonly Step[])[] = [
+    [{ do: 'change the admin user', to: pick(random, ['superuser', 'least-privilege']) }],
+    [...ENTRIES.map((entry): Step => ({ do: 'list', entry, level: pick(random, ACCESS_LEVELS) })), SETTLE],
+    [{ do: 'mint for everyone' }, SETTLE],
   ]
-  const minting: readonly Step[] = [{ do: 'mint for everyone' }, SETTLE]
-  const backup: Step = { do: 'back up the cluster' }
-  const isBackupEarly = random() < 0.3
+  // A backup of the cluster may be older than the entries or than their passwords.
+  const phasesBeforeBackup = pick(random, [1, 2, 3, 3])
   return [
-    ...listing,
-    ...(isBackupEarly ? [backup, ...minting] : [...minting, backup]),
+    ...phases.toSpliced(phasesBeforeBackup, 0, [{ do: 'back up the cluster' }]).flat(),
     { do: 'dump the server' },
   ]
 }
 
-function shuffle<T>(random: Random, items: readonly T[]): T[] {
-  const keyed = items.map((item) => ({ item, key: random() }))
-  return keyed.toSorted((a, b) => a.key - b.key).map(({ item }) => item)
-}
+const isFilled = <T>(items: readonly T[]): items is readonly [T, ...T[]] => items.length > 0
 
 function holdersIn(step: Step | undefined): readonly Holder[] {
   if (step && 'holder' in step) return [step.holder]
@@ -132,24 +130,25 @@ function createDealer(random: Random): (state: State) => Step {
   let cards: Card[] = []
   let lastHolders: readonly Holder[] = []
 
-  /** A card that is impossible now stays on top until it becomes possible. */
+  /** Returns the steps of a random card among those that are left and possible. */
   function takeCard(state: State): readonly [Step, ...Step[]] {
-    for (const [index, card] of cards.entries()) {
-      const [first, ...others] = card(state)
-      if (!first) continue
-      cards.splice(index, 1)
-      return [first, ...others]
+    const possible = cards.flatMap((card, index) => {
+      const steps = card(state)
+      return isFilled(steps) ? { index, steps } : []
+    })
+    if (!isFilled(possible)) {
+      cards = [...DECK]
+      return takeCard(state)
     }
-    cards = shuffle(random, DECK)
-    return takeCard(state)
+    const { index, steps } = pick(random, possible)
+    cards.splice(index, 1)
+    return steps
   }
 
   return (state) => {
     const steps = takeCard(state)
-    const [related, ...others] = steps.filter((step) =>
-      holdersIn(step).some((each) => lastHolders.includes(each)),
-    )
-    const step = pick(random, related && random() < CHANCE_OF_SAME_USER ? [related, ...others] : steps)
+    const related = steps.filter((step) => holdersIn(step).some((each) => lastHolders.includes(each)))
+    const step = pick(random, isFilled(related) && random() < CHANCE_OF_SAME_USER ? related : steps)
     if (holdersIn(step).length > 0) lastHolders = holdersIn(step)
     return step
   }

@@ -18,7 +18,8 @@ export async function openPlay(kit: Kit) {
     cluster,
     passwords,
     outside,
-    take: (step: Step) => take(stage, step),
+    /** A `settle` calls `afterPass` after each reconciliation. */
+    take: (step: Step, afterPass: AfterPass) => take(stage, step, afterPass),
     readState: () => readState(stage),
     tryPasswords: (holder: Holder) => tryPasswords(stage, holder),
     async close(): Promise<void> {
@@ -29,6 +30,7 @@ export async function openPlay(kit: Kit) {
   }
 }
 
+type AfterPass = () => Promise<void>
 type Stage = Awaited<ReturnType<typeof createStage>>
 
 async function createStage(kit: Kit) {
@@ -86,7 +88,7 @@ async function tryPasswords(stage: Stage, holder: Holder): Promise<readonly Sess
   return sessions
 }
 
-async function take(stage: Stage, step: Step): Promise<unknown> {
+async function take(stage: Stage, step: Step, afterPass: AfterPass): Promise<unknown> {
   const { cluster, passwords, server } = stage
   switch (step.do) {
     case 'mint':
@@ -134,7 +136,7 @@ async function take(stage: Stage, step: Step): Promise<unknown> {
     case 'restart the operator':
       return cluster.restart()
     case 'settle':
-      return settle(stage)
+      return settle(stage, afterPass)
   }
 }
 
@@ -213,10 +215,10 @@ async function changeAdminUser(stage: Stage, to: AdminUser): Promise<void> {
 }
 
 /** The first time, the operator creates the database, and an owner its table. */
-async function settle(stage: Stage): Promise<void> {
+async function settle(stage: Stage, afterPass: AfterPass): Promise<void> {
   // A restore may have brought back the Secret of an expired password.
   revokeExpired(stage)
-  await stage.cluster.settle()
+  await stage.cluster.settle(afterPass)
   if (!stage.hasTable) await stage.administrator.createTable(stage.superuser)
   stage.hasTable = true
 }

@@ -14,13 +14,33 @@ interface WayIn {
   readonly levels: readonly Access[]
 }
 
-/** Checks what must hold after this step. Returns one sentence for each violation. */
-export async function findBrokenPromises(play: Play, after: Step): Promise<readonly string[]> {
-  if (after.do === 'let all passwords expire') return checkExpiry(play)
-  if (after.do !== 'settle') return []
+/** Takes the step, and checks what must hold during and after it. Returns one sentence for each violation. */
+export async function takeAndCheck(play: Play, step: Step): Promise<readonly string[]> {
   const broken: string[] = []
-  for (const holder of HOLDERS) broken.push(...(await checkHolder(play, holder)))
+  const checkDeletedSecrets = watchSecrets(play)
+  await play.take(step, async () => void broken.push(...(await checkDeletedSecrets())))
+  if (step.do === 'let all passwords expire') broken.push(...(await checkExpiry(play)))
+  if (step.do === 'settle') {
+    for (const holder of HOLDERS) broken.push(...(await checkHolder(play, holder)))
+  }
   return broken
+}
+
+/** The operator deletes a Secret only when its password no longer works. A later reconciliation is too late. */
+function watchSecrets({ cluster, passwords }: Play): () => Promise<readonly string[]> {
+  const isInSecret = ({ holder, verifier }: Password) => verifier === cluster.verifierOf(holder)
+  const watched = new Set(HOLDERS.flatMap(passwords.of).filter(isInSecret))
+  return async () => {
+    const broken: string[] = []
+    for (const password of watched) {
+      if (cluster.versionOf(password.holder) !== undefined) continue
+      watched.delete(password)
+      const session = await passwords.logIn(cluster.namesOf(password.holder).username, password)
+      session?.client.close()
+      if (session) broken.push(`${password.origin} still logs in when the operator has deleted its Secret`)
+    }
+    return broken
+  }
 }
 
 /** A server that enforces expiry times rejects every minted password, before anything has revoked it. */

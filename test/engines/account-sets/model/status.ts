@@ -25,9 +25,15 @@ export function readStatus(cluster: Cluster, holder: Holder, username: string): 
   const status = cluster.status()
   const names = cluster.namesOf(holder)
   if (status?.strayUsers?.some((stray) => stray.username === username)) return { isUnresolved: true }
-  // A row is about the user with the Credential's own name, and not about one that was renamed.
-  if (!status || username !== names.username) return {}
+  if (!status) return {}
+  if (username !== names.username) return readRenamed(status, names.credential)
   return (isPerson(holder) ? readPerson : readAccount)(status, names.credential, cluster.versionOf(holder))
+}
+
+/** A member's renamed user is reported under the same Credential, as a user without a Secret. */
+function readRenamed({ teams = [] }: AccountSetStatus, credential: string): Report {
+  const rows = teams.flatMap(({ unapplied = [] }) => unapplied)
+  return { isUnresolved: rows.some((row) => row.credential === credential && !row.secretVersion) }
 }
 
 function readAccount({ users }: AccountSetStatus, credential: string, version: string | undefined): Report {
