@@ -99,7 +99,13 @@ function testRoleRepairs(kit: Kit): void {
         void repairs.push(`${username.replace(shop.name, '%')} ${change}`)
       shop.generation++
       await shop.pass(shop.operator, {
-        observer: { baselines: new Map(), trustsStatus: false, onServer() {}, onRepair },
+        observer: {
+          baselines: new Map(),
+          trustsStatus: false,
+          onServer() {},
+          isSpecCurrent: async () => true,
+          onRepair,
+        },
       })
       return repairs.filter((repair) => repair.startsWith('%'))
     }

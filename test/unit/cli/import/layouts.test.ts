@@ -57,6 +57,7 @@ describe('on PostgreSQL', () => {
     const { spec, steps } = await importWith(postgresql(roles, ['base']), loggedInAs('app'))
     expect(spec.accounts).toEqual([{ ...web, access: 'owner' }, adopted('app')])
     expect(steps[0]?.lines).toEqual([
+      'SET search_path = pg_catalog, pg_temp;',
       `ALTER ROLE "base" IN DATABASE "shop" SET search_path = E'a"b', E'public';`,
     ])
   })
@@ -121,6 +122,7 @@ describe('on PostgreSQL', () => {
     expect(steps[0]).toMatchObject({
       language: 'sql',
       lines: [
+        'SET search_path = pg_catalog, pg_temp;',
         'GRANT pg_signal_backend TO "least";',
         'GRANT pg_monitor TO "least";',
         'GRANT "app" TO "least" WITH ADMIN TRUE, INHERIT FALSE, SET TRUE;',

@@ -159,7 +159,7 @@ test('odd names stay text in YAML, in the shell and on the screen', async () => 
       )
     } else expect(spec.accounts.at(-1).username).toBe(user)
     if (round % 3 === 0)
-      expect([spec.server.owners[0], steps[0]?.lines[0]]).toEqual([
+      expect([spec.server.owners[0], steps[0]?.lines[1]]).toEqual([
         owner,
         expect.stringContaining(quoteName(owner)),
       ])
