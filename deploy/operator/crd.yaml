@@ -735,8 +735,8 @@ spec:
                       type:
                         description: >-
                           `Ready`, `Stalled` or `RepeatedRepairs`. `Stalled` appears only while a user or a team is `Failed`, so
-                          that GitOps tools stop waiting. `RepeatedRepairs` appears with the reason `SecondWriter` while the operator
-                          keeps repairing the same user, and does not affect `Ready`.
+                          that GitOps tools stop waiting. `RepeatedRepairs` appears while the operator keeps repairing the same
+                          user, and does not affect `Ready`.
                         type: string
                       status:
                         description: Whether the condition holds. The operator writes only `True` or `False`.

@@ -127,7 +127,7 @@ export interface WantedUser extends Rights, LevelRights, Pick<AccountSpec, 'adop
   /** How a Login rotates its password, if one does. */
   readonly rotates?: 'oneUser' | 'twoUsers' | undefined
   readonly countsSessions: boolean
-  /** The `versionOf` that the status reports as applied for the current spec. */
+  /** The `versionOf` that is known to have been applied for the current spec, usually from the status. */
   readonly appliedVersion?: string | undefined
   /** The user has no Secret any more, and an earlier reconciliation has finished its revoke. */
   readonly wasRevoked?: true

@@ -18,9 +18,9 @@ export function mergeWrites(writes: readonly Repair[]): readonly Repair[] {
 
 const DESCRIPTIONS: Readonly<Record<Drift, string>> = {
   Dropped: 'was dropped or renamed. The operator has created it again.',
-  Unlocked: 'could log in although its password was revoked. The operator has locked it again.',
+  Unlocked: 'could log in although it has no live password. The operator has locked it.',
   Locked: 'was locked although its password is valid. The operator has unlocked it.',
-  Password: 'did not have the password state of its Secret. The operator has restored that.',
+  Password: 'had a password that differs from its Secret. The operator has applied the Secret again.',
   Expiry: 'had a different password expiry. The operator has restored it.',
   Privileges: 'had different privileges or role memberships. The operator has restored them.',
   Role: 'acted as a different role. The operator has restored that setting.',

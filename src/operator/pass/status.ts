@@ -132,7 +132,7 @@ export function nextStatus(
   const stalled = summary.reason === 'UserFailed' ? [toCondition('Stalled', 'True')] : []
   const message = describeRepeatedRepairs(repairs, now)
   const repeated = message
-    ? [toCondition('RepeatedRepairs', 'True', { reason: 'SecondWriter', message })]
+    ? [toCondition('RepeatedRepairs', 'True', { reason: 'RepeatedRepairs', message })]
     : []
   return {
     observedGeneration,

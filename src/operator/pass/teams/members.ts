@@ -11,6 +11,8 @@ export interface Member extends Person {
   finding?: Finding
   /** Undefined until this process has checked this version against the present AccountSet. */
   round?: number | undefined
+  /** The user has no Secret, and can log in although the previous search found no such user. */
+  readonly hasReturned?: boolean
   retry?: { readonly count: number; readonly at: number } | undefined
 }
 
@@ -42,8 +44,9 @@ export function createMembers() {
   return {
     all: (): readonly Member[] => [...withSecret.values(), ...lost.values()],
     update,
-    addLost(person: Person): void {
-      lost.set(person.user?.username ?? '', { ...person })
+    addLost(person: Person, hasReturned: boolean): void {
+      const username = person.user?.username ?? ''
+      lost.set(username, { ...person, hasReturned: lost.get(username)?.hasReturned ?? hasReturned })
     },
     forget({ credential, secret, user }: Member): void {
       if (secret) withSecret.delete(credential)

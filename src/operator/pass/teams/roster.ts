@@ -31,6 +31,8 @@ export function createRoster(resyncMs: number) {
   let round: Round = { number: 0, endsAt: 0 }
   /** When to ask the database for users that have lost their Secret. Undefined if that is done for this round. */
   let searchAt: number | undefined
+  /** Whether a Secret may have been deleted since the last search. Otherwise a lost user means that the server has changed. */
+  let mayHaveLostSecret = true
   /** Since when the passes have served only mints and revokes. */
   let givesWaySince: number | undefined
 
@@ -39,6 +41,7 @@ export function createRoster(resyncMs: number) {
     startRoundIfDue(set, now)
     const { hasLostSecret } = members.update(set, secrets)
     if (hasLostSecret) searchAt = now
+    mayHaveLostSecret ||= hasLostSecret
 
     // A pass for a mint or a revoke does nothing else, unless such passes follow each other without end.
     const since = givesWaySince ?? now
@@ -58,7 +61,8 @@ export function createRoster(resyncMs: number) {
   /** `found` is undefined if the search has failed. */
   function recordSearch(found: readonly Person[] | undefined, now: number): void {
     searchAt = found ? undefined : now + RETRY_MS.longest
-    for (const person of found ?? []) members.addLost(person)
+    for (const person of found ?? []) members.addLost(person, !mayHaveLostSecret)
+    if (found) mayHaveLostSecret = false
   }
 
   function record(member: Member, finding: Finding, now: number): void {

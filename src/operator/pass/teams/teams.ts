@@ -127,11 +127,13 @@ export async function beginTeams(
   }
 }
 
-/** The status lists a person as applied even before they have been checked against a changed team. */
 function withAppliedVersion(set: AccountSet, member: Member, wanted: WantedUser | undefined) {
+  if (wanted === undefined) return undefined
   const spec = set.spec.teams?.find(({ name }) => name === member.team)
+  // The status lists a person as applied even before they have been checked against a changed team.
   const isApplied = member.finding?.state === 'Applied' && spec !== undefined && findApplied(set, { spec })
-  return wanted && isApplied && !wanted.isRemoved ? { ...wanted, appliedVersion: member.version } : wanted
+  const wasInSync = wanted.isRemoved ? member.hasReturned : isApplied
+  return wasInSync ? { ...wanted, appliedVersion: member.version } : wanted
 }
 
 /** By the name of each team whose Secret this pass has tried to delete: why that Secret is still there, if it is. */

@@ -10,22 +10,24 @@ export const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS mintonce.users
   (username VARBINARY(512) PRIMARY KEY, note TEXT NOT NULL) CHARACTER SET utf8mb4`
 
 /** The operator's user is the account at '%'. An account of that name at another host may be unrelated. */
-export function findOpenNotes(
+export async function findOpenNotes(
   server: Server,
   owner: string,
   scope: Scope,
   people: readonly PeopleFilter[] = [],
 ) {
   const canLogIn = `username IN (SELECT ${bytes('User')} FROM ${server.dialect.unlocked} AND Host = '%')`
-  // The marker outlasts DROP USER.
   const exists = `username IN (SELECT ${bytes('User')} FROM ${server.dialect.accounts})`
   const isAlsoWanted = ['FALSE', ...people.map(() => 'LOCATE(?, note) > 0')].join(' OR ')
   const sql = `
-    SELECT CONVERT(username USING utf8mb4) AS username, note, ${canLogIn} AS canLogIn FROM mintonce.users
-    WHERE LOCATE(?, note) > 0 AND ${openNotesIn(scope, isAlsoWanted, canLogIn)} AND ${exists}`
-  return withNotesTable(server, () =>
+    SELECT CONVERT(username USING utf8mb4) AS username, note,
+      CASE WHEN ${canLogIn} THEN 1 WHEN ${exists} THEN 0 END AS canLogIn FROM mintonce.users
+    WHERE LOCATE(?, note) > 0 AND ${openNotesIn(scope, isAlsoWanted, canLogIn)}`
+  const rows = await withNotesTable(server, () =>
     server.query<NoteRow>(sql, [ownerInNote(owner), ...people.map(filterInNote)]),
   )
+  // A marker outlasts DROP USER.
+  return rows.filter((row) => row.canLogIn !== null)
 }
 
 /** `read` uses the table. If that fails, it runs once more after the table is created. */

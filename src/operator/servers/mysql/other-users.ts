@@ -4,9 +4,6 @@ import { ownerInNote } from '../note.ts'
 import { bytes } from './names.ts'
 import type { Server } from './server.ts'
 
-const isOfAccount = (table: string, user = 'User', host = 'Host'): string =>
-  `${bytes(`${table}.${user}`)} = ${bytes('account.User')} AND ${bytes(`${table}.${host}`)} = ${bytes('account.Host')}`
-
 const GLOBAL_PRIVILEGES = [
   'Select',
   'Insert',
@@ -19,38 +16,72 @@ const GLOBAL_PRIVILEGES = [
   'Create_user',
 ]
 
-/** A grant to the anonymous user, or to MariaDB's PUBLIC, reaches every account. Any role may have a grant. */
-function hasRightOn({ dialect }: Server, count: number): string {
-  const matchesOne = Array.from({ length: count }, () => `${bytes('?')} LIKE ${bytes('granted.Db')}`).join(
-    ' OR ',
-  )
-  const onObjects = (table: string) =>
-    `EXISTS (SELECT 1 FROM mysql.${table} granted WHERE ${isOfAccount('granted')} AND (${matchesOne}))`
-  const { table, user, host } = dialect.memberships
-  return `EXISTS (SELECT 1 FROM mysql.user granted WHERE ${isOfAccount('granted')}
-      AND 'Y' IN (${GLOBAL_PRIVILEGES.map((name) => `CAST(${name}_priv AS BINARY)`).join(', ')}))
-    OR EXISTS (SELECT 1 FROM mysql.db granted
-      WHERE (${isOfAccount('granted')} OR ${bytes('granted.User')} IN ('', 'PUBLIC')) AND (${matchesOne}))
-    OR ${onObjects('tables_priv')} OR ${onObjects('procs_priv')}
-    OR EXISTS (SELECT 1 FROM ${table} membership WHERE ${isOfAccount('membership', user, host)})`
+/** A grant to the anonymous user, or to MariaDB's PUBLIC, reaches every account. */
+const EVERYBODY = ['', 'PUBLIC']
+
+interface Grantee {
+  readonly username: string
+  readonly host: string
+  readonly isOnDatabase: number
 }
 
-const WITH_NOTE = `LEFT JOIN mintonce.users notes
-  ON notes.username = ${bytes('account.User')} AND ${bytes('account.Host')} = '%'`
+/** Those of the users that have a privilege on one of the databases, or a role, since any role may have one. */
+function findGrantees(
+  { query, dialect }: Server,
+  usernames: readonly string[],
+  databases: readonly string[],
+) {
+  const text = (column: string) => `CONVERT(${column} USING utf8mb4) COLLATE utf8mb4_bin`
+  const from = (table: string, condition: string, { user, host } = { user: 'User', host: 'Host' }) => `
+    SELECT ${text(user)} AS username, ${text(host)} AS host, ${table === 'mysql.db'} AS isOnDatabase
+    FROM ${table} WHERE ${user} IN (?) AND (${condition})`
+  const isGlobal = `'Y' IN (${GLOBAL_PRIVILEGES.map((name) => `CAST(${name}_priv AS BINARY)`).join(', ')})`
+  const matchesOne = databases.map(() => `${bytes('?')} LIKE ${bytes('Db')}`).join(' OR ')
+  const onDatabases = ['mysql.db', 'mysql.tables_priv', 'mysql.procs_priv']
+  const selects = [
+    from('mysql.user', isGlobal),
+    from(dialect.memberships.table, 'TRUE', dialect.memberships),
+    ...onDatabases.map((table) => from(table, matchesOne)),
+  ]
+  const names = [...usernames, ...EVERYBODY]
+  return query<Grantee>(selects.join(' UNION '), [
+    names,
+    names,
+    ...onDatabases.flatMap(() => [names, ...databases]),
+  ])
+}
 
-export function findOtherUsers(server: Server, owner: string, databases: readonly string[]) {
+const NOTE = `(SELECT note FROM mintonce.users
+  WHERE username = ${bytes('account.User')} AND ${bytes('account.Host')} = '%')`
+
+/** The server could not use an index to join the system tables, and would need seconds for a thousand accounts. */
+export async function findOtherUsers(
+  server: Server,
+  owner: string,
+  databases: readonly string[],
+): Promise<readonly OtherUserRow[]> {
   const sql = `
-    SELECT account.User AS username, account.Host AS host, note
-    FROM (SELECT User, Host FROM ${server.dialect.unlocked}) account ${WITH_NOTE}
-    WHERE (note IS NULL OR LOCATE(?, note) = 0)
-      AND (${databases.length > 0 ? hasRightOn(server, databases.length) : 'TRUE'})`
-  return server.query<OtherUserRow>(sql, [ownerInNote(owner), ...databases, ...databases, ...databases])
+    SELECT account.User AS username, account.Host AS host, ${NOTE} AS note
+    FROM (SELECT User, Host FROM ${server.dialect.unlocked}) account WHERE COALESCE(LOCATE(?, ${NOTE}), 0) = 0`
+  const accounts = await server.query<OtherUserRow>(sql, [ownerInNote(owner)])
+  if (databases.length === 0) return accounts
+
+  const grantees = await findGrantees(
+    server,
+    accounts.map(({ username }) => username),
+    databases,
+  )
+  if (grantees.some(({ username, isOnDatabase }) => isOnDatabase && EVERYBODY.includes(username)))
+    return accounts
+  const keyOf = ({ username, host }: Omit<OtherUserRow, 'note'>) => JSON.stringify([username, host])
+  const granted = new Set(grantees.map(keyOf))
+  return accounts.filter((account) => granted.has(keyOf(account)))
 }
 
 export function findAccounts({ query, dialect }: Server, usernames: readonly string[]) {
   const sql = `
-    SELECT account.User AS username, account.Host AS host, note,
+    SELECT account.User AS username, account.Host AS host, ${NOTE} AS note,
       (account.User, account.Host) IN (SELECT User, Host FROM ${dialect.unlocked} AND User IN (?)) AS canLogIn
-    FROM (SELECT User, Host FROM ${dialect.accounts} AND User IN (?)) account ${WITH_NOTE}`
+    FROM (SELECT User, Host FROM ${dialect.accounts} AND User IN (?)) account`
   return query<AccountRow>(sql, [usernames, usernames])
 }

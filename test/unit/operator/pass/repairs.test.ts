@@ -144,6 +144,17 @@ describe('a repair is reported', () => {
     expect(repairsIn(world)).toEqual([`${jane.username} Unlocked`, `${joe.username} Session`])
   })
 
+  test('when a member without a Secret comes back, but not when their Secret is deleted', async () => {
+    const { world, jane } = await withJaneAndJoe()
+    const dumped = jane.user() as FoundUser
+    world.remove(jane.secret())
+    await resync(world)
+    expect([jane.canLogIn(), repairsIn(world)]).toEqual([false, []])
+    world.db.users.set(jane.username, dumped)
+    await resync(world)
+    expect([jane.canLogIn(), repairsIn(world)]).toEqual([false, [`${jane.username} Unlocked`]])
+  })
+
   test('for each user of a restore, without suspecting a second writer', async () => {
     const world = await readyTeam()
     const people = world.crowd(25)
