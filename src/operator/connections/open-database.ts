@@ -23,7 +23,7 @@ import { createLink } from './link.ts'
 import { tryEachPassword } from './other-passwords.ts'
 import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
 
-type Call = Pick<SweepInput, 'owner' | 'looksFor' | 'countsOtherUsers'>
+type Call = Omit<SweepInput, 'endpoint' | 'primary' | 'findReplicas'>
 
 /** Calls of `converge` and `close` run one after the other, because a lock in the database belongs to a connection. */
 export function openDatabase(

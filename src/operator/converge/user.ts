@@ -1,4 +1,5 @@
 /** Puts one user right, under a mutex in the database. Apart from the early lock of a revoke, every write starts here. */
+import { isDeepStrictEqual } from 'node:util'
 import { isRevoked, type WantedUser } from '../database.ts'
 import type { FoundUser } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
@@ -55,6 +56,7 @@ async function runRounds(
   let rightsRefusal: Refusal | undefined
   let rightsRounds = 0
   let hasSessions = false
+  const markerAtLock = latest.found?.note
 
   async function readUser(): Promise<void> {
     latest.found = (await primary.findUsers([username])).get(username)
@@ -65,7 +67,10 @@ async function runRounds(
     latest.wanted = await reread(latest.wanted, REREAD_MS)
   }
   async function planNext(round: number): Promise<Plan> {
-    const mustFinish = isJustLocked === true && round === 0 && isRevoked(latest.wanted)
+    // If the marker has changed since the lock, another replica has taken the revoke over.
+    const isUntouched =
+      isJustLocked === true && round === 0 && isDeepStrictEqual(latest.found?.note, markerAtLock)
+    const mustFinish = isUntouched && isRevoked(latest.wanted)
     hasSessions = mustFinish || (await hasSessionsToEnd(sweep, latest))
     return plan({ server, owner, ...latest, hasSessions, skipsRights: rightsRefusal !== undefined })
   }
