@@ -82,7 +82,7 @@ async function findFunction({ query }: Site, functions: string): Promise<string 
 }
 
 /** A condition on the relation `c`: `write` can modify it. */
-export const isWritable = ({ catalog }: Site): string =>
+const isWritable = ({ catalog }: Site): string =>
   `relkind <> 'S' AND has_table_privilege(${roleId(catalog.roles.write.name)}, c.oid, 'INSERT, UPDATE, DELETE')`
 
 export const findWritableAdminTables = async (site: Site): Promise<readonly Group[]> =>
