@@ -21,8 +21,6 @@ export interface Session {
   username: string
 }
 
-export type Passwords = ReturnType<typeof createPasswords>
-
 export function createPasswords(server: DatabaseServer, { selectSessionUser }: Administrator) {
   const passwords: Password[] = []
   const sessions = new Set<Session>()
