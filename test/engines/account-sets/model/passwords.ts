@@ -21,6 +21,9 @@ export interface Session {
   username: string
 }
 
+/** PostgreSQL: the user has a password, but the operator could not grant it a role. */
+const LACKS_CONNECT = /permission denied for database/
+
 export function createPasswords(server: DatabaseServer, { selectSessionUser }: Administrator) {
   const passwords: Password[] = []
   const sessions = new Set<Session>()
@@ -36,13 +39,13 @@ export function createPasswords(server: DatabaseServer, { selectSessionUser }: A
     passwords.push({ holder, text, verifier, origin })
   }
 
-  /** Undefined if the server rejects the password. */
+  /** Undefined if the password gives no access to the database. */
   async function logIn(username: string, password: Password): Promise<Session | undefined> {
     try {
       const client = await server.connect(username, password.text, { database: DATABASE })
       return { password, client, username }
     } catch (error) {
-      if (REFUSED.test(String(error))) return undefined
+      if (REFUSED.test(String(error)) || LACKS_CONNECT.test(String(error))) return undefined
       throw error
     }
   }

@@ -54,13 +54,14 @@ function readPerson({ teams }: AccountSetStatus, credential: string, version: st
   if (team.unapplied?.some((row) => row.credential === credential)) return { isUnresolved: true }
   if (team.state !== 'Applied') return { isLevelUnresolved: true }
 
-  // One warning stands for all members. It quotes the first and only counts the others, so theirs may be about anything.
+  // One warning stands for all members. It quotes a single problem and counts the other members, so it may hide anything.
   const { warnings = [], appliedVersions = '' } = team
-  const own = warnings.find((warning) => warning.startsWith(credential))
-  const isCounted = !own && warnings.some((warning) => /^\S+ \(and \d+ more\)/.test(warning))
+  const isWarned = warnings.some(
+    (warning) => warning.startsWith(credential) || /^\S+ \(and \d+ more\)/.test(warning),
+  )
   return {
     isApplied: version !== undefined && appliedVersions.split(' ').includes(version),
-    warnsOfPassword: isCounted || NAMES_HOST.test(own ?? ''),
-    warnsOfPrivileges: isCounted || NAMES_PRIVILEGE.test(own ?? ''),
+    warnsOfPassword: isWarned,
+    warnsOfPrivileges: isWarned,
   }
 }
