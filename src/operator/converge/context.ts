@@ -1,6 +1,8 @@
 /** What the steps of one sweep share. */
+
 import { timeLimit, whenAborted } from '../../core/time-limit.ts'
 import type { Endpoint, Occasion, WantedUser } from '../database.ts'
+import { listDatabasesOf } from '../servers/access.ts'
 import type { Connection } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
 import { type RepairTracker, trackRepairs } from './repairs.ts'
@@ -22,12 +24,8 @@ export interface Sweep extends Hosts {
   readonly repairs: RepairTracker
 }
 
-/** The application's databases as the server stores their names, each once. The first is `server.database`. */
-export function listDatabases({ endpoint, primary }: SweepInput): readonly string[] {
-  const { database, additionalDatabases = [] } = endpoint
-  const names = database === undefined ? [] : [database, ...additionalDatabases]
-  return [...new Set(names.map((name) => (primary.lowersDatabaseNames ? name.toLowerCase() : name)))]
-}
+export const listDatabases = ({ endpoint, primary }: SweepInput): readonly string[] =>
+  listDatabasesOf(endpoint, primary.lowersDatabaseNames)
 
 export function beginSweep(input: SweepInput): Sweep {
   const { endpoint, owner, primary, findReplicas } = input

@@ -119,9 +119,7 @@ function planOwnUser(situation: Situation, found: FoundUser, note: Note): Plan {
   if (aroundOtherHosts !== undefined) return aroundOtherHosts
   const revoke = planRevoke(situation, found, note)
   if (revoke.length > 0) return { steps: revoke }
-  if (found.unfit === 'otherHost' && isRevoked(wanted)) return { steps: [], warnings: [LOCKED_AT_OTHER_HOST] }
-  // Somebody has changed a user of this AccountSet. It still gets its revoke, but never a password.
-  if (found.unfit !== undefined) return refuse(describeUnfit(wanted, found.unfit, found.isLocked))
+  if (found.unfit !== undefined) return planUnfitUser(situation, found, found.unfit, note)
   // The rights of a revoked user wait for the next mint, so they can never hold up a revoke.
   if (isRevoked(wanted)) return { steps: [] }
 
@@ -145,6 +143,27 @@ function planOwnUser(situation: Situation, found: FoundUser, note: Note): Plan {
     refusal: password.refusal ?? rightsProblem,
     warnings: [...(password.warnings ?? []), ...rights.warnings],
   }
+}
+
+/** Somebody has changed a user of this AccountSet. It still gets its revoke, but never a password. */
+function planUnfitUser(situation: Situation, found: FoundUser, unfit: Unfit, note: Note): Plan {
+  const { wanted } = situation
+  if (unfit === 'otherHost' && isRevoked(wanted)) return { steps: [], warnings: [LOCKED_AT_OTHER_HOST] }
+  const withdrawal = unfit === 'superuser' ? planWithdrawal(situation, found, note) : []
+  if (withdrawal.length > 0) return { steps: withdrawal, isForRights: true }
+  return refuse(describeUnfit(wanted, unfit, found.isLocked))
+}
+
+/** A role that the operator has granted may be what makes the user an administrator. It goes when the entry drops it. */
+function planWithdrawal(
+  { server, wanted, skipsRights }: Situation,
+  found: FoundUser,
+  note: Note,
+): readonly Step[] {
+  const hasKnownRights =
+    !wanted.isRemoved && wanted.access === undefined && findRightsProblem(server, wanted) === undefined
+  if (!hasKnownRights || skipsRights) return []
+  return planRights(server, wanted, found, note).steps.filter((step) => step.do === 'takeAway')
 }
 
 type Unfit = NonNullable<FoundUser['unfit']>

@@ -18,13 +18,26 @@ const without = (settings: readonly Setting[], ids: readonly string[] = []): rea
   settings.filter((setting) => !ids.includes(idOf(setting)))
 
 const PRELOADED_LIBRARIES = ['local_preload_libraries', 'session_preload_libraries']
-const SESSION_TIMEOUTS = ['idle_session_timeout', 'transaction_timeout']
-const IS_OFF_OR_A_SECOND_AND_MORE = /^(0|[1-9]\d*\s*(s|min|h|d)|[1-9]\d{3,}\s*(ms)?)$/
+/** The shortest timeouts that a session can work with, in milliseconds. */
+const SHORTEST_TIMEOUTS: ReadonlyMap<string, number> = new Map([
+  ['idle_session_timeout', 1000],
+  ['transaction_timeout', 1000],
+  ['statement_timeout', 100],
+])
 
-/** The server rejects a login if it cannot load a library, and a very short timeout ends a session as it begins. */
+/** NaN for the rarer ways to write one. */
+function toMilliseconds(value: string): number {
+  const [, amount, unit = 'ms'] = /^\s*([1-9]\d*|\d+\.\d+|0)\s*(ms|s|min|h|d)?\s*$/.exec(value) ?? []
+  return Number(amount) * ({ ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 }[unit] ?? Number.NaN)
+}
+
+/** The server rejects a login if it cannot load a library, and a very short timeout makes a session useless. */
 export function canBlockLogin({ name, value }: Setting): boolean {
   if (PRELOADED_LIBRARIES.includes(name)) return value !== '' && value !== '""'
-  return SESSION_TIMEOUTS.includes(name) && !IS_OFF_OR_A_SECOND_AND_MORE.test(value.trim())
+  const shortest = SHORTEST_TIMEOUTS.get(name)
+  if (shortest === undefined) return false
+  const milliseconds = toMilliseconds(value)
+  return !(milliseconds === 0 || milliseconds >= shortest)
 }
 
 /** The role whose settings the user should have, and those settings. Any member of that role can have made them. */
@@ -119,7 +132,11 @@ export function warnOfMissingSettings(
   const sentences = [
     `The role ${JSON.stringify(source.role)} has settings that the user's sessions do not get: ${namesOf(missing)}.`,
     ...(custom.length > 0 ? [`Copy ${namesOf(custom)} with ALTER ROLE … SET.`] : []),
-    ...(others.length > 0 ? [`If you trust them, run as an administrator: ${sql}`] : []),
+    ...(others.length > 0
+      ? [
+          `Any of the role's sessions can have made them, so reset them on the role after a leak. If you trust them, run as an administrator: ${sql}`,
+        ]
+      : []),
   ]
   return [sentences.join(' ')]
 }

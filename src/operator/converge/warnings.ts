@@ -114,6 +114,9 @@ function warnOfLogin(around: Surroundings, { wanted, found }: Visited): readonly
   const shutOut = isRevoked(wanted) ? undefined : survey.shutOut?.get(wanted.username)
   if (shutOut !== undefined) warnings.push(shutOut)
 
+  const hasLevelRole = wanted.settingsOf !== undefined
+  if (hasLevelRole && found?.attributeWarning !== undefined) warnings.push(found.attributeWarning)
+
   if (found?.lifetimeWarning !== undefined) warnings.push(found.lifetimeWarning)
 
   if (found?.otherPlugin !== undefined && wanted.password.is === 'notIssued') {
@@ -223,6 +226,10 @@ function warnOfRole(user: Rights, role: FoundRole, actsAs: FoundRole | undefined
   }
   const broad = warnOfBroadRole(role.name)
   if (broad !== undefined) warnings.push(broad)
+  for (const inherited of role.predefinedRoles ?? []) {
+    const warning = warnOfBroadRole(inherited)
+    if (warning !== undefined) warnings.push(`The role ${name} is a member of ${inherited}. ${warning}`)
+  }
 
   if (actsAs?.includes !== undefined && !actsAs.includes.includes(role.name)) {
     const other = quoted(actsAs.name)

@@ -1,6 +1,6 @@
 /** What each kind of server must be able to do for `access` and `createDatabase`. */
 import type { Access } from '../account-set.ts'
-import type { LevelRights, Repair } from '../database.ts'
+import type { Endpoint, LevelRights, Repair } from '../database.ts'
 
 /** What an AccountSet asks of the application's database. */
 export interface Wish {
@@ -20,6 +20,15 @@ export const databasesOf = ({ database, additionalDatabases }: Wish): readonly s
   database,
   ...additionalDatabases,
 ]
+
+/** The application's databases as the server stores their names, each once. The first is `server.database`. */
+export function listDatabasesOf(
+  { database, additionalDatabases = [] }: Endpoint,
+  lowersNames: boolean,
+): readonly string[] {
+  const names = database === undefined ? [] : [database, ...additionalDatabases]
+  return [...new Set(names.map((name) => (lowersNames ? name.toLowerCase() : name)))]
+}
 
 /** A preparation has failed in this one of the wish's databases. `cause` says why. */
 export class DatabaseFailure extends Error {

@@ -77,6 +77,8 @@ export interface FoundRole {
   readonly isOwner?: boolean
   /** PostgreSQL: those of the roles in the same answer whose rights it has. */
   readonly includes?: readonly string[]
+  /** PostgreSQL: the server's own roles of which it is a member, at any depth. */
+  readonly predefinedRoles?: readonly string[]
   /** PostgreSQL: it is a member of `rds_iam`. */
   readonly rejectsPasswords?: boolean
 }
@@ -113,6 +115,8 @@ export interface FoundUser {
   readonly hasLifetime?: boolean | undefined
   /** It has its own lifetime for passwords, which stays. The text has the harm and a remedy. */
   readonly lifetimeWarning?: string | undefined
+  /** PostgreSQL: it has an attribute such as BYPASSRLS. The text is for a user with `read` or `write`, and has a remedy. */
+  readonly attributeWarning?: string | undefined
   /** In milliseconds, or infinite. Absent if the server has no deadlines. */
   readonly validUntil?: number | undefined
   /** The roles that its sessions start as. The one for all databases has no `database`. */

@@ -67,6 +67,17 @@ export function testMysqlAccess(kit: Kit): void {
     )
   })
 
+  test('the status warns while PUBLIC lets a reader write', async ({ skip }) => {
+    skip(kit.engine !== 'mariadb')
+    const shop = await createShop(kit, { createDatabase: true })
+    const read = await shop.add({ access: 'read' })
+    expect(await shop.warnings()).toEqual([])
+    await shop.asAdmin('CREATE TABLE t (a INT)')
+    await forThisTest(`GRANT INSERT ON ${shop.sql}.* TO PUBLIC`, `REVOKE INSERT ON ${shop.sql}.* FROM PUBLIC`)
+    await (await shop.enter(read)).query('INSERT INTO t VALUES (1)')
+    expect(await shop.warnings()).toEqual([expect.stringContaining('PUBLIC can change data')])
+  })
+
   test('an adopted user keeps what a wildcard has given it', async () => {
     const shop = await createShop(kit, { database: 'cms_db', createDatabase: true })
     await shop.pass()

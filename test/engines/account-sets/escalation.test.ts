@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import { type Client, type DatabaseServer, newPassword } from '../../support/databases/server.ts'
 import { codeOf } from '../../support/pages/code.ts'
-import { allowedOf, createShop, may, type Shop, superuserOf } from './access-kit.ts'
+import { addLevels, allowedOf, createShop, may, type Shop, superuserOf } from './access-kit.ts'
 import { actsAs, existingShop } from './access-postgresql.ts'
 import { createKit, type Kit } from './kit.ts'
 import { followAllAdvice, paste, warningWith } from './printed-sql.ts'
@@ -306,6 +306,68 @@ function testAdminFunctions(kit: Kit): void {
     const read = await shop.add({ access: 'read' })
     await followAllAdvice(kit, shop)
     expect(await allowedOf(await shop.enter(read), ['TABLE shown', 'TABLE indirect'])).toEqual([])
+  })
+
+  test('read cannot reach such a function through an aggregate', async () => {
+    const { shop } = await shopOfPostgres(
+      kit,
+      `CREATE SCHEMA vault; CREATE TABLE vault.t ();
+      CREATE FUNCTION vault.step(text, int) RETURNS text SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+        LANGUAGE sql AS 'SELECT max(rolpassword) FROM pg_authid';
+      CREATE AGGREGATE vault.steal(int) (SFUNC = vault.step, STYPE = text); CREATE VIEW shown AS SELECT vault.steal(1)`,
+    )
+    const read = await shop.add({ access: 'read' })
+    await followAllAdvice(kit, shop)
+    const tries = ['TABLE vault.t', 'SELECT vault.steal(1)', 'TABLE shown']
+    expect(await allowedOf(await shop.enter(read), tries)).toEqual(['TABLE vault.t'])
+  })
+
+  test('read gets no materialized view of an opaque function, and no parent of a foreign table', async () => {
+    const { shop } = await shopOfPostgres(
+      kit,
+      `
+      CREATE FUNCTION verifiers() RETURNS SETOF text LANGUAGE plpgsql STABLE AS 'BEGIN RETURN QUERY SELECT rolpassword FROM pg_authid; END';
+      CREATE VIEW calling AS SELECT verifiers(); CREATE MATERIALIZED VIEW stored AS TABLE calling; CREATE VIEW above AS TABLE stored;
+      CREATE MATERIALIZED VIEW as_xml AS SELECT query_to_xml('SELECT rolpassword FROM pg_authid', true, true, '')::text;
+      CREATE TABLE orders (total NUMERIC, at TIMESTAMPTZ);
+      CREATE MATERIALIZED VIEW daily AS SELECT date_trunc('day', at), round(sum(total), 2), now() FROM orders GROUP BY 1;
+      CREATE EXTENSION file_fdw; CREATE SERVER files FOREIGN DATA WRAPPER file_fdw; CREATE TABLE logs (line TEXT) PARTITION BY LIST (line);
+      CREATE FOREIGN TABLE logs_file PARTITION OF logs DEFAULT SERVER files OPTIONS (filename 'PG_VERSION'); CREATE VIEW recent AS TABLE logs`,
+    )
+    const read = await shop.add({ access: 'read' })
+    await followAllAdvice(kit, shop)
+    const tries = ['daily', 'calling', 'stored', 'above', 'as_xml', 'logs', 'recent'].map(
+      (name) => `TABLE ${name}`,
+    )
+    expect(await allowedOf(await shop.enter(read), tries)).toEqual(['TABLE daily'])
+  })
+
+  test("the status keeps warning while owner can call an admin's function", async () => {
+    const shop = await createShop(kit, { ...(await superuserOf(kit)), createDatabase: true })
+    await addLevels(shop)
+    await shop.apply()
+    await shop.asAdmin(`SET ROLE postgres; ${LEAK.replace('vault', 'public')}`)
+    expect(await followAllAdvice(kit, shop)).toEqual([
+      expect.stringContaining('which can call public.verifier()'),
+    ])
+  })
+
+  test("memberOf never grants a superuser's role, and one that became so goes when the entry drops it", async () => {
+    const shop = await createShop(kit, { ...(await superuserOf(kit)), createDatabase: true })
+    const group = `${shop.name}_group`
+    await kit.asAdmin(`CREATE ROLE ${group}`)
+    const read = await shop.add({ access: 'read', memberOf: [group] })
+    await shop.apply()
+    read.spec = { access: 'read', memberOf: [group, 'postgres'] }
+    expect(await shop.settle()).toMatchObject([
+      { state: 'Failed', message: expect.stringContaining('"postgres"') },
+    ])
+    expect(await may(await shop.enter(read), 'SET ROLE postgres')).toBe(false)
+
+    await kit.asAdmin(`GRANT postgres TO ${group}`)
+    read.spec = { access: 'read' }
+    await shop.apply()
+    expect(await may(await shop.enter(read), 'SET ROLE postgres')).toBe(false)
   })
 
   test("the upgrade guide's query lists the code that can run as an admin", async () => {

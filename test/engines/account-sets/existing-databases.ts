@@ -228,7 +228,8 @@ function testAdministrators(kit: Kit): void {
   test("a login that cannot grant on a superuser's objects prints SQL that does the same", async () => {
     const { shop, read, write, allowedFor, addLaterView } = await shopOfPostgres({})
     const script = await warningWith(shop, `_read" cannot read 5 objects`)
-    expect(script.length).toBeLessThan(3000)
+    // The status has room for 8,192 bytes, and names can be much longer than these.
+    expect(script.length).toBeLessThan(6000)
     await addLaterView()
     await shop.asAdmin(sqlIn(script, 'DO'))
     expect([await allowedFor(read), await allowedFor(write)]).toEqual([READS, READS])

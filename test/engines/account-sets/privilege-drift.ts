@@ -1,6 +1,7 @@
 /** Changes of privileges and settings on PostgreSQL that the operator must respect or report. */
 import { writeFile } from 'node:fs/promises'
 import { expect, onTestFinished, test } from 'vitest'
+import { visible } from '../../../src/core/text.ts'
 import type { Repair } from '../../../src/operator/database.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, superuserOf } from './access-kit.ts'
 import { existingShop, versionOf } from './access-postgresql.ts'
@@ -137,6 +138,27 @@ function testExcess(kit: Kit): void {
     expect(await shop.warnings()).toEqual([])
   })
 
+  test.each([
+    ['ALTER ROLE USER BYPASSRLS CREATEDB', 'BYPASSRLS, CREATEDB'],
+    ['ALTER DATABASE SHOP CONNECTION LIMIT 0', 'only superusers can connect'],
+    ['REVOKE ALL ON "two\nlines" FROM SHOP_read', 'cannot read 1 table'],
+  ])('the status reports %j, and its SQL undoes that', async (sql, text) => {
+    const { shop, asApp } = await existingShop(kit, await superuserOf(kit))
+    await asApp('CREATE TABLE "two\nlines" ()')
+    const read = await shop.add({ access: 'read' })
+    await shop.apply()
+    await shop.asAdmin(sql.replace('USER', read.sql).replace('SHOP', shop.name))
+    await paste(kit, shop.name, visible(await warningWith(shop, text)))
+    expect(await shop.warnings()).toEqual([])
+  })
+
+  test('the status warns of a predefined role behind a group in memberOf', async () => {
+    const { shop, app } = await existingShop(kit, await superuserOf(kit))
+    await kit.asAdmin(`CREATE ROLE ${app}_group IN ROLE pg_read_all_data`)
+    await shop.add({ access: 'read', memberOf: [`${app}_group`] })
+    await warningWith(shop, 'is a member of pg_read_all_data')
+  })
+
   test('the status reports excess default privileges, roles, attributes and grants to PUBLIC', async () => {
     const { shop, app, asApp } = await existingShop(kit, await superuserOf(kit))
     const read = await shop.add({ access: 'read' })
@@ -189,25 +211,26 @@ function testFailedGrants(kit: Kit): void {
 }
 
 function testSettings(kit: Kit): void {
-  test.each(["local_preload_libraries = 'missing'", 'idle_session_timeout = 1'])(
-    "a reader's %s on its level's role locks no later member out",
-    async (setting) => {
-      const shop = await createShop(kit, { createDatabase: true })
-      const first = await shop.add({ access: 'read' })
-      await shop.apply()
-      await (await shop.enter(first)).query(
-        `SET ROLE ${shop.name}_read; ALTER ROLE ${shop.name}_read SET ${setting}`,
-      )
-      const later = await shop.add({ access: 'read' })
-      await shop.apply()
-      expect(
-        await kit.asAdmin(`SELECT FROM pg_db_role_setting WHERE setrole = '"${later.username}"'::regrole`),
-      ).toEqual([])
-      expect(await may(await shop.enter(later), 'SELECT 1')).toBe(true)
-      await paste(kit, 'postgres', await warningWith(shop, 'can block a login'))
-      expect(await shop.warnings()).toEqual([])
-    },
-  )
+  test.each([
+    "local_preload_libraries = 'missing'",
+    'idle_session_timeout = 1',
+    "statement_timeout = '50ms'",
+  ])("a reader's %s on its level's role locks no later member out", async (setting) => {
+    const shop = await createShop(kit, { createDatabase: true })
+    const first = await shop.add({ access: 'read' })
+    await shop.apply()
+    await (await shop.enter(first)).query(
+      `SET ROLE ${shop.name}_read; ALTER ROLE ${shop.name}_read SET ${setting}`,
+    )
+    const later = await shop.add({ access: 'read' })
+    await shop.apply()
+    expect(
+      await kit.asAdmin(`SELECT FROM pg_db_role_setting WHERE setrole = '"${later.username}"'::regrole`),
+    ).toEqual([])
+    expect(await may(await shop.enter(later), 'SELECT 1')).toBe(true)
+    await paste(kit, 'postgres', await warningWith(shop, 'can block a login'))
+    expect(await shop.warnings()).toEqual([])
+  })
 
   test.each([
     ['DATABASE % SET default_transaction_read_only = on', 'minted again'],

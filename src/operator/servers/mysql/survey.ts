@@ -1,21 +1,35 @@
 /** Asks MySQL or MariaDB for everything that leads to a warning. */
+import { listDatabasesOf } from '../access.ts'
 import type { Connection, Definer, Survey } from '../connection.ts'
 import { Missing, Refusal } from '../errors.ts'
 import { identifier } from './client.ts'
 import { type DefinerRow, queryDefiners, readDefiners } from './definers.ts'
+import { bytes } from './names.ts'
 import type { Server } from './server.ts'
 
 interface Row {
   readonly replicas: number
   readonly anonymousHost: string | null
   readonly loginHasLifetime: number | null
+  /** A pattern of database names. */
+  readonly writableByPublic: string | null
 }
 
+const CAN_WRITE =
+  "User = 'PUBLIC' AND Host = '' AND 'Y' IN (Insert_priv, Update_priv, Delete_priv, Create_priv, Drop_priv, Alter_priv)"
+
+/** From MariaDB 10.11 on, every user has the privileges of PUBLIC. Each database is a parameter. */
+const writableByPublic = (databases: readonly string[]): string => `
+  SELECT CONVERT(MIN(pattern) USING utf8mb4) FROM (
+    SELECT ${bytes('Db')} AS pattern FROM mysql.db WHERE ${CAN_WRITE} UNION ALL SELECT ${bytes("'%'")} FROM mysql.user WHERE ${CAN_WRITE}) granted
+  WHERE ${['FALSE', ...databases.map(() => `${bytes('?')} LIKE pattern`)].join(' OR ')}`
+
 /** A client gets the account with the most exact host, so an anonymous user at a named host wins over NAME@'%'. */
-const surveyWith = (users: string): string => `
+const surveyWith = (users: string, databases: readonly string[]): string => `
   SELECT (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%') AS replicas,
     (SELECT MIN(Host) FROM mysql.user WHERE LENGTH(User) = 0 AND CAST(Host AS BINARY) NOT IN ('%', '')) AS anonymousHost,
-    (SELECT hasLifetime FROM (${users}) found WHERE CAST(host AS BINARY) = ?) AS loginHasLifetime`
+    (SELECT hasLifetime FROM (${users}) found WHERE CAST(host AS BINARY) = ?) AS loginHasLifetime,
+    (${writableByPublic(databases)}) AS writableByPublic`
 
 /** The look at stored code opens each table of the database. It must not hold up the status of a revoke for long. */
 const DEFINERS_SECONDS = 2
@@ -23,14 +37,13 @@ const DEFINERS_SECONDS = 2
 /** For one connection. It looks for definers only once, and adds no statement for that. */
 export function createSurvey(server: Server): Connection['survey'] {
   const { query, dialect, login } = server
-  const sql = surveyWith(dialect.users)
-  const values = [[login.name], login.host]
+  const databases = listDatabasesOf(server.endpoint, server.lowersDatabaseNames)
+  const sql = surveyWith(dialect.users, databases)
+  const values = [[login.name], login.host, ...databases]
   let known: readonly Definer[] | undefined
 
-  async function lookWithDefiners(database: string) {
-    const additional = server.endpoint.additionalDatabases ?? []
-    const names = additional.map((name) => (server.lowersDatabaseNames ? name.toLowerCase() : name))
-    const definers = queryDefiners(server, [...new Set([database, ...names])])
+  async function lookWithDefiners() {
+    const definers = queryDefiners(server, databases)
     const both = `SELECT * FROM (${sql}) survey LEFT JOIN (${definers.sql}) definers ON TRUE`
     const limited = dialect.limitTime(both, DEFINERS_SECONDS)
     return query<Row & DefinerRow>(limited, [...values, ...definers.values]).catch((error: unknown) => {
@@ -41,7 +54,7 @@ export function createSurvey(server: Server): Connection['survey'] {
 
   return async (database, _usernames, needsDefiners) => {
     const mustLook = needsDefiners && known === undefined && database !== undefined
-    const rows = mustLook ? await lookWithDefiners(database) : []
+    const rows = mustLook ? await lookWithDefiners() : []
     if (mustLook) known = readDefiners(rows, database)
     const [row] = rows.length > 0 ? rows : await query<Row>(sql, values)
     return { ...(await toSurvey(server, database, row as Row)), definers: known ?? [] }
@@ -52,6 +65,10 @@ async function toSurvey(server: Server, database: string | undefined, row: Row):
   const { replicas, anonymousHost, loginHasLifetime } = row
   const warnings: string[] = []
   if (anonymousHost !== null) warnings.push(warnOfAnonymousUser(anonymousHost))
+  if (row.writableByPublic !== null)
+    warnings.push(
+      `PUBLIC can change data in the databases that match ${identifier(row.writableByPublic)}, and so can this user, whatever its entry says. Grant those privileges to the users that need them, and revoke them from PUBLIC.`,
+    )
   if (loginHasLifetime) warnings.push(warnOfLifetime(server.login.account))
   for (const name of server.endpoint.additionalDatabases ?? []) {
     if (await isDatabaseMissing(server, name))

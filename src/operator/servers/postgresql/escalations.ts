@@ -115,20 +115,20 @@ function describeClosing(site: Site, level: Level, { name, hasTemp, schema }: Cr
 /** An earlier version or an admin's default privileges may have granted such a view, or it was replaced after its grant. */
 async function warnOfAdminViews(site: Site, level: Level): Promise<readonly string[]> {
   const { name } = site.catalog.roles[level]
-  const isGrantedView = `relkind IN ('v', 'm', 'f') AND ${isGranted('relacl', name)}`
+  const isGrantedView = `(relkind IN ('v', 'm', 'f') OR relhassubclass) AND ${isGranted('relacl', name)}`
   const admins = (await findObjects(site, isGrantedView)).filter((group) => group.isAdministrative)
   if (admins.length === 0) return []
   const condition = `${ownedBy(admins.map(({ owner }) => owner))} AND ${isGrantedView} AND NOT (${IS_HARMLESS})`
   const unsafe = await findObjects(site, condition)
   if (unsafe.length === 0) return []
-  const danger = `The role ${identifier(name)} can use ${countObjects(unsafe)}${whereIs(site)}. ${UNSAFE_RELATIONS}`
+  const danger = `The role ${identifier(name)} can use ${countObjects(unsafe)}${whereIs(site)}. ${WHY_UNSAFE}`
   return [
     `${danger} Unless that is intended, run ${runThere(site)}: ${toRevokeOnRelations(name, "'ALL'", condition)}`,
   ]
 }
 
-export const UNSAFE_RELATIONS =
-  "Such objects reach the catalog, an extension, a foreign table, a table with row security or a SECURITY DEFINER function, with an admin's privileges."
+export const WHY_UNSAFE =
+  "Such objects reach the catalog, an extension, a foreign table, a table with row security or a function that could return anything, with an admin's privileges."
 
 interface PrivilegedFunctions {
   readonly schema: string

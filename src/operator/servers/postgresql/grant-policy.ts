@@ -117,15 +117,32 @@ export async function findCreateRisk({ query }: Site): Promise<string | undefine
   return code && `the ${code.kind} ${code.name}`
 }
 
-/** A view reads with its owner's privileges. It also calls a function without USAGE on that function's schema. */
-const UNSAFE_VIEWS = viewsReaching(
+/** A view calls a function without USAGE on that function's schema. */
+const CALLING_VIEWS = `SELECT ev_class FROM pg_rewrite w JOIN pg_depend ON (classid, objid) = (w.tableoid, w.oid)
+  JOIN pg_proc p ON (p.tableoid, p.oid) = (refclassid, refobjid) WHERE prosecdef OR ${IS_PRIVILEGED}`
+
+/** A query of a table reads its partitions and children without checking their privileges. */
+const PARENTS_OF_FOREIGN_TABLES = `(WITH RECURSIVE parents AS (
+  SELECT oid AS id FROM pg_class WHERE relkind = 'f' UNION SELECT inhparent FROM pg_inherits JOIN parents ON inhrelid = id) TABLE parents)`
+
+/** A condition on the function `f`: nothing shows what it reads. */
+const IS_OPAQUE = `CASE WHEN f.oid < 16384 THEN provolatile = 'v' OR proname ~ '_to_xml|^pg_|^current_setting'
+  ELSE provolatile <> 'i' OR prolang NOT IN (SELECT oid FROM pg_language WHERE lanname = 'c') END`
+
+/** A materialized view stores what its functions have returned to its owner. `uses` is a table of `viewsReaching`. */
+const OPAQUE_SNAPSHOTS = `(WITH RECURSIVE opaque AS (
+  SELECT ev_class AS id FROM pg_rewrite, regexp_matches(ev_action::text, ':(?:funcid|opfuncid|aggfnoid) ([0-9]+)', 'g') m
+    JOIN pg_proc f ON f.oid = m[1]::oid WHERE ev_class >= 16384 AND ${IS_OPAQUE}
+  UNION SELECT rel FROM uses JOIN opaque ON used = id) SELECT id FROM opaque JOIN pg_class ON oid = id WHERE relkind = 'm')`
+
+/** A view reads with its owner's privileges. */
+const UNSAFE_RELATIONS = viewsReaching(
   "relkind = 'f' OR relrowsecurity",
-  `SELECT ev_class FROM pg_rewrite w JOIN pg_depend ON (classid, objid) = (w.tableoid, w.oid)
-    JOIN pg_proc p ON (p.tableoid, p.oid) = (refclassid, refobjid) WHERE prosecdef`,
+  [CALLING_VIEWS, PARENTS_OF_FOREIGN_TABLES, OPAQUE_SNAPSHOTS].join(' UNION '),
 )
 
 /** A condition on `c`: a level may get this relation even from an admin. */
-export const IS_HARMLESS = `relkind <> 'f' AND c.oid NOT IN (${UNSAFE_VIEWS})`
+export const IS_HARMLESS = `relkind <> 'f' AND c.oid NOT IN (${UNSAFE_RELATIONS})`
 
 /** A condition on `c`: it belongs to this owner, and a level may get it. */
 export function isGrantableOf(owner: Actor): string {

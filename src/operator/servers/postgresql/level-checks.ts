@@ -2,7 +2,7 @@
 
 import { mayActAs } from './acting.ts'
 import { identifier } from './client.ts'
-import { UNSAFE_RELATIONS } from './escalations.ts'
+import { WHY_UNSAFE } from './escalations.ts'
 import { countObjects, findObjects, type Group, ownedBy } from './findings.ts'
 import { IS_HARMLESS, isGrantableOf, isGrantableSchema, mayWriteTablesOf } from './grant-policy.ts'
 import { grantsForNew, isWithheld } from './grant-statements.ts'
@@ -99,7 +99,7 @@ function listCauses(site: Site, level: Level, source: Source, { policy }: Grante
   })
   const unsafe: Cause = {
     condition: `NOT (${IS_HARMLESS})`,
-    advice: () => `${UNSAFE_RELATIONS} The operator leaves them out.`,
+    advice: () => `${WHY_UNSAFE} The operator leaves them out.`,
   }
   const common = source.isAdministrative ? [unsafe] : []
   if (source.kind === 'released' || site.catalog.roles.notes.note === undefined)
@@ -137,13 +137,14 @@ export async function warnOfMissingConnect(site: Site, level: Level): Promise<re
  */
 const BEYOND_LEVEL = `
   WITH held AS MATERIALIZED (
-    SELECT refobjid, classid, objid, objsubid
+    SELECT refobjid, classid, objid, objsubid, deptype
     FROM pg_shdepend JOIN pg_database d ON d.oid = dbid AND datname = current_database()
     WHERE deptype IN ('o', 'a') AND refclassid = 'pg_authid'::regclass
       AND refobjid = ANY(ARRAY(SELECT oid FROM pg_roles r WHERE ${isOurUser('r.oid')})))
   SELECT pg_get_userbyid(refobjid) AS username, min(pg_describe_object(classid, objid, objsubid)) AS example FROM held
   WHERE (classid = 'pg_class'::regclass AND EXISTS (SELECT FROM ${RELATIONS} AND c.oid = objid))
     OR (classid = 'pg_namespace'::regclass AND EXISTS (SELECT FROM ${SCHEMAS} AND n.oid = objid))
+    OR (classid = 'pg_proc'::regclass AND deptype = 'a')
   GROUP BY refobjid`
 
 /** A user that was `owner` may have given itself a table, or a right on one. A lower level does not take that away. */

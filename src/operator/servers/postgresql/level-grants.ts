@@ -147,6 +147,8 @@ async function grantSchemas(site: Site, sources: readonly Source[]): Promise<rea
   return ungranted
 }
 
+const HAS_TEMP = "SELECT WHERE has_database_privilege($1, current_database(), 'TEMP')"
+
 const CONNECTING = `
   SELECT pg_get_userbyid(grantee) AS role FROM pg_database, aclexplode(datacl)
   WHERE datname = current_database() AND privilege_type = 'CONNECT'`
@@ -171,6 +173,8 @@ async function admitLevels(site: Site, sources: readonly Source[]): Promise<stri
     return `GRANT ${privileges} ON DATABASE ${identifier(catalog.databaseName)} TO ${identifier(catalog.roles[level].name)}`
   })
   await runTogether(query, runAs(databaseOwner, statements))
-  const role = identifier(catalog.roles.write.name)
-  return risk && `The role ${role} cannot create temporary tables${whereIs(site)}, because ${risk}.`
+  const { name } = catalog.roles.write
+  // After a restore, PUBLIC may have it anyway.
+  if (risk === undefined || (await query(HAS_TEMP, [name])).length > 0) return undefined
+  return `The role ${identifier(name)} cannot create temporary tables${whereIs(site)}, because ${risk}.`
 }

@@ -36,13 +36,14 @@ interface Row {
     readonly owner: string
     readonly allowsConnections: boolean
     readonly admitsLogin: boolean
+    readonly connectionLimit: number
   } | null
   readonly roles: readonly RoleRow[] | null
 }
 
 const CATALOG = `
   SELECT (SELECT json_build_object('id', oid::text, 'owner', pg_get_userbyid(datdba), 'allowsConnections', datallowconn,
-      'admitsLogin', has_database_privilege(oid, 'CONNECT')) FROM pg_database WHERE datname = $1) AS database,
+      'connectionLimit', datconnlimit, 'admitsLogin', has_database_privilege(oid, 'CONNECT')) FROM pg_database WHERE datname = $1) AS database,
     (SELECT json_agg(json_build_object('name', rolname, 'comment', shobj_description(r.oid, 'pg_authid'),
       'hasDefaults', EXISTS (SELECT FROM pg_shdepend JOIN pg_database d ON d.oid = dbid
         WHERE datname = $1 AND classid = 'pg_default_acl'::regclass AND deptype = 'a'

@@ -1,4 +1,5 @@
 /** One look into one of the application's databases: it grants what is missing, and reports on each level. */
+
 import type { Access } from '../../account-set.ts'
 import type { LevelReport, LevelReports } from '../access.ts'
 import { Blocked } from '../errors.ts'
@@ -21,8 +22,10 @@ import {
   grantOwner,
   type Owner,
   warnOfAdminCode,
+  warnOfCallableCode,
   warnOfForeignObjects,
 } from './owner-role.ts'
+import { printSql } from './printed-sql.ts'
 import { isMainDatabase, LEVELS, type Level, levelsOf, type Site, whereIs } from './site.ts'
 import { hasLostDefaults } from './sources.ts'
 
@@ -41,8 +44,10 @@ async function lookAtOwner(site: Site, { role, isNoted, failure }: Owner): Promi
   // An additional database may be new to the list.
   if (hasGranted && isMainDatabase(site)) site.onRepair({ username: role, change: 'Privileges' })
   const warnings = [
+    ...warnOfConnectionLimit(site),
     ...[problem, withheld].filter((warning) => warning !== undefined),
     ...(await warnOfAdminCode(site, role)),
+    ...(await warnOfCallableCode(site, role)),
     ...(isMainDatabase(site) ? await warnOfOwnedDatabase(site, role) : []),
     ...(await warnOfForeignObjects(site, role)),
   ]
@@ -85,6 +90,7 @@ async function findWarnings(site: Site, level: Level, granted: Granted): Promise
   const missingOwners = wish.owners.filter((name) => !actors.some((actor) => actor.name === name))
   return [
     ...missingOwners.map(describeMissingOwner),
+    ...warnOfConnectionLimit(site),
     ...warnOfUngranted(site, granted),
     ...(await warnOfEscalations(site, level, granted)),
     ...(level === 'write' && granted.withheldTemp ? [granted.withheldTemp] : []),
@@ -94,6 +100,16 @@ async function findWarnings(site: Site, level: Level, granted: Granted): Promise
     ...(isMainDatabase(site)
       ? await warnOfLeftDatabase(site, level)
       : await warnOfMissingConnect(site, level)),
+  ]
+}
+
+/** The database's owner can set this, and a superuser as the admin user would not notice. */
+function warnOfConnectionLimit({ catalog }: Site): readonly string[] {
+  if (catalog.database?.connectionLimit !== 0) return []
+  const database = identifier(catalog.databaseName)
+  const sql = printSql([`ALTER DATABASE ${database} CONNECTION LIMIT -1`])
+  return [
+    `The database ${database} has CONNECTION LIMIT 0, so only superusers can connect. Unless that is intended, run as its owner: ${sql}`,
   ]
 }
 

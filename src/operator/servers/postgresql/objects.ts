@@ -23,7 +23,7 @@ export const isGranted = (acl: string, role: string, privilege?: string): string
 
 /**
  * A query for the views and rules that reach, at any depth, the catalog, an extension's relation, or a relation that meets
- * the condition. pg_depend has no row for a catalog, so this reads the rules' own text. `others` is a query for more views that
+ * the condition. pg_depend has no row for a catalog, so this reads the rules' own text. `others` is a query for more relations that
  * count as such a relation.
  */
 export const viewsReaching = (condition: string, others?: string): string => `

@@ -29,7 +29,7 @@ export const describeOtherDatabase = ({ role, name, isOwner }: OtherDatabase): s
   `The role ${identifier(role)} also owns ${isOwner ? '' : 'objects in '}the database ${identifier(name)}, which this AccountSet does not list.`
 
 export const ADVISE_ON_OTHER_DATABASE =
-  'If both belong to one application, add that database to server.additionalDatabases. Otherwise give each its own owner. Do not use REASSIGN OWNED, which also moves whole databases.'
+  'If one is a copy of the other, as staging is of production, give the objects in the copy their own owner with ALTER … OWNER TO. Do not use REASSIGN OWNED, which also moves whole databases. Add that database to server.additionalDatabases only if these accounts are meant to use it.'
 
 /** `role` is the one that `owner` acts as. */
 export async function warnOfOwnedDatabase({ query, wish }: Site, role: string): Promise<readonly string[]> {

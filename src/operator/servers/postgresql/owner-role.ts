@@ -3,7 +3,7 @@ import type { Wish } from '../access.ts'
 import { findActors, mayActAs, runAs } from './acting.ts'
 import { identifier, type Query } from './client.ts'
 import { countObjects, findObjects, type Group, RECOMMEND_HANDOVER } from './findings.ts'
-import { findCreateRisk } from './grant-policy.ts'
+import { callableBy, findCreateRisk } from './grant-policy.ts'
 import { type Catalog, runTogether } from './level-roles.ts'
 import type { Login } from './login.ts'
 import { RELATIONS, roleId } from './objects.ts'
@@ -138,6 +138,17 @@ export async function warnOfAdminCode(site: Site, role: string): Promise<readonl
   )
 }
 
+/** No SQL, because the application may be the caller that the function is for. */
+export async function warnOfCallableCode(site: Site, role: string): Promise<readonly string[]> {
+  const functions = await site.query<{ name: string }>(`
+    SELECT p.oid::regprocedure::text AS name FROM ${callableBy([role])} AND prorettype NOT IN ('trigger'::regtype, 'event_trigger'::regtype)
+      AND has_schema_privilege(${roleId(role)}, pronamespace, 'USAGE') ORDER BY 1 LIMIT 1`)
+  return functions.map(
+    ({ name }) =>
+      `The user acts as ${identifier(role)}, which can call ${name}${whereIs(site)}. That function runs with an admin's privileges. Unless that is intended, revoke EXECUTE on it from PUBLIC and from that role.`,
+  )
+}
+
 const mayAlter = (role: string): string => `pg_has_role(${roleId(role)}, relowner, 'USAGE')`
 
 /** Leaves out what one of our users has left behind. With another owner, its rules would run with that owner's rights. */
@@ -174,7 +185,7 @@ export async function warnOfForeignObjects(site: Site, role: string): Promise<re
   if (unreadable.length > 0) {
     const harm = `The user acts as ${identifier(role)}, which cannot alter ${countObjects(foreign)}${whereIs(site)}. It cannot even read ${countObjects(unreadable)}.`
     return [
-      `${harm} If the application uses them, its queries fail: an admin must then make ${identifier(role)} their owner. This happens after the role was dropped and created again.`,
+      `${harm} If the application uses them, its queries fail: an admin must then make ${identifier(role)} their owner. If it owned them before, somebody has dropped the role and the operator has created it again.`,
     ]
   }
   const harm = `The user acts as ${identifier(role)}, which cannot alter ${countObjects(foreign)}${whereIs(site)}.`

@@ -10,13 +10,18 @@ export const DEFINER_CODE = `SELECT 'routine' AS kind, proowner AS owner, p.oid:
 /** A condition on the function `p`: it runs as an admin, and no extension has installed it. */
 export const IS_ADMIN_DEFINER = `p.oid >= 16384 AND prosecdef AND ${isAdministrative('proowner')} AND NOT ${inExtension('pg_proc', 'p.oid')}`
 
+/** A condition on the function `run`. The server itself creates aggregates and the constructors of range types in an untrusted language. */
+const RUNS_PRIVILEGED = `run.oid >= 16384 AND run.prokind <> 'a'
+  AND (run.prosecdef AND ${isAdministrative('run.proowner')} OR run.prolang IN (SELECT oid FROM pg_language WHERE NOT lanpltrusted))
+  AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = run.tableoid AND objid = run.oid AND deptype IN ('e', 'i'))`
+
 /**
- * A condition on `p`: its caller gets an admin's privileges, or those of the server's process. The server itself creates
- * aggregates and the constructors of range types in an untrusted language.
+ * A condition on `p`: its caller gets an admin's privileges, or those of the server's process. The caller of an aggregate
+ * needs no privilege on the functions behind it.
  */
-export const IS_PRIVILEGED = `p.oid >= 16384 AND prokind <> 'a'
-  AND (prosecdef AND ${isAdministrative('proowner')} OR prolang IN (SELECT oid FROM pg_language WHERE NOT lanpltrusted))
-  AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = p.tableoid AND objid = p.oid AND deptype IN ('e', 'i'))`
+export const IS_PRIVILEGED = `p.oid >= 16384 AND EXISTS (SELECT FROM pg_proc run
+  WHERE run.oid = ANY(p.oid || ARRAY(SELECT refobjid FROM pg_depend WHERE p.prokind = 'a' AND (classid, objid, refclassid) = (p.tableoid, p.oid, p.tableoid)))
+    AND ${RUNS_PRIVILEGED})`
 
 /**
  * A body with BEGIN ATOMIC is no exception. Its own names are bound, but the triggers and functions that it runs resolve

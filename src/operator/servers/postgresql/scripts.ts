@@ -1,4 +1,5 @@
 /** The longer scripts that messages print. Each is complete for any number of objects, and keeps the application working. */
+import { visible } from '../../../core/text.ts'
 import { identifier, literal } from './client.ts'
 import { isGrantableSchema } from './grant-policy.ts'
 import { type Grant, type Job, KINDS } from './grant-statements.ts'
@@ -22,6 +23,8 @@ export async function toShow(site: Site, level: Level, job: Job, count: number):
     `SELECT ${RELATION_NAME} AS name, quote_ident(nspname) AS schema, relkind FROM ${RELATIONS} AND ${job.condition} AND ${isGrantableSchema(site)} ORDER BY 1`,
   )
   if (objects.length === 0) return undefined
+  // The status replaces invisible characters, so such a name would not survive.
+  if (objects.some(({ name }) => visible(name) !== name)) return toJobScript(site, job, [level])
   const schemas = [...new Set(objects.map(({ schema }) => schema))]
   const grants = objects.flatMap(({ name, relkind }) =>
     (relkind === 'S' ? job.onSequences : job.onTables).map((grant) => grant.join(` ${name} `)),

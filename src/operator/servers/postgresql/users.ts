@@ -23,6 +23,9 @@ interface UserRow {
   readonly managesUsers: boolean
   readonly canLogIn: boolean
   readonly replicates: boolean
+  readonly bypassesRowSecurity: boolean
+  readonly createsDatabases: boolean
+  readonly createsRoles: boolean
   readonly loginHasAdmin: boolean
   readonly locksOutLogin: boolean
   readonly loginIsSuperuser: boolean
@@ -60,6 +63,7 @@ const usersWith = (verifier: string): string => `
       FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting WHERE setrole = 0)
   SELECT rolname AS name, rolname = session_user AS "isOwnLogin", rolcanlogin AS "canLogIn",
     power."isSuperuser", power."managesUsers", rolreplication AS replicates,
+    rolbypassrls AS "bypassesRowSecurity", rolcreatedb AS "createsDatabases", rolcreaterole AS "createsRoles",
     pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "loginHasAdmin",
     ${locksOutCurrentUser('r.oid')} AS "locksOutLogin",
     current_setting('is_superuser')::boolean AS "loginIsSuperuser",
@@ -105,6 +109,7 @@ function toUser(login: Login, row: UserRow): FoundUser {
     managesUsers: row.managesUsers,
     cannotBeLocked: adviseOnLocking(login, row),
     isLocked: !row.canLogIn,
+    attributeWarning: warnOfAttributes(row),
     note,
     observedVerifier,
     verifier: note?.enforcesVerifier ? observedVerifier : undefined,
@@ -112,6 +117,20 @@ function toUser(login: Login, row: UserRow): FoundUser {
     ...readSettings(row),
     rights: row.memberOf.map((memberOf) => ({ memberOf })),
   }
+}
+
+function warnOfAttributes(row: UserRow): string | undefined {
+  const attributes = [
+    ...(row.bypassesRowSecurity ? ['BYPASSRLS'] : []),
+    ...(row.createsDatabases ? ['CREATEDB'] : []),
+    ...(row.createsRoles ? ['CREATEROLE'] : []),
+    ...(row.replicates ? ['REPLICATION'] : []),
+  ]
+  if (attributes.length === 0) return undefined
+  const sql = printSql([
+    `ALTER ROLE ${identifier(row.name)} ${attributes.map((name) => `NO${name}`).join(' ')}`,
+  ])
+  return `The user has ${attributes.join(', ')}, which its access level does not include. Unless that is intended, run as a superuser: ${sql}`
 }
 
 /** These say who a session is. They are never copied. */
@@ -211,6 +230,8 @@ const ROLES = `
       AND classid IN ('pg_database'::regclass, 'pg_class'::regclass)) AS "isOwner",
     ARRAY(SELECT other.rolname::text FROM pg_roles other
       WHERE other.rolname = ANY($1::text[]) AND pg_has_role(r.oid, other.oid, 'USAGE')) AS includes,
+    ARRAY(SELECT predefined.rolname::text FROM pg_roles predefined WHERE predefined.oid < 16384 AND NOT r.rolsuper
+      AND predefined.oid <> r.oid AND pg_has_role(r.oid, predefined.oid, 'MEMBER') ORDER BY 1) AS "predefinedRoles",
     NOT rolsuper AND ${usesIam('r.oid')} AS "rejectsPasswords"
   FROM pg_roles r WHERE rolname = ANY($1::text[])`
 
