@@ -21,7 +21,7 @@ const SURVEY = `
     (SELECT extract(epoch FROM rolvaliduntil)::float8 * 1000 FROM pg_roles
       WHERE rolname = session_user AND isfinite(rolvaliduntil)) AS "loginEnds",
     ARRAY(SELECT rolname::text FROM pg_roles r, pg_database d
-      WHERE rolname = ANY($2::text[]) AND datname = $1 AND NOT has_database_privilege(r.oid, d.oid, 'CONNECT')
+      WHERE rolname IN (SELECT unnest($2::text[])) AND datname = $1 AND NOT has_database_privilege(r.oid, d.oid, 'CONNECT')
     ) AS "withoutConnect"`
 
 export async function survey(

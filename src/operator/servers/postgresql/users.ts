@@ -49,11 +49,11 @@ interface SettingRow {
 
 /**
  * A member of a role can become that role, and so gets its attributes. The server would scan its catalogs of memberships and
- * settings again for each user, so the query first picks the rows that it needs.
+ * settings again for each user, so the query first picks the rows that it needs. With ANY, it would compare each role with each name.
  */
 const usersWith = (verifier: string): string => `
   WITH administrators AS MATERIALIZED (SELECT oid, rolsuper FROM pg_roles WHERE rolsuper OR rolcreaterole),
-    wanted AS MATERIALIZED (SELECT oid FROM pg_roles WHERE rolname = ANY($1::text[])),
+    wanted AS MATERIALIZED (SELECT oid FROM pg_roles WHERE rolname IN (SELECT unnest($1::text[]))),
     memberships AS MATERIALIZED (SELECT DISTINCT member, roleid FROM pg_auth_members WHERE member = ANY(ARRAY(TABLE wanted))),
     stored AS MATERIALIZED (
       SELECT setrole, json_build_object('role', pg_get_userbyid(setrole), 'setting', setting, 'database', datname) AS setting
@@ -75,7 +75,7 @@ const usersWith = (verifier: string): string => `
   FROM pg_roles r, LATERAL (
     SELECT bool_or(a.rolsuper) IS TRUE AS "isSuperuser", count(*) > 0 AS "managesUsers"
     FROM administrators a WHERE pg_has_role(r.oid, a.oid, 'MEMBER')) power
-  WHERE rolname = ANY($1::text[])`
+  WHERE r.oid IN (TABLE wanted)`
 
 const USERS = usersWith('NULL')
 const USERS_WITH_VERIFIERS = usersWith("(SELECT coalesce(rolpassword, '') FROM pg_authid WHERE oid = r.oid)")
