@@ -30,12 +30,12 @@ export const release: Row = async (bench) => {
 
   const mints = await inPairs(
     bench,
-    { rounds: 41, warmUp: 3, pauseMs: 200 },
+    { rounds: 81, warmUp: 3, pauseMs: 200 },
     { ours: ours.timeMint, baseline: released.timeMint },
   )
   const { both } = await inRounds(
     bench,
-    { rounds: 5, warmUp: 0 },
+    { rounds: 15, warmUp: 0 },
     { both: () => Promise.all([ours.measureRound(), released.measureRound()]) },
   )
   const rounds = { ours: both.map(([cost]) => cost), baseline: both.map(([, cost]) => cost) }

@@ -105,7 +105,7 @@ function toUser(login: Login, row: UserRow): FoundUser {
   const note = readNote(row.comment)
   const observedVerifier = row.verifier ?? undefined
   return {
-    unfit: whyUnfit(row),
+    unfit: whyUnfit(row, note),
     managesUsers: row.managesUsers,
     cannotBeLocked: adviseOnLocking(login, row),
     isLocked: !row.canLogIn,
@@ -171,10 +171,10 @@ function toSetting({ setting, database }: SettingRow): Setting {
   return { name: setting.slice(0, end), value: setting.slice(end + 1), database: database ?? undefined }
 }
 
-function whyUnfit(row: UserRow): FoundUser['unfit'] {
+function whyUnfit(row: UserRow, note: FoundUser['note']): FoundUser['unfit'] {
   if (row.isOwnLogin) return 'ownLogin'
   if (row.isSuperuser) return 'superuser'
-  return readDatabaseNote(row.comment) ? 'levelRole' : undefined
+  return note === undefined && readDatabaseNote(row.comment) ? 'levelRole' : undefined
 }
 
 /** Undefined if the login may alter the user. */
