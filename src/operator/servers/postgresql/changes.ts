@@ -5,6 +5,7 @@ import type { Change, Right } from '../connection.ts'
 import { Blocked, Denied, Refusal, refusalOf } from '../errors.ts'
 import { writeNote } from '../note.ts'
 import { identifier, literal, type Query } from './client.ts'
+import { requireOrdinaryRoles } from './grant-policy.ts'
 import { adviseAdmin, type Login } from './login.ts'
 import { printSql } from './printed-sql.ts'
 import { locksOutCurrentUser } from './rds-iam.ts'
@@ -67,18 +68,6 @@ export async function applyChange(
     const roles = 'rights' in change ? rolesIn(change.rights) : [username]
     throw new Refusal('Failed', `${error.message} ${await adviseGrant(query, login, roles)}`)
   }
-}
-
-const SUPERUSER_ROLES = `
-  SELECT r.rolname AS name FROM pg_roles r JOIN pg_roles superuser ON superuser.rolsuper AND pg_has_role(r.oid, superuser.oid, 'MEMBER')
-  WHERE r.rolname = ANY($1::text[]) LIMIT 1`
-
-/** The user's present password would be a superuser's at once. */
-async function requireOrdinaryRoles(query: Query, roles: readonly string[]): Promise<void> {
-  const [role] = await query<{ name: string }>(SUPERUSER_ROLES, [roles])
-  if (role === undefined) return
-  const cause = `A member of ${identifier(role.name)} can become a superuser, so the operator does not grant that role.`
-  throw new Refusal('Failed', `${cause} Remove it from the entry.`)
 }
 
 /** One at a time, because only a superuser may make some of them. The status warns of those that the user then lacks. */

@@ -4,7 +4,9 @@
  *
  * The policy only withholds. It never withdraws a privilege, because an application may depend on it: see `escalations.ts`.
  */
+import { Refusal } from '../errors.ts'
 import type { Actor } from './acting.ts'
+import { identifier, type Query } from './client.ts'
 import { findObjects, type Group } from './findings.ts'
 import { isAdministrative, isOurUser, roleId, viewsReaching } from './objects.ts'
 import { DEFINER_CODE, HIJACKABLE_BY_WRITES, IS_PRIVILEGED, openFunctionsFor } from './privileged-code.ts'
@@ -97,6 +99,18 @@ export async function findUnsafeMemberships(site: Site): Promise<readonly string
   if (creators.includes(catalog.roles.write.name)) return []
   const unsafe = wish.memberOf.write.filter((role) => creators.includes(role))
   return unsafe.length > 0 && (await findWritableAdminTables(site)).length > 0 ? unsafe : []
+}
+
+const SUPERUSER_ROLES = `
+  SELECT r.rolname AS name FROM pg_roles r JOIN pg_roles superuser ON superuser.rolsuper AND pg_has_role(r.oid, superuser.oid, 'MEMBER')
+  WHERE r.rolname = ANY($1::text[]) LIMIT 1`
+
+/** Rejects before a user gets a superuser's role. Its present password would be a superuser's at once. */
+export async function requireOrdinaryRoles(query: Query, roles: readonly string[]): Promise<void> {
+  const [role] = await query<{ name: string }>(SUPERUSER_ROLES, [roles])
+  if (role === undefined) return
+  const cause = `A member of ${identifier(role.name)} can become a superuser, so the operator does not grant that role.`
+  throw new Refusal('Failed', `${cause} Remove it from the entry.`)
 }
 
 /** Why `write` must not get TEMP, as the end of a sentence. */

@@ -8,7 +8,7 @@ import { IS_HARMLESS, isGrantableOf, isGrantableSchema, mayWriteTablesOf } from 
 import { grantsForNew, isWithheld } from './grant-statements.ts'
 import { type Granted, jobForNew } from './level-grants.ts'
 import { isOurUser, RELATIONS, roleId, SCHEMAS } from './objects.ts'
-import { adviseOwners } from './owner-role.ts'
+import { adviseOwners } from './other-databases.ts'
 import { printSql } from './printed-sql.ts'
 import { toJobScript, toShow } from './scripts.ts'
 import { type Level, runThere, type Site, whereIs } from './site.ts'

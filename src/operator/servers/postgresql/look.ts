@@ -17,14 +17,8 @@ import {
 import { type Granted, grantLevels } from './level-grants.ts'
 import { type Catalog, readCatalog } from './level-roles.ts'
 import { warnOfLeftDatabase, warnOfOwnedDatabase } from './other-databases.ts'
-import {
-  describeMissingOwner,
-  grantOwner,
-  type Owner,
-  warnOfAdminCode,
-  warnOfCallableCode,
-  warnOfForeignObjects,
-} from './owner-role.ts'
+import { warnOfAdminCode, warnOfCallableCode, warnOfForeignObjects } from './owner-checks.ts'
+import { describeMissingOwner, grantOwner, type Owner } from './owner-role.ts'
 import { printSql } from './printed-sql.ts'
 import { isMainDatabase, LEVELS, type Level, levelsOf, type Site, whereIs } from './site.ts'
 import { hasLostDefaults } from './sources.ts'

@@ -1,6 +1,7 @@
 /** Roles belong to the whole server. This finds the databases that a role reaches, but that the AccountSet does not list. */
 import { databasesOf, type Wish } from '../access.ts'
 import { identifier, type Query } from './client.ts'
+import type { Group } from './findings.ts'
 import { toRevokeAll } from './scripts.ts'
 import type { Level, Site } from './site.ts'
 
@@ -30,6 +31,29 @@ export const describeOtherDatabase = ({ role, name, isOwner }: OtherDatabase): s
 
 export const ADVISE_ON_OTHER_DATABASE =
   'If one is a copy of the other, as staging is of production, give the objects in the copy their own owner with ALTER … OWNER TO. Do not use REASSIGN OWNED, which also moves whole databases. Add that database to server.additionalDatabases only if these accounts are meant to use it.'
+
+/** The line that makes these owners sources. `owner` could come to act as one, so it leaves out another database's roles. */
+export async function adviseOwners(
+  { query, wish, databaseOwner }: Site,
+  groups: readonly Group[],
+): Promise<string> {
+  const ordinary = groups.filter((group) => !group.isAdministrative).map(({ owner }) => owner)
+  const shared = (await findOtherDatabases(query, wish, ordinary)).filter(
+    ({ role, isOwner }) => isOwner || role !== databaseOwner.name,
+  )
+  const suggested = groups
+    .map(({ owner }) => owner)
+    .filter((owner) => !shared.some(({ role }) => role === owner))
+  const owners = [...new Set([...wish.owners, ...suggested])].map((role) => JSON.stringify(role))
+  const sentences = shared
+    .slice(0, 1)
+    .map(
+      (other) =>
+        `${describeOtherDatabase(other)} Listing that role in server.owners could let an account change or delete data there. ${ADVISE_ON_OTHER_DATABASE}`,
+    )
+  if (suggested.length > 0) sentences.push(`Add this line to spec.server: owners: [${owners.join(', ')}]`)
+  return sentences.join(' ')
+}
 
 /** `role` is the one that `owner` acts as. */
 export async function warnOfOwnedDatabase({ query, wish }: Site, role: string): Promise<readonly string[]> {
