@@ -132,16 +132,36 @@ test('a change of an account keeps its password, and a removed account is locked
   expect([await isLocked('jane'), await hasSession('jane')]).toEqual([true, false])
 })
 
-test('a new operator puts drift right, and writes nothing to Kubernetes while it is idle', async () => {
+/** Resolves to the number of writes to Kubernetes during several resyncs. */
+async function countIdleWrites(): Promise<number> {
+  async function waitForReads(count: number): Promise<void> {
+    const reads = await place.countSecretReads()
+    await expect.poll(place.countSecretReads, SOON).toBeGreaterThanOrEqual(reads + count)
+  }
+  // The API server counts a write only after it has stored it.
+  await waitForReads(1)
+  const writes = await place.countWrites()
+  await waitForReads(4)
+  return (await place.countWrites()) - writes
+}
+
+/** Changes a user from outside, and waits until the status reports the repair. */
+async function expectRepair(username: string, attribute: string, change: string): Promise<void> {
+  await postgres.asAdmin(`ALTER ROLE "${username}" ${attribute}`)
+  const readRepairs = async () => (await place.admin.get(orders())).status.repairs
+  await expect.poll(readRepairs, SOON).toContainEqual(expect.objectContaining({ username, change }))
+}
+
+test('a new operator writes nothing to Kubernetes while it is idle, and reports a repair once', async () => {
   expect(await operators[0]?.stop('SIGTERM')).toBe(0)
   const before = await place.countWrites()
   expect(before).toBeGreaterThan(0)
   await start('1s')
-  for (let round = 0; round < 3; round += 1) {
-    await postgres.asAdmin('ALTER ROLE "web-a" LOGIN')
-    await expect.poll(() => isLocked('web-a'), SOON).toBe(true)
-  }
+  expect(await countIdleWrites()).toBe(0)
   expect(await place.countWrites()).toBe(before)
+
+  await expectRepair('web-a', 'LOGIN', 'Unlocked')
+  expect([await isLocked('web-a'), await countIdleWrites()]).toEqual([true, 0])
 })
 
 test('a changed admin Secret takes effect without a restart', async () => {
@@ -200,12 +220,8 @@ test("the operator's rights are enough for a team: its Secret, a person's login,
   await postgres.connect(username, password)
 
   // The API server must store each field of the status, or every pass would write it again.
-  const before = await place.countWrites()
-  for (let round = 0; round < 2; round += 1) {
-    await postgres.asAdmin(`ALTER ROLE ${username} NOLOGIN`)
-    await expect.poll(() => isLocked(username), SOON).toBe(false)
-  }
-  expect(await place.countWrites()).toBe(before)
+  await expectRepair(username, 'NOLOGIN', 'Locked')
+  expect([await isLocked(username), await countIdleWrites()]).toEqual([false, 0])
 
   await setTeams([])
   expect([await listTeamSecrets(), await isLocked(username), await hasSession(username)]).toEqual([
@@ -253,7 +269,7 @@ test.each(sized({ usual: [MARIADB], soak: [MARIADB, MYSQL] }))(
 test('no password or verifier is in the log, the Events or the status', async () => {
   const events = await place.admin.get('/apis/events.k8s.io/v1/namespaces/db/events')
   expect(events.items.map(({ reason }: Anything) => reason)).toEqual(
-    expect.arrayContaining(['Applied', 'AccountRemoved', 'TeamRemoved', 'LoginRefused']),
+    expect.arrayContaining(['Applied', 'AccountRemoved', 'TeamRemoved', 'LoginRefused', 'UserRepaired']),
   )
   const shown = [
     JSON.stringify([events, await place.admin.get(orders())]),

@@ -39,6 +39,13 @@ export async function startAccountSetPlace(settingsFor?: Parameters<typeof start
   })
   const admin = adminOf(plane.adminFetch)
 
+  async function countRequests(verbs: string, resources = 'accountsets|secrets'): Promise<number> {
+    const metrics = await (await plane.adminFetch(new Request(`${KUBE_ORIGIN}/metrics`))).text()
+    const pattern = `^apiserver_request_total\\{.*resource="(${resources})".*verb="(${verbs})".*`
+    const lines = metrics.match(new RegExp(pattern, 'gm')) ?? []
+    return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0)
+  }
+
   return {
     plane,
     entry,
@@ -73,13 +80,8 @@ export async function startAccountSetPlace(settingsFor?: Parameters<typeof start
       }),
 
     /** The writes to AccountSets and Secrets that the API server has answered, even if they changed nothing. */
-    async countWrites(): Promise<number> {
-      const metrics = await (await plane.adminFetch(new Request(`${KUBE_ORIGIN}/metrics`))).text()
-      const lines =
-        metrics.match(
-          /^apiserver_request_total\{.*resource="(accountsets|secrets)".*verb="(POST|PUT|PATCH|DELETE)".*/gm,
-        ) ?? []
-      return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0)
-    },
+    countWrites: () => countRequests('POST|PUT|PATCH|DELETE'),
+    /** Each resync reads the admin Secret. */
+    countSecretReads: () => countRequests('GET', 'secrets'),
   }
 }
