@@ -65,9 +65,12 @@ async function checkWithoutAccountSets(
 
 const hasReportingEngine = (account: Credential): boolean => isApplied(account) || isUnapplied(account)
 
-/** In the released `examples/account-sets/postgresql`, the server sets this user's password whenever it starts. */
+/**
+ * In the released `examples/account-sets/postgresql`, the server sets this user's password whenever it starts. The
+ * account of the quick start has the same name, but no address.
+ */
 const isSetAtEachStart = ({ metadata, spec }: Credential): boolean =>
-  metadata.name === 'orders-admin' && spec.user === 'mintonce'
+  metadata.name === 'orders-admin' && spec.user === 'mintonce' && spec.address !== undefined
 
 /** Omits the accounts that cannot be read. */
 async function readAccounts({ mintonce }: RotateServices, login: Login): Promise<readonly Credential[]> {

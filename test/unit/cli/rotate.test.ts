@@ -415,6 +415,7 @@ describe("a Login that delivers an AccountSet's admin Secret", () => {
       unreported(credential)
       credential.metadata.name = 'orders-admin'
       credential.spec.user = 'mintonce'
+      credential.spec.address = 'postgresql://orders.db.svc:5432/app'
     }
     expect(await run(ASK)).toMatchObject({ code: 0, stderr: expect.stringContaining(PROCEDURE) })
   })
