@@ -166,7 +166,12 @@ async function addTeams(shop: Shop, printed: string): Promise<void> {
   const warnings = await editSet(shop, (text) => text.replace(/# (teams:\n +)# /, '$1') + writers)
   const scripts = new Set(warnings.flatMap((warning) => /DO \$.*/.exec(warning) ?? []))
   expect(/the status then prints SQL/.test(printed.replace(/\s+/g, ' ')), printed).toBe(scripts.size > 0)
-  await asAdministrator(shop, [...scripts])
+  // The status cannot know which schemas an admin's trigger needs, so this advice has no SQL.
+  const triggers = warnings.flatMap(
+    (warning) => /give the functions? (.+?) a search_path/.exec(warning)?.[1]?.split(', ') ?? [],
+  )
+  const pins = triggers.map((name) => `ALTER FUNCTION ${name} SET search_path = pg_catalog, pg_temp`)
+  await asAdministrator(shop, [...scripts, ...pins])
 }
 
 /** A change of the AccountSet makes the operator look again. Only the administrator's views of the catalog are left out. */
@@ -174,8 +179,11 @@ async function expectNothingMissing(shop: Shop): Promise<void> {
   await editSet(shop, (text) => text.replaceAll('8h', '7h'))
   const isAboutCatalog = (warning: string) =>
     /cannot (read|write) \d objects of \S+, such as public.early_verifiers/.test(warning)
+  // This warning stays for as long as `write` can modify an admin's tables, unless it has a remedy at its end.
+  const isAboutAdminTables = (warning: string) =>
+    /can modify .* handover\.sql that it writes\.$/.test(warning)
   await vi.waitFor(async () => {
-    const warnings = await readWarnings(shop)
+    const warnings = (await readWarnings(shop)).filter((warning) => !isAboutAdminTables(warning))
     expect(warnings.filter((warning) => !isAboutCatalog(warning))).toEqual([])
     expect(warnings).toHaveLength(shop.family === POSTGRESQL ? 2 : 0)
   }, SOON)

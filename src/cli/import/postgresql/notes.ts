@@ -90,7 +90,7 @@ function describeDoors({ doors, roles }: PostgresqlFindings, owners: readonly st
       `Every user may create temporary tables, and so run code with an owner's rights through ${openFunction}.`,
     administrator !== undefined &&
       withTemp.length > 0 &&
-      `While it may create temporary tables, write can only read the tables of ${administrator.name}.`,
+      `While it may create temporary tables, write can only read the tables of ${administrator.name}. The same holds while a trigger on them has an unsafe search_path.`,
   ].filter((finding) => typeof finding === 'string')
   if (findings.length === 0) return undefined
   return `${findings.join(' ')} If you add read or write, the status then prints SQL that ends this. Run it before you let people in.`

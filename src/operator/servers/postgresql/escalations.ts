@@ -93,8 +93,8 @@ const describeRemedies = (site: Site, risks: readonly WriteRisk[]): string =>
 
 function describeRemedy(site: Site, risk: WriteRisk): string {
   switch (risk.is) {
-    case 'function':
-      return `give the function ${risk.name} a search_path that ends with pg_temp and lists only schemas in which nobody but an admin can create objects.`
+    case 'functions':
+      return `give the function${risk.names.length > 1 ? 's' : ''} ${risk.names.join(', ')} a search_path that ends with pg_temp and lists only schemas in which nobody but an admin can create objects.`
     case 'creator':
       return describeClosing(site, 'write', risk.creator)
     case 'temporaryObjects':

@@ -22,7 +22,7 @@ export interface Creator {
 
 /** Why `write` must not modify an admin's tables. */
 export type WriteRisk =
-  | { readonly is: 'function'; readonly name: string }
+  | { readonly is: 'functions'; readonly names: readonly string[] }
   | { readonly is: 'creator'; readonly creator: Creator }
   | { readonly is: 'temporaryObjects'; readonly owner: string }
 
@@ -35,12 +35,12 @@ export async function decidePolicy(site: Site): Promise<GrantPolicy> {
   const { query, catalog } = site
   const { write } = catalog.roles
   if (write.note === undefined) return { writeRisks: [] }
-  const hijackable = await findFunction(site, HIJACKABLE_BY_WRITES)
+  const hijackable = await findFunctions(site, HIJACKABLE_BY_WRITES)
   const [creator] = await findCreators(site, 'write')
   const [leftOver] = await query<{ owner: string }>(TEMPORARY_OBJECTS, [write.name])
 
   const writeRisks: WriteRisk[] = []
-  if (hijackable) writeRisks.push({ is: 'function', name: hijackable })
+  if (hijackable.length > 0) writeRisks.push({ is: 'functions', names: hijackable })
   if (creator) writeRisks.push({ is: 'creator', creator })
   else if (leftOver) writeRisks.push({ is: 'temporaryObjects', owner: leftOver.owner })
   return { writeRisks }
@@ -75,12 +75,14 @@ const CREATORS = `
 export const findCreators = ({ query, catalog, wish }: Site, level: Level) =>
   query<Creator>(CREATORS, [catalog.roles[level].name, wish.memberOf[level]])
 
-/** One of the `functions`, which is a piece of SQL that lists them as `p`. */
-async function findFunction({ query }: Site, functions: string): Promise<string | undefined> {
-  const [found] = await query<{ name: string }>(
-    `SELECT p.oid::regprocedure::text AS name FROM ${functions} ORDER BY 1 LIMIT 1`,
+const NAMED_FUNCTIONS = 20
+
+/** The first few of the `functions`, which is a piece of SQL that lists them as `p`. */
+async function findFunctions({ query }: Site, functions: string): Promise<readonly string[]> {
+  const found = await query<{ name: string }>(
+    `SELECT p.oid::regprocedure::text AS name FROM ${functions} ORDER BY 1 LIMIT ${NAMED_FUNCTIONS}`,
   )
-  return found?.name
+  return found.map(({ name }) => name)
 }
 
 /** A condition on the relation `c`: `write` can modify it. */
@@ -116,7 +118,7 @@ export async function requireOrdinaryRoles(query: Query, roles: readonly string[
 /** Why `write` must not get TEMP, as the end of a sentence. */
 export async function findTempRisk(site: Site, sources: readonly Actor[]): Promise<string | undefined> {
   if (sources.some((source) => source.isAdministrative)) return "it gets privileges on an admin's tables"
-  const open = await findFunction(site, openFunctionsFor('write'))
+  const [open] = await findFunctions(site, openFunctionsFor('write'))
   return open && `the function ${open} would use them with its owner's privileges`
 }
 
