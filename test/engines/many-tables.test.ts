@@ -56,7 +56,7 @@ test.for([
       keepBusy(await enter('shop'), (round) => `TRUNCATE ${tableFor(round + 5000)} RESTART IDENTITY`),
       keepBusy(await enter('other'), () => LOCK_MANY),
     ]
-    const shop = await createShop(kit, { database: 'shop' })
+    const shop = await createShop(kit, { database: 'shop', owners: ['app'] })
     const { write, read } = await addLevels(shop)
     const started = performance.now()
     await shop.apply()
@@ -64,7 +64,7 @@ test.for([
     expect((await Promise.all(sessions.map((stop) => stop()))).flat()).toEqual([])
 
     const lookStarted = performance.now()
-    expect(await shop.warnings()).toEqual([])
+    expect(await shop.warnings()).toEqual([expect.stringContaining('"app" also owns the database')])
     await annotate(
       `the grants took ${Math.round(granted - started)} ms, and an idle look ${Math.round(performance.now() - lookStarted)} ms`,
     )
