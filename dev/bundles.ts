@@ -40,7 +40,7 @@ const COMMANDS: BuildOptions = {
 const embedSchemas: Plugin = {
   name: 'schemas',
   setup({ onLoad }) {
-    onLoad({ filter: /[\\/]check[\\/]crd[\\/]shipped\.ts$/ }, async ({ path }) => {
+    onLoad({ filter: /[\\/]manifests[\\/]crd[\\/]shipped\.ts$/ }, async ({ path }) => {
       const { SCHEMAS } = await import(pathToFileURL(path).href)
       return { contents: `export const SCHEMAS = ${JSON.stringify(SCHEMAS)}` }
     })

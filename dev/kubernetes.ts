@@ -1,9 +1,9 @@
-import { openCluster } from '../src/cli/cluster.ts'
-import type { NamedCluster } from '../src/cli/dev.ts'
-import { openExample } from '../src/cli/example.ts'
-import { createDeps } from '../src/cli/run-app.ts'
+import { openCluster } from '../src/cluster/connect.ts'
 import type { Config } from '../src/config/config.ts'
 import type { Fetch } from '../src/core/deps.ts'
+import type { NamedCluster } from '../src/local-server/dev.ts'
+import { openExample } from '../src/local-server/example.ts'
+import { createDeps } from '../src/node/command-deps.ts'
 import { orBadGateway } from './kube-binding.ts'
 import type { Options } from './options.ts'
 

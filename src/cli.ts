@@ -1,21 +1,21 @@
 #!/usr/bin/env node
 import './node/require-version.ts'
 import './node/crash.ts'
-import { runAdopt } from './cli/adopt.ts'
-import type { ClusterOptions } from './cli/cluster.ts'
-import { openCluster, reach, servicesFor } from './cli/cluster.ts'
 import { parseCommandLine } from './cli/command-line.ts'
 import type { AdoptCommand, Command } from './cli/commands.ts'
-import { runDemo } from './cli/demo/demo.ts'
-import { invitationOf, listen, warnUnlessReady } from './cli/dev.ts'
-import { readDocuments } from './cli/documents.ts'
-import { runSeed } from './cli/seed.ts'
-import { runExpire, runSweep } from './cli/sweep.ts'
+import type { ClusterOptions } from './cluster/connect.ts'
+import { openCluster, reach, servicesFor } from './cluster/connect.ts'
 import { type Config, readConfig, readWebhookHosts } from './config/config.ts'
 import { createVariableReader } from './config/reader.ts'
 import { codeOf } from './core/error-code.ts'
+import { runDemo } from './demo/demo.ts'
 import { readText } from './k8s/node-files.ts'
 import { parseSettings } from './k8s/node-yaml.ts'
+import { invitationOf, listen, warnUnlessReady } from './local-server/dev.ts'
+import { readDocuments } from './manifests/documents.ts'
+import { runAdopt } from './platform/jobs/adopt.ts'
+import { runSeed } from './platform/jobs/seed.ts'
+import { runExpire, runSweep } from './platform/jobs/sweep.ts'
 
 type DefinitionCommand = Extract<Command, { is: 'definition-check' }>
 
@@ -46,7 +46,7 @@ async function main(args: readonly string[]): Promise<number | undefined> {
     case 'dev':
       return dev(command.cluster)
     case 'ui': {
-      const { runUi } = await import('./cli/ui/ui.ts')
+      const { runUi } = await import('./local-server/ui.ts')
       exitOnSignal()
       await runUi(command, print)
       return undefined
@@ -61,28 +61,28 @@ async function main(args: readonly string[]): Promise<number | undefined> {
     case 'definition-check':
       return checkDefinitions(command)
     case 'doctor': {
-      const { runDoctor } = await import('./cli/doctor/doctor.ts')
+      const { runDoctor } = await import('./doctor/doctor.ts')
       return runDoctor(command, print)
     }
     case 'import': {
-      const { runImportCommand } = await import('./cli/import/command.ts')
+      const { runImportCommand } = await import('./cli/run/import.ts')
       return runImportCommand(command, { print, complain })
     }
     case 'convert': {
-      const { runConvert } = await import('./cli/convert.ts')
+      const { runConvert } = await import('./platform/jobs/convert.ts')
       return runConvert(await readSettings(), command)
     }
     case 'deliver': {
-      const { runDeliver } = await import('./cli/deliver.ts')
+      const { runDeliver } = await import('./cli/run/deliver.ts')
       // Do not wait for calls that hang.
       return process.exit(await runDeliver(await readSettings(), command, print))
     }
     case 'rotate': {
-      const { runRotate } = await import('./cli/rotate/run.ts')
+      const { runRotate } = await import('./cli/run/rotate.ts')
       return runRotate(command, { print, complain })
     }
     case 'operator': {
-      const { runOperator } = await import('./cli/operator.ts')
+      const { runOperator } = await import('./cli/run/operator.ts')
       return process.exit(await runOperator(await readSettings(), command))
     }
   }
@@ -135,7 +135,7 @@ async function checkDefinitions(command: Pick<DefinitionCommand, 'files' | 'rele
   const read = createVariableReader(process.env)
   const hosts = readWebhookHosts(read)
   read.throwIfRefused()
-  const { runDefinitionCheck } = await import('./cli/check/check.ts')
+  const { runDefinitionCheck } = await import('./check/check.ts')
   return runDefinitionCheck({ ...command, readDocuments, hosts, print, complain })
 }
 
@@ -154,7 +154,7 @@ async function dev(options: ClusterOptions | undefined): Promise<undefined> {
 }
 
 async function openSandbox(config: Config) {
-  const { openShowcase } = await import('./cli/ui/showcase.ts')
+  const { openShowcase } = await import('./local-server/showcase.ts')
   return openShowcase(config, ROLES)
 }
 

@@ -1,4 +1,4 @@
-# `mintonce check` applies these rules too. Give a new `pattern` its words in src/cli/check/crd/patterns.ts.
+# `mintonce check` applies these rules too. Give a new `pattern` its words in src/manifests/crd/patterns.ts.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

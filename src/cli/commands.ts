@@ -1,18 +1,18 @@
 /** The commands of `mintonce`, with their flags and help. */
 import { InvalidArgumentError, Option, type Command as Parser } from 'commander'
+import type { ClusterOptions } from '../cluster/connect.ts'
 import { parseDuration } from '../core/text.ts'
+import type { DemoCommand } from '../demo/demo.ts'
+import type { DoctorCommand } from '../doctor/doctor.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 import { AGGREGATED_GROUP } from '../kubectl/flags.ts'
+import type { UiCommand } from '../local-server/ui.ts'
+import type { ConvertCommand } from '../platform/jobs/convert.ts'
 import { VERSION } from '../version.ts'
-import type { ClusterOptions } from './cluster.ts'
-import type { ConvertCommand } from './convert.ts'
-import type { DeliverCommand } from './deliver.ts'
-import type { DemoCommand } from './demo/demo.ts'
-import type { DoctorCommand } from './doctor/doctor.ts'
-import { type ImportCommand, serverOptions, toServerSpec } from './import/flags.ts'
-import type { OperatorCommand } from './operator.ts'
-import type { RotateCommand } from './rotate/run.ts'
-import type { UiCommand } from './ui/ui.ts'
+import { type ImportCommand, serverOptions, toServerSpec } from './flags/import.ts'
+import type { DeliverCommand } from './run/deliver.ts'
+import type { OperatorCommand } from './run/operator.ts'
+import type { RotateCommand } from './run/rotate.ts'
 
 export type Command =
   | ({ readonly is: 'demo' } & DemoCommand)

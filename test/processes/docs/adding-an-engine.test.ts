@@ -5,12 +5,12 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { openExample } from '../../../src/cli/example.ts'
-import { createDeps } from '../../../src/cli/run-app.ts'
 import { readConfig } from '../../../src/config/config.ts'
 import { sourceKinds } from '../../../src/definitions/sources/index.ts'
 import { formats } from '../../../src/formats/index.ts'
 import { sendOver } from '../../../src/k8s/send.ts'
+import { openExample } from '../../../src/local-server/example.ts'
+import { createDeps } from '../../../src/node/command-deps.ts'
 import { TENANT } from '../../../src/sandbox/example.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { adminOf, decode } from '../../support/kube.ts'
@@ -71,7 +71,7 @@ async function applyDiff(diff: string): Promise<void> {
 /** The changed copy of the server, with the sandbox in place of the reader's cluster. */
 async function mintInSandbox(manifest: string, name: string) {
   const { createApp } = await import(join(folder, 'src/app.ts'))
-  const { servicesFor } = await import(join(folder, 'src/cli/cluster.ts'))
+  const { servicesFor } = await import(join(folder, 'src/cluster/connect.ts'))
   const config = await readConfig({})
   const rolesFolder = pathToFileURL(join(ROOT, 'deploy/base/rbac/'))
   const sandbox = await openExample({ deps: createDeps(config), rolesFolder, audiences: config.audiences })

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/command-line.ts'
-import { runImport, type World } from '../../../src/cli/import/import.ts'
 import { encodeData } from '../../../src/core/text.ts'
+import { runImport, type World } from '../../../src/import/import.ts'
 import type { Anything } from '../kube.ts'
 
 export const secret = (namespace: string, name: string, values: Readonly<Record<string, string>>) => ({

@@ -1,9 +1,9 @@
 /** test/released-builds/checks/format-4.ts runs the operator and the helper on the same samples, with real servers. */
 import { beforeAll, describe, expect, test } from 'vitest'
-import { findRefusals } from '../../../src/cli/check/crd/validate.ts'
 import { findClaim, findUnrecorded, lastDelivery } from '../../../src/logins/secret/record.ts'
 import { readDelivery, readPair, render } from '../../../src/logins/secret/secret.ts'
 import { nextRotationTime } from '../../../src/logins/status.ts'
+import { findRefusals } from '../../../src/manifests/crd/validate.ts'
 import { summarizeSecret } from '../../../src/operator/kubernetes/account-secret.ts'
 import { readNote } from '../../../src/operator/servers/note.ts'
 import { collectionOf, fixture } from '../../support/fixtures.ts'

@@ -1,8 +1,8 @@
 /** test/released-builds/checks/format-5.ts runs the operator and the helper on the same samples, with real servers. */
 import { beforeAll, describe, expect, test } from 'vitest'
-import { findRefusals } from '../../../src/cli/check/crd/validate.ts'
 import { namePerson } from '../../../src/credentials/team/names.ts'
 import { readDelivery, readPair, render } from '../../../src/logins/secret/secret.ts'
+import { findRefusals } from '../../../src/manifests/crd/validate.ts'
 import { collectionOf } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { type SyncPlace, syncPlace } from '../../support/in-memory/sync-place.ts'

@@ -1,0 +1,76 @@
+/** Reads the manifest of a Login, and finds the problems that it has by itself. */
+import { type Json, textAt } from '../core/json.ts'
+import { read } from '../engines/shape.ts'
+import { findScheduleProblem } from '../logins/login.ts'
+import { findLabelProblems } from '../manifests/crd/metadata.ts'
+import { findRefusals } from '../manifests/crd/validate.ts'
+import { asFinished } from './draft/draft.ts'
+import { hasPlaceholder, mayEqual } from './draft/placeholder.ts'
+import { mayBeSame, readNamespace } from './namespaces.ts'
+import { distinct } from './outcome.ts'
+
+const METADATA = { name: String, labels: Object, annotations: Object }
+const SPEC = {
+  credentials: { namespace: String, names: [String] },
+  secret: { ...METADATA, type: String, data: Object },
+  rotation: { schedule: String, timeZone: String, suspend: Boolean, skipChecks: Boolean },
+  restart: Boolean,
+}
+
+const STATUS = {
+  active: { revision: Number },
+  conditions: [{ type: String, status: String, reason: String, observedGeneration: Number }],
+}
+
+/** Other projects have a kind Login, too. The APIService's group, or no group, is a mistake that the check names. */
+export const isLogin = (object: Json): boolean =>
+  object.kind === 'Login' &&
+  /^((delivery\.)?credentials\.cozystack\.io(\/|$)|$)/.test(textAt(object, 'apiVersion') ?? '')
+
+/** A manifest with its defaults filled in. An undefined namespace could be any. */
+export function readLogin(object: Json, { known, placeholders, isPatch } = asFinished(object)) {
+  const { metadata, spec } = read({ metadata: METADATA, spec: SPEC }, object)
+  const namespace = readNamespace(object)
+  const refused = findRefusals('Login', known, isPatch)
+  // The API server drops a key whose value is null.
+  const templates = Object.entries(spec.secret.data).filter(([, text]) => text !== null)
+  return {
+    object,
+    spec,
+    name: metadata.name,
+    namespace,
+    accounts: spec.credentials.names,
+    accountNamespace: spec.credentials.namespace || namespace,
+    secretName: spec.secret.name || metadata.name,
+    data: Object.fromEntries(templates.map(([key, text]) => [key, read(String, text)])),
+    placeholders,
+    problems: refused.length > 0 ? refused : findUnworkable(known),
+  }
+}
+export type LoginManifest = ReturnType<typeof readLogin>
+
+/** What the API server accepts, and the helper cannot use. */
+function findUnworkable(login: Json): readonly string[] {
+  const { secret, rotation } = read(SPEC, login.spec)
+  const { schedule, timeZone } = rotation
+  return distinct([...findLabelProblems('spec.secret', secret), findScheduleProblem({ schedule, timeZone })])
+}
+
+/** Whether an account's `deliverTo` can be this Login. */
+export function isNamedBy(login: LoginManifest, deliverTo: string): boolean {
+  if (hasPlaceholder(deliverTo)) return true
+  const [namespace, name] = deliverTo.split('/')
+  return name !== undefined && mayEqual(name, login.name) && mayBeSame(login.namespace, namespace)
+}
+
+export const fullName = ({ namespace, name }: LoginManifest, fallback?: string): string =>
+  [namespace ?? fallback, name].filter(Boolean).join('/')
+
+/** For a Login that was read from a cluster: it has rotated, and the helper only warns about the next rotation. */
+export function isClearedByHelper({ object }: LoginManifest): boolean {
+  const { metadata, status } = read({ metadata: { generation: Number }, status: STATUS }, object)
+  const rotatable = status.conditions.find(({ type }) => type === 'Rotatable')
+  const hasRotated = (status.active.revision ?? 0) > 1
+  const isWarning = rotatable?.status === 'Unknown' && rotatable.reason !== 'NotChecked'
+  return hasRotated && isWarning && rotatable.observedGeneration === metadata.generation
+}

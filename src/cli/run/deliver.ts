@@ -1,0 +1,97 @@
+/** `mintonce deliver`: connects the helper of `src/logins` to a cluster, to mintonce and to this process. */
+import { createClient } from '../../client/client.ts'
+import { type ClusterOptions, openCluster } from '../../cluster/connect.ts'
+import type { Config } from '../../config/config.ts'
+import { withUserAgent } from '../../controller/client.ts'
+import { listenForStop, nameInstance, serveUntilStopped } from '../../controller/process.ts'
+import { IDLE_CONNECTION_MS } from '../../controller/watch.ts'
+import { formatColumns } from '../../core/columns.ts'
+import type { Fetch } from '../../core/deps.ts'
+import { codeOf } from '../../core/error-code.ts'
+import { createLog } from '../../core/log.ts'
+import { timeLimit } from '../../core/time-limit.ts'
+import { readText } from '../../k8s/node-files.ts'
+import { createHttpsClient } from '../../k8s/node-https.ts'
+import { parseTokenFile } from '../../k8s/node-in-cluster.ts'
+import { KUBE_ORIGIN } from '../../k8s/send.ts'
+import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../../logins/helper.ts'
+import { createMonitor } from '../../logins/monitor.ts'
+
+export interface DeliverCommand {
+  readonly cluster: ClusterOptions
+  /** Empty means all. */
+  readonly namespaces: readonly string[]
+  /** Without it, mintonce is called through the cluster's APIService. */
+  readonly server:
+    | { readonly url: string; readonly tokenFile: string; readonly caFile: string | undefined }
+    | undefined
+  readonly group: string
+  readonly consent: 'annotation' | 'rbac'
+  /** Set for `--once`. */
+  readonly timeoutMs: number | undefined
+  readonly resyncMs: number
+  readonly port: number | undefined
+}
+
+/** Returns the exit code. */
+export async function runDeliver(
+  { logLevel, listenAddress }: Config,
+  command: DeliverCommand,
+  print: (text: string) => void,
+): Promise<number> {
+  const { namespaces, server, group, consent, timeoutMs, resyncMs, port } = command
+  const now = () => Date.now()
+  // With --once, standard output is for the result.
+  const output = timeoutMs === undefined ? process.stdout : process.stderr
+  const log = createLog(logLevel, now, (line) => output.write(`${line}\n`))
+  const signal = listenForStop()
+
+  const access = await openCluster({ ...command.cluster, idleMs: IDLE_CONNECTION_MS })
+  const fetch: Fetch = (request) => access.fetch(request)
+  const monitor = createMonitor(now)
+  const options: HelperOptions = {
+    now,
+    log,
+    fetch: withUserAgent(fetch, 'mintonce-logins'),
+    mintonce: createClient({
+      group,
+      ...(server ? await reachServer(server) : { baseUrl: KUBE_ORIGIN, fetch }),
+    }),
+    consent,
+    helper: nameInstance(),
+    onDelivery: monitor.onDelivery,
+    namespaces,
+    watchedGroup: server ? undefined : group,
+    resyncMs,
+    signal,
+  }
+  if (timeoutMs !== undefined) return deliverOnce(options, timeoutMs, print)
+
+  const helper = startHelper(options)
+  const probes =
+    port === undefined ? undefined : { app: monitor.createApp(helper), port, address: listenAddress }
+  await serveUntilStopped({ log, signal, namespaces, probes, finish: helper.finishRunning })
+  return 0
+}
+
+async function deliverOnce(options: HelperOptions, timeoutMs: number, print: (text: string) => void) {
+  const { signal, release } = timeLimit(timeoutMs, options.signal)
+  const states = [...(await runOnce({ ...options, signal }).finally(release))]
+  const rows = states.map(([login, state]) => [login, state?.reason ?? 'NotStarted', state?.message ?? ''])
+  print(rows.length > 0 ? formatColumns([['LOGIN', 'REASON', 'MESSAGE'], ...rows]) : 'no Logins found')
+  // A mistyped namespace must not leave a pipeline green.
+  return states.length > 0 && states.every(([, state]) => isLoginReady(state)) ? 0 : 1
+}
+
+/** The token is read for each call, because the kubelet renews it. */
+async function reachServer({ url, tokenFile, caFile }: NonNullable<DeliverCommand['server']>) {
+  const readFile = (flag: string, path: string) =>
+    readText(path).catch((error) => {
+      throw new Error(`--${flag} ${path}: cannot be read (${codeOf(error)})`)
+    })
+  const token = async () => parseTokenFile(await readFile('token-file', tokenFile))
+  await token()
+  const tls = caFile === undefined ? {} : { ca: await readFile('ca-file', caFile) }
+  const client = createHttpsClient(undefined, tls, IDLE_CONNECTION_MS)
+  return { baseUrl: url, token, fetch: (request: Request) => client.fetch(request) }
+}

@@ -1,0 +1,187 @@
+/** Reads the accounts, the Logins, and the objects that name their Secrets. It keeps only what the checks need. */
+import type { KubernetesObject, V1APIGroupList, V1APIResourceList } from '@kubernetes/client-node'
+import { type Entry, isControlled, toEntry } from '../check/entry.ts'
+import { type Input, indexInput } from '../check/input.ts'
+import { NEIGHBORS } from '../check/kinds.ts'
+import { readNamespace } from '../check/namespaces.ts'
+import { isMeantAsAccount } from '../check/secret-manifest.ts'
+import type { Reader } from '../cluster/reader.ts'
+import { forEachLimited } from '../core/concurrency.ts'
+import type { Json } from '../core/json.ts'
+import { SECRET_SUFFIX } from '../credentials/naming.ts'
+import { hasAccountLabel } from '../credentials/secret/account-secret.ts'
+import { identifyDeclarer } from '../credentials/secret/ownership.ts'
+import { ACCOUNT_SELECTOR } from '../credentials/view/view.ts'
+import { WRITER_KINDS } from '../engines/secret-writers.ts'
+import { workloads } from '../engines/workloads.ts'
+import type { StoredSecret } from '../k8s/objects.ts'
+import { LOGIN_API_VERSION, type Login, secretName } from '../logins/login.ts'
+import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS, type AccountSet } from '../operator/account-set.ts'
+
+export interface Live {
+  readonly accounts: readonly StoredSecret[]
+  readonly logins: readonly Login[]
+  readonly accountSets: readonly AccountSet[]
+  /** The workloads that matter, and the objects of the operators. */
+  readonly neighbors: readonly Entry[]
+  readonly input: Input
+  /** What the checks have read from each Login and AccountSet. Validating one is too slow to do twice. */
+  readonly entries: ReadonlyMap<Login | AccountSet, Entry>
+}
+
+/** Reports a failure and returns undefined, so that one closed kind does not hide the others. */
+export type Attempt = <T>(read: () => Promise<T>) => Promise<T | undefined>
+
+/** With more namespaces than this, one list for the whole cluster is cheaper. */
+const FEW_NAMESPACES = 3
+
+const asSecret = (item: StoredSecret): StoredSecret => ({ ...item, apiVersion: 'v1', kind: 'Secret' })
+
+/** Reads the data of account Secrets only. Of the others, the checks need just the names. */
+export async function readSecrets(reader: Reader, namespace: string | undefined) {
+  const others = await reader.collect('v1/secrets', namespace, { isMetadataOnly: true }, (secret) => {
+    if (hasAccountLabel(secret)) return undefined
+    const { name, namespace, uid } = secret.metadata
+    return { metadata: { name, namespace, uid }, isUnlabelled: isUnlabelledAccount(secret) }
+  })
+  const accounts = [...(await reader.list('v1/secrets', namespace, { labelSelector: ACCOUNT_SELECTOR }))]
+  const names: Json[] = []
+  for (const { metadata, isUnlabelled } of others) {
+    const found = isUnlabelled && (await reader.get('v1/secrets', metadata.name, metadata.namespace))
+    if (found) accounts.push(found)
+    else names.push({ kind: 'Secret', metadata })
+  }
+  return { accounts: accounts.map(asSecret), names }
+}
+
+function isUnlabelledAccount(secret: StoredSecret): boolean {
+  const { metadata } = secret
+  // The name alone is not enough: other programs have Secrets that end in .account.
+  const isMeant = isMeantAsAccount({ metadata: { ...metadata, name: '' } })
+  return identifyDeclarer(secret) === 'secret' || (metadata.name.endsWith(SECRET_SUFFIX) && isMeant)
+}
+
+/** Asks discovery first: RBAC refuses a list before the API server says that its kind does not exist. */
+export async function readLogins(reader: Reader, namespace: string | undefined): Promise<readonly Login[]> {
+  if (!(await reader.path(`/apis/${LOGIN_API_VERSION}`))) return []
+  return reader.collect(
+    'delivery.credentials.cozystack.io/v1alpha1/logins',
+    namespace,
+    {},
+    withoutManagedFields,
+  )
+}
+
+/** Logins have the same API group, so this looks for the kind itself. */
+export async function readAccountSets(
+  reader: Reader,
+  namespace: string | undefined,
+): Promise<readonly AccountSet[]> {
+  const served = await reader.path<V1APIResourceList>(`/apis/${ACCOUNT_SET_API_VERSION}`)
+  if (!served?.resources.some(({ name }) => name === ACCOUNT_SETS.plural)) return []
+  return reader.collect(
+    'delivery.credentials.cozystack.io/v1alpha1/accountsets',
+    namespace,
+    {},
+    withoutManagedFields,
+  )
+}
+
+const withoutManagedFields = <T extends { readonly metadata?: object }>(object: T): T => {
+  const { managedFields: _, ...metadata } = (object.metadata ?? {}) as Json
+  return { ...object, metadata }
+}
+
+export const namespacesOf = (objects: readonly unknown[]): readonly string[] => [
+  ...new Set(objects.flatMap((each) => readNamespace(each) ?? [])),
+]
+
+interface Subjects extends Pick<Live, 'accounts' | 'logins' | 'accountSets'> {
+  /** The other Secrets. */
+  readonly names: readonly Json[]
+  /** `doctor` runs without -n. */
+  readonly isWholeCluster: boolean
+}
+
+export async function readLive(reader: Reader, subjects: Subjects, attempt: Attempt): Promise<Live> {
+  const { accounts, logins, accountSets, names } = subjects
+  const namespaces = namespacesOf([...accounts, ...logins])
+  const kinds = namespaces.length > 0 ? await attempt(() => findKinds(reader, attempt)) : []
+  const keep = createFilter(subjects, new Set(namespaces))
+  const lists = (kinds ?? []).flatMap((kind) => {
+    if (!kind.namespaced) return subjects.isWholeCluster ? [{ ...kind, scope: undefined }] : []
+    return (namespaces.length > FEW_NAMESPACES ? [undefined] : namespaces).map((scope) => ({
+      ...kind,
+      scope,
+    }))
+  })
+
+  const results: (readonly Entry[])[] = []
+  let hasWorkloads = kinds !== undefined
+  await forEachLimited([...lists.entries()], 4, async ([index, { apiVersion, name, kind, scope }]) => {
+    const entries = await attempt(() =>
+      reader.collect(`${apiVersion}/${name}`, scope, {}, (item) => keep({ ...item, apiVersion, kind })),
+    )
+    results[index] = entries ?? []
+    if (!entries && READER_KINDS.includes(kind)) hasWorkloads = false
+  })
+  const ofSets = new Map(accountSets.map((set) => [set, toEntry({ ...set })]))
+  const ofLogins = new Map(logins.map((login) => [login, toEntry({ ...login })]))
+  const neighbors = [...results.flat(), ...ofSets.values()]
+  const own = [...[...accounts, ...names].map((object) => toEntry({ ...object })), ...ofLogins.values()]
+  const input = indexInput([...own, ...neighbors], { isLive: true, hasWorkloads })
+  return {
+    accounts,
+    logins,
+    accountSets,
+    neighbors,
+    input,
+    entries: new Map<Login | AccountSet, Entry>([...ofSets, ...ofLogins]),
+  }
+}
+
+/** The kinds that the cluster serves, and that can name a Secret. */
+async function findKinds(reader: Reader, attempt: Attempt) {
+  const { groups = [] } = (await reader.path<V1APIGroupList>('/apis')) ?? {}
+  const found = [{ apiVersion: 'v1', name: 'pods', kind: 'Pod', namespaced: true }]
+  for (const { name: group, preferredVersion } of groups) {
+    const apiVersion = preferredVersion?.groupVersion ?? ''
+    const wanted = NEIGHBORS.flatMap(({ groups, kinds }) => (groups.test(group) ? kinds : []))
+    if (wanted.length === 0) continue
+    const served = await attempt(() => reader.path<V1APIResourceList>(`/apis/${apiVersion}`))
+    for (const { name, kind, namespaced } of served?.resources ?? []) {
+      // A ClusterExternalSecret makes ExternalSecrets, which are read.
+      const isCovered = !namespaced && WRITER_KINDS.includes(kind)
+      if (wanted.includes(kind) && !name.includes('/') && !isCovered)
+        found.push({ apiVersion, name, kind, namespaced })
+    }
+  }
+  return found
+}
+
+/** The helper looks for the readers of a login Secret in these kinds. Their pods and Deployments speak for the others. */
+const READER_KINDS = ['Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'CronJob']
+
+/** Reduces an object as soon as it arrives, and drops a workload that reads no account Secret or login Secret. */
+function createFilter({ accounts, logins }: Subjects, namespaces: ReadonlySet<string>) {
+  const secrets = new Set([
+    ...accounts.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
+    ...logins.map((login) => `${login.metadata.namespace}/${secretName(login)}`),
+  ])
+  return (item: KubernetesObject & { readonly kind: string }): Entry | undefined => {
+    const object: Json = { ...withoutManagedFields(item) }
+    const namespace = readNamespace(object)
+    if (namespace !== undefined && !namespaces.has(namespace)) return undefined
+    const entry = toEntry(object)
+    if (entry.operator !== workloads) return entry
+
+    const isOurs = (name: string) => secrets.has(`${namespace}/${name}`)
+    // Nobody writes the manifest of a pod that a controller made.
+    const references = isControlled(object) ? [] : entry.references.filter(({ name }) => isOurs(name))
+    const readers = READER_KINDS.includes(entry.kind)
+      ? [...entry.readers].filter(([name]) => isOurs(name))
+      : []
+    const matters = references.length > 0 || readers.length > 0 || entry.alteredRoles.size > 0
+    return matters ? { ...entry, references, readers: new Map(readers) } : undefined
+  }
+}

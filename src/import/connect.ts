@@ -1,0 +1,117 @@
+/** Finds the operator's login and a way to the server: directly, or through a tunnel if the host is a Service. */
+import type { V1Service } from '@kubernetes/client-node'
+import type { Reader } from '../cluster/reader.ts'
+import { decodeData } from '../core/text.ts'
+import type { Secret } from '../k8s/objects.ts'
+import { findService } from '../kubectl/address.ts'
+import type { AccountSet, ServerSpec } from '../operator/account-set.ts'
+import { tryEachPassword } from '../operator/connections/other-passwords.ts'
+import type { Endpoint, HostAndPort } from '../operator/database.ts'
+import { readEndpoint } from '../operator/kubernetes/endpoint.ts'
+import { isOwnDatabase } from '../operator/servers/access.ts'
+import { nameOf, Outage } from '../operator/servers/errors.ts'
+import { SERVERS } from '../operator/servers/index.ts'
+import { ImportError } from './findings.ts'
+
+export type Route = NonNullable<ReturnType<typeof findService>>
+export type OpenTunnel = (route: Route) => Promise<{ host: string; port: number; close: () => void }>
+
+export interface Target {
+  readonly endpoint: Endpoint
+  /** `--database` first. */
+  readonly databases: readonly [string, ...string[]]
+  /** The Service that the host names. */
+  readonly service: V1Service | undefined
+  readonly adminSecret: Secret
+}
+
+export async function findTarget(reader: Reader, namespace: string, server: ServerSpec): Promise<Target> {
+  async function readSecret(name: string, flag: string): Promise<Secret> {
+    const secret = await reader.get('v1/secrets', name, namespace)
+    if (secret) return secret
+    throw new ImportError(
+      `the namespace ${namespace} has no Secret "${name}": correct ${flag} or --namespace`,
+    )
+  }
+  const adminSecret = await readSecret(server.adminSecret, '--admin-secret')
+  const caName = server.tls?.caSecret
+  const ca = caName === undefined ? undefined : await readSecret(caName, '--tls-ca-secret')
+  const endpoint = readEndpoint({ metadata: { namespace }, spec: { server } } as AccountSet, adminSecret, ca)
+
+  if (!endpoint.database)
+    throw new ImportError(
+      `Secret "${server.adminSecret}" names no database: give the application's in --database`,
+    )
+  const others = (server.additionalDatabases ?? []).filter((name) => name !== endpoint.database)
+  const databases = [endpoint.database, ...others] as const
+  const own = databases.find(isOwnDatabase)
+  if (own) throw new ImportError(`"${own}" is one of the server's own databases: give the application's`)
+  return { endpoint, databases, adminSecret, service: await readService(reader, endpoint.host) }
+}
+
+/** NAME.NAMESPACE, with or without the rest of a Service's domain. */
+const SERVICE_HOST = /^([a-z][-a-z0-9]*)\.([a-z0-9][-a-z0-9]*)(\.svc(?:\..*)?)?$/
+
+async function readService(reader: Reader, host: string): Promise<V1Service | undefined> {
+  const [, name, namespace, domain] = SERVICE_HOST.exec(host) ?? []
+  if (!name || !namespace) return undefined
+  const reading = reader.get('v1/services', name, namespace)
+  // Without the domain, the name may as well be outside the cluster.
+  if (!domain) return reading.catch(() => undefined)
+  const service = await reading
+  if (service) return service
+  throw new ImportError(`the namespace ${namespace} has no Service "${name}": correct --host or --namespace`)
+}
+
+/** A server that has accepted the login. */
+export interface Reached {
+  /** Has the password that the server has accepted. */
+  readonly endpoint: Endpoint
+  readonly host: HostAndPort
+}
+
+/** Logs in as the operator would, runs `work`, and closes the tunnel. */
+export async function withServer<T>(
+  { endpoint, service }: Target,
+  openTunnel: OpenTunnel,
+  work: (reached: Reached) => Promise<T>,
+): Promise<T> {
+  const route = findRoute(endpoint, service)
+  const tunnel = route && (await openTunnel(route))
+  // The certificate must have the host's name, also through a tunnel.
+  const address = tunnel?.host ?? service?.spec?.externalName
+  const host = { host: endpoint.host, port: tunnel?.port ?? endpoint.port, address }
+  try {
+    return await work({ endpoint: await logIn(endpoint, host), host })
+  } catch (error) {
+    if (!(error instanceof Outage)) throw error
+    throw new Outage(error.reason, error.message.replace(nameOf(host), nameOf(endpoint)))
+  } finally {
+    tunnel?.close()
+  }
+}
+
+function findRoute({ port }: Endpoint, service: V1Service | undefined): Route | undefined {
+  if (!service || service.spec?.externalName) return undefined
+  const host = `${service.metadata?.name}.${service.metadata?.namespace}.svc`
+  return findService({ scheme: '', host, port, database: '', rest: '' })
+}
+
+async function logIn(endpoint: Endpoint, host: HostAndPort): Promise<Endpoint> {
+  let lastTried = endpoint
+  const connect = tryEachPassword((candidate) => {
+    lastTried = candidate
+    return SERVERS[endpoint.engine].connect(candidate, host)
+  })
+  const connection = await connect(endpoint, host)
+  try {
+    await connection.requireWritable()
+    return lastTried
+  } finally {
+    connection.close()
+  }
+}
+
+/** The key whose whole value is the password. There is none if that is part of a URI or of JSON. */
+export const findPasswordKey = ({ data = {} }: Secret, { password }: Endpoint): string | undefined =>
+  Object.keys(data).find((key) => password !== undefined && decodeData(data[key]) === password)

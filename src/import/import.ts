@@ -1,0 +1,138 @@
+/** `mintonce import`: looks at a database and its applications, writes a folder and prints the steps. It changes nothing else. */
+import { isAbsolute } from 'node:path'
+import { type ImportCommand, inTermsOfFlags } from '../cli/flags/import.ts'
+import { createReader, Unread } from '../cluster/reader.ts'
+import type { Fetch } from '../core/deps.ts'
+import { findRefusals } from '../manifests/crd/validate.ts'
+import { ACCOUNT_SET_API_VERSION, type ServerSpec } from '../operator/account-set.ts'
+import { EndpointError } from '../operator/kubernetes/admin-secret.ts'
+import { nameOf, Outage, Refusal } from '../operator/servers/errors.ts'
+import { findManaged, isInstalled } from './cluster/account-sets.ts'
+import { type Clients, findClients } from './cluster/clients.ts'
+import { readSurroundings, type Surroundings } from './cluster/workloads.ts'
+import { findPasswordKey, findTarget, type Target } from './connect.ts'
+import { type Findings, ImportError } from './findings.ts'
+import type { Look } from './inspect.ts'
+import { toFiles } from './output/files.ts'
+import { writeFolder } from './output/folder.ts'
+import { describeDoubts, describeFindings, describeProposal, describeUnmanaged } from './output/report.ts'
+import { toSteps } from './output/steps.ts'
+import { toLabel } from './plan.ts'
+import type { Proposal } from './proposal.ts'
+import { listOf, oneLine } from './wording.ts'
+
+export interface World {
+  readonly fetch: Fetch
+  /** The context's. */
+  readonly namespace: string
+  /** The flags that select this cluster for kubectl. */
+  readonly kubectlFlags: readonly string[]
+  readonly lookAt: (target: Target) => Promise<Look>
+  readonly print: (line: string) => void
+  readonly complain: (line: string) => void
+}
+
+/** Returns the exit code. */
+export async function runImport(command: ImportCommand, world: World): Promise<0 | 1 | 2> {
+  const mistake = findMistake(command)
+  if (mistake !== undefined) {
+    world.complain(oneLine(inTermsOfFlags(mistake)))
+    return 2
+  }
+  try {
+    world.print((await importDatabase(command, world)).join('\n'))
+    return 0
+  } catch (error) {
+    const isOperators = error instanceof EndpointError || error instanceof Outage || error instanceof Refusal
+    if (!isOperators && !(error instanceof ImportError || error instanceof Unread)) throw error
+    world.complain(oneLine(isOperators ? inTermsOfFlags(error.message) : error.message))
+    return 1
+  }
+}
+
+/** The flags must make an AccountSet that the API server accepts, and commands that fit on a line. */
+function findMistake({ server, output = '' }: ImportCommand): string | undefined {
+  const texts = [output, server.database ?? '', ...(server.additionalDatabases ?? [])]
+  if (texts.some((text) => oneLine(text) !== text))
+    return '--output, --database and --additional-databases must not contain control characters'
+  const object = {
+    apiVersion: ACCOUNT_SET_API_VERSION,
+    kind: 'AccountSet',
+    metadata: { name: 'x' },
+    spec: { server },
+  }
+  return findRefusals('AccountSet', object)[0]?.replace(/^spec\.server: (\w)/, 'server.$1')
+}
+
+/** Returns the lines to print. */
+async function importDatabase(command: ImportCommand, world: World): Promise<readonly string[]> {
+  const reader = createReader(world.fetch)
+  const { server, namespace = world.namespace } = command
+  const target = await findTarget(reader, namespace, server)
+  const { databases } = target
+  const [database] = databases
+  const { found, decide, endpoint } = await world.lookAt(target)
+  const surroundings = await readSurroundings(reader, namespace, target.service)
+  const clients = matchClients(server, target, found, surroundings)
+  const findings = describeFindings(`${nameOf(endpoint)}, database ${listOf(databases)}`, found, clients)
+
+  const { name = toLabel(database, 'database') } = command
+  const noted = found.users.map(({ managedBy }) => managedBy)
+  const managed = await findManaged(reader, {
+    namespace,
+    name,
+    isNamed: name === command.name,
+    server,
+    database,
+    noted,
+  })
+  if (managed) return [...findings, ...describeUnmanaged(managed, found, clients)]
+
+  const plan = decide({ server, databases, clients: clients.clients })
+  const proposal: Proposal = {
+    ...{ ...plan, name, namespace, databases, kubectlFlags: world.kubectlFlags },
+    server: { ...server, database },
+    notes: [...surroundings.gaps, ...describeDoubts({ ...plan, namespace, server }, clients), ...plan.notes],
+    folder: toPath(command.output ?? name),
+    isInstalled: await isInstalled(reader),
+    way: toWay({ ...target, endpoint }),
+  }
+  const steps = toSteps(proposal)
+  const files = toFiles(proposal, steps)
+  await writeFolder(proposal.folder, files)
+  return [...findings, ...describeProposal(proposal, files, steps)]
+}
+
+/** No command may take the path for a flag. */
+const toPath = (folder: string): string =>
+  isAbsolute(folder) || /^[\w.]/.test(folder) ? folder : `./${folder}`
+
+function matchClients(
+  server: ServerSpec,
+  target: Target,
+  found: Findings,
+  surroundings: Surroundings,
+): Clients {
+  const { endpoint, databases } = target
+  const clientHost = server.clientHost?.replace(/:\d+$/, '')
+  const hosts = [
+    endpoint.host,
+    ...endpoint.replicas.map(({ host }) => host),
+    ...(clientHost ? [clientHost] : []),
+  ]
+  const usernames = found.users.map(({ name }) => name)
+  return findClients(surroundings, { hosts, databases, usernames, sessions: found.sessions })
+}
+
+function toWay({ endpoint, service, adminSecret }: Target): Proposal['way'] {
+  const { host, port, username, tls } = endpoint
+  const { name = '', namespace = '' } = service?.metadata ?? {}
+  const { targetPort } = service?.spec?.ports?.find((each) => each.port === port) ?? {}
+  const inPod = { name, namespace, port: typeof targetPort === 'number' ? targetPort : port }
+  return {
+    ...{ host: service?.spec?.externalName ?? host, port, username, tlsMode: tls.mode },
+    hasCa: tls.ca !== undefined,
+    passwordKey: findPasswordKey(adminSecret, endpoint),
+    service: service?.spec?.selector ? inPod : undefined,
+  }
+}

@@ -1,0 +1,122 @@
+/** Chooses the entries for MySQL or MariaDB. An application keeps its user wherever the operator can adopt it. */
+import { ACCESS_LEVELS, type Rights } from '../../operator/account-set.ts'
+import { expandPrivilege, findUsernameProblem } from '../../operator/servers/index.ts'
+import { LEVEL_PRIVILEGES } from '../../operator/servers/mysql/access.ts'
+import { identifier } from '../../operator/servers/mysql/client.ts'
+import { PRIVILEGES } from '../../operator/servers/mysql/names.ts'
+import { ImportError } from '../findings.ts'
+import {
+  type Application,
+  createNamer,
+  deliveryOf,
+  type Ending,
+  type Entry,
+  type Plan,
+  type Request,
+  titlesOf,
+  toApplications,
+} from '../plan.ts'
+import { distinct, listOf } from '../wording.ts'
+import type { MysqlFindings, MysqlUser } from './inspect.ts'
+import { findPreparations } from './preparations.ts'
+
+export function decideForMysql(found: MysqlFindings, request: Request): Plan {
+  if (request.server.owners) throw new ImportError('--owners is only for PostgreSQL')
+  // A pod comes from another host than the server's own.
+  const userOf = (name: string) => {
+    const all = found.users.filter((user) => user.name === name)
+    return (all.find(({ host }) => host === '%') ??
+      all.find(({ host }) => host !== 'localhost') ??
+      all[0]) as MysqlUser
+  }
+  const clients = request.clients.filter(({ username, usesDatabase }) => {
+    const { managedBy, isAdministrator } = userOf(username)
+    return managedBy === undefined && (usesDatabase || !isAdministrator)
+  })
+  const applications = toApplications(clients, createNamer())
+  const nameUser = createNamer(found.takenNames)
+
+  const entries: Entry[] = []
+  const endings: Ending[] = []
+  const notes: string[] = []
+  for (const [name, sharing] of Map.groupBy(applications, ({ username }) => username)) {
+    const user = userOf(name)
+    const obstacle = findObstacle(user, found, request)
+    // Only one Login can have a user's passwords.
+    const keeper = obstacle === undefined ? sharing[0] : undefined
+    for (const application of sharing) {
+      const isKept = application === keeper
+      entries.push(toEntry(application, user, isKept ? name : nameUser(application.name), isKept))
+    }
+    if (keeper) endings.push({ by: 'rotation', username: name, application: keeper })
+    else if (!user.isAdministrator) endings.push({ by: 'sql', username: name, statement: toLock(user) })
+    const movers = sharing.filter((each) => each !== keeper).flatMap(titlesOf)
+    notes.push(...describeMove(user, movers, obstacle ?? 'can serve the Login of only one namespace'))
+  }
+  return { entries, applications, endings, notes, preparations: findPreparations(found, request, entries) }
+}
+
+/** Why the operator cannot adopt the user with two passwords. */
+function findObstacle(user: MysqlUser, { accounts }: MysqlFindings, { server }: Request): string | undefined {
+  if (user.isAdministrator) return 'is an administrator'
+  if (accounts.some(({ User, Host }) => User === user.name && Host !== '%'))
+    return "exists at another host than '%'"
+  if (!user.hasUsualPlugin) return 'has an authentication plug-in that allows no second password'
+  return findUsernameProblem(server.engine, user.name)
+}
+
+/** A level only if the user has exactly its privileges, so that it neither gains nor loses one. */
+function toRights({ privileges, isAdministrator }: MysqlUser): Rights {
+  if (isAdministrator) return { access: 'owner' }
+  const access = ACCESS_LEVELS.find((level) => {
+    const wanted = LEVEL_PRIVILEGES[level].flatMap((word) => expandPrivilege(PRIVILEGES, word))
+    return privileges.every(
+      (held) => held.length === wanted.length && wanted.every((each) => held.includes(each)),
+    )
+  })
+  const [first = []] = privileges
+  if (access) return { access }
+  return first.length > 0 ? { privileges: first } : {}
+}
+
+/** Unlike `access`, `privileges` holds only in the first database. */
+function findUnexpressed(user: MysqlUser): readonly string[] {
+  if (user.isAdministrator) return []
+  const hasMore = !toRights(user).access && user.privileges.slice(1).some(({ length }) => length > 0)
+  return hasMore ? [...user.otherRights, 'privileges on the additional databases'] : user.otherRights
+}
+
+function toEntry(application: Application, user: MysqlUser, username: string, isKept: boolean): Entry {
+  const { name } = application
+  const otherRights = findUnexpressed(user)
+  const fate = isKept ? 'which it keeps' : 'which the new user does not get'
+  return {
+    account: {
+      ...{ name, ...(username !== name && { username }), ...(isKept && { adopt: true }), dualPassword: true },
+      ...{ ...toRights(user), deliverTo: deliveryOf(application) },
+    },
+    comments: [
+      `For ${listOf(titlesOf(application))}. ${isKept ? 'It keeps its user' : `A new user takes the place of ${user.account}`}.`,
+      ...otherRights.map((right) => `${user.account} also has ${right}, ${fate}.`),
+      ...distinct(user.hiddenRights).map(
+        (right) => `It loses ${right} on this database, which an entry cannot name.`,
+      ),
+    ],
+  }
+}
+
+const toLock = ({ name, host }: MysqlUser): string =>
+  `ALTER USER ${identifier(name)}@${identifier(host)} ACCOUNT LOCK;`
+
+/** `movers` are the workloads that get a new user. */
+function describeMove(user: MysqlUser, movers: readonly string[], why: string): readonly string[] {
+  if (movers.length === 0) return []
+  const move = `${user.account} ${why}, so a new user takes its place in ${listOf(movers)}.`
+  if (user.isAdministrator)
+    return [
+      `${move} No step revokes its password. Change it afterwards, because the application has known it.`,
+    ]
+  const lacking = findUnexpressed(user)
+  if (lacking.length === 0) return [move]
+  return [`${move} That user lacks ${listOf(lacking)}. Grant what it needs before you patch the application.`]
+}

@@ -1,0 +1,67 @@
+/** The text of psql.sh, which runs handover.sql. The password never appears in a file or among a command's arguments. */
+import { shellWord } from '../../core/text.ts'
+import type { Proposal } from '../proposal.ts'
+import { kubectlOf } from './steps.ts'
+
+const ASK = [
+  `if [ -z "\${PGPASSWORD:-}" ]; then`,
+  `  printf 'Password of %s: ' "$user" >&2`,
+  '  stty -echo; IFS= read -r PGPASSWORD; stty echo; echo >&2',
+  'fi',
+]
+
+/** The command that prints one value of a Secret. */
+function readSecret(proposal: Proposal, name: string, key: string): string {
+  const template = `--output=go-template={{index .data "${key}" | base64decode}}`
+  return kubectlOf(proposal)('-n', proposal.namespace, 'get', 'secret', name, template)
+}
+
+export function writePsqlScript(proposal: Proposal, user: string): string {
+  const { server, way } = proposal
+  const key = user === way.username ? way.passwordKey : undefined
+  return `${[
+    '#!/bin/sh',
+    '# Runs a file of SQL as the administrator. Usage: sh psql.sh DATABASE FILE',
+    'set -eu',
+    `user=${shellWord(user)}`,
+    ...(key === undefined ? ASK : [`PGPASSWORD=$(${readSecret(proposal, server.adminSecret, key)})`]),
+    ...(way.service ? inPod(kubectlOf(proposal), way.service) : onThisMachine(proposal)),
+  ].join('\n')}\n`
+}
+
+/** In a variable, a database's name is never taken for a connection string. */
+function inPod(kubectl: ReturnType<typeof kubectlOf>, service: NonNullable<Proposal['way']['service']>) {
+  const psql = `IFS= read -r PGPASSWORD; export PGPASSWORD; PGUSER=$1 PGDATABASE=$2 exec psql -Xw -h 127.0.0.1 -p ${service.port}`
+  return [
+    "# It uses the psql in the server's pod. The first line of its input is the password.",
+    'sql=$(cat "$2")',
+    `printf '%s\\n' "$PGPASSWORD" "$sql" | ${kubectl('-n', service.namespace, 'exec', '-i', `svc/${service.name}`)} -- \\`,
+    `  sh -c ${shellWord(psql)} sh "$user" "$1"`,
+  ]
+}
+
+function onThisMachine(proposal: Proposal): readonly string[] {
+  const { host, port, tlsMode } = proposal.way
+  return [
+    ...(tlsMode.startsWith('verify') ? [...findCa(proposal), 'export PGSSLROOTCERT'] : []),
+    'export PGPASSWORD',
+    `PGUSER=$user PGDATABASE=$1 PGSSLMODE=${tlsMode} psql -Xw -h ${shellWord(host)} -p ${port} -f "$2"`,
+  ]
+}
+
+/** Before version 16, psql does not know the system's own CAs. */
+function findCa(proposal: Proposal): readonly string[] {
+  const { server, way } = proposal
+  if (!way.hasCa)
+    return [
+      'for bundle in /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/cert.pem; do',
+      `  if [ -f $bundle ]; then PGSSLROOTCERT=\${PGSSLROOTCERT:-$bundle}; fi`,
+      'done',
+    ]
+  return [
+    'PGSSLROOTCERT=$(mktemp)',
+    `trap 'rm "$PGSSLROOTCERT"' EXIT`,
+    '# psql reads neither UTF-16 nor a byte order mark, so keep only the ASCII text.',
+    `${readSecret(proposal, server.tls?.caSecret ?? server.adminSecret, 'ca.crt')} | LC_ALL=C tr -cd '\\n -~' > "$PGSSLROOTCERT"`,
+  ]
+}

@@ -1,0 +1,158 @@
+/** Chooses the owners and the entries for a PostgreSQL database. New users act as the role that the old one was. */
+import type { Rights } from '../../operator/account-set.ts'
+import { findUsernameProblem } from '../../operator/servers/index.ts'
+import { readDatabaseNote, readNote } from '../../operator/servers/note.ts'
+import { roleNameOf } from '../../operator/servers/postgresql/level-roles.ts'
+import type { Client } from '../cluster/clients.ts'
+import { ImportError } from '../findings.ts'
+import {
+  type Application,
+  createNamer,
+  deliveryOf,
+  type Ending,
+  type Entry,
+  type Handover,
+  type Plan,
+  type Request,
+  titlesOf,
+  toApplications,
+  toLabel,
+} from '../plan.ts'
+import { distinct, listOf } from '../wording.ts'
+import { writeHandover } from './handover.ts'
+import type { PostgresqlFindings, Role } from './inspect.ts'
+import { findPreparations } from './preparations.ts'
+import { quoteName } from './quote.ts'
+import { writeNotes } from './warnings.ts'
+
+/** The CRD allows no more. */
+const MAX_OWNERS = 16
+
+export function decideForPostgresql(found: PostgresqlFindings, request: Request): Plan {
+  const roles = new Map(found.roles.map((role) => [role.name, role]))
+  const roleOf = (name: string) => roles.get(name) as Role
+  const unknown = request.server.owners?.find((name) => !roles.has(name))
+  if (unknown !== undefined)
+    throw new ImportError(`the server has no role ${quoteName(unknown)}: correct --owners`)
+
+  const nameEntry = createNamer(found.takenNames.filter((name) => /-[ab]$/.test(name)))
+  const movable = request.clients.filter((client) =>
+    isMovable(client, roleOf(client.username), found, request),
+  )
+  const applications = toApplications(movable, nameEntry)
+  const users = distinct(applications.map(({ username }) => username)).map(roleOf)
+
+  const present = findOwners(found, request, roles)
+  const handover = planHandover(found, request, present, users)
+  const owners = handover?.isStep
+    ? distinct([
+        handover.owner,
+        ...present.map(({ name }) => name).filter((name) => name !== handover.administrator),
+      ])
+    : present.map(({ name }) => name)
+  const ownerRole = owners.find((name) => !roles.get(name)?.isAdministrator)
+  // The operator keeps the role that it has once chosen for `owner`.
+  const notedRole = readDatabaseNote(roles.get(roleNameOf(request.databases[0], 'notes'))?.comment)?.ownerRole
+
+  /** Undefined stands for the role that the operator creates. */
+  const newRoleOf = ({ name, actsAs, isAdministrator }: Role): string | undefined => {
+    const acting = roles.get(actsAs ?? name)
+    return acting && !acting.isAdministrator && (actsAs || !isAdministrator) ? acting.name : ownerRole
+  }
+  const toEntry = (application: Application): Entry => {
+    const role = newRoleOf(roleOf(application.username))
+    const rights: Rights =
+      role === undefined || role === (notedRole ?? ownerRole) ? { access: 'owner' } : { role }
+    const comment = `For ${listOf(titlesOf(application))}. Its two users act as ${role ?? 'the owner'}.`
+    return {
+      account: { name: application.name, ...rights, deliverTo: deliveryOf(application) },
+      comments: [comment],
+    }
+  }
+
+  const adopted = users.filter(({ isAdministrator }) => !isAdministrator)
+  const failsRevoke = (name: string) =>
+    !owners.includes(name) && found.obstacles.some(({ kind, owner }) => kind === 'routine' && owner === name)
+  const endings = adopted.map(({ name }) => ({
+    by: 'revoke' as const,
+    username: name,
+    entry: nameEntry(`old-${toLabel(name, 'user')}`),
+    waits: !failsRevoke(name),
+  }))
+  const moves = users.map((user) => ({ user, role: roles.get(newRoleOf(user) ?? '') }))
+  const plan = {
+    owners: owners.slice(0, MAX_OWNERS),
+    entries: [...applications.map(toEntry), ...endings.map(toAdoption)],
+    ...{ applications, handover, endings },
+    preparations: findPreparations(found, request, { owners, adopted, moves, handover }),
+  }
+  return { ...plan, notes: writeNotes(found, request, { ...plan, owners }, users) }
+}
+
+const toAdoption = ({ entry, username }: Extract<Ending, { by: 'revoke' }>): Entry => ({
+  account: { name: entry, username, adopt: true },
+  comments: [
+    'The present user. Its password works until you revoke it. The role then stays, and cannot log in.',
+  ],
+})
+
+/** An administrator also makes backups and collects metrics, which `owner` could not do. */
+function isMovable(
+  { usesDatabase }: Client,
+  role: Role,
+  found: PostgresqlFindings,
+  { server }: Request,
+): boolean {
+  if (readNote(role.comment)) return false
+  const { reads = 0, writes = 0, owns = 0 } = found.reaches.find(({ name }) => name === role.name) ?? {}
+  if (!role.isAdministrator) {
+    // Every user may connect by default, also that of another database's application.
+    const owners = [...found.databaseOwners, ...found.owners.map(({ name }) => name)]
+    const belongsHere = usesDatabase || reads > 0 || writes > 0 || owners.includes(role.name)
+    return belongsHere && findUsernameProblem('postgresql', role.name) === undefined
+  }
+  const isOwner = owns > 0 || role.isSuperuser || found.databaseOwners.includes(role.name)
+  return usesDatabase && isOwner && !server.owners?.includes(role.name)
+}
+
+/** Ordinary roles come first, because `owner` acts as the first of them. */
+function findOwners(found: PostgresqlFindings, { server }: Request, roles: ReadonlyMap<string, Role>) {
+  const toRoles = (names: readonly string[]) => names.flatMap((name) => roles.get(name) ?? [])
+  if (server.owners) return toRoles(server.owners)
+  const isLevel = ({ comment }: Role) => ['read', 'write'].includes(readDatabaseNote(comment)?.is ?? '')
+  const ofObjects = toRoles(found.owners.map(({ name }) => name)).filter((role) => !isLevel(role))
+  const ofDatabases = toRoles(distinct(found.databaseOwners)).filter(
+    ({ isAdministrator }) => !isAdministrator,
+  )
+  const all = ofObjects.length > 0 ? ofObjects : ofDatabases
+  return all.toSorted((a, b) => Number(a.isAdministrator) - Number(b.isAdministrator))
+}
+
+function planHandover(
+  found: PostgresqlFindings,
+  { databases: [database] }: Request,
+  owners: readonly Role[],
+  users: readonly Role[],
+): Handover | undefined {
+  const ordinary = owners.filter(({ isAdministrator }) => !isAdministrator)
+  const inUse = users.filter(({ isAdministrator }) => isAdministrator)
+  const owningUser = inUse.find((user) => owners.includes(user))
+  const administrator = owningUser ?? (ordinary.length === 0 ? (owners[0] ?? inUse[0]) : undefined)
+  if (!administrator) return undefined
+
+  const owner = roleNameOf(database, 'owner')
+  const existing = found.roles.find(({ name }) => name === owner)
+  if (existing && readDatabaseNote(existing.comment)?.is !== 'owner')
+    throw new ImportError(
+      `the objects of ${quoteName(administrator.name)} need the new owner ${quoteName(owner)}, but a role of that name exists that the operator did not create. Rename that role, or name the owners in --owners`,
+    )
+  const { name: login } = found.login
+  const otherOwners = ordinary.map(({ name }) => name).filter((name) => name !== owner)
+  return {
+    administrator: administrator.name,
+    owner,
+    sql: writeHandover({ database, administrator: administrator.name, login, otherOwners }),
+    runsAs: administrator.loginInherits ? login : administrator.name,
+    isStep: inUse.length > 0,
+  }
+}

@@ -1,0 +1,273 @@
+/** Reads who owns what in PostgreSQL, and who can log in. It needs three queries, and five more for each database. */
+import { readNote } from '../../operator/servers/note.ts'
+import { openClient, type Query } from '../../operator/servers/postgresql/client.ts'
+import { DOORS } from '../../operator/servers/postgresql/escalations.ts'
+import { isAdministrative, RELATIONS, SCHEMAS } from '../../operator/servers/postgresql/objects.ts'
+import { printSql } from '../../operator/servers/postgresql/printed-sql.ts'
+import { DEFINER_CODE, openFunctionsFor } from '../../operator/servers/postgresql/privileged-code.ts'
+import { locksOutCurrentUser } from '../../operator/servers/postgresql/rds-iam.ts'
+import type { Reached } from '../connect.ts'
+import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
+import { countOf, listOf } from '../wording.ts'
+import { quoteName } from './quote.ts'
+
+export interface Role {
+  readonly name: string
+  /** To one of the application's databases. */
+  readonly canLogIn: boolean
+  readonly isAdministrator: boolean
+  readonly isSuperuser: boolean
+  readonly comment: string | null
+  /** Null if it has none. */
+  readonly connectionLimit?: number | null
+  /** Its settings `role` and `search_path` in the first database. */
+  readonly actsAs: string | null
+  readonly searchPath: string | null
+  /** The databases, apart from the application's, that it owns or has tables in. */
+  readonly otherDatabases: readonly string[]
+  readonly loginHasAdmin: boolean
+  readonly loginMaySet: boolean
+  readonly loginInherits: boolean
+  /** As its member, the admin user could no longer log in with a password. */
+  readonly locksOutLogin: boolean
+}
+
+interface Login {
+  readonly name: string
+  readonly version: string
+  /** From version 16 on, a login that is not a superuser needs ADMIN and SET on each role. */
+  readonly needsAdmin: boolean
+  readonly createsRoles: boolean
+  readonly seesSessions: boolean
+  readonly endsSessions: boolean
+}
+
+interface Owner {
+  readonly name: string
+  readonly tables: number
+  readonly views: number
+  readonly sequences: number
+  readonly schemas: number
+}
+
+/** On how many tables and views a user has each right. */
+interface Reach {
+  readonly name: string
+  readonly reads: number
+  readonly writes: number
+  readonly owns: number
+}
+
+/** Something that belongs to a role, and needs a person's attention. */
+export interface Obstacle {
+  readonly kind: 'routine' | 'event trigger' | 'forced row security'
+  readonly owner: string
+  readonly name: string
+}
+
+/** What every user may do in one database, and so the levels too. */
+interface Doors {
+  readonly hasTemp: boolean
+  readonly isPublicOpen: boolean
+  /** The functions that run with an owner's rights, and would use a session's temporary table. */
+  readonly openFunctions: readonly string[]
+}
+
+export interface PostgresqlFindings extends Findings {
+  readonly login: Login
+  readonly roles: readonly Role[]
+  readonly databaseOwners: readonly string[]
+  /** The one with the most tables comes first. */
+  readonly owners: readonly Owner[]
+  readonly reaches: readonly Reach[]
+  readonly obstacles: readonly Obstacle[]
+  readonly doors: readonly Doors[]
+}
+
+interface Database {
+  readonly name: string
+  readonly owner: string
+  readonly admitsLogin: boolean
+}
+
+const LOGIN = `
+  SELECT rolname AS name, split_part(current_setting('server_version'), ' ', 1) AS version,
+    current_setting('server_version_num')::int >= 160000 AND NOT rolsuper AS "needsAdmin",
+    rolcreaterole OR rolsuper AS "createsRoles", pg_has_role('pg_read_all_stats', 'USAGE') AS "seesSessions",
+    pg_has_role('pg_signal_backend', 'USAGE') AS "endsSessions",
+    (SELECT json_agg(json_build_object('name', datname, 'owner', pg_get_userbyid(datdba),
+      'admitsLogin', has_database_privilege(oid, 'CONNECT')) ORDER BY datname)
+      FROM pg_database WHERE NOT datistemplate) AS databases
+  FROM pg_roles WHERE rolname = current_user`
+
+/** A role's setting for the database wins over its setting for all databases. */
+const settingOf = (name: string): string => `(
+  SELECT substr(setting, length('${name}=') + 1)
+  FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
+  WHERE setrole = r.oid AND starts_with(setting, '${name}=') AND (setdatabase = 0 OR datname = ($1::text[])[1])
+  ORDER BY setdatabase DESC LIMIT 1)`
+
+const ROLES = `
+  WITH uses AS MATERIALIZED (
+    SELECT role, datname FROM pg_database d JOIN (
+      SELECT refobjid, dbid FROM pg_shdepend WHERE deptype = 'o' AND classid = 'pg_class'::regclass
+      UNION SELECT datdba, oid FROM pg_database) owned (role, dbid) ON dbid = d.oid
+    WHERE datname <> ALL($1::text[]) AND NOT datistemplate)
+  SELECT rolname AS name, ${isAdministrative('r.oid')} AS "isAdministrator", rolsuper AS "isSuperuser",
+    rolcanlogin AND EXISTS (SELECT FROM pg_database d
+      WHERE datname = ANY($1::text[]) AND has_database_privilege(r.oid, d.oid, 'CONNECT')) AS "canLogIn",
+    shobj_description(r.oid, 'pg_authid') AS comment, nullif(rolconnlimit, -1) AS "connectionLimit",
+    nullif(${settingOf('role')}, 'none') AS "actsAs", ${settingOf('search_path')} AS "searchPath",
+    ARRAY(SELECT datname::text FROM uses WHERE role = r.oid ORDER BY 1) AS "otherDatabases",
+    pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "loginHasAdmin", pg_has_role(r.oid, $2::text) AS "loginMaySet",
+    pg_has_role(r.oid, 'USAGE') AS "loginInherits", ${locksOutCurrentUser('r.oid')} AS "locksOutLogin"
+  FROM pg_roles r WHERE NOT starts_with(rolname, 'pg_') ORDER BY rolname`
+
+/** Without pg_read_all_stats, the address and the type of another user's session are null. */
+const SESSIONS = `
+  SELECT usename AS username, datname AS database, host(client_addr) AS address, count(*)::int AS count
+  FROM pg_stat_activity
+  WHERE usename IS NOT NULL AND datname IS NOT NULL AND application_name <> 'mintonce-operator'
+    AND coalesce(backend_type, 'client backend') = 'client backend'
+  GROUP BY 1, 2, 3 ORDER BY 1, 2, 3`
+
+/** Every database has the schema `public`, so its owner says nothing about the application. */
+const OWNERS = `
+  SELECT pg_get_userbyid(owner) AS name, count(*) FILTER (WHERE kind IN ('r', 'p', 'f'))::int AS tables,
+    count(*) FILTER (WHERE kind IN ('v', 'm'))::int AS views, count(*) FILTER (WHERE kind = 'S')::int AS sequences,
+    count(*) FILTER (WHERE kind = 'n')::int AS schemas
+  FROM (SELECT relowner, relkind::text FROM ${RELATIONS}
+    UNION ALL SELECT nspowner, 'n' FROM ${SCHEMAS} AND nspname <> 'public'
+  ) objects (owner, kind) GROUP BY owner`
+
+/** Tables with the same schema, owner and grants give the same rights, so one of them answers for all. */
+const REACHES = `
+  WITH alike AS MATERIALIZED (
+    SELECT min(c.oid) AS id, relnamespace, relowner, count(*) AS size FROM ${RELATIONS}
+      AND relkind <> 'S' GROUP BY relnamespace, relowner, relacl::text)
+  SELECT rolname AS name,
+    coalesce(sum(size) FILTER (WHERE has_table_privilege(r.oid, id, 'SELECT')), 0)::int AS reads,
+    coalesce(sum(size) FILTER (WHERE has_table_privilege(r.oid, id, 'INSERT, UPDATE, DELETE')), 0)::int AS writes,
+    coalesce(sum(size) FILTER (WHERE pg_has_role(r.oid, relowner, 'USAGE')), 0)::int AS owns
+  FROM pg_roles r JOIN alike ON has_schema_privilege(r.oid, relnamespace, 'USAGE') WHERE rolcanlogin GROUP BY 1`
+
+const OBSTACLES = `
+  SELECT kind, pg_get_userbyid(owner) AS owner, name FROM (${DEFINER_CODE}
+    UNION ALL SELECT 'forced row security', relowner, c.oid::regclass::text FROM ${RELATIONS} AND relforcerowsecurity
+  ) found ORDER BY 1, 3`
+
+const OPEN_FUNCTIONS = `SELECT p.oid::regprocedure::text AS name FROM ${openFunctionsFor('write')} ORDER BY 1`
+
+export async function lookAtPostgresql(
+  reached: Reached,
+  names: readonly string[],
+): Promise<PostgresqlFindings> {
+  const { login, databases, roles, sessions } = await within(reached, undefined, async (query) => {
+    const [row] = await query<Login & { databases: readonly Database[] }>(LOGIN)
+    const { databases: all, ...login } = row as NonNullable<typeof row>
+    requireAdministrator(login)
+    const databases = names.map((name) => requireDatabase(all, name, login))
+    const roles = await query<Role>(ROLES, [names, login.needsAdmin ? 'SET' : 'MEMBER'])
+    return { login, databases, roles, sessions: await query<Sessions>(SESSIONS) }
+  })
+
+  const insides = []
+  for (const name of names) insides.push(await within(reached, name, lookInside))
+  const owners = sumByName(insides.flatMap((each) => each.owners)).toSorted(
+    (a, b) => b.tables - a.tables || a.name.localeCompare(b.name),
+  )
+  const reaches = sumByName(insides.flatMap((each) => each.reaches))
+  const relations = owners.reduce((sum, { tables, views }) => sum + tables + views, 0)
+  return {
+    ...{ login, roles, sessions, owners, reaches },
+    version: `PostgreSQL ${login.version}`,
+    contents: owners.map(describeOwner),
+    users: roles.filter(({ canLogIn }) => canLogIn).map((role) => toUser(role, reaches, relations)),
+    takenNames: roles.map(({ name }) => name),
+    databaseOwners: databases.map(({ owner }) => owner),
+    obstacles: insides.flatMap((each) => each.obstacles),
+    doors: insides.map((each) => each.doors),
+  }
+}
+
+async function within<T>(reached: Reached, database: string | undefined, read: (query: Query) => Promise<T>) {
+  const { endpoint, host } = reached
+  const { query, close } = await openClient(
+    { ...endpoint, adminDatabase: database ?? endpoint.adminDatabase },
+    host,
+  )
+  try {
+    await query('SET default_transaction_read_only = on; SET jit = off')
+    return await read(query)
+  } finally {
+    close()
+  }
+}
+
+const lookInside = async (query: Query) => ({
+  owners: await query<Owner>(OWNERS),
+  reaches: await query<Reach>(REACHES),
+  obstacles: await query<Obstacle>(OBSTACLES),
+  doors: await findDoors(query),
+})
+
+async function findDoors(query: Query): Promise<Doors> {
+  const [doors] = await query<Doors>(DOORS, ['public'])
+  const functions = await query<{ name: string }>(OPEN_FUNCTIONS)
+  return { ...(doors as Doors), openFunctions: functions.map(({ name }) => name) }
+}
+
+/** The usual mistake is the application's own Secret, whose user must not get CREATEROLE. */
+function requireAdministrator({ name, createsRoles }: Login): void {
+  if (createsRoles) return
+  throw new ImportError(
+    `the user ${quoteName(name)} may not create users. Give an administrator's Secret in --admin-secret, or its name in --admin-user. docs/account-sets-login.md says which Secret that is, and how to create a login for the operator`,
+  )
+}
+
+function requireDatabase(all: readonly Database[], name: string, login: Login): Database {
+  const database = all.find((each) => each.name === name)
+  if (!database) {
+    const others = listOf(all.map((each) => each.name))
+    throw new ImportError(
+      `the server has no database ${quoteName(name)}, only ${others}: correct --database or --additional-databases`,
+    )
+  }
+  if (database.admitsLogin) return database
+  const grant = `GRANT CONNECT ON DATABASE ${quoteName(name)} TO ${quoteName(login.name)};`
+  throw new ImportError(`the login may not connect to the database. Run as its owner: ${printSql([grant])}`)
+}
+
+/** Adds up the rows that several databases have for one role. */
+function sumByName<Row extends Owner | Reach>(rows: readonly Row[]): readonly Row[] {
+  const add = (sum: Row, row: Row): Row => {
+    const counts = Object.entries(row).filter(([key]) => key !== 'name')
+    return {
+      ...sum,
+      ...Object.fromEntries(counts.map(([key, count]) => [key, count + sum[key as keyof Row]])),
+    }
+  }
+  return [...Map.groupBy(rows, ({ name }) => name).values()].map((same) => same.reduce(add))
+}
+
+function describeOwner({ name, tables, views, sequences, schemas }: Owner): string {
+  const counts = Object.entries({ table: tables, view: views, sequence: sequences, schema: schemas })
+  return `${name} owns ${listOf(counts.filter(([, count]) => count > 0).map(([noun, count]) => countOf(count, noun)))}`
+}
+
+function toUser(role: Role, reaches: readonly Reach[], relations: number): User {
+  const { name, isAdministrator, actsAs } = role
+  const reach = reaches.find((each) => each.name === name)
+  const rights = actsAs ? `acts as ${actsAs}` : describeReach(reach, relations)
+  const title = role.isSuperuser ? 'superuser' : 'administrator'
+  const managedBy = readNote(role.comment)?.owner
+  return { name, account: name, isAdministrator, rights: isAdministrator ? title : rights, managedBy }
+}
+
+function describeReach(reach: Reach | undefined, relations: number): string {
+  const { owns = 0, writes = 0, reads = 0 } = reach ?? {}
+  const share = (count: number) => (count === relations ? 'all tables' : 'some tables')
+  if (owns > 0) return `owns ${share(owns)}`
+  if (writes > 0) return `writes ${share(writes)}`
+  return reads > 0 ? `reads ${share(reads)}` : 'can only connect'
+}

@@ -1,0 +1,69 @@
+/** The SQL that an administrator must run before the operator can serve the proposed AccountSet. */
+import { toSafeStatements } from '../../operator/servers/postgresql/printed-sql.ts'
+import { adviseOnIam } from '../../operator/servers/postgresql/rds-iam.ts'
+import { splitList } from '../../operator/servers/postgresql/settings.ts'
+import { ImportError } from '../findings.ts'
+import type { Handover, Request } from '../plan.ts'
+import { distinct } from '../wording.ts'
+import type { PostgresqlFindings, Role } from './inspect.ts'
+import { quoteName, quoteText } from './quote.ts'
+
+/** An old user, and the role that its successors act as, if that exists already. */
+interface Move {
+  readonly user: Role
+  readonly role: Role | undefined
+}
+
+interface Needs {
+  readonly owners: readonly string[]
+  readonly adopted: readonly Role[]
+  readonly moves: readonly Move[]
+  readonly handover: Handover | undefined
+}
+
+export function findPreparations(
+  found: PostgresqlFindings,
+  request: Request,
+  needs: Needs,
+): readonly string[] {
+  const { name, endsSessions, seesSessions, needsAdmin } = found.login
+  const login = quoteName(name)
+  const mustEndSessions = !endsSessions && !request.server.allowOpenSessions
+  // handover.sql gives its new owner the administrator's settings.
+  const moves = needs.moves.filter(({ user }) => user.name !== needs.handover?.administrator)
+  const statements = distinct([
+    ...(mustEndSessions ? [`GRANT pg_signal_backend TO ${login};`] : []),
+    ...(seesSessions ? [] : [`GRANT pg_monitor TO ${login};`]),
+    ...(needsAdmin ? grantRoles(found, needs) : []),
+    ...moves.flatMap((move) => copySearchPath(move, request.databases[0])),
+  ])
+  return statements.length > 0 ? toSafeStatements(statements) : []
+}
+
+/** The login hands out a role or locks a user with ADMIN, and grants on an owner's objects with SET. */
+function grantRoles({ login, roles, databaseOwners }: PostgresqlFindings, { owners, adopted, moves }: Needs) {
+  const handedOut = moves.flatMap(({ role }) => role ?? [])
+  const sources = [...owners, ...databaseOwners]
+  return roles.flatMap((role) => {
+    const isHandedOut = handedOut.includes(role)
+    const lacksAdmin = !role.loginHasAdmin && (isHandedOut || adopted.includes(role))
+    const lacksSet = !role.loginMaySet && (isHandedOut || sources.includes(role.name))
+    if (role.isAdministrator || !(lacksAdmin || lacksSet)) return []
+    if (role.locksOutLogin) throw new ImportError(`${adviseOnIam(role.name)} Then run import again.`)
+    // An application may log in as this login, so it keeps what it has.
+    const options = [
+      ...(lacksAdmin ? ['ADMIN TRUE'] : []),
+      `INHERIT ${role.loginInherits ? 'TRUE' : 'FALSE'}`,
+      `SET ${lacksSet || role.loginMaySet ? 'TRUE' : 'FALSE'}`,
+    ]
+    return `GRANT ${quoteName(role.name)} TO ${quoteName(login.name)} WITH ${options.join(', ')};`
+  })
+}
+
+/** A new user gets the settings of its role, and not those of the user that it replaces. */
+function copySearchPath({ user, role }: Move, database: string): readonly string[] {
+  // A role that can log in has its own sessions, whose settings must not change.
+  if (!role || user.searchPath === null || role.searchPath !== null || role.canLogIn) return []
+  const list = splitList(user.searchPath).map(quoteText).join(', ') || "''"
+  return [`ALTER ROLE ${quoteName(role.name)} IN DATABASE ${quoteName(database)} SET search_path = ${list};`]
+}

@@ -1,0 +1,97 @@
+/** What the reader should know about a PostgreSQL database before the first step. */
+import { shellWord } from '../../core/text.ts'
+import type { Handover, Plan, Request } from '../plan.ts'
+import { listOf } from '../wording.ts'
+import type { Obstacle, PostgresqlFindings, Role } from './inspect.ts'
+
+/** `users` are those whose applications move. */
+export function writeNotes(
+  found: PostgresqlFindings,
+  request: Request,
+  { owners = [], handover }: Pick<Plan, 'owners' | 'handover'>,
+  users: readonly Role[],
+): readonly string[] {
+  const namesOf = (kinds: readonly Obstacle['kind'][], owner: string) =>
+    found.obstacles
+      .filter((each) => kinds.includes(each.kind) && each.owner === owner)
+      .map(({ name }) => name)
+  const [first, ...others] = owners
+  const isFirstOrdinary = !found.roles.some(({ name, isAdministrator }) => name === first && isAdministrator)
+  const blockers = handover?.isStep ? namesOf(['routine', 'event trigger'], handover.administrator) : []
+  const forced = handover?.isStep ? namesOf(['forced row security'], handover.administrator) : []
+  const differing = users.filter((user) => hasOtherSearchPath(user, found, first, handover))
+
+  return [
+    !found.login.seesSessions &&
+      'The login may not see where sessions come from, so only variables show who is connected. Run import again after step 1.',
+    others.length > 0 &&
+      isFirstOrdinary &&
+      !handover?.isStep &&
+      `An account with access: owner acts as ${first}. It cannot alter the tables of ${listOf(others)}, unless ${first} is a member of that role.`,
+    handover?.isStep === false &&
+      `${handover.administrator} is an administrator, so its later tables become readable only at the operator's next look. Run handover.sql before you give any account access: owner.`,
+    blockers.length > 0 &&
+      `handover.sql will stop at ${listOf(blockers)}, which would let the new owner run code as an administrator. It says what to do.`,
+    forced.length > 0 &&
+      `Row security is forced on ${listOf(forced)}. Its policies will apply to the application, which may bypass them today.`,
+    ...differing.map(
+      ({ name, searchPath }) =>
+        `${name} has the search_path ${searchPath}, but its successors get that of the role that they act as. Make them equal first.`,
+    ),
+    ...users.map((user) =>
+      describeUser(user, owners.includes(user.name) ? [] : namesOf(['routine'], user.name)),
+    ),
+    ...users.map((user) => describeOtherDatabases(user, request)),
+    ...users.map(describeLimit),
+    describeDoors(found, owners),
+  ].filter((note) => typeof note === 'string')
+}
+
+/** True only where neither handover.sql nor a step can copy the setting. */
+function hasOtherSearchPath(
+  user: Role,
+  { roles }: PostgresqlFindings,
+  owner?: string,
+  handover?: Handover,
+): boolean {
+  if (user.searchPath === null || user.name === handover?.administrator) return false
+  const role = roles.find(({ name }) => name === (user.actsAs ?? (user.isAdministrator ? owner : user.name)))
+  if (!role || role.searchPath === user.searchPath) return false
+  return role.canLogIn || role.searchPath !== null
+}
+
+/** `definers` are the functions that would fail the user's revoke. Those of a role in `owners` do not. */
+function describeUser({ name, isAdministrator }: Role, definers: readonly string[]): string | undefined {
+  if (isAdministrator)
+    return `${name} is an administrator, so no step revokes its password. Change it afterwards, because the application has known it. As owner, the application cannot create roles or most extensions.`
+  if (definers.length === 0) return undefined
+  return `${name} owns the SECURITY DEFINER code ${listOf(definers)}. The last step locks ${name}, but reports Failed until that code has another owner: see docs/guarantees.md#stored-code.`
+}
+
+const describeLimit = ({ name, connectionLimit }: Role): string | false =>
+  typeof connectionLimit === 'number' &&
+  `${name} has CONNECTION LIMIT ${connectionLimit}, and its successors have none. Set it on each of them with ALTER ROLE.`
+
+function describeOtherDatabases({ name, isAdministrator, otherDatabases }: Role, { server }: Request) {
+  const [example] = otherDatabases
+  if (isAdministrator || example === undefined || server.additionalDatabases) return undefined
+  return `${name} also has ${listOf(otherDatabases)}. The application keeps its rights there. To let readers in too, add flags such as --additional-databases ${shellWord(example)}.`
+}
+
+/** The operator's SQL names the levels' roles, which do not exist yet. So it cannot be one of the steps. */
+function describeDoors({ doors, roles }: PostgresqlFindings, owners: readonly string[]): string | undefined {
+  const withTemp = doors.filter(({ hasTemp }) => hasTemp)
+  const [openFunction] = withTemp.flatMap(({ openFunctions }) => openFunctions)
+  const administrator = roles.find(({ name, isAdministrator }) => isAdministrator && owners.includes(name))
+  const findings = [
+    doors.some(({ isPublicOpen }) => isPublicOpen) &&
+      'Every user may create objects in the schema public, and so leave a function there for an owner to run.',
+    openFunction !== undefined &&
+      `Every user may create temporary tables, and so run code with an owner's rights through ${openFunction}.`,
+    administrator !== undefined &&
+      withTemp.length > 0 &&
+      `While it may create temporary tables, write can only read the tables of ${administrator.name}. The same holds while a trigger on them has an unsafe search_path.`,
+  ].filter((finding) => typeof finding === 'string')
+  if (findings.length === 0) return undefined
+  return `${findings.join(' ')} If you add read or write, the status then prints SQL that ends this. Run it before you let people in.`
+}

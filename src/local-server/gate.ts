@@ -1,0 +1,41 @@
+/** Other users and other web pages can reach loopback too. This gate lets in only the browser that has our address. */
+import { randomBytes } from 'node:crypto'
+import { isOneOf } from '../core/same-secret.ts'
+import { text } from '../handlers/answer.ts'
+import { redirect } from '../handlers/page.ts'
+import type { App } from '../node/server.ts'
+
+/** Any port, so that `ssh -L` works. A page that points its own name at 127.0.0.1 still sends that name. */
+const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost)(:\d+)?$/
+
+const newSecret = (): string => randomBytes(24).toString('base64url')
+
+/** The secret is the first segment of every path. A cookie would also go to the servers on all other ports. */
+export function createGate(app: App) {
+  const secret = newSecret()
+  const pagePath = `/${secret}/ui/`
+  const ticket = newSecret()
+  let isTicketUsed = false
+
+  const fetch: App['fetch'] = async (request, bindings) => {
+    if (!LOOPBACK_HOST.test(request.headers.get('Host') ?? ''))
+      return text('mintonce ui answers only as 127.0.0.1 or localhost.\n', 403)
+    const url = new URL(request.url)
+    const [, first = '', ...rest] = url.pathname.split('/')
+    if ((await isOneOf([ticket], first)) && !isTicketUsed) {
+      isTicketUsed = true
+      return redirect(pagePath)
+    }
+    if (!(await isOneOf([secret], first)))
+      return text('Open the address that mintonce ui has printed. It changes with each start.\n', 403)
+    url.pathname = `/${rest.join('/')}`
+    const { method, headers, signal } = request
+    return app.fetch(new Request(url, { method, headers, signal }), bindings)
+  }
+  return {
+    fetch,
+    pagePath,
+    /** Leads to the page, once. It is for the browser's command line, which other users can read. */
+    ticketPath: `/${ticket}`,
+  }
+}

@@ -1,0 +1,148 @@
+/** Prepares the sandbox for the page: it gives the accounts a past, and plays the operator. */
+import { createApp } from '../app.ts'
+import { createClient } from '../client/client.ts'
+import { type Config, readConfig } from '../config/config.ts'
+import type { Deps } from '../core/deps.ts'
+import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
+import { DELIVERY_API, type PageSettings } from '../core/page.ts'
+import { ok } from '../core/result.ts'
+import { readPerson, readTeam } from '../credentials/team/secrets.ts'
+import { withPage } from '../handlers/page.ts'
+import { createIssuerGet } from '../k8s/node-issuer.ts'
+import type { StoredSecret } from '../k8s/objects.ts'
+import { KUBE_ORIGIN, sendOver } from '../k8s/send.ts'
+import { createDeps } from '../node/command-deps.ts'
+import type { App } from '../node/server.ts'
+import { exampleFunction, exampleUsers } from '../sandbox/example.ts'
+import type { Sandbox } from '../sandbox/sandbox.ts'
+import {
+  AUTHORS,
+  analyst,
+  member,
+  OTHER_USERS,
+  OUTAGES,
+  OUTSIDE_EDITS,
+  PAST_WRITES,
+  SHOP,
+  showcaseObjects,
+} from '../sandbox/showcase.ts'
+import { createServices } from '../services.ts'
+import { openExample } from './example.ts'
+
+const SANDBOX_PAGE: Omit<PageSettings, 'group'> = {
+  namespace: SHOP,
+  caller: {
+    from: 'sandbox',
+    users: [
+      { token: 'tenant-admin', label: 'jane, who may mint' },
+      { token: 'tenant-viewer', label: 'victor, who may only read' },
+      { token: analyst.token, label: 'ana, who has only orders.ana' },
+      { token: member.token, label: 'mia, who is in the team orders.analysts' },
+      { token: 'stranger', label: 'mallory, who has no rights' },
+    ],
+  },
+}
+
+const SECRETS = `/api/v1/namespaces/${SHOP}/secrets`
+const ACCOUNT_SETS = `/apis/${DELIVERY_API}/namespaces/${SHOP}/accountsets`
+/** Slow enough to see the mark turn green. */
+const OPERATOR_PAUSE_MS = 1500
+
+/** The example tenant and the showcase, with the function's way into the sandbox and the page to put in front of it. */
+export async function openShowcase(config: Config, rolesFolder: URL) {
+  const { group, audiences } = config
+  const deps = createDeps(config)
+  const sandbox = await openExample({
+    deps,
+    rolesFolder,
+    audiences,
+    moreObjects: showcaseObjects(deps.now()),
+  })
+  for (const user of [analyst, member]) sandbox.addToken(user.token, { ...user, audiences })
+  await replayPast(sandbox, deps)
+  for (const [name, edit] of Object.entries(OUTSIDE_EDITS)) await patch(sandbox, `${SECRETS}/${name}`, edit)
+  await playOperator(sandbox)
+  setInterval(playOperator, OPERATOR_PAUSE_MS, sandbox).unref()
+  return {
+    send: sendOver(sandbox.kube),
+    addPage: (app: App) => withPage(withDelivery(app, sandbox), { group, ...SANDBOX_PAGE }, deps.log),
+  }
+}
+
+/** Real mints and revokes, by a function whose clock is set back. */
+async function replayPast(sandbox: Sandbox, deps: Deps): Promise<void> {
+  const config = await readConfig({})
+  const kube = sendOver(sandbox.fetchAs(exampleFunction))
+  for (const { name, verb, by, agoMs, spec } of PAST_WRITES) {
+    const then = { ...deps, now: () => deps.now() - agoMs, log: () => undefined }
+    const services = createServices(config, {
+      deps: then,
+      kube,
+      getFor: createIssuerGet,
+      instance: 'sandbox',
+    })
+    const caller = { username: AUTHORS[by], uid: undefined, groups: [], extra: {} }
+    const app = createApp({ ...services, authenticate: async () => ok(caller) })
+    const client = createClient({ baseUrl: KUBE_ORIGIN, fetch: async (request) => app.fetch(request) })
+    const answer = await client[verb]({ namespace: SHOP, name }, spec)
+    if (!answer.ok) throw new Error(`the sandbox cannot ${verb} ${name}: ${answer.failure.message}`)
+  }
+}
+
+/** There is no database. This reports each Secret as applied, unless its server is meant to be down. */
+async function playOperator(sandbox: Sandbox): Promise<void> {
+  const listed = await sandbox.admin(
+    new Request(`${KUBE_ORIGIN}${SECRETS}?labelSelector=${ACCOUNT_SET_LABEL}`),
+  )
+  const { items } = (await listed.json()) as { readonly items: readonly StoredSecret[] }
+  for (const [set, secrets] of Map.groupBy(
+    items,
+    ({ metadata }) => metadata.labels?.[ACCOUNT_SET_LABEL] ?? '',
+  )) {
+    const outage = OUTAGES.get(set)
+    const report = ({ metadata }: StoredSecret) => ({
+      credential: metadata.name.replace(/\.account$/, ''),
+      secretVersion: metadata.resourceVersion,
+      ...(outage ? { state: 'Pending', message: outage } : { state: 'Applied' }),
+    })
+    const users = secrets.filter((secret) => !readTeam(secret) && !readPerson(secret)).map(report)
+    const teams = secrets
+      .filter(readTeam)
+      .map(report)
+      .map((team) => {
+        const people = secrets.filter((secret) => readPerson(secret)?.team === team.credential)
+        return { ...team, appliedVersions: people.map(({ metadata }) => metadata.resourceVersion).join(' ') }
+      })
+    const ready = outage
+      ? { status: 'False', reason: 'Unreachable', message: outage }
+      : { status: 'True', reason: 'Applied', message: 'all users are applied' }
+    const names = OTHER_USERS.get(set)
+    const otherUsers = names && { count: names.length, names }
+    const status = {
+      observedGeneration: 1,
+      users,
+      teams,
+      otherUsers,
+      conditions: [{ type: 'Ready', ...ready }],
+    }
+    await patch(sandbox, `${ACCOUNT_SETS}/${set}/status`, { status })
+  }
+}
+
+function patch({ admin }: Sandbox, path: string, body: object): Promise<Response> {
+  const headers = { 'Content-Type': 'application/merge-patch+json' }
+  return admin(new Request(`${KUBE_ORIGIN}${path}`, { method: 'PATCH', headers, body: JSON.stringify(body) }))
+}
+
+/** The function does not serve Logins and AccountSets, so the sandbox answers these reads itself. */
+const withDelivery = (app: App, sandbox: Sandbox): App => ({
+  fetch(request, bindings) {
+    const isDeliveryRead =
+      request.method === 'GET' && new URL(request.url).pathname.startsWith(`/apis/${DELIVERY_API}/`)
+    const authorization = request.headers.get('Authorization')
+    const user = [...exampleUsers, analyst, member].find(({ token }) => authorization === `Bearer ${token}`)
+    return isDeliveryRead && user
+      ? sandbox.fetchAs(user)(new Request(request.url))
+      : app.fetch(request, bindings)
+  },
+})

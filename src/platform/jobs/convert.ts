@@ -1,0 +1,156 @@
+import { hostname } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type ClusterOptions, reach, reachForExec } from '../../cluster/connect.ts'
+import type { Config } from '../../config/config.ts'
+import type { Failure } from '../../core/failure.ts'
+import { createKube } from '../../k8s/adapter.ts'
+import { createConversionKube } from '../../k8s/conversion-kube.ts'
+import { createExec } from '../../k8s/node-exec.ts'
+import { readDocuments } from '../../manifests/documents.ts'
+import { readDefinitions } from '../../manifests/files.ts'
+import { createDeps } from '../../node/command-deps.ts'
+import { kindsToConvert } from '../conversion/definitions.ts'
+import { hook } from '../conversion/hook.ts'
+import { type JobOptions, job } from '../conversion/job.ts'
+import { NOT_STARTED, type ReleaseReport, type RunFailure, type RunResult } from '../conversion/run.ts'
+import type { JobServices } from '../conversion/services.ts'
+import { type ConvertOutput, createConvertOutput } from './convert-output.ts'
+import { hookReport, jobReport } from './convert-reports.ts'
+import { describeFailure } from './sweep.ts'
+
+/** The options of `convert hook` and `convert job`. */
+export interface ConvertCommand {
+  readonly part: 'hook' | 'job'
+  /** Undefined selects the pod's ServiceAccount. */
+  readonly cluster: ClusterOptions | undefined
+  /** Files with ApplicationDefinitions. Required for the hook, optional for the job. */
+  readonly definitions: readonly string[]
+  /** Where the record is kept. */
+  readonly platformNamespace: string
+  /** Undefined selects all namespaces. */
+  readonly namespace: string | undefined
+  readonly dryRun: boolean
+  readonly output: 'table' | 'json'
+  /** How many releases are converted at once. */
+  readonly concurrency: number
+  /** How long the job waits for each release. */
+  readonly deadlineSeconds: number
+}
+
+/** Limits for one run of a database client in a pod. */
+const EXEC_LIMITS = { timeoutMs: 30_000, maxBytes: 65_536 } as const
+
+/** Uses the server's settings, but its own RBAC permissions. Returns the exit code. */
+export async function runConvert(config: Config, command: ConvertCommand): Promise<number> {
+  const interrupt = new AbortController()
+  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => interrupt.abort())
+  const send = await reach(config, command.cluster)
+  const deps = createDeps(config)
+  const output = createConvertOutput({
+    format: command.output,
+    isTerminal: process.stderr.isTTY === true,
+    log: deps.log,
+    print: (text) => void process.stdout.write(`${text}\n`),
+    write: (text) => void process.stderr.write(text),
+  })
+  const connection = { send, timeoutMs: config.kubeTimeoutMs, now: deps.now, metrics: deps.metrics }
+  const services: JobServices = {
+    kube: createKube({ ...connection, reportingInstance: hostname() }),
+    conversionKube: createConversionKube(connection),
+    exec: createExec(await reachForExec(config, command.cluster), EXEC_LIMITS),
+    deps: { ...deps, log: output.log },
+    wait: (milliseconds, signal) => sleep(milliseconds, undefined, { signal }).catch(() => {}),
+    platformNamespace: command.platformNamespace,
+  }
+  const files = await readDefinitions({ readDocuments, complain: output.complain }, command.definitions)
+  if (files === undefined) return 1
+  const problem = await (command.part === 'hook' ? convertHook : convertJob)(services, output, {
+    ...command,
+    files,
+    hosts: config.webhookHosts,
+    timeoutMs: command.deadlineSeconds * 1000,
+    signal: interrupt.signal,
+    onProgress: output.progress,
+  })
+  if (problem === undefined) return 0
+  output.complain(problem)
+  return 1
+}
+
+/** Runs a subcommand and prints its report. Returns why it failed, or undefined on success. */
+type Subcommand = (
+  services: JobServices,
+  output: ConvertOutput,
+  options: JobOptions,
+) => Promise<string | undefined>
+
+/** Skipped releases do not fail the hook, so that they do not block the others. */
+export const convertHook: Subcommand = async (services, output, options) => {
+  const { signal, dryRun } = options
+  const inCluster = await services.kube.listDefinitions({ signal })
+  if (!inCluster.ok && signal.aborted) return describeInterruption(NOT_STARTED)
+  if (!inCluster.ok) return `the definitions of the cluster cannot be listed: ${describe(inCluster.failure)}`
+  const kinds = kindsToConvert(options.files, inCluster.value, options.hosts)
+  if (!kinds.ok) return describe(kinds.failure)
+  const result = await hook(services, { ...options, kinds: kinds.value })
+  if (!('releases' in result)) return describeRunFailure(result, services)
+  const { is, releases, total } = result
+  output.log('info', 'conversion_end', { part: 'hook', is, dryRun, done: releases.length, total })
+  output.report(hookReport(result, options))
+  return is === 'interrupted' ? describeInterruption(result) : undefined
+}
+
+/** The job succeeds only when the record has no skips. */
+export const convertJob: Subcommand = async (services, output, options) => {
+  const { namespace, dryRun } = options
+  const result = await job(services, options)
+  if (!('releases' in result)) return describeRunFailure(result, services)
+  const { is, releases, total, doneBefore, skipped } = result
+  const counts = { done: releases.length, total, left: skipped.length }
+  output.log('info', 'conversion_end', { part: 'job', is, dryRun, ...counts })
+  output.report(jobReport(result, options))
+  if (is === 'interrupted') return describeInterruption(result)
+  // A mistyped namespace would look like success. Only warn, because a platform may have nothing to convert.
+  if (total + doneBefore === 0) {
+    const nothing = namespace === undefined ? 'nothing' : `nothing of namespace ${namespace}`
+    output.complain(
+      `${nothing} is recorded in namespace ${services.platformNamespace}: has the hook run there?`,
+    )
+  }
+  const { size } = new Set(skipped.map((each) => `${each.namespace}/${each.release}`))
+  if (size === 0) return undefined
+  const count = size === 1 ? '1 release' : `${size} releases`
+  if (dryRun) return `${count} would be left out`
+  return `${count} left out, as a whole or in part: fix the problems in the table, and run the job again`
+}
+
+const describeInterruption = ({ releases, total }: RunResult<ReleaseReport>): string =>
+  total === 0
+    ? 'interrupted before any release was looked at: run it again'
+    : `interrupted after ${releases.length} of ${total} releases: run it again, and it goes on from there`
+
+function describeRunFailure(run: RunFailure, { platformNamespace }: JobServices): string {
+  if (run.is === 'unreadable') {
+    return `the record was edited and cannot be read: ${run.keys.join(', ')} in namespace ${platformNamespace}; fix or delete these keys, and run it again`
+  }
+  const problem = `could not ${run.what}: ${describe(run.failure)}`
+  switch (run.failure.reason) {
+    case 'kube_absent':
+      return `${problem}: is there a namespace ${platformNamespace}?`
+    case 'value_altered':
+      return `${problem}: something (a mutating admission webhook?) changes the values of account Secrets, so that no password matches; exempt them, delete Secret ${run.failure.secret} and any other that the log names, and run it again`
+    default:
+      return `${problem}; what was written stays, and another run goes on from there`
+  }
+}
+
+function describe(failure: Failure): string {
+  switch (failure.reason) {
+    case 'definition_wrong':
+      return `ApplicationDefinition ${failure.definition}: ${failure.field}: ${failure.problem}`
+    case 'definitions_ambiguous':
+      return `kind ${failure.kind} has more than one definition: ${failure.definitions.join(', ')}`
+    default:
+      return describeFailure(failure)
+  }
+}

@@ -1,0 +1,84 @@
+import { formatColumns } from '../../core/columns.ts'
+import type { Failure } from '../../core/failure.ts'
+import { type Expiry, scanForTick } from '../../credentials/expiry/expiry.ts'
+import { type Swept, sweepOnce } from '../sweep-once.ts'
+import type { SweepReport } from '../sync/sweep.ts'
+import type { AnchorSweepReport } from '../trust-anchor/sweep.ts'
+
+interface SweepCommandOptions {
+  readonly print: (text: string) => void
+  readonly complain: (text: string) => void
+  /** A terminal gets a table; anything else gets one line of JSON. */
+  readonly isTerminal: boolean
+  /** Whether the pod's ServiceAccount is used instead of a kubeconfig. */
+  readonly isPod: boolean
+  readonly signal?: AbortSignal
+}
+
+/** Sweeps once and waits for the Events to be written. Returns whether nothing failed. */
+export async function runSweep(
+  services: Parameters<typeof sweepOnce>[0],
+  { print, complain, isTerminal, isPod, ...options }: SweepCommandOptions,
+): Promise<boolean> {
+  const later: Promise<unknown>[] = []
+  const swept = await sweepOnce(services, { later: (work) => void later.push(work()), ...options })
+  await Promise.all(later)
+  if (!swept.ok) {
+    complain(`the sweep failed: ${describeFailure(swept.failure)}`)
+    if (isPod && swept.failure.reason === 'kube_unreachable') complain(outsidePod('sweep'))
+    return false
+  }
+  print(isTerminal ? tableOfReport(swept.value) : JSON.stringify(swept.value))
+  const failures = swept.value.sweep.failures + (swept.value.anchors?.failures ?? 0)
+  if (failures > 0) complain(`${failures} failed: see the log lines above`)
+  return failures === 0
+}
+
+/** Revokes every overdue password. Returns whether nothing failed. */
+export async function runExpire(
+  expiry: Expiry,
+  { print, complain, isPod }: Omit<SweepCommandOptions, 'isTerminal'>,
+): Promise<boolean> {
+  const { expired, failures } = await scanForTick(expiry)
+  print(JSON.stringify({ expired, failures: failures.length }))
+  const [first] = failures
+  if (first) complain(`expiry failed: ${describeFailure(first)}: see the log lines above`)
+  if (isPod && first?.reason === 'kube_unreachable') complain(outsidePod('expire'))
+  return !first
+}
+
+const outsidePod = (command: string): string =>
+  `outside a pod of the cluster, name the cluster with --kubeconfig: mintonce ${command} --kubeconfig`
+
+const ROWS: readonly (readonly [keyof SweepReport, string])[] = [
+  ['releases', 'releases of kinds with minted credentials'],
+  ['synced', 'of them needed a change'],
+  ['created', 'Secrets created'],
+  ['adopted', 'adopted by their release'],
+  ['marked', 'marked as undeclared'],
+  ['deleted', 'deleted after their grace period'],
+  ['orphansDeleted', 'deleted because their release is gone'],
+  ['warnings', 'warnings: see the Events'],
+  ['failures', 'failures'],
+]
+
+const ANCHOR_ROWS: readonly (readonly [keyof AnchorSweepReport, string])[] = [
+  ['declarations', 'declarations of a CA'],
+  ['ready', 'of them published'],
+  ['written', 'that needed a write'],
+  ['failures', 'failures to publish a CA'],
+]
+
+function tableOfReport({ sweep, anchors }: Swept): string {
+  const rows = ROWS.map(([field, what]) => [String(sweep[field]), what])
+  const more = anchors && ANCHOR_ROWS.map(([field, what]) => [String(anchors[field]), what])
+  return formatColumns([...rows, ...(more ?? [])])
+}
+
+/** Describes a failure by its reason and the call that failed. */
+export function describeFailure(failure: Failure): string {
+  const call = 'call' in failure ? ` (${failure.call})` : ''
+  if (failure.reason === 'kube_unreachable' && failure.why === 'NO_CREDENTIALS') return `not logged in${call}`
+  const group = 'groupVersion' in failure ? ` (${failure.groupVersion})` : ''
+  return `${failure.reason}${call}${group}`
+}

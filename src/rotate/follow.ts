@@ -1,0 +1,84 @@
+/** `--wait` and `--leaked`: prints each step until the rotation has ended, and every revoke has a result. */
+import { CallError } from '../controller/call-error.ts'
+import { fullName, type Login } from '../logins/login.ts'
+import { judgeProgress, type Progress } from './progress.ts'
+import { judgeRevoke, type Revoke, type Verdict } from './revokes.ts'
+import { EXIT, type RotateServices } from './services.ts'
+
+const PAUSE_MS = 500
+/** A running helper has usually written the status by then. */
+const SILENCE_MS = 15_000
+const NO_HELPER = 'no helper has reported on the request yet. If this lasts, run: mintonce doctor'
+
+type Verdicts = Map<Revoke, Verdict>
+
+/** Returns the exit code. */
+export async function follow(
+  services: RotateServices,
+  requested: Login,
+  revokes: readonly Revoke[],
+  timeoutMs: number,
+): Promise<number> {
+  const startedAt = services.now()
+  const verdicts: Verdicts = new Map()
+  let progress: Progress = { is: 'unseen' }
+  let lastStep: string | undefined
+
+  for (;;) {
+    await updateVerdicts(services, revokes, verdicts)
+    if (!hasEnded(progress)) progress = await readProgress(services, requested)
+    const elapsedMs = services.now() - startedAt
+
+    const isSilent = lastStep === undefined && elapsedMs >= SILENCE_MS
+    const step = progress.is === 'unseen' ? (isSilent ? NO_HELPER : undefined) : progress.step
+    if (step !== undefined && step !== lastStep) services.print(step)
+    lastStep = step ?? lastStep
+
+    const isPending = [...verdicts.values()].some(({ is }) => is === 'pending')
+    const isOver = hasEnded(progress) && !isPending
+    if (isOver || elapsedMs >= timeoutMs) return conclude(services, progress, verdicts)
+    await services.sleep(PAUSE_MS)
+  }
+}
+
+const hasEnded = ({ is }: Progress): boolean => is === 'finished' || is === 'stopped'
+
+/** Asks again about each revoke that is not applied, and prints what has changed. */
+async function updateVerdicts(services: RotateServices, revokes: readonly Revoke[], verdicts: Verdicts) {
+  for (const revoke of revokes) {
+    const before = verdicts.get(revoke)
+    if (before?.is === 'applied') continue
+    const verdict = await judgeRevoke(services, revoke)
+    verdicts.set(revoke, verdict)
+    // At the first look, most revokes are still pending.
+    const isNews = before ? verdict.text !== before.text : verdict.is !== 'pending'
+    if (isNews) services.print(`${fullName(revoke.account)}: ${verdict.text}`)
+  }
+}
+
+/** The rotation goes on during an outage of the API server, and so does the wait. */
+async function readProgress({ logins }: RotateServices, requested: Login): Promise<Progress> {
+  try {
+    return judgeProgress(requested, await logins.get(requested.metadata))
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    const isLasting = error.status === 403 || error.status === 404
+    return isLasting ? { is: 'stopped', why: error.message } : { is: 'running', step: error.message }
+  }
+}
+
+function conclude({ complain }: RotateServices, progress: Progress, verdicts: Verdicts): number {
+  if (progress.is === 'stopped') complain(progress.why)
+  else if (progress.is === 'unseen') complain(`timed out: ${NO_HELPER}`)
+  else if (progress.is === 'running')
+    complain('timed out. The rotation goes on: see "kubectl get logins -o wide"')
+
+  const open = [...verdicts].filter(([, { is }]) => is !== 'applied')
+  for (const [{ account }, { text }] of open)
+    complain(`the old password of ${fullName(account)} may still work: ${text}`)
+  const hasFailedRevoke = open.some(([, { is }]) => is !== 'unconfirmed')
+  if (hasFailedRevoke) complain('to lock a user by hand, follow "During an outage" in docs/leak.md')
+
+  if (progress.is !== 'finished' || hasFailedRevoke) return EXIT.failed
+  return open.length > 0 ? EXIT.unconfirmed : EXIT.done
+}

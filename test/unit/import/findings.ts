@@ -1,0 +1,141 @@
+/** What a look at a server could have found, and a run of `import` with it. */
+import type { World } from '../../../src/import/import.ts'
+import { decideForMysql } from '../../../src/import/mysql/decide.ts'
+import { readGrants } from '../../../src/import/mysql/grants.ts'
+import type { MysqlFindings, MysqlUser } from '../../../src/import/mysql/inspect.ts'
+import { decideForPostgresql } from '../../../src/import/postgresql/decide.ts'
+import type { PostgresqlFindings, Role } from '../../../src/import/postgresql/inspect.ts'
+import { parseManifests } from '../../../src/k8s/node-yaml.ts'
+import { PRIVILEGES } from '../../../src/operator/servers/mysql/names.ts'
+import {
+  databaseService,
+  deployment,
+  importFrom,
+  secret,
+  toEnv,
+} from '../../support/in-memory/import-world.ts'
+import type { Anything } from '../../support/kube.ts'
+import { stepsIn } from '../../support/pages/import-steps.ts'
+
+export const PASSWORD = 'made-by-hand'
+export const HOST = 'shop-postgresql.db.svc'
+
+export const role = (name: string, more: Partial<Role> = {}): Role => ({
+  ...{
+    name,
+    canLogIn: true,
+    isAdministrator: false,
+    isSuperuser: false,
+    comment: null,
+    actsAs: null,
+    searchPath: null,
+  },
+  locksOutLogin: false,
+  ...{ otherDatabases: [], loginHasAdmin: true, loginMaySet: true, loginInherits: true, ...more },
+})
+
+const POSTGRES = role('postgres', { isAdministrator: true, isSuperuser: true })
+export const LOGIN = {
+  name: 'postgres',
+  version: '18.6',
+  needsAdmin: false,
+  createsRoles: true,
+  seesSessions: true,
+  endsSessions: true,
+}
+
+/** `owners` have 12 tables each. */
+export function postgresql(
+  roles: readonly Role[],
+  owners: readonly string[],
+  more: Partial<PostgresqlFindings> = {},
+): PostgresqlFindings {
+  const all = [POSTGRES, ...roles]
+  const toUser = ({ name, isAdministrator }: Role) => ({
+    ...{ name, account: name, isAdministrator, managedBy: undefined },
+    rights: isAdministrator ? 'superuser' : 'owns all tables',
+  })
+  return {
+    ...{ version: 'PostgreSQL 18.6', login: LOGIN, roles: all, databaseOwners: ['postgres'] },
+    contents: owners.map((name) => `${name} owns 12 tables`),
+    owners: owners.map((name) => ({ name, tables: 12, views: 0, sequences: 0, schemas: 0 })),
+    users: all.filter(({ canLogIn }) => canLogIn).map(toUser),
+    takenNames: all.map(({ name }) => name),
+    ...{ sessions: [], reaches: [], obstacles: [], doors: [], ...more },
+  }
+}
+
+export function mysql(changes: Partial<MysqlUser> = {}): MysqlFindings {
+  const user: MysqlUser = {
+    ...{
+      name: 'app',
+      host: '%',
+      account: 'app@%',
+      isAdministrator: false,
+      rights: 'ALL',
+      managedBy: undefined,
+    },
+    ...{ hasUsualPlugin: true, privileges: [PRIVILEGES], otherRights: [], hiddenRights: [], ...changes },
+  }
+  const grants = readGrants(['GRANT ALL PRIVILEGES ON *.* TO `root`@`%` WITH GRANT OPTION'])
+  return {
+    ...{
+      version: 'MariaDB 10.11',
+      contents: [],
+      users: [user],
+      sessions: [],
+      takenNames: [user.name],
+      hasWildcards: true,
+    },
+    accounts: [{ User: user.name, Host: user.host }],
+    login: {
+      name: 'root',
+      account: '`root`@`%`',
+      grants,
+      hasActiveRole: false,
+      hasKillProcedure: false,
+      hasNotesTable: false,
+    },
+  }
+}
+
+/** A Deployment that logs in as this user, with three variables. */
+export const loggedInAs = (username: string, where = 'shop/web') =>
+  deployment(where, {
+    env: toEnv({ DB_HOST: HOST, DB_USER: username, DB_PASSWORD: PASSWORD, DB_NAME: 'shop' }),
+  })
+
+export const SERVER = [
+  secret('db', 'shop-postgresql', {
+    'postgres-password': 'of-the-chart',
+    'mariadb-root-password': 'of-the-chart',
+  }),
+  ...databaseService('shop-postgresql', 5432),
+]
+
+export async function importWith(
+  found: PostgresqlFindings | MysqlFindings,
+  objects: readonly object[],
+  flags: readonly string[] = [],
+  changes: Partial<World> & { readonly folder?: string } = {},
+) {
+  const lookAt: World['lookAt'] = async ({ endpoint }) => ({
+    ...{ endpoint, found },
+    decide: (request) =>
+      'roles' in found ? decideForPostgresql(found, request) : decideForMysql(found, request),
+  })
+  const engine = `--engine=${'roles' in found ? 'postgresql' : 'mariadb'}`
+  const usual = [engine, '--admin-secret=shop-postgresql', '--host=shop-postgresql', '--database=shop']
+  const result = await importFrom([...SERVER, ...objects], [...usual, ...flags], { lookAt, ...changes })
+  const read = (file: string): readonly Anything[] =>
+    parseManifests(result.files[file] ?? '', () => undefined)
+  const stdout = result.stdout.replaceAll(result.folder, 'shop')
+  return {
+    ...result,
+    stdout,
+    read,
+    spec: read('accountset.yaml')[0]?.spec,
+    steps: stepsIn(stdout),
+    text: stdout.replace(/\s+/g, ' '),
+  }
+}
