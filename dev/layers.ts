@@ -47,11 +47,12 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'operator/account-set.ts': 'core',
   'operator/database.ts': 'operator/account-set.ts',
   'operator/servers': `${DATABASE} formats credentials node:* pg mysql2 mysql2/*`,
+  'operator/admin-secret': `${DATABASE} operator/servers k8s node:*`,
   'operator/converge': `${DATABASE} operator/servers credentials node:util`,
-  'operator/connections': `${DATABASE} operator/servers operator/converge node:*`,
-  'operator/kubernetes': `${DATABASE} operator/servers credentials k8s controller node:*`,
-  'operator/pass': `${DATABASE} operator/servers operator/kubernetes credentials k8s controller node:*`,
-  operator: `${DATABASE} operator/kubernetes operator/pass controller hono`,
+  'operator/connections': `${DATABASE} operator/servers operator/admin-secret operator/converge node:*`,
+  'operator/kubernetes': `${DATABASE} operator/servers operator/admin-secret credentials k8s controller node:*`,
+  'operator/reconcile': `${DATABASE} operator/servers operator/admin-secret operator/kubernetes credentials k8s controller node:*`,
+  operator: `${DATABASE} operator/kubernetes operator/reconcile controller hono`,
 
   sandbox: 'core k8s immutable-json-patch',
 

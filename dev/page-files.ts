@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Plugin } from 'esbuild'
-import type { PageFiles } from '../src/core/page.ts'
+import type { PageFiles } from '../src/core/web-ui.ts'
 
 const UI = join(import.meta.dirname, '../src/ui')
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { AccountSet } from '../../src/operator/account-set.ts'
-import { readyCondition } from '../../src/operator/pass/status.ts'
+import { readyCondition } from '../../src/operator/reconcile/status.ts'
 import {
   type AccountSetPlace,
   setsIn,

@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import { at, type Json } from '../core/json.ts'
 import { read, SECRET_KEY, type Shaped } from '../engines/shape.ts'
-import { findTemplate } from '../logins/readers/readers.ts'
+import { findTemplate } from '../logins/consumers/consumers.ts'
 
 const ITEMS = [{ key: String }]
 const CONTAINER = {

@@ -5,7 +5,7 @@ import { fail, ok, type Result } from '../core/result.ts'
 import { duplicateFields } from '../core/strict-json.ts'
 import { cutBytes, fromUtf8, parseDuration } from '../core/text.ts'
 import { type Consent, isLoginName } from '../credentials/secret/consent.ts'
-import { MAX_SECONDS, MIN_SECONDS } from '../credentials/secret/deadline.ts'
+import { MAX_SECONDS, MIN_SECONDS } from '../credentials/secret/expiry-time.ts'
 import type { CallerPreconditions } from '../credentials/write/issue.ts'
 import { malformed, parseQuery, type Query } from './params.ts'
 

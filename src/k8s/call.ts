@@ -8,7 +8,7 @@ import { fromUtf8 } from '../core/text.ts'
 import { timeLimit, whenAborted } from '../core/time-limit.ts'
 import type { Secret } from './objects.ts'
 import { redactedReason } from './redact.ts'
-import { parseRefusal } from './refusal.ts'
+import { parseRefusal } from './rejection.ts'
 import type { KubeRequest, Send } from './send.ts'
 
 /** One request to the Kubernetes API. */

@@ -6,7 +6,7 @@ import type { Deps, Log } from '../core/deps.ts'
 import { fail, type Result } from '../core/result.ts'
 import { isFresh } from '../core/time-limit.ts'
 import type { Call, KubeCaller } from './call.ts'
-import { namespaceOf } from './refusal.ts'
+import { namespaceOf } from './rejection.ts'
 
 /** For this long, the loss of a right may be a restart. */
 const DOUBT_MS = 15_000

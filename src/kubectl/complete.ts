@@ -7,7 +7,7 @@ import { type KubectlScope, targetSoFar } from './command-line.ts'
 import { AGGREGATED_GROUP, flagsOf, type PluginVerb } from './flags.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
 import { describeCredential, isPersonal, isTeam } from './mintable/describe.ts'
-import { askForRights } from './mintable/rights.ts'
+import { askForRights } from './mintable/permissions.ts'
 
 /** Values of cobra's ShellCompDirective (github.com/spf13/cobra/completions.go). */
 const DEFAULT = 0

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { isOneOf } from '../core/same-secret.ts'
 import { text } from '../handlers/answer.ts'
-import { redirect } from '../handlers/page.ts'
+import { redirect } from '../handlers/web-ui.ts'
 import type { App } from '../node/server.ts'
 
 /** Any port, so that `ssh -L` works. A page that points its own name at 127.0.0.1 still sends that name. */

@@ -1,7 +1,7 @@
 /** Passes the page's calls on to the cluster, as the kubeconfig's user. It passes nothing else. */
 import type { Fetch } from '../core/deps.ts'
 import { codeOf, wasNeverSent } from '../core/error-code.ts'
-import { DELIVERY_API } from '../core/page.ts'
+import { DELIVERY_API } from '../core/web-ui.ts'
 import { HEADERS, statusResponse } from '../handlers/answer.ts'
 import type { Bindings } from '../handlers/context.ts'
 import { KUBE_ORIGIN } from '../k8s/send.ts'

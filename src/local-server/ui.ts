@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { type ClusterOptions, openCluster } from '../cluster/connect.ts'
 import { visible } from '../core/text.ts'
-import { withPage } from '../handlers/page.ts'
+import { withPage } from '../handlers/web-ui.ts'
 import { createDeps, originOf, whyNotListening } from '../node/command-deps.ts'
 import { serve } from '../node/server.ts'
 import { createGate } from './gate.ts'

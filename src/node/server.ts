@@ -20,7 +20,7 @@ import {
   MAIN_LIMITS,
   TLS_LIMITS,
 } from './limits.ts'
-import { malformedAnswer, refuseBytes, screenRequest } from './refusals.ts'
+import { malformedAnswer, refuseBytes, screenRequest } from './rejections.ts'
 import type { Tls } from './tls.ts'
 import { SelectiveRequest, sendOverWebSocket, UpgradeResponse } from './websocket.ts'
 

@@ -8,11 +8,11 @@ import { isFresh } from '../core/time-limit.ts'
 import type { AccountSet } from './account-set.ts'
 import { type AccountSecret, summarizeSecret } from './kubernetes/account-secret.ts'
 import { secretsPath, setsPath, summarizeSet } from './kubernetes/cluster.ts'
-import { createKeeper } from './pass/keeper.ts'
-import type { FindNeighbor } from './pass/neighbors.ts'
-import { type Memory, runPass } from './pass/pass.ts'
-import type { OperatorServices } from './pass/services.ts'
-import { ownerOf } from './pass/wanted.ts'
+import { createKeeper } from './reconcile/database-cache.ts'
+import { ownerOf } from './reconcile/desired-state.ts'
+import type { FindNeighbor } from './reconcile/neighbors.ts'
+import { type Memory, runPass } from './reconcile/reconcile.ts'
+import type { OperatorServices } from './reconcile/services.ts'
 
 export interface OperatorOptions extends OperatorServices {
   /** Calls the Kubernetes API, for the watches. */

@@ -7,7 +7,7 @@ import type { Credential } from '../client/client.ts'
 import { CallError } from '../controller/call-error.ts'
 import { isApplied, isUnapplied } from '../kubectl/wait.ts'
 import { accountNames, fullName, type Login, secretOf } from '../logins/login.ts'
-import { within } from '../logins/pass/services.ts'
+import { within } from '../logins/reconcile/services.ts'
 import type { RotateServices } from './services.ts'
 
 const PROCEDURE = '"If a Login delivers the admin Secret" in docs/leak.md'

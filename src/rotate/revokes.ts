@@ -3,7 +3,7 @@ import { adviseOnPooler } from '../core/pooler.ts'
 import { EXIT as PLUGIN_EXIT } from '../kubectl/exit-codes.ts'
 import { judgeApplied } from '../kubectl/wait.ts'
 import { accountNames, fullName, type Login, type Name } from '../logins/login.ts'
-import { within } from '../logins/pass/services.ts'
+import { within } from '../logins/reconcile/services.ts'
 import { findOwnership, recordedIds, recordedPasswords } from './ownership.ts'
 import type { RotateServices } from './services.ts'
 

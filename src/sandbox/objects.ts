@@ -1,5 +1,5 @@
 import type { Json } from '../core/json.ts'
-import { DELIVERY_API } from '../core/page.ts'
+import { DELIVERY_API } from '../core/web-ui.ts'
 import type { OwnerReference } from '../k8s/objects.ts'
 
 /** `metav1.ObjectMeta`, without `managedFields`. */

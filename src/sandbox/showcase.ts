@@ -1,7 +1,7 @@
 /** The namespace that the sandbox's page opens: accounts in every state and a team, with their Logins and AccountSets. */
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
-import { DELIVERY_API } from '../core/page.ts'
 import { toTimestamp } from '../core/text.ts'
+import { DELIVERY_API } from '../core/web-ui.ts'
 import { binding, group } from './example.ts'
 import { teamSecret } from './team.ts'
 

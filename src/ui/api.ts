@@ -3,8 +3,8 @@ import { send } from '../client/call.ts'
 import { type Address, type Answer, type Credential, createClient } from '../client/client.ts'
 import { type Page, readPages } from '../client/pages.ts'
 import type { Fetch } from '../core/deps.ts'
-import { DELIVERY_API } from '../core/page.ts'
 import { parseHttpDate } from '../core/text.ts'
+import { DELIVERY_API } from '../core/web-ui.ts'
 import type { AccountSet, Login } from './delivery/resources.ts'
 
 export type Api = ReturnType<typeof createApi>

@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from 'hono/jsx/dom'
-import type { PageSettings } from '../core/page.ts'
+import type { PageSettings } from '../core/web-ui.ts'
 import { Account } from './accounts/account.tsx'
 import { AccountList } from './accounts/list.tsx'
 import { NO_SELECTION } from './accounts/select.ts'

@@ -1,5 +1,5 @@
 import { createContext, useContext } from 'hono/jsx/dom'
-import type { PageSettings } from '../core/page.ts'
+import type { PageSettings } from '../core/web-ui.ts'
 import type { Api } from './api.ts'
 import type { Route } from './route.ts'
 

@@ -1,7 +1,7 @@
 /** The page's words for a failed call. */
 import { isRedirect } from '../client/advice.ts'
 import type { Failure } from '../client/client.ts'
-import type { PageSettings } from '../core/page.ts'
+import type { PageSettings } from '../core/web-ui.ts'
 
 export interface Words {
   readonly title: string

@@ -37,7 +37,7 @@ test("the server's bundle has the page in a chunk of its own, and serves it only
   const folder = await makeFolder()
   const { outputs } = await bundle('node', folder, { outExtension: { '.js': '.mjs' } })
   const withPage = Object.values(outputs).filter(({ inputs }) => 'page-files:built' in inputs)
-  expect(withPage.map(({ inputs }) => ['src/app.ts' in inputs, 'src/handlers/page.ts' in inputs])).toEqual([
+  expect(withPage.map(({ inputs }) => ['src/app.ts' in inputs, 'src/handlers/web-ui.ts' in inputs])).toEqual([
     [false, true],
   ])
 

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ADDRESS } from '../../src/credentials/secret/address.ts'
 import { TLS_CA } from '../../src/credentials/secret/tls.ts'
-import { runPass } from '../../src/logins/pass/pass.ts'
+import { runPass } from '../../src/logins/reconcile/reconcile.ts'
 import {
   accountSecret,
   createHelper,

@@ -14,8 +14,8 @@ import { readText } from '../../k8s/node-files.ts'
 import { createHttpsClient } from '../../k8s/node-https.ts'
 import { parseTokenFile } from '../../k8s/node-in-cluster.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
-import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../../logins/helper.ts'
-import { createMonitor } from '../../logins/monitor.ts'
+import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../../logins/controller.ts'
+import { createMonitor } from '../../logins/metrics.ts'
 
 export interface DeliverCommand {
   readonly cluster: ClusterOptions

@@ -8,7 +8,7 @@ import { IDLE_CONNECTION_MS } from '../../controller/watch.ts'
 import { createLog } from '../../core/log.ts'
 import { openDatabase } from '../../operator/connections/open-database.ts'
 import { createCluster } from '../../operator/kubernetes/cluster.ts'
-import { createMonitor } from '../../operator/monitor.ts'
+import { createMonitor } from '../../operator/metrics.ts'
 import { startOperator } from '../../operator/operator.ts'
 import { findUsernameProblem } from '../../operator/servers/index.ts'
 

@@ -8,7 +8,7 @@ import type { Kube } from '../../k8s/kube.ts'
 import type { KubeEvent } from '../../k8s/objects.ts'
 import type { Target } from '../account.ts'
 import { type AccountSource, readAccount } from '../find/find-account.ts'
-import { hasPassed, readDeadline } from '../secret/deadline.ts'
+import { hasPassed, readDeadline } from '../secret/expiry-time.ts'
 import { issue } from '../write/issue.ts'
 import { createOverdueSearch } from './overdue.ts'
 

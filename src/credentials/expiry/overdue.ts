@@ -9,7 +9,7 @@ import type { StoredSecret } from '../../k8s/objects.ts'
 import type { Target } from '../account.ts'
 import { BINDING, inNamespaces } from '../chosen-namespaces.ts'
 import { credentialNamedBy } from '../naming.ts'
-import { EXPIRES_LABEL, hasPassed, readDeadline } from '../secret/deadline.ts'
+import { EXPIRES_LABEL, hasPassed, readDeadline } from '../secret/expiry-time.ts'
 
 type Listed = Result<readonly Target[]>
 

@@ -11,7 +11,7 @@ import { ACCOUNT_LABEL, hasAccountLabel, readUsername } from '../secret/account-
 import { findAddressProblem, readAddress, warnOfPasswordOption } from '../secret/address.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from '../secret/application.ts'
 import { readDeliverTo } from '../secret/consent.ts'
-import { describeLimit, hasPassed, readDeadline, readMaxTtl } from '../secret/deadline.ts'
+import { describeLimit, hasPassed, readDeadline, readMaxTtl } from '../secret/expiry-time.ts'
 import { declaredLocation, describeRename, examineSecret, lastWrite } from '../secret/origin.ts'
 import { identifyDeclarer } from '../secret/ownership.ts'
 import { requiresReason } from '../secret/reason.ts'

@@ -11,7 +11,7 @@ import { SECRET_SUFFIX } from '../naming.ts'
 import { generatePassword } from '../password.ts'
 import { type ExistingSecret, isKnown } from '../secret/account-secret.ts'
 import { type Consent, checkConsent } from '../secret/consent.ts'
-import { withDeadlineLabel } from '../secret/deadline.ts'
+import { withDeadlineLabel } from '../secret/expiry-time.ts'
 import { passwordId } from '../secret/origin.ts'
 import { requiresReason } from '../secret/reason.ts'
 import {

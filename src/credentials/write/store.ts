@@ -3,7 +3,7 @@ import { textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { Kube, WriteOptions } from '../../k8s/kube.ts'
 import type { Secret, StoredSecret } from '../../k8s/objects.ts'
-import { EXPIRES_LABEL, readDeadline } from '../secret/deadline.ts'
+import { EXPIRES_LABEL, readDeadline } from '../secret/expiry-time.ts'
 import { readRecord } from '../secret/record.ts'
 
 /** One conditional write, with what is needed to determine its outcome. */

@@ -3,7 +3,7 @@ import type * as k8s from '@kubernetes/client-node'
 import { type Reader, Unread } from '../../cluster/reader.ts'
 import type { Json } from '../../core/json.ts'
 import { decodeData } from '../../core/text.ts'
-import { findController, findTemplate } from '../../logins/readers/readers.ts'
+import { findController, findTemplate } from '../../logins/consumers/consumers.ts'
 import { distinct, listOf } from '../wording.ts'
 
 export interface Container {

@@ -2,7 +2,7 @@
 import { Denied, Refusal } from '../../operator/servers/errors.ts'
 import { identifier, openClient, type Query } from '../../operator/servers/mysql/client.ts'
 import { COLUMNS, PRIVILEGES } from '../../operator/servers/mysql/names.ts'
-import { readNote } from '../../operator/servers/note.ts'
+import { readNote } from '../../operator/servers/ownership-marker.ts'
 import type { Reached } from '../connect.ts'
 import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
 import { countOf, listOf } from '../wording.ts'

@@ -1,7 +1,7 @@
 /** Chooses the owners and the entries for a PostgreSQL database. New users act as the role that the old one was. */
 import type { Rights } from '../../operator/account-set.ts'
 import { findUsernameProblem } from '../../operator/servers/index.ts'
-import { readDatabaseNote, readNote } from '../../operator/servers/note.ts'
+import { readDatabaseNote, readNote } from '../../operator/servers/ownership-marker.ts'
 import { roleNameOf } from '../../operator/servers/postgresql/level-roles.ts'
 import type { Client } from '../cluster/clients.ts'
 import { ImportError } from '../findings.ts'

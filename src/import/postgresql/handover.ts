@@ -1,6 +1,6 @@
 /** The text of handover.sql. Only its first statement has names from the database, so the rest is the same for all. */
 
-import { writeDatabaseNote } from '../../operator/servers/note.ts'
+import { writeDatabaseNote } from '../../operator/servers/ownership-marker.ts'
 import { roleNameOf } from '../../operator/servers/postgresql/level-roles.ts'
 import { SAFE_SEARCH_PATH } from '../../operator/servers/postgresql/printed-sql.ts'
 import { DEFINER_CODE } from '../../operator/servers/postgresql/privileged-code.ts'

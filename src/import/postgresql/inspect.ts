@@ -1,5 +1,5 @@
 /** Reads who owns what in PostgreSQL, and who can log in. It needs three queries, and five more for each database. */
-import { readNote } from '../../operator/servers/note.ts'
+import { readNote } from '../../operator/servers/ownership-marker.ts'
 import { openClient, type Query } from '../../operator/servers/postgresql/client.ts'
 import { DOORS } from '../../operator/servers/postgresql/escalations.ts'
 import { isAdministrative, RELATIONS, SCHEMAS } from '../../operator/servers/postgresql/objects.ts'

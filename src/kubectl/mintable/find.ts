@@ -6,7 +6,7 @@ import type { Fetch } from '../../core/deps.ts'
 import { createCalls } from '../calls.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
 import { BASE_URL, type Kubectl } from '../kubectl.ts'
-import { askForRights, type Rights } from './rights.ts'
+import { askForRights, type Rights } from './permissions.ts'
 
 export interface Cluster {
   readonly kubectl: Kubectl

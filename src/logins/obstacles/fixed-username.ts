@@ -1,7 +1,7 @@
 /** A workload that does not take its user name from the Secret: where it has that name, and what its owner can do. */
 
-import type { Reader } from '../readers/readers.ts'
-import { allKeys } from '../readers/uses.ts'
+import type { Reader } from '../consumers/consumers.ts'
+import { allKeys } from '../consumers/uses.ts'
 import type { Situation } from './obstacles.ts'
 
 /** Such as DB_USER, PGUSER or WORDPRESS_DATABASE_USER, but not ADMIN_USER. */

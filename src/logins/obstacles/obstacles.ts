@@ -4,7 +4,6 @@
  */
 
 import { addressTemplates } from '../../core/server-address.ts'
-import type { LoginSpec } from '../login.ts'
 import {
   isBatch,
   isListedController,
@@ -12,9 +11,10 @@ import {
   isReadyPod,
   kubectlName,
   type Reader,
-} from '../readers/readers.ts'
-import { describeHindrance, findRestartCommand } from '../readers/remedies.ts'
-import { ALL_KEYS, allKeys, keysAtStart } from '../readers/uses.ts'
+} from '../consumers/consumers.ts'
+import { describeHindrance, findRestartCommand } from '../consumers/remedies.ts'
+import { ALL_KEYS, allKeys, keysAtStart } from '../consumers/uses.ts'
+import type { LoginSpec } from '../login.ts'
 import { adviseOnUsername, findUsernameVariable } from './fixed-username.ts'
 import type { TrackRecord } from './track-record.ts'
 

@@ -1,9 +1,9 @@
 /** The conditions Rotatable and Degraded: what the readers say about the next rotation, and about the last one. */
 import { listedAccounts } from '../accounts.ts'
+import { isBatch, isPod, type Reader } from '../consumers/consumers.ts'
+import { kubectlIn } from '../consumers/remedies.ts'
 import { accountNames, findCondition, fullName, secretName } from '../login.ts'
 import type { Seen } from '../plan/step.ts'
-import { isBatch, isPod, type Reader } from '../readers/readers.ts'
-import { kubectlIn } from '../readers/remedies.ts'
 import { type Delivery, findStaleKeys, isUnfinished } from '../secret/secret.ts'
 import type { Finding } from '../status.ts'
 import { findObstacles, type Obstacle } from './obstacles.ts'

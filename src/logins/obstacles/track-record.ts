@@ -1,8 +1,14 @@
 /** What the last rotation has shown about the workloads. The checks see only manifests, so experience overrules them. */
 import { holds, type LoginAccount } from '../accounts.ts'
+import {
+  isReadyPod,
+  isRestartable,
+  kubectlName,
+  type Reader,
+  restartAnnotation,
+} from '../consumers/consumers.ts'
 import { fullName, type Login } from '../login.ts'
 import type { Seen } from '../plan/step.ts'
-import { isReadyPod, isRestartable, kubectlName, type Reader, restartAnnotation } from '../readers/readers.ts'
 import { lastDelivery } from '../secret/record.ts'
 import { type Delivery, isUnfinished } from '../secret/secret.ts'
 

@@ -1,5 +1,5 @@
 /**
- * Decides the next step for one Login. It is pure: `pass/pass.ts` reads the cluster, carries the step out, and asks again.
+ * Decides the next step for one Login. It is pure: `reconcile/reconcile.ts` reads the cluster, carries the step out, and asks again.
  * A rotation takes these steps, and rests between them whenever it has to wait:
  *
  *   ask for obstacles → note (the claim) → mint → deliver       delivery.ts

@@ -1,9 +1,9 @@
 /** The second half of a rotation: restart the workloads, wait for the old pods to end, and revoke the old passwords. */
 import { toTimestamp } from '../../core/text.ts'
 import { holds, type LoginAccount, toPasswordRef } from '../accounts.ts'
+import { isPod, isRestartable } from '../consumers/consumers.ts'
+import { describeOldPods, findOldReaders } from '../consumers/old-pods.ts'
 import { fullName, type Login, rotationRequest } from '../login.ts'
-import { describeOldPods, findOldReaders } from '../readers/old-pods.ts'
-import { isPod, isRestartable } from '../readers/readers.ts'
 import { findUnrecorded } from '../secret/record.ts'
 import { type Delivery, isUnfinished, readClaim, render } from '../secret/secret.ts'
 import { awaitSessions } from './sessions.ts'

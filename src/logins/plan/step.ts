@@ -1,8 +1,8 @@
 /** What the planner is given, and what it returns. */
 import type { V1Secret } from '@kubernetes/client-node'
 import type { Accounts, LoginAccount } from '../accounts.ts'
+import type { Reader } from '../consumers/consumers.ts'
 import type { Login } from '../login.ts'
-import type { Reader } from '../readers/readers.ts'
 import type { Delivery, Pair, PasswordRef } from '../secret/secret.ts'
 import { type State, state } from '../status.ts'
 

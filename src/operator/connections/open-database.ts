@@ -1,5 +1,6 @@
 /** The connections behind a `Database`, and the rule that only a new one can confirm a revoke. */
 import { describeCrash } from '../../core/error-code.ts'
+import { tryEachPassword } from '../admin-secret/other-passwords.ts'
 import { type SweptWithAccess, sweepWithAccess } from '../converge/access.ts'
 import type { SweepInput } from '../converge/context.ts'
 import { createPreparation, type Timing } from '../converge/preparation.ts'
@@ -18,9 +19,8 @@ import {
 import type { Driver } from '../servers/connection.ts'
 import { nameOf, notPrepared, Outage, Refusal } from '../servers/errors.ts'
 import { SERVERS } from '../servers/index.ts'
-import { listOpenUsers } from '../servers/note.ts'
-import { createLink } from './link.ts'
-import { tryEachPassword } from './other-passwords.ts'
+import { listOpenUsers } from '../servers/ownership-marker.ts'
+import { createLink } from './host-connection.ts'
 import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
 
 type Call = Omit<SweepInput, 'endpoint' | 'primary' | 'findReplicas'>

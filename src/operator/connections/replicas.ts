@@ -5,7 +5,7 @@ import type { Replica } from '../converge/sessions.ts'
 import type { HostAndPort } from '../database.ts'
 import type { Connection } from '../servers/connection.ts'
 import { connectionFailed, inTime, nameOf, notPrepared, Outage, Refusal } from '../servers/errors.ts'
-import { createLink } from './link.ts'
+import { createLink } from './host-connection.ts'
 
 export type Resolve = (host: string) => Promise<readonly string[]>
 

@@ -5,8 +5,8 @@ import type { Endpoint, Occasion, WantedUser } from '../database.ts'
 import { listDatabasesOf } from '../servers/access.ts'
 import type { Connection } from '../servers/connection.ts'
 import { Refusal } from '../servers/errors.ts'
+import type { Target } from './privileges.ts'
 import { type RepairTracker, trackRepairs } from './repairs.ts'
-import type { Target } from './rights.ts'
 import type { Hosts } from './sessions.ts'
 
 export interface SweepInput extends Omit<Occasion, 'hurry'> {

@@ -5,7 +5,7 @@
 import { isRevoked, passwordsOf } from '../database.ts'
 import type { FoundUser, Note } from '../servers/connection.ts'
 import { SERVERS } from '../servers/index.ts'
-import { withoutPassword } from '../servers/note.ts'
+import { withoutPassword } from '../servers/ownership-marker.ts'
 import { findNewRevoke } from './dual-password.ts'
 import type { Plan, Situation } from './plan.ts'
 

@@ -13,10 +13,10 @@ import {
 } from '../database.ts'
 import type { Change, FoundUser, Note } from '../servers/connection.ts'
 import { findUsernameProblem, SERVERS } from '../servers/index.ts'
-import { withoutPassword } from '../servers/note.ts'
+import { withoutPassword } from '../servers/ownership-marker.ts'
 import { planDualPasswords, planDualRevoke } from './dual-password.ts'
 import { planAroundOtherHosts } from './other-hosts.ts'
-import { findRightsProblem, planRights, type Target } from './rights.ts'
+import { findRightsProblem, planRights, type Target } from './privileges.ts'
 import { listSettingIds, planSettings } from './settings.ts'
 
 /** All of a revoke that follows the lock. Until the last session has ended, the note says that it has only begun. */

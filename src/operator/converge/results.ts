@@ -8,7 +8,7 @@ import {
   type WantedUser,
 } from '../database.ts'
 import type { Plan } from './plan.ts'
-import { findRightsProblem } from './rights.ts'
+import { findRightsProblem } from './privileges.ts'
 import { type Look, sessionsOf } from './sessions.ts'
 import type { Visited } from './user.ts'
 import {

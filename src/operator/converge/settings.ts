@@ -6,7 +6,7 @@ import { shortDigest } from '../../credentials/secret/value-location.ts'
 import type { LevelRights } from '../database.ts'
 import type { Change, FoundUser, Note, Setting } from '../servers/connection.ts'
 import { SERVERS } from '../servers/index.ts'
-import type { Target } from './rights.ts'
+import type { Target } from './privileges.ts'
 
 export const idOf = ({ name, value, database }: Setting): string =>
   shortDigest('setting', JSON.stringify([database, name, value]))

@@ -5,7 +5,7 @@
 import { isRevoked, type WantedUser } from '../database.ts'
 import type { FoundRole, FoundUser, Setting } from '../servers/connection.ts'
 import { SERVERS } from '../servers/index.ts'
-import type { Target } from './rights.ts'
+import type { Target } from './privileges.ts'
 import { canBlockLogin, idOf, listSharedSettings, NAMED_SETTINGS, namesOf } from './settings.ts'
 
 /** The server stores a Boolean as it was written, such as `on`, `true` or `1`. */

@@ -4,7 +4,7 @@ import type { Directory, OpenUser } from '../database.ts'
 import type { AccountRow, Connection, OtherUserRow } from '../servers/connection.ts'
 import { Outage, Refusal } from '../servers/errors.ts'
 import { findUsernameProblem, SERVERS } from '../servers/index.ts'
-import { listOpenUsers, readNote, toOpenUser } from '../servers/note.ts'
+import { listOpenUsers, readNote, toOpenUser } from '../servers/ownership-marker.ts'
 import { listDatabases, type Sweep, type SweepInput } from './context.ts'
 
 const MAX_NAMES = 20

@@ -13,7 +13,7 @@ import {
 } from '../../credentials/secret/account-secret.ts'
 import { ADDRESS } from '../../credentials/secret/address.ts'
 import { DELIVER_TO } from '../../credentials/secret/consent.ts'
-import { MAX_TTL, readDeadline } from '../../credentials/secret/deadline.ts'
+import { MAX_TTL, readDeadline } from '../../credentials/secret/expiry-time.ts'
 import { examineSecret } from '../../credentials/secret/origin.ts'
 import { FORMAT } from '../../credentials/secret/ownership.ts'
 import { REQUIRE_REASON } from '../../credentials/secret/reason.ts'

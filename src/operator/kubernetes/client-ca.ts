@@ -2,7 +2,7 @@
 import { CA_KEY, checksCertificate, type PublicCa, toPublicCa } from '../../core/client-tls.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import type { ServerSpec } from '../account-set.ts'
-import { readPem } from './secret-text.ts'
+import { readPem } from '../admin-secret/decode.ts'
 
 /**
  * Empty if clients need none. `operatorsCa` is the Secret in which the operator looks for its own CA.

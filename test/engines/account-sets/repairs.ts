@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { newPassword } from '../../support/databases/server.ts'
 import { superuserOf } from './access-kit.ts'
 import { isAlive, type Kit } from './kit.ts'
-import { createSet, outsideChanges, printedSql } from './whole-pass.ts'
+import { createSet, outsideChanges, printedSql } from './whole-reconciliation.ts'
 
 export function testRepairs(kit: Kit): void {
   describe('repairs', () => {

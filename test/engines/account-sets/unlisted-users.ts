@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { createShop } from './access-kit.ts'
 import { admits, isAlive, type Kit, OWNER } from './kit.ts'
-import { createSet, outsideChanges, printedSql } from './whole-pass.ts'
+import { createSet, outsideChanges, printedSql } from './whole-reconciliation.ts'
 
 export function testUnlistedUsers(kit: Kit): void {
   describe('unlisted users', () => {

@@ -18,10 +18,10 @@ import type {
 } from '../../../src/operator/database.ts'
 import { summarizeSecret } from '../../../src/operator/kubernetes/account-secret.ts'
 import type { Cluster } from '../../../src/operator/kubernetes/cluster.ts'
-import { createKeeper } from '../../../src/operator/pass/keeper.ts'
-import type { Watched } from '../../../src/operator/pass/observe.ts'
-import { runPass } from '../../../src/operator/pass/pass.ts'
-import type { OperatorServices } from '../../../src/operator/pass/services.ts'
+import { createKeeper } from '../../../src/operator/reconcile/database-cache.ts'
+import type { Watched } from '../../../src/operator/reconcile/observe.ts'
+import { runPass } from '../../../src/operator/reconcile/reconcile.ts'
+import type { OperatorServices } from '../../../src/operator/reconcile/services.ts'
 import { type Anything, decode } from '../kube.ts'
 
 export const WEB = { name: 'web', role: 'app', deliverTo: 'shop/orders' }

@@ -4,7 +4,7 @@ import { NOTHING_STORED } from '../../../src/client/failure.ts'
 import type { Failure } from '../../../src/core/failure.ts'
 import { statusBody } from '../../../src/handlers/answer.ts'
 import { internal, toStatus, unavailable } from '../../../src/handlers/status.ts'
-import { malformedAnswer } from '../../../src/node/refusals.ts'
+import { malformedAnswer } from '../../../src/node/rejections.ts'
 import { keysOf, readPage } from '../../support/pages/page.ts'
 import { GROUP, kubeTable, NAME, table } from '../../support/samples/status-rows.ts'
 

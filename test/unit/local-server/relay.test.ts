@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Fetch } from '../../../src/core/deps.ts'
-import { DELIVERY_API } from '../../../src/core/page.ts'
+import { DELIVERY_API } from '../../../src/core/web-ui.ts'
 import type { ReadBody } from '../../../src/handlers/context.ts'
 import { KUBE_ORIGIN } from '../../../src/k8s/send.ts'
 import { createRelay } from '../../../src/local-server/relay.ts'

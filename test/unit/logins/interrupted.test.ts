@@ -3,7 +3,7 @@
  * `test/control-plane/logins-interrupted.test.ts` has the same scenarios on a real API server.
  */
 import { expect, test } from 'vitest'
-import { Helper, isWrite } from './simulation/helper.ts'
+import { Helper, isWrite } from './simulation/controller.ts'
 import { checkReady, checkSecrecy } from './simulation/promises.ts'
 import { World } from './simulation/world.ts'
 

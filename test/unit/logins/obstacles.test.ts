@@ -1,9 +1,9 @@
 /** What keeps a rotation from finishing. Unless a row says otherwise, two PostgreSQL accounts take turns. */
 import { describe, expect, test } from 'vitest'
+import { toReaders } from '../../../src/logins/consumers/consumers.ts'
 import { findObstacles, OBSTACLE_REASONS, type Situation } from '../../../src/logins/obstacles/obstacles.ts'
-import { toReaders } from '../../../src/logins/readers/readers.ts'
 import { SERVERS } from '../../../src/operator/servers/index.ts'
-import { ownedBy, reader, TAKES_ALL, takes, variable } from './readers.ts'
+import { ownedBy, reader, TAKES_ALL, takes, variable } from './consumers.ts'
 
 const accountsOf = (format: string | undefined, ...names: string[]) => ({
   accounts: names.map((username) => ({ username, format })),

@@ -1,8 +1,8 @@
 /** Each cause of a wait has its own remedy. The node's tests follow them. */
 import { expect, test } from 'vitest'
-import { describeOldPods } from '../../../src/logins/readers/old-pods.ts'
-import type { Reader } from '../../../src/logins/readers/readers.ts'
-import { ownedBy, reader, TAKES_ALL } from './readers.ts'
+import type { Reader } from '../../../src/logins/consumers/consumers.ts'
+import { describeOldPods } from '../../../src/logins/consumers/old-pods.ts'
+import { ownedBy, reader, TAKES_ALL } from './consumers.ts'
 
 const pod = (metadata: object, status?: object) =>
   reader('Pod', TAKES_ALL, { metadata: { name: 'web-0', ...metadata }, status })

@@ -3,10 +3,10 @@ import type { V1Secret } from '@kubernetes/client-node'
 import { describe, expect, test } from 'vitest'
 import { encodeData, toTimestamp } from '../../../src/core/text.ts'
 import { type LoginAccount, outOfReach } from '../../../src/logins/accounts.ts'
+import { kubectlName, type Reader, restartAnnotation } from '../../../src/logins/consumers/consumers.ts'
 import { fullName, type Login, type LoginSpec, type LoginStatus } from '../../../src/logins/login.ts'
 import { plan } from '../../../src/logins/plan/plan.ts'
 import type { LoginStep, Seen } from '../../../src/logins/plan/step.ts'
-import { kubectlName, type Reader, restartAnnotation } from '../../../src/logins/readers/readers.ts'
 import {
   type Delivery,
   LOGIN_LABEL,

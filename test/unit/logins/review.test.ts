@@ -1,9 +1,9 @@
 /** The conditions Rotatable and Degraded, through the real pass. */
 import { expect, test } from 'vitest'
 import { CallError } from '../../../src/controller/call-error.ts'
+import type { Reader } from '../../../src/logins/consumers/consumers.ts'
 import { findCondition, readyCondition } from '../../../src/logins/login.ts'
-import type { Reader } from '../../../src/logins/readers/readers.ts'
-import { Helper } from './simulation/helper.ts'
+import { Helper } from './simulation/controller.ts'
 import { World } from './simulation/world.ts'
 
 const MINUTE_MS = 60_000

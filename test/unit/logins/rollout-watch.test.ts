@@ -1,7 +1,7 @@
 /** A rotation in a namespace that the helper watches. The real pass runs on the simulation's world. */
 import { expect, test, vi } from 'vitest'
-import { findRolloutReaders } from '../../../src/logins/pass/rollout-watch.ts'
-import { hasReached } from '../../../src/logins/readers/reader-watches.ts'
+import { hasReached } from '../../../src/logins/consumers/watches.ts'
+import { findRolloutReaders } from '../../../src/logins/reconcile/rollout-watch.ts'
 import type { Anything } from '../../support/kube.ts'
 import { Run } from './simulation/run.ts'
 

@@ -1,11 +1,11 @@
 /** When the operator makes passes, and what its metrics say. The clock is not real. */
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import type { Cluster } from '../../../src/operator/kubernetes/cluster.ts'
-import { createMonitor } from '../../../src/operator/monitor.ts'
+import { createMonitor } from '../../../src/operator/metrics.ts'
 import { startOperator } from '../../../src/operator/operator.ts'
 import { createWorld, JANE, RESYNC_MS, WEB, type World } from '../../support/in-memory/operator-world.ts'
 import type { Anything } from '../../support/kube.ts'
-import { createTeamPlace } from './pass/teams/place.ts'
+import { createTeamPlace } from './reconcile/teams/place.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] }))
 afterEach(() => void vi.useRealTimers())

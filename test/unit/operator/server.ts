@@ -1,7 +1,7 @@
 /** A database server in memory, behind the operator's interface for connections. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Change, Connection, FoundUser } from '../../../src/operator/servers/connection.ts'
-import { filterInNote, writeNote } from '../../../src/operator/servers/note.ts'
+import { filterInNote, writeNote } from '../../../src/operator/servers/ownership-marker.ts'
 
 export const OWNER = 'db/orders'
 let servers = 0

@@ -7,7 +7,7 @@ import type { Cluster } from '../../../src/operator/kubernetes/cluster.ts'
 import { startOperator } from '../../../src/operator/operator.ts'
 import { JANE, readyWorld, type World } from '../../support/in-memory/operator-world.ts'
 import type { Anything } from '../../support/kube.ts'
-import { removeTeam, withJaneAndJoe } from './pass/teams/place.ts'
+import { removeTeam, withJaneAndJoe } from './reconcile/teams/place.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] }))
 afterEach(() => void vi.useRealTimers())

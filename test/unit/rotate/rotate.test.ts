@@ -5,7 +5,7 @@ import { CallError } from '../../../src/controller/call-error.ts'
 import { type RotateOptions, rotate } from '../../../src/rotate/rotate.ts'
 import type { RotateServices } from '../../../src/rotate/services.ts'
 import type { Anything } from '../../support/kube.ts'
-import { Helper } from '../logins/simulation/helper.ts'
+import { Helper } from '../logins/simulation/controller.ts'
 import { checkReady } from '../logins/simulation/promises.ts'
 import { type Setup, World } from '../logins/simulation/world.ts'
 

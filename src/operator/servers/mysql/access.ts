@@ -1,11 +1,11 @@
 /** `access` and `createDatabase` on MySQL and MariaDB, where a level is a list of privileges. */
 import { type AccessCalls, databasesOf, type FoundAccess, inEachDatabase, type Wish } from '../access.ts'
 import { Denied, Refusal, refusalOf } from '../errors.ts'
-import { writeDatabaseNote } from '../note.ts'
-import { WRITE_NOTE } from './changes.ts'
+import { writeDatabaseNote } from '../ownership-marker.ts'
+import { WRITE_NOTE } from './alter-user.ts'
 import { identifier } from './client.ts'
+import { withNotesTable } from './marker-table.ts'
 import { patternOf } from './names.ts'
-import { withNotesTable } from './notes-table.ts'
 import type { Server } from './server.ts'
 
 const READ = ['SELECT', 'SHOW VIEW']

@@ -1,6 +1,6 @@
 /** Who else can get in: the accounts that are not locked, and have some privilege on the application's data. */
 import type { AccountRow, OtherUserRow } from '../connection.ts'
-import { ownerInNote } from '../note.ts'
+import { ownerInNote } from '../ownership-marker.ts'
 import { bytes } from './names.ts'
 import type { Server } from './server.ts'
 

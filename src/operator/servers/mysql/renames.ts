@@ -1,11 +1,11 @@
 /** RENAME USER leaves the ownership marker under the old name. The verifier moves with the user, and so identifies it. */
 import { valueId } from '../../../credentials/secret/value-location.ts'
 import type { Note, NoteRow } from '../connection.ts'
-import { readNote, writeNote } from '../note.ts'
-import { WRITE_NOTE } from './changes.ts'
+import { readNote, writeNote } from '../ownership-marker.ts'
+import { WRITE_NOTE } from './alter-user.ts'
 import { bytes } from './names.ts'
+import { findVerifiers } from './read-users.ts'
 import type { Server } from './server.ts'
-import { findVerifiers } from './users.ts'
 
 const NOTES = 'SELECT note FROM mintonce.users WHERE username IN (?)'
 

@@ -9,9 +9,10 @@ import {
   withClient,
 } from '../access.ts'
 import { Refusal } from '../errors.ts'
-import { type Actor, findActors } from './acting.ts'
+import type { Login } from './admin-user.ts'
 import { type Client, identifier, type Query } from './client.ts'
 import { closePublicSchema, createDatabase, joinOwnRole } from './create-database.ts'
+import { isMainDatabase, LEVELS, type Level, type Site } from './database-context.ts'
 import {
   type Catalog,
   MAX_NAME_BYTES,
@@ -20,14 +21,13 @@ import {
   toFoundAccess,
   toKeepRole,
 } from './level-roles.ts'
-import type { Login } from './login.ts'
-import { listBegun, look, mergeReports } from './look.ts'
 import { findWrongChoice } from './owner-checks.ts'
 import { chooseOwner, grantOwner, type Owner } from './owner-role.ts'
 import { printSql } from './printed-sql.ts'
+import { findSearchPaths } from './read-users.ts'
+import { listBegun, look, mergeReports } from './reconcile-database.ts'
+import { type Actor, findActors } from './set-role.ts'
 import { setSetting } from './settings.ts'
-import { isMainDatabase, LEVELS, type Level, type Site } from './site.ts'
-import { findSearchPaths } from './users.ts'
 
 /** `enter` connects to the named database, or else to the operator's own. */
 export function accessCalls(

@@ -3,10 +3,10 @@
  * table. And while a GRANT is open, a TRUNCATE or an ALTER of the same object fails, unless a lock makes it wait.
  */
 import { type Refusal, refusalOf } from '../errors.ts'
-import { type Actor, runAs } from './acting.ts'
 import { literal, type Query } from './client.ts'
 import type { Grant } from './grant-statements.ts'
 import { runTogether } from './level-roles.ts'
+import { type Actor, runAs } from './set-role.ts'
 
 const BATCH_SIZE = 250
 /** Far below the server's deadlock_timeout, so that the operator gives way, and never the application. */

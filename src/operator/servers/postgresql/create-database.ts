@@ -2,11 +2,11 @@
 
 import type { Wish } from '../access.ts'
 import { Denied, Refusal, refusalOf } from '../errors.ts'
-import { type Actor, adviseSet, findActors, runAs, toJoin } from './acting.ts'
+import type { Login } from './admin-user.ts'
 import { identifier, type Query } from './client.ts'
 import { type Catalog, readCatalog, roleNameOf, runTogether, toKeepRole } from './level-roles.ts'
-import type { Login } from './login.ts'
 import { printSql } from './printed-sql.ts'
+import { type Actor, adviseSet, findActors, runAs, toJoin } from './set-role.ts'
 
 /**
  * CREATE DATABASE cannot be part of a transaction. So the new database admits nobody, until one transaction closes it to

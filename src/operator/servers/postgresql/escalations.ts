@@ -1,6 +1,7 @@
 /** Warns of the paths to a more privileged role that exist now, and explains what `grant-policy.ts` has withheld. */
-import { mayActAs } from './acting.ts'
+
 import { identifier } from './client.ts'
+import { type Level, levelsOf, runThere, type Site, whereIs } from './database-context.ts'
 import { countObjects, findObjects, ownedBy, RECOMMEND_HANDOVER } from './findings.ts'
 import {
   type Creator,
@@ -16,7 +17,7 @@ import { isGranted, roleId } from './objects.ts'
 import { printSql } from './printed-sql.ts'
 import { openFunctionsFor } from './privileged-code.ts'
 import { toClose, toJobScript, toRevokeOnRelations } from './scripts.ts'
-import { type Level, levelsOf, runThere, type Site, whereIs } from './site.ts'
+import { mayActAs } from './set-role.ts'
 
 const DATABASE_OWNER = 'SELECT datdba FROM pg_database WHERE datname = current_database()'
 const PUBLIC_OWNER = `SELECT CASE nspowner WHEN 'pg_database_owner'::regrole THEN (${DATABASE_OWNER}) ELSE nspowner END FROM pg_namespace WHERE nspname = 'public'`

@@ -1,11 +1,11 @@
 /** Compares a level's role with its definition in the other direction: what it has, and should not have. */
 import { identifier } from './client.ts'
+import { type Level, runThere, type Site, whereIs } from './database-context.ts'
 import { countObjects, findObjects } from './findings.ts'
 import { KINDS, type Kind, PRIVILEGES } from './grant-statements.ts'
 import { roleId } from './objects.ts'
 import { printSql } from './printed-sql.ts'
 import { toRevokeOnRelations } from './scripts.ts'
-import { type Level, runThere, type Site, whereIs } from './site.ts'
 
 /** The operator only reports them, because an admin may have granted them on purpose. */
 export async function warnOfExcessPrivileges(site: Site, level: Level): Promise<readonly string[]> {

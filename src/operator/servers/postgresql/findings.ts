@@ -1,7 +1,7 @@
 /** How a look counts the objects that it has found, and names them in a message. */
 import { identifier } from './client.ts'
+import type { Site } from './database-context.ts'
 import { isAdministrative, isOurUser, RELATION_NAME, RELATIONS, roleId } from './objects.ts'
-import type { Site } from './site.ts'
 
 /** The relations of one owner. */
 export interface Group {

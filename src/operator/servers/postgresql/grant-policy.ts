@@ -5,12 +5,12 @@
  * The policy only withholds. It never withdraws a privilege, because an application may depend on it: see `escalations.ts`.
  */
 import { Refusal } from '../errors.ts'
-import type { Actor } from './acting.ts'
 import { identifier, type Query } from './client.ts'
+import { type Level, levelsOf, type Site } from './database-context.ts'
 import { findObjects, type Group } from './findings.ts'
 import { isAdministrative, isOurUser, roleId, viewsReaching } from './objects.ts'
 import { DEFINER_CODE, HIJACKABLE_BY_WRITES, IS_PRIVILEGED, openFunctionsFor } from './privileged-code.ts'
-import { type Level, levelsOf, type Site } from './site.ts'
+import type { Actor } from './set-role.ts'
 
 /** A role with which a session can create objects. More privileged code could then use them in place of its own. */
 export interface Creator {

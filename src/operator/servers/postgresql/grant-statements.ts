@@ -5,8 +5,8 @@
  * outlasts a dump and a change of owner. So an object that somebody has hidden from a level differs from a new one.
  */
 import { identifier } from './client.ts'
+import { levelsOf, type Site } from './database-context.ts'
 import { isGranted } from './objects.ts'
-import { levelsOf, type Site } from './site.ts'
 
 export const KINDS = ['SCHEMA', 'TABLE', 'SEQUENCE'] as const
 export type Kind = (typeof KINDS)[number]

@@ -1,7 +1,7 @@
 /** Asks the server what a level cannot do in one database, and says what to do about it. */
 
-import { mayActAs } from './acting.ts'
 import { identifier } from './client.ts'
+import { type Level, runThere, type Site, whereIs } from './database-context.ts'
 import { WHY_UNSAFE } from './escalations.ts'
 import { countObjects, findObjects, type Group, ownedBy } from './findings.ts'
 import { IS_HARMLESS, isGrantableOf, isGrantableSchema, mayWriteTablesOf } from './grant-policy.ts'
@@ -11,7 +11,7 @@ import { isOurUser, RELATIONS, roleId, SCHEMAS } from './objects.ts'
 import { adviseOwners } from './other-databases.ts'
 import { printSql } from './printed-sql.ts'
 import { toJobScript, toShow } from './scripts.ts'
-import { type Level, runThere, type Site, whereIs } from './site.ts'
+import { mayActAs } from './set-role.ts'
 import { isNew } from './source-progress.ts'
 import { isOutOfReach, type Source } from './sources.ts'
 

@@ -1,9 +1,9 @@
 /** Gives `read` and `write` their rights within one of the application's databases, as far as `grant-policy.ts` allows. */
 import { sleep } from '../../../core/time-limit.ts'
 import { Blocked } from '../errors.ts'
-import { findActors, mayActAs, runAs } from './acting.ts'
 import { type DatabaseObject, grantInBatches, IS_LOCKABLE, type Ungranted } from './batches.ts'
 import { identifier } from './client.ts'
+import { levelsOf, type Site, whereIs } from './database-context.ts'
 import {
   decidePolicy,
   findTempRisk,
@@ -15,7 +15,7 @@ import {
 import { grantsForNew, grantsForWithheld, isMarked, isWithheld, type Job } from './grant-statements.ts'
 import { runTogether } from './level-roles.ts'
 import { RELATION_NAME, RELATIONS, SCHEMAS } from './objects.ts'
-import { levelsOf, type Site, whereIs } from './site.ts'
+import { findActors, mayActAs, runAs } from './set-role.ts'
 import { isNew, isStripped, recordBegun, recordFinished } from './source-progress.ts'
 import { findMissingSet, findSources, type Source, setDefaults } from './sources.ts'
 

@@ -2,7 +2,7 @@
 import { cutBytes, utf8 } from '../../../core/text.ts'
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
 import type { FoundAccess, FoundLevel } from '../access.ts'
-import { type DatabaseNote, readDatabaseNote, writeDatabaseNote } from '../note.ts'
+import { type DatabaseNote, readDatabaseNote, writeDatabaseNote } from '../ownership-marker.ts'
 import { identifier, literal, type Query } from './client.ts'
 
 export const MAX_NAME_BYTES = 63

@@ -1,9 +1,9 @@
 /** Roles belong to the whole server. This finds the databases that a role reaches, but that the AccountSet does not list. */
 import { databasesOf, type Wish } from '../access.ts'
 import { identifier, type Query } from './client.ts'
+import type { Level, Site } from './database-context.ts'
 import type { Group } from './findings.ts'
 import { toRevokeAll } from './scripts.ts'
-import type { Level, Site } from './site.ts'
 
 export interface OtherDatabase {
   readonly role: string

@@ -1,11 +1,11 @@
 /** Asks the server what the role behind `owner` cannot alter, and how it could reach an admin's privileges. */
 import { identifier } from './client.ts'
+import { type Site, whereIs } from './database-context.ts'
 import { countObjects, findObjects, type Group, RECOMMEND_HANDOVER } from './findings.ts'
 import { callableBy } from './grant-policy.ts'
 import { RELATIONS, roleId } from './objects.ts'
 import { adviseOwners } from './other-databases.ts'
 import { HAS_UNSAFE_PATH, IS_ADMIN_DEFINER } from './privileged-code.ts'
-import { type Site, whereIs } from './site.ts'
 
 const HIJACKABLE = `
   SELECT p.oid::regprocedure::text AS name FROM pg_proc p

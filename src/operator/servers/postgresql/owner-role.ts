@@ -1,13 +1,13 @@
 /** The role that `owner` acts as: which one it is, and the privileges that it needs. */
 import type { Wish } from '../access.ts'
-import { findActors, mayActAs, runAs } from './acting.ts'
+import type { Login } from './admin-user.ts'
 import { identifier, type Query } from './client.ts'
+import { isMainDatabase, runThere, type Site, whereIs } from './database-context.ts'
 import { findCreateRisk } from './grant-policy.ts'
 import { type Catalog, runTogether } from './level-roles.ts'
-import type { Login } from './login.ts'
 import { ADVISE_ON_OTHER_DATABASE, describeOtherDatabase, findOtherDatabases } from './other-databases.ts'
 import { printSql } from './printed-sql.ts'
-import { isMainDatabase, runThere, type Site, whereIs } from './site.ts'
+import { findActors, mayActAs, runAs } from './set-role.ts'
 
 /** The role that `owner` acts as, or why there is none. */
 export interface Owner {

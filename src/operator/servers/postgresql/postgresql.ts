@@ -4,16 +4,23 @@ import { scramSha256 } from '../../../formats/scram-sha-256.ts'
 import type { Endpoint, HostAndPort } from '../../database.ts'
 import type { Connection, Driver } from '../connection.ts'
 import { accessCalls } from './access.ts'
-import { applyChange } from './changes.ts'
+import { checkLogin, readLogin, requireWritable } from './admin-user.ts'
+import { applyChange } from './alter-user.ts'
 import { openClient } from './client.ts'
 import { MAX_NAME_BYTES, readCatalog } from './level-roles.ts'
-import { checkLogin, readLogin, requireWritable } from './login.ts'
+import {
+  createUserReader,
+  findAccounts,
+  findOpenNotes,
+  findOtherUsers,
+  findRoles,
+  lockSql,
+} from './read-users.ts'
 import { sessionCalls } from './sessions.ts'
 import { settingSql } from './settings.ts'
 import { findStoredCode } from './stored-code.ts'
 import { survey } from './survey.ts'
 import { warnOfTrust } from './trust.ts'
-import { createUserReader, findAccounts, findOpenNotes, findOtherUsers, findRoles, lockSql } from './users.ts'
 
 export const postgresql: Driver = {
   verifier: scramSha256.canonical,

@@ -1,11 +1,11 @@
 /** The longer scripts that messages print. Each is complete for any number of objects, and keeps the application working. */
 import { visible } from '../../../core/text.ts'
 import { identifier, literal } from './client.ts'
+import { LEVELS, type Level, levelsOf, type Site } from './database-context.ts'
 import { isGrantableSchema } from './grant-policy.ts'
 import { type Grant, type Job, KINDS } from './grant-statements.ts'
 import { isGranted, RELATION_NAME, RELATIONS } from './objects.ts'
 import { printSql } from './printed-sql.ts'
-import { LEVELS, type Level, levelsOf, type Site } from './site.ts'
 
 /** A DO statement on one line. No name in `body` can end its quotes. */
 function toScript(body: string): string {

@@ -1,10 +1,11 @@
 /** The roles from whose objects `read` and `write` get their rights. */
-import { type Actor, adviseSet, mayActAs, runAs } from './acting.ts'
+
+import type { Login } from './admin-user.ts'
 import { identifier } from './client.ts'
+import { LEVELS, type Level, levelsOf, type Site } from './database-context.ts'
 import { KINDS, MARK, PRIVILEGES } from './grant-statements.ts'
 import { runTogether } from './level-roles.ts'
-import type { Login } from './login.ts'
-import { LEVELS, type Level, levelsOf, type Site } from './site.ts'
+import { type Actor, adviseSet, mayActAs, runAs } from './set-role.ts'
 import { isSettled } from './source-progress.ts'
 
 export interface Source extends Actor {

@@ -2,8 +2,8 @@
 
 import { toTimestamp } from '../../../core/text.ts'
 import type { Survey } from '../connection.ts'
+import type { Login } from './admin-user.ts'
 import { identifier, type Query } from './client.ts'
-import type { Login } from './login.ts'
 import { printSql } from './printed-sql.ts'
 
 interface Row {

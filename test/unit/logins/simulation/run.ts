@@ -1,7 +1,7 @@
 /** One run of the simulation: two helpers, and the random choices of one seed. */
 import { type Random, seeded } from '../../../support/fuzz/http.ts'
+import { type Fate, Helper } from './controller.ts'
 import { type Edit, oneOf } from './edits.ts'
-import { type Fate, Helper } from './helper.ts'
 import { checkReady, checkSecrecy } from './promises.ts'
 import { type Setup, World } from './world.ts'
 

@@ -9,7 +9,7 @@ import {
   OWN_DATABASES,
 } from '../../../../src/operator/servers/access.ts'
 import { Outage, Refusal } from '../../../../src/operator/servers/errors.ts'
-import { readNote, writeDatabaseNote } from '../../../../src/operator/servers/note.ts'
+import { readNote, writeDatabaseNote } from '../../../../src/operator/servers/ownership-marker.ts'
 import { roleNameOf } from '../../../../src/operator/servers/postgresql/level-roles.ts'
 import { readText } from '../../../support/pages/page.ts'
 import { OWNER, serverInMemory } from '../server.ts'

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { plan, type Step } from '../../../../src/operator/converge/plan.ts'
 import type { DualAccount, WantedPassword } from '../../../../src/operator/database.ts'
 import type { Change, Note } from '../../../../src/operator/servers/connection.ts'
-import { readNote, writeNote } from '../../../../src/operator/servers/note.ts'
+import { readNote, writeNote } from '../../../../src/operator/servers/ownership-marker.ts'
 import { seeded } from '../../../support/fuzz/http.ts'
 import { sized } from '../../../support/soak.ts'
 

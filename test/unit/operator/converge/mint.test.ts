@@ -4,7 +4,7 @@ import { openDatabase } from '../../../../src/operator/connections/open-database
 import type { Endpoint, WantedPassword, WantedUser } from '../../../../src/operator/database.ts'
 import type { Connection, MutexAnswer } from '../../../../src/operator/servers/connection.ts'
 import { Outage, Refusal } from '../../../../src/operator/servers/errors.ts'
-import { readyTeam } from '../pass/teams/place.ts'
+import { readyTeam } from '../reconcile/teams/place.ts'
 import { OWNER, serverInMemory } from '../server.ts'
 
 const verifier = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`

@@ -1,6 +1,6 @@
 /** The order of a revoke, and what it waits for, with servers in memory and a clock that the test moves. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { MAX_AGE_MS } from '../../../../src/operator/connections/link.ts'
+import { MAX_AGE_MS } from '../../../../src/operator/connections/host-connection.ts'
 import { openDatabase } from '../../../../src/operator/connections/open-database.ts'
 import { REPLICA_WAIT_MS } from '../../../../src/operator/connections/replicas.ts'
 import type {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import type { Site } from '../../../../src/operator/servers/postgresql/database-context.ts'
 import { toShow } from '../../../../src/operator/servers/postgresql/scripts.ts'
-import type { Site } from '../../../../src/operator/servers/postgresql/site.ts'
 
 const roles = { read: { name: 'shop_read', note: {} }, write: { name: 'shop_write', note: {} } }
 const siteWith = (objects: readonly object[]) =>

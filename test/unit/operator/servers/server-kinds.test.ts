@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { safeMessage } from '../../../../src/operator/servers/errors.ts'
 import { findPrivilegeProblem, findUsernameProblem } from '../../../../src/operator/servers/index.ts'
-import { readNote, writeNote } from '../../../../src/operator/servers/note.ts'
+import { readNote, writeNote } from '../../../../src/operator/servers/ownership-marker.ts'
 
 const problem = (text: string | undefined) => (text === undefined ? undefined : expect.stringContaining(text))
 

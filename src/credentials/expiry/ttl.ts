@@ -1,0 +1,42 @@
+/** The lifetime of a new password: what the caller asks for, within the account's limit. */
+import { fail, ok, type Result } from '../../core/result.ts'
+import { type Account, secretWithRules, type Target } from '../account.ts'
+import { MAX_TTL, readMaxTtl } from '../secret/expiry-time.ts'
+import type { Expiry } from './expiry.ts'
+
+/** How many seconds a new password may live. Undefined means no limit. Fails if nothing would revoke it in time. */
+export async function grantLifetime(
+  expiry: Expiry,
+  target: Target,
+  account: Account,
+  { requested, signal }: { readonly requested: number | undefined; readonly signal: AbortSignal },
+): Promise<Result<number | undefined>> {
+  const lifetime = chooseLifetime(target.name, account, requested)
+  if (!lifetime.ok || lifetime.value === undefined) return lifetime
+  const checked = await expiry.check(target, signal)
+  return checked.ok ? lifetime : checked
+}
+
+function chooseLifetime(
+  name: string,
+  account: Account,
+  requested: number | undefined,
+): Result<number | undefined> {
+  const rules = secretWithRules(account)
+  const limit = rules ? readMaxTtl(rules) : {}
+  const reason = 'FieldValueInvalid'
+  if (limit.problem)
+    return fail({ reason: 'account_invalid', name, causes: [{ reason, message: limit.problem }] })
+  if (requested && limit.seconds && requested > limit.seconds) {
+    const message = `must be at most ${limit.seconds}, the account's ${MAX_TTL}: ask for less, or leave it out`
+    const causes = [{ reason, field: 'spec.expirationSeconds', message }]
+    return fail({ reason: 'request_invalid', name, causes })
+  }
+  const seconds = requested ?? limit.seconds
+  if (seconds && account.declaration.kind === 'CredentialTemplate') {
+    const why =
+      "the platform keeps the record of a CredentialTemplate's account, and has no field for a deadline"
+    return fail({ reason: 'expiry_unavailable', name, why })
+  }
+  return ok(seconds)
+}

@@ -1,0 +1,113 @@
+/** Finds the readers of login Secrets. The Logins of a namespace share its lists, and all namespaces share one budget. */
+
+import { CallError, unless } from '../../controller/call-error.ts'
+import { createTurns } from '../../controller/gate.ts'
+import { readList } from '../../controller/responses.ts'
+import type { Fetch } from '../../core/deps.ts'
+import type { Json } from '../../core/json.ts'
+import { isFresh } from '../../core/time-limit.ts'
+import type { Name } from '../login.ts'
+import type { Reader } from './consumers.ts'
+import { readerKindsIn } from './kinds.ts'
+import { createKeptLists, type Round, type WatchedReaders } from './list-cache.ts'
+import { createSurvey, fitsAll, largest, MAX_MIB } from './survey.ts'
+
+export interface ReaderOptions {
+  /** The Secrets of a namespace's Logins. Their passes can then use lists that another Login has asked for. */
+  readonly secretsIn?: (namespace: string) => readonly string[]
+  /** Ends the watches. Without it, there are none. */
+  readonly signal?: AbortSignal
+  readonly now?: () => number
+}
+
+export function createReaderLists(
+  fetch: Fetch,
+  { secretsIn = () => [], signal, now = () => performance.now() }: ReaderOptions,
+) {
+  const takeTurn = createTurns()
+  /** By namespace. A round is in one of these, or it has failed or been forgotten. */
+  const waiting = new Map<string, Round>()
+  const running = new Map<string, Round>()
+  const finished = createKeptLists(fetch, signal, makeRoom)
+
+  const surveysOf = (rounds: Iterable<Round>) => [...rounds].map(({ survey }) => survey)
+  const hasRoom = () => fitsAll(surveysOf([...running.values(), ...finished.rounds()]))
+
+  /** Finished lists go first, because they can be read again. Then the namespace that takes the most loses a Secret. */
+  function makeRoom(): void {
+    for (const namespace of finished.namespaces()) {
+      if (hasRoom()) return
+      finished.forget(namespace)
+    }
+    while (!hasRoom()) largest(surveysOf(running.values()), (survey) => survey.bytes()).dropLargestSecret()
+  }
+
+  async function listKinds(namespace: string, { survey, versions }: Round, onBytes: (bytes: number) => void) {
+    for (const { kind, plural, path, query } of readerKindsIn(namespace)) {
+      const onItem = (object: Json) => survey.put(kind, object, makeRoom)
+      const list = readList(fetch, { what: plural, path, query, onItem, onBytes })
+      // The roles of earlier versions do not have this right, and CronJobs only matter for the checks.
+      const version = await (kind === 'CronJob' ? list.catch(unless(403)) : list)
+      if (version !== undefined) versions.set(kind, version)
+    }
+  }
+
+  async function run(namespace: string, round: Round): Promise<void> {
+    const endTurn = await takeTurn(namespace)
+    waiting.delete(namespace)
+    finished.forget(namespace)
+    running.set(namespace, round)
+    round.begunAt = now()
+    for (const secret of secretsIn(namespace)) round.survey.want(secret)
+    let bytesRead = 0
+    try {
+      await listKinds(namespace, round, (bytes) => {
+        bytesRead += bytes
+      })
+      finished.add(namespace, round, bytesRead)
+    } finally {
+      running.delete(namespace)
+      endTurn(bytesRead)
+    }
+  }
+
+  function findRecent({ namespace, name }: Name, maxAgeMs: number): Round | undefined {
+    const latest = running.get(namespace) ?? finished.get(namespace)
+    return latest?.survey.wants(name) && isFresh(latest.begunAt, maxAgeMs, now()) ? latest : undefined
+  }
+
+  /** The round that has not begun yet. */
+  function joinNext({ namespace, name }: Name): Round {
+    let round = waiting.get(namespace)
+    if (!round) {
+      const { promise: done, resolve, reject } = Promise.withResolvers<void>()
+      round = { survey: createSurvey(), versions: new Map(), done }
+      waiting.set(namespace, round)
+      run(namespace, round).then(resolve, reject)
+    }
+    round.survey.want(name)
+    return round
+  }
+
+  return {
+    /**
+     * The unfinished pods, the workloads and the CronJobs that name the Secret. The lists are begun after this call, or at
+     * most `maxAgeMs` before it. A revoke relies on that.
+     */
+    async findReaders(secret: Name, maxAgeMs = 0): Promise<readonly Reader[]> {
+      const round = findRecent(secret, maxAgeMs) ?? joinNext(secret)
+      await round.done
+      const readers = await round.survey.readersOf(secret.name)
+      if (readers) return readers
+      throw new CallError(
+        `too many or too large pods and workloads name Secret ${secret.name}: the helper keeps at most ${MAX_MIB.ofSecret} MiB about them, and less while other Logins need the room. Delete those that you do not need, or divide them among several Logins`,
+      )
+    },
+
+    /** The same readers, as far as the watches have come. They may be behind. Undefined if the namespace has no watches. */
+    async findWatchedReaders(secret: Name): Promise<WatchedReaders | undefined> {
+      await running.get(secret.namespace)?.done
+      return finished.findWatched(secret)
+    },
+  }
+}

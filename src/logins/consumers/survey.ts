@@ -1,0 +1,107 @@
+/** What the helper keeps about the readers of one namespace's login Secrets, within a limit for each Secret. */
+import { type Json, textAt } from '../../core/json.ts'
+import { nextTurn } from '../../core/time-limit.ts'
+import { type Reader, toReaders } from './consumers.ts'
+
+const MIB = 2 ** 20
+/** An ordinary reader takes about 350 bytes. */
+export const MAX_MIB = { ofSecret: 4, ofAll: 16 }
+const SMALL_BYTES = 64 * 1024
+
+/** The readers of one Secret. They are kept as JSON, which is compact and has a known size. */
+interface Found {
+  /** By kind and name. */
+  readonly texts: Map<string, string>
+  bytes: number
+  /** They did not fit into the budget. */
+  isDropped: boolean
+}
+
+export type Survey = ReturnType<typeof createSurvey>
+
+export function createSurvey() {
+  /** By the Secret's name. Readers of other Secrets are not kept. */
+  const bySecret = new Map<string, Found>()
+  /** By kind and name: where an object is kept. */
+  const places = new Map<string, readonly Found[]>()
+  let bytes = 0
+
+  const keyOf = (kind: string, object: Json) => `${kind}/${textAt(object, 'metadata', 'name')}`
+
+  function count(found: Found, moreBytes: number): void {
+    found.bytes += moreBytes
+    bytes += moreBytes
+  }
+
+  function drop(found: Found): void {
+    for (const key of found.texts.keys()) {
+      const others = places.get(key)?.filter((other) => other !== found) ?? []
+      if (others.length > 0) places.set(key, others)
+      else places.delete(key)
+    }
+    count(found, -found.bytes)
+    found.texts.clear()
+    found.isDropped = true
+  }
+
+  /** Takes the object away from every Secret but those in `kept`. */
+  function removeExcept(key: string, kept: ReadonlyMap<Found, Reader>): void {
+    for (const found of places.get(key) ?? []) {
+      if (kept.has(found)) continue
+      count(found, -(found.texts.get(key)?.length ?? 0))
+      found.texts.delete(key)
+    }
+    if (kept.size > 0) places.set(key, [...kept.keys()])
+    else places.delete(key)
+  }
+
+  /** A changed object keeps its position, so that a status names the same pods each time. */
+  function keep(found: Found, key: string, reader: Reader): void {
+    const text = JSON.stringify(reader)
+    count(found, text.length - (found.texts.get(key)?.length ?? 0))
+    found.texts.set(key, text)
+    if (found.bytes > MAX_MIB.ofSecret * MIB) drop(found)
+  }
+
+  return {
+    bytes: () => bytes,
+    wants: (secret: string) => bySecret.has(secret),
+    want(secret: string): void {
+      if (!bySecret.has(secret)) bySecret.set(secret, { texts: new Map(), bytes: 0, isDropped: false })
+    },
+
+    /** Adds the object, or replaces its earlier version. One object can name many Secrets, so `onKept` runs for each. */
+    put(kind: string, object: Json, onKept: () => void): void {
+      const kept = new Map<Found, Reader>()
+      for (const [secret, reader] of toReaders(kind, object)) {
+        const found = bySecret.get(secret)
+        if (found && !found.isDropped) kept.set(found, reader)
+      }
+      const key = keyOf(kind, object)
+      removeExcept(key, kept)
+      for (const [found, reader] of kept) {
+        if (found.isDropped) continue
+        keep(found, key, reader)
+        onKept()
+      }
+    },
+    remove: (kind: string, object: Json) => removeExcept(keyOf(kind, object), new Map()),
+
+    dropLargestSecret: () => drop(largest(bySecret.values(), (found) => found.bytes)),
+
+    /** Undefined if the survey has not looked for this Secret, or had no room for its readers. */
+    async readersOf(secret: string): Promise<readonly Reader[] | undefined> {
+      const found = bySecret.get(secret)
+      // All callers wake up together. A large result waits, so that they do not all parse theirs at once.
+      if (found && found.bytes > SMALL_BYTES) await nextTurn()
+      if (!found || found.isDropped) return undefined
+      return [...found.texts.values()].map((text) => JSON.parse(text))
+    },
+  }
+}
+
+export const fitsAll = (surveys: readonly Survey[]): boolean =>
+  surveys.reduce((sum, { bytes }) => sum + bytes(), 0) <= MAX_MIB.ofAll * MIB
+
+export const largest = <T>(all: Iterable<T>, sizeOf: (each: T) => number): T =>
+  [...all].reduce((most, other) => (sizeOf(other) > sizeOf(most) ? other : most))

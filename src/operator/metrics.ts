@@ -1,0 +1,77 @@
+/** The operator's probes and metrics. docs/reference/metrics.md lists the metrics. */
+import type { Hono } from 'hono'
+import { createProbes } from '../controller/probes.ts'
+import type { AccountSet } from './account-set.ts'
+import { readyCondition, repeatedRepairsCondition } from './reconcile/status.ts'
+
+interface Source {
+  readonly sets: () => readonly AccountSet[]
+  /** How many repairs this process has made for the AccountSet. */
+  readonly countRepairs?: (set: AccountSet) => number
+  readonly isReady: () => boolean
+}
+
+export function createMonitor({ sets, countRepairs, isReady }: Source): Hono {
+  const probes = createProbes()
+  const ready = probes.gauge({
+    name: 'mintonce_accountset_ready',
+    help: '1 if an AccountSet is ready, and 0 otherwise. The reason is that of the condition Ready.',
+    labelNames: ['namespace', 'accountset', 'reason'],
+  })
+  const users = probes.gauge({
+    name: 'mintonce_accountset_users',
+    help: 'The users of an AccountSet that are Applied, Pending or Failed.',
+    labelNames: ['namespace', 'accountset', 'state'],
+  })
+  const people = probes.gauge({
+    name: 'mintonce_accountset_unapplied_people',
+    help: "A team's people whose mint or revoke is Pending or Failed, up to 20. They do not affect readiness.",
+    labelNames: ['namespace', 'accountset', 'team'],
+  })
+  const strays = probes.gauge({
+    name: 'mintonce_accountset_stray_users',
+    help: "The users without an entry that can log in, and have an AccountSet's ownership marker or a removed name, up to 20.",
+    labelNames: ['namespace', 'accountset'],
+  })
+  const repairs = probes.counter({
+    name: 'mintonce_accountset_repairs_total',
+    help: "The changes to an AccountSet's users that something else made, and that this process has undone.",
+    labelNames: ['namespace', 'accountset'],
+  })
+  const repeatedRepairs = probes.gauge({
+    name: 'mintonce_accountset_repeated_repairs',
+    help: '1 while an AccountSet has the condition RepeatedRepairs, and 0 otherwise.',
+    labelNames: ['namespace', 'accountset'],
+  })
+  const readiness = {
+    name: 'mintonce_accountset_operator_ready',
+    help: '1 while the operator can watch AccountSets and their Secrets, and 0 otherwise.',
+  }
+
+  function measureSet(set: AccountSet): void {
+    const { metadata, status } = set
+    const labels = { namespace: metadata.namespace, accountset: metadata.name }
+    const condition = readyCondition(status)
+    ready.set({ ...labels, reason: condition?.reason ?? 'NotStarted' }, Number(condition?.status === 'True'))
+    for (const state of ['Applied', 'Pending', 'Failed'] as const)
+      users.set({ ...labels, state }, status?.users?.filter((user) => user.state === state).length ?? 0)
+    for (const { name, unapplied = [] } of status?.teams ?? [])
+      people.set({ ...labels, team: name }, unapplied.length)
+    strays.set(labels, status?.strayUsers?.length ?? 0)
+    repairs.inc(labels, countRepairs?.(set) ?? 0)
+    repeatedRepairs.set(labels, Number(repeatedRepairsCondition(status) !== undefined))
+  }
+
+  function measure(): void {
+    // Each AccountSet has a sample from the start, so that increase() sees its first repair. A deleted one has none.
+    repairs.reset()
+    sets().forEach(measureSet)
+  }
+
+  return probes.createApp({
+    measure,
+    isReady,
+    readiness,
+    kinds: 'AccountSets',
+  })
+}

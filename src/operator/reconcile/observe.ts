@@ -1,0 +1,67 @@
+/** How a pass begins: it finds the AccountSet, its Secrets and its database. */
+import type { AccountSet } from '../account-set.ts'
+import type { AccountSecret } from '../kubernetes/account-secret.ts'
+import type { Keeper } from './database-cache.ts'
+import { type Item, isSettled, match } from './match.ts'
+import type { FindNeighbor } from './neighbors.ts'
+import type { OperatorServices } from './services.ts'
+import { areTeamsSettled, hasTeams, type SeenTeams } from './teams/teams.ts'
+
+/** What the watches have seen. It may be out of date. */
+export interface Watched {
+  readonly set: AccountSet
+  /** Undefined while the watches do not work. */
+  readonly secrets: readonly AccountSecret[] | undefined
+  /** Some of its people's Secrets are missing there, because their namespace has too many. */
+  readonly lacksPeople?: boolean
+  /** Fires when the watches have seen something newer, so that another pass is waiting. */
+  readonly outdated?: AbortSignal
+  /** Without it, there is no other AccountSet. */
+  readonly findNeighbor?: FindNeighbor
+}
+
+export interface Seen extends SeenTeams {
+  readonly items: readonly Item[]
+}
+
+/**
+ * The watches are enough for a mint or a revoke, because the database reads the Secret again before it writes. They are
+ * not enough to write a Secret or to remove an account: another operator may have seen a newer AccountSet.
+ */
+export async function observe(
+  services: OperatorServices,
+  watched: Watched,
+  keeper: Keeper,
+  isRetry: boolean,
+): Promise<Seen | undefined> {
+  const watchedAccounts = watched.secrets?.filter(({ team }) => team === undefined)
+  const teamSecrets = await findTeamSecrets(services, watched)
+  async function look(set: AccountSet, secrets: readonly AccountSecret[]): Promise<Seen> {
+    const server = await keeper.reach(set, isRetry)
+    const findUsernameProblem = (name: string) => services.findUsernameProblem(set.spec.server.engine, name)
+    return {
+      set,
+      server,
+      teamSecrets,
+      items: match({ set, secrets, forClients: server, findUsernameProblem }),
+    }
+  }
+
+  if (watchedAccounts && !isRetry) {
+    const seen = await look(watched.set, watchedAccounts)
+    if (isSettled(seen.items) && areTeamsSettled(seen)) return seen
+  }
+  // The Secrets come first. Otherwise the Secret of an account that was added in between would look removed.
+  // A list scans every Secret in the namespace. A new AccountSet needs none, because each write reads its Secret first.
+  const isNew = watched.secrets?.length === 0 && watched.set.status?.users === undefined && !isRetry
+  const secrets = isNew ? [] : await services.cluster.listSecrets(watched.set.metadata)
+  const set = await services.cluster.getSet(watched.set.metadata)
+  return set && look(set, secrets)
+}
+
+/** A list of them all would slow each mint. So the watch must do if it can, and each write reads its Secret first. */
+async function findTeamSecrets({ cluster }: OperatorServices, { set, secrets, lacksPeople }: Watched) {
+  const mustList = lacksPeople || (secrets === undefined && hasTeams(set))
+  if (mustList) return cluster.listTeamSecrets(set.metadata)
+  return secrets?.filter(({ team }) => team !== undefined) ?? []
+}

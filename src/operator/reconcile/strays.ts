@@ -1,0 +1,178 @@
+/**
+ * Accounts for the users that have this AccountSet's note, and can log in, but have no entry. The operator locks one
+ * only if it knows that its password has ended. Any other may belong to an AccountSet of the same name in another cluster.
+ */
+import { parseTimestamp } from '../../core/text.ts'
+import { shortDigest } from '../../credentials/secret/value-location.ts'
+import type { AccountSet, Removals, StrayUser } from '../account-set.ts'
+import { indexByUser, type OpenUser, type Repair, type UserResult, type WantedUser } from '../database.ts'
+import type { Cluster } from '../kubernetes/cluster.ts'
+import { isMintedSinceRemoval, isMintedSinceTeamLeft } from './removed-users.ts'
+import { findOriginal, type Revoking, withRenamedUsers } from './renamed.ts'
+import { announce } from './report.ts'
+import type { OperatorServices } from './services.ts'
+import type { Answer } from './status.ts'
+
+const MAX_STRAYS = 20
+
+/** A user whose password has ended, and why. */
+interface Ended {
+  readonly wanted: WantedUser
+  readonly cause: string
+  /** The account or team member that had this user before a rename. */
+  readonly original?: Revoking
+}
+
+export interface Question {
+  /** Converges the database with the pass's own users, and with these. */
+  readonly ask: (more: readonly WantedUser[]) => Promise<Answer>
+  readonly isListed: (username: string) => boolean
+  readonly revoking: readonly Revoking[]
+  /** Whether the answer covers the names in `status.removed`. */
+  readonly isThorough: boolean
+  readonly onRepair: (repair: Repair) => void
+}
+
+export interface Accounted {
+  readonly answer: Answer
+  /** Those of the last status, if the server cannot be used. */
+  readonly strayUsers: readonly StrayUser[]
+  /** By username: why each user without an entry had to be locked again. */
+  readonly causes: ReadonlyMap<string, string>
+}
+
+export async function askAndAccount(
+  services: OperatorServices,
+  set: AccountSet,
+  question: Question,
+): Promise<Accounted> {
+  const { ask, isListed, revoking } = question
+  const findUnlisted = (answer: Answer) =>
+    'problem' in answer ? [] : (answer.openUsers ?? []).filter(({ username }) => !isListed(username))
+
+  const first = await ask([])
+  const ended: Ended[] = []
+  for (const user of findUnlisted(first).filter(({ foreign }) => !foreign)) {
+    const end = (await findRename(revoking, user)) ?? findEnd(set.status?.removed, user, services.now())
+    if (end) ended.push(end)
+  }
+  const locking =
+    ended.length > 0 && (await isCurrent(services.cluster, set)) ? ended.slice(0, MAX_STRAYS) : []
+  const answer = locking.length > 0 ? await ask(locking.map(({ wanted }) => wanted)) : first
+  const causes = new Map(
+    ended.flatMap(({ wanted, cause }) => (wanted.wasRevoked ? [[wanted.username, cause]] : [])),
+  )
+  if ('problem' in answer) return { answer, strayUsers: set.status?.strayUsers ?? [], causes }
+
+  const resultOf = indexByUser(answer.results)
+  const outcomes = ended.map((end) => ({ ...end, ...toOutcome(resultOf(end.wanted)) }))
+  for (const end of outcomes.filter(({ state }) => state === 'Applied'))
+    await reportLock(services, set, question, end)
+  const unfinished = outcomes.flatMap(({ state, ...end }) => (state === 'Applied' ? [] : { ...end, state }))
+
+  const others = findUnlisted(answer).filter(
+    ({ username, canLogIn, foreign }) =>
+      foreign || (canLogIn && !ended.some(({ wanted }) => wanted.username === username)),
+  )
+  const warnings = [...others.map(toWarning), ...(question.isThorough ? [] : listLastForeign(set, isListed))]
+  const rows = [
+    ...unfinished.map(({ wanted: { username }, cause, state, message }) => ({
+      username,
+      state,
+      message: `It had a password again, although ${cause}. ${message}`,
+    })),
+    ...warnings.sort((a, b) => (a.username < b.username ? -1 : 1)),
+  ]
+  const strayUsers = rows.filter(
+    (row, index) => rows.findIndex(({ username }) => username === row.username) === index,
+  )
+  const renamed = unfinished.flatMap(({ original, wanted, state, message }) =>
+    original ? { original, newName: wanted.username, state, message } : [],
+  )
+  const results = withRenamedUsers(answer.results, renamed)
+  return { answer: { ...answer, results }, strayUsers: strayUsers.slice(0, MAX_STRAYS), causes }
+}
+
+/** The watch may be behind, and another operator may have applied an entry that has come back. */
+export async function isCurrent(cluster: Cluster, { metadata }: AccountSet): Promise<boolean> {
+  return (await cluster.getSet(metadata))?.metadata.generation === metadata.generation
+}
+
+async function findRename(revoking: readonly Revoking[], user: OpenUser): Promise<Ended | undefined> {
+  const original = await findOriginal(revoking, user)
+  if (original === undefined) return undefined
+  const cause = `it was revoked as ${JSON.stringify(original.username)}`
+  return { wanted: toRevoked(user), cause, original }
+}
+
+function findEnd(removed: Removals | undefined, user: OpenUser, now: number): Ended | undefined {
+  const { username, identity, passwordId, expiresAt = '' } = user
+  const again = (cause: string, revokeId?: string): Ended => ({
+    wanted: { ...toRevoked(user, revokeId), wasRevoked: true },
+    cause,
+  })
+  const removal = removed?.users?.find((each) => each.username === username)
+  if (removal && !isMintedSinceRemoval(removal, user))
+    return again('its account has left the list', removal.revokeId)
+  // With the marker's own id, the revoke stays finished, and only the sessions are left to terminate.
+  if (user.hasOnlySessions && user.revokeId !== undefined && passwordId === undefined)
+    return again('it was revoked', user.revokeId)
+  if (identity && removed?.teams?.includes(identity.team) && !isMintedSinceTeamLeft(removed, user))
+    return again(`its team ${identity.team} has left the list`)
+
+  const deadline = parseTimestamp(expiresAt.replace(/\.\d+Z$/, 'Z'))
+  const hasExpired = deadline !== undefined && deadline <= now
+  return hasExpired ? { wanted: toRevoked(user), cause: `its password ended at ${expiresAt}` } : undefined
+}
+
+function toRevoked(
+  { username, identity, passwordId = '' }: OpenUser,
+  id = shortDigest('removal', passwordId),
+): WantedUser {
+  const revoke = { password: { is: 'revoked', id }, secretVersion: '' } as const
+  const user = { username, ...(identity && { identity }), isRemoved: true, countsSessions: false }
+  return { ...user, ...revoke, reread: async () => revoke }
+}
+
+const toOutcome = (result: UserResult | undefined) => ({
+  state: result?.state ?? 'Pending',
+  message: result?.message ?? 'The operator is about to lock it.',
+  isLeftAlone: result?.isLeftAlone,
+})
+
+/** The sweep itself reports a user that was revoked before. An expiry undoes no change, so it is not a repair. */
+async function reportLock(
+  services: OperatorServices,
+  set: AccountSet,
+  { onRepair }: Question,
+  { wanted, cause, original, isLeftAlone }: Ended & Pick<ReturnType<typeof toOutcome>, 'isLeftAlone'>,
+): Promise<void> {
+  const { username } = wanted
+  if (wanted.wasRevoked || isLeftAlone) return
+  if (original) return onRepair({ username, change: 'Renamed' })
+  const note = `The user ${JSON.stringify(username)} had a password again, although ${cause}. It is locked now. Unless you have restored the database, find out who has changed it.`
+  await announce(services, set, { reason: 'UserLockedAgain', note, isWarning: true })
+}
+
+const FOREIGN = 'This AccountSet has removed a user of that name, but the name can log in again.'
+
+/** Only some reconciliations look for these, so that a mint does not wait for that. */
+const listLastForeign = ({ status }: AccountSet, isListed: Question['isListed']): readonly StrayUser[] =>
+  (status?.strayUsers ?? []).filter(
+    ({ username, message }) => message.startsWith(FOREIGN) && !isListed(username),
+  )
+
+function toWarning({ username, identity, foreign }: OpenUser): StrayUser {
+  if (foreign) {
+    const why = "It lacks this AccountSet's ownership marker, so the operator leaves it alone."
+    const unrelated = 'If it is an unrelated user, see docs/guarantees.md#a-removed-user-that-comes-back.'
+    const remedy = `If a restore has brought the old user back, lock it as an administrator: ${foreign.lockSql}`
+    return { username, message: `${FOREIGN} ${why} ${unrelated} ${remedy}` }
+  }
+  const remedy = identity
+    ? `list its team ${identity.team} again: the operator then locks each person who has no Secret`
+    : `add an entry with username: ${JSON.stringify(username)}, and remove that entry again`
+  const what = "It can log in, and has this AccountSet's note, but no entry."
+  const otherCluster = 'Leave it if an AccountSet of this name in another cluster manages it.'
+  return { username, message: `${what} To end its password, ${remedy}. ${otherCluster}` }
+}

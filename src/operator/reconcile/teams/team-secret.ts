@@ -1,0 +1,114 @@
+/** A team's own Secret. It tells the function that the team exists, and how to mint for its people. */
+import { CallError } from '../../../controller/call-error.ts'
+import { TEAM_LABEL } from '../../../core/labels.ts'
+import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
+import { MAX_TTL } from '../../../credentials/secret/expiry-time.ts'
+import { FORMAT } from '../../../credentials/secret/ownership.ts'
+import { REQUIRE_REASON } from '../../../credentials/secret/reason.ts'
+import { teamCredential } from '../../../credentials/team/names.ts'
+import { TEAM_FORMAT, TEAM_OWNER } from '../../../credentials/team/secrets.ts'
+import type { Secret } from '../../../k8s/objects.ts'
+import type { AccountSet, TeamSpec, TeamStatus } from '../../account-set.ts'
+import {
+  type AccountSecret,
+  type Declaration,
+  declareForClients,
+  emptySecret,
+  type ForClients,
+  fitsDeclaration,
+  summarizeSecret,
+  withDeclaration,
+} from '../../kubernetes/account-secret.ts'
+import type { Cluster } from '../../kubernetes/cluster.ts'
+import { SERVERS } from '../../servers/index.ts'
+import { ownerOf } from '../desired-state.ts'
+
+/** A team that the AccountSet lists. */
+export interface ListedTeam {
+  readonly spec: TeamSpec
+  readonly credential: string
+  readonly declaration: Declaration
+  /** Undefined until the operator has created it. */
+  readonly secret: AccountSecret | undefined
+  /** Why its Secret is not as the AccountSet wants it. */
+  readonly problem?: Required<Pick<TeamStatus, 'state' | 'message'>>
+}
+
+export const isTeamSecret = ({ set = '', team, credential }: AccountSecret): boolean =>
+  team !== undefined && credential === teamCredential({ set, name: team })
+
+/**
+ * After a rollback, version 0.3.0 takes a team's Secret for that of a removed account, and deletes it only if it names
+ * a user. Every server refuses this name for its length, so that operator touches no user.
+ */
+const nobodyIn = (team: string): string =>
+  `(The team ${team} has no user, because each of its people has their own. This text is too long to be the name of a user on any server.)`
+
+const declareTeam = (set: AccountSet, team: TeamSpec, forClients: ForClients): Declaration => ({
+  username: nobodyIn(team.name),
+  annotations: {
+    [FORMAT]: undefined,
+    [TEAM_FORMAT]: SERVERS[set.spec.server.engine].format,
+    [TEAM_OWNER]: ownerOf(set),
+    [MAX_TTL]: team.maxTTL,
+    [REQUIRE_REASON]: team.requireReason ? 'true' : undefined,
+    ...declareForClients(set, forClients),
+  },
+})
+
+export function listTeams(
+  set: AccountSet,
+  secrets: readonly AccountSecret[],
+  forClients: ForClients,
+): readonly ListedTeam[] {
+  const ofTeams = secrets.filter(isTeamSecret)
+  return (set.spec.teams ?? []).map((spec) => ({
+    spec,
+    credential: teamCredential({ set: set.metadata.name, name: spec.name }),
+    declaration: declareTeam(set, spec, forClients),
+    secret: ofTeams.find(({ team }) => team === spec.name),
+  }))
+}
+
+export const hasItsSecret = ({ secret, declaration }: ListedTeam): boolean =>
+  secret !== undefined && fitsDeclaration(secret, declaration)
+
+/** Creates or updates the Secret. A call that fails becomes the team's problem. */
+export async function writeTeamSecret(
+  cluster: Cluster,
+  set: AccountSet,
+  team: ListedTeam,
+): Promise<ListedTeam> {
+  if (hasItsSecret(team)) return team
+  const empty = emptyTeamSecret(set, team)
+  const { name } = empty.metadata
+  try {
+    const stored = await cluster.getSecret({ namespace: set.metadata.namespace, name })
+    const found = stored && summarizeSecret(stored)
+    const problem = found && findObstacle(set, found)
+    if (problem) return { ...team, secret: undefined, problem }
+    if (found && fitsDeclaration(found, team.declaration)) return { ...team, secret: found }
+    const written = await cluster.writeSecret(withDeclaration(stored ?? empty, team.declaration))
+    return { ...team, secret: summarizeSecret(written) }
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    return { ...team, problem: { state: 'Pending', message: error.message } }
+  }
+}
+
+function emptyTeamSecret(set: AccountSet, { spec, credential }: ListedTeam): Secret {
+  const { metadata, ...secret } = emptySecret(set, credential)
+  const labels = { ...metadata.labels, [TEAM_LABEL]: spec.name }
+  return { ...secret, type: 'Opaque', metadata: { ...metadata, labels } }
+}
+
+function findObstacle(set: AccountSet, found: AccountSecret): ListedTeam['problem'] {
+  const name = `Secret "${found.credential}${SECRET_SUFFIX}"`
+  if (found.set !== set.metadata.name) {
+    const message = `${name} exists, and this AccountSet did not create it: rename the team, or delete the Secret`
+    return { state: 'Failed', message }
+  }
+  if (isTeamSecret(found)) return undefined
+  const message = `${name} belongs to an account that has left the list: this team starts when that one is revoked`
+  return { state: 'Pending', message }
+}

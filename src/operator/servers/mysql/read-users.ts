@@ -1,0 +1,181 @@
+/** Reads users, their notes and their rights from the server's own tables. */
+import { type FoundRole, type FoundUser, type Note, type Right, UNKEEPABLE } from '../connection.ts'
+import { readNote } from '../ownership-marker.ts'
+import { identifier } from './client.ts'
+import { accountOf, COLUMNS, patternOf } from './names.ts'
+import type { Server } from './server.ts'
+
+interface UserRow {
+  readonly name: string
+  readonly host: string
+  readonly isSuperuser: number
+  readonly isLocked: number
+  /** The server expires its password by age, through its own interval or through `default_password_lifetime`. */
+  readonly hasLifetime: number
+  /** Zero unless it has its own PASSWORD EXPIRE INTERVAL. */
+  readonly ownLifetimeDays: number
+  readonly plugin: string
+  /** The password has not expired, and the user has the settings that come with a mint. */
+  readonly hasSettings: number
+  readonly firstVerifier: string | null
+  /** Null if the user has only one way to log in. Empty if the other way is not a password of the usual plug-in. */
+  readonly secondVerifier: string | null
+  readonly note: string | null
+}
+
+interface RoleRow {
+  readonly name: string
+  readonly role: string
+  readonly isDefault: number
+}
+
+const withNotes = (users: string): string => `
+  SELECT found.*, note FROM (${users}) found
+  LEFT JOIN mintonce.users ON username = CAST(CONVERT(found.name USING utf8mb4) AS BINARY)`
+
+const GRANTS = "SELECT * FROM mysql.db WHERE Host = '%' AND User IN (?)"
+type GrantRow = Readonly<Record<string, string>> & { readonly User: string; readonly Db: string }
+
+export async function findUsers(
+  server: Server,
+  usernames: readonly string[],
+): Promise<Map<string, FoundUser>> {
+  const { query, dialect } = server
+  const byName = async <Row extends { name: string }>(sql: string | undefined) =>
+    Map.groupBy(sql === undefined ? [] : await query<Row>(sql, [usernames]), (row) => row.name)
+  const users = await byName<UserRow>(withNotes(dialect.users))
+  const roles = await byName<RoleRow>(dialect.roles)
+  const grants = Map.groupBy(await query<GrantRow>(GRANTS, [usernames]), (row) => row.User)
+
+  const found = new Map<string, FoundUser>()
+  for (const [name, rows] of users) {
+    const own = rows.find((row) => row.host === '%')
+    const memberships = roles.get(name) ?? []
+    const ownGrants = grants.get(name) ?? []
+    const privileges = ownGrants.filter((row) => isExact(server, row)).flatMap((row) => rightsIn(server, row))
+    const toRight = (row: RoleRow): Right => ({ memberOf: row.role })
+    found.set(name, {
+      unfit: whyUnfit(server, rows),
+      isLocked: rows.every((row) => row.isLocked),
+      openHosts: rows.filter((row) => !row.isLocked).map(({ host }) => host),
+      ...readPasswords(server, own),
+      otherPlugin: own?.plugin === dialect.plugin ? undefined : own?.plugin,
+      ...readLifetime(own),
+      note: withStoredNames(server, readNote(rows[0]?.note)),
+      actsAs: [],
+      rights: [...memberships.map(toRight), ...privileges],
+      wildcardWarning: warnOfWildcard(server, name, ownGrants),
+      inactiveRights: memberships.filter((row) => !row.isDefault).map(toRight),
+    })
+  }
+  return found
+}
+
+/** The operator overrides the server's default, but not what an administrator has set for this user. */
+function readLifetime(row: UserRow | undefined): Pick<FoundUser, 'hasLifetime' | 'lifetimeWarning'> {
+  if (!row?.ownLifetimeDays) return { hasLifetime: Boolean(row?.hasLifetime) }
+  const cause = `The user has its own PASSWORD EXPIRE INTERVAL ${row.ownLifetimeDays} DAY.`
+  const harm = 'The server ends each password at that age, and its Credential does not show this.'
+  const sql = `ALTER USER ${accountOf(row.name)} PASSWORD EXPIRE NEVER;`
+  return {
+    lifetimeWarning: `${cause} ${harm} Mint or rotate before then, or run as an administrator: ${sql}`,
+  }
+}
+
+type Passwords = Pick<FoundUser, 'verifier' | 'verifiers' | 'whyUnkeepable' | 'lacksPasswordSettings'>
+
+function readPasswords({ dialect }: Server, row: UserRow | undefined): Passwords {
+  if (row === undefined) return { verifier: '' }
+  const { name, plugin, hasSettings, firstVerifier, secondVerifier } = row
+  const first = firstVerifier ?? ''
+  const all = secondVerifier === null ? [first] : [first, secondVerifier]
+  if (plugin !== dialect.plugin || !all.every((each) => dialect.keepable.test(each))) {
+    const sql = `ALTER USER ${accountOf(name)} ${dialect.identifiedByHand} 'ITS PRESENT PASSWORD';`
+    const whyUnkeepable = `The server can keep the user's present password beside a new one only if it uses the plug-in ${dialect.plugin} alone. Run as an administrator: ${sql}`
+    return { verifier: '', verifiers: [UNKEEPABLE], whyUnkeepable }
+  }
+  return {
+    verifier: hasSettings && secondVerifier === null ? first : '',
+    verifiers: all.filter((each) => each.toLowerCase() !== dialect.noPassword).sort(),
+    lacksPasswordSettings: !hasSettings,
+  }
+}
+
+export async function findRoles(
+  { query, dialect }: Server,
+  names: readonly string[],
+): Promise<readonly FoundRole[]> {
+  const rows = await query<UserRow>(dialect.users, [names])
+  return rows.filter((row) => row.host === '%').map(({ name, isLocked }) => ({ name, canLogIn: !isLocked }))
+}
+
+/** The verifiers of the accounts with these names, at any host. Never log or show them. */
+export async function findVerifiers({ query, dialect }: Server, usernames: readonly string[]) {
+  const rows = await query<UserRow>(dialect.users, [usernames])
+  return rows.flatMap(({ name, firstVerifier, secondVerifier }) =>
+    [firstVerifier, secondVerifier].flatMap((verifier) => (verifier ? { username: name, verifier } : [])),
+  )
+}
+
+/** The hosts at which this name exists, '%' first. */
+export async function findHosts({ query, dialect }: Server, username: string): Promise<readonly string[]> {
+  const hosts = (await query<UserRow>(dialect.users, [[username]])).map(({ host }) => host)
+  return [...hosts.filter((host) => host === '%'), ...hosts.filter((host) => host !== '%')]
+}
+
+const MATCHING = `${GRANTS} AND CAST(CONVERT(? USING utf8mb4) AS BINARY) LIKE CAST(CONVERT(Db USING utf8mb4) AS BINARY)`
+
+/**
+ * The server uses only the most exact grant that matches a database. So the first grant on exactly this one would hide what
+ * the user has from a wildcard, such as `shop%`. Returns those privileges.
+ */
+export async function findPrivilegesByWildcard(server: Server, username: string, database: string) {
+  if (!server.hasWildcards) return []
+  const rows = await server.query<GrantRow>(MATCHING, [[username], database])
+  if (rows.some((row) => row.Db === patternOf(server, database))) return []
+  const firstWildcard = ({ Db }: GrantRow) => Db.replace(/\\./g, 'x').search(/[_%]|$/)
+  const [inUse] = rows.toSorted((a, b) => firstWildcard(b) - firstWildcard(a))
+  return inUse ? privilegesIn(inUse) : []
+}
+
+function whyUnfit(server: Server, rows: readonly UserRow[]): FoundUser['unfit'] {
+  if (rows.some((row) => row.name === server.login.name)) return 'ownLogin'
+  if (rows.some((row) => row.isSuperuser)) return 'superuser'
+  return rows.some((row) => row.host !== '%') ? 'otherHost' : undefined
+}
+
+/** A note may spell a database as the AccountSet does, and not as the server stores it. */
+function withStoredNames({ lowersDatabaseNames }: Server, note: Note | undefined): Note | undefined {
+  if (note === undefined || !lowersDatabaseNames) return note
+  const lower = (right: Right) =>
+    'database' in right ? { ...right, database: right.database.toLowerCase() } : right
+  return { ...note, rights: note.rights?.map(lower) }
+}
+
+const privilegesIn = (row: GrantRow): readonly string[] =>
+  Object.entries(COLUMNS).flatMap(([privilege, column]) => (row[column] === 'Y' ? privilege : []))
+
+const databaseOf = ({ hasWildcards }: Server, { Db }: GrantRow): string =>
+  hasWildcards ? Db.replace(/\\(.)/g, '$1') : Db
+
+/** A grant with a wildcard is not the grant on the one database of that name. */
+const isExact = (server: Server, row: GrantRow): boolean =>
+  patternOf(server, databaseOf(server, row)) === row.Db
+
+const rightsIn = (server: Server, row: GrantRow): readonly Right[] =>
+  privilegesIn(row).map((privilege) => ({ privilege, database: databaseOf(server, row) }))
+
+/** Most of these come from a GRANT on a name such as my_app, whose author did not know that _ is a wildcard. */
+function warnOfWildcard(server: Server, username: string, grants: readonly GrantRow[]): string | undefined {
+  const row = grants.find((each) => !isExact(server, each))
+  if (row === undefined) return undefined
+  const pattern = identifier(row.Db)
+  const what = `The user also has a grant on ${pattern}, which reaches other databases too, because _ and % are wildcards there.`
+  // Without a grant on exactly its database, the user may depend on this one.
+  const hasExactGrant = grants.some(
+    (each) => isExact(server, each) && databaseOf(server, each) === server.endpoint.database,
+  )
+  if (!hasExactGrant) return what
+  const sql = `REVOKE ALL PRIVILEGES ON ${pattern}.* FROM ${accountOf(username)};`
+  return `${what} If the user needs none of those, run as an administrator: ${sql}`
+}
