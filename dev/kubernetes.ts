@@ -3,7 +3,7 @@ import type { Config } from '../src/config/config.ts'
 import type { Fetch } from '../src/core/deps.ts'
 import type { NamedCluster } from '../src/local-server/dev.ts'
 import { openExample } from '../src/local-server/example.ts'
-import { createDeps } from '../src/node/command-deps.ts'
+import { createDeps } from '../src/node/command-services.ts'
 import { orBadGateway } from './kube-binding.ts'
 import type { Options } from './options.ts'
 

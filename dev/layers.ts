@@ -71,5 +71,4 @@ export const LAYERS: Readonly<Record<string, string>> = {
   manifests: ANYTHING,
   'platform/jobs': ANYTHING,
   rotate: ANYTHING,
-  'controller/process.ts': ANYTHING,
 }

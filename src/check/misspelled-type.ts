@@ -1,9 +1,9 @@
 /** Finds a mistake in `kind` or `apiVersion` that would make the checks skip an object as somebody else's. */
 import { editDistance } from '../core/edit-distance.ts'
 import { at, type Json, textAt } from '../core/json.ts'
+import { hasPlaceholder } from '../manifests/placeholder.ts'
 import { ACCOUNT_SET_API_VERSION } from '../operator/account-set.ts'
 import { isAccountSet } from './account-set-manifest.ts'
-import { hasPlaceholder } from './draft/placeholder.ts'
 import { findIntendedKind, groupOf } from './kinds.ts'
 import { isLogin } from './login-manifest.ts'
 

@@ -1,5 +1,5 @@
 import { filledAt } from '../core/json.ts'
-import { mayEqual } from './draft/placeholder.ts'
+import { mayEqual } from '../manifests/placeholder.ts'
 
 export const readNamespace = (object: unknown) => filledAt(object, 'metadata', 'namespace')
 

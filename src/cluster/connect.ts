@@ -7,7 +7,7 @@ import { createIssuerGet } from '../k8s/node-issuer.ts'
 import { openKubeconfig } from '../k8s/node-kubeconfig.ts'
 import { createWebhookClient } from '../k8s/node-webhook.ts'
 import type { Send } from '../k8s/send.ts'
-import { createDeps } from '../node/command-deps.ts'
+import { createDeps } from '../node/command-services.ts'
 import type { PlatformServices } from '../platform/services.ts'
 import { createServices } from '../services.ts'
 

@@ -6,8 +6,8 @@ import { isObject, type Json } from '../../core/json.ts'
 import { ADDRESS } from '../../credentials/secret/address.ts'
 import { TEMPLATE } from '../../credentials/secret/ownership.ts'
 import type { Sentence } from '../../engines/engine.ts'
+import { hasPlaceholder, Unknown } from '../../manifests/placeholder.ts'
 import { quote } from '../outcome.ts'
-import { hasPlaceholder, Unknown } from './placeholder.ts'
 
 export interface Draft {
   /** The object, with a stand-in for each value that has a placeholder. */

@@ -5,8 +5,8 @@ import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { FORMAT, HTPASSWD_KEY, KEY, TEMPLATE, USERNAME } from '../../credentials/secret/ownership.ts'
 import { TLS_CA, TLS_MODE } from '../../credentials/secret/tls.ts'
 import { read } from '../../engines/shape.ts'
+import { Unknown } from '../../manifests/placeholder.ts'
 import { type Draft, pathTo, readDraft } from './draft.ts'
-import { Unknown } from './placeholder.ts'
 
 const ANY = 'unknown'
 

@@ -3,7 +3,6 @@ import { createClient } from '../../client/client.ts'
 import { type ClusterOptions, openCluster } from '../../cluster/connect.ts'
 import type { Config } from '../../config/config.ts'
 import { withUserAgent } from '../../controller/client.ts'
-import { listenForStop, nameInstance, serveUntilStopped } from '../../controller/process.ts'
 import { IDLE_CONNECTION_MS } from '../../controller/watch.ts'
 import { formatColumns } from '../../core/columns.ts'
 import type { Fetch } from '../../core/deps.ts'
@@ -16,6 +15,7 @@ import { parseTokenFile } from '../../k8s/node-in-cluster.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
 import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../../logins/controller.ts'
 import { createMonitor } from '../../logins/metrics.ts'
+import { listenForStop, nameInstance, serveUntilStopped } from './controller-process.ts'
 
 export interface DeliverCommand {
   readonly cluster: ClusterOptions

@@ -3,7 +3,6 @@
 import { type ClusterOptions, openCluster } from '../../cluster/connect.ts'
 import type { Config } from '../../config/config.ts'
 import { withUserAgent } from '../../controller/client.ts'
-import { listenForStop, nameInstance, serveUntilStopped } from '../../controller/process.ts'
 import { IDLE_CONNECTION_MS } from '../../controller/watch.ts'
 import { createLog } from '../../core/log.ts'
 import { openDatabase } from '../../operator/connections/open-database.ts'
@@ -11,6 +10,7 @@ import { createCluster } from '../../operator/kubernetes/cluster.ts'
 import { createMonitor } from '../../operator/metrics.ts'
 import { startOperator } from '../../operator/operator.ts'
 import { findUsernameProblem } from '../../operator/servers/index.ts'
+import { listenForStop, nameInstance, serveUntilStopped } from './controller-process.ts'
 
 export interface OperatorCommand {
   readonly cluster: ClusterOptions

@@ -1,8 +1,8 @@
 /** Evaluates the rules of `x-kubernetes-validations`, as the API server does for a new object. */
 import { type CelInput, CelScalar, celEnv, celMethod, isCelMap, parse, plan } from '@bufbuild/cel'
 import { strings } from '@bufbuild/cel/ext'
-import { Unknown } from '../../check/draft/placeholder.ts'
 import { isObject } from '../../core/json.ts'
+import { Unknown } from '../placeholder.ts'
 
 export interface Rule {
   readonly rule: string

@@ -5,10 +5,10 @@ import type { AddressInfo } from 'node:net'
 import { hostname } from 'node:os'
 import { serve } from '@hono/node-server'
 import type { Hono } from 'hono'
-import type { Log } from '../core/deps.ts'
-import { codeOf } from '../core/error-code.ts'
-import { sleep } from '../core/time-limit.ts'
-import { VERSION } from '../version.ts'
+import type { Log } from '../../core/deps.ts'
+import { codeOf } from '../../core/error-code.ts'
+import { sleep } from '../../core/time-limit.ts'
+import { VERSION } from '../../version.ts'
 
 /** Less than a pod's default grace period. */
 const STOP_MS = 20_000
