@@ -10,6 +10,9 @@ const HANDLERS = `${ACCOUNTS} engines auth hono hono/*`
 const PLATFORM = 'platform/accounts platform/sync platform/trust-anchor'
 const CONTROLLER = 'core k8s node:* hono prom-client'
 const DATABASE = 'core operator/account-set.ts operator/database.ts'
+const RESOURCES = 'core k8s logins/login.ts operator/account-set.ts'
+const INSPECTION = `${RESOURCES} ${ACCOUNTS} engines handlers logins platform/accounts`
+const LOCAL = `${ACCOUNTS} client config k8s/node-* node sandbox version.ts node:* yaml`
 export const ANYTHING = '*'
 
 export const LAYERS: Readonly<Record<string, string>> = {
@@ -20,7 +23,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   formats: 'core #digests @noble/* bcryptjs',
   'formats/node-*': 'core formats node:*',
 
-  // The function. It also runs in a worker, so it needs nothing that only Node has.
+  // The mint service. It also runs in a worker, so it needs nothing that only Node has.
   auth: 'core k8s jose jose/*',
   engines: BASE,
   definitions: `${BASE} @bufbuild/*`,
@@ -36,12 +39,13 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'services.ts': `${HANDLERS} handlers ${PLATFORM} platform config version.ts`,
   'app.ts': `${HANDLERS} handlers platform platform/sync/routes`,
 
-  // Callers of the function's API. They know nothing of its inside.
+  // Callers of the mint service's API. They import none of its code.
   client: 'core',
   ui: 'core client hono hono/*',
   kubectl: 'core client k8s k8s/node-* version.ts node:* ws',
   controller: `${CONTROLLER} version.ts @kubernetes/*`,
-  logins: `${CONTROLLER} controller client engines version.ts @kubernetes/* croner`,
+  'logins/login.ts': 'croner',
+  logins: `${CONTROLLER} logins/login.ts controller client engines version.ts @kubernetes/* croner`,
 
   // The operator. Only its servers log in to a database, and nothing below `operator/kubernetes` calls Kubernetes.
   'operator/account-set.ts': 'core',
@@ -56,19 +60,28 @@ export const LAYERS: Readonly<Record<string, string>> = {
 
   sandbox: 'core k8s immutable-json-patch',
 
-  // The entries.
-  'node.ts': ANYTHING,
-  node: ANYTHING,
-  'worker.ts': ANYTHING,
+  // The mint service on Node.
+  node: `${HANDLERS} handlers ${PLATFORM} platform platform/sync/routes config services.ts k8s/node-* kubectl node:* @hono/* prom-client ws`,
+
+  // What the commands share: objects from files, and objects from a cluster.
+  manifests: 'core k8s k8s/node-* engines operator/account-set.ts node:* @bufbuild/* yaml',
+  cluster: `${RESOURCES} k8s/node-* config controller @kubernetes/*`,
+
+  // The commands. Of these, only `import` logs in to a database.
+  check: `${INSPECTION} manifests operator/servers node:path`,
+  doctor: `${INSPECTION} check manifests cluster config kubectl node platform/sync node:net @kubernetes/*`,
+  import: `${RESOURCES} ${DATABASE} operator/servers operator/admin-secret cluster manifests kubectl logins node:* @kubernetes/*`,
+  rotate: `${RESOURCES} client controller kubectl logins`,
+  'platform/jobs': `${ACCOUNTS} ${PLATFORM} platform platform/conversion`,
+  'local-server': `${LOCAL} handlers app.ts services.ts`,
+  demo: `${LOCAL} local-server kubectl`,
+
+  // The command line only parses. It takes the types of each command's options from the command.
+  cli: 'core k8s cluster import rotate kubectl operator/account-set.ts version.ts node:util commander',
+
+  // The entries, and the files that connect each command to this process.
+  'cli/run': ANYTHING,
   'cli.ts': ANYTHING,
-  cli: ANYTHING,
-  check: ANYTHING,
-  cluster: ANYTHING,
-  demo: ANYTHING,
-  doctor: ANYTHING,
-  import: ANYTHING,
-  'local-server': ANYTHING,
-  manifests: ANYTHING,
-  'platform/jobs': ANYTHING,
-  rotate: ANYTHING,
+  'node.ts': ANYTHING,
+  'worker.ts': ANYTHING,
 }

@@ -4,9 +4,10 @@ import { createServer } from 'node:net'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Miniflare } from 'miniflare'
+import { complain } from '../src/cli/run/process.ts'
 import { readConfig } from '../src/config/config.ts'
+import { originOf, whyNotListening } from '../src/local-server/address.ts'
 import { invitationOf, warnUnlessReady } from '../src/local-server/dev.ts'
-import { originOf, whyNotListening } from '../src/node/command-services.ts'
 import { BUNDLE, bundleWorker, RUNTIME } from './bundle-worker.ts'
 import { fireCron } from './cron.ts'
 import { bindingTo, guardedBy } from './kube-binding.ts'
@@ -54,7 +55,7 @@ run(async (started) => {
   process.stdout.write('src/worker.ts, bundled, in workerd.\n')
   process.stdout.write(`${invitationOf({ origin, group, audiences, cluster })}\n`)
   // Ctrl-C also reaches workerd, and can end it during this probe.
-  await warnUnlessReady(origin).catch(() => undefined)
+  await warnUnlessReady(origin, complain).catch(() => undefined)
   if ((process.env.MINTONCE_EXPIRY || 'tick') === 'tick') void tickEveryFewSeconds(miniflare)
 })
 

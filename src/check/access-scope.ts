@@ -1,7 +1,7 @@
 /** `owners` and `additionalDatabases` say where an `access` holds. This finds lists that do less than they seem to. */
 import type { Sentence } from '../engines/engine.ts'
+import { quote } from '../manifests/sentences.ts'
 import type { AccountSetManifest } from './account-set-manifest.ts'
-import { quote } from './outcome.ts'
 
 export function warnOfAccessScope(set: AccountSetManifest): readonly Sentence[] {
   const { server, accounts, teams } = set.spec

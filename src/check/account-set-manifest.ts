@@ -6,11 +6,11 @@ import type { Sentence } from '../engines/engine.ts'
 import { read, type Shaped } from '../engines/shape.ts'
 import { findRefusals } from '../manifests/crd/validate.ts'
 import { hasPlaceholder } from '../manifests/placeholder.ts'
+import { distinct, quote } from '../manifests/sentences.ts'
 import { listCredentials } from '../operator/account-set.ts'
 import { findPrivilegeProblem, SERVERS, type ServerKind } from '../operator/servers/index.ts'
 import { asFinished } from './draft/draft.ts'
 import { readNamespace } from './namespaces.ts'
-import { distinct, quote } from './outcome.ts'
 
 /** Only the fields that the checks read. The CRD has all of them. */
 const SERVER = {

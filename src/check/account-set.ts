@@ -3,6 +3,7 @@ import { at } from '../core/json.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import type { Sentence } from '../engines/engine.ts'
 import { mayEqual } from '../manifests/placeholder.ts'
+import { distinct, quote } from '../manifests/sentences.ts'
 import { hasTwoUsers } from '../operator/account-set.ts'
 import { warnOfDatabaseName } from '../operator/servers/access.ts'
 import { warnOfBroadRole } from '../operator/servers/broad-roles.ts'
@@ -12,7 +13,7 @@ import type { Input } from './input.ts'
 import { fullName, isNamedBy, type LoginManifest } from './login-manifest.ts'
 import { warnOfManagedLogin } from './managed-admin-user.ts'
 import { mayBeSame } from './namespaces.ts'
-import { distinct, failed, type Outcome, quote } from './outcome.ts'
+import { failed, type Outcome } from './outcome.ts'
 
 export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome {
   if (set.problems.length > 0) return failed(set.problems)

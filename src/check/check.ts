@@ -13,6 +13,7 @@ import {
   readAll,
   readFiles,
 } from '../manifests/files.ts'
+import { distinct } from '../manifests/sentences.ts'
 import { checkAccountSet } from './account-set.ts'
 import { isAccountSet } from './account-set-manifest.ts'
 import { asFinished, type Draft, readDraft, warnOfDraft } from './draft/draft.ts'
@@ -23,7 +24,7 @@ import { NEIGHBORS } from './kinds.ts'
 import { checkLogin } from './login.ts'
 import { isLogin } from './login-manifest.ts'
 import { findTypeProblem } from './misspelled-type.ts'
-import { distinct, failed, type Outcome } from './outcome.ts'
+import { failed, type Outcome } from './outcome.ts'
 import { BAD_NAME, checkRelease, NOT_ASKED } from './release.ts'
 import { checkSecret, checkWriter, writesAccountSecret } from './secret.ts'
 import { isMeantAsAccount } from './secret-manifest.ts'

@@ -6,11 +6,11 @@ import { DELIVER_TO, isLoginName, readDeliverTo } from '../credentials/secret/co
 import type { Sentence } from '../engines/engine.ts'
 import type { Secret } from '../k8s/objects.ts'
 import { mayEqual } from '../manifests/placeholder.ts'
+import { quote } from '../manifests/sentences.ts'
 import { holdsAdoptedPassword } from './account-set-manifest.ts'
 import type { Input } from './input.ts'
 import { fullName, isNamedBy, type LoginManifest } from './login-manifest.ts'
 import { mayBeSame, readNamespace } from './namespaces.ts'
-import { quote } from './outcome.ts'
 import { belongsToTeam, toSecret } from './secret-manifest.ts'
 
 /** The problem of one of a Login's accounts, if its Secret is in the input. */

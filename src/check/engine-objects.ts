@@ -8,10 +8,11 @@ import { keyOf } from '../engines/lookup.ts'
 import { HASH_CANNOT_LOG_IN } from '../engines/workloads.ts'
 import type { Secret } from '../k8s/objects.ts'
 import { hasPlaceholder, mayEqual } from '../manifests/placeholder.ts'
+import { distinct } from '../manifests/sentences.ts'
 import type { Located } from './entry.ts'
 import { FEW, type Input } from './input.ts'
 import { readNamespace } from './namespaces.ts'
-import { distinct, type Outcome } from './outcome.ts'
+import type { Outcome } from './outcome.ts'
 
 /** Undefined stands for a reference that names no user. */
 type Users = readonly (string | undefined)[]

@@ -1,8 +1,9 @@
 /** Warns of containers that take a Login's Secret in a way that cannot work. */
+
+import { quote } from '../manifests/sentences.ts'
 import type { Entry } from './entry.ts'
 import type { Input } from './input.ts'
 import type { LoginManifest } from './login-manifest.ts'
-import { quote } from './outcome.ts'
 import { entriesAt } from './secret-manifest.ts'
 
 /** `mayWrite` says whether the Login may put a key into its Secret. */

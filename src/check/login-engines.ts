@@ -6,10 +6,10 @@ import type { Sentence } from '../engines/engine.ts'
 import { keyOf } from '../engines/lookup.ts'
 import { KAFKA_USER } from '../engines/strimzi.ts'
 import { SETTLE_SECONDS } from '../logins/plan/waits.ts'
+import { quote } from '../manifests/sentences.ts'
 import type { Located } from './entry.ts'
 import type { Input } from './input.ts'
 import type { LoginManifest } from './login-manifest.ts'
-import { quote } from './outcome.ts'
 
 export const warnOfEngines = (login: LoginManifest, input: Input): readonly Sentence[] => [
   warnOfDelay(login, input),

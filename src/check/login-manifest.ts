@@ -5,9 +5,9 @@ import { findScheduleProblem } from '../logins/login.ts'
 import { findLabelProblems } from '../manifests/crd/metadata.ts'
 import { findRefusals } from '../manifests/crd/validate.ts'
 import { hasPlaceholder, mayEqual } from '../manifests/placeholder.ts'
+import { distinct } from '../manifests/sentences.ts'
 import { asFinished } from './draft/draft.ts'
 import { mayBeSame, readNamespace } from './namespaces.ts'
-import { distinct } from './outcome.ts'
 
 const METADATA = { name: String, labels: Object, annotations: Object }
 const SPEC = {

@@ -6,9 +6,9 @@ import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { cloudNativePg } from '../engines/cloudnative-pg.ts'
 import { indexRoles, type Placed } from '../engines/cloudnative-pg-roles.ts'
 import type { Sentence } from '../engines/engine.ts'
+import { quote } from '../manifests/sentences.ts'
 import type { AccountSetManifest } from './account-set-manifest.ts'
 import { FEW, type Input } from './input.ts'
-import { quote } from './outcome.ts'
 
 export function warnOfManagedLogin(set: AccountSetManifest, input: Input): Sentence {
   for (const { role, clusterName } of findPasswordSources(set, input)) {

@@ -1,5 +1,7 @@
 /** What the check of one object finds. `check` prints it, and `doctor` turns it into findings. */
+
 import type { Sentence } from '../engines/engine.ts'
+import { distinct } from '../manifests/sentences.ts'
 
 /** A problem or a warning gives the cause, a colon, and the remedy. */
 export interface Outcome {
@@ -9,13 +11,7 @@ export interface Outcome {
   readonly warnings: readonly string[]
 }
 
-export const distinct = (remarks: readonly Sentence[]): readonly string[] => [
-  ...new Set(remarks.flatMap((remark) => remark || [])),
-]
-
 export const failed = (problems: readonly Sentence[]): Outcome => ({
   problems: distinct(problems),
   warnings: [],
 })
-
-export const quote = (text: string): string => JSON.stringify(text)

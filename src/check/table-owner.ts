@@ -5,11 +5,12 @@
 import { textAt } from '../core/json.ts'
 import type { Sentence } from '../engines/engine.ts'
 import { keyOf } from '../engines/lookup.ts'
+import { distinct, quote } from '../manifests/sentences.ts'
 import type { Entry } from './entry.ts'
 import type { Input } from './input.ts'
 import type { Account } from './login-accounts.ts'
 import type { LoginManifest } from './login-manifest.ts'
-import { distinct, failed, type Outcome, quote } from './outcome.ts'
+import { failed, type Outcome } from './outcome.ts'
 import { ANY, SELF } from './role-statements.ts'
 
 const PAGE = '(docs/postgresql-roles.md)'

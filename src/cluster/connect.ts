@@ -1,31 +1,16 @@
-import { hostname } from 'node:os'
+/** Connects a command to a cluster, through a kubeconfig or as the pod's ServiceAccount. */
 import type { Config } from '../config/config.ts'
 import type { ExecWay } from '../k8s/node-exec.ts'
 import { readText } from '../k8s/node-files.ts'
 import { inClusterSend, parseTokenFile } from '../k8s/node-in-cluster.ts'
-import { createIssuerGet } from '../k8s/node-issuer.ts'
 import { openKubeconfig } from '../k8s/node-kubeconfig.ts'
-import { createWebhookClient } from '../k8s/node-webhook.ts'
 import type { Send } from '../k8s/send.ts'
-import { createDeps } from '../node/command-services.ts'
-import type { PlatformServices } from '../platform/services.ts'
-import { createServices } from '../services.ts'
 
 /** Selects a cluster. Undefined fields take kubectl's defaults. */
 export interface ClusterOptions {
   readonly path: string | undefined
   readonly context: string | undefined
 }
-
-/** Builds the services for a command. */
-export const servicesFor = (config: Config, kube: Send): PlatformServices =>
-  createServices(config, {
-    deps: createDeps(config),
-    kube,
-    getFor: createIssuerGet,
-    webhookFetch: createWebhookClient,
-    instance: hostname(),
-  })
 
 /** Opens a kubeconfig, and prints why a login fails: a failed call carries only an error code. */
 export const openCluster = (cluster: ClusterOptions & { readonly idleMs?: number }) =>

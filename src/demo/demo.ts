@@ -10,13 +10,13 @@ import { platformStory } from './platform-story.ts'
 import { type Story, tell } from './story.ts'
 import { teamStory } from './team-story.ts'
 
-export interface DemoCommand {
+interface DemoOptions {
   readonly platform: boolean
 }
 
 /** Returns whether all steps passed. */
 export async function runDemo(
-  { platform }: DemoCommand,
+  { platform }: DemoOptions,
   rolesFolder: URL,
   print: (text: string) => void,
 ): Promise<boolean> {

@@ -2,11 +2,11 @@
 
 import { checkAccountSet } from '../check/account-set.ts'
 import { readAccountSet } from '../check/account-set-manifest.ts'
-import { quote } from '../check/outcome.ts'
 import { age } from '../cluster/reader.ts'
 import { textAt } from '../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
+import { quote } from '../manifests/sentences.ts'
 import type { AccountSet } from '../operator/account-set.ts'
 import { error, fine, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
 import { type Installation, KUBECTL, servedNamespaces, upgrade } from './installation.ts'

@@ -1,11 +1,9 @@
 /** `mintonce doctor`: reads a cluster, and says what is wrong and how to mend it (docs/doctor.md). */
 
 import type { VersionInfo } from '@kubernetes/client-node'
-import { type ClusterOptions, openCluster } from '../cluster/connect.ts'
 import { createReader, type Reader, Unread } from '../cluster/reader.ts'
 import type { Fetch } from '../core/deps.ts'
 import { describeCrash } from '../core/error-code.ts'
-import { shellWord } from '../core/text.ts'
 import { AGGREGATED_GROUP } from '../kubectl/flags.ts'
 import { checkAccountSets } from './account-sets.ts'
 import { checkAccounts } from './accounts.ts'
@@ -19,16 +17,7 @@ import {
 } from './cluster.ts'
 import { checkDefinitions } from './definitions.ts'
 import { checkExpiry, checkOverdue } from './expiry.ts'
-import {
-  arrange,
-  type Check,
-  error,
-  type Finding,
-  fine,
-  formatTable,
-  type Remark,
-  skipped,
-} from './finding.ts'
+import { arrange, type Check, error, type Finding, fine, type Remark, skipped } from './finding.ts'
 import { checkHelm } from './helm.ts'
 import { API_SERVICES, findInstallation, type Installation, NAMESPACE } from './installation.ts'
 import { namespacesOf, readAccountSets, readLive, readLogins, readSecrets } from './live.ts'
@@ -44,38 +33,6 @@ import {
 import { checkDeployment, checkFunction } from './pods.ts'
 import { checkApi, checkCaBundles, checkCertificate, checkRequest } from './serving.ts'
 import { findUnguardedServiceAccounts } from './unguarded.ts'
-
-export interface DoctorCommand {
-  readonly cluster: ClusterOptions
-  /** Checks the accounts and Logins of this namespace only. */
-  readonly namespace: string | undefined
-  readonly output: 'table' | 'json'
-}
-
-export async function runDoctor(
-  { cluster, namespace, output }: DoctorCommand,
-  print: (text: string) => void,
-): Promise<number> {
-  const access = await openCluster(cluster)
-  const found = await examine((request) => access.fetch(request), namespace)
-  const findings = found.map((finding) => ({ ...finding, remedy: aimAt(cluster, finding.remedy) }))
-  print(output === 'json' ? JSON.stringify({ findings }, undefined, 2) : formatTable(findings))
-  return findings.some(({ level }) => level === 'error') ? 1 : 0
-}
-
-/** A pasted command must reach the cluster that was examined, not the current one. */
-function aimAt({ path, context }: ClusterOptions, remedy: string): string {
-  if (!/^(kubectl|helm) /.test(remedy)) return remedy
-  return remedy.replace(/(?<=^|&& )(kubectl revoke|kubectl|helm)/g, (program) =>
-    [
-      program,
-      path && `--kubeconfig ${shellWord(path)}`,
-      context && `--${program === 'helm' ? 'kube-' : ''}context ${shellWord(context)}`,
-    ]
-      .filter(Boolean)
-      .join(' '),
-  )
-}
 
 /** Collects findings. A call that fails ends only its own check. */
 function createReport() {

@@ -1,6 +1,5 @@
 /** `mintonce import`: looks at a database and its applications, writes a folder and prints the steps. It changes nothing else. */
 import { isAbsolute } from 'node:path'
-import { type ImportCommand, inTermsOfFlags } from '../cli/flags/import.ts'
 import { createReader, Unread } from '../cluster/reader.ts'
 import type { Fetch } from '../core/deps.ts'
 import { findRefusals } from '../manifests/crd/validate.ts'
@@ -12,6 +11,7 @@ import { type Clients, findClients } from './cluster/clients.ts'
 import { readSurroundings, type Surroundings } from './cluster/workloads.ts'
 import { findPasswordKey, findTarget, type Target } from './connect.ts'
 import { type Findings, ImportError } from './findings.ts'
+import { inTermsOfFlags } from './flag-names.ts'
 import type { Look } from './inspect.ts'
 import { toFiles } from './output/files.ts'
 import { writeFolder } from './output/folder.ts'
@@ -20,6 +20,16 @@ import { toSteps } from './output/steps.ts'
 import { toLabel } from './plan.ts'
 import type { Proposal } from './proposal.ts'
 import { listOf, oneLine } from './wording.ts'
+
+export interface ImportOptions {
+  /** Defaults to the context's namespace. */
+  readonly namespace: string | undefined
+  /** The AccountSet's. Defaults to the database's name. */
+  readonly name: string | undefined
+  /** The folder to write. Defaults to the AccountSet's name. */
+  readonly output: string | undefined
+  readonly server: ServerSpec
+}
 
 export interface World {
   readonly fetch: Fetch
@@ -33,7 +43,7 @@ export interface World {
 }
 
 /** Returns the exit code. */
-export async function runImport(command: ImportCommand, world: World): Promise<0 | 1 | 2> {
+export async function runImport(command: ImportOptions, world: World): Promise<0 | 1 | 2> {
   const mistake = findMistake(command)
   if (mistake !== undefined) {
     world.complain(oneLine(inTermsOfFlags(mistake)))
@@ -51,7 +61,7 @@ export async function runImport(command: ImportCommand, world: World): Promise<0
 }
 
 /** The flags must make an AccountSet that the API server accepts, and commands that fit on a line. */
-function findMistake({ server, output = '' }: ImportCommand): string | undefined {
+function findMistake({ server, output = '' }: ImportOptions): string | undefined {
   const texts = [output, server.database ?? '', ...(server.additionalDatabases ?? [])]
   if (texts.some((text) => oneLine(text) !== text))
     return '--output, --database and --additional-databases must not contain control characters'
@@ -65,7 +75,7 @@ function findMistake({ server, output = '' }: ImportCommand): string | undefined
 }
 
 /** Returns the lines to print. */
-async function importDatabase(command: ImportCommand, world: World): Promise<readonly string[]> {
+async function importDatabase(command: ImportOptions, world: World): Promise<readonly string[]> {
   const reader = createReader(world.fetch)
   const { server, namespace = world.namespace } = command
   const target = await findTarget(reader, namespace, server)

@@ -1,15 +1,16 @@
+/** `mintonce dev`: the mint service on this machine. */
 import { resolve } from 'node:path'
 import { createApp } from '../app.ts'
-import { servicesFor } from '../cluster/connect.ts'
 import type { Config } from '../config/config.ts'
 import { shellWord } from '../core/text.ts'
 import { withPageIfOn } from '../handlers/hosted-web-ui.ts'
 import { createHttpsClient } from '../k8s/node-https.ts'
 import type { Send } from '../k8s/send.ts'
-import { createDeps, originOf, whyNotListening } from '../node/command-services.ts'
+import { createDeps, servicesFor } from '../node/command-services.ts'
 import { startExpiryTimer } from '../node/expiry-timer.ts'
 import { type App, serve } from '../node/server.ts'
 import { openTls } from '../node/tls.ts'
+import { originOf, whyNotListening } from './address.ts'
 
 /** Serves the app, over HTTPS if a certificate is configured. `addPage` puts the sandbox's page in front of it. */
 export async function listen(config: Config, kube: Send, addPage?: (app: App) => App) {
@@ -31,13 +32,13 @@ export async function listen(config: Config, kube: Send, addPage?: (app: App) =>
 }
 
 /** Only a warning: an unreachable cluster may come back. */
-export async function warnUnlessReady(origin: string): Promise<void> {
+export async function warnUnlessReady(origin: string, complain: (text: string) => void): Promise<void> {
   // This process is probing its own port, and sends no credentials.
   const answer = await createHttpsClient(origin, { rejectUnauthorized: false }).fetch(
     new Request(`${origin}/readyz`),
   )
   const text = await answer.text()
-  if (!answer.ok) process.stderr.write(`mintonce: ${text.trimEnd()}\n`)
+  if (!answer.ok) complain(text.trimEnd())
 }
 
 export interface NamedCluster {

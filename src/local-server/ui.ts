@@ -1,28 +1,34 @@
 /** `mintonce ui`: the page on loopback, for the cluster and the user of a kubeconfig. */
+
 import { spawn } from 'node:child_process'
-import { type ClusterOptions, openCluster } from '../cluster/connect.ts'
+import { platform } from 'node:os'
+import type { Fetch } from '../core/deps.ts'
 import { visible } from '../core/text.ts'
 import { withPage } from '../handlers/web-ui.ts'
-import { createDeps, originOf, whyNotListening } from '../node/command-services.ts'
+import { createDeps } from '../node/command-services.ts'
 import { serve } from '../node/server.ts'
+import { originOf, whyNotListening } from './address.ts'
 import { createGate } from './gate.ts'
 import { createRelay } from './relay.ts'
 
-export interface UiCommand {
-  readonly cluster: ClusterOptions
+interface UiOptions {
+  /** The name of the kubeconfig's context, and calls as its user. */
+  readonly context: string
+  readonly fetch: Fetch
   /** Undefined opens all namespaces. */
   readonly namespace: string | undefined
   readonly group: string
   readonly port: number
   readonly opensBrowser: boolean
+  readonly print: (text: string) => void
+  readonly complain: (text: string) => void
 }
 
 const ADDRESS = '127.0.0.1'
 
 /** Resolves when the page is served. */
-export async function runUi(command: UiCommand, print: (text: string) => void): Promise<void> {
-  const { namespace, group, port } = command
-  const { context, fetch } = await openCluster(command.cluster)
+export async function serveUi(options: UiOptions): Promise<void> {
+  const { context, fetch, namespace, group, port, print, complain } = options
   const { log } = createDeps({ logLevel: 'warn' })
   const settings = { group, namespace, caller: { from: 'kubeconfig', context } } as const
   const gate = createGate(withPage(createRelay(fetch, group), settings, log))
@@ -35,14 +41,14 @@ export async function runUi(command: UiCommand, print: (text: string) => void): 
   const origin = originOf(serving)
   print(`The page for the context ${visible(context)} is at\n\n  ${origin}${gate.pagePath}\n`)
   print('Whoever has this address can mint as you from this machine. Press Ctrl-C to stop.')
-  if (command.opensBrowser) openBrowser(`${origin}${gate.ticketPath}`)
+  if (options.opensBrowser) openBrowser(`${origin}${gate.ticketPath}`, complain)
 }
 
 const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win32: 'explorer.exe' }
 
-function openBrowser(url: string): void {
-  const opener = OPENERS[process.platform] ?? 'xdg-open'
+function openBrowser(url: string, complain: UiOptions['complain']): void {
+  const opener = OPENERS[platform()] ?? 'xdg-open'
   spawn(opener, [url], { stdio: 'ignore', detached: true })
-    .on('error', () => process.stderr.write(`mintonce: cannot run ${opener}: open the address yourself\n`))
+    .on('error', () => complain(`cannot run ${opener}: open the address yourself`))
     .unref()
 }

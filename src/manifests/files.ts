@@ -1,6 +1,6 @@
+/** Reads the Kubernetes objects in the files that a command is given. */
 import { isObject, type Json, own, textAt } from '../core/json.ts'
 import type { ApplicationDefinition } from '../k8s/objects.ts'
-import type { FileDefinition } from '../platform/conversion/definitions.ts'
 
 export interface DefinitionFileOptions {
   /** Reads all documents of a YAML or JSON file. Its errors are safe to show. */
@@ -56,14 +56,6 @@ export async function readAll(
   const { all, areAllUsed } = await readFiles(options, files)
   const found = all.filter(({ object }) => object.kind === kind)
   return areAllUsed(found, kind) ? found : undefined
-}
-
-export async function readDefinitions(
-  options: DefinitionFileOptions,
-  files: readonly string[],
-): Promise<readonly FileDefinition[] | undefined> {
-  const found = await readAll(options, files, 'ApplicationDefinition')
-  return found?.map(({ file, object }) => ({ file, definition: definitionOf(object) }))
 }
 
 function itemsOf(document: unknown): readonly Json[] {

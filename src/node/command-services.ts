@@ -1,9 +1,16 @@
+/** The mint service's dependencies, as a command builds them. */
+
 import { randomBytes } from 'node:crypto'
+import { hostname } from 'node:os'
 import type { Config } from '../config/config.ts'
 import type { Deps } from '../core/deps.ts'
 import { noMetrics } from '../core/deps.ts'
 import { createLog } from '../core/log.ts'
-import type { Serving } from './server.ts'
+import { createIssuerGet } from '../k8s/node-issuer.ts'
+import { createWebhookClient } from '../k8s/node-webhook.ts'
+import type { Send } from '../k8s/send.ts'
+import type { PlatformServices } from '../platform/services.ts'
+import { createServices } from '../services.ts'
 
 /** Commands log to standard error, apart from their own output. */
 export function createDeps(config: Pick<Config, 'logLevel'>): Deps {
@@ -16,18 +23,11 @@ export function createDeps(config: Pick<Config, 'logLevel'>): Deps {
   }
 }
 
-/** Explains a failure to listen, with advice. */
-export function whyNotListening(error: unknown, where: string, setting = 'PORT'): string {
-  const code = error instanceof Error && 'code' in error ? error.code : undefined
-  if (code === 'EADDRINUSE')
-    return `${where} is in use: choose another port with ${setting} (0: any that is free)`
-  if (code === 'EACCES')
-    return `${where} is not allowed for this user: choose a port above 1023 with ${setting}`
-  return `cannot listen on ${where}: ${String(code ?? error)}`
-}
-
-/** Where `serving` is reached from this machine. */
-export function originOf({ address, port }: Pick<Serving, 'address' | 'port'>): string {
-  const host = address === '0.0.0.0' || address === '::' ? 'localhost' : address
-  return `http://${host.includes(':') ? `[${host}]` : host}:${port}`
-}
+export const servicesFor = (config: Config, kube: Send): PlatformServices =>
+  createServices(config, {
+    deps: createDeps(config),
+    kube,
+    getFor: createIssuerGet,
+    webhookFetch: createWebhookClient,
+    instance: hostname(),
+  })

@@ -7,7 +7,7 @@ import { ADDRESS } from '../../credentials/secret/address.ts'
 import { TEMPLATE } from '../../credentials/secret/ownership.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { hasPlaceholder, Unknown } from '../../manifests/placeholder.ts'
-import { quote } from '../outcome.ts'
+import { quote } from '../../manifests/sentences.ts'
 
 export interface Draft {
   /** The object, with a stand-in for each value that has a placeholder. */

@@ -1,4 +1,4 @@
-/** What `deliver` and `operator` share as processes: signals, the port for probes, and an orderly end. */
+/** What `deliver` and `operator` share as processes: the port for probes, and an orderly end. */
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
@@ -16,13 +16,6 @@ const STOP_MS = 20_000
 /** Differs in each process. */
 export const nameInstance = (): string => `${hostname()}-${randomUUID().slice(0, 8)}`
 
-/** Fires on SIGINT or SIGTERM. */
-export function listenForStop(): AbortSignal {
-  const stop = new AbortController()
-  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => stop.abort())
-  return stop.signal
-}
-
 interface Probes {
   readonly app: Hono
   readonly port: number
@@ -34,7 +27,7 @@ interface Running {
   readonly signal: AbortSignal
   readonly namespaces: readonly string[]
   readonly probes: Probes | undefined
-  /** Resolves when the passes that have begun are over. */
+  /** Resolves when the running reconciliations have finished. */
   readonly finish: () => Promise<unknown>
 }
 

@@ -1,7 +1,7 @@
-/** `mintonce deliver`: connects the helper of `src/logins` to a cluster, to mintonce and to this process. */
+/** `mintonce deliver`: connects the Login controller to a cluster, to the mint service and to this process. */
+
 import { createClient } from '../../client/client.ts'
-import { type ClusterOptions, openCluster } from '../../cluster/connect.ts'
-import type { Config } from '../../config/config.ts'
+import { openCluster } from '../../cluster/connect.ts'
 import { withUserAgent } from '../../controller/client.ts'
 import { IDLE_CONNECTION_MS } from '../../controller/watch.ts'
 import { formatColumns } from '../../core/columns.ts'
@@ -15,30 +15,13 @@ import { parseTokenFile } from '../../k8s/node-in-cluster.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
 import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../../logins/controller.ts'
 import { createMonitor } from '../../logins/metrics.ts'
-import { listenForStop, nameInstance, serveUntilStopped } from './controller-process.ts'
-
-export interface DeliverCommand {
-  readonly cluster: ClusterOptions
-  /** Empty means all. */
-  readonly namespaces: readonly string[]
-  /** Without it, mintonce is called through the cluster's APIService. */
-  readonly server:
-    | { readonly url: string; readonly tokenFile: string; readonly caFile: string | undefined }
-    | undefined
-  readonly group: string
-  readonly consent: 'annotation' | 'rbac'
-  /** Set for `--once`. */
-  readonly timeoutMs: number | undefined
-  readonly resyncMs: number
-  readonly port: number | undefined
-}
+import type { DeliverCommand } from '../flags/controllers.ts'
+import { nameInstance, serveUntilStopped } from './controller-process.ts'
+import { listenForStop, print, readSettings } from './process.ts'
 
 /** Returns the exit code. */
-export async function runDeliver(
-  { logLevel, listenAddress }: Config,
-  command: DeliverCommand,
-  print: (text: string) => void,
-): Promise<number> {
+export async function runDeliver(command: DeliverCommand): Promise<number> {
+  const { logLevel, listenAddress } = await readSettings()
   const { namespaces, server, group, consent, timeoutMs, resyncMs, port } = command
   const now = () => Date.now()
   // With --once, standard output is for the result.
@@ -65,7 +48,7 @@ export async function runDeliver(
     resyncMs,
     signal,
   }
-  if (timeoutMs !== undefined) return deliverOnce(options, timeoutMs, print)
+  if (timeoutMs !== undefined) return deliverOnce(options, timeoutMs)
 
   const helper = startHelper(options)
   const probes =
@@ -74,7 +57,7 @@ export async function runDeliver(
   return 0
 }
 
-async function deliverOnce(options: HelperOptions, timeoutMs: number, print: (text: string) => void) {
+async function deliverOnce(options: HelperOptions, timeoutMs: number) {
   const { signal, release } = timeLimit(timeoutMs, options.signal)
   const states = [...(await runOnce({ ...options, signal }).finally(release))]
   const rows = states.map(([login, state]) => [login, state?.reason ?? 'NotStarted', state?.message ?? ''])

@@ -3,19 +3,17 @@
 import { openCluster } from '../../cluster/connect.ts'
 import type { Route } from '../../import/connect.ts'
 import { ImportError } from '../../import/findings.ts'
-import { runImport, type World } from '../../import/import.ts'
+import { runImport } from '../../import/import.ts'
 import { lookAtServer } from '../../import/inspect.ts'
 import { KubectlError } from '../../kubectl/exit-codes.ts'
 import { openKubectl } from '../../kubectl/kubectl.ts'
 import { errorPrefixOf } from '../../kubectl/tunnel/port-forward.ts'
 import { openTunnel } from '../../kubectl/tunnel/tunnel.ts'
 import type { ImportCommand } from '../flags/import.ts'
+import { complain, print } from './process.ts'
 
 /** Returns the exit code. */
-export async function runImportCommand(
-  command: ImportCommand,
-  io: Pick<World, 'print' | 'complain'>,
-): Promise<number> {
+export async function runImportCommand(command: ImportCommand): Promise<number> {
   const { path, context } = command.cluster
   const flags = [...(path ? [`--kubeconfig=${path}`] : []), ...(context ? [`--context=${context}`] : [])]
   const access = await openCluster(command.cluster)
@@ -26,7 +24,7 @@ export async function runImportCommand(
     if (!kubectl)
       throw new ImportError(`${failure}: install kubectl, or give a --host that this machine can reach`)
     const reasonIn = (message: string) => message.replace(errorPrefixOf(forward.text), '')
-    const say = (message: string) => io.complain(`${failure}: ${reasonIn(message)}`)
+    const say = (message: string) => complain(`${failure}: ${reasonIn(message)}`)
     return openTunnel(forward, { kubectl, namespace, flags }, say).catch((error: unknown) => {
       if (!(error instanceof KubectlError)) throw error
       const advice =
@@ -36,7 +34,8 @@ export async function runImportCommand(
   }
   const fetch = (request: Request) => access.fetch(request)
   return runImport(command, {
-    ...io,
+    print,
+    complain,
     fetch,
     namespace: access.namespace,
     kubectlFlags: flags,

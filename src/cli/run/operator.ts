@@ -1,7 +1,6 @@
-/** `mintonce operator`: connects the operator of `src/operator` to a cluster, to the database drivers and to this process. */
+/** `mintonce operator`: connects the AccountSet operator to a cluster, to the database drivers and to this process. */
 
-import { type ClusterOptions, openCluster } from '../../cluster/connect.ts'
-import type { Config } from '../../config/config.ts'
+import { openCluster } from '../../cluster/connect.ts'
 import { withUserAgent } from '../../controller/client.ts'
 import { IDLE_CONNECTION_MS } from '../../controller/watch.ts'
 import { createLog } from '../../core/log.ts'
@@ -10,21 +9,13 @@ import { createCluster } from '../../operator/kubernetes/cluster.ts'
 import { createMonitor } from '../../operator/metrics.ts'
 import { startOperator } from '../../operator/operator.ts'
 import { findUsernameProblem } from '../../operator/servers/index.ts'
-import { listenForStop, nameInstance, serveUntilStopped } from './controller-process.ts'
-
-export interface OperatorCommand {
-  readonly cluster: ClusterOptions
-  /** Empty means all. */
-  readonly namespaces: readonly string[]
-  readonly resyncMs: number
-  readonly port: number | undefined
-}
+import type { OperatorCommand } from '../flags/controllers.ts'
+import { nameInstance, serveUntilStopped } from './controller-process.ts'
+import { listenForStop, readSettings } from './process.ts'
 
 /** Returns the exit code. */
-export async function runOperator(
-  { logLevel, listenAddress }: Config,
-  { cluster, namespaces, resyncMs, port }: OperatorCommand,
-): Promise<number> {
+export async function runOperator({ cluster, namespaces, resyncMs, port }: OperatorCommand): Promise<number> {
+  const { logLevel, listenAddress } = await readSettings()
   const now = () => Date.now()
   const log = createLog(logLevel, now, (line) => process.stdout.write(`${line}\n`))
   const signal = listenForStop()

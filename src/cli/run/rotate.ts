@@ -1,32 +1,26 @@
-/** `mintonce rotate`: connects `rotate.ts` to a cluster. */
+/** `mintonce rotate`: connects `src/rotate` to a cluster. */
+
 import { randomUUID } from 'node:crypto'
 import { createClient } from '../../client/client.ts'
-import { type ClusterOptions, openCluster } from '../../cluster/connect.ts'
+import { openCluster } from '../../cluster/connect.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { toTimestamp } from '../../core/text.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
 import { createLoginApi } from '../../rotate/login-api.ts'
-import { type RotateOptions, rotate } from '../../rotate/rotate.ts'
+import { rotate } from '../../rotate/rotate.ts'
 import type { RotateServices } from '../../rotate/services.ts'
-
-export interface RotateCommand extends RotateOptions {
-  readonly cluster: ClusterOptions
-  /** Defaults to the context's namespace. */
-  readonly namespace: string | undefined
-  readonly name: string
-}
+import type { RotateCommand } from '../flags/rotate.ts'
+import { complain, print } from './process.ts'
 
 /** Returns the exit code. */
-export async function runRotate(
-  command: RotateCommand,
-  output: Pick<RotateServices, 'print' | 'complain'>,
-): Promise<number> {
+export async function runRotate(command: RotateCommand): Promise<number> {
   const access = await openCluster(command.cluster)
   const fetch: Fetch = (request) => access.fetch(request)
   const services: RotateServices = {
-    ...output,
+    print,
+    complain,
     logins: createLoginApi(fetch),
     mintonce: createClient({ baseUrl: KUBE_ORIGIN, fetch, group: AGGREGATED_GROUP }),
     // It must differ from every earlier request. A time or a counter alone could repeat one.

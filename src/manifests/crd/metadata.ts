@@ -1,11 +1,11 @@
 /** What Kubernetes demands of every object's metadata. A CRD does not state it. */
 
-import { distinct, quote } from '../../check/outcome.ts'
 import type { Json } from '../../core/json.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { read } from '../../engines/shape.ts'
 import { isDnsLabel, isDnsSubdomain, isLabelKey, isLabelValue } from '../../k8s/names.ts'
 import { Unknown } from '../placeholder.ts'
+import { distinct, quote } from '../sentences.ts'
 import { findProblems, type Schema } from './schema.ts'
 
 const TEXTS: Schema = { type: 'object', additionalProperties: { type: 'string' } }

@@ -1,9 +1,9 @@
 /** Holds a value against a part of a CRD's schema. Its messages name the field, and never quote a value. */
 
-import { distinct, quote } from '../../check/outcome.ts'
 import { at, isObject, type Json, own } from '../../core/json.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { Unknown } from '../placeholder.ts'
+import { distinct, quote } from '../sentences.ts'
 import { explainPattern } from './patterns.ts'
 import { findBrokenRules, type Rule } from './rules.ts'
 

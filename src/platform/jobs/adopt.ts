@@ -1,14 +1,13 @@
+/** `mintonce adopt`. */
 import { formatColumns } from '../../core/columns.ts'
 import type { Kube } from '../../k8s/kube.ts'
 import { type AdoptRow, adopt, type ReleaseFilter } from '../sync/adopt.ts'
 import type { SeedRow } from '../sync/seed-missing.ts'
-import { describeFailure } from './sweep.ts'
+import { describeFailure, type JobOutput } from './output.ts'
 
-export interface AdoptCommandOptions extends ReleaseFilter {
+export interface AdoptCommandOptions extends ReleaseFilter, JobOutput {
   readonly dryRun: boolean
   readonly output: 'table' | 'json'
-  readonly print: (text: string) => void
-  readonly complain: (text: string) => void
 }
 
 /** Marks account Secrets and prints the result for each. Returns whether nothing failed. */

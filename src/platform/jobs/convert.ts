@@ -1,81 +1,13 @@
-import { hostname } from 'node:os'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { type ClusterOptions, reach, reachForExec } from '../../cluster/connect.ts'
-import type { Config } from '../../config/config.ts'
+/** `mintonce convert hook` and `mintonce convert job`. */
 import type { Failure } from '../../core/failure.ts'
-import { createKube } from '../../k8s/adapter.ts'
-import { createConversionKube } from '../../k8s/conversion-kube.ts'
-import { createExec } from '../../k8s/node-exec.ts'
-import { readDocuments } from '../../manifests/documents.ts'
-import { readDefinitions } from '../../manifests/files.ts'
-import { createDeps } from '../../node/command-services.ts'
 import { kindsToConvert } from '../conversion/definitions.ts'
 import { hook } from '../conversion/hook.ts'
 import { type JobOptions, job } from '../conversion/job.ts'
 import { NOT_STARTED, type ReleaseReport, type RunFailure, type RunResult } from '../conversion/run.ts'
 import type { JobServices } from '../conversion/services.ts'
-import { type ConvertOutput, createConvertOutput } from './convert-output.ts'
+import type { ConvertOutput } from './convert-output.ts'
 import { hookReport, jobReport } from './convert-reports.ts'
-import { describeFailure } from './sweep.ts'
-
-/** The options of `convert hook` and `convert job`. */
-export interface ConvertCommand {
-  readonly part: 'hook' | 'job'
-  /** Undefined selects the pod's ServiceAccount. */
-  readonly cluster: ClusterOptions | undefined
-  /** Files with ApplicationDefinitions. Required for the hook, optional for the job. */
-  readonly definitions: readonly string[]
-  /** Where the record is kept. */
-  readonly platformNamespace: string
-  /** Undefined selects all namespaces. */
-  readonly namespace: string | undefined
-  readonly dryRun: boolean
-  readonly output: 'table' | 'json'
-  /** How many releases are converted at once. */
-  readonly concurrency: number
-  /** How long the job waits for each release. */
-  readonly deadlineSeconds: number
-}
-
-/** Limits for one run of a database client in a pod. */
-const EXEC_LIMITS = { timeoutMs: 30_000, maxBytes: 65_536 } as const
-
-/** Uses the server's settings, but its own RBAC permissions. Returns the exit code. */
-export async function runConvert(config: Config, command: ConvertCommand): Promise<number> {
-  const interrupt = new AbortController()
-  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => interrupt.abort())
-  const send = await reach(config, command.cluster)
-  const deps = createDeps(config)
-  const output = createConvertOutput({
-    format: command.output,
-    isTerminal: process.stderr.isTTY === true,
-    log: deps.log,
-    print: (text) => void process.stdout.write(`${text}\n`),
-    write: (text) => void process.stderr.write(text),
-  })
-  const connection = { send, timeoutMs: config.kubeTimeoutMs, now: deps.now, metrics: deps.metrics }
-  const services: JobServices = {
-    kube: createKube({ ...connection, reportingInstance: hostname() }),
-    conversionKube: createConversionKube(connection),
-    exec: createExec(await reachForExec(config, command.cluster), EXEC_LIMITS),
-    deps: { ...deps, log: output.log },
-    wait: (milliseconds, signal) => sleep(milliseconds, undefined, { signal }).catch(() => {}),
-    platformNamespace: command.platformNamespace,
-  }
-  const files = await readDefinitions({ readDocuments, complain: output.complain }, command.definitions)
-  if (files === undefined) return 1
-  const problem = await (command.part === 'hook' ? convertHook : convertJob)(services, output, {
-    ...command,
-    files,
-    hosts: config.webhookHosts,
-    timeoutMs: command.deadlineSeconds * 1000,
-    signal: interrupt.signal,
-    onProgress: output.progress,
-  })
-  if (problem === undefined) return 0
-  output.complain(problem)
-  return 1
-}
+import { describeFailure } from './output.ts'
 
 /** Runs a subcommand and prints its report. Returns why it failed, or undefined on success. */
 type Subcommand = (

@@ -1,8 +1,9 @@
+/** `mintonce seed`. */
 import type { PlatformServices } from '../services.ts'
 import { syncServicesWith } from '../services.ts'
 import { type SeedRow, seedMissing } from '../sync/seed-missing.ts'
 import { type AdoptCommandOptions, namespaceProblem, resultTable } from './adopt.ts'
-import { describeFailure } from './sweep.ts'
+import { describeFailure } from './output.ts'
 
 /** Seeds missing account Secrets and prints the result for each. Returns whether nothing failed. */
 export async function runSeed(

@@ -1,13 +1,12 @@
+/** `mintonce sweep`. */
+
 import { formatColumns } from '../../core/columns.ts'
-import type { Failure } from '../../core/failure.ts'
-import { type Expiry, scanForTick } from '../../credentials/expiry/expiry.ts'
 import { type Swept, sweepOnce } from '../sweep-once.ts'
 import type { SweepReport } from '../sync/sweep.ts'
 import type { AnchorSweepReport } from '../trust-anchor/sweep.ts'
+import { adviseOutsidePod, describeFailure, type JobOutput } from './output.ts'
 
-interface SweepCommandOptions {
-  readonly print: (text: string) => void
-  readonly complain: (text: string) => void
+interface SweepCommandOptions extends JobOutput {
   /** A terminal gets a table; anything else gets one line of JSON. */
   readonly isTerminal: boolean
   /** Whether the pod's ServiceAccount is used instead of a kubeconfig. */
@@ -25,7 +24,7 @@ export async function runSweep(
   await Promise.all(later)
   if (!swept.ok) {
     complain(`the sweep failed: ${describeFailure(swept.failure)}`)
-    if (isPod && swept.failure.reason === 'kube_unreachable') complain(outsidePod('sweep'))
+    if (isPod && swept.failure.reason === 'kube_unreachable') complain(adviseOutsidePod('sweep'))
     return false
   }
   print(isTerminal ? tableOfReport(swept.value) : JSON.stringify(swept.value))
@@ -33,22 +32,6 @@ export async function runSweep(
   if (failures > 0) complain(`${failures} failed: see the log lines above`)
   return failures === 0
 }
-
-/** Revokes every overdue password. Returns whether nothing failed. */
-export async function runExpire(
-  expiry: Expiry,
-  { print, complain, isPod }: Omit<SweepCommandOptions, 'isTerminal'>,
-): Promise<boolean> {
-  const { expired, failures } = await scanForTick(expiry)
-  print(JSON.stringify({ expired, failures: failures.length }))
-  const [first] = failures
-  if (first) complain(`expiry failed: ${describeFailure(first)}: see the log lines above`)
-  if (isPod && first?.reason === 'kube_unreachable') complain(outsidePod('expire'))
-  return !first
-}
-
-const outsidePod = (command: string): string =>
-  `outside a pod of the cluster, name the cluster with --kubeconfig: mintonce ${command} --kubeconfig`
 
 const ROWS: readonly (readonly [keyof SweepReport, string])[] = [
   ['releases', 'releases of kinds with minted credentials'],
@@ -73,12 +56,4 @@ function tableOfReport({ sweep, anchors }: Swept): string {
   const rows = ROWS.map(([field, what]) => [String(sweep[field]), what])
   const more = anchors && ANCHOR_ROWS.map(([field, what]) => [String(anchors[field]), what])
   return formatColumns([...rows, ...(more ?? [])])
-}
-
-/** Describes a failure by its reason and the call that failed. */
-export function describeFailure(failure: Failure): string {
-  const call = 'call' in failure ? ` (${failure.call})` : ''
-  if (failure.reason === 'kube_unreachable' && failure.why === 'NO_CREDENTIALS') return `not logged in${call}`
-  const group = 'groupVersion' in failure ? ` (${failure.groupVersion})` : ''
-  return `${failure.reason}${call}${group}`
 }

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { ROOT } from '../../support/root.ts'
 
 const CONVERSION_FILES =
-  /^src\/(platform\/conversion\/|cli\/convert\.ts|k8s\/(node-exec|conversion-kube)\.ts)/
+  /^src\/(platform\/conversion\/|platform\/jobs\/convert\.ts|k8s\/(node-exec|conversion-kube)\.ts)/
 
 /** Every module that an entry point reaches, with its imports. */
 async function inputsOf(entry: string): Promise<Metafile['inputs']> {

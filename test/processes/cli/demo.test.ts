@@ -1,12 +1,12 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { createApp } from '../../../src/app.ts'
-import { servicesFor } from '../../../src/cluster/connect.ts'
 import type { Fetch } from '../../../src/core/deps.ts'
 import { openSandboxFor } from '../../../src/demo/demo.ts'
 import { platformStory } from '../../../src/demo/platform-story.ts'
 import { type Story, tell } from '../../../src/demo/story.ts'
 import { teamStory } from '../../../src/demo/team-story.ts'
 import { sendOver } from '../../../src/k8s/send.ts'
+import { servicesFor } from '../../../src/node/command-services.ts'
 import { type Ended, runCommand } from '../../support/processes/cli.ts'
 
 /** Changes a response. It also gets the first password and the first stored value. */

@@ -71,7 +71,7 @@ async function applyDiff(diff: string): Promise<void> {
 /** The changed copy of the server, with the sandbox in place of the reader's cluster. */
 async function mintInSandbox(manifest: string, name: string) {
   const { createApp } = await import(join(folder, 'src/app.ts'))
-  const { servicesFor } = await import(join(folder, 'src/cluster/connect.ts'))
+  const { servicesFor } = await import(join(folder, 'src/node/command-services.ts'))
   const config = await readConfig({})
   const rolesFolder = pathToFileURL(join(ROOT, 'deploy/base/rbac/'))
   const sandbox = await openExample({ deps: createDeps(config), rolesFolder, audiences: config.audiences })

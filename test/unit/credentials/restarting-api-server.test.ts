@@ -1,6 +1,6 @@
 /** A restarting API server answers 403 for a moment. A namespace without rights answers it for good. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { runExpire } from '../../../src/platform/jobs/sweep.ts'
+import { runExpire } from '../../../src/platform/jobs/expire.ts'
 import { sweepOnce } from '../../../src/platform/sweep-once.ts'
 import { declare } from '../../support/contract/suite/self-declared.ts'
 import { type Rule, statusBody } from '../../support/in-memory/faults.ts'

@@ -1,0 +1,140 @@
+/** The flags and help of the commands that run in a cluster: `deliver`, `operator` and `expire`. */
+import { Option, type OptionValues, type Command as Parser } from 'commander'
+import type { ClusterOptions } from '../../cluster/connect.ts'
+import { isDnsSubdomain } from '../../k8s/names.ts'
+import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
+import {
+  addClusterCommand,
+  clusterIfNamed,
+  clusterOf,
+  duration,
+  integer,
+  label,
+  type OnParsed,
+  READS_SETTINGS,
+  RUNS_IN_POD,
+  repeatable,
+} from './shared.ts'
+
+interface ControllerOptions {
+  readonly cluster: ClusterOptions
+  /** Empty means all. */
+  readonly namespaces: readonly string[]
+  readonly resyncMs: number
+  readonly port: number | undefined
+}
+
+export interface OperatorCommand extends ControllerOptions {
+  readonly is: 'operator'
+}
+
+export interface DeliverCommand extends ControllerOptions {
+  readonly is: 'deliver'
+  /** Without it, the mint service is called through the cluster's APIService. */
+  readonly server:
+    | { readonly url: string; readonly tokenFile: string; readonly caFile: string | undefined }
+    | undefined
+  readonly group: string
+  readonly consent: 'annotation' | 'rbac'
+  /** Set for `--once`. */
+  readonly timeoutMs: number | undefined
+}
+
+export interface ExpireCommand {
+  readonly is: 'expire'
+  /** Undefined selects the pod's ServiceAccount. */
+  readonly cluster: ClusterOptions | undefined
+}
+
+const namespacesOption = (): Option =>
+  repeatable(new Option('-n, --namespace <NAME>', 'may be repeated (default: all namespaces)')).argParser(
+    (name, before: string[] = []) => [...before, label(name)],
+  )
+
+const probesPortOption = (): Option =>
+  new Option('--port <PORT>', 'serve /livez, /readyz and /metrics').argParser(integer(0, 65_535))
+
+const toControllerOptions = (flags: OptionValues, defaultResyncMs: number): ControllerOptions => ({
+  cluster: clusterOf(flags),
+  namespaces: [...new Set<string>(flags.namespace)],
+  resyncMs: flags.resync ?? defaultResyncMs,
+  port: flags.port,
+})
+
+export function declareOperator(program: Parser, onParsed: OnParsed<OperatorCommand>): void {
+  addClusterCommand(program, 'operator', {
+    summary: 'Keep the database users of AccountSets',
+    details: 'See docs/account-sets.md.',
+    example: '-n db',
+    exitCodes: '0 after a signal, 1 it cannot start',
+  })
+    .addOption(namespacesOption())
+    .option('--resync <TIME>', 'how often to check every database and admin Secret (default: 30s)', duration)
+    .addOption(probesPortOption())
+    .action((flags) => onParsed({ is: 'operator', ...toControllerOptions(flags, 30_000) }))
+}
+
+export function declareDeliver(program: Parser, onParsed: OnParsed<DeliverCommand>): void {
+  const parser = addClusterCommand(program, 'deliver', {
+    summary: 'Deliver and rotate the passwords of Logins',
+    details: 'See docs/logins.md.',
+    example: '-n shop --once',
+    exitCodes: '0 success, 1 failure (with --once: not all delivered)',
+  })
+    .addOption(namespacesOption())
+    .addOption(
+      new Option('--once', 'exit when each Login is ready or needs help').conflicts(['port', 'resync']),
+    )
+    .option('--timeout <TIME>', 'for --once (default: 10m)', duration)
+    .option('--server <URL>', 'call mintonce at this address, not through the APIService')
+    .option('--token-file <PATH>', 'the token for --server')
+    .option('--ca-file <PATH>', 'the CA of --server')
+    .option('--group <NAME>', 'default: credentials.cozystack.io, or core.cozystack.io with --server')
+    .addOption(
+      new Option('--consent <HOW>', 'with rbac, accounts need no annotation deliver-to')
+        .choices(['annotation', 'rbac'])
+        .default('annotation'),
+    )
+    .option('--resync <TIME>', 'how often to check every Login (default: 10m)', duration)
+    .addOption(probesPortOption())
+
+  parser.action((flags) => {
+    const { server: url, tokenFile, caFile, consent, once, timeout = 600_000 } = flags
+    const command: DeliverCommand = {
+      is: 'deliver',
+      ...toControllerOptions(flags, 600_000),
+      server: url && { url, tokenFile, caFile },
+      group: flags.group ?? (url ? 'core.cozystack.io' : AGGREGATED_GROUP),
+      consent,
+      timeoutMs: once ? timeout : undefined,
+    }
+    const mistake = findServerMistake(flags) ?? findDeliverMistake(command, flags)
+    if (mistake) parser.error(mistake)
+    onParsed(command)
+  })
+}
+
+function findServerMistake({ server: url, tokenFile, caFile }: OptionValues): string | undefined {
+  if (url === undefined)
+    return (tokenFile ?? caFile) === undefined ? undefined : '--token-file and --ca-file need --server'
+  // This is not the flag's parser, because commander would quote a URL that contains a password.
+  if (!/^https?:\/\/[^@?#]+$/.test(url) || !URL.canParse(url))
+    return '--server must have the form https://HOST[:PORT]'
+  return tokenFile ? undefined : '--server needs --token-file'
+}
+
+function findDeliverMistake(command: DeliverCommand, { once, timeout }: OptionValues): string | undefined {
+  if (!isDnsSubdomain(command.group)) return `"${command.group}" is not a valid API group`
+  if (command.consent === 'rbac' && command.namespaces.length !== 1)
+    return '--consent rbac needs exactly one --namespace: every Login there can then take any account that the helper may mint'
+  if (timeout !== undefined && !once) return '--timeout needs --once'
+  return undefined
+}
+
+export function declareExpire(program: Parser, onParsed: OnParsed<ExpireCommand>): void {
+  addClusterCommand(program, 'expire', {
+    summary: 'Revoke every overdue password, once',
+    details: `See docs/expiry.md. ${RUNS_IN_POD} ${READS_SETTINGS}`,
+    example: '--kubeconfig',
+  }).action((flags) => onParsed({ is: 'expire', cluster: clusterIfNamed(flags) }))
+}

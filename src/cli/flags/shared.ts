@@ -1,0 +1,79 @@
+/** What the declarations of all commands share: the form of the help, the common flags, and the parsers of values. */
+import { InvalidArgumentError, Option, type Command as Parser } from 'commander'
+import type { ClusterOptions } from '../../cluster/connect.ts'
+import { parseDuration } from '../../core/text.ts'
+import { isDnsLabel } from '../../k8s/names.ts'
+
+/** Receives the parsed command. */
+export type OnParsed<Command> = (command: Command) => void
+
+export const RUNS_IN_POD = "Without --kubeconfig or --context, it runs as the pod's ServiceAccount."
+export const READS_SETTINGS = "It reads the server's environment variables: docs/settings.md."
+
+interface Help {
+  /** One line without a period, for the list of commands. */
+  readonly summary: string
+  readonly details?: string
+  /** The arguments that follow the command's name. */
+  readonly example: string
+  readonly exitCodes?: string
+}
+
+export function addCommand(parent: Parser, name: string, help: Help): Parser {
+  const { summary, details, exitCodes = '0 success, 1 failure' } = help
+  const example = ['mintonce', parent.parent && parent.name(), name, help.example].filter(Boolean).join(' ')
+  return parent
+    .command(name)
+    .summary(summary)
+    .description(details ? `${summary}.\n${details}` : summary)
+    .addHelpText('after', `\nExample:\n  ${example}\n\nExit codes:\n  ${exitCodes}, 2 invalid command line`)
+}
+
+/** Adds a command that takes `--kubeconfig` and `--context`. */
+export const addClusterCommand = (parent: Parser, name: string, help: Help): Parser =>
+  addCommand(parent, name, help)
+    .option('--kubeconfig [PATH]', "the cluster; without PATH, kubectl's file")
+    .option('--context <NAME>', 'a context other than the current one')
+
+interface ClusterFlags {
+  readonly kubeconfig?: string | true
+  readonly context?: string
+}
+
+export const clusterOf = ({ kubeconfig, context }: ClusterFlags): ClusterOptions => ({
+  path: kubeconfig === true ? undefined : kubeconfig,
+  context,
+})
+
+/** Undefined if neither flag is given. */
+export const clusterIfNamed = (flags: ClusterFlags): ClusterOptions | undefined =>
+  (flags.kubeconfig ?? flags.context) === undefined ? undefined : clusterOf(flags)
+
+export const outputOption = (): Option =>
+  new Option('-o, --output <FORMAT>', 'of the report').choices(['table', 'json']).default('table')
+
+export function repeatable(option: Option): Option {
+  option.variadic = true
+  return option
+}
+
+/** Returns a parser that accepts a value unchanged, or rejects it with the advice. */
+export const textThat = (isValid: (text: string) => boolean, advice: string) => (text: string) => {
+  if (!isValid(text)) throw new InvalidArgumentError(advice)
+  return text
+}
+
+export const label = textThat(isDnsLabel, 'Give one name, of lower-case letters, digits and "-".')
+
+export const integer = (min: number, max: number) => (text: string) => {
+  const number = Number(text)
+  if (/^\d+$/.test(text) && number >= min && number <= max) return number
+  throw new InvalidArgumentError(`Give a number from ${min} to ${max}.`)
+}
+
+/** Returns milliseconds. */
+export function duration(text: string): number {
+  const milliseconds = parseDuration(text)
+  if (milliseconds >= 1000 && milliseconds <= 86_400_000) return milliseconds
+  throw new InvalidArgumentError('Give a duration from 1s to 24h.')
+}

@@ -1,0 +1,15 @@
+/** `mintonce check`: connects `src/check` to files and to standard input. */
+import { runDefinitionCheck } from '../../check/check.ts'
+import { readWebhookHosts } from '../../config/config.ts'
+import { createVariableReader } from '../../config/reader.ts'
+import { readDocuments } from '../../manifests/documents.ts'
+import type { CheckCommand } from '../flags/check.ts'
+import { complain, print } from './process.ts'
+
+/** Of the settings, only the allowed webhook hosts affect the result. */
+export async function runCheck({ files, release }: CheckCommand): Promise<number> {
+  const read = createVariableReader(process.env)
+  const hosts = readWebhookHosts(read)
+  read.throwIfRefused()
+  return runDefinitionCheck({ files, release, readDocuments, hosts, print, complain })
+}

@@ -1,0 +1,59 @@
+/** `mintonce convert`: connects the conversion to a cluster, to files and to this process. */
+import { hostname } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { reach, reachForExec } from '../../cluster/connect.ts'
+import { createKube } from '../../k8s/adapter.ts'
+import { createConversionKube } from '../../k8s/conversion-kube.ts'
+import { createExec } from '../../k8s/node-exec.ts'
+import { readDocuments } from '../../manifests/documents.ts'
+import { definitionOf, readAll } from '../../manifests/files.ts'
+import { createDeps } from '../../node/command-services.ts'
+import type { JobServices } from '../../platform/conversion/services.ts'
+import { convertHook, convertJob } from '../../platform/jobs/convert.ts'
+import { createConvertOutput } from '../../platform/jobs/convert-output.ts'
+import type { ConvertCommand } from '../flags/platform.ts'
+import { listenForStop, print, readSettings } from './process.ts'
+
+/** Limits for one run of a database client in a pod. */
+const EXEC_LIMITS = { timeoutMs: 30_000, maxBytes: 65_536 } as const
+
+/** Uses the server's settings, but its own RBAC permissions. Returns the exit code. */
+export async function runConvert(command: ConvertCommand): Promise<number> {
+  const config = await readSettings()
+  const signal = listenForStop()
+  const send = await reach(config, command.cluster)
+  const deps = createDeps(config)
+  const output = createConvertOutput({
+    format: command.output,
+    isTerminal: process.stderr.isTTY === true,
+    log: deps.log,
+    print,
+    write: (text) => void process.stderr.write(text),
+  })
+  const connection = { send, timeoutMs: config.kubeTimeoutMs, now: deps.now, metrics: deps.metrics }
+  const services: JobServices = {
+    kube: createKube({ ...connection, reportingInstance: hostname() }),
+    conversionKube: createConversionKube(connection),
+    exec: createExec(await reachForExec(config, command.cluster), EXEC_LIMITS),
+    deps: { ...deps, log: output.log },
+    wait: (milliseconds, signal) => sleep(milliseconds, undefined, { signal }).catch(() => {}),
+    platformNamespace: command.platformNamespace,
+  }
+  const found = await readAll(
+    { readDocuments, complain: output.complain },
+    command.definitions,
+    'ApplicationDefinition',
+  )
+  if (found === undefined) return 1
+  const problem = await (command.part === 'hook' ? convertHook : convertJob)(services, output, {
+    ...command,
+    files: found.map(({ file, object }) => ({ file, definition: definitionOf(object) })),
+    hosts: config.webhookHosts,
+    timeoutMs: command.deadlineSeconds * 1000,
+    signal,
+    onProgress: output.progress,
+  })
+  if (problem === undefined) return 0
+  output.complain(problem)
+  return 1
+}

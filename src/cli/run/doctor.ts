@@ -1,0 +1,17 @@
+/** `mintonce doctor`: connects `src/doctor` to a cluster. */
+import { openCluster } from '../../cluster/connect.ts'
+import { examine } from '../../doctor/doctor.ts'
+import { formatTable } from '../../doctor/finding.ts'
+import { selectCluster } from '../../doctor/select-cluster.ts'
+import type { DoctorCommand } from '../flags/doctor.ts'
+
+export async function runDoctor(
+  { cluster, namespace, output }: Omit<DoctorCommand, 'is'>,
+  print: (text: string) => void,
+): Promise<number> {
+  const access = await openCluster(cluster)
+  const found = await examine((request) => access.fetch(request), namespace)
+  const findings = found.map((finding) => ({ ...finding, remedy: selectCluster(cluster, finding.remedy) }))
+  print(output === 'json' ? JSON.stringify({ findings }, undefined, 2) : formatTable(findings))
+  return findings.some(({ level }) => level === 'error') ? 1 : 0
+}

@@ -1,0 +1,35 @@
+/** `mintonce dev` and `mintonce ui`: connect `src/local-server` to a cluster or to the sandbox. */
+import { openCluster } from '../../cluster/connect.ts'
+import type { Config } from '../../config/config.ts'
+import { invitationOf, listen, warnUnlessReady } from '../../local-server/dev.ts'
+import type { DevCommand, UiCommand } from '../flags/local.ts'
+import { complain, exitOnSignal, print, readSettings } from './process.ts'
+
+/** Resolves when the server listens. */
+export async function runDev({ cluster: options }: DevCommand, rolesFolder: URL): Promise<void> {
+  const config = await readSettings()
+  const cluster = options && { ...(await openCluster(options)), path: options.path }
+  const { send, addPage } = cluster
+    ? { send: cluster.send, addPage: undefined }
+    : await openSandbox(config, rolesFolder)
+  exitOnSignal()
+  if (config.frontProxy || config.admission || config.metricsPort !== undefined) {
+    complain('dev ignores MINTONCE_FRONT_PROXY, MINTONCE_ADMISSION_PORT and MINTONCE_METRICS_PORT')
+  }
+  const { origin } = await listen(config, send, addPage)
+  print(invitationOf({ origin, group: config.group, audiences: config.audiences, cluster }))
+  await warnUnlessReady(origin, complain)
+}
+
+async function openSandbox(config: Config, rolesFolder: URL) {
+  const { openShowcase } = await import('../../local-server/showcase.ts')
+  return openShowcase(config, rolesFolder)
+}
+
+/** Resolves when the server listens. */
+export async function runUi(command: UiCommand): Promise<void> {
+  const { serveUi } = await import('../../local-server/ui.ts')
+  exitOnSignal()
+  const { context, fetch } = await openCluster(command.cluster)
+  await serveUi({ ...command, context, fetch, print, complain })
+}

@@ -1,0 +1,28 @@
+/** What the commands take from this process: its output, its settings and its signals. */
+import { type Config, readConfig } from '../../config/config.ts'
+import { readText } from '../../k8s/node-files.ts'
+import { parseSettings } from '../../k8s/node-yaml.ts'
+
+export const print = (text: string): void => {
+  process.stdout.write(`${text}\n`)
+}
+
+export const complain = (text: string): void => {
+  process.stderr.write(`mintonce: ${text}\n`)
+}
+
+/** The same settings as the mint service reads. */
+export const readSettings = (): Promise<Config> =>
+  readConfig(process.env, { readText, parseYaml: async (text) => parseSettings(text) })
+
+/** Fires on SIGINT or SIGTERM. */
+export function listenForStop(): AbortSignal {
+  const stop = new AbortController()
+  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => stop.abort())
+  return stop.signal
+}
+
+export function exitOnSignal(): void {
+  process.once('SIGINT', () => process.exit(130))
+  process.once('SIGTERM', () => process.exit(143))
+}

@@ -1,0 +1,18 @@
+/** How the jobs report to the person or the pod that runs them. */
+import type { Failure } from '../../core/failure.ts'
+
+export interface JobOutput {
+  readonly print: (text: string) => void
+  readonly complain: (text: string) => void
+}
+
+/** Describes a failure by its reason and the call that failed. */
+export function describeFailure(failure: Failure): string {
+  const call = 'call' in failure ? ` (${failure.call})` : ''
+  if (failure.reason === 'kube_unreachable' && failure.why === 'NO_CREDENTIALS') return `not logged in${call}`
+  const group = 'groupVersion' in failure ? ` (${failure.groupVersion})` : ''
+  return `${failure.reason}${call}${group}`
+}
+
+export const adviseOutsidePod = (command: string): string =>
+  `outside a pod of the cluster, name the cluster with --kubeconfig: mintonce ${command} --kubeconfig`
