@@ -36,13 +36,16 @@ const COMMANDS: BuildOptions = {
   banner: { js: "import{createRequire}from'node:module';const require=createRequire(import.meta.url)" },
 }
 
-/** `mintonce check` needs the CRDs' schemas, also where no folder `deploy` stands beside it. */
-const embedSchemas: Plugin = {
-  name: 'schemas',
+/** Modules that read files of the source tree when they are loaded. A bundle gets their exported values instead. */
+const READS_FILES = /[\\/](manifests[\\/]crd[\\/]shipped|import[\\/]postgresql[\\/]handover-template)\.ts$/
+
+const embedFiles: Plugin = {
+  name: 'files',
   setup({ onLoad }) {
-    onLoad({ filter: /[\\/]manifests[\\/]crd[\\/]shipped\.ts$/ }, async ({ path }) => {
-      const { SCHEMAS } = await import(pathToFileURL(path).href)
-      return { contents: `export const SCHEMAS = ${JSON.stringify(SCHEMAS)}` }
+    onLoad({ filter: READS_FILES }, async ({ path }) => {
+      const exports = Object.entries(await import(pathToFileURL(path).href))
+      const lines = exports.map(([name, value]) => `export const ${name} = ${JSON.stringify(value)}`)
+      return { contents: lines.join('\n') }
     })
   },
 }
@@ -54,7 +57,7 @@ const OPTIONS: Readonly<Record<BundleName, BuildOptions>> = {
     entryPoints: [SERVER],
     plugins: [lazyBeside(SERVER), embedPageFiles],
   },
-  cli: { ...COMMANDS, entryPoints: ['src/cli.ts'], plugins: [embedPageFiles, embedSchemas] },
+  cli: { ...COMMANDS, entryPoints: ['src/cli.ts'], plugins: [embedPageFiles, embedFiles] },
   plugins: {
     ...COMMANDS,
     entryPoints: ['mint', 'revoke', 'complete-mint', 'complete-revoke'].map(

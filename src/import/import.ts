@@ -100,7 +100,11 @@ async function importDatabase(command: ImportOptions, world: World): Promise<rea
 
   const plan = decide({ server, databases, clients: clients.clients })
   const proposal: Proposal = {
-    ...{ ...plan, name, namespace, databases, kubectlFlags: world.kubectlFlags },
+    ...plan,
+    name,
+    namespace,
+    databases,
+    kubectlFlags: world.kubectlFlags,
     server: { ...server, database },
     notes: [...surroundings.gaps, ...describeDoubts({ ...plan, namespace, server }, clients), ...plan.notes],
     folder: toPath(command.output ?? name),
@@ -140,7 +144,10 @@ function toWay({ endpoint, service, adminSecret }: Target): Proposal['way'] {
   const { targetPort } = service?.spec?.ports?.find((each) => each.port === port) ?? {}
   const inPod = { name, namespace, port: typeof targetPort === 'number' ? targetPort : port }
   return {
-    ...{ host: service?.spec?.externalName ?? host, port, username, tlsMode: tls.mode },
+    host: service?.spec?.externalName ?? host,
+    port,
+    username,
+    tlsMode: tls.mode,
     hasCa: tls.ca !== undefined,
     passwordKey: findPasswordKey(adminSecret, endpoint),
     service: service?.spec?.selector ? inPod : undefined,

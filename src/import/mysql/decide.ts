@@ -92,8 +92,12 @@ function toEntry(application: Application, user: MysqlUser, username: string, is
   const fate = isKept ? 'which it keeps' : 'which the new user does not get'
   return {
     account: {
-      ...{ name, ...(username !== name && { username }), ...(isKept && { adopt: true }), dualPassword: true },
-      ...{ ...toRights(user), deliverTo: deliveryOf(application) },
+      name,
+      ...(username !== name && { username }),
+      ...(isKept && { adopt: true }),
+      dualPassword: true,
+      ...toRights(user),
+      deliverTo: deliveryOf(application),
     },
     comments: [
       `For ${listOf(titlesOf(application))}. ${isKept ? 'It keeps its user' : `A new user takes the place of ${user.account}`}.`,

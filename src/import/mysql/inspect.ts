@@ -129,7 +129,10 @@ async function look(query: Query, dialect: Dialect, names: readonly string[]): P
   })
   const tables = await query<{ name: string; count: number }>(TABLES, [databases])
   const rights: Rights = {
-    ...{ databases, hasWildcards, rows, plugin: dialect.plugin },
+    databases,
+    hasWildcards,
+    rows,
+    plugin: dialect.plugin,
     owners: new Map(notes?.map(({ username, note }) => [username, readNote(note)?.owner])),
     onDatabases: await query('SELECT * FROM mysql.db'),
     onObjects: await query(ON_OBJECTS),
@@ -148,7 +151,10 @@ async function look(query: Query, dialect: Dialect, names: readonly string[]): P
     accounts: rows.map(({ User, Host }) => ({ User, Host })),
     hasWildcards,
     login: {
-      ...{ name, account, grants, hasNotesTable: notes !== undefined },
+      name,
+      account,
+      grants,
+      hasNotesTable: notes !== undefined,
       hasActiveRole: Boolean(server.hasActiveRole),
       hasKillProcedure: Boolean(server.hasKillProcedure),
     },
@@ -214,11 +220,15 @@ function toUser(row: UserRow, rights: Rights): MysqlUser | undefined {
   const isAdministrator = administers(row, rights)
   const [here = []] = privileges
   return {
-    ...{ name: row.User, host: row.Host, account: `${row.User}@${row.Host}`, isAdministrator },
+    name: row.User,
+    host: row.Host,
+    account: `${row.User}@${row.Host}`,
+    isAdministrator,
     rights: isAdministrator ? 'administrator' : describeList(here) || (otherRights[0] ?? ''),
     managedBy: row.Host === '%' ? rights.owners.get(row.User) : undefined,
     hasUsualPlugin: row.plugin === rights.plugin,
-    ...{ privileges, otherRights },
+    privileges,
+    otherRights,
     hiddenRights: patterns.flatMap((grant) => heldIn(grant, UNNAMED)),
   }
 }

@@ -28,66 +28,96 @@ import { writeNotes } from './warnings.ts'
 /** The CRD allows no more. */
 const MAX_OWNERS = 16
 
-export function decideForPostgresql(found: PostgresqlFindings, request: Request): Plan {
-  const roles = new Map(found.roles.map((role) => [role.name, role]))
-  const roleOf = (name: string) => roles.get(name) as Role
-  const unknown = request.server.owners?.find((name) => !roles.has(name))
-  if (unknown !== undefined)
-    throw new ImportError(`the server has no role ${quoteName(unknown)}: correct --owners`)
+type Roles = ReadonlyMap<string, Role>
 
+/** Who owns the application's objects once all steps have run. */
+interface Ownership {
+  readonly owners: readonly string[]
+  /** The first ordinary role among them. Undefined stands for the role that the operator creates. */
+  readonly ownerRole: string | undefined
+  readonly handover: Handover | undefined
+}
+
+export function decideForPostgresql(found: PostgresqlFindings, request: Request): Plan {
+  const roles: Roles = new Map(found.roles.map((role) => [role.name, role]))
+  const roleOf = (name: string) => roles.get(name) as Role
   const nameEntry = createNamer(found.takenNames.filter((name) => /-[ab]$/.test(name)))
+
   const movable = request.clients.filter((client) =>
     isMovable(client, roleOf(client.username), found, request),
   )
   const applications = toApplications(movable, nameEntry)
   const users = distinct(applications.map(({ username }) => username)).map(roleOf)
+  const { owners, ownerRole, handover } = planOwnership(found, request, roles, users)
 
-  const present = findOwners(found, request, roles)
-  const handover = planHandover(found, request, present, users)
-  const owners = handover?.isStep
-    ? distinct([
-        handover.owner,
-        ...present.map(({ name }) => name).filter((name) => name !== handover.administrator),
-      ])
-    : present.map(({ name }) => name)
-  const ownerRole = owners.find((name) => !roles.get(name)?.isAdministrator)
-  // The operator keeps the role that it has once chosen for `owner`.
-  const notedRole = readDatabaseNote(roles.get(roleNameOf(request.databases[0], 'notes'))?.comment)?.ownerRole
-
-  /** Undefined stands for the role that the operator creates. */
-  const newRoleOf = ({ name, actsAs, isAdministrator }: Role): string | undefined => {
-    const acting = roles.get(actsAs ?? name)
-    return acting && !acting.isAdministrator && (actsAs || !isAdministrator) ? acting.name : ownerRole
-  }
-  const toEntry = (application: Application): Entry => {
-    const role = newRoleOf(roleOf(application.username))
-    const rights: Rights =
-      role === undefined || role === (notedRole ?? ownerRole) ? { access: 'owner' } : { role }
-    const comment = `For ${listOf(titlesOf(application))}. Its two users act as ${role ?? 'the owner'}.`
-    return {
-      account: { name: application.name, ...rights, deliverTo: deliveryOf(application) },
-      comments: [comment],
-    }
-  }
+  const newRoleOf = (user: Role) => findNewRole(user, roles) ?? ownerRole
+  const ownerLevelRole = findRecordedOwnerRole(roles, request) ?? ownerRole
+  const entries = applications.map((application) =>
+    toEntry(application, newRoleOf(roleOf(application.username)), ownerLevelRole),
+  )
 
   const adopted = users.filter(({ isAdministrator }) => !isAdministrator)
-  const failsRevoke = (name: string) =>
-    !owners.includes(name) && found.obstacles.some(({ kind, owner }) => kind === 'routine' && owner === name)
   const endings = adopted.map(({ name }) => ({
     by: 'revoke' as const,
     username: name,
     entry: nameEntry(`old-${toLabel(name, 'user')}`),
-    waits: !failsRevoke(name),
+    waits: !failsRevoke(name, found, owners),
   }))
   const moves = users.map((user) => ({ user, role: roles.get(newRoleOf(user) ?? '') }))
-  const plan = {
+
+  return {
     owners: owners.slice(0, MAX_OWNERS),
-    entries: [...applications.map(toEntry), ...endings.map(toAdoption)],
-    ...{ applications, handover, endings },
+    entries: [...entries, ...endings.map(toAdoption)],
+    applications,
+    handover,
+    endings,
     preparations: findPreparations(found, request, { owners, adopted, moves, handover }),
+    notes: writeNotes(found, request, { owners, handover }, users),
   }
-  return { ...plan, notes: writeNotes(found, request, { ...plan, owners }, users) }
 }
+
+function planOwnership(
+  found: PostgresqlFindings,
+  request: Request,
+  roles: Roles,
+  users: readonly Role[],
+): Ownership {
+  const current = findOwners(found, request, roles)
+  const handover = planHandover(found, request, current, users)
+  let owners: readonly string[] = current.map(({ name }) => name)
+  if (handover?.isStep)
+    owners = distinct([handover.owner, ...owners.filter((name) => name !== handover.administrator)])
+  const ownerRole = owners.find((name) => !roles.get(name)?.isAdministrator)
+  return { owners, ownerRole, handover }
+}
+
+/** The ordinary role that the user acts as today. Undefined if it acts as an admin user. */
+function findNewRole({ name, actsAs }: Role, roles: Roles): string | undefined {
+  const role = roles.get(actsAs ?? name)
+  return role && !role.isAdministrator ? role.name : undefined
+}
+
+/** The operator keeps the role that it has once chosen for `access: owner`. */
+function findRecordedOwnerRole(roles: Roles, { databases: [database] }: Request): string | undefined {
+  const markerRole = roles.get(roleNameOf(database, 'notes'))
+  return readDatabaseNote(markerRole?.comment)?.ownerRole
+}
+
+function toEntry(
+  application: Application,
+  role: string | undefined,
+  ownerLevelRole: string | undefined,
+): Entry {
+  const rights: Rights = role === undefined || role === ownerLevelRole ? { access: 'owner' } : { role }
+  return {
+    account: { name: application.name, ...rights, deliverTo: deliveryOf(application) },
+    comments: [`For ${listOf(titlesOf(application))}. Its two users act as ${role ?? 'the owner'}.`],
+  }
+}
+
+/** The revoke reports Failed while the user owns SECURITY DEFINER code, unless it is one of the owners. */
+const failsRevoke = (name: string, { obstacles }: PostgresqlFindings, owners: readonly string[]): boolean =>
+  !owners.includes(name) && obstacles.some(({ kind, owner }) => kind === 'routine' && owner === name)
 
 const toAdoption = ({ entry, username }: Extract<Ending, { by: 'revoke' }>): Entry => ({
   account: { name: entry, username, adopt: true },
@@ -116,7 +146,11 @@ function isMovable(
 }
 
 /** Ordinary roles come first, because `owner` acts as the first of them. */
-function findOwners(found: PostgresqlFindings, { server }: Request, roles: ReadonlyMap<string, Role>) {
+function findOwners(found: PostgresqlFindings, { server }: Request, roles: Roles) {
+  const unknown = server.owners?.find((name) => !roles.has(name))
+  if (unknown !== undefined)
+    throw new ImportError(`the server has no role ${quoteName(unknown)}: correct --owners`)
+
   const toRoles = (names: readonly string[]) => names.flatMap((name) => roles.get(name) ?? [])
   if (server.owners) return toRoles(server.owners)
   const isLevel = ({ comment }: Role) => ['read', 'write'].includes(readDatabaseNote(comment)?.is ?? '')
@@ -151,7 +185,7 @@ function planHandover(
   return {
     administrator: administrator.name,
     owner,
-    sql: writeHandover({ database, administrator: administrator.name, login, otherOwners }),
+    sql: writeHandover({ database, oldOwner: administrator.name, operatorUser: login, otherOwners }),
     runsAs: administrator.loginInherits ? login : administrator.name,
     isStep: inUse.length > 0,
   }

@@ -179,7 +179,11 @@ export async function lookAtPostgresql(
   const reaches = sumByName(insides.flatMap((each) => each.reaches))
   const relations = owners.reduce((sum, { tables, views }) => sum + tables + views, 0)
   return {
-    ...{ login, roles, sessions, owners, reaches },
+    login,
+    roles,
+    sessions,
+    owners,
+    reaches,
     version: `PostgreSQL ${login.version}`,
     contents: owners.map(describeOwner),
     users: roles.filter(({ canLogIn }) => canLogIn).map((role) => toUser(role, reaches, relations)),
