@@ -5,7 +5,7 @@ import { parseJson, textAt } from '../core/json.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import { KUBE_ORIGIN } from '../k8s/send.ts'
 import { CallError, describeError } from './call-error.ts'
-import { createGate } from './gate.ts'
+import { createGate } from './throttle.ts'
 
 export const TIMEOUT_MS = 30_000
 /** As `Accept`, this asks for a list that has only the metadata of its objects. */

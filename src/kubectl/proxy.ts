@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { startOnLeash } from './leash.ts'
+import { startOnLeash } from './background-kubectl.ts'
 import type { KubectlProxy } from './proxy-client.ts'
 
 /** A proxy that listens. It runs no credential plug-in before its first request. */

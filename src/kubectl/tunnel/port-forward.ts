@@ -5,9 +5,9 @@
 import { connect, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { visible } from '../../core/text.ts'
+import { startOnLeash } from '../background-kubectl.ts'
 import type { Forward } from '../command-line.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
-import { startOnLeash } from '../leash.ts'
 
 export const HOST = '127.0.0.1'
 export const SOCKET = { allowHalfOpen: true, noDelay: true }

@@ -9,7 +9,7 @@ import { EXIT, KubectlError } from '../exit-codes.ts'
 import type { Kubectl } from '../kubectl.ts'
 import { findPod } from './find-pod.ts'
 import { connectThroughKubectl, HOST, SOCKET, startPortForward } from './port-forward.ts'
-import { type Connect, withSpare } from './spare.ts'
+import { type Connect, withSpare } from './reuse-connection.ts'
 import { connectOverWebSocket } from './websocket.ts'
 
 export interface Tunnel {

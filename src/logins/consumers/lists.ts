@@ -1,8 +1,8 @@
 /** Finds the readers of login Secrets. The Logins of a namespace share its lists, and all namespaces share one budget. */
 
 import { CallError, unless } from '../../controller/call-error.ts'
-import { createTurns } from '../../controller/gate.ts'
 import { readList } from '../../controller/responses.ts'
+import { createTurns } from '../../controller/throttle.ts'
 import type { Fetch } from '../../core/deps.ts'
 import type { Json } from '../../core/json.ts'
 import { isFresh } from '../../core/time-limit.ts'

@@ -1,7 +1,7 @@
 /** Follows the changes to a namespace's pods and workloads after they were listed, and tells how far it has come. */
 import { CallError } from '../../controller/call-error.ts'
-import { BYTES_PER_SECOND } from '../../controller/gate.ts'
 import { METADATA_LIST, readPath } from '../../controller/responses.ts'
+import { BYTES_PER_SECOND } from '../../controller/throttle.ts'
 import { WATCH_SECONDS, type WatchEvent, watchOnce } from '../../controller/watch.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { type Json, parseJson, textAt } from '../../core/json.ts'

@@ -3,7 +3,7 @@
  * large objects at a time, and only one for each namespace. Ordinary passes never wait here.
  */
 
-import { createGate, createTurns } from '../../controller/gate.ts'
+import { createGate, createTurns } from '../../controller/throttle.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Name } from '../login.ts'
 

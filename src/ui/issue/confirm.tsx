@@ -6,9 +6,9 @@ import { visible } from '../../core/text.ts'
 import { hasPassword, isPlaintext } from '../accounts/summary.ts'
 import { usePage } from '../context.ts'
 import type { Request } from './dialog.tsx'
+import { describeLoss, titleBefore } from './messages.ts'
 import { checkReason, needsReason } from './reason.ts'
 import { offerLifetimes } from './ttl.ts'
-import { describeLoss, titleBefore } from './words.ts'
 
 interface ConfirmProps {
   readonly request: Request

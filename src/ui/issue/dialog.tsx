@@ -6,9 +6,9 @@ import { explainWrite } from '../failures.ts'
 import type { Live } from '../live.ts'
 import { SignInButton } from '../parts/states.tsx'
 import { Confirm } from './confirm.tsx'
+import { titleAfter } from './messages.ts'
 import { describeProgress } from './progress.ts'
 import { Result } from './result.tsx'
-import { titleAfter } from './words.ts'
 
 export interface Request {
   readonly verb: 'mint' | 'revoke'

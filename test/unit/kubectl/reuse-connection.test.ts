@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { withSpare } from '../../../src/kubectl/tunnel/spare.ts'
+import { withSpare } from '../../../src/kubectl/tunnel/reuse-connection.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { describeLoss, titleAfter, titleBefore } from '../../../../src/ui/issue/words.ts'
+import { describeLoss, titleAfter, titleBefore } from '../../../../src/ui/issue/messages.ts'
 import { credential, MINTED, NOW, OWN, PERSON, REVOKED } from '../credential.ts'
 
 function wordsOfRevoke(shown: ReturnType<typeof credential>): readonly string[] {
