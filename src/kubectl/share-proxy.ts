@@ -6,18 +6,18 @@
 import { wasNeverSent } from '../core/error-code.ts'
 import { whenAborted } from '../core/time-limit.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
-import type { Kubectl } from './kubectl.ts'
 import type { KubectlProxy } from './proxy-client.ts'
+import type { Transport } from './transport.ts'
 
 /**
  * `start` resolves to undefined if a proxy does not work here. It is then not called again. `first` is a proxy that needs
  * no login, and so gets the first request too.
  */
 export function shareProxy(
-  ordinary: Required<Pick<Kubectl, 'fetch' | 'watch'>>,
+  ordinary: Required<Pick<Transport, 'fetch' | 'watch'>>,
   start: () => Promise<KubectlProxy | undefined>,
   first?: Promise<KubectlProxy | undefined>,
-): Required<Omit<Kubectl, 'namespace' | 'server'>> {
+): Required<Transport> {
   let isLoggedIn = first !== undefined
   let shared = first
   const retired = new Set<KubectlProxy>()

@@ -1,0 +1,80 @@
+/** Asks kubectl which cluster, user and namespace it will use. This sends nothing to the API server. */
+import { own, parseJson, textAt } from '../core/json.ts'
+import { readText } from '../k8s/node-files.ts'
+import { EXIT, KubectlError } from './exit-codes.ts'
+import { flagValues } from './flags.ts'
+import { KubectlMissing, runKubectl } from './run-kubectl.ts'
+
+export interface Kubeconfig {
+  /** The URL of the API server. Empty in a pod without a kubeconfig. */
+  readonly server: string
+  /** Undefined if there is no current context, as in a pod. */
+  readonly context: { readonly namespace: string | undefined } | undefined
+  /** The user has a credential plugin. */
+  readonly hasPlugin: boolean
+  /** The user has a token, or a credential plugin that may supply one. */
+  readonly hasToken: boolean
+  /** The cluster has a `proxy-url`. */
+  readonly hasProxyUrl: boolean
+}
+
+/** Undefined if kubectl cannot be run. */
+export async function readKubeconfig(flags: readonly string[]): Promise<Kubeconfig | undefined> {
+  let config: unknown
+  try {
+    config = await viewConfig(['--minify', ...flags])
+  } catch (error) {
+    if (error instanceof KubectlMissing) return undefined
+    throw error
+  }
+  const { cluster, user } = await chosenEntries(config, flags)
+  const [context] = [own(config, 'contexts')].flat()
+  const hasPlugin = Boolean(own(user, 'exec'))
+  return {
+    server: textAt(cluster, 'server') ?? '',
+    context: config === undefined ? undefined : { namespace: textAt(context, 'context', 'namespace') },
+    hasPlugin,
+    hasToken: hasPlugin || Boolean(own(user, 'token') || own(user, 'tokenFile')),
+    hasProxyUrl: Boolean(own(cluster, 'proxy-url')),
+  }
+}
+
+/** The namespace of the current context, or else of the pod. Throws a KubectlError if there is neither. */
+export async function findNamespace({ context }: Kubeconfig): Promise<string> {
+  const namespace = context ? context.namespace : await podNamespace()
+  return namespace || 'default'
+}
+
+/** The cluster and the user that kubectl will use. --minify ignores --cluster and --user. */
+async function chosenEntries(minified: unknown, flags: readonly string[]) {
+  const nameOf = (kind: string) => flagValues(flags, kind).at(-1)
+  const whole = nameOf('cluster') || nameOf('user') ? await viewConfig(flags) : undefined
+  const entryOf = (kind: 'cluster' | 'user'): unknown => {
+    const name = nameOf(kind)
+    const entries = [own(name ? whole : minified, `${kind}s`)].flat()
+    const entry = entries.find((each) => !name || name === textAt(each, 'name'))
+    return own(entry, kind)
+  }
+  return { cluster: entryOf('cluster'), user: entryOf('user') }
+}
+
+/** The merged kubeconfig, with credentials redacted. Undefined if it has no current context. */
+async function viewConfig(flags: readonly string[]): Promise<unknown> {
+  const { code, stdout, stderr } = await runKubectl(['config', 'view', '--output=json', ...flags])
+  if (code === 0) return parseJson(stdout)
+  if (stderr.includes('current-context must exist')) return undefined
+  throw new KubectlError(EXIT.usage, stderr.trim() || 'error: "kubectl config view" failed')
+}
+
+const POD_NAMESPACE_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/namespace'
+
+async function podNamespace(): Promise<string> {
+  const { KUBERNETES_SERVICE_HOST, POD_NAMESPACE } = process.env
+  const name =
+    KUBERNETES_SERVICE_HOST && (POD_NAMESPACE || (await readText(POD_NAMESPACE_FILE).catch(() => '')))
+  if (name) return name.trim()
+  throw new KubectlError(
+    EXIT.usage,
+    'error: the kubeconfig is missing or has no current context: check --kubeconfig and --context',
+  )
+}

@@ -1,0 +1,68 @@
+/** Runs one kubectl process and collects its output. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { createInterface } from 'node:readline'
+import { isatty } from 'node:tty'
+import { codeOf } from '../core/error-code.ts'
+import { EXIT, KubectlError } from './exit-codes.ts'
+import { type FinishedProcess, LOGGED_IN, textForUser, USERNAME_PROMPT } from './response.ts'
+
+/** Receives login prompts. Without it, kubectl cannot prompt. */
+export type Show = ((text: string) => void) | undefined
+
+export class KubectlMissing extends KubectlError {}
+
+/** A browser that a credential plug-in opened can keep kubectl's standard error open after kubectl exits. */
+const LINGER_MS = 1000
+
+interface RunOptions {
+  readonly signal?: AbortSignal
+  readonly show?: Show
+  /** Text or a file descriptor. */
+  readonly input?: string | number | undefined
+  readonly onLine?: (line: string) => void
+  readonly onLoggedIn?: () => void
+}
+
+export async function runKubectl(
+  args: readonly string[],
+  { signal, show, input, onLine, onLoggedIn }: RunOptions = {},
+): Promise<FinishedProcess> {
+  const isInteractive = input === undefined && show !== undefined && isatty(0)
+  const stdin = typeof input === 'number' ? input : 'pipe'
+  const child = spawn('kubectl', args, { stdio: [isInteractive ? 'inherit' : stdin, 'pipe', 'pipe'] })
+  const stop = () => void child.kill()
+  let stdout = ''
+  let stderr = ''
+  let shown = 0
+  child.stdin?.on('error', () => undefined).end(input)
+  child.stdout?.setEncoding('utf8').on('data', (chunk: string) => {
+    stdout += chunk
+    if (stdout.startsWith(USERNAME_PROMPT)) stop()
+  })
+  if (onLine && child.stdout) createInterface(child.stdout).on('line', onLine)
+  child.stderr?.setEncoding('utf8').on('data', (chunk: string) => {
+    stderr += chunk
+    if (LOGGED_IN.test(stderr)) onLoggedIn?.()
+    const text = textForUser(stderr).slice(shown)
+    shown += text.length
+    show?.(text)
+  })
+  child.once('exit', () => setTimeout(() => child.stderr?.destroy(), LINGER_MS).unref())
+  process.once('exit', stop)
+  signal?.addEventListener('abort', stop)
+  try {
+    await once(child, 'spawn').catch((error: unknown) => {
+      throw new KubectlMissing(
+        EXIT.usage,
+        `error: cannot run kubectl (${codeOf(error)}): it must be on the PATH`,
+      )
+    })
+    if (signal?.aborted) stop()
+    const [code] = await once(child, 'close')
+    return { code, stdout, stderr }
+  } finally {
+    process.off('exit', stop)
+    signal?.removeEventListener('abort', stop)
+  }
+}
