@@ -2,7 +2,7 @@
 
 import type { Reader } from '../consumers/consumers.ts'
 import { allKeys } from '../consumers/uses.ts'
-import type { Situation } from './obstacles.ts'
+import type { Situation } from './setup.ts'
 
 /** Such as DB_USER, PGUSER or WORDPRESS_DATABASE_USER, but not ADMIN_USER. */
 const DATABASE_USER_VARIABLE = /(DB|DATABASE|SQL|PG|POSTGRES).*USER/i

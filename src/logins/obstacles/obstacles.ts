@@ -14,9 +14,8 @@ import {
 } from '../consumers/consumers.ts'
 import { describeHindrance, findRestartCommand } from '../consumers/remedies.ts'
 import { ALL_KEYS, allKeys, keysAtStart } from '../consumers/uses.ts'
-import type { LoginSpec } from '../login.ts'
 import { adviseOnUsername, findUsernameVariable } from './fixed-username.ts'
-import type { TrackRecord } from './track-record.ts'
+import type { Situation } from './setup.ts'
 
 export const OBSTACLE_REASONS = [
   'FixedUsername',
@@ -37,25 +36,6 @@ export interface Obstacle {
   readonly message: string
   /** The reader that it is about, as kubectl names it. */
   readonly object?: string
-}
-
-export interface Situation {
-  /** The Login's. Undefined for a manifest without one. */
-  readonly namespace: string | undefined
-  readonly secretName: string
-  readonly spec: Pick<LoginSpec, 'secret' | 'restart' | 'rotation'>
-  /** The accounts in the spec. An unknown format counts as one whose engine checks the user name. */
-  readonly accounts: readonly {
-    readonly username: string
-    readonly format?: string | undefined
-    readonly address?: string | undefined
-    /** Nothing is known about it, so the two accounts may share a user name, or need none. */
-    readonly isUnknown?: boolean
-  }[]
-  readonly readers: readonly Reader[]
-  /** Keys that others have put into the Secret, and that contain the current password. */
-  readonly staleKeys?: readonly string[]
-  readonly trackRecord?: TrackRecord | undefined
 }
 
 type Rule = (reader: Reader, context: Context) => Omit<Obstacle, 'object'> | undefined

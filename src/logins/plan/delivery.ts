@@ -7,14 +7,8 @@ import { fullName, rotationRequest, secretName } from '../login.ts'
 import type { Obstacle } from '../obstacles/obstacles.ts'
 import { describeBlock, findLoginObstacles } from '../obstacles/review.ts'
 import { findClaim, findUnrecorded, isBeforeFirstSecret } from '../secret/record.ts'
-import {
-  type Delivery,
-  type Pair,
-  readClaim,
-  recordedPasswords,
-  render,
-  withClaim,
-} from '../secret/secret.ts'
+import { type Delivery, readClaim, recordedPasswords, render, withClaim } from '../secret/secret.ts'
+import type { Pair } from '../secret/user-credentials.ts'
 import { chooseIdle, chooseSameAccount } from './choose-account.ts'
 import { primeFile } from './prime.ts'
 import { isRotation, type LoginStep, type MintCause, rest, type Seen } from './step.ts'

@@ -3,7 +3,8 @@ import type { V1Secret } from '@kubernetes/client-node'
 import type { Accounts, LoginAccount } from '../accounts.ts'
 import type { Reader } from '../consumers/consumers.ts'
 import type { Login } from '../login.ts'
-import type { Delivery, Pair, PasswordRef } from '../secret/secret.ts'
+import type { Delivery, PasswordRef } from '../secret/secret.ts'
+import type { Pair } from '../secret/user-credentials.ts'
 import { type State, state } from '../status.ts'
 
 /** What a pass has read from the cluster, and what its process remembers. */

@@ -1,7 +1,7 @@
 /** The placeholders in a Login's `spec.secret.data`. */
 import { parseServerAddress } from '../../core/server-address.ts'
 import { percentEncode } from '../../core/template.ts'
-import type { Pair } from './secret.ts'
+import type { Pair } from './user-credentials.ts'
 
 const PLACEHOLDER = /\{(username|password|host|port|dbname)\}/g
 

@@ -9,16 +9,12 @@ import { read } from '../../engines/shape.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
 import { GROUP, type Login, type Name, secretName } from '../login.ts'
 import { fill } from './placeholders.ts'
+import type { Pair } from './user-credentials.ts'
 
 /** Names the Login that may write the Secret. */
 export const LOGIN_LABEL = `${GROUP}/login`
 const RECORD = `${GROUP}/record`
 const CLAIM = `${GROUP}/claim`
-
-export interface Pair {
-  readonly username: string
-  readonly password: string
-}
 
 /** A Credential, and the `status.password.id` of one of its passwords. A password set by hand has an empty id. */
 export interface PasswordRef extends Name {

@@ -5,9 +5,9 @@ import { adviseOnPooler } from '../../core/pooler.ts'
 import { visible } from '../../core/text.ts'
 import { hasPassword, isPlaintext } from '../accounts/summary.ts'
 import { usePage } from '../context.ts'
-import type { Request } from './dialog.tsx'
 import { describeLoss, titleBefore } from './messages.ts'
 import { checkReason, needsReason } from './reason.ts'
+import type { Request } from './request.ts'
 import { offerLifetimes } from './ttl.ts'
 
 interface ConfirmProps {

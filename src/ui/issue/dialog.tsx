@@ -8,13 +8,8 @@ import { SignInButton } from '../parts/states.tsx'
 import { Confirm } from './confirm.tsx'
 import { titleAfter } from './messages.ts'
 import { describeProgress } from './progress.ts'
+import type { Request } from './request.ts'
 import { Result } from './result.tsx'
-
-export interface Request {
-  readonly verb: 'mint' | 'revoke'
-  /** The account as it was when the dialog opened. The request holds only for this version. */
-  readonly shown: Credential
-}
 
 interface DialogProps {
   readonly request: Request

@@ -1,7 +1,8 @@
 /** What keeps a rotation from finishing. Unless a row says otherwise, two PostgreSQL accounts take turns. */
 import { describe, expect, test } from 'vitest'
 import { toReaders } from '../../../src/logins/consumers/consumers.ts'
-import { findObstacles, OBSTACLE_REASONS, type Situation } from '../../../src/logins/obstacles/obstacles.ts'
+import { findObstacles, OBSTACLE_REASONS } from '../../../src/logins/obstacles/obstacles.ts'
+import type { Situation } from '../../../src/logins/obstacles/setup.ts'
 import { SERVERS } from '../../../src/operator/servers/index.ts'
 import { ownedBy, reader, TAKES_ALL, takes, variable } from './consumers.ts'
 

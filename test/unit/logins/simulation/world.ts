@@ -9,7 +9,7 @@ import type { Cluster } from '../../../../src/logins/cluster.ts'
 import type { Reader } from '../../../../src/logins/consumers/consumers.ts'
 import { PASSWORD_MANAGER } from '../../../../src/logins/consumers/old-pods.ts'
 import type { Login, LoginSpec } from '../../../../src/logins/login.ts'
-import type { Pair } from '../../../../src/logins/secret/secret.ts'
+import type { Pair } from '../../../../src/logins/secret/user-credentials.ts'
 import { seeded } from '../../../support/fuzz/http.ts'
 import { createDatabase } from './database.ts'
 

@@ -1,0 +1,5 @@
+/** The username and password that a Login delivers. */
+export interface Pair {
+  readonly username: string
+  readonly password: string
+}
