@@ -2,18 +2,18 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Plugin } from 'esbuild'
-import type { PageFiles } from '../src/core/web-ui.ts'
+import type { WebUiFiles } from '../src/core/web-ui.ts'
 
 const UI = join(import.meta.dirname, '../src/ui')
 
-let files: Promise<PageFiles> | undefined
+let files: Promise<WebUiFiles> | undefined
 
-export function loadPageFiles(): Promise<PageFiles> {
+export function loadWebUiFiles(): Promise<WebUiFiles> {
   files ??= buildPageFiles()
   return files
 }
 
-async function buildPageFiles(): Promise<PageFiles> {
+async function buildPageFiles(): Promise<WebUiFiles> {
   const [script, style, icon] = await Promise.all([
     bundleForBrowser('main.tsx'),
     bundleForBrowser('styles/page.css'),
@@ -39,7 +39,7 @@ async function bundleForBrowser(entry: string): Promise<string> {
 
 /** The source of a module that has the built files, and needs no bundler. */
 export const pageFilesModule = async (): Promise<string> =>
-  `export const loadPageFiles = async () => (${JSON.stringify(await loadPageFiles())})\n`
+  `export const loadWebUiFiles = async () => (${JSON.stringify(await loadWebUiFiles())})\n`
 
 /** Puts that module into a bundle. */
 export const embedPageFiles: Plugin = {

@@ -1,6 +1,6 @@
 import { Hono } from 'hono'
 import type { Env } from './handlers/context.ts'
-import { get, list, logRefusal } from './handlers/credentials.ts'
+import { get, list, logRejection } from './handlers/credentials.ts'
 import { discovery } from './handlers/discovery.ts'
 import { livez, readyz, version } from './handlers/health.ts'
 import { authenticated } from './handlers/identity.ts'
@@ -25,7 +25,7 @@ export function createApp(services: PlatformServices): Hono<Env> {
 
   // Each handler runs its own access review in parallel with its reads. Middleware would cost a round trip.
   const caller = authenticated(services)
-  const reading = [logRefusal(services), caller] as const
+  const reading = [logRejection(services), caller] as const
   const listing = [countAs('list'), ...reading, list(services)] as const // and watching
   const issuing = [audited(services, 'credential'), noRetries, writeTimeouts(services), caller] as const
   const syncing = [audited(services, 'sync'), timeout(services.deadlineMs), caller] as const

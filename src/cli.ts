@@ -134,7 +134,7 @@ async function adoptOrSeed({
 async function checkDefinitions(command: Pick<DefinitionCommand, 'files' | 'release'>): Promise<number> {
   const read = createVariableReader(process.env)
   const hosts = readWebhookHosts(read)
-  read.throwIfRefused()
+  read.throwIfRejected()
   const { runDefinitionCheck } = await import('./check/check.ts')
   return runDefinitionCheck({ ...command, readDocuments, hosts, print, complain })
 }

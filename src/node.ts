@@ -9,7 +9,7 @@ import { noMetrics } from './core/deps.ts'
 import { parseJson, textAt } from './core/json.ts'
 import { createLog } from './core/log.ts'
 import { decodeData } from './core/text.ts'
-import { withPageIfOn } from './handlers/hosted-web-ui.ts'
+import { withWebUiIfOn } from './handlers/hosted-web-ui.ts'
 import { readText } from './k8s/node-files.ts'
 import { inClusterSend } from './k8s/node-in-cluster.ts'
 import { createIssuerGet } from './k8s/node-issuer.ts'
@@ -55,7 +55,7 @@ async function main(): Promise<void> {
     ...front,
   }
   const services = createServices(config, runtime)
-  const app = output.guard(await withPageIfOn(createApp(services), config, log))
+  const app = output.guard(await withWebUiIfOn(createApp(services), config, log))
   const { group, port, listenAddress: address, drainMs } = config
   const admission = await openAdmission(config, services)
   const serving = serve({ app, group, port, address, drainMs, log, tls })

@@ -9,7 +9,7 @@ import { createLog } from './core/log.ts'
 import { nextTurn } from './core/time-limit.ts'
 import { scanForTick } from './credentials/expiry/expiry.ts'
 import { crashResponse } from './handlers/answer.ts'
-import { withPageIfOn } from './handlers/hosted-web-ui.ts'
+import { withWebUiIfOn } from './handlers/hosted-web-ui.ts'
 import type { Api } from './handlers/web-ui.ts'
 import { sendOver } from './k8s/send.ts'
 import type { PlatformServices } from './platform/services.ts'
@@ -105,7 +105,7 @@ async function build(env: WorkerEnv): Promise<Built> {
     instance: 'worker',
     canShareWatches: false,
   })
-  return { app: await withPageIfOn(createApp(services), config, deps.log), services }
+  return { app: await withWebUiIfOn(createApp(services), config, deps.log), services }
 }
 
 function kubeOf({ KUBE, KUBE_TOKEN }: WorkerEnv): Fetch {

@@ -6,7 +6,7 @@ import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { getRequestListener } from '@hono/node-server'
-import { exampleFunction, exampleTenant, exampleUsers, TENANT } from '../../src/sandbox/example.ts'
+import { exampleMintService, exampleTenant, exampleUsers, TENANT } from '../../src/sandbox/example.ts'
 import { createSandbox } from '../../src/sandbox/sandbox.ts'
 import { shippedRoles } from '../../test/support/backends/manifests.ts'
 import { createAuthority } from '../../test/support/certificates.ts'
@@ -84,7 +84,7 @@ async function startApi(bench: Bench) {
   ].join('.')
   for (const { token: name, ...user } of exampleUsers)
     if (name === 'tenant-admin') sandbox.addToken(token, user)
-  sandbox.addToken('mintonce', { ...exampleFunction, audiences: ['api'] })
+  sandbox.addToken('mintonce', { ...exampleMintService, audiences: ['api'] })
   const tokenFile = join(folder, 'token')
   await writeFile(tokenFile, 'mintonce')
 

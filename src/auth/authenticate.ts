@@ -3,7 +3,7 @@ import { ok, type Result } from '../core/result.ts'
 import { type Authenticator, type Caller, type Presented, unauthenticated } from './authenticator.ts'
 
 /**
- * Tries the authenticators in order, until one accepts or refuses. If none does, fails with
+ * Tries the authenticators in order, until one accepts or rejects. If none does, fails with
  * `unauthenticated`: there are no anonymous callers.
  */
 export const createAuthenticate =
@@ -25,10 +25,10 @@ export const createAuthenticate =
 const BEARER = /^bearer +([!-+\--~]+)$/i
 
 /**
- * Reads the bearer token (RFC 6750, section 2.1). Any other Authorization header is refused rather than
+ * Reads the bearer token (RFC 6750, section 2.1). Any other Authorization header is rejected rather than
  * ignored, because its sender expects to be identified by it.
  */
-export function presentedBy(headers: Headers): Pick<Presented, 'token' | 'refused'> {
+export function presentedBy(headers: Headers): Pick<Presented, 'token' | 'rejection'> {
   const header = headers.get('Authorization')
   if (header === null) return { token: undefined }
   const token = BEARER.exec(header.trim())?.[1]
@@ -36,11 +36,14 @@ export function presentedBy(headers: Headers): Pick<Presented, 'token' | 'refuse
   const why = header.includes(',')
     ? 'more than one Authorization header, or a comma in it'
     : 'the Authorization header is not a bearer token'
-  return { token: undefined, refused: unauthenticated(why, 'send one header "Authorization: Bearer TOKEN"') }
+  return {
+    token: undefined,
+    rejection: unauthenticated(why, 'send one header "Authorization: Bearer TOKEN"'),
+  }
 }
 
 /** Stops the chain when the Authorization header is malformed. */
 export const authorizationHeader: Authenticator = {
   name: 'authorization-header',
-  authenticate: async ({ refused }) => refused ?? ok(undefined),
+  authenticate: async ({ rejection }) => rejection ?? ok(undefined),
 }

@@ -63,7 +63,7 @@ const NEEDS_PREFIX =
 
 /**
  * Parses kube-apiserver's `AuthenticationConfiguration` (`k8s.io/apiserver/pkg/apis/apiserver/validation`),
- * and reports every problem with its path. Unlike upstream it refuses CEL, anonymous access,
+ * and reports every problem with its path. Unlike upstream it rejects CEL, anonymous access,
  * `egressSelectorType`, `system:` prefixes and the cluster's ServiceAccount issuer, whose revoked tokens only
  * a TokenReview detects.
  */
@@ -78,8 +78,8 @@ export function parseAuthenticationConfig(document: unknown, options: ParseOptio
     problems.push(`jwt: Too many: ${entries.length}: must have at most ${MAX_ISSUERS} items`)
   }
   const issuers = entries.slice(0, MAX_ISSUERS).map((entry) => readIssuer(entry, options))
-  refuseDuplicates(entries, 'url')
-  refuseDuplicates(entries, 'discoveryURL')
+  rejectDuplicates(entries, 'url')
+  rejectDuplicates(entries, 'discoveryURL')
   checkKeySetUrls(issuers, options, problems)
   return problems.length === 0 ? { ok: true, issuers } : { ok: false, problems }
 }
@@ -95,7 +95,7 @@ function checkType(root: ConfigField): void {
   }
 }
 
-/** Anonymous callers are never served, so refuse the setting rather than ignore it. */
+/** Anonymous callers are never served, so reject the setting rather than ignore it. */
 function checkAnonymous(field: ConfigField): void {
   checkKeys(field, ['enabled', 'conditions'])
   const enabled = enterField(field, 'enabled')
@@ -201,7 +201,7 @@ function readCertificates(field: ConfigField): string | undefined {
   return text
 }
 
-function refuseDuplicates(entries: readonly ConfigField[], key: 'url' | 'discoveryURL'): void {
+function rejectDuplicates(entries: readonly ConfigField[], key: 'url' | 'discoveryURL'): void {
   const seen = new Set<unknown>()
   for (const entry of entries) {
     const field = enterField(enterField(entry, 'issuer'), key)
@@ -251,7 +251,7 @@ function readClaimRules(entry: ConfigField): ClaimRules {
 
 function readPrefixedClaim(field: ConfigField): PrefixedClaim | undefined {
   checkKeys(field, ['claim', 'prefix', 'expression'])
-  refuseExpression(field)
+  rejectExpression(field)
   const prefixField = enterField(field, 'prefix')
   const claim = expectText(enterField(field, 'claim'))
   const prefix = expectText(prefixField)
@@ -268,7 +268,7 @@ function readPrefixedClaim(field: ConfigField): PrefixedClaim | undefined {
 
 function readUid(field: ConfigField): string | undefined {
   checkKeys(field, ['claim', 'expression'])
-  refuseExpression(field)
+  rejectExpression(field)
   return expectText(enterField(field, 'claim')) || undefined
 }
 
@@ -276,7 +276,7 @@ function readRequiredClaims(rules: ConfigField): ReadonlyMap<string, string> {
   const claims = new Map<string, string>()
   for (const rule of expectList(rules)) {
     checkKeys(rule, ['claim', 'requiredValue', 'expression', 'message'])
-    refuseExpression(rule)
+    rejectExpression(rule)
     const claimField = enterField(rule, 'claim')
     const claim = expectText(claimField)
     const message = enterField(rule, 'message')
@@ -293,7 +293,7 @@ function readRequiredClaims(rules: ConfigField): ReadonlyMap<string, string> {
 const hasEither = (field: ConfigField): boolean =>
   isFilled(enterField(field, 'claim')) || isFilled(enterField(field, 'expression'))
 
-function refuseExpression(field: ConfigField): void {
+function rejectExpression(field: ConfigField): void {
   const expression = enterField(field, 'expression')
   if (isFilled(expression)) reportForbidden(expression, NO_CEL)
 }

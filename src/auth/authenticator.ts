@@ -19,7 +19,7 @@ export interface ClientCertificate {
 export interface Presented {
   readonly token: string | undefined
   /** Set when the Authorization header is malformed. */
-  readonly refused?: Failed
+  readonly rejection?: Failed
   readonly headers?: HeaderLines
   readonly clientCertificate?: ClientCertificate
   readonly signal?: AbortSignal

@@ -12,7 +12,7 @@ export interface EventSenders {
 }
 
 /** The request's bearer token, and the `mintoncekey` attribute of each of its events. */
-export interface SentWith extends Pick<Presented, 'token' | 'refused' | 'signal'> {
+export interface SentWith extends Pick<Presented, 'token' | 'rejection' | 'signal'> {
   readonly keys: readonly string[]
 }
 
@@ -33,10 +33,10 @@ export function createEventSender(
   if (keys.length === 0 && oidc === undefined) return undefined
   const tokenReview = oidc && createTokenReviewAuthenticator({ ...options, audiences: [oidc.audience] })
   return async (sent) => {
-    const right = await Promise.all([...new Set(sent.keys)].map((key) => isOneOf(keys, key)))
-    if (right.length > 0 && !right.includes(false)) return ok(undefined)
-    const { token, refused } = sent
-    if (refused !== undefined) return refused
+    const matches = await Promise.all([...new Set(sent.keys)].map((key) => isOneOf(keys, key)))
+    if (matches.length > 0 && !matches.includes(false)) return ok(undefined)
+    const { token, rejection } = sent
+    if (rejection !== undefined) return rejection
     if (token === undefined) return unauthenticated('no token, and an event key is missing or wrong')
     if (await isOneOf(keys, token)) return ok(undefined)
     if (tokenReview === undefined) return unauthenticated('the token is not an event key')

@@ -28,8 +28,8 @@ export async function impersonated(
   if (!wanted.ok) return wanted
   if (wanted.value === undefined) return ok(caller)
   const reviews = listRequiredAccess(wanted.value).map((access) => authorize(caller, access, options))
-  const refused = (await Promise.all(reviews)).find((reviewed) => !reviewed.ok)
-  return refused ?? ok(callerAs(wanted.value, caller))
+  const rejection = (await Promise.all(reviews)).find((reviewed) => !reviewed.ok)
+  return rejection ?? ok(callerAs(wanted.value, caller))
 }
 
 /** In upstream's order, so that a refusal names the same value. */

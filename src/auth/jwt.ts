@@ -85,7 +85,9 @@ function createVerifier(issuer: IssuerConfig, keySet: KeySet, now: Deps['now'], 
       if (!newer.ok) return newer
       if (newer.value !== undefined) checked = await checkNow(token, newer.value)
     }
-    return 'error' in checked ? refusal(checked.error, token, issuer) : callerFrom(checked.payload, issuer)
+    return 'error' in checked
+      ? toRejection(checked.error, token, issuer)
+      : callerFrom(checked.payload, issuer)
   }
 }
 
@@ -112,8 +114,8 @@ const mayNeedNewerKeys = (error: unknown, token: string): boolean =>
   error instanceof errors.JWKSNoMatchingKey ||
   (error instanceof errors.JWSSignatureVerificationFailed && headerField(token, 'kid') === undefined)
 
-/** Any error refuses the token, including the runtime's error for a key that it cannot import. */
-function refusal(error: unknown, token: string, { audiences }: IssuerConfig): Failed {
+/** Any error rejects the token, including the runtime's error for a key that it cannot import. */
+function toRejection(error: unknown, token: string, { audiences }: IssuerConfig): Failed {
   if (!hasAcceptedAlgorithm(token)) return WRONG_ALGORITHM
   if (!(error instanceof errors.JOSEError)) return unauthenticated('its key cannot be used')
   if (!isClaimError(error)) return unauthenticated(error.code)

@@ -3,7 +3,7 @@ import { at, type Json, textAt } from '../core/json.ts'
 import { credentialNamedBy } from '../credentials/naming.ts'
 import type { EngineOperator, Reference } from '../engines/engine.ts'
 import { workloads } from '../engines/workloads.ts'
-import { type Reader, toReaders } from '../logins/consumers/consumers.ts'
+import { type Consumer, toConsumers } from '../logins/consumers/consumers.ts'
 import { type AccountSetManifest, isAccountSet, readAccountSet } from './account-set-manifest.ts'
 import { type ContainerInputs, readContainerInputs } from './container-inputs.ts'
 import { asFinished } from './draft/draft.ts'
@@ -24,7 +24,7 @@ export interface Entry {
   readonly isWorkload: boolean
   readonly references: readonly Located[]
   /** For a workload: how it reads each Secret, by the Secret's name. */
-  readonly readers: ReadonlyMap<string, Reader>
+  readonly readers: ReadonlyMap<string, Consumer>
   readonly containerInputs: ContainerInputs | undefined
   readonly login: LoginManifest | undefined
   readonly accountSet: AccountSetManifest | undefined
@@ -62,7 +62,7 @@ export function toEntry(object: Json, draft = asFinished(object)): Entry {
     operator,
     isWorkload,
     references,
-    readers: isWorkload && !isSpokenFor(object) ? toReaders(kind, object) : new Map(),
+    readers: isWorkload && !isSpokenFor(object) ? toConsumers(kind, object) : new Map(),
     containerInputs: isWorkload ? readContainerInputs(kind, object) : undefined,
     login: isLogin(object) ? readLogin(object, draft) : undefined,
     accountSet: isAccountSet(object) ? readAccountSet(object, draft) : undefined,

@@ -171,7 +171,7 @@ function findRotationObstacles(
   accounts: readonly Account[],
   input: Input,
 ): readonly Obstacle[] {
-  const readers = input
+  const consumers = input
     .workloads(secretName, namespace)
     .flatMap((entry) => entry.readers.get(secretName) ?? [])
   const obstacles = findObstacles({
@@ -183,7 +183,7 @@ function findRotationObstacles(
       rotation: { skipChecks: spec.rotation.skipChecks ?? false },
     },
     accounts,
-    readers,
+    consumers,
   })
   return obstacles.filter(({ reason }) => reason !== 'NoReaders' || input.hasWorkloads)
 }

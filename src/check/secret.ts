@@ -7,7 +7,7 @@ import { readMaxTtl } from '../credentials/secret/expiry-time.ts'
 import { readTls } from '../credentials/secret/tls.ts'
 import { teamCredential } from '../credentials/team/names.ts'
 import { readTeam } from '../credentials/team/secrets.ts'
-import { formatObstacle, refusedByEngine } from '../engines/index.ts'
+import { formatObstacle, rejectedByEngine } from '../engines/index.ts'
 import { findTargets } from '../engines/secret-writers.ts'
 import type { Secret } from '../k8s/objects.ts'
 import { findDeliverToProblem } from './consent.ts'
@@ -40,7 +40,7 @@ export function checkSecret(object: Json, input: Input, draft = asFinished(objec
   const obstacle = isComparable && formatObstacle(secret, format)
   const undoing = findUndoing(draft.known, secret, key)
   const problem =
-    (isComparable && refusedByEngine(username, format, secret.metadata.labels)) ||
+    (isComparable && rejectedByEngine(username, format, secret.metadata.labels)) ||
     (secret.immutable === true && 'it is immutable: remove "immutable", so that a mint can write it') ||
     (obstacle && `${obstacle.why}: ${obstacle.advice}`) ||
     (undoing && `${undoing}: applying the manifest again would undo every mint`) ||

@@ -19,7 +19,7 @@ export interface Credential {
     readonly format?: string
     /** Only with `deliverTo`: the value is part of a file, such as an htpasswd file or a template. */
     readonly inFile?: true
-    /** The longest lifetime of a new password, from the annotation `max-ttl`. A mint that names none gets this one. */
+    /** The maximum TTL of a new password, from the annotation `max-ttl`. A mint that names none gets this one. */
     readonly maxExpirationSeconds?: number
     /** Where the account logs in, such as `postgresql://orders.db.svc:5432/app`, if its Secret says. */
     readonly address?: string
@@ -44,7 +44,7 @@ export interface Credential {
       readonly at?: string
       /** The Kubernetes user who asked for it. */
       readonly by?: string
-      /** When mintonce revokes the password. Absent if it has no deadline. */
+      /** When mintonce revokes the password. Absent if it does not expire. */
       readonly expiresAt?: string
       /** `expiresAt` has passed, and the password is not revoked yet. */
       readonly overdue?: true
@@ -62,7 +62,7 @@ export interface Credential {
       readonly by: string
       /** The real caller, if the request used impersonation. */
       readonly impersonator?: string
-      /** The deadline that this mint gave the password. */
+      /** The expiry time that this mint gave the password. */
       readonly expiresAt?: string
       /** Why the caller asked for it, in their own words. */
       readonly reason?: string

@@ -73,8 +73,8 @@ function unlessAborted<T>(work: () => Promise<T>, signal: AbortSignal | undefine
 function failureOf(code: number, body: unknown, text: string): ClientFailure {
   const reason = textAt(body, 'reason')
   const message = textAt(body, 'message')
-  const isRefusal = code >= 400 && own(body, 'kind') === 'Status' && own(body, 'code') === code
-  if (isRefusal && reason !== undefined && message !== undefined) {
+  const isRejection = code >= 400 && own(body, 'kind') === 'Status' && own(body, 'code') === code
+  if (isRejection && reason !== undefined && message !== undefined) {
     const [cause] = [at(body, 'details', 'causes')].flat()
     const failureCode = filledAt(cause, 'reason') as FailureCode | undefined
     return { kind: 'status', code, reason, message, ...(failureCode && { failureCode }) }

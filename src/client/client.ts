@@ -236,7 +236,8 @@ export function createClient(options: ClientOptions = {}): Client {
         expirationSeconds,
         reason: reason || undefined,
       }
-      // An older server must refuse these fields, not ignore them and write without consent, a deadline or a reason.
+      // An older server must reject these fields, not ignore them and write without consent, an expiry time or a
+      // reason.
       const isStrict = [deliverTo, expirationSeconds, spec.reason].some((field) => field !== undefined)
       return call<T>([namespace, 'credentials', name, verb], 'CredentialRequest', {
         verb: dryRun ? 'read' : verb,

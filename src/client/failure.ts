@@ -123,7 +123,7 @@ export interface ForeignAnswer {
   readonly code: number
   readonly reason: 'NotReached' | 'NotUnderstood'
   readonly message: string
-  /** kube-apiserver's aggregation layer says that it never reached the function. */
+  /** kube-apiserver's aggregation layer says that it never reached the mint service. */
   readonly undelivered?: true
 }
 

@@ -10,8 +10,8 @@ const NAMES = 'MINTONCE_TRUST_ANCHOR_NAMES'
 export function readAnchors(read: VariableReader): AnchorSettings | undefined {
   const [isOn, labels, names] = [read.isOn(ENABLED), read.isOn(LABELS), readNames(read)]
   if (isOn) return { labels, names }
-  if (labels) read.refuse(LABELS, `needs ${ENABLED}=on`)
-  if (names.size > 0) read.refuse(NAMES, `needs ${ENABLED}=on`)
+  if (labels) read.reject(LABELS, `needs ${ENABLED}=on`)
+  if (names.size > 0) read.reject(NAMES, `needs ${ENABLED}=on`)
   return undefined
 }
 
@@ -31,7 +31,7 @@ function readNames(read: VariableReader): AnchorNames {
     if (rule && KIND.test(kind)) rules.set(kind, rule)
   }
   if (rules.size > 0 && rules.size === entries.length) return rules
-  read.refuse(
+  read.reject(
     NAMES,
     'must be default, or JSON such as {"Postgres":{"source":"{release}-ca","key":"ca.crt"}}: ' +
       'for each application kind, a Secret name that contains {release} once, and a key in that Secret',

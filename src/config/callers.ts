@@ -21,7 +21,7 @@ export async function readIssuers(read: VariableReader, host: Host): Promise<rea
   const { readText = noFiles, parseYaml = noYaml, serviceAccountIssuers = [] } = host
   const keySetUrls = readKeySetUrls(read, 'MINTONCE_KEY_SET_URLS')
   const [inline, file] = [read.text(INLINE), read.text(FILE)]
-  if (inline && file) read.refuse(INLINE, `set this or ${FILE}, not both`)
+  if (inline && file) read.reject(INLINE, `set this or ${FILE}, not both`)
   const name = inline ? INLINE : FILE
   try {
     const text = inline ?? (file && (await readText(file)))
@@ -29,9 +29,9 @@ export async function readIssuers(read: VariableReader, host: Host): Promise<rea
     const document = parseJson(text) ?? (await parseYaml(text))
     const parsed = parseAuthenticationConfig(document, { keySetUrls, serviceAccountIssuers })
     if (parsed.ok) return parsed.issuers
-    for (const problem of parsed.problems) read.refuse(name, problem)
+    for (const problem of parsed.problems) read.reject(name, problem)
   } catch (error) {
-    read.refuse(name, error instanceof Error ? error.message : 'cannot be read')
+    read.reject(name, error instanceof Error ? error.message : 'cannot be read')
   }
   return []
 }
@@ -42,7 +42,7 @@ function readKeySetUrls(read: VariableReader, name: string): ReadonlyMap<string,
   for (const pair of read.words(name)) {
     const [, issuer = '', address = ''] = /^(.+)=(https:\/\/.*)$/.exec(pair) ?? []
     if (!URL.canParse(address))
-      read.refuse(name, 'must be pairs of https://issuer=https://address, separated by spaces')
+      read.reject(name, 'must be pairs of https://issuer=https://address, separated by spaces')
     urls.set(issuer, address)
   }
   return urls
@@ -55,8 +55,8 @@ export function readEventSenders(read: VariableReader): EventSenders {
   const keys = readKeys(read, 'MINTONCE_EVENTS_KEYS')
   const [audience, usernames] = [read.text(AUDIENCE), read.list(SENDERS)]
   if (audience && usernames.length === 0)
-    read.refuse(SENDERS, `must name at least one user beside ${AUDIENCE}`)
-  if (!audience && usernames.length > 0) read.refuse(AUDIENCE, `must be set beside ${SENDERS}`)
+    read.reject(SENDERS, `must name at least one user beside ${AUDIENCE}`)
+  if (!audience && usernames.length > 0) read.reject(AUDIENCE, `must be set beside ${SENDERS}`)
   return { keys, oidc: audience ? { audience, usernames } : undefined }
 }
 
@@ -69,7 +69,7 @@ const KEY = /^[A-Za-z0-9._~+/=-]{16,}$/
 export function readKeys(read: VariableReader, name: string): readonly string[] {
   const keys = read.words(name)
   if (keys.length <= MAX_KEYS && keys.every((key) => KEY.test(key))) return keys
-  read.refuse(
+  read.reject(
     name,
     'must be one or two keys of at least 16 letters, digits and "._~+/=-", separated by white space',
   )

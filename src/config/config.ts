@@ -34,8 +34,8 @@ export interface Config {
   /** How long to wait before deleting the Secret of an undeclared account, or a seed without a release. */
   readonly graceMs: number
   readonly expiry: ExpiryMode
-  /** Whether to serve the page at `/ui/`. */
-  readonly hasPage: boolean
+  /** Whether to serve the web UI at `/ui/`. */
+  readonly hasWebUi: boolean
   readonly logLevel: LogLevel
   readonly kubeUrl: string
   readonly kubeCaFile: string
@@ -86,7 +86,7 @@ export async function readConfig(variables: Variables, host: Host = {}): Promise
     graceMs: read.whole('MINTONCE_GRACE_SECONDS', 600, 1, 86_400) * 1000,
     // A process that scales to zero cannot keep a timer.
     expiry: read.oneOf('MINTONCE_EXPIRY', env.K_SERVICE ? 'off' : 'timer', ['timer', 'tick', 'off']),
-    hasPage: read.isOn('MINTONCE_UI'),
+    hasWebUi: read.isOn('MINTONCE_UI'),
     logLevel: read.oneOf('MINTONCE_LOG_LEVEL', 'info', LOG_LEVELS),
     kubeUrl: read.matching(
       'MINTONCE_KUBE_URL',
@@ -108,21 +108,21 @@ export async function readConfig(variables: Variables, host: Host = {}): Promise
     fluxKeys: readKeys(read, 'MINTONCE_FLUX_KEYS'),
   }
   if (config.audiences.length === 0)
-    read.refuse('MINTONCE_AUDIENCES', 'must list at least one value, separated by commas')
+    read.reject('MINTONCE_AUDIENCES', 'must list at least one value, separated by commas')
   if (config.listenAddress && !LISTEN_ADDRESS.test(config.listenAddress))
-    read.refuse('MINTONCE_LISTEN_ADDRESS', 'must be an IP address or localhost')
+    read.reject('MINTONCE_LISTEN_ADDRESS', 'must be an IP address or localhost')
   if (config.frontProxy && config.tls === undefined)
-    read.refuse(
+    read.reject(
       'MINTONCE_FRONT_PROXY',
       'needs MINTONCE_TLS_CERT_FILE: the proxy authenticates with a client certificate',
     )
   if (config.deadlineMs <= 2 * config.kubeTimeoutMs) {
-    read.refuse('MINTONCE_DEADLINE_SECONDS', 'must be more than twice MINTONCE_KUBE_TIMEOUT_SECONDS')
+    read.reject('MINTONCE_DEADLINE_SECONDS', 'must be more than twice MINTONCE_KUBE_TIMEOUT_SECONDS')
   }
   // A misspelt variable would silently leave a default in force.
   for (const name of read.unread())
-    if (name.startsWith('MINTONCE_')) read.refuse(name, 'there is no such setting')
-  read.throwIfRefused()
+    if (name.startsWith('MINTONCE_')) read.reject(name, 'there is no such setting')
+  read.throwIfRejected()
   return config
 }
 
@@ -134,7 +134,7 @@ export function readWebhookHosts(read: VariableReader): WebhookHosts {
   const name = 'MINTONCE_WEBHOOK_HOSTS'
   const hosts = read.list(name, CLUSTER_SERVICES).map((host) => host.toLowerCase())
   if (hosts.length === 0 || !hosts.every((host) => HOST.test(host)))
-    read.refuse(name, 'must be host names, or suffixes of them such as .svc, separated by commas')
+    read.reject(name, 'must be host names, or suffixes of them such as .svc, separated by commas')
   return hosts
 }
 

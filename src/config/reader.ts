@@ -6,24 +6,24 @@ export type VariableReader = ReturnType<typeof createVariableReader>
 export function createVariableReader(env: Variables) {
   const problems: string[] = []
   const unread = new Set(Object.keys(env))
-  const refuse = (name: string, problem: string): void => void problems.push(`${name}: ${problem}`)
+  const reject = (name: string, problem: string): void => void problems.push(`${name}: ${problem}`)
   const text = (name: string): string | undefined => {
     unread.delete(name)
     return env[name] || undefined
   }
   const oneOf = <T extends string>(name: string, fallback: T, choices: readonly T[]): T => {
     const chosen = choices.find((choice) => choice === (text(name) ?? fallback))
-    if (chosen === undefined) refuse(name, `must be one of ${choices.join(', ')}`)
+    if (chosen === undefined) reject(name, `must be one of ${choices.join(', ')}`)
     return chosen ?? fallback
   }
   const whole = (name: string, fallback: number, min: number, max: number): number => {
     const value = text(name) ?? String(fallback)
     if (/^\d+$/.test(value) && Number(value) >= min && Number(value) <= max) return Number(value)
-    refuse(name, `must be a whole number from ${min} to ${max}`)
+    reject(name, `must be a whole number from ${min} to ${max}`)
     return fallback
   }
   return {
-    refuse,
+    reject,
     text,
     oneOf,
     whole,
@@ -34,11 +34,11 @@ export function createVariableReader(env: Variables) {
       (text(name)?.split(',') ?? fallback).map((item) => item.trim()).filter(Boolean),
     matching(name: string, fallback: string, pattern: RegExp, what: string): string {
       const value = text(name) ?? fallback
-      if (!pattern.test(value)) refuse(name, `must be ${what}, such as ${fallback}`)
+      if (!pattern.test(value)) reject(name, `must be ${what}, such as ${fallback}`)
       return value
     },
     unread: (): readonly string[] => [...unread],
-    throwIfRefused(): void {
+    throwIfRejected(): void {
       if (problems.length > 0) throw new Error(`bad configuration:\n  ${problems.join('\n  ')}`)
     },
   }

@@ -55,7 +55,7 @@ const DAY_SECONDS = 86_400
 /** Returns undefined for plain HTTP. */
 export function readTls(read: VariableReader): TlsConfig | undefined {
   for (const [name, required] of REQUIRES) {
-    if (read.text(name) && !read.text(required)) read.refuse(required, `must be set beside ${name}`)
+    if (read.text(name) && !read.text(required)) read.reject(required, `must be set beside ${name}`)
   }
   const selfSigned = readSelfSigned(read)
   const [certFile, keyFile] = [read.text(CERT_FILE), read.text(KEY_FILE)]
@@ -67,10 +67,10 @@ function readSelfSigned(read: VariableReader): SelfSignedConfig | undefined {
   if (!secret) return undefined
   const [namespace = '', secretName = '', ...more] = secret.split('/')
   if (!(NAME.test(namespace) && NAME.test(secretName)) || more.length > 0)
-    read.refuse(CA_SECRET, 'must be NAMESPACE/NAME, such as mintonce/mintonce-ca')
+    read.reject(CA_SECRET, 'must be NAMESPACE/NAME, such as mintonce/mintonce-ca')
   const dnsNames = (read.text(DNS_NAMES) ?? '').split(',').map((name) => name.trim())
   if (!dnsNames.every((name) => NAME.test(name)))
-    read.refuse(DNS_NAMES, 'must be the DNS names of the Services, separated by commas')
+    read.reject(DNS_NAMES, 'must be the DNS names of the Services, separated by commas')
   const lifetimeMs = read.whole(LIFETIME, 90 * DAY_SECONDS, 60, 365 * DAY_SECONDS) * 1000
   return { namespace, secretName, dnsNames, lifetimeMs }
 }
@@ -79,7 +79,7 @@ export function readFrontProxyPins(read: VariableReader): FrontProxyPins {
   // openssl prints a fingerprint in capitals, with colons.
   const fingerprints = read.list(FRONT_PROXY_CA).map((each) => each.replaceAll(':', '').toLowerCase())
   if (!fingerprints.every((each) => /^[0-9a-f]{64}$/.test(each)))
-    read.refuse(FRONT_PROXY_CA, 'must be SHA-256 fingerprints in hex, separated by commas')
+    read.reject(FRONT_PROXY_CA, 'must be SHA-256 fingerprints in hex, separated by commas')
   return { fingerprints, names: read.list(FRONT_PROXY_NAMES) }
 }
 
@@ -87,10 +87,10 @@ export function readFrontProxyPins(read: VariableReader): FrontProxyPins {
 export function readAdmission(read: VariableReader): AdmissionConfig | undefined {
   const [port, clientCaFile] = [read.port(ADMISSION_PORT), read.text(CLIENT_CA_FILE)]
   if (port === undefined) {
-    if (clientCaFile) read.refuse(CLIENT_CA_FILE, `must be set beside ${ADMISSION_PORT}`)
+    if (clientCaFile) read.reject(CLIENT_CA_FILE, `must be set beside ${ADMISSION_PORT}`)
     return undefined
   }
   if (!read.text(CERT_FILE))
-    read.refuse(ADMISSION_PORT, `needs ${CERT_FILE}: kube-apiserver calls webhooks over TLS only`)
+    read.reject(ADMISSION_PORT, `needs ${CERT_FILE}: kube-apiserver calls webhooks over TLS only`)
   return { port, clientCaFile }
 }

@@ -1,4 +1,4 @@
-/** The one error of calls to the Kubernetes API and to mintonce. Its message is safe to show. */
+/** The error for every failed call to the Kubernetes API or the mint service. Its message is safe to show. */
 import { codeOf } from '../core/error-code.ts'
 
 export class CallError extends Error {

@@ -24,7 +24,7 @@ const REPORTING_CONTROLLER = 'delivery.credentials.cozystack.io/mintonce'
 const EVENTS = { group: 'events.k8s.io', version: 'v1', plural: 'events' }
 const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json'
 
-/** `secrets` are the objects that a refusal could quote. */
+/** `secrets` are the objects that the API server could quote in an error message. */
 export async function call<T>(
   what: string,
   work: Promise<T>,

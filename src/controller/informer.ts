@@ -8,18 +8,18 @@ import { CallError, describeError } from './call-error.ts'
 import { readList } from './responses.ts'
 import { SilentWatch, type WatchEvent, watchOnce } from './watch.ts'
 
-interface Options<T, Kept> {
+interface Options<T, Summary> {
   readonly path: string
   readonly labelSelector?: string
   /** The API server then sends no data, and so no password. */
   readonly isMetadataOnly?: true
   /** Reduces an object to a summary of limited size. A change that leaves the summary alone is not reported. */
-  readonly keep: (object: T) => Kept
+  readonly keep: (object: T) => Summary
   readonly maxPerNamespace: number
   /** After a change, it gets the old summary and then the new one. */
-  readonly onChange: (kept: Kept, isDeleted: boolean) => void
+  readonly onChange: (summary: Summary, isDeleted: boolean) => void
   /** Gets the objects that are not kept because their namespace is full. */
-  readonly onExcess: (kept: Kept) => void
+  readonly onExcess: (summary: Summary) => void
 }
 
 const RETRY_MS = { first: 250, longest: 15_000 }
@@ -30,9 +30,9 @@ const HINTS: Readonly<Record<number, string>> = {
 const EXPIRED = 410
 
 /** Runs until `signal` fires, and reconnects after any failure. */
-export function startInformer<T, Kept>(
+export function startInformer<T, Summary>(
   { fetch, log, signal }: { readonly fetch: Fetch; readonly log: Log; readonly signal: AbortSignal },
-  options: Options<T, Kept>,
+  options: Options<T, Summary>,
 ) {
   const { path, labelSelector, isMetadataOnly } = options
   const query = labelSelector ? { labelSelector } : {}
@@ -107,8 +107,8 @@ export function startInformer<T, Kept>(
 }
 
 /** The summaries, by namespace and name. */
-function createStore<T, Kept>({ keep, maxPerNamespace, onChange, onExcess }: Options<T, Kept>) {
-  const namespaces = new Map<string, Map<string, { readonly kept: Kept; readonly list: number }>>()
+function createStore<T, Summary>({ keep, maxPerNamespace, onChange, onExcess }: Options<T, Summary>) {
+  const namespaces = new Map<string, Map<string, { readonly summary: Summary; readonly list: number }>>()
   /** The namespaces that have had objects in excess since the last list began. */
   const crowded = new Set<string>()
   let list = 0
@@ -120,19 +120,19 @@ function createStore<T, Kept>({ keep, maxPerNamespace, onChange, onExcess }: Opt
 
   function put(object: T): void {
     const { namespace, name } = nameOf(object)
-    const kept = keep(object)
+    const summary = keep(object)
     const objects = namespaces.get(namespace) ?? new Map()
     const before = objects.get(name)
     if (!before && objects.size >= maxPerNamespace) {
       crowded.add(namespace)
-      onExcess(kept)
+      onExcess(summary)
       return
     }
-    const isSame = before !== undefined && isDeepStrictEqual(before.kept, kept)
-    namespaces.set(namespace, objects.set(name, { kept: isSame ? before.kept : kept, list }))
+    const isSame = before !== undefined && isDeepStrictEqual(before.summary, summary)
+    namespaces.set(namespace, objects.set(name, { summary: isSame ? before.summary : summary, list }))
     if (isSame) return
-    if (before) onChange(before.kept, false)
-    onChange(kept, false)
+    if (before) onChange(before.summary, false)
+    onChange(summary, false)
   }
 
   function forget(namespace: string, name: string): void {
@@ -140,7 +140,7 @@ function createStore<T, Kept>({ keep, maxPerNamespace, onChange, onExcess }: Opt
     const before = objects?.get(name)
     objects?.delete(name)
     if (objects?.size === 0) namespaces.delete(namespace)
-    if (before) onChange(before.kept, true)
+    if (before) onChange(before.summary, true)
   }
 
   return {

@@ -1,10 +1,10 @@
-/** How the helper and the operator tell people about an object: in its status, and in Events. */
+/** How the Login controller and the operator report on an object: in its status and in Events. */
 import type { Log } from '../core/deps.ts'
 import { cutBytes, visible } from '../core/text.ts'
 import type { KubeEvent } from '../k8s/objects.ts'
 import { describeError } from './call-error.ts'
 
-export interface News {
+export interface EventContent {
   readonly reason: string
   readonly note: string
   readonly isWarning: boolean
@@ -26,7 +26,7 @@ export async function sendEvent(
   { cluster, log, now }: EventServices,
   instance: string,
   about: Pick<KubeEvent, 'action' | 'regarding'>,
-  { reason, note, isWarning }: News,
+  { reason, note, isWarning }: EventContent,
 ): Promise<void> {
   const event: KubeEvent = { ...about, type: isWarning ? 'Warning' : 'Normal', reason, note }
   await cluster

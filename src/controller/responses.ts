@@ -5,7 +5,7 @@ import { parseJson, textAt } from '../core/json.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import { KUBE_ORIGIN } from '../k8s/send.ts'
 import { CallError, describeError } from './call-error.ts'
-import { createGate } from './throttle.ts'
+import { createSemaphore } from './throttle.ts'
 
 export const TIMEOUT_MS = 30_000
 /** As `Accept`, this asks for a list that has only the metadata of its objects. */
@@ -17,7 +17,7 @@ const MIB = 1024 * KIB
 const MAX_OBJECT_BYTES = 10 * MIB
 const SMALL_BODY_BYTES = 64 * KIB
 /** For the whole process. The other large bodies wait in their connections. */
-const largeBodies = createGate(2)
+const largeBodies = createSemaphore(2)
 
 /** Undefined if the body has more than `maxBytes`. */
 async function readText({ body }: Response, maxBytes: number): Promise<string | undefined> {
@@ -33,12 +33,12 @@ async function readText({ body }: Response, maxBytes: number): Promise<string | 
       text += decoder.write(chunk)
       if (!isLarge && bytes > SMALL_BODY_BYTES) {
         isLarge = true
-        await largeBodies.enter()
+        await largeBodies.acquire()
       }
     }
     return text + decoder.end()
   } finally {
-    if (isLarge) largeBodies.leave()
+    if (isLarge) largeBodies.release()
   }
 }
 
@@ -66,7 +66,7 @@ export interface ListRequest<T> {
   readonly accept?: string
   readonly signal?: AbortSignal
   readonly onItem: (item: T) => void
-  /** Hears how much each response has cost, also if the list fails later. */
+  /** Called with the size of each response, even if the list fails later. */
   readonly onBytes?: (bytes: number) => void
 }
 
@@ -102,7 +102,7 @@ export const readList = <T>(fetch: Fetch, request: ListRequest<T>): Promise<stri
     throw new CallError(`could not list ${request.what}${code}: ${describeError(error)}`, status)
   })
 
-/** The text of the response to one call. With a body, the call is a POST. A refusal is a `CallError`. */
+/** The response body of one call. With `body`, the call is a POST. An error status becomes a `CallError`. */
 export async function readPath(fetch: Fetch, path: string, accept: string, body?: object): Promise<string> {
   const { signal, release } = timeLimit(TIMEOUT_MS)
   const headers = { Accept: accept, ...(body && { 'Content-Type': 'application/json' }) }
@@ -110,14 +110,14 @@ export async function readPath(fetch: Fetch, path: string, accept: string, body?
   try {
     const response = await fetch(new Request(`${KUBE_ORIGIN}${path}`, { headers, signal, ...post }))
     const text = await readObject(response)
-    if (!response.ok) throw refusal(response, text)
+    if (!response.ok) throw rejection(response, text)
     return text
   } finally {
     release()
   }
 }
 
-const refusal = ({ status }: Response, text = '') =>
+const rejection = ({ status }: Response, text = '') =>
   new CallError(textAt(parseJson(text), 'message') ?? 'refused', status)
 
 /** Hands over the page's objects. Undefined if the page is too large. */
@@ -131,7 +131,7 @@ async function readPage<T>(fetch: Fetch, request: Omit<ListRequest<T>, 'what'>, 
     const maxBytes = limit === 1 ? MAX_OBJECT_BYTES : PAGE.maxBytes
     const text = await readText(response, maxBytes)
     onBytes?.(text?.length ?? maxBytes)
-    if (!response.ok) throw refusal(response, text)
+    if (!response.ok) throw rejection(response, text)
     if (text === undefined && limit === 1) throw tooLarge()
     if (text === undefined) return undefined
 

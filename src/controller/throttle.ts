@@ -1,19 +1,19 @@
-/** Ways to take turns, so that large objects are neither in memory all at once nor read without a pause. */
+/** Limits how many large objects are in memory at once, and how fast each namespace may read them. */
 import { sleep } from '../core/time-limit.ts'
 
-/** Lets `limit` callers in at a time, in the order of their arrival. Each must call `leave` once. */
-export function createGate(limit: number) {
+/** Admits up to `limit` callers at a time, in order of arrival. Each must call `release` once. */
+export function createSemaphore(limit: number) {
   const waiting: (() => void)[] = []
-  let inside = 0
+  let holders = 0
   return {
-    async enter(): Promise<void> {
-      if (inside < limit) inside += 1
+    async acquire(): Promise<void> {
+      if (holders < limit) holders += 1
       else await new Promise<void>((resolve) => waiting.push(resolve))
     },
-    leave(): void {
+    release(): void {
       const next = waiting.shift()
       if (next) next()
-      else inside -= 1
+      else holders -= 1
     },
   }
 }

@@ -1,4 +1,7 @@
-/** How an account's clients use TLS. The operator writes it, and the function, the helper, the plug-ins and the page read it. */
+/**
+ * The TLS settings for the clients of an account. The operator writes them. The mint service, the Login controller, the
+ * plugins and the web UI read them.
+ */
 import { certificatesAmong, toPem } from './pem.ts'
 import { fromBase64 } from './text.ts'
 

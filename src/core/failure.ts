@@ -29,7 +29,7 @@ export type KubeFailure =
   | { readonly reason: 'kube_exists' }
   /** 404 with a Status on a write. (A read answers undefined instead.) */
   | { readonly reason: 'kube_absent' }
-  /** 403: our own rights do not cover the call, or an admission plug-in or webhook refused it. */
+  /** 403: our own permissions do not cover the call, or an admission plugin or webhook rejected it. */
   | {
       readonly reason: 'kube_forbidden'
       readonly call: string

@@ -6,7 +6,7 @@ import { releasable } from './time-limit.ts'
  * Fetches JSON, without retries. Follows no redirect, which would extend trust to an address that nobody configured.
  * Rejects if the response is incomplete.
  */
-export type Get = (url: string, options: GetOptions) => Promise<Got>
+export type Get = (url: string, options: GetOptions) => Promise<GetResult>
 
 interface GetOptions {
   readonly signal: AbortSignal
@@ -14,7 +14,7 @@ interface GetOptions {
   readonly maxBytes: number
 }
 
-interface Got {
+interface GetResult {
   readonly status: number
   /** Undefined above `maxBytes`, and for any status but 200. */
   readonly bytes: Uint8Array | undefined

@@ -1,4 +1,4 @@
-/** The labels that the operator sets, and that the function reads. */
+/** The labels that the operator sets and the mint service reads. */
 
 /** On an account Secret that the operator has created. It names the AccountSet. */
 export const ACCOUNT_SET_LABEL = 'delivery.credentials.cozystack.io/account-set'

@@ -1,4 +1,7 @@
-/** The reason that a caller gives for a mint or a revoke. The function, the plug-ins and the page check it alike. */
+/**
+ * The reason that a caller gives for minting or revoking. The mint service, the plugins and the web UI share this
+ * check.
+ */
 
 /** In UTF-16 code units, as a browser counts them. */
 const MAX_REASON_LENGTH = 200

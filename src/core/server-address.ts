@@ -1,4 +1,7 @@
-/** Where an account logs in, such as `postgresql://orders.db.svc:5432/app`. The function, the helper and the plug-ins read it. */
+/**
+ * The server address of an account, such as `postgresql://orders.db.svc:5432/app`. The mint service, the Login
+ * controller and the plugins read it.
+ */
 import { type TlsWithFile, withTlsOptions } from './tls-options.ts'
 
 export interface ServerAddress {

@@ -1,7 +1,7 @@
-/** What the page and the servers that show it agree on. */
+/** Definitions shared by the web UI and the servers that serve it. */
 
-/** The server writes these into the page's HTML. They hold no secret. */
-export interface PageSettings {
+/** The server writes these into the HTML of the web UI. They contain no secrets. */
+export interface WebUiSettings {
   /** The API group of Credentials. */
   readonly group: string
   /** The namespace to open first. Undefined means all of them. */
@@ -17,12 +17,12 @@ interface SandboxUser {
   readonly label: string
 }
 
-/** The bundled page. `dev/page-files.ts` builds it from `src/ui`. */
-export interface PageFiles {
+/** The bundled web UI. `dev/page-files.ts` builds it from `src/ui`. */
+export interface WebUiFiles {
   readonly script: string
   readonly style: string
   readonly icon: string
 }
 
-/** The API of Logins and AccountSets. The function does not serve it, so the hosted page shows neither. */
+/** The API of Logins and AccountSets. The mint service does not serve it, so the hosted web UI shows neither. */
 export const DELIVERY_API = 'delivery.credentials.cozystack.io/v1alpha1'

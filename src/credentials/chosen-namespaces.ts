@@ -5,7 +5,7 @@
 import { forEachLimited } from '../core/concurrency.ts'
 import { ok, type Result } from '../core/result.ts'
 import { timeLimit } from '../core/time-limit.ts'
-import { isForbidden, lacksRight } from '../k8s/forbidden-reads.ts'
+import { isForbidden, lacksPermission } from '../k8s/forbidden-reads.ts'
 import type { Kube, KubeListOptions, Page, WatchEvent } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
@@ -18,7 +18,10 @@ const IDLE_MS = 4 * 60_000
 /** Clients refuse to watch from "" or "0". */
 const OLDEST_VERSION = '1'
 
-/** Calls `read` for each namespace. It returns undefined for one without rights: any tenant can give a binding that name. */
+/**
+ * Calls `read` for each namespace. It returns undefined where permission is missing: any tenant can give a binding that
+ * name.
+ */
 export async function inNamespaces<T>(
   namespaces: readonly string[],
   read: (namespace: string) => Promise<T | undefined>,
@@ -32,7 +35,7 @@ export async function inNamespaces<T>(
 }
 
 /**
- * The Secrets of one request. Where mintonce lacks the right, a list has what can be seen and a watch is idle. A 403 that
+ * The Secrets of one request. Where mintonce lacks permission, a list has what can be seen and a watch is idle. A 403 that
  * may come from a restart fails the request: an empty list would tell an informer that every Credential was deleted.
  */
 export function visibleSecrets(kube: Kube) {
@@ -45,7 +48,7 @@ export function visibleSecrets(kube: Kube) {
     const chosen = namespace === undefined ? await findChosen(kube) : ok([])
     if (!chosen.ok) return chosen
     // Only an installation for chosen namespaces has those bindings, so they explain even a new 403.
-    if (!lacksRight(page) && chosen.value.length === 0) return page
+    if (!lacksPermission(page) && chosen.value.length === 0) return page
     isListPartial = true
     warnings.add(
       namespace === undefined
@@ -57,7 +60,7 @@ export function visibleSecrets(kube: Kube) {
 
   const watchSecrets: Kube['watchSecrets'] = async (namespace, options) => {
     const events = await kube.watchSecrets(namespace, options)
-    const staysForbidden = isListPartial ? isForbidden(events) : lacksRight(events)
+    const staysForbidden = isListPartial ? isForbidden(events) : lacksPermission(events)
     if (!staysForbidden) return events
     warnings.add('this watch will not report changes: watch one of the namespaces that mintonce serves')
     return ok(idle(options.signal))
@@ -69,7 +72,7 @@ export function visibleSecrets(kube: Kube) {
 /** Older manifests do not let mintonce list RoleBindings. */
 async function findChosen(kube: Kube): Promise<Result<readonly string[]>> {
   const chosen = await kube.namespacesBinding(BINDING)
-  return lacksRight(chosen) ? ok([]) : chosen
+  return lacksPermission(chosen) ? ok([]) : chosen
 }
 
 /** One page, whatever the limit: Kubernetes lets a server ignore it. */
@@ -86,7 +89,7 @@ async function listChosen(
       return page
     }
     const listed = await listAll(list, options, (secret) => secret)
-    return lacksRight(listed) ? undefined : listed
+    return lacksPermission(listed) ? undefined : listed
   })
   let items: readonly StoredSecret[] = []
   for (const [, listed] of [...lists].sort(([a], [b]) => (a < b ? -1 : 1))) {

@@ -9,13 +9,16 @@ export const DEFINITION_ANNOTATION = 'credentials.cozystack.io/definition'
 export const ROOT = 'spec.credentials'
 
 /** Builds a failure that names the definition and the field. */
-export type Wrong = (field: string, problem: string) => Failed
+export type ReportProblem = (field: string, problem: string) => Failed
 
 /**
  * Reads the raw credentials block from the field or the annotation. Undefined if there is neither. Both may
  * be present during a CRD upgrade, but they must be equal.
  */
-export function readBlock({ metadata, spec }: ApplicationDefinition, wrong: Wrong): Result<Json | undefined> {
+export function readBlock(
+  { metadata, spec }: ApplicationDefinition,
+  wrong: ReportProblem,
+): Result<Json | undefined> {
   const field = own(spec, 'credentials') ?? undefined
   if (field !== undefined && !isObject(field)) return wrong(ROOT, 'must be an object')
   const annotation = textAt(metadata, 'annotations', DEFINITION_ANNOTATION)

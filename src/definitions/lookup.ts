@@ -27,7 +27,7 @@ export interface DefinitionLookup {
   /** Bypasses the cache, for callers that create or delete Secrets. */
   readonly read: (options?: KubeCallOptions) => Promise<Result<Definitions>>
   /** The cached list, if it is fresh. Good for guessing what else to read during `read`. */
-  readonly atHand: () => Definitions | undefined
+  readonly ifCached: () => Definitions | undefined
   /** Whether the last list, however old, was empty. */
   readonly wereNone: () => boolean
 }
@@ -62,20 +62,20 @@ export function createDefinitionLookup({
     if (!listed.ok && listed.failure.reason !== 'kube_not_served') return listed
     const definitions = indexDefinitions(listed.ok ? listed.value : [], webhooks)
     // A newer list may have arrived first.
-    if (cached === undefined || atHand() === undefined || cached.listedAt <= listedAt) {
+    if (cached === undefined || ifCached() === undefined || cached.listedAt <= listedAt) {
       cached = { listedAt, definitions }
     }
     return ok(definitions)
   }
 
-  const atHand = () => (isFresh(cached?.listedAt, maxAgeMs, now()) ? cached?.definitions : undefined)
+  const ifCached = () => (isFresh(cached?.listedAt, maxAgeMs, now()) ? cached?.definitions : undefined)
 
   return {
     read,
-    atHand,
+    ifCached,
     wereNone: () => cached?.definitions.kinds.length === 0,
     async load({ signal } = {}) {
-      const known = atHand()
+      const known = ifCached()
       if (known !== undefined) return ok(known)
       const loaded = await share(() => read(), signal)
       if (loaded !== undefined) return loaded

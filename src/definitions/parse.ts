@@ -5,7 +5,7 @@ import type { NamedFormat } from '../formats/format.ts'
 import { formats } from '../formats/index.ts'
 import { isDnsSubdomain } from '../k8s/names.ts'
 import type { ApplicationDefinition } from '../k8s/objects.ts'
-import { ROOT, readBlock, type Wrong } from './block.ts'
+import { type ReportProblem, ROOT, readBlock } from './block.ts'
 import { checkFields, FieldError } from './fields.ts'
 import { labelProblem } from './labels.ts'
 import type { BoundSource, CredentialRules, Legacy } from './rules.ts'
@@ -25,7 +25,7 @@ export function parseRules(
   webhooks: Webhooks = NO_WEBHOOKS,
 ): Result<CredentialRules | undefined> {
   const { name } = definition.metadata
-  const wrong: Wrong = (field, problem) =>
+  const wrong: ReportProblem = (field, problem) =>
     fail({ reason: 'definition_wrong', definition: name, field, problem })
   const block = readBlock(definition, wrong)
   if (!block.ok) return block

@@ -63,11 +63,11 @@ async function exchange(
       body: JSON.stringify({ apiVersion: API_VERSION, kind, request: { uid, ...request } }),
     }),
   )
-  const refused = findResponseProblem(response)
-  if (refused !== undefined) {
+  const problem = findResponseProblem(response)
+  if (problem !== undefined) {
     // The body is not needed, so do not wait for it.
     void response.body?.cancel().catch(() => undefined)
-    return failed(refused)
+    return failed(problem)
   }
   const bytes = await readBytes(response.body, MAX_ANSWER_BYTES, signal)
   if (bytes === undefined) return failed(`answered more than ${MAX_ANSWER_BYTES} bytes`)

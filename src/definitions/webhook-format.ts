@@ -24,16 +24,16 @@ export function readWebhookFormat(
   const storesPlaintext = own(block.webhook, 'storesPlaintext') ?? false
   if (typeof storesPlaintext !== 'boolean')
     throw new FieldError(`${field}.storesPlaintext`, 'must be true or false')
-  const refuse = (why: string) => fail({ reason: 'webhook_failed', definition, field, why })
+  const reject = (why: string) => fail({ reason: 'webhook_failed', definition, field, why })
   return {
     name,
     storesPlaintext,
     canonical: ONE_LINE,
-    refuse,
+    reject,
     async derive({ username, password }, { signal }) {
       const request = { format: name, username, password }
       const reply = await webhooks.ask(webhook, { kind: 'FormatReview', request }, signal)
-      return reply.ok ? (textAt(reply.response, 'value') ?? refuse('returned no value')) : refuse(reply.why)
+      return reply.ok ? (textAt(reply.response, 'value') ?? reject('returned no value')) : reject(reply.why)
     },
   }
 }

@@ -102,7 +102,7 @@ function readService(value: unknown, field: string): string {
   if (!isIntegerIn(port, 1, 65_535)) throw new FieldError(`${field}.port`, 'must be a port')
   const path = value.path ?? '/'
   const url = `https://${value.name}.${value.namespace}.svc:${port}${path}`
-  // Refuse a path that URL parsing would change, or read as a query or another host.
+  // Reject a path that URL parsing would change, or read as a query or another host.
   if (URL.canParse(url) && new URL(url).pathname === path) return url
   throw new FieldError(`${field}.path`, 'must be a plain absolute path')
 }

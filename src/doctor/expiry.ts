@@ -4,7 +4,7 @@ import type { V1CronJob } from '@kubernetes/client-node'
 import { age, type Reader } from '../cluster/reader.ts'
 import { shellWord } from '../core/text.ts'
 import { credentialNamedBy } from '../credentials/naming.ts'
-import { readDeadline, readMaxTtl } from '../credentials/secret/expiry-time.ts'
+import { readExpiryTime, readMaxTtl } from '../credentials/secret/expiry-time.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { findScheduleProblem, nextScheduled } from '../logins/login.ts'
 import { error, fine, type Remark, warning } from './finding.ts'
@@ -43,7 +43,7 @@ export async function checkExpiry(
     'set env',
     `MINTONCE_EXPIRY=${wanted}`,
   )
-  const limited = secrets.filter((secret) => readDeadline(secret) ?? readMaxTtl(secret).seconds).length
+  const limited = secrets.filter((secret) => readExpiryTime(secret) ?? readMaxTtl(secret).seconds).length
 
   if (mode === 'off' && limited > 0)
     found.push(
@@ -110,7 +110,7 @@ async function checkCronJob(
 
 export const checkOverdue = (secrets: readonly StoredSecret[]): readonly Remark[] =>
   secrets.flatMap((secret) => {
-    const [deadline, name] = [readDeadline(secret), credentialNamedBy(secret.metadata.name)]
+    const [deadline, name] = [readExpiryTime(secret), credentialNamedBy(secret.metadata.name)]
     if (!deadline || !name || age(deadline) < SLACK_MS) return []
     const { namespace } = secret.metadata
     const problem = `its password should have ended at ${deadline}, and still works`

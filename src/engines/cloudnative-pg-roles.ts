@@ -157,7 +157,7 @@ function createIndex(clusters: readonly Json[], roles: readonly Json[]) {
     findReaders: (secretName: string, namespace?: string, limit?: number) =>
       findBySecret(secretName, namespace, limit).map(place),
     /** A role that can log in, of which this one is a member, directly or through others. */
-    findLoginAbove(source: Source): string | undefined {
+    findLoginRoleAbove(source: Source): string | undefined {
       logins ??= traceMemberships(sources, (each) => canLogIn(place(each)))
       return logins.get(source)
     },
@@ -173,14 +173,14 @@ function traceMemberships(sources: readonly Source[], isLogin: (source: Source) 
   const findMembers = indexBy(present, ({ clusterName, role }) =>
     (role?.inRoles ?? []).map((parent) => keyOf(clusterName, parent)),
   )
-  const loginAbove = new Map<Source, string>()
+  const loginRoleAbove = new Map<Source, string>()
   const queue = present.filter(isLogin).map((parent) => ({ parent, login: parent.username }))
   for (const { parent, login } of queue) {
     for (const member of findMembers(roleKey(parent), parent.namespace)) {
-      if (loginAbove.has(member)) continue
-      loginAbove.set(member, login)
+      if (loginRoleAbove.has(member)) continue
+      loginRoleAbove.set(member, login)
       queue.push({ parent: member, login })
     }
   }
-  return loginAbove
+  return loginRoleAbove
 }

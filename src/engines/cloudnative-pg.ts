@@ -110,18 +110,18 @@ function checkSource(source: Source, { account, list, now }: Context): readonly 
     (twin && `is for a role that ${twin.who} declares too, and the operator applies only one of them`) ||
     (rival &&
       `is one of two Secrets that set this password, so "${rival.name}" can undo a mint or revoke: name the account Secret in ${rival.field} of ${rival.who} too`)
-  const login = roles.findLoginAbove(source)
+  const loginRole = roles.findLoginRoleAbove(source)
   return [
     { ...source, problem, warning },
-    ...(login ? [{ field, name, warning: describeMembership(login) }] : []),
+    ...(loginRole ? [{ field, name, warning: describeMembership(loginRole) }] : []),
   ]
 }
 
 /** A member can run SET ROLE, and every role can change its own password. */
-function describeMembership(login: string): string {
-  const role = JSON.stringify(login)
+function describeMembership(loginRole: string): string {
+  const role = JSON.stringify(loginRole)
   const advice =
-    login === 'postgres'
+    loginRole === 'postgres'
       ? 'remove that membership'
       : `give ${role} an entry with "login: false" in managed.roles once nothing logs in as it, or remove the membership`
   return `is for a member of the role ${role}, which can log in, so the account can set that role's password and keep it after a revoke: ${advice} (docs/postgresql-roles.md)`
@@ -201,8 +201,8 @@ function findPasswordBan({ spec: { postgresql } }: Cluster, username: string): S
     const isNamed = users.split(',').some((user) => user === 'all' || user === username)
     // Groups, patterns, quotes and included files may stand for any user.
     const mayMatch = isNamed || !/^[\w,.-]+$/.test(users)
-    const refuses = rest.some((word) => /^(reject|cert|ldap|radius|gss|pam|ident|oauth)$/.test(word))
-    if (mayMatch && !refuses) return undefined
+    const rejects = rest.some((word) => /^(reject|cert|ldap|radius|gss|pam|ident|oauth)$/.test(word))
+    if (mayMatch && !rejects) return undefined
     if (isNamed && type === 'host' && database === 'all' && ['all', '0.0.0.0/0'].includes(address))
       return 'pg_hba'
   }

@@ -86,7 +86,7 @@ const unreadable = ({ reason }: Failure): EngineVerdict =>
     : unknown('Unreadable', `the operators' objects could not be read (${reason})`)
 
 /** Why the engine would never create this user, if the Secret's format or labels identify the engine. */
-export function refusedByEngine(username: string, format: NamedFormat, labels: unknown): string | undefined {
+export function rejectedByEngine(username: string, format: NamedFormat, labels: unknown): string | undefined {
   const builtIn = formats.get(format.name) === format ? format.name : ''
   for (const { reservedBy, watches } of OPERATORS) {
     const by = reservedBy?.(

@@ -1,13 +1,13 @@
 /**
  * Lets any number of waits and watches cost the API server as much as one. They share recent reads of the operators'
- * objects. While somebody follows a namespace, a watch keeps its lists current; without that right, they expire.
+ * objects. While somebody follows a namespace, a watch keeps its lists current; without that permission, they expire.
  */
 import { createShare } from '../core/concurrency.ts'
 import type { Deps } from '../core/deps.ts'
 import { type Json, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { isFresh, timeLimit } from '../core/time-limit.ts'
-import { lacksRight } from '../k8s/forbidden-reads.ts'
+import { lacksPermission } from '../k8s/forbidden-reads.ts'
 import type { EngineKind, Kube, KubeListOptions } from '../k8s/kube.ts'
 import { listAll } from '../k8s/list-all.ts'
 import { changes } from '../k8s/watch.ts'
@@ -119,7 +119,7 @@ export function createSharedReads({ kube, now, timeoutMs, canShareWatches }: Sha
       if (maxAgeMs === 0) return list(kind, scope)
       const entry = use(lists, `${scope ?? ''}/${kind.apiVersion}/${kind.plural}`)
       const { result } = entry
-      const isQuiet = result?.ok ? result.value.size === 0 : result && lacksRight(result)
+      const isQuiet = result?.ok ? result.value.size === 0 : result && lacksPermission(result)
       return recent(entry, Math.max(maxAgeMs, isQuiet ? QUIET_MS : 0), () => list(kind, scope, entry))
     },
     configMap(namespace: string, name: string, maxAgeMs: number): Promise<Result<Json | undefined>> {

@@ -29,13 +29,13 @@ export async function deriveStored(
   deps: DeriveDeps,
   options: DeriveOptions,
 ): Promise<Result<string>> {
-  const refused = fail({ reason: 'value_not_canonical', format: format.name })
-  if (input.password === '' || !input.password.isWellFormed()) return refused
+  const rejection = fail({ reason: 'value_not_canonical', format: format.name })
+  if (input.password === '' || !input.password.isWellFormed()) return rejection
   const stored = await format.derive(input, deps)
   if (typeof stored !== 'string') return stored
   const problem = problemOf(format, stored, input.password, options)
   if (problem === undefined) return ok(stored)
-  return format.refuse?.(problem) ?? refused
+  return format.reject?.(problem) ?? rejection
 }
 
 /** Why a value must not be stored. Never quotes the value. */

@@ -30,5 +30,5 @@ export type DeriveDeps = Pick<Deps, 'randomBytes'> & { readonly signal?: AbortSi
 export interface NamedFormat extends Omit<Format, 'derive'> {
   readonly derive: (input: FormatInput, deps: DeriveDeps) => Promise<string | Failed>
   /** Builds the failure for a webhook's unusable value. `why` never quotes the value. */
-  readonly refuse?: (why: string) => Failed
+  readonly reject?: (why: string) => Failed
 }

@@ -15,7 +15,7 @@ export const text = (body: string, status = 200): Response =>
   new Response(body, { status, headers: { ...HEADERS, 'Content-Type': 'text/plain; charset=utf-8' } })
 
 /** Responds with the public part of a failure, and keeps all of it for the log. */
-export function refuse(c: Context<Env>, failure: Failure): Response {
+export function reject(c: Context<Env>, failure: Failure): Response {
   c.set('failure', failure)
   return statusResponse(toStatus(failure, c.get('group')))
 }

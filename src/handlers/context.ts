@@ -47,7 +47,7 @@ interface Variables {
   verb?: Verb | 'probe'
   /** The kind of application, for metrics. It must come from the cluster, never from the request. */
   kind?: string | undefined
-  /** Why the request was refused, for the log. */
+  /** Why the request was rejected, for the log. */
   failure?: Failure
   /** What a handler adds to the request's log line. */
   logFields?: Readonly<Record<string, unknown>>

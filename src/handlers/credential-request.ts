@@ -138,9 +138,9 @@ function readSeconds(
 function readExpiration(spec: unknown, { name, isRevoke }: PathObject): Result<number | undefined> {
   const seconds = readSeconds(spec, 'expirationSeconds', name, MIN_SECONDS, MAX_SECONDS)
   if (!seconds.ok || seconds.value === undefined) return seconds
-  const refuse = (message: string) => invalid(name, 'spec.expirationSeconds', message)
-  if (isRevoke) return refuse('is only for a mint: a revoke ends the password now')
-  return own(spec, 'deliverTo') ? refuse('cannot be combined with spec.deliverTo') : seconds
+  const reject = (message: string) => invalid(name, 'spec.expirationSeconds', message)
+  if (isRevoke) return reject('is only for a mint: a revoke ends the password now')
+  return own(spec, 'deliverTo') ? reject('cannot be combined with spec.deliverTo') : seconds
 }
 
 const MAX_WAIT_SECONDS = 30

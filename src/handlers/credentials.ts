@@ -15,7 +15,7 @@ import {
   type StoredCredential,
 } from '../credentials/view/view.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
-import { json, refuse, warningHeaders } from './answer.ts'
+import { json, reject, warningHeaders } from './answer.ts'
 import { type Env, readSearchParams } from './context.ts'
 import { authorize } from './identity.ts'
 import { type ListQuery, parseListQuery, type WatchQuery } from './list-query.ts'
@@ -31,24 +31,24 @@ export const get =
   (services: Services): Handler<Env> =>
   async (c) => {
     const target = parseTarget(c.req.param('namespace'), c.req.param('credential'))
-    if (!target.ok) return refuse(c, target.failure)
+    if (!target.ok) return reject(c, target.failure)
     const { namespace, name } = target.value
     const allowed = await authorize(services, c, { verb: 'get', resource: 'credentials', namespace, name })
-    if (!allowed.ok) return refuse(c, allowed.failure)
+    if (!allowed.ok) return reject(c, allowed.failure)
     const format = chooseFormat(services, c)
-    if (!format.ok) return refuse(c, format.failure)
+    if (!format.ok) return reject(c, format.failure)
 
     const secret = await services.kube.getSecret(namespace, `${name}${SECRET_SUFFIX}`, {
       signal: c.get('signal'),
     })
-    if (!secret.ok) return refuse(c, secret.failure)
+    if (!secret.ok) return reject(c, secret.failure)
     const views = await viewsByName(services, c, secret.value)
-    if (!views.ok) return refuse(c, views.failure)
+    if (!views.ok) return reject(c, views.failure)
     const [view] = views.value
     if (view === undefined) {
       const isFaulty =
         secret.value && hasAccountLabel(secret.value) && identifyDeclarer(secret.value) === 'secret'
-      return refuse(c, {
+      return reject(c, {
         reason: 'credential_not_found',
         name,
         ...(isFaulty && { why: howToDeclare(name, secret.value) }),
@@ -64,9 +64,9 @@ export function list(services: Services): Handler<Env> {
   return async (c) => {
     const namespace = c.req.param('namespace')
     const checked = parseNamespace(namespace)
-    if (namespace && !checked.ok) return refuse(c, checked.failure)
+    if (namespace && !checked.ok) return reject(c, checked.failure)
     const query = parseListQuery(readSearchParams(c))
-    if (!query.ok) return refuse(c, query.failure)
+    if (!query.ok) return reject(c, query.failure)
     const { exactName, watch, ...selection } = query.value
     const verb = watch ? 'watch' : 'list'
     c.set('verb', verb)
@@ -76,9 +76,9 @@ export function list(services: Services): Handler<Env> {
       ...(namespace && { namespace }),
       ...(exactName && { name: exactName }),
     })
-    if (!allowed.ok) return refuse(c, allowed.failure)
+    if (!allowed.ok) return reject(c, allowed.failure)
     const format = chooseFormat(services, c)
-    if (!format.ok) return refuse(c, format.failure)
+    if (!format.ok) return reject(c, format.failure)
 
     const labelSelector = [ACCOUNT_SELECTOR, selection.labelSelector].filter(Boolean).join()
     const selectors = { ...selection, labelSelector }
@@ -103,12 +103,12 @@ async function sendPage(services: Services, c: Context<Env>, listing: Listing): 
   const { namespace, selectors, mayNameTeam, format } = listing
   const secrets = visibleSecrets(services.kube)
   const page = await secrets.listSecrets(namespace, { ...selectors, signal: c.get('signal') })
-  if (!page.ok) return refuse(c, page.failure)
+  if (!page.ok) return reject(c, page.failure)
   const { items, resourceVersion, continue: next } = page.value
   const views = mayNameTeam
     ? await viewsByName(services, c, items[0])
     : ok(await viewsOf(services, items.map(readCredential)))
-  if (!views.ok) return refuse(c, views.failure)
+  if (!views.ok) return reject(c, views.failure)
   const body = format.list(views.value, { resourceVersion, continue: next })
   return json(body, 200, format.headers(views.value, secrets.warnings()))
 }
@@ -121,7 +121,7 @@ async function startWatch(
   watch: WatchQuery,
 ): Promise<Response> {
   const member = await findWatchedMember(services, c, listing)
-  if (!member.ok) return refuse(c, member.failure)
+  if (!member.ok) return reject(c, member.failure)
   const { namespace, selectors, format } = listing
   const { isTable, one: present } = format
   return stream(c, { ...watch, namespace, selectors, isTable, present, member: member.value })
@@ -183,7 +183,7 @@ function chooseFormat({ group, kube }: Services, c: Context<Env>) {
 }
 
 /** Reads are logged only when they fail. */
-export const logRefusal =
+export const logRejection =
   ({ deps }: Services): MiddlewareHandler<Env> =>
   async (c, next) => {
     await next()

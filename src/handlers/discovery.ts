@@ -1,5 +1,5 @@
 import { Hono } from 'hono'
-import { refuse } from './answer.ts'
+import { reject } from './answer.ts'
 import type { Env } from './context.ts'
 import { negotiate } from './media-type.ts'
 import { countAs } from './middleware.ts'
@@ -33,7 +33,7 @@ export function discovery(services: Services): Hono<Env> {
   return new Hono<Env>()
     .get('/', countAs('discovery'), async (c) => {
       const type = negotiate(c.req.header('Accept'), AGGREGATED)
-      if (!type.ok) return refuse(c, type.failure)
+      if (!type.ok) return reject(c, type.failure)
       if (type.value !== AGGREGATED) return answerDocument(c, await groupList())
       return answerDocument(c, await aggregated(), { 'Content-Type': AGGREGATED })
     })

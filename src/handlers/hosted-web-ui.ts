@@ -1,13 +1,13 @@
 import type { Log } from '../core/deps.ts'
 import type { Api } from './web-ui.ts'
 
-/** Adds the page for use behind a login proxy. A server with the page off loads none of it. */
-export async function withPageIfOn(
+/** Adds the web UI for use behind a login proxy. If the web UI is disabled, none of its code is loaded. */
+export async function withWebUiIfOn(
   api: Api,
-  { hasPage, group }: { readonly hasPage: boolean; readonly group: string },
+  { hasWebUi, group }: { readonly hasWebUi: boolean; readonly group: string },
   log: Log,
 ): Promise<Api> {
-  if (!hasPage) return api
-  const { withPage } = await import('./web-ui.ts')
-  return withPage(api, { group, caller: { from: 'proxy' } }, log)
+  if (!hasWebUi) return api
+  const { withWebUi } = await import('./web-ui.ts')
+  return withWebUi(api, { group, caller: { from: 'proxy' } }, log)
 }

@@ -5,7 +5,7 @@ import { impersonated } from '../auth/impersonation.ts'
 import type { Access } from '../core/failure.ts'
 import { toHeaderLines } from '../core/headers.ts'
 import { type Failed, fail, type Result } from '../core/result.ts'
-import { refuse } from './answer.ts'
+import { reject } from './answer.ts'
 import type { Env } from './context.ts'
 import type { Services } from './services.ts'
 
@@ -14,7 +14,7 @@ export const authenticated =
   (services: Services): MiddlewareHandler<Env> =>
   async (c, next) => {
     const caller = await identifyCaller(services, c)
-    if (!caller.ok) return refuse(c, caller.failure)
+    if (!caller.ok) return reject(c, caller.failure)
     c.set('caller', caller.value)
     return next()
   }

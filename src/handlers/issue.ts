@@ -4,7 +4,7 @@ import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import type { Account, Target } from '../credentials/account.ts'
-import { grantLifetime } from '../credentials/expiry/ttl.ts'
+import { grantTtl } from '../credentials/expiry/ttl.ts'
 import { readAccount } from '../credentials/find/find-account.ts'
 import { readAddress } from '../credentials/secret/address.ts'
 import { readTls } from '../credentials/secret/tls.ts'
@@ -12,7 +12,7 @@ import { readPerson } from '../credentials/team/secrets.ts'
 import { type IssueResult, issue, type Order } from '../credentials/write/issue.ts'
 import type { Applied } from '../engines/applied.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
-import { json, refuse, warningHeaders } from './answer.ts'
+import { json, reject, warningHeaders } from './answer.ts'
 import { readBody } from './body.ts'
 import { afterResponse, type Env, readSearchParams } from './context.ts'
 import { type CredentialRequest, parseCredentialRequest } from './credential-request.ts'
@@ -63,10 +63,10 @@ const issueHandler =
   async (c) => {
     const startedAt = services.deps.now()
     const admitted = await admit(services, c, operation)
-    if (!admitted.ok) return refuse(c, admitted.failure)
+    if (!admitted.ok) return reject(c, admitted.failure)
 
     const issued = await replacePassword(services, c, admitted.value)
-    if (!issued.ok) return refuse(c, issued.failure)
+    if (!issued.ok) return reject(c, issued.failure)
 
     const { dryRun, waitMs } = admitted.value.request
     const { secret, hadNothingToRevoke } = issued.value
@@ -120,18 +120,18 @@ async function replacePassword(
   const { kube, deps, expiry, engines } = services
   const { dryRun, preconditions, consent, expirationSeconds, reason, waitMs } = request
   const signal = c.get('signal')
-  const lifetime =
+  const ttl =
     operation === 'Mint'
-      ? await grantLifetime(expiry, target, account, { requested: expirationSeconds, signal })
+      ? await grantTtl(expiry, target, account, { requested: expirationSeconds, signal })
       : ok(undefined)
-  if (!lifetime.ok) return lifetime
+  if (!ttl.ok) return ttl
 
   // The process may be killed during a wait, so the Event must not wait for the response.
   const createEmitter = waitMs ? immediateEmitter : deferredEmitter
   const emit = createEmitter(services, afterResponse(c))
   const order = {
     operation,
-    lifetimeSeconds: lifetime.value,
+    ttlSeconds: ttl.value,
     preconditions,
     reason,
     ...consent,
@@ -239,7 +239,7 @@ export const writeTimeouts =
   }
 
 /** These headers let a proxy repeat the request, which mints again, or ask for a condition that would be silently ignored. */
-const REFUSED_HEADERS = [
+const REJECTED_HEADERS = [
   'Idempotency-Key',
   'X-Idempotency-Key',
   'If-Match',
@@ -249,9 +249,9 @@ const REFUSED_HEADERS = [
 ]
 
 export const noRetries: MiddlewareHandler<Env> = async (c, next) => {
-  const sent = REFUSED_HEADERS.find((name) => c.req.raw.headers.has(name))
+  const sent = REJECTED_HEADERS.find((name) => c.req.raw.headers.has(name))
   if (sent === undefined) return next()
-  return refuse(c, {
+  return reject(c, {
     reason: 'request_malformed',
     message: `${sent} is not supported: every mint is a new password; send spec.preconditions in the body instead`,
   })

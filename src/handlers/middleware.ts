@@ -8,7 +8,7 @@ import { describeCrash } from '../core/error-code.ts'
 import type { LogEvent } from '../core/log-events.ts'
 import { capitalize } from '../core/text.ts'
 import { timeLimit } from '../core/time-limit.ts'
-import { crashResponse, refuse } from './answer.ts'
+import { crashResponse, reject } from './answer.ts'
 import type { Env } from './context.ts'
 import { checkTarget } from './params.ts'
 
@@ -27,7 +27,7 @@ export function createBaseApp(services: Shared): Hono<Env> {
     .use(onlyErrors)
     .use(plainPath)
     .use(methodNotAllowed({ app, onMethodNotAllowed: wrongMethod }))
-    .notFound((c) => refuse(c, { reason: 'route_unknown' }))
+    .notFound((c) => reject(c, { reason: 'route_unknown' }))
     .onError(logCrash(services))
 }
 
@@ -60,7 +60,7 @@ const onlyErrors: MiddlewareHandler<Env> = (_, next) =>
 /** Refuses a path that a proxy could read differently. `c.req.path` is of no use here: it is already decoded. */
 const plainPath: MiddlewareHandler<Env> = async (c, next) => {
   const checked = checkTarget(c.env.rawTarget ?? c.req.url.replace(/^\w+:\/\/[^/]*/, ''))
-  return checked.ok ? next() : refuse(c, checked.failure)
+  return checked.ok ? next() : reject(c, checked.failure)
 }
 
 function wrongMethod(c: Context<Env>, allow: readonly string[]): Response {
@@ -71,7 +71,7 @@ function wrongMethod(c: Context<Env>, allow: readonly string[]): Response {
     : ''
   // Drop the 404, or Hono would merge the two responses.
   c.res = undefined
-  return refuse(c, {
+  return reject(c, {
     reason: 'method_not_allowed',
     allow,
     message: `${method} is not supported on ${path}${advice}`,
@@ -79,7 +79,7 @@ function wrongMethod(c: Context<Env>, allow: readonly string[]): Response {
 }
 
 export const pathTooLong: Handler<Env> = (c) =>
-  refuse(c, { reason: 'request_malformed', message: 'the path has segments after the name of the call' })
+  reject(c, { reason: 'request_malformed', message: 'the path has segments after the name of the call' })
 
 /** Logs where an error happened, but not its message, which may quote a secret. */
 const logCrash =
@@ -94,7 +94,7 @@ export const countAs =
   (verb: Verb | 'probe'): MiddlewareHandler<Env> =>
   async (c, next) => {
     c.set('verb', verb)
-    return c.env.reserve?.(0) === false ? refuse(c, { reason: 'overloaded' }) : next()
+    return c.env.reserve?.(0) === false ? reject(c, { reason: 'overloaded' }) : next()
   }
 
 /** Makes `c.get('signal')` fire after this time. Unlike `hono/timeout`, it waits for the handler, which knows what was written. */

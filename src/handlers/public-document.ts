@@ -1,6 +1,6 @@
 import type { Context, Handler, MiddlewareHandler } from 'hono'
 import { toHex, utf8 } from '../core/text.ts'
-import { json, refuse } from './answer.ts'
+import { json, reject } from './answer.ts'
 import type { Env } from './context.ts'
 import { negotiate } from './media-type.ts'
 
@@ -53,5 +53,5 @@ export const serveDocument =
 /** Refuses a client that does not accept JSON. Protobuf is not served. */
 export const jsonOnly: MiddlewareHandler<Env> = async (c, next) => {
   const type = negotiate(c.req.header('Accept'))
-  return type.ok ? next() : refuse(c, type.failure)
+  return type.ok ? next() : reject(c, type.failure)
 }

@@ -139,7 +139,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
       `Internal error occurred: failed calling webhook ${JSON.stringify(field)}: ApplicationDefinition ${JSON.stringify(definition)}: ${why}; the stored password is as it was`,
     ),
   write_refused: ({ name, cause, leftoverDeleted }, group) => {
-    const { headers: _retry, ...answer } = refusedWrite(cause, name, group)
+    const { headers: _retry, ...answer } = rejectedWrite(cause, name, group)
     const note = leftoverDeleted
       ? '; this call had already deleted a Secret that an earlier release left behind'
       : ''
@@ -162,7 +162,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   // Sync.
   release_not_found: ({ release, why }, group) => objectNotFound(about(release, group, 'helmreleases'), why),
   sync_refused: ({ release, cause }, group) => {
-    const why = refusedSync(cause, {
+    const why = rejectedSync(cause, {
       immutable: 'one of its account Secrets is immutable',
       changed: 'its account Secrets were changed at the same time: sync again',
     })
@@ -175,7 +175,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   projection_not_found: ({ name }) =>
     objectNotFound(about(name, 'internal.cozystack.io', 'tenantprojections')),
   anchor_refused: ({ name, cause }, group) => {
-    const why = refusedSync(cause, {
+    const why = rejectedSync(cause, {
       immutable: 'the Secret that it is published in is immutable',
       changed: 'the TenantProjection or its published Secret was changed at the same time: sync again',
     })
@@ -191,7 +191,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   kube_absent: () => internal('the Kubernetes API did not find what was to be written'),
   kube_forbidden: (failure) => {
     const { call, mayBeRestart } = failure
-    const advice = adviseOnRights(failure)
+    const advice = adviseOnPermissions(failure)
     const doubt = mayBeRestart ? 'the API server may be restarting, so try again. If this lasts: ' : ''
     return internal(`the Kubernetes API does not let this function ${call}: ${doubt}${advice}`)
   },
@@ -223,7 +223,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   kube_timeout: ({ call }) => timeout(`the Kubernetes API did not answer in time: could not ${call}`),
 }
 
-function adviseOnRights({
+function adviseOnPermissions({
   closedNamespace,
   isForPerson,
 }: Extract<KubeFailure, { reason: 'kube_forbidden' }>): string {
@@ -234,8 +234,8 @@ function adviseOnRights({
     : 'check its ClusterRole and admission policies'
 }
 
-/** A refused write stored nothing. It has no `Retry-After`, which would make clients mint again automatically. */
-function refusedWrite(cause: KubeFailure, name: string, group: string): StatusAnswer {
+/** A rejected write stored nothing. It has no `Retry-After`, which would make clients mint again automatically. */
+function rejectedWrite(cause: KubeFailure, name: string, group: string): StatusAnswer {
   const problem = namespaceProblem(cause)
   if (problem !== undefined) return conflict(problem, about(name, group))
   switch (cause.reason) {
@@ -262,7 +262,7 @@ function refusedWrite(cause: KubeFailure, name: string, group: string): StatusAn
   }
 }
 
-function refusedSync(
+function rejectedSync(
   cause: KubeFailure,
   messages: { readonly immutable: string; readonly changed: string },
 ): string {

@@ -7,7 +7,7 @@ import type { Member } from '../credentials/team/member.ts'
 import { watchOwnCredential } from '../credentials/team/view.ts'
 import type { CredentialView } from '../credentials/view/view.ts'
 import { type CredentialEvent, watchCredentials } from '../credentials/view/watch.ts'
-import { JSON_HEADERS, refuse, statusBody, warningHeaders } from './answer.ts'
+import { JSON_HEADERS, reject, statusBody, warningHeaders } from './answer.ts'
 import type { Env } from './context.ts'
 import type { WatchQuery } from './list-query.ts'
 import { API_VERSION, type Services } from './services.ts'
@@ -15,7 +15,7 @@ import { toStatus } from './status.ts'
 
 /** For all watches of one process. This leaves connections and memory for mints. */
 const LIMITS = { count: 250, bytes: 20 * 2 ** 20 }
-/** Rights are checked only at the start, so a watch must end eventually. Clients then start another. */
+/** Permissions are checked only at the start, so a watch must end eventually. Clients then start another. */
 const MAX_SECONDS = 1800
 
 interface WatchRequest extends WatchQuery {
@@ -38,7 +38,7 @@ export function createWatcher(services: Services) {
     const sendsBookmarks = allowsBookmarks && !isTable
     const lifetimeMs = Math.min(timeoutSeconds || MAX_SECONDS, MAX_SECONDS) * 1000
     const slot = quota.acquire(c.get('caller').username, now() + lifetimeMs)
-    if (!slot) return refuse(c, { reason: 'overloaded' })
+    if (!slot) return reject(c, { reason: 'overloaded' })
     const { signal, release } = timeLimit(lifetimeMs, c.env.stopping)
     const end = () => {
       slot.release()
@@ -59,7 +59,7 @@ export function createWatcher(services: Services) {
     )
     if (!watched.ok) {
       end()
-      return refuse(c, c.req.raw.signal.aborted ? { reason: 'caller_gone' } : watched.failure)
+      return reject(c, c.req.raw.signal.aborted ? { reason: 'caller_gone' } : watched.failure)
     }
     const events = member
       ? watchOwnCredential(services, member, watched.value, { ...request, signal })

@@ -1,7 +1,7 @@
-/** Serves the page at `/ui/`, in front of an API. An entry loads this file only if the page is on. */
-import { loadPageFiles } from '#page-files'
+/** Serves the web UI at `/ui/`, in front of an API. An entry point loads this file only if the web UI is enabled. */
+import { loadWebUiFiles } from '#page-files'
 import type { Log } from '../core/deps.ts'
-import type { PageSettings } from '../core/web-ui.ts'
+import type { WebUiSettings } from '../core/web-ui.ts'
 import { HEADERS, statusResponse } from './answer.ts'
 import type { Bindings } from './context.ts'
 
@@ -22,7 +22,7 @@ const CONTENT_SECURITY_POLICY = [
   "require-trusted-types-for 'script'",
 ].join('; ')
 
-const PAGE_HEADERS = {
+const WEB_UI_HEADERS = {
   ...HEADERS,
   'Content-Security-Policy': CONTENT_SECURITY_POLICY,
   'Cross-Origin-Opener-Policy': 'same-origin',
@@ -30,14 +30,14 @@ const PAGE_HEADERS = {
   'Referrer-Policy': 'no-referrer',
 }
 
-export function withPage(api: Api, settings: PageSettings, log: Log): Api {
+export function withWebUi(api: Api, settings: WebUiSettings, log: Log): Api {
   return {
     async fetch(request, bindings) {
       const { pathname: path, search } = new URL(request.url)
       const isRead = request.method === 'GET' || request.method === 'HEAD'
       if (!isRead && isFromAnotherOrigin(request)) {
         log('warn', 'refused', { path, code: 403, failure: { reason: 'cross_origin' } })
-        return refuseOtherOrigin()
+        return rejectOtherOrigin()
       }
       if (!isRead) return api.fetch(request, bindings)
       // Relative, so that it also works below a proxy's path prefix.
@@ -49,7 +49,7 @@ export function withPage(api: Api, settings: PageSettings, log: Log): Api {
 
 /**
  * A login proxy turns a cookie into a token, and a browser sends that cookie from other sites too. `hono/csrf` does not
- * fit: it refuses programs, which send neither of these headers.
+ * fit: it rejects programs, which send neither of these headers.
  */
 function isFromAnotherOrigin({ headers, url }: Request): boolean {
   const site = headers.get('Sec-Fetch-Site')
@@ -59,7 +59,7 @@ function isFromAnotherOrigin({ headers, url }: Request): boolean {
   return origin !== null && !(URL.canParse(origin) && new URL(origin).host === new URL(url).host)
 }
 
-const refuseOtherOrigin = (): Response =>
+const rejectOtherOrigin = (): Response =>
   statusResponse({
     code: 403,
     reason: 'Forbidden',
@@ -67,28 +67,28 @@ const refuseOtherOrigin = (): Response =>
   })
 
 export const redirect = (location: string): Response =>
-  new Response(null, { status: 302, headers: { ...PAGE_HEADERS, Location: location } })
+  new Response(null, { status: 302, headers: { ...WEB_UI_HEADERS, Location: location } })
 
-async function serveFile(path: string, settings: PageSettings): Promise<Response | undefined> {
+async function serveFile(path: string, settings: WebUiSettings): Promise<Response | undefined> {
   switch (path) {
     case '/ui/':
       return file('text/html', renderHtml(settings))
     case '/ui/page.js':
-      return file('text/javascript', (await loadPageFiles()).script)
+      return file('text/javascript', (await loadWebUiFiles()).script)
     case '/ui/page.css':
-      return file('text/css', (await loadPageFiles()).style)
+      return file('text/css', (await loadWebUiFiles()).style)
     case '/ui/icon.svg':
-      return file('image/svg+xml', (await loadPageFiles()).icon)
+      return file('image/svg+xml', (await loadWebUiFiles()).icon)
     default:
       return undefined
   }
 }
 
 const file = (type: string, body: string): Response =>
-  new Response(body, { headers: { ...PAGE_HEADERS, 'Content-Type': `${type}; charset=utf-8` } })
+  new Response(body, { headers: { ...WEB_UI_HEADERS, 'Content-Type': `${type}; charset=utf-8` } })
 
 /** The settings are percent-encoded, so that a context's name cannot end the attribute. */
-const renderHtml = (settings: PageSettings): string => `<!doctype html>
+const renderHtml = (settings: WebUiSettings): string => `<!doctype html>
 <html lang="en">
   <head>
     <meta charset="utf-8">

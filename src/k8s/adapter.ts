@@ -4,7 +4,7 @@ import { ok } from '../core/result.ts'
 import { isFresh } from '../core/time-limit.ts'
 import { createCaller, type KubeCaller, type KubeResult, measured } from './call.ts'
 import { toEventObject } from './event.ts'
-import { createForbiddenReads, lacksRight } from './forbidden-reads.ts'
+import { createForbiddenReads, lacksPermission } from './forbidden-reads.ts'
 import type { Kube } from './kube.ts'
 import { listAll } from './list-all.ts'
 import { joinPath } from './names.ts'
@@ -94,7 +94,7 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     getCredentialTemplate: async (namespace, name, options) => {
       const answer = await templates.get(namespace, name, options)
       const isNotServed = !answer.ok && answer.failure.reason === 'kube_not_served'
-      return isNotServed || lacksRight(answer) ? ok(undefined) : answer
+      return isNotServed || lacksPermission(answer) ? ok(undefined) : answer
     },
     listDefinitions: (options = {}) =>
       listAll(

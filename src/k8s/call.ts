@@ -8,7 +8,7 @@ import { fromUtf8 } from '../core/text.ts'
 import { timeLimit, whenAborted } from '../core/time-limit.ts'
 import type { Secret } from './objects.ts'
 import { redactedReason } from './redact.ts'
-import { parseRefusal } from './rejection.ts'
+import { parseRejection } from './rejection.ts'
 import type { KubeRequest, Send } from './send.ts'
 
 /** One request to the Kubernetes API. */
@@ -71,7 +71,7 @@ async function exchange(send: Send, call: Call, signal: AbortSignal, log?: Log):
   const answer = text === undefined ? undefined : parseJson(text)
   if (status >= 200 && status < 300)
     return isObject(answer) ? ok(answer) : fail(unexpectedResponse(call.what, status))
-  const failure = parseRefusal(call, status, answer, header('retry-after'))
+  const failure = parseRejection(call, status, answer, header('retry-after'))
   const message = UNEXPLAINED.includes(failure.reason) && redactedReason(answer, call.secrets)
   if (message) log?.('warn', 'kube_refused', { call: call.what, path: call.path, code: status, message })
   return fail(failure)

@@ -35,7 +35,7 @@ export interface Pod {
   readonly metadata: ObjectMeta
 }
 
-/** The calls that a conversion needs in addition to `Kube`. The serving function has no rights for them. */
+/** The calls that a conversion needs in addition to `Kube`. The mint service has no permissions for them. */
 export interface ConversionKube {
   /** The whole object, so that it can be written back. Undefined when it is not there. */
   readonly getConfigMap: (
@@ -92,7 +92,7 @@ interface ConversionKubeOptions extends Pick<Deps, 'now' | 'metrics'> {
   readonly timeoutMs: number
 }
 
-/** The calls that only a conversion makes. The serving function does not import them. */
+/** The calls that only a conversion makes. The mint service does not import them. */
 export function createConversionKube({ send, timeoutMs, ...deps }: ConversionKubeOptions): ConversionKube {
   const call = measured(createCaller(send, timeoutMs), deps)
   const configMaps = resource<StoredConfigMap>(call, CONFIG_MAP)

@@ -29,8 +29,8 @@ export function toEventObject(event: KubeEvent, atMilliseconds: number, reportin
 }
 
 /** A standing Event is named after its content, so the API server rejects repeats. */
-function nameOf({ regarding, reason, note, isStanding }: KubeEvent): Json {
+function nameOf({ regarding, reason, note, isDeduplicated }: KubeEvent): Json {
   const prefix = `${regarding.name.slice(0, MAX_PREFIX).replace(/[^a-z0-9]+$/, '')}-`
-  if (isStanding !== true) return { generateName: prefix }
+  if (isDeduplicated !== true) return { generateName: prefix }
   return { name: `${prefix}${fingerprint(`${regarding.kind}/${regarding.uid}/${reason}/${note}`)}` }
 }

@@ -1,6 +1,6 @@
 /**
  * A kube-apiserver that has just started answers 403 until it has loaded the RBAC rules. So one 403 does not prove that a
- * right is missing.
+ * permission is missing.
  */
 import type { Deps, Log } from '../core/deps.ts'
 import { fail, type Result } from '../core/result.ts'
@@ -8,37 +8,37 @@ import { isFresh } from '../core/time-limit.ts'
 import type { Call, KubeCaller } from './call.ts'
 import { namespaceOf } from './rejection.ts'
 
-/** For this long, the loss of a right may be a restart. */
+/** For this long, the loss of a permission may be a restart. */
 const DOUBT_MS = 15_000
 /** Callers choose the namespaces, so the memory needs a limit. */
-const MAX_RIGHTS = 4096
+const MAX_PERMISSIONS = 4096
 
 /** The latest answers to one kind of read in one namespace. */
-type Right = { readonly is: 'held' } | { readonly is: 'missing'; readonly lostAt: number | undefined }
+type Permission = { readonly is: 'held' } | { readonly is: 'missing'; readonly lostAt: number | undefined }
 
 /** Any 403, also one that a restart may have caused. */
 export const isForbidden = (result: Result<unknown>): boolean =>
   !result.ok && result.failure.reason === 'kube_forbidden'
 
 /** A 403 that callers may take for the installation's choice, and work around. */
-export const lacksRight = (result: Result<unknown>): boolean =>
+export const lacksPermission = (result: Result<unknown>): boolean =>
   !result.ok && result.failure.reason === 'kube_forbidden' && !result.failure.mayBeRestart
 
 /**
- * Returns a wrapper that repeats a read after its first 403. While the right stays missing, reads are sent once. If the
+ * Returns a wrapper that repeats a read after its first 403. While the permission stays missing, reads are sent once. If the
  * read worked until a moment ago, its failure has `mayBeRestart`.
  */
 export function createForbiddenReads(now: Deps['now'], log?: Log): (call: KubeCaller) => KubeCaller {
-  const rights = new Map<string, Right>()
+  const permissions = new Map<string, Permission>()
 
-  function remember(key: string, right: Right): void {
-    if (!rights.has(key) && rights.size >= MAX_RIGHTS) rights.clear()
-    rights.set(key, right)
+  function remember(key: string, permission: Permission): void {
+    if (!permissions.has(key) && permissions.size >= MAX_PERMISSIONS) permissions.clear()
+    permissions.set(key, permission)
   }
 
-  /** Records a 403, and returns when the right was lost. Undefined if this process never had it. */
+  /** Records a 403, and returns when the permission was lost. Undefined if this process never had it. */
   function rememberMissing(key: string): number | undefined {
-    const before = rights.get(key)
+    const before = permissions.get(key)
     const lostAt = before?.is === 'held' ? now() : before?.lostAt
     remember(key, { is: 'missing', lostAt })
     return lostAt
@@ -55,8 +55,8 @@ export function createForbiddenReads(now: Deps['now'], log?: Log): (call: KubeCa
     if (each.method !== 'GET') return call(each)
     const key = keyOf(each)
     const first = await call(each)
-    const isNewRefusal = isForbidden(first) && rights.get(key)?.is !== 'missing'
-    const answer = isNewRefusal ? await repeat(call, each) : first
+    const isNewDenial = isForbidden(first) && permissions.get(key)?.is !== 'missing'
+    const answer = isNewDenial ? await repeat(call, each) : first
     if (wasAllowed(answer)) remember(key, { is: 'held' })
     if (answer.ok || answer.failure.reason !== 'kube_forbidden') return answer
     const lostAt = rememberMissing(key)

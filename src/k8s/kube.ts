@@ -86,7 +86,7 @@ type List<T> = (namespace: string | undefined, options: KubeListOptions) => Prom
 /** A PUT guarded by the object's own uid and resourceVersion. */
 type Update<T> = (object: T, options?: WriteOptions) => Promise<Result<T>>
 
-/** Every call that the function makes to the Kubernetes API. Writes are never retried. */
+/** Every call that the mint service makes to the Kubernetes API. Writes are never retried. */
 export interface Kube {
   /**
    * The API server's time, in milliseconds. Use it for every time that is stored or compared with a stored one, and only after
@@ -96,7 +96,7 @@ export interface Kube {
   readonly getHelmRelease: Get<HelmRelease>
   /** Reads all pages. */
   readonly listDefinitions: (options?: KubeCallOptions) => Promise<Result<readonly ApplicationDefinition[]>>
-  /** Undefined also when the cluster lacks the kind, or the function's role does not include it. */
+  /** Undefined also when the cluster lacks the kind, or the mint service's role does not include it. */
   readonly getCredentialTemplate: Get<CredentialTemplate>
   readonly getSecret: Get<StoredSecret>
   readonly listSecrets: List<StoredSecret>
@@ -144,7 +144,7 @@ export interface Kube {
     access: Access,
     options?: KubeCallOptions,
   ) => Promise<Result<boolean>>
-  /** The username of this function itself (`authentication.k8s.io/v1` SelfSubjectReview). */
+  /** The username of the mint service itself (`authentication.k8s.io/v1` SelfSubjectReview). */
   readonly whoAmI: (options?: KubeCallOptions) => Promise<Result<string>>
   /** Takes a local time, and stores the API server's. An Event that already exists counts as success. */
   readonly createEvent: (event: KubeEvent, atMilliseconds: number) => Promise<Result<undefined>>

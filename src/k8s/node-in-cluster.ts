@@ -41,15 +41,15 @@ export function inClusterSend({ url, caFile, tokenFile, now }: InClusterOptions)
     openAnswer(await connected(), request, { authorization: [`Bearer ${bearer}`] })
 
   return async (request) => {
-    const refused = await token.read()
-    const answer = await open(request, refused)
+    const firstToken = await token.read()
+    const answer = await open(request, firstToken)
     if (answer.status !== 401) return answer.read()
     token.forget()
     ca.forget()
     const storesNothing = request.method === 'GET' || REVIEWS.test(request.path)
     if (!storesNothing) return answer.read()
     const bearer = await token.read()
-    if (bearer === refused) return answer.read()
+    if (bearer === firstToken) return answer.read()
     answer.drop()
     return (await open(request, bearer)).read()
   }

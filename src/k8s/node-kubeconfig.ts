@@ -55,7 +55,7 @@ interface KubeconfigAccess {
   /** Logs in. The signal stops a credential plug-in. */
   readonly credentials: (signal?: AbortSignal) => Promise<Credentials>
   /** Logs in first, unless it is given the credentials. */
-  readonly fetch: (request: Request, login?: Credentials) => Promise<Response>
+  readonly fetch: (request: Request, credentials?: Credentials) => Promise<Response>
   readonly send: Send
 }
 
@@ -69,20 +69,20 @@ export async function openKubeconfig(options: KubeconfigOptions = {}): Promise<K
   const logIn = createLogin(kubeconfig, options)
   // Report a missing file now. A plug-in runs only when a request needs it.
   if (!chosen.hasPlugin) await logIn()
-  let login: Promise<Credentials> | undefined
+  let pendingCredentials: Promise<Credentials> | undefined
   let reported = ''
   // Concurrent requests share one run of a credential plug-in.
   const credentials = (signal?: AbortSignal) => {
-    login ??= logIn(signal)
+    pendingCredentials ??= logIn(signal)
       .catch((error: Error) => {
         if (error.message !== reported) options.onLoginFailure?.(error.message)
         reported = error.message
         throw error
       })
       .finally(() => {
-        login = undefined
+        pendingCredentials = undefined
       })
-    return login
+    return pendingCredentials
   }
   let client: (HttpsClient & { readonly key: string }) | undefined
   const clientFor = (tls: TlsOptions): HttpsClient => {
@@ -202,7 +202,7 @@ function choose(kubeconfig: KubeConfig, options: KubeconfigOptions) {
 
 function createLogin(kubeconfig: KubeConfig, { impersonate, mayPrompt = false }: KubeconfigOptions) {
   const user: FullUser | null = kubeconfig.getCurrentUser()
-  const refuse = (why: string): never => {
+  const reject = (why: string): never => {
     throw Object.assign(new Error(`cannot log in as ${user?.name}: ${why}`), { code: 'NO_CREDENTIALS' })
   }
   let issued: PluginCredential | undefined
@@ -212,12 +212,12 @@ function createLogin(kubeconfig: KubeConfig, { impersonate, mayPrompt = false }:
     await kubeconfig
       .applyToHTTPSOptions(options)
       .catch(({ path, code }: NodeJS.ErrnoException) =>
-        refuse(path ? `cannot open ${path} (${code})` : 'run "kubectl auth whoami" to see why'),
+        reject(path ? `cannot open ${path} (${code})` : 'run "kubectl auth whoami" to see why'),
       )
     if (user?.plugin && !(issued && issued.expiresAt > Date.now())) {
       const cluster = clusterInfo(kubeconfig.getCurrentCluster(), options)
       issued = await runCredentialPlugin(user.plugin, { cluster, mayPrompt, signal }).catch((error: Error) =>
-        refuse(error.message),
+        reject(error.message),
       )
     }
     const { ca, cert, key, servername, rejectUnauthorized = true } = { ...options, ...issued }

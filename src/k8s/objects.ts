@@ -85,7 +85,7 @@ export interface KubeEvent {
   /** At most 1,024 bytes reach the API server; a longer one is cut. */
   readonly note: string
   /** The Event describes a lasting state, so repeats are stored only once. */
-  readonly isStanding?: true
+  readonly isDeduplicated?: true
   readonly regarding: {
     readonly apiVersion: string
     readonly kind: string

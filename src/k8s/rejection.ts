@@ -3,15 +3,15 @@ import { at, textAt } from '../core/json.ts'
 
 const MAX_RETRY_AFTER_SECONDS = 60
 
-interface RefusedCall {
+interface RejectedCall {
   readonly method: string
   readonly path: string
   readonly what: string
 }
 
-/** Why the API server refused a call, from its code and `metav1.Status`. The message never becomes part of the failure. */
-export function parseRefusal(
-  call: RefusedCall,
+/** Why the API server rejected a call, from its code and `metav1.Status`. The message never becomes part of the failure. */
+export function parseRejection(
+  call: RejectedCall,
   code: number,
   status: unknown,
   retryAfter: string | null,
@@ -35,7 +35,7 @@ const hasCause = (status: unknown, test: (cause: unknown) => boolean): boolean =
 }
 
 /** An exceeded quota and a terminating namespace also give 403. */
-function forbidden(call: RefusedCall, status: unknown): KubeFailure {
+function forbidden(call: RejectedCall, status: unknown): KubeFailure {
   const message = textAt(status, 'message') ?? ''
   const isTerminating =
     hasCause(status, (cause) => textAt(cause, 'reason') === 'NamespaceTerminating') ||
@@ -56,7 +56,7 @@ function forbidden(call: RefusedCall, status: unknown): KubeFailure {
  * A missing object gives a Status that names it, and a write may name its missing namespace. A group version that is not
  * served gives plain text.
  */
-function notFound(call: RefusedCall, status: unknown): KubeFailure {
+function notFound(call: RejectedCall, status: unknown): KubeFailure {
   const missing = reasonOf(status) === 'NotFound' ? textAt(status, 'details', 'name') : undefined
   const named = call.method === 'POST' ? undefined : namedIn(call.path)
   const namespace = call.method === 'GET' ? undefined : namespaceOf(call.path)
@@ -69,7 +69,7 @@ const namedIn = (path: string): string | undefined =>
   /\/namespaces\/[^/]+\/[^/]+\/([^/]+)(?:\/[^/]+)?$/.exec(path)?.[1] ?? path.split('/').at(-1)
 
 /** Recognises an immutable Secret by the message of Kubernetes' ValidateSecretUpdate. */
-function invalid(call: RefusedCall, status: unknown): KubeFailure {
+function invalid(call: RejectedCall, status: unknown): KubeFailure {
   if (isUnapplied(call, status)) return { reason: 'kube_conflict' }
   const isImmutable = hasCause(status, (cause) =>
     /field is immutable when `immutable` is set/.test(textAt(cause, 'message') ?? ''),
@@ -78,7 +78,7 @@ function invalid(call: RefusedCall, status: unknown): KubeFailure {
 }
 
 /** A failed `test` or a missing path in a JSON patch gives a 422 that names neither an object nor a field. */
-const isUnapplied = (call: RefusedCall, status: unknown): boolean =>
+const isUnapplied = (call: RejectedCall, status: unknown): boolean =>
   call.method === 'PATCH' &&
   at(status, 'details', 'name') === undefined &&
   at(status, 'details', 'causes') === undefined

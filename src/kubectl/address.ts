@@ -4,7 +4,7 @@ import type { Calls } from './calls.ts'
 import type { Forward, Issue } from './command-line.ts'
 import { KubectlError } from './exit-codes.ts'
 
-/** A dry run shows the address to everyone with the right to mint. Throws a KubectlError if the mint would fail. */
+/** A dry run shows the address to everyone who may mint. Throws a KubectlError if the mint would fail. */
 export async function askForAddress(
   { force, expirationSeconds, timeoutMs }: Issue,
   calls: Calls,

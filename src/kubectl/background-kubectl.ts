@@ -1,12 +1,15 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 
 /** When standard input closes, this removes the folder in `$1`, if there is one, and ends kubectl's process group. */
-const LEASH =
+const SUPERVISOR_SCRIPT =
   'exec 3<&0; (read _ <&3; [ -z "$1" ] || rm -rf "$1"; kill -TERM -$$) >&- 2>&- & shift; exec kubectl "$@" </dev/null'
 
 /**
  * Starts a kubectl that runs until its `stdin` is destroyed, which also happens if the plug-in is killed. It is detached
  * from the terminal, so Ctrl-C does not reach it.
  */
-export const startOnLeash = (args: readonly string[], folderToRemove = ''): ChildProcessWithoutNullStreams =>
-  spawn('sh', ['-c', LEASH, 'sh', folderToRemove, ...args], { detached: true })
+export const startBackgroundKubectl = (
+  args: readonly string[],
+  folderToRemove = '',
+): ChildProcessWithoutNullStreams =>
+  spawn('sh', ['-c', SUPERVISOR_SCRIPT, 'sh', folderToRemove, ...args], { detached: true })

@@ -41,7 +41,7 @@ export interface Issue {
 /** `kubectl revoke --person` or `--everyone`. */
 export interface RevokeAll extends Pick<Issue, 'target' | 'dryRun' | 'reason' | 'timeoutMs' | 'waitMs'> {
   readonly is: 'revoke-all'
-  readonly whose: Whose
+  readonly subject: Subject
   readonly allNamespaces: boolean
 }
 
@@ -51,7 +51,7 @@ export interface Unnamed extends Pick<Issue, 'target' | 'timeoutMs'> {
   readonly allNamespaces: boolean
 }
 
-export type Whose = { readonly person: string } | { readonly team: string }
+export type Subject = { readonly person: string } | { readonly team: string }
 
 /** The command after `--`, or `--hold`, and its flags. */
 export interface Run {
@@ -126,8 +126,8 @@ function toCommand(verb: PluginVerb, given: Args): Issue | RevokeAll | Unnamed {
   const person = last(values, 'person')
   const allNamespaces = values.has('all-namespaces')
   if (person || values.has('everyone')) {
-    const whose = person ? { person } : { team: name }
-    return { is: 'revoke-all', ...shared, whose, allNamespaces }
+    const subject = person ? { person } : { team: name }
+    return { is: 'revoke-all', ...shared, subject, allNamespaces }
   }
   if (positionals.length === 0)
     return { is: 'unnamed', target: shared.target, timeoutMs: shared.timeoutMs, allNamespaces }

@@ -7,7 +7,7 @@ import { type KubectlScope, targetSoFar } from './command-line.ts'
 import { AGGREGATED_GROUP, flagsOf, type PluginVerb } from './flags.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
 import { describeCredential, isPersonal, isTeam } from './mintable/describe.ts'
-import { askForRights } from './mintable/permissions.ts'
+import { askForPermissions } from './mintable/permissions.ts'
 
 /** Values of cobra's ShellCompDirective (github.com/spf13/cobra/completions.go). */
 const DEFAULT = 0
@@ -71,7 +71,7 @@ function offer(start: string, lines: readonly string[], hint?: string): string {
 
 interface Names {
   readonly credentials: readonly Credential[]
-  /** For a caller without the right to list: the names in their Roles. */
+  /** For a caller without permission to list: the names in their Roles. */
   readonly allowedNames: readonly string[]
   readonly hasTimedOut: boolean
 }
@@ -93,8 +93,8 @@ async function findNames(
       client.list(namespace, { limit: PAGE, signal, continue: next }),
     )
     if (last.ok || last.failure.code !== 403) return
-    const rights = await askForRights(kubectl.fetch, { verb, group, namespace })
-    if (rights.to === 'names') allowedNames = rights.names
+    const permissions = await askForPermissions(kubectl.fetch, { verb, group, namespace })
+    if (permissions.to === 'names') allowedNames = permissions.names
   }
   // Completion cannot show errors.
   await Promise.race([readAll(), whenAborted(signal)]).catch(() => undefined)

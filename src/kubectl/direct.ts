@@ -33,12 +33,12 @@ export async function openDirect(flags: readonly string[], mayPrompt: boolean): 
     namespace,
     server,
     async fetch(request, timeoutMs) {
-      const login = await access.credentials(request.signal)
-      if (login.headers.authorization && server.startsWith('http:') && !HTTP_ON_LOOPBACK.test(server))
+      const credentials = await access.credentials(request.signal)
+      if (credentials.headers.authorization && server.startsWith('http:') && !HTTP_ON_LOOPBACK.test(server))
         throw new KubectlError(EXIT.usage, `error: refusing to send a token to ${server}: use https://`)
       request.headers.set('User-Agent', `kubectl-mintonce/${VERSION}`)
       const signal = timeoutMs && AbortSignal.timeout(timeoutMs)
-      return access.fetch(signal ? new Request(request, { signal }) : request, login)
+      return access.fetch(signal ? new Request(request, { signal }) : request, credentials)
     },
   }
 }

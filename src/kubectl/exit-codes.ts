@@ -168,15 +168,15 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
   if (failure.code === 403 && failure.message.includes(' cannot impersonate')) {
     return 'RBAC has to let you impersonate them: the verb "impersonate" on users, and on any groups, uids and extras that you name.'
   }
-  if (failure.code === 403) return [...adviseOnName(attempt), ASK_FOR_RIGHT].join('\n')
+  if (failure.code === 403) return [...adviseOnName(attempt), ASK_FOR_PERMISSION].join('\n')
   return failure.code === 404 ? adviseOnName(attempt).join('\n') || undefined : undefined
 }
 
-/** The server's message names the right. A role that has it would also allow far more than most callers need. */
-const ASK_FOR_RIGHT =
+/** The server's message names the permission. A role that has it would also allow far more than most callers need. */
+const ASK_FOR_PERMISSION =
   'If you need this right, or had it before, send an administrator this error and the output of "kubectl auth whoami".'
 
-/** A wrong name or namespace looks like a missing right to a member of a team, and like a missing account to others. */
+/** A wrong name or namespace looks like a missing permission to a member of a team, and like a missing account to others. */
 function adviseOnName({ namespace, target }: Attempt): readonly string[] {
   // The caller did not type this name.
   if (!target) return []

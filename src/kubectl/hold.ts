@@ -1,4 +1,4 @@
-/** `kubectl mint NAME --hold`: takes the place of a command, for a client that the user starts by hand. */
+/** `kubectl mint NAME --hold`: takes the place of a command, for a client that the user starts manually. */
 import { once } from 'node:events'
 import type { Credential, Issued } from '../client/client.ts'
 import { toClientTls } from '../core/client-tls.ts'
@@ -27,13 +27,13 @@ const CLOCK_CHECK_MS = 5000
 const FOR_A_NEW_ONE = 'For a new one, press Ctrl-C and run this command again.'
 
 /** Shows the login, and returns the exit code when a signal has come. */
-export async function holdLogin({ status }: Issued, holding: Holding): Promise<number> {
+export async function holdCredentials({ status }: Issued, holding: Holding): Promise<number> {
   const { tunnel, print, say, signal } = holding
-  const stopWatching = watchDeadline(status, say)
+  const stopWatching = watchExpiry(status, say)
   checkAtConnections(status, holding)
   try {
     await withCaFile(toClientTls(status.tls), async (tls) => {
-      await print(renderLogin(status, tunnel, tls))
+      await print(renderCredentials(status, tunnel, tls))
       for (const line of explain(status, holding)) say(line)
       if (!signal.aborted) await once(signal, 'abort')
     })
@@ -47,7 +47,7 @@ export async function holdLogin({ status }: Issued, holding: Holding): Promise<n
 }
 
 /** In the order in which a client's dialog asks. */
-function renderLogin(
+function renderCredentials(
   status: Issued['status'],
   tunnel: Holding['tunnel'],
   tls: TlsWithFile | undefined,
@@ -84,12 +84,12 @@ function explain({ address }: Issued['status'], { tunnel, revokes }: Holding): s
  * Says when the password has expired. It reads the clock, because a timer stands still while a laptop sleeps. Its timer
  * also keeps the process alive if there is no tunnel.
  */
-function watchDeadline({ issuedAt, expiresAt }: Issued['status'], say: Io['say']): () => void {
+function watchExpiry({ issuedAt, expiresAt }: Issued['status'], say: Io['say']): () => void {
   // The server's clock may differ from ours.
-  let deadline = expiresAt ? Date.now() + Date.parse(expiresAt) - Date.parse(issuedAt) : undefined
+  let expiryTime = expiresAt ? Date.now() + Date.parse(expiresAt) - Date.parse(issuedAt) : undefined
   const timer = setInterval(() => {
-    if (deadline === undefined || Date.now() < deadline) return
-    deadline = undefined
+    if (expiryTime === undefined || Date.now() < expiryTime) return
+    expiryTime = undefined
     say(`The password has expired. ${FOR_A_NEW_ONE}`)
   }, CLOCK_CHECK_MS)
   return () => clearInterval(timer)

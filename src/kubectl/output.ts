@@ -57,8 +57,8 @@ export function renderText(issued: Issued, verb: string, name: string, dryRun: b
     return `credential/${name} unchanged: ${visible(person)} has no password in this team${suffix}`
   if (dryRun) return `credential/${name} ${verb === 'mint' ? 'minted' : 'revoked'}${suffix}`
   if (verb === 'revoke') return `credential/${name} revoked at ${visible(issuedAt)}`
-  const deadline = expiresAt ? `\nexpiresAt: ${visible(expiresAt)}` : ''
-  return `username: ${visible(username)}\npassword: ${visible(password)}\nissuedAt: ${visible(issuedAt)}${deadline}`
+  const expiryLine = expiresAt ? `\nexpiresAt: ${visible(expiresAt)}` : ''
+  return `username: ${visible(username)}\npassword: ${visible(password)}\nissuedAt: ${visible(issuedAt)}${expiryLine}`
 }
 
 /** Advice for standard error. */

@@ -1,4 +1,4 @@
-/** How a login reaches a program. A new family of programs is one entry in PROGRAMS. */
+/** How the credentials reach a program. A new family of programs is one entry in PROGRAMS. */
 import { spawnSync } from 'node:child_process'
 import {
   accessSync,
@@ -16,7 +16,7 @@ import { codeOf } from '../core/error-code.ts'
 import { type TlsWithFile, toolOptions } from '../core/tls-options.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 
-interface Login {
+interface ConnectionDetails {
   readonly username: string
   readonly password: string
   /** The tunnel, or else the account's address. */
@@ -32,13 +32,13 @@ interface Program {
   /** The first argument, if one executable holds several programs. */
   readonly subcommand?: string
   /** An undefined value removes an inherited variable. */
-  readonly env: (login: Login, prefix: string) => Record<string, string | undefined>
+  readonly env: (details: ConnectionDetails, prefix: string) => Record<string, string | undefined>
   /** They go before the user's arguments, and must not hold the password. */
-  readonly args?: (login: Login) => readonly string[]
+  readonly args?: (details: ConnectionDetails) => readonly string[]
   /** The content of a private file, which the program finds at `/dev/fd/3`. */
-  readonly file?: (login: Login, name: string) => string
-  /** Arguments that would hide the login from the program. */
-  readonly refuses?: RegExp
+  readonly file?: (details: ConnectionDetails, name: string) => string
+  /** Arguments that would hide the credentials from the program. */
+  readonly rejects?: RegExp
   /** With such an argument the user configures the program, so it is treated like one without an entry. */
   readonly unless?: RegExp
   /** It has no place for the account's TLS settings. */
@@ -105,17 +105,18 @@ const CLICKHOUSE: Omit<Program, 'names'> = {
   ignoresTls: true,
 }
 
-const redisAddress = ({ at }: Login): readonly string[] => (at ? ['-h', at.host, '-p', `${at.port}`] : [])
+const redisAddress = ({ at }: ConnectionDetails): readonly string[] =>
+  at ? ['-h', at.host, '-p', `${at.port}`] : []
 
 const PROGRAMS: readonly Program[] = [
-  { names: /^(mariadb|mariadb-dump|mysql|mysqldump)$/, ...MYSQL, refuses: CHOOSES_OPTION_FILE },
+  { names: /^(mariadb|mariadb-dump|mysql|mysqldump)$/, ...MYSQL, rejects: CHOOSES_OPTION_FILE },
   // Only the names that the servers' packages install: mysql-dump is somebody's own script.
   { names: /^(mariadb-|mysql)(admin|analyze|binlog|check|import|optimize|repair|show|slap)$/, ...MYSQL_TOOL },
   { names: /^(mariadb-upgrade|mariadbcheck|mysql_upgrade|mysqlpump)$/, ...MYSQL_TOOL },
   {
     names: /^(redis|valkey)-cli$/,
     env: ({ password }) => ({ REDISCLI_AUTH: password, VALKEYCLI_AUTH: undefined }),
-    args: (login) => ['--user', login.username, ...redisAddress(login)],
+    args: (details) => ['--user', details.username, ...redisAddress(details)],
     ignoresTls: true,
   },
   // These take a password only on the command line, where other users could read it. The address keeps them off a local server.
@@ -129,21 +130,22 @@ const xmlText = (text: string): string =>
 
 const optionValue = (text: string): string => `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`
 
-export type WithLogin = ReturnType<typeof prepareProgram>
+export type PreparedProgram = ReturnType<typeof prepareProgram>
 
-/** Checks the command, and returns a function that adds the login to it. */
+/** Checks the command, and returns a function that adds the credentials to it. */
 export function prepareProgram([name = '', ...args]: readonly string[], prefix: string) {
   if (!isExecutable(name))
     throw misuse(`${JSON.stringify(name)} is not an executable program: check its name and the PATH`)
   const program = findProgram(name, args)
-  const refused = args.find((arg) => program.refuses?.test(arg))
-  if (refused) throw misuse(`${refused} would hide the login from ${name}: put your options in ~/.my.cnf`)
+  const rejected = args.find((arg) => program.rejects?.test(arg))
+  if (rejected) throw misuse(`${rejected} would hide the login from ${name}: put your options in ~/.my.cnf`)
   const files = program.file ? [namelessFile()] : []
-  return (login: Login) => {
-    for (const file of files) writeSync(file, program.file?.(login, name) ?? '', 0)
-    const env = { ...process.env, ...program.env(login, prefix) }
-    const ours = program.args?.(login) ?? []
-    const losesTls = program.ignoresTls === true && login.tls !== undefined && login.tls.mode !== 'disable'
+  return (details: ConnectionDetails) => {
+    for (const file of files) writeSync(file, program.file?.(details, name) ?? '', 0)
+    const env = { ...process.env, ...program.env(details, prefix) }
+    const ours = program.args?.(details) ?? []
+    const losesTls =
+      program.ignoresTls === true && details.tls !== undefined && details.tls.mode !== 'disable'
     return { name, args: args.toSpliced(program.subcommand ? 1 : 0, 0, ...ours), env, files, losesTls }
   }
 }

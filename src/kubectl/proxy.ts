@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { startOnLeash } from './background-kubectl.ts'
+import { startBackgroundKubectl } from './background-kubectl.ts'
 import type { KubectlProxy } from './proxy-client.ts'
 
 /** A proxy that listens. It runs no credential plug-in before its first request. */
@@ -23,7 +23,7 @@ export async function startProxy(flags: readonly string[]): Promise<StartedProxy
   const folder = process.platform === 'win32' ? undefined : privateFolder()
   if (folder === undefined) return undefined
   const socketPath = join(folder, 'api')
-  const child = startOnLeash(
+  const child = startBackgroundKubectl(
     ['proxy', `--unix-socket=${socketPath}`, '--append-server-path', ...flags],
     folder,
   )

@@ -55,7 +55,7 @@ function rebuildResponse({ code, stdout, stderr }: FinishedProcess): Response {
   const message = ERROR.exec(after)?.[0].trim() ?? ''
   if (status >= 300 && status < 400) return new Response(null, { status })
   if (code === 0) return new Response(stdout)
-  if (status >= 400) return rebuildRefusal(status, parseJson(STATUS_OBJECT.exec(after)?.[1] ?? ''), message)
+  if (status >= 400) return rebuildRejection(status, parseJson(STATUS_OBJECT.exec(after)?.[1] ?? ''), message)
   if (stdout.startsWith(USERNAME_PROMPT)) {
     throw new KubectlError(EXIT.forbidden, 'error: the kubeconfig has no credentials for this context')
   }
@@ -66,7 +66,7 @@ function rebuildResponse({ code, stdout, stderr }: FinishedProcess): Response {
   throw new KubectlError(unsent?.[1] ?? EXIT.unknown, message || 'error: kubectl ended without a response')
 }
 
-function rebuildRefusal(status: number, logged: unknown, message: string): Response {
+function rebuildRejection(status: number, logged: unknown, message: string): Response {
   // kubectl logs no Status for the reason Invalid, and prints a colon even after a cause without a field.
   const invalid = {
     code: status,

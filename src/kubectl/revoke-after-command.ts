@@ -16,7 +16,7 @@ interface Context {
 }
 
 /** The passwords that this command may revoke: its own, and those that other commands have left to it. */
-interface Ours extends Pick<Leaving, 'isLeftOver'> {
+interface OwnedPasswords extends Pick<Leaving, 'isLeftOver'> {
   readonly minted: Issued
 }
 
@@ -31,26 +31,26 @@ const REVOKE_TIMEOUT_MS = 20_000
 
 /** Repeating is safe here, because each attempt reads first and revokes only one of our passwords. */
 export async function revokeAfterCommand(
-  ours: Ours,
+  owned: OwnedPasswords,
   context: Context,
   attempt = 1,
 ): Promise<Revoked | undefined> {
-  const result = await revokeOnce(ours, context)
+  const result = await revokeOnce(owned, context)
   if (result.ok) return result.value
   if (attempt < ATTEMPTS && WORTH_RETRYING.includes(result.code)) {
     if (result.code !== EXIT.conflict) await pause(RETRY_PAUSE_MS * attempt)
-    return revokeAfterCommand(ours, context, attempt + 1)
+    return revokeAfterCommand(owned, context, attempt + 1)
   }
-  const lines = [...result.lines.slice(0, 1), ...explainFailure(ours.minted, context.command)]
+  const lines = [...result.lines.slice(0, 1), ...explainFailure(owned.minted, context.command)]
   for (const line of lines) context.say(visible(line))
   return undefined
 }
 
 async function revokeOnce(
-  ours: Ours,
+  owned: OwnedPasswords,
   { command, calls, say }: Context,
 ): Promise<Called<Revoked | undefined>> {
-  const { minted } = ours
+  const { minted } = owned
   const giveUp = (...lines: readonly string[]) => {
     for (const line of lines) say(visible(line))
     return { ok: true, value: undefined } as const
@@ -71,14 +71,14 @@ async function revokeOnce(
     const status = { username, issuedAt: at, ...(id && { id }), ...(person && { person }) }
     return { ok: true, value: { issued: { metadata: minted.metadata, status }, before } }
   }
-  if (!isOurs(ours, before)) return giveUp(...explainOtherPassword(before, command))
+  if (!isOurs(owned, before)) return giveUp(...explainOtherPassword(before, command))
 
   const { resourceVersion, uid } = before.metadata
   const revoked = await calls.issue('revoke', { preconditions: { resourceVersion, uid } }, limitMs)
   return revoked.ok ? { ok: true, value: { issued: revoked.value, before } } : revoked
 }
 
-function isOurs({ minted, isLeftOver }: Ours, { status }: Credential): boolean {
+function isOurs({ minted, isLeftOver }: OwnedPasswords, { status }: Credential): boolean {
   const { origin, id, at } = status.password
   // An older server gives no id.
   const isOwn = minted.status.id ? id === minted.status.id : at === minted.status.issuedAt
@@ -97,7 +97,7 @@ const explainFailure = ({ status }: Issued, command: Context['command']): string
   `  ${revokeCommand([command.name], command)}`,
 ]
 
-/** A member's rights cover only the team's name, which no longer leads to this password. */
+/** A member's permissions cover only the team's name, which no longer leads to this password. */
 const explainLostName = ({ status }: Issued, command: Context['command']): string[] => [
   `${describeFailure(command.name, status.expiresAt)} To end it now, ask an administrator to run:`,
   `  ${revokeCommand([`--person=${status.person}`], command)}`,
@@ -105,7 +105,7 @@ const explainLostName = ({ status }: Issued, command: Context['command']): strin
 
 function explainOtherPassword(now: Credential, { name }: Context['command']): string[] {
   const { origin, by = 'somebody' } = now.status.password
-  // The deadline has gone with the record, and a revoke of a team's name would find no account.
+  // The expiry time has gone with the record, and a revoke of a team's name would find no account.
   if (origin === 'NotIssued')
     return [
       "error: the account's Secret has lost the password and its record, but the database may have kept it",

@@ -13,9 +13,9 @@ import { throughTunnel, withAddressOptions } from './address-options.ts'
 import type { Called, Calls } from './calls.ts'
 import type { Issue, Run } from './command-line.ts'
 import { type Attempt, EXIT, KubectlError, SIGNALS, signalExitCode } from './exit-codes.ts'
-import { holdLogin } from './hold.ts'
+import { holdCredentials } from './hold.ts'
 import type { Kubectl } from './kubectl.ts'
-import { prepareProgram, type WithLogin } from './programs.ts'
+import { type PreparedProgram, prepareProgram } from './programs.ts'
 import { revokeAfterCommand } from './revoke-after-command.ts'
 import { ALONE, joinTerminals, type Leaving, terminalsFolder } from './terminals.ts'
 import { withCaFile } from './tls.ts'
@@ -49,7 +49,7 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
   const { argv, prefix, forward, keep, hold } = run
   const { command, calls, say } = context
   const { waitMs } = command
-  const withLogin = hold ? undefined : prepareProgram(argv, prefix)
+  const program = hold ? undefined : prepareProgram(argv, prefix)
   const read = keep && forward ? undefined : await calls.get(command.timeoutMs)
   const revokes = !keep && read !== undefined && (await mayRevoke(read, context))
   const tunnel = await openRoute(run, read, context)
@@ -83,14 +83,14 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
   }
 
   async function spawnCommand(
-    withLogin: WithLogin,
+    program: PreparedProgram,
     { status }: Issued,
     tls: TlsWithFile | undefined,
   ): Promise<number> {
     const { username, password = '' } = status
     const address = parseServerAddress(status.address)
     const direct = address?.port ? { host: address.host, port: address.port } : undefined
-    const { name, args, files, losesTls, ...prepared } = withLogin({
+    const { name, args, files, losesTls, ...prepared } = program({
       username,
       password,
       at: tunnel ?? direct,
@@ -108,9 +108,9 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
 
   async function runCommand(minted: Issued): Promise<number> {
     hasStarted = true
-    if (!withLogin) return holdLogin(minted, { ...holding, signal: interruption.signal })
+    if (!program) return holdCredentials(minted, { ...holding, signal: interruption.signal })
     try {
-      return await withCaFile(toClientTls(minted.status.tls), (tls) => spawnCommand(withLogin, minted, tls))
+      return await withCaFile(toClientTls(minted.status.tls), (tls) => spawnCommand(program, minted, tls))
     } catch (error) {
       say(`error: cannot run ${visible(argv[0] ?? '')} (${codeOf(error) ?? 'no reason'})`)
       return CANNOT_RUN
@@ -151,7 +151,7 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
 
 /**
  * Tells the account's other commands on this machine about this one. Only an AccountSet's revoke would end their
- * sessions, and only a password with a deadline may be left to a command that could be killed.
+ * sessions, and only a password that expires may be left to a command that could be killed.
  */
 async function announce({ status }: Issued, keep: boolean, { command, kubectl, say }: Context) {
   const { id: passwordId, username, accountSet, expiresAt } = status
@@ -234,7 +234,7 @@ function replacedPasswordWarning(name: string, { spec, status: { password } }: C
   )
 }
 
-/** Without the rights to read and to revoke, only a password with a deadline is minted. */
+/** Without permission to read and to revoke, only a password that expires is minted. */
 async function mayRevoke(read: Called<Credential>, { command, calls, say }: Context): Promise<boolean> {
   const { timeoutMs, force, expirationSeconds } = command
   // An application's account may have no Credential before its first mint.

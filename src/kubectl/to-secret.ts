@@ -34,7 +34,7 @@ const ATTEMPTS = 5
 const PAUSE_MS = 200
 
 /** The server's message may quote the password, so after the mint only `code` is shown. */
-class Refused extends KubectlError {
+class WriteRejected extends KubectlError {
   readonly code: string
 
   constructor(status: number, message: string) {
@@ -43,8 +43,8 @@ class Refused extends KubectlError {
   }
 }
 
-function mayPass(error: unknown): boolean {
-  if (error instanceof Refused) return /^HTTP_(404|408|409|429|5..)$/.test(error.code)
+function mayBeTransient(error: unknown): boolean {
+  if (error instanceof WriteRejected) return /^HTTP_(404|408|409|429|5..)$/.test(error.code)
   return (
     !(error instanceof KubectlError) || error.exitCode === EXIT.unknown || error.exitCode === EXIT.unavailable
   )
@@ -63,7 +63,7 @@ export async function prepareSecret(
     const object = parseJson(await response.text())
     if (response.ok && textAt(object, 'kind') === 'Secret') return object as Secret
     if (response.status === 404 && method === 'GET') return undefined
-    throw new Refused(
+    throw new WriteRejected(
       response.status,
       textAt(object, 'message') ?? `the response (${response.status}) is not a Secret`,
     )
@@ -89,7 +89,8 @@ export async function prepareSecret(
       await write(pair, isDryRun)
     } catch (error) {
       // Before the mint nothing is at stake, so only a conflict is worth waiting for.
-      if (!mayPass(error) || attempt === ATTEMPTS || (isDryRun && codeOf(error) !== 'HTTP_409')) throw error
+      if (!mayBeTransient(error) || attempt === ATTEMPTS || (isDryRun && codeOf(error) !== 'HTTP_409'))
+        throw error
       await pause(PAUSE_MS * 2 ** attempt)
       await insist(pair, isDryRun, attempt + 1)
     }

@@ -8,7 +8,7 @@ const LONGEST_PAUSE_MS = 1000
 /** Beside a watch, reads only guard against a connection that has silently died. */
 const WATCHED_PAUSE_MS = 10_000
 
-interface Reader extends Pick<Client, 'get'> {
+interface CredentialSource extends Pick<Client, 'get'> {
   readonly watch?: ((onLine: (line: string) => void, signal: AbortSignal) => Promise<unknown>) | undefined
 }
 
@@ -18,7 +18,7 @@ export interface Waited {
   readonly but?: string
   /** The change is applied, but the user's sessions stay. */
   readonly keepsSessions?: true
-  /** The change is applied, but the user lacks some rights of its level. */
+  /** The change is applied, but the user lacks some privileges of its access level. */
   readonly missingRights?: string
   /** What an AccountSet has done. After a revoke, it says what became of the sessions. */
   readonly report?: string
@@ -33,7 +33,7 @@ export const cannotTell = (why: string): Waited => ({
  * `--wait`: follows the Credential until the engine has applied the change. It polls if the user may not watch.
  */
 export async function waitUntilApplied(
-  { get, watch }: Reader,
+  { get, watch }: CredentialSource,
   { metadata, status }: Issued,
   waitMs: number,
   before: Credential | undefined,

@@ -3,7 +3,7 @@ import { createApp } from '../app.ts'
 import { servicesFor } from '../cluster/connect.ts'
 import type { Config } from '../config/config.ts'
 import { shellWord } from '../core/text.ts'
-import { withPageIfOn } from '../handlers/hosted-web-ui.ts'
+import { withWebUiIfOn } from '../handlers/hosted-web-ui.ts'
 import { createHttpsClient } from '../k8s/node-https.ts'
 import type { Send } from '../k8s/send.ts'
 import { createDeps, originOf, whyNotListening } from '../node/command-deps.ts'
@@ -18,7 +18,7 @@ export async function listen(config: Config, kube: Send, addPage?: (app: App) =>
   const tls = config.tls && (await openTls({ ...config.tls, clientAuthority: () => undefined, now, log }))
   const services = servicesFor(config, kube)
   const api = createApp(services)
-  const app = addPage?.(api) ?? (await withPageIfOn(api, config, log))
+  const app = addPage?.(api) ?? (await withWebUiIfOn(api, config, log))
   const serving = await serve({ app, group, port, address, drainMs: 0, log, tls }).catch((cause: unknown) => {
     throw new Error(whyNotListening(cause, `${address}:${port}`), { cause })
   })

@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { parseAllDocuments } from 'yaml'
 import type { Deps } from '../core/deps.ts'
 import { isObject } from '../core/json.ts'
-import { exampleFunction, exampleSecret, exampleTenant, exampleUsers } from '../sandbox/example.ts'
+import { exampleMintService, exampleSecret, exampleTenant, exampleUsers } from '../sandbox/example.ts'
 import { createSandbox, type Sandbox } from '../sandbox/sandbox.ts'
 
 interface ExampleOptions {
@@ -24,7 +24,7 @@ export async function openExample({
   const manifests = [...(await readRoles(rolesFolder)), ...exampleTenant(), exampleSecret, ...moreObjects]
   const sandbox = createSandbox({ ...deps, manifests })
   for (const { token, ...user } of exampleUsers) sandbox.addToken(token, { ...user, audiences })
-  return { ...sandbox, kube: sandbox.fetchAs(exampleFunction) }
+  return { ...sandbox, kube: sandbox.fetchAs(exampleMintService) }
 }
 
 async function readRoles(folder: URL): Promise<readonly object[]> {

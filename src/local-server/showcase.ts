@@ -5,15 +5,15 @@ import { type Config, readConfig } from '../config/config.ts'
 import type { Deps } from '../core/deps.ts'
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { ok } from '../core/result.ts'
-import { DELIVERY_API, type PageSettings } from '../core/web-ui.ts'
+import { DELIVERY_API, type WebUiSettings } from '../core/web-ui.ts'
 import { readPerson, readTeam } from '../credentials/team/secrets.ts'
-import { withPage } from '../handlers/web-ui.ts'
+import { withWebUi } from '../handlers/web-ui.ts'
 import { createIssuerGet } from '../k8s/node-issuer.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { KUBE_ORIGIN, sendOver } from '../k8s/send.ts'
 import { createDeps } from '../node/command-deps.ts'
 import type { App } from '../node/server.ts'
-import { exampleFunction, exampleUsers } from '../sandbox/example.ts'
+import { exampleMintService, exampleUsers } from '../sandbox/example.ts'
 import type { Sandbox } from '../sandbox/sandbox.ts'
 import {
   AUTHORS,
@@ -29,7 +29,7 @@ import {
 import { createServices } from '../services.ts'
 import { openExample } from './example.ts'
 
-const SANDBOX_PAGE: Omit<PageSettings, 'group'> = {
+const SANDBOX_PAGE: Omit<WebUiSettings, 'group'> = {
   namespace: SHOP,
   caller: {
     from: 'sandbox',
@@ -65,14 +65,14 @@ export async function openShowcase(config: Config, rolesFolder: URL) {
   setInterval(playOperator, OPERATOR_PAUSE_MS, sandbox).unref()
   return {
     send: sendOver(sandbox.kube),
-    addPage: (app: App) => withPage(withDelivery(app, sandbox), { group, ...SANDBOX_PAGE }, deps.log),
+    addPage: (app: App) => withWebUi(withDelivery(app, sandbox), { group, ...SANDBOX_PAGE }, deps.log),
   }
 }
 
 /** Real mints and revokes, by a function whose clock is set back. */
 async function replayPast(sandbox: Sandbox, deps: Deps): Promise<void> {
   const config = await readConfig({})
-  const kube = sendOver(sandbox.fetchAs(exampleFunction))
+  const kube = sendOver(sandbox.fetchAs(exampleMintService))
   for (const { name, verb, by, agoMs, spec } of PAST_WRITES) {
     const then = { ...deps, now: () => deps.now() - agoMs, log: () => undefined }
     const services = createServices(config, {

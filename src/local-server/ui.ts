@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { type ClusterOptions, openCluster } from '../cluster/connect.ts'
 import { visible } from '../core/text.ts'
-import { withPage } from '../handlers/web-ui.ts'
+import { withWebUi } from '../handlers/web-ui.ts'
 import { createDeps, originOf, whyNotListening } from '../node/command-deps.ts'
 import { serve } from '../node/server.ts'
 import { createGate } from './gate.ts'
@@ -25,7 +25,7 @@ export async function runUi(command: UiCommand, print: (text: string) => void): 
   const { context, fetch } = await openCluster(command.cluster)
   const { log } = createDeps({ logLevel: 'warn' })
   const settings = { group, namespace, caller: { from: 'kubeconfig', context } } as const
-  const gate = createGate(withPage(createRelay(fetch, group), settings, log))
+  const gate = createGate(withWebUi(createRelay(fetch, group), settings, log))
   const serving = await serve({ app: gate, group, port, address: ADDRESS, drainMs: 0, log }).catch(
     (cause: unknown) => {
       throw new Error(whyNotListening(cause, `${ADDRESS}:${port}`, '--port'), { cause })

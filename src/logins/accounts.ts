@@ -1,4 +1,4 @@
-/** What the helper knows about a Login's Credentials. */
+/** The Login controller's view of the Credentials that a Login uses. */
 import type { Condition, Credential, Preconditions } from '../client/client.ts'
 import { type ClientTls, toClientTls } from '../core/client-tls.ts'
 import { accountNames, fullName, type Login, type Name } from './login.ts'
@@ -8,7 +8,7 @@ import { type State, state } from './status.ts'
 
 export interface LoginAccount extends PasswordRef {
   readonly username: string
-  /** Undefined on a platform, and if mintonce is too old to say. */
+  /** Undefined on a platform, or if the mint service is too old to report it. */
   readonly format?: string | undefined
   readonly inFile?: boolean | undefined
   readonly address?: string | undefined
@@ -30,7 +30,7 @@ export interface LoginAccount extends PasswordRef {
 /** By full name. An account that does not exist is left out. */
 export type Accounts = ReadonlyMap<string, LoginAccount>
 
-/** What shows that an account may be delivered: its annotation, or else the helper's own rights. */
+/** What proves that an account may be delivered: its annotation, or the Login controller's RBAC permissions. */
 export type ConsentProof = 'annotation' | 'rbac'
 
 const NOT_REPORTED = {
@@ -59,7 +59,7 @@ export function toAccount(
     tls: toClientTls(spec.tls),
     accountSet,
     sessions: status.sessions,
-    // A user that an AccountSet has adopted is in use, like one whose password was set by hand.
+    // A user that an AccountSet has adopted is in use, like one whose password was set manually.
     origin: status.password.setElsewhere ? 'Migrated' : status.password.origin,
     history: status.history,
     applied: status.conditions?.find(({ type }) => type === 'Applied') ?? NOT_REPORTED,
@@ -98,7 +98,7 @@ export const hasLivePassword = ({ origin }: LoginAccount): boolean =>
   origin !== 'NotIssued' && origin !== 'Revoked'
 
 /** The engine reports an error for what the account stores. */
-export const isRefused = ({ applied }: LoginAccount): boolean => applied.reason === 'Failed'
+export const isRejectedByEngine = ({ applied }: LoginAccount): boolean => applied.reason === 'Failed'
 
 /** Whether the account still accepts this password. */
 export const holds = (account: LoginAccount | undefined, password: PasswordRef): account is LoginAccount =>
@@ -107,7 +107,10 @@ export const holds = (account: LoginAccount | undefined, password: PasswordRef):
   fullName(account) === fullName(password) &&
   account.id === password.id
 
-/** A missing account and one without consent get the same words: the Login's author may have no right to know more. */
+/**
+ * A missing account and one without consent get the same message, because the author of the Login may not be permitted
+ * to know which it is.
+ */
 export function findAccountProblem(login: Login, accounts: Accounts): State | undefined {
   const wrong = accountNames(login).find((name) => !accounts.get(fullName(name))?.consents)
   if (!wrong) return findMissingAddress(login, accounts)

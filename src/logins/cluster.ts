@@ -1,4 +1,4 @@
-/** The helper's calls to the Kubernetes API. Every failure becomes a `CallError`, whose message is safe to show. */
+/** The Login controller's Kubernetes API calls. Every failure becomes a `CallError`, whose message is safe to show. */
 import type { V1Secret } from '@kubernetes/client-node'
 import { unless } from '../controller/call-error.ts'
 import { call, createApis, mergePatch } from '../controller/client.ts'
@@ -6,8 +6,8 @@ import { readList } from '../controller/responses.ts'
 import { createTurns } from '../controller/throttle.ts'
 import type { Fetch } from '../core/deps.ts'
 import { joinPath, toScopeSegments } from '../k8s/names.ts'
-import type { Reader } from './consumers/consumers.ts'
-import { createReaderLists, type ReaderOptions } from './consumers/lists.ts'
+import type { Consumer } from './consumers/consumers.ts'
+import { type ConsumerListOptions, createConsumerLists } from './consumers/lists.ts'
 import { PASSWORD_MANAGER } from './consumers/old-pods.ts'
 import { readPodsVersion } from './consumers/watches.ts'
 import { LOGINS, type Login, type LoginStatus, type Name } from './login.ts'
@@ -25,7 +25,7 @@ export const loginsPath = (namespace: string | undefined): string =>
 
 export type Cluster = ReturnType<typeof createCluster>
 
-export function createCluster(fetch: Fetch, readerOptions: ReaderOptions = {}) {
+export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {}) {
   const { core, objects, createEvent } = createApis(fetch)
   const takeTurn = createTurns()
 
@@ -78,13 +78,13 @@ export function createCluster(fetch: Fetch, readerOptions: ReaderOptions = {}) {
       await call(`write Secret ${name}`, write, [secret, before ?? {}])
     },
 
-    ...createReaderLists(fetch, readerOptions),
+    ...createConsumerLists(fetch, listOptions),
 
     readPodsVersion: (namespace: string) => call('list pods', readPodsVersion(fetch, namespace)),
 
     async annotatePods(
       namespace: string,
-      { kind, name }: Reader,
+      { kind, name }: Consumer,
       annotations: Record<string, string>,
       { isDryRun = false } = {},
     ) {

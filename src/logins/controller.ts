@@ -1,4 +1,4 @@
-/** The helper, `mintonce deliver`: decides when each Login gets a pass. */
+/** The Login controller (`mintonce deliver`). This file decides when each Login is reconciled. */
 import { hash } from 'node:crypto'
 import type { KubernetesObject } from '@kubernetes/client-node'
 import type { Credential } from '../client/client.ts'
@@ -11,78 +11,80 @@ import { joinPath, toScopeSegments } from '../k8s/names.ts'
 import { createCluster, loginsPath } from './cluster.ts'
 import { accountNames, fullName, type Login, secretName } from './login.ts'
 import { summarize } from './login-summary.ts'
-import { createLargePasses } from './reconcile/large-objects.ts'
-import { type LoginServices, type Memory, runPass } from './reconcile/reconcile.ts'
+import { createLargeObjectLimiter } from './reconcile/large-objects.ts'
+import { type LoginServices, type Memory, reconcileLogin } from './reconcile/reconcile.ts'
 import { LOGIN_LABEL } from './secret/secret.ts'
 import { REASONS, type State } from './status.ts'
 
-export interface HelperOptions extends Omit<LoginServices, 'cluster'> {
+export interface LoginControllerOptions extends Omit<LoginServices, 'cluster'> {
   /** Calls the Kubernetes API. */
   readonly fetch: Fetch
   /** Empty means all. */
   readonly namespaces: readonly string[]
-  /** The API group in which to watch Credentials. Undefined if a watch would keep the function from scaling to zero. */
+  /**
+   * The API group in which to watch Credentials. Undefined if a watch would keep the mint service from scaling to zero.
+   */
   readonly watchedGroup: string | undefined
-  /** How often every Login gets a pass, whatever the watches say. */
+  /** How often every Login is reconciled, regardless of watch events. */
   readonly resyncMs: number
   readonly signal: AbortSignal
 }
 
-interface Entry extends Memory {
+interface TrackedLogin extends Memory {
   login: Login
-  /** The reason of the last pass, and since when it has been that. */
+  /** The reason that the last reconciliation reported, and since when it has been unchanged. */
   rest?: { readonly reason: State['reason']; readonly since: number }
-  /** After a failure, only a change of the Login itself brings the next pass forward. */
+  /** After a failure, only a change to the Login itself triggers a reconciliation before this time. */
   retryAt?: number
-  /** A watch or the resync has asked for the next pass, and not only a timer. */
+  /** The next reconciliation was triggered by a watch or the resync, not just by a timer. */
   isWoken?: boolean
 }
 
 const POLL_MS = { shortest: 100, blocked: 1000, longest: 30_000 }
 const RETRY_MS = { first: 200, longest: 60_000 }
 
-/** The helper keeps a summary of each Login in memory, so it serves only this many in one namespace. */
+/** The limit for one namespace, because a summary of each Login is kept in memory. */
 const MAX_LOGINS = 2000
-/** The successful dry runs of restarts that it remembers for one namespace. */
+/** How many successful restart dry runs are remembered for one namespace. */
 const MAX_DRY_RUNS = 10_000
 
 export const isLoginReady = (state: State | undefined): boolean =>
   state?.reason === 'Delivered' || state?.isReady === true
 
-/** What the helper and `--once` share: the Logins that they serve, and passes within the limits on memory. */
-function createPasses(options: HelperOptions) {
-  const entries = new Map<string, Entry>()
+/** Shared by the long-running controller and `--once`: tracks the Logins and reconciles them within the memory limits. */
+function createReconciler(options: LoginControllerOptions) {
+  const entries = new Map<string, TrackedLogin>()
   const entriesIn = (namespace: string) =>
     [...entries.values()].filter(({ login }) => login.metadata.namespace === namespace)
   const secretsIn = (namespace: string) => entriesIn(namespace).map(({ login }) => secretName(login))
   const cluster = createCluster(options.fetch, { secretsIn, signal: options.signal })
-  const whenThereIsRoom = createLargePasses(cluster)
+  const whenThereIsRoom = createLargeObjectLimiter(cluster)
 
-  /** Passes remember workloads by name. Forgetting a dry run only means that the next pass repeats it. */
-  function trim(entry: Entry, state: State | undefined): void {
+  /** Limits the workload names kept between reconciliations. A forgotten dry run is simply repeated. */
+  function trim(entry: TrackedLogin, state: State | undefined): void {
     if (state?.reason === 'Delivered') delete entry.restarted
     const sizes = entriesIn(entry.login.metadata.namespace).map(({ restartable }) => restartable?.size ?? 0)
     if (sizes.reduce((sum, size) => sum + size, 0) > MAX_DRY_RUNS) delete entry.restartable
   }
 
-  async function pass(entry: Entry): Promise<State | undefined> {
+  async function reconcileEntry(entry: TrackedLogin): Promise<State | undefined> {
     const isOnlyTimer = !entry.isWoken
     entry.isWoken = false
     const state = await whenThereIsRoom(entry.login.metadata.namespace, (limited) =>
-      runPass({ ...options, cluster: limited }, entry.login, entry, { isOnlyTimer }),
+      reconcileLogin({ ...options, cluster: limited }, entry.login, entry, { isOnlyTimer }),
     )
     trim(entry, state)
     return state
   }
 
-  return { entries, cluster, pass }
+  return { entries, cluster, reconcileEntry }
 }
 
 const scopes = (namespaces: readonly string[]) => (namespaces.length > 0 ? namespaces : [undefined])
 
-/** How long until the next pass. The longer a wait has lasted, the less often it is checked. */
+/** The delay until the next reconciliation. The longer a wait has lasted, the less often it is checked. */
 function nextDelay(
-  entry: Entry,
+  entry: TrackedLogin,
   { reason, until }: State,
   now: number,
   longestMs: number,
@@ -96,15 +98,15 @@ function nextDelay(
 }
 
 /** Serves Logins until `signal` fires. */
-export function startHelper(options: HelperOptions) {
+export function startLoginController(options: LoginControllerOptions) {
   const { namespaces, watchedGroup, resyncMs, now, log, signal } = options
-  const { entries, pass } = createPasses(options)
+  const { entries, reconcileEntry } = createReconciler(options)
   const queue = createQueue(async (key) => {
     const entry = entries.get(key)
     if (!entry) return undefined
     if (entry.retryAt && now() < entry.retryAt) return entry.retryAt - now()
     const { generation } = entry.login.metadata
-    const state = await pass(entry)
+    const state = await reconcileEntry(entry)
     watchAccounts(entry, state)
     const delay = state && nextDelay(entry, state, now(), watchedGroup ? POLL_MS.longest : resyncMs)
     const isBackingOff = state?.reason === 'CallFailed' && generation === entry.login.metadata.generation
@@ -120,7 +122,7 @@ export function startHelper(options: HelperOptions) {
   }
 
   const watchedAccounts = new Set<string | undefined>()
-  function watchAccounts({ held, login }: Entry, state: State | undefined): void {
+  function watchAccounts({ held, login }: TrackedLogin, state: State | undefined): void {
     const isChosen = namespaces.length > 0
     // A wrong Login could name any namespace, so only an account that has consented starts a watch there.
     if (isChosen && !held && !isLoginReady(state)) return
@@ -144,7 +146,7 @@ export function startHelper(options: HelperOptions) {
     } else if (entry && entry.login.metadata.uid === login.metadata.uid) {
       const hasNewSpec = entry.login.metadata.generation !== login.metadata.generation
       entry.login = login
-      // The helper's own status writes need no pass.
+      // A status update does not need another reconciliation.
       if (!hasNewSpec) return
       entry.retryAt = 0
       wake(key)
@@ -181,7 +183,7 @@ export function startHelper(options: HelperOptions) {
     }),
   ])
 
-  // All at the same time, so that a function on Knative can sleep in between.
+  // Resync all Logins at once, so that a mint service on Knative can scale to zero in between.
   const resync = setInterval(() => entries.forEach((_, key) => void wake(key)), resyncMs)
   signal.addEventListener('abort', () => clearInterval(resync))
   return {
@@ -210,17 +212,19 @@ const summarizeCredential = ({ metadata, spec: { deliverTo = '' }, status }: Cre
 const TRIES = 5
 
 /** A password that is minted and not delivered would be lost with this process. */
-const isWorthWaiting = ({ held, failures = 0 }: Entry, { reason }: State): boolean =>
+const isWorthWaiting = ({ held, failures = 0 }: TrackedLogin, { reason }: State): boolean =>
   REASONS[reason] === 'waiting' ||
   (REASONS[reason] === 'blocked' && held !== undefined) ||
   (reason === 'CallFailed' && failures < TRIES)
 
-/** `--once`: follows each Login until it is ready or needs help, or `signal` fires. Returns where each one stands. */
-export async function runOnce(options: HelperOptions): Promise<ReadonlyMap<string, State | undefined>> {
+/** `--once`: reconciles each Login until it is ready or needs intervention, or `signal` fires. Returns their states. */
+export async function runOnce(
+  options: LoginControllerOptions,
+): Promise<ReadonlyMap<string, State | undefined>> {
   const { namespaces, now, signal } = options
   // Open watches would keep the process alive.
   const watches = releasable(signal)
-  const { entries, cluster, pass } = createPasses({ ...options, signal: watches.signal })
+  const { entries, cluster, reconcileEntry } = createReconciler({ ...options, signal: watches.signal })
   const logins = (await Promise.all(scopes(namespaces).map(cluster.listLogins))).flat()
   for (const login of logins) entries.set(fullName(login.metadata), { login })
   const states = new Map<string, State | undefined>([...entries.keys()].map((key) => [key, undefined]))
@@ -228,7 +232,7 @@ export async function runOnce(options: HelperOptions): Promise<ReadonlyMap<strin
 
   const queue = createQueue(async (key) => {
     const entry = entries.get(key)
-    const state = entry && (await pass(entry))
+    const state = entry && (await reconcileEntry(entry))
     if (!state) states.delete(key)
     else states.set(key, state)
     if (entry && state && !isLoginReady(state) && isWorthWaiting(entry, state)) {

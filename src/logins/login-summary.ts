@@ -1,10 +1,10 @@
-/** What the helper keeps of a Login between passes. A pass reads the whole Login again. */
+/** The part of a Login that is cached between reconciliations. Each reconciliation reads the whole Login again. */
 import { type Login, type LoginStatus, secretName } from './login.ts'
 
-/** The helper's own status is smaller, even with the longest messages. */
+/** A status that the Login controller writes is smaller, even with the longest messages. */
 const MAX_STATUS_LENGTH = 8192
 const MAX_CONDITIONS = 8
-/** Longer than any reason, type or time that the helper writes. */
+/** Longer than any reason, type or time that the Login controller writes. */
 const MAX_WORD_LENGTH = 64
 
 /** Has at most 10 KiB. The schema limits the fields of the spec that it keeps. */
@@ -14,8 +14,8 @@ export function summarize(login: Login): Login {
   const spec = { ...login.spec, secret: { name: secretName(login) } }
   const { status } = login
   if (!status || JSON.stringify(status).length <= MAX_STATUS_LENGTH) return { ...login, metadata, spec }
-  // A pass that cannot read the Login reports its failure on this copy. Without a version, the API server refuses
-  // that write, which would lose the rest of the status.
+  // A reconciliation that cannot read the Login reports its failure on this copy. That write would lose the rest of the
+  // status, so the resourceVersion is cleared to make the API server reject it.
   return { ...login, metadata: { ...metadata, resourceVersion: '' }, spec, status: forMetrics(status) }
 }
 

@@ -130,7 +130,7 @@ function findStepProblem(schedule: string): string | undefined {
   return undefined
 }
 
-/** The schema checks only the form of a schedule, so the helper asks this too. */
+/** The schema checks only the syntax of a schedule, so the Login controller also runs this check. */
 export function findScheduleProblem(rotation: LoginSpec['rotation']): string | undefined {
   const { schedule, timeZone } = rotation ?? {}
   if (!schedule) return undefined

@@ -1,4 +1,4 @@
-/** The helper's probes and metrics. docs/reference/metrics.md lists the metrics. */
+/** The Login controller's probes and metrics. docs/reference/metrics.md lists the metrics. */
 import type { Hono } from 'hono'
 import { createProbes } from '../controller/probes.ts'
 import { secondsBetween } from '../core/deps.ts'
@@ -9,12 +9,12 @@ import type { MintCause } from './plan/step.ts'
 /** Longer than a rollout may take by default, which is ten minutes. */
 const STUCK_SECONDS = 900
 
-interface Source {
+interface MetricsSource {
   readonly logins: () => readonly Login[]
   readonly isReady: () => boolean
 }
 
-export function createMonitor(now: () => number) {
+export function createLoginMetrics(now: () => number) {
   const probes = createProbes()
   const deliveries = probes.counter({
     name: 'mintonce_login_rotations_total',
@@ -87,7 +87,7 @@ export function createMonitor(now: () => number) {
     for (const login of logins) measure(login)
   }
 
-  const createApp = ({ logins, isReady }: Source): Hono =>
+  const createApp = ({ logins, isReady }: MetricsSource): Hono =>
     probes.createApp({ measure: () => measureAll(logins()), isReady, readiness, kinds: 'Logins' })
 
   return { createApp, onDelivery: (cause: MintCause) => deliveries.inc({ cause }) }

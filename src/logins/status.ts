@@ -1,4 +1,4 @@
-/** Where a Login stands when the helper has nothing to do for now, and how its status says so. */
+/** The state of a Login at the end of a reconciliation, and the status that reports it. */
 
 import { tidy } from '../controller/report.ts'
 import { toTimestamp } from '../core/text.ts'
@@ -64,7 +64,7 @@ interface Progress {
   readonly delivering: readonly PasswordRef[]
   /** The value for `observedRequest`. */
   readonly request: string | undefined
-  /** Undefined if this pass has not looked at the readers. Their conditions then stay as they are. */
+  /** Undefined if this reconciliation has not reviewed the consumers. Their conditions then stay unchanged. */
   readonly findings: readonly Finding[] | undefined
   readonly now: number
 }

@@ -28,7 +28,7 @@ interface Share {
   readonly release: () => void
 }
 
-const REFUSED: Share = { reserve: () => false, release: () => undefined }
+const REJECTED: Share = { reserve: () => false, release: () => undefined }
 
 /** Gives each request its share of a port's limits. A request above the limits cannot reserve anything. */
 export function createBudget(limits: Limits): (incoming: IncomingMessage) => Share {
@@ -47,7 +47,7 @@ export function createBudget(limits: Limits): (incoming: IncomingMessage) => Sha
     }
     const headBytes = rawHeaders.reduce((sum, text) => sum + text.length + STRING_BYTES, url.length)
     const room = free.requests + (URGENT.test(url) ? URGENT_REQUESTS : 0)
-    if (count > Math.max(room, 0) || !reserve(headBytes)) return REFUSED
+    if (count > Math.max(room, 0) || !reserve(headBytes)) return REJECTED
     free.requests -= count
     const release = () => {
       free.requests += count
@@ -137,7 +137,7 @@ export function limitConnections(server: Server, most: number): Connections {
     const allowed = isKnown || open <= CROWD ? MANY_HEADERS : FEW_HEADERS
     limits.set(socket, allowed)
     // Node reads both right after this call. Some versions silently drop lines above the count, so allow one
-    // more, which lets `refusalOf` see that there were too many.
+    // more, which lets `screenRequest` see that there were too many.
     Object.assign(server, { maxHeaderSize: allowed.bytes, maxHeadersCount: allowed.lines + 1 })
   }
   server.prependListener('secureConnection', limitHeaders)

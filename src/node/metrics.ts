@@ -163,7 +163,7 @@ function stateMetrics(
     'mintonce_overdue_passwords',
     'Passwords past their deadline that a look has found and not revoked yet.',
   )
-  const lastLook = gauge(
+  const lastScan = gauge(
     'mintonce_expiry_last_look_timestamp_seconds',
     'When a look for overdue passwords last covered every namespace.',
   )
@@ -180,7 +180,7 @@ function stateMetrics(
     scanned({ overdue, isComplete, at }) {
       // A scan that could not list has not seen the overdue passwords end.
       if (isComplete || overdue > 0) overduePasswords.set(overdue)
-      if (isComplete) lastLook.set(at / 1000)
+      if (isComplete) lastScan.set(at / 1000)
     },
     trackOpen: (what, count) => open[what].set([], count),
     trackCertificate(certificate, read) {

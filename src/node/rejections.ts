@@ -5,7 +5,7 @@ import type { StatusAnswer } from '../handlers/status.ts'
 import { toStatus } from '../handlers/status.ts'
 import { type HeaderLimits, MANY_HEADERS } from './limits.ts'
 
-/** A name or an address. This server ignores the host, but a proxy may not, so an ambiguous one is refused. */
+/** A name or an address. This server ignores the host, but a proxy may not, so an ambiguous one is rejected. */
 const HOST = /^([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:\d{1,5})?$/
 
 /** Finds ambiguous requests: Node keeps the first of two Authorization headers, and joins others. */
@@ -46,7 +46,7 @@ const tooManyHeaders = (limits: HeaderLimits, group: string): StatusAnswer =>
     : toStatus({ reason: 'overloaded' }, group)
 
 /** Answers a request that Node could not parse. It has no ServerResponse. */
-export function refuseBytes(
+export function rejectBytes(
   error: NodeJS.ErrnoException,
   socket: Socket,
   { group, limits }: { readonly group: string; readonly limits: HeaderLimits },

@@ -20,7 +20,7 @@ import {
   MAIN_LIMITS,
   TLS_LIMITS,
 } from './limits.ts'
-import { malformedAnswer, refuseBytes, screenRequest } from './rejections.ts'
+import { malformedAnswer, rejectBytes, screenRequest } from './rejections.ts'
 import type { Tls } from './tls.ts'
 import { SelectiveRequest, sendOverWebSocket, UpgradeResponse } from './websocket.ts'
 
@@ -120,7 +120,7 @@ export async function serve(options: ServeOptions): Promise<Serving> {
       ({ req, headersSent }) => req.socket === socket && (req.complete || headersSent),
     )
     if (waits) socket.destroy()
-    else refuseBytes(error, socket as Socket, { group, limits: headerLimitsOf(socket as Socket) })
+    else rejectBytes(error, socket as Socket, { group, limits: headerLimitsOf(socket as Socket) })
   })
   await listen(server, options)
   const { address, port } = server.address() as AddressInfo
@@ -141,8 +141,8 @@ function createListener(
 ) {
   const shareFor = createBudget(limits)
   const respond = async (request: Request, { incoming, outgoing }: HttpBindings): Promise<Response> => {
-    const refusal = screenRequest(incoming, headerLimitsOf(incoming.socket), group)
-    if (refusal !== undefined) return refuseAndClose(refusal)
+    const rejection = screenRequest(incoming, headerLimitsOf(incoming.socket), group)
+    if (rejection !== undefined) return rejectAndClose(rejection)
     const clientCertificate = tls?.certificateOf(incoming.socket)
     // A certificate is verified during the handshake. If its CA has become trusted since, the client must reconnect.
     if (clientCertificate === undefined && tls?.hasCertificate(incoming.socket)) {
@@ -176,14 +176,14 @@ function createListener(
     autoCleanupIncoming: false,
     errorHandler: (error) => {
       if (error instanceof RequestError)
-        return refuseAndClose(malformedAnswer('the path or the header host is missing or malformed'))
+        return rejectAndClose(malformedAnswer('the path or the header host is missing or malformed'))
       log('error', 'crashed', describeCrash(error))
       return crashResponse()
     },
   })
 }
 
-const refuseAndClose = (status: StatusAnswer): Response =>
+const rejectAndClose = (status: StatusAnswer): Response =>
   statusResponse({ ...status, headers: { ...status.headers, Connection: 'close' } })
 
 /** Tracks work that starts once a response has been sent or its connection has closed. */

@@ -54,7 +54,10 @@ export async function openTls(options: TlsOptions): Promise<Tls> {
   const servers = new Set<Server>()
   /** The authority that was in force when a connection was made. */
   const shownUnder = new WeakMap<Socket, string | undefined>()
-  const checked = new WeakMap<Socket, { readonly authority: string; readonly shown: Shown | undefined }>()
+  const checked = new WeakMap<
+    Socket,
+    { readonly authority: string; readonly peer: PeerCertificate | undefined }
+  >()
 
   const contextOf = () => ({
     ...pair,
@@ -69,14 +72,14 @@ export async function openTls(options: TlsOptions): Promise<Tls> {
    * The handshake has verified the key and the chain. If the CA has changed since, the new CA must have signed the
    * certificate directly. A chain with intermediates needs a new handshake.
    */
-  function check(socket: TLSSocket, authority: string): Shown | undefined {
+  function check(socket: TLSSocket, authority: string): PeerCertificate | undefined {
     const isChecked =
       socket.authorized &&
       (shownUnder.get(socket) === authority || isSignedBy(socket, authority)) &&
       !isSignedBy(socket, excludedAuthority?.() ?? '')
-    const shown = shownBy(socket)
-    if (isChecked || shown === undefined) return isChecked ? shown : undefined
-    log('warn', 'client_certificate_untrusted', { commonName: cutBytes(shown.commonName, MAX_NAME_BYTES) })
+    const peer = peerCertificateOf(socket)
+    if (isChecked || peer === undefined) return isChecked ? peer : undefined
+    log('warn', 'client_certificate_untrusted', { commonName: cutBytes(peer.commonName, MAX_NAME_BYTES) })
     return undefined
   }
 
@@ -107,9 +110,9 @@ export async function openTls(options: TlsOptions): Promise<Tls> {
       const authority = clientAuthority()
       if (!(socket instanceof TLSSocket) || authority === undefined) return undefined
       const known = checked.get(socket)
-      const shown = known?.authority === authority ? known.shown : check(socket, authority)
-      checked.set(socket, { authority, shown })
-      return shown !== undefined && shown.validTo > now() ? { commonName: shown.commonName } : undefined
+      const peer = known?.authority === authority ? known.peer : check(socket, authority)
+      checked.set(socket, { authority, peer })
+      return peer !== undefined && peer.validTo > now() ? { commonName: peer.commonName } : undefined
     },
     hasCertificate: (socket) => socket instanceof TLSSocket && socket.getPeerX509Certificate() !== undefined,
   }
@@ -129,12 +132,12 @@ async function readPair({ certFile, keyFile }: Pick<TlsOptions, 'certFile' | 'ke
 const whyOf = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : 'no certificate and key in PEM'
 
-interface Shown {
+interface PeerCertificate {
   readonly commonName: string
   readonly validTo: number
 }
 
-function shownBy(socket: TLSSocket): Shown | undefined {
+function peerCertificateOf(socket: TLSSocket): PeerCertificate | undefined {
   const { subject, valid_to: validTo } = socket.getPeerCertificate()
   const commonName = subject?.CN
   return typeof commonName === 'string' ? { commonName, validTo: Date.parse(validTo) } : undefined
@@ -178,6 +181,6 @@ function toTrusted(pem: string, now: number): string {
 
 /** Whether one of these CAs signed the client certificate directly. */
 function isSignedBy(socket: TLSSocket, authority: string): boolean {
-  const shown = socket.getPeerX509Certificate()
-  return parseBundle(authority).some((ca) => shown?.verify(ca.publicKey))
+  const peer = socket.getPeerX509Certificate()
+  return parseBundle(authority).some((ca) => peer?.verify(ca.publicKey))
 }

@@ -14,7 +14,7 @@ export interface PlatformServices extends Services {
   readonly definitions: DefinitionLookup
   /** How long an undeclared account keeps its Secret, in milliseconds. */
   readonly graceMs: number
-  /** The function's own username, for a credential's history. */
+  /** The mint service's own username, for a credential's history. */
   readonly self: () => Promise<Result<string>>
   /** Brings all releases in step. */
   readonly sweep: (services: SyncServices, options: SweepOptions) => Promise<Result<unknown>>

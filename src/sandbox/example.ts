@@ -1,7 +1,7 @@
 /** The example tenant: what a platform holds for somebody who ordered four applications. */
 
 export const TENANT = 'tenant-acme'
-const FUNCTION = { namespace: 'mintonce', name: 'mintonce' } as const
+const MINT_SERVICE = { namespace: 'mintonce', name: 'mintonce' } as const
 
 interface ExampleUser {
   readonly token: string
@@ -24,16 +24,16 @@ export const exampleUsers: readonly ExampleUser[] = [
   { token: 'stranger', username: 'mallory@example.com', groups: [AUTHENTICATED] },
 ].map((user) => ({ ...user, audiences: ['mintonce'] }))
 
-/** The function's own identity. */
-export const exampleFunction = {
-  username: `system:serviceaccount:${FUNCTION.namespace}:${FUNCTION.name}`,
-  groups: ['system:serviceaccounts', `system:serviceaccounts:${FUNCTION.namespace}`, AUTHENTICATED],
+/** The identity of the mint service. */
+export const exampleMintService = {
+  username: `system:serviceaccount:${MINT_SERVICE.namespace}:${MINT_SERVICE.name}`,
+  groups: ['system:serviceaccounts', `system:serviceaccounts:${MINT_SERVICE.namespace}`, AUTHENTICATED],
 } as const
 
 /** Objects in an order in which they can be created. The roles that the bindings name are shipped in `deploy/base/rbac`. */
 export const exampleTenant = (): readonly object[] => [
-  namespace(FUNCTION.namespace),
-  serviceAccount(FUNCTION.namespace, FUNCTION.name),
+  namespace(MINT_SERVICE.namespace),
+  serviceAccount(MINT_SERVICE.namespace, MINT_SERVICE.name),
   namespace(TENANT),
   serviceAccount(TENANT, 'pipeline'),
   ...definitions(),

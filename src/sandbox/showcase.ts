@@ -1,4 +1,7 @@
-/** The namespace that the sandbox's page opens: accounts in every state and a team, with their Logins and AccountSets. */
+/**
+ * The namespace that the web UI opens in the sandbox: accounts in every state and a team, with their Logins and
+ * AccountSets.
+ */
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { toTimestamp } from '../core/text.ts'
 import { DELIVERY_API } from '../core/web-ui.ts'
@@ -16,7 +19,7 @@ export const AUTHORS = {
   li: 'li@example.org',
   omar: 'omar@example.org',
   pipeline: 'system:serviceaccount:ci:deploy',
-  helper: 'system:serviceaccount:mintonce:mintonce-logins',
+  loginController: 'system:serviceaccount:mintonce:mintonce-logins',
 } as const
 
 /** Her Role names one account. */
@@ -50,10 +53,10 @@ const toOrders = { deliverTo: 'shop/orders' }
 
 /** What has happened to each account, oldest first. */
 export const PAST_WRITES: readonly PastWrite[] = [
-  { name: 'orders.web-b', verb: 'mint', by: 'helper', agoMs: 61 * DAY_MS, spec: toOrders },
-  { name: 'orders.web-a', verb: 'mint', by: 'helper', agoMs: 30 * DAY_MS, spec: toOrders },
-  { name: 'orders.web-b', verb: 'revoke', by: 'helper', agoMs: 30 * DAY_MS },
-  { name: 'orders.web-b', verb: 'mint', by: 'helper', agoMs: 4 * MINUTE_MS, spec: toOrders },
+  { name: 'orders.web-b', verb: 'mint', by: 'loginController', agoMs: 61 * DAY_MS, spec: toOrders },
+  { name: 'orders.web-a', verb: 'mint', by: 'loginController', agoMs: 30 * DAY_MS, spec: toOrders },
+  { name: 'orders.web-b', verb: 'revoke', by: 'loginController', agoMs: 30 * DAY_MS },
+  { name: 'orders.web-b', verb: 'mint', by: 'loginController', agoMs: 4 * MINUTE_MS, spec: toOrders },
   { name: 'orders.jane', verb: 'mint', by: 'jane', agoMs: 2 * DAY_MS },
   { name: 'orders.jane', verb: 'revoke', by: 'jane', agoMs: 2 * DAY_MS - 20 * MINUTE_MS },
   { name: 'orders.ana', verb: 'mint', by: 'ana', agoMs: 130 * MINUTE_MS },
@@ -66,7 +69,13 @@ export const PAST_WRITES: readonly PastWrite[] = [
     spec: { expirationSeconds: 604_800 },
   },
   { name: 'billing.export', verb: 'mint', by: 'pipeline', agoMs: 12 * MINUTE_MS },
-  { name: 'cache.default', verb: 'mint', by: 'helper', agoMs: 5 * DAY_MS, spec: { deliverTo: 'shop/cache' } },
+  {
+    name: 'cache.default',
+    verb: 'mint',
+    by: 'loginController',
+    agoMs: 5 * DAY_MS,
+    spec: { deliverTo: 'shop/cache' },
+  },
   { name: 'events.etl', verb: 'mint', by: 'jane', agoMs: 40 * DAY_MS },
   { name: TEAM, verb: 'mint', by: 'omar', agoMs: 3 * DAY_MS, spec: { reason: 'Quarterly report' } },
   {
@@ -88,7 +97,7 @@ export const PAST_WRITES: readonly PastWrite[] = [
 /** What other tools have done to the Secrets afterwards, as merge patches. */
 export const OUTSIDE_EDITS: Readonly<Record<string, object>> = {
   'events.etl.account': { stringData: { password: 'f'.repeat(64) } },
-  // Expiry finds deadlines by this label. Without it, the password stays overdue for the page to show.
+  // The expiry scan finds passwords by this label. Without it, the password stays overdue for the web UI to show.
   'orders.contractor.account': { metadata: { labels: { [`${PREFIX}/expires`]: null } } },
 }
 
@@ -117,7 +126,7 @@ const ACCOUNT_SETS = {
 
 export const showcaseObjects = (now: number): readonly object[] => [
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: SHOP } },
-  ...rights(),
+  ...permissions(),
   account('orders', 'web-a', { 'deliver-to': 'shop/orders' }),
   account('orders', 'web-b', { 'deliver-to': 'shop/orders' }),
   account('orders', 'jane', { 'max-ttl': '1h' }),
@@ -160,7 +169,7 @@ function account(
   }
 }
 
-/** No helper runs in the sandbox, so these stay as they are. */
+/** The Login controller does not run in the sandbox, so these stay as they are. */
 function logins(now: number): readonly object[] {
   const credential = (name: string) => ({ namespace: SHOP, name })
   const login = (name: string, spec: object, ready: object, status: object) => ({
@@ -192,7 +201,7 @@ function logins(now: number): readonly object[] {
   ]
 }
 
-function rights(): readonly object[] {
+function permissions(): readonly object[] {
   const role = (name: string, rules: readonly object[]) => ({
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'Role',
@@ -204,7 +213,7 @@ function rights(): readonly object[] {
     metadata: { name, namespace: SHOP },
   })
   const user = (name: string) => ({ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name })
-  const readers = [group('tenant-acme-admin'), group('tenant-acme-view')]
+  const viewers = [group('tenant-acme-admin'), group('tenant-acme-view')]
   function roleForOneName(name: string) {
     const named = { apiGroups: ['core.cozystack.io', PREFIX], resourceNames: [name] }
     return role(name, [
@@ -213,15 +222,15 @@ function rights(): readonly object[] {
     ])
   }
   return [
-    bind('mintonce:view', 'ClusterRole', readers),
+    bind('mintonce:view', 'ClusterRole', viewers),
     bind('mintonce:mint', 'ClusterRole', [
       group('tenant-acme-admin'),
-      ...[AUTHORS.jane, AUTHORS.pipeline, AUTHORS.helper].map(user),
+      ...[AUTHORS.jane, AUTHORS.pipeline, AUTHORS.loginController].map(user),
     ]),
     role('delivery', [
       { apiGroups: [`delivery.${PREFIX}`], resources: ['logins', 'accountsets'], verbs: ['get', 'list'] },
     ]),
-    bind('delivery', 'Role', readers),
+    bind('delivery', 'Role', viewers),
     roleForOneName('orders.ana'),
     bind('orders.ana', 'Role', [user(AUTHORS.ana)]),
     roleForOneName(TEAM),

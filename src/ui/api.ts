@@ -1,4 +1,4 @@
-/** The calls that the page makes. */
+/** The calls that the web UI makes. */
 import { send } from '../client/call.ts'
 import { type Address, type Answer, type Credential, createClient } from '../client/client.ts'
 import { type Page, readPages } from '../client/pages.ts'
@@ -19,7 +19,7 @@ interface ApiOptions {
 }
 
 const PAGE_SIZE = 500
-/** Longer than any deadline of the function. */
+/** Longer than any request deadline of the mint service. */
 const TIME_LIMIT_MS = 60_000
 /** The header Date has whole seconds, and arrives late. */
 const SKEW_TOLERANCE_MS = 5000
@@ -64,7 +64,7 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
   })
 
   return {
-    /** The server's time, because deadlines are the server's. */
+    /** The server's time, because expiry times are based on its clock. */
     now: () => browser.now() + skewMs,
     credentials: reader<Credential>(`${group}/v1alpha1`, 'Credential'),
     logins: reader<Login>(DELIVERY_API, 'Login'),

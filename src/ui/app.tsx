@@ -1,23 +1,23 @@
 import { useEffect, useMemo, useState } from 'hono/jsx/dom'
-import type { PageSettings } from '../core/web-ui.ts'
+import type { WebUiSettings } from '../core/web-ui.ts'
 import { Account } from './accounts/account.tsx'
 import { AccountList } from './accounts/list.tsx'
 import { NO_SELECTION } from './accounts/select.ts'
 import { createApi } from './api.ts'
-import { PageContext } from './context.ts'
+import { WebUiContext } from './context.ts'
 import { AccountSetDetails, AccountSetList } from './delivery/account-sets.tsx'
 import { LoginDetails, LoginList } from './delivery/logins.tsx'
 import { Header } from './header.tsx'
 import { Empty } from './parts/states.tsx'
 import { formatRoute, isValidRoute, parseRoute, type Route } from './route.ts'
 
-export function App({ settings }: { readonly settings: PageSettings }) {
+export function App({ settings }: { readonly settings: WebUiSettings }) {
   const { caller, group } = settings
   const [route, navigate] = useRoute(settings.namespace)
   const [token, setToken] = useState(caller.from === 'sandbox' ? caller.users[0]?.token : undefined)
   // It lives here, so that it is still there after a visit to an account.
   const [selection, setSelection] = useState(NO_SELECTION)
-  const page = useMemo(() => {
+  const webUi = useMemo(() => {
     const baseUrl = new URL('..', location.href).href.replace(/\/$/, '')
     const api = createApi({ baseUrl, group, token, fetch: (request) => fetch(request), now: Date.now })
     return { api, settings, navigate, showsDelivery: caller.from !== 'proxy' }
@@ -35,7 +35,7 @@ export function App({ settings }: { readonly settings: PageSettings }) {
     if (section === 'accounts' && name) return <Account namespace={namespace} name={name} />
     if (section === 'accounts')
       return <AccountList namespace={namespace} selection={selection} onSelect={setSelection} />
-    if (!page.showsDelivery) {
+    if (!webUi.showsDelivery) {
       return (
         <Empty title="Logins and AccountSets are not shown here" level={1}>
           To see them, run <code>mintonce ui</code> with your kubeconfig.
@@ -53,12 +53,12 @@ export function App({ settings }: { readonly settings: PageSettings }) {
 
   // A new key drops the old view with all that it holds, including a dialog's password.
   return (
-    <PageContext.Provider value={page}>
+    <WebUiContext.Provider value={webUi}>
       <Header route={route} onToken={setToken} />
       <main tabIndex={-1}>
         <div key={`${token} ${formatRoute(route)}`}>{chooseView()}</div>
       </main>
-    </PageContext.Provider>
+    </WebUiContext.Provider>
   )
 }
 

@@ -1,21 +1,21 @@
 import { createContext, useContext } from 'hono/jsx/dom'
-import type { PageSettings } from '../core/web-ui.ts'
+import type { WebUiSettings } from '../core/web-ui.ts'
 import type { Api } from './api.ts'
 import type { Route } from './route.ts'
 
 /** What every view can use. */
-export interface Page {
+export interface WebUi {
   readonly api: Api
-  readonly settings: PageSettings
+  readonly settings: WebUiSettings
   /** Whether the server passes on calls for Logins and AccountSets. */
   readonly showsDelivery: boolean
   readonly navigate: (route: Route) => void
 }
 
-export const PageContext = createContext<Page | undefined>(undefined)
+export const WebUiContext = createContext<WebUi | undefined>(undefined)
 
-export function usePage(): Page {
-  const page = useContext(PageContext)
-  if (!page) throw new Error('usePage needs a PageContext')
-  return page
+export function useWebUi(): WebUi {
+  const webUi = useContext(WebUiContext)
+  if (!webUi) throw new Error('useWebUi needs a WebUiContext')
+  return webUi
 }

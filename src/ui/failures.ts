@@ -1,9 +1,9 @@
-/** The page's words for a failed call. */
+/** The messages that the web UI shows for a failed call. */
 import { isRedirect } from '../client/advice.ts'
 import type { Failure } from '../client/client.ts'
-import type { PageSettings } from '../core/web-ui.ts'
+import type { WebUiSettings } from '../core/web-ui.ts'
 
-export interface Words {
+export interface Explanation {
   readonly title: string
   readonly advice: string
   /** The server's own message. */
@@ -12,7 +12,7 @@ export interface Words {
   readonly needsSignIn?: boolean
 }
 
-type Caller = PageSettings['caller']['from']
+type Caller = WebUiSettings['caller']['from']
 
 /** mintonce answers 401. A login proxy redirects, or answers 401 or 403 with its own page. */
 function isSignedOut(failure: Failure): boolean {
@@ -28,13 +28,13 @@ const CHANGE_CODES = ['FieldValueInvalid', 'CredentialChanged', undefined]
 const hasAccountChanged = (failure: Failure): boolean =>
   failure.kind === 'status' && failure.code === 409 && CHANGE_CODES.includes(failure.failureCode)
 
-/** RBAC has refused the call. */
+/** RBAC has denied the call. */
 export const isForbidden = (failure: Failure | undefined): boolean =>
   failure?.kind === 'status' && failure.code === 403
 
 const detailOf = (failure: Failure) => (failure.kind === 'status' ? failure.message : undefined)
 
-function explainSignedOut(failure: Failure, caller: Caller): Words {
+function explainSignedOut(failure: Failure, caller: Caller): Explanation {
   const detail = detailOf(failure)
   if (caller === 'kubeconfig') {
     const advice = 'Check that kubectl works with this context, and start mintonce ui again.'
@@ -45,7 +45,7 @@ function explainSignedOut(failure: Failure, caller: Caller): Words {
   return { title: 'Your sign-in has expired', advice, detail, needsSignIn: true }
 }
 
-function explainOutage(failure: Failure, caller: Caller): Words {
+function explainOutage(failure: Failure, caller: Caller): Explanation {
   const title = failure.kind === 'status' ? 'mintonce cannot answer' : 'mintonce cannot be reached'
   const advice = {
     proxy: 'Check your connection. If this lasts, ask an administrator to run mintonce doctor.',
@@ -56,7 +56,7 @@ function explainOutage(failure: Failure, caller: Caller): Words {
 }
 
 /** `what` is such as "accounts in all namespaces" or "the account orders.jane". */
-export function explainRead(failure: Failure, what: string, caller: Caller): Words {
+export function explainRead(failure: Failure, what: string, caller: Caller): Explanation {
   if (isSignedOut(failure)) return explainSignedOut(failure, caller)
   const detail = detailOf(failure)
   if (failure.code === 403) {
@@ -74,7 +74,7 @@ export function explainRead(failure: Failure, what: string, caller: Caller): Wor
   return explainOutage(failure, caller)
 }
 
-export function explainWrite(failure: Failure, verb: 'mint' | 'revoke', caller: Caller): Words {
+export function explainWrite(failure: Failure, verb: 'mint' | 'revoke', caller: Caller): Explanation {
   const detail = detailOf(failure)
   if (failure.outcome === 'unknown') {
     const advice =

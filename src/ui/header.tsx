@@ -1,4 +1,4 @@
-import { usePage } from './context.ts'
+import { useWebUi } from './context.ts'
 import { Link } from './parts/link.tsx'
 import type { Route } from './route.ts'
 
@@ -14,7 +14,7 @@ interface HeaderProps {
 }
 
 export function Header({ route, onToken }: HeaderProps) {
-  const { settings, showsDelivery } = usePage()
+  const { settings, showsDelivery } = useWebUi()
   const { caller } = settings
   return (
     <header class="top">

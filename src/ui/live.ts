@@ -1,13 +1,13 @@
 /**
- * Keeps what the page shows current. It polls, because a watch needs a further right, holds memory in the function, and
- * does not pass every proxy.
+ * Keeps the displayed data current. It polls, because a watch needs another permission, holds memory in the mint
+ * service, and does not work through every proxy.
  */
 import { useEffect, useRef, useState } from 'hono/jsx/dom'
 import type { Answer, Failure } from '../client/client.ts'
-import { usePage } from './context.ts'
+import { useWebUi } from './context.ts'
 
 export interface Live<T> {
-  /** The last good answer. It stays through an outage, but not after a refusal. */
+  /** The last good answer. It stays through an outage, but not after a 403 or 404. */
   readonly value?: T | undefined
   /** Why the last read failed. */
   readonly failure?: Failure
@@ -62,13 +62,13 @@ export function useLive<T>(
 function nextLive<T>(before: Live<T>, answer: Answer<T>): Live<T> {
   if (answer.ok) return { value: answer.value, warnings: answer.warnings }
   const { failure } = answer
-  const isRefused = failure.kind === 'status' && (failure.code === 403 || failure.code === 404)
-  return { value: isRefused ? undefined : before.value, failure, warnings: [] }
+  const isDenied = failure.kind === 'status' && (failure.code === 403 || failure.code === 404)
+  return { value: isDenied ? undefined : before.value, failure, warnings: [] }
 }
 
 /** The server's time. The component renders again each second. */
 export function useClock(): number {
-  const { api } = usePage()
+  const { api } = useWebUi()
   const [now, setNow] = useState(api.now())
   useEffect(() => {
     const timer = setInterval(() => setNow(api.now()), 1000)

@@ -1,4 +1,7 @@
-/** The page's entry. It is a caller of the public API, with no state, rights or login of its own. */
+/**
+ * The entry point of the web UI. It is a client of the public API, with no state, permissions or credentials of its
+ * own.
+ */
 import { render } from 'hono/jsx/dom'
 import { App } from './app.tsx'
 

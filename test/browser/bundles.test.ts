@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { expect, onTestFinished, test } from 'vitest'
 import { bundle } from '../../dev/bundles.ts'
-import { loadPageFiles } from '../../dev/page-files.ts'
+import { loadWebUiFiles } from '../../dev/page-files.ts'
 import { startSandboxApiServer } from '../support/backends/sandbox-api-server.ts'
 import { launchChromium } from '../support/browser/chromium.ts'
 import { startVisit } from '../support/browser/visit.ts'
@@ -48,12 +48,12 @@ test("the server's bundle has the page in a chunk of its own, and serves it only
     const response = await fetch(`http://127.0.0.1:${entry.port}/ui/page.js`)
     return response.text().finally(entry.stop)
   }
-  expect(await fetchScript({ MINTONCE_UI: 'on' })).toBe((await loadPageFiles()).script)
+  expect(await fetchScript({ MINTONCE_UI: 'on' })).toBe((await loadWebUiFiles()).script)
   expect(JSON.parse(await fetchScript({}))).toMatchObject({ code: 404 })
 })
 
 test('the page is under 60 KiB, compressed', async () => {
-  expect(gzipSync(Object.values(await loadPageFiles()).join('')).length).toBeLessThan(60 * 1024)
+  expect(gzipSync(Object.values(await loadWebUiFiles()).join('')).length).toBeLessThan(60 * 1024)
 })
 
 test("the script makes the README's picture", async () => {

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { startHelper } from '../../src/logins/controller.ts'
+import { startLoginController } from '../../src/logins/controller.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
 import {
   API_VERSION,
@@ -165,7 +165,7 @@ test('a rotation that is 90 days away costs no call now, and fires on time', asy
     resyncMs: 600_000,
     signal: stop.signal,
   }
-  const helper = startHelper({ ...services, ...options, fetch })
+  const helper = startLoginController({ ...services, ...options, fetch })
   onTestFinished(() => stop.abort())
   await expect.poll(helper.isReady, SOON).toBe(true)
   const callsInASecond = async () => {

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ADDRESS } from '../../src/credentials/secret/address.ts'
 import { TLS_CA } from '../../src/credentials/secret/tls.ts'
-import { runPass } from '../../src/logins/reconcile/reconcile.ts'
+import { reconcileLogin } from '../../src/logins/reconcile/reconcile.ts'
 import {
   accountSecret,
   createHelper,
@@ -380,7 +380,7 @@ describe.concurrent('the Secret', () => {
     expect(await shop.mints()).toBe(0)
     const stale = await shop.login()
     await shop.edit({ secret: { name: 'another' } })
-    expect(await runPass(createHelper(place, shop).services, stale, {})).toMatchObject({
+    expect(await reconcileLogin(createHelper(place, shop).services, stale, {})).toMatchObject({
       reason: 'WaitingForEngine',
     })
   })

@@ -14,8 +14,13 @@ import { readText } from '../../k8s/node-files.ts'
 import { createHttpsClient } from '../../k8s/node-https.ts'
 import { parseTokenFile } from '../../k8s/node-in-cluster.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
-import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../../logins/controller.ts'
-import { createMonitor } from '../../logins/metrics.ts'
+import {
+  isLoginReady,
+  type LoginControllerOptions,
+  runOnce,
+  startLoginController,
+} from '../../logins/controller.ts'
+import { createLoginMetrics } from '../../logins/metrics.ts'
 
 export interface DeliverCommand {
   readonly cluster: ClusterOptions
@@ -48,8 +53,8 @@ export async function runDeliver(
 
   const access = await openCluster({ ...command.cluster, idleMs: IDLE_CONNECTION_MS })
   const fetch: Fetch = (request) => access.fetch(request)
-  const monitor = createMonitor(now)
-  const options: HelperOptions = {
+  const monitor = createLoginMetrics(now)
+  const options: LoginControllerOptions = {
     now,
     log,
     fetch: withUserAgent(fetch, 'mintonce-logins'),
@@ -58,7 +63,7 @@ export async function runDeliver(
       ...(server ? await reachServer(server) : { baseUrl: KUBE_ORIGIN, fetch }),
     }),
     consent,
-    helper: nameInstance(),
+    controllerId: nameInstance(),
     onDelivery: monitor.onDelivery,
     namespaces,
     watchedGroup: server ? undefined : group,
@@ -67,14 +72,18 @@ export async function runDeliver(
   }
   if (timeoutMs !== undefined) return deliverOnce(options, timeoutMs, print)
 
-  const helper = startHelper(options)
+  const helper = startLoginController(options)
   const probes =
     port === undefined ? undefined : { app: monitor.createApp(helper), port, address: listenAddress }
   await serveUntilStopped({ log, signal, namespaces, probes, finish: helper.finishRunning })
   return 0
 }
 
-async function deliverOnce(options: HelperOptions, timeoutMs: number, print: (text: string) => void) {
+async function deliverOnce(
+  options: LoginControllerOptions,
+  timeoutMs: number,
+  print: (text: string) => void,
+) {
   const { signal, release } = timeLimit(timeoutMs, options.signal)
   const states = [...(await runOnce({ ...options, signal }).finally(release))]
   const rows = states.map(([login, state]) => [login, state?.reason ?? 'NotStarted', state?.message ?? ''])

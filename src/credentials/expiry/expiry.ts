@@ -1,4 +1,4 @@
-/** Ends passwords at their deadline. A scan keeps no state, so any process can run one, and several can at once. */
+/** Revokes expired passwords. A scan keeps no state, so any process can run one, and several can run at once. */
 import { forEachLimited } from '../../core/concurrency.ts'
 import type { Deps } from '../../core/deps.ts'
 import type { Failure } from '../../core/failure.ts'
@@ -8,7 +8,7 @@ import type { Kube } from '../../k8s/kube.ts'
 import type { KubeEvent } from '../../k8s/objects.ts'
 import type { Target } from '../account.ts'
 import { type AccountSource, readAccount } from '../find/find-account.ts'
-import { hasPassed, readDeadline } from '../secret/expiry-time.ts'
+import { hasPassed, readExpiryTime } from '../secret/expiry-time.ts'
 import { issue } from '../write/issue.ts'
 import { createOverdueSearch } from './overdue.ts'
 
@@ -119,7 +119,7 @@ const wasForbidden = (failure: Failure): boolean =>
 const MAX_ATTEMPTS = 3
 
 /**
- * An ordinary revoke. It reads the Secret again, and writes only over the version whose deadline it saw. False if
+ * An ordinary revoke. It reads the Secret again, and writes only over the version whose expiry time it saw. False if
  * another write has ended the password first.
  */
 async function expire(services: ExpiryServices, target: Target, attempt = 1): Promise<Result<boolean>> {
@@ -130,7 +130,7 @@ async function expire(services: ExpiryServices, target: Target, attempt = 1): Pr
     const account = await findAccount()
     if (!account.ok) return account
     const { existing } = account.value
-    const expiresAt = existing.is === 'absent' ? undefined : readDeadline(existing.secret)
+    const expiresAt = existing.is === 'absent' ? undefined : readExpiryTime(existing.secret)
     if (!hasPassed(expiresAt, kube.serverNow())) return ok(false)
 
     const events: KubeEvent[] = []

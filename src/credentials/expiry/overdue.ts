@@ -2,14 +2,14 @@
 import type { Deps } from '../../core/deps.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { isFresh } from '../../core/time-limit.ts'
-import { isForbidden, lacksRight } from '../../k8s/forbidden-reads.ts'
+import { isForbidden, lacksPermission } from '../../k8s/forbidden-reads.ts'
 import type { Kube, KubeListOptions } from '../../k8s/kube.ts'
 import { listAll } from '../../k8s/list-all.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import type { Target } from '../account.ts'
 import { BINDING, inNamespaces } from '../chosen-namespaces.ts'
 import { credentialNamedBy } from '../naming.ts'
-import { EXPIRES_LABEL, hasPassed, readDeadline } from '../secret/expiry-time.ts'
+import { EXPIRES_LABEL, hasPassed, readExpiryTime } from '../secret/expiry-time.ts'
 
 type Listed = Result<readonly Target[]>
 
@@ -19,20 +19,20 @@ const ALL = ''
 const MAX_QUIET_MS = 60_000
 
 export function createOverdueSearch(kube: Kube, now: Deps['now']) {
-  /** The namespaces in which mintonce has no right to list: since when, and when it last tried. */
+  /** The namespaces that the mint service is not permitted to list: since when, and when it last tried. */
   const closed = new Map<string, { readonly since: number; readonly triedAt: number }>()
 
-  /** A refusal is believed for as long as it has already lasted, so a short one causes only a short delay. */
+  /** A denial is cached for as long as it has already lasted, so a short one causes only a short delay. */
   function isQuiet(scope: string): boolean {
     const { since = 0, triedAt = 0 } = closed.get(scope) ?? {}
     return isFresh(triedAt, Math.min(triedAt - since, MAX_QUIET_MS), now())
   }
 
-  /** Undefined if mintonce has no right to list there. */
+  /** Undefined if the mint service is not permitted to list there. */
   async function listIfOpen(scope: string): Promise<Listed | undefined> {
     if (isQuiet(scope)) return undefined
     const listed = await listOverdue(kube, scope || undefined, now)
-    if (!lacksRight(listed)) {
+    if (!lacksPermission(listed)) {
       closed.delete(scope)
       return listed
     }
@@ -48,7 +48,7 @@ export function createOverdueSearch(kube: Kube, now: Deps['now']) {
 
     const chosen = await kube.namespacesBinding(BINDING)
     if (!chosen.ok) {
-      // An API server that refuses everything has told us nothing about our rights.
+      // If the API server denies every call, that reveals nothing about our permissions.
       if (isForbidden(chosen)) closed.delete(ALL)
       return new Map([[ALL, chosen]])
     }
@@ -70,16 +70,16 @@ export function createOverdueSearch(kube: Kube, now: Deps['now']) {
       closed.delete(scope)
       return ok(undefined)
     }
-    const refuse = (why: string) => fail({ reason: 'expiry_unavailable', name, why })
+    const reject = (why: string) => fail({ reason: 'expiry_unavailable', name, why })
 
     const all = await tryList(ALL)
     if (!isForbidden(all)) return all
     const chosen = await kube.namespacesBinding(BINDING, { signal })
-    if (lacksRight(chosen) && lacksRight(all)) return refuse(NO_BINDINGS)
+    if (lacksPermission(chosen) && lacksPermission(all)) return reject(NO_BINDINGS)
     if (!chosen.ok) return chosen
     const listed = chosen.value.includes(namespace) ? await tryList(namespace) : all
-    return lacksRight(listed)
-      ? refuse(`namespace "${namespace}" needs a RoleBinding that is named ${BINDING} and grants that role`)
+    return lacksPermission(listed)
+      ? reject(`namespace "${namespace}" needs a RoleBinding that is named ${BINDING} and grants that role`)
       : listed
   }
 
@@ -107,7 +107,7 @@ async function listOverdue(kube: Kube, namespace: string | undefined, now: Deps[
 async function listOverdueOnce(kube: Kube, namespace: string | undefined): Promise<Listed> {
   function keep(secret: StoredSecret): Target | undefined {
     const name = credentialNamedBy(secret.metadata.name)
-    const isOverdue = name && hasPassed(readDeadline(secret), kube.serverNow())
+    const isOverdue = name && hasPassed(readExpiryTime(secret), kube.serverNow())
     return isOverdue ? { namespace: secret.metadata.namespace ?? '', name } : undefined
   }
   const from = (list: Kube['listSecrets']) =>

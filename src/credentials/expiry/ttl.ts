@@ -1,23 +1,23 @@
-/** The lifetime of a new password: what the caller asks for, within the account's limit. */
+/** The TTL of a new password: what the caller asks for, within the account's limit. */
 import { fail, ok, type Result } from '../../core/result.ts'
 import { type Account, secretWithRules, type Target } from '../account.ts'
 import { MAX_TTL, readMaxTtl } from '../secret/expiry-time.ts'
 import type { Expiry } from './expiry.ts'
 
 /** How many seconds a new password may live. Undefined means no limit. Fails if nothing would revoke it in time. */
-export async function grantLifetime(
+export async function grantTtl(
   expiry: Expiry,
   target: Target,
   account: Account,
   { requested, signal }: { readonly requested: number | undefined; readonly signal: AbortSignal },
 ): Promise<Result<number | undefined>> {
-  const lifetime = chooseLifetime(target.name, account, requested)
-  if (!lifetime.ok || lifetime.value === undefined) return lifetime
+  const ttl = chooseTtl(target.name, account, requested)
+  if (!ttl.ok || ttl.value === undefined) return ttl
   const checked = await expiry.check(target, signal)
-  return checked.ok ? lifetime : checked
+  return checked.ok ? ttl : checked
 }
 
-function chooseLifetime(
+function chooseTtl(
   name: string,
   account: Account,
   requested: number | undefined,

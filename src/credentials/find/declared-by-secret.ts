@@ -3,7 +3,7 @@ import { textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { cutBytes } from '../../core/text.ts'
 import { usernameProblem } from '../../definitions/rules.ts'
-import { engineWarnings, formatObstacle, refusedByEngine } from '../../engines/index.ts'
+import { engineWarnings, formatObstacle, rejectedByEngine } from '../../engines/index.ts'
 import { HASH_WOULD_LOG_IN } from '../../engines/traefik.ts'
 import type { Format } from '../../formats/format.ts'
 import { formats } from '../../formats/index.ts'
@@ -39,7 +39,7 @@ export function declaredBySecret(
     return fail({ reason: 'credential_not_found', name, why })
   }
   const { username, format } = declared.value
-  const message = refusedByEngine(username, format, secret.metadata.labels)
+  const message = rejectedByEngine(username, format, secret.metadata.labels)
   if (message && !isRevoke) {
     return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueInvalid', message }] })
   }
@@ -65,7 +65,10 @@ export function accountInPlace(secret: StoredSecret, declared: Declaration, anno
   }
 }
 
-/** A Secret without the label gets the same words as a missing one: the caller may have no right to know of it. */
+/**
+ * A Secret without the label gets the same message as a missing one: the caller may not be permitted to know that it
+ * exists.
+ */
 export function howToDeclare(name: string, secret: Secret | undefined): string {
   const meant = credentialNamedBy(name)
   if (meant) return `that is the name of a Secret: did you mean "${meant}"?`

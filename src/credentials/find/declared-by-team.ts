@@ -26,9 +26,9 @@ export function declaredByTeam(member: Member, isRevoke: boolean): Result<Accoun
   const name = teamCredential(team)
   const { annotations } = teamSecret.metadata
   const format = formats.get(textAt(annotations, TEAM_FORMAT) ?? '')
-  if (!format || format.storesPlaintext) return refuseEdited(name, TEAM_FORMAT)
-  // Kubernetes cannot tell who has left a group, so only the deadline ends their access.
-  if (!isRevoke && textAt(annotations, MAX_TTL) === undefined) return refuseEdited(name, MAX_TTL)
+  if (!format || format.storesPlaintext) return rejectEdited(name, TEAM_FORMAT)
+  // Kubernetes cannot tell who has left a group, so only expiry ends their access.
+  if (!isRevoke && textAt(annotations, MAX_TTL) === undefined) return rejectEdited(name, MAX_TTL)
   if (!isRevoke && teamSecret.metadata.deletionTimestamp !== undefined)
     return fail({ reason: 'secret_terminating', name, secret: teamSecret.metadata.name })
 
@@ -54,12 +54,12 @@ export function declaredByTeam(member: Member, isRevoke: boolean): Result<Accoun
 }
 
 /** The database would log the wrong person. */
-export function refuseMintByOwnName(name: string, team: string): Result<never> {
+export function rejectMintByOwnName(name: string, team: string): Result<never> {
   const message = `this is a person's account in the team ${team}, and nobody can mint it by this name: to get your own password, mint ${team}`
   return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueInvalid', message }] })
 }
 
-function refuseEdited(name: string, annotation: string): Result<never> {
+function rejectEdited(name: string, annotation: string): Result<never> {
   const message = `the annotation ${annotation} of the team's Secret is missing or wrong: the operator restores it, so check that it runs with "mintonce doctor"`
   return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueInvalid', message }] })
 }

@@ -10,7 +10,7 @@ import { findMember } from '../team/member.ts'
 import { readPerson } from '../team/secrets.ts'
 import { declaredByRecord } from './declared-by-record.ts'
 import { declaredBySecret } from './declared-by-secret.ts'
-import { declaredByTeam, refuseMintByOwnName } from './declared-by-team.ts'
+import { declaredByTeam, rejectMintByOwnName } from './declared-by-team.ts'
 
 /**
  * Declares accounts outside their Secrets. The first call makes all reads, in parallel. The function that it returns
@@ -33,7 +33,7 @@ interface LeftToSecret {
   readonly whyNot?: string
 }
 
-interface Readers {
+interface ReadServices {
   readonly kube: Pick<Kube, 'getSecret'>
   readonly platformAccounts: AccountSource
 }
@@ -52,7 +52,7 @@ interface Request extends KubeCallOptions {
  * that neither can serve follows the Secret's record.
  */
 export async function readAccount(
-  { kube, platformAccounts }: Readers,
+  { kube, platformAccounts }: ReadServices,
   target: Target,
   { isRevoke = false, caller, ...options }: Request,
 ): Promise<() => Promise<Result<Account>>> {
@@ -81,7 +81,7 @@ function chooseAccount(
   isRevoke: boolean,
 ): Result<Account> {
   const personal = secret && readPerson(secret)
-  if (personal && !isRevoke) return refuseMintByOwnName(name, personal.team)
+  if (personal && !isRevoke) return rejectMintByOwnName(name, personal.team)
 
   const isDecided = 'account' in answer
   const declared = isDecided ? answer.account : declaredBySecret(name, secret, answer.whyNot, isRevoke)
@@ -98,7 +98,7 @@ function chooseForRevoke(
   const recorded = declaredByRecord(secret, isClaimed)
   if (!recorded) {
     const wouldBreakFile = declared.ok && hasLostTemplate(declared.value, secret)
-    return wouldBreakFile ? refuseBareValue(secret) : declared
+    return wouldBreakFile ? rejectBareValue(secret) : declared
   }
   const isUsable =
     declared.ok && declared.value.existing.is !== 'foreign' && reachesEngine(declared.value, recorded, secret)
@@ -119,7 +119,7 @@ function hasLostTemplate({ key, isTemplated, isHtpasswd }: Account, secret: Stor
 }
 
 /** A server would reject a file with only the value, and keep its old password. */
-function refuseBareValue({ metadata }: StoredSecret): Result<never> {
+function rejectBareValue({ metadata }: StoredSecret): Result<never> {
   const message = `the key was last written with the annotation ${TEMPLATE}: add it again, or mint to write the value alone`
   const name = credentialNamedBy(metadata.name) ?? metadata.name
   return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueRequired', message }] })

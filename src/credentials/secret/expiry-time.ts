@@ -1,4 +1,7 @@
-/** A password's deadline is part of its history entry. A label repeats it, so that the API server can find overdue ones. */
+/**
+ * The expiry time of a password is part of its history entry. A label repeats it, so that the API server can find
+ * overdue ones.
+ */
 import { textAt } from '../../core/json.ts'
 import { cutBytes, parseDuration, parseTimestamp } from '../../core/text.ts'
 import type { Secret } from '../../k8s/objects.ts'
@@ -16,8 +19,8 @@ export const MIN_SECONDS = 10
 /** The limit of a TokenRequest. */
 export const MAX_SECONDS = 2 ** 32
 
-/** The deadline of the password that the Secret accepts. A later write, by any version or from outside, cancels it. */
-export function readDeadline(secret: Secret, record = readRecord(secret.metadata.annotations)) {
+/** The expiry time of the password that the Secret accepts. A later write, by any version or from outside, cancels it. */
+export function readExpiryTime(secret: Secret, record = readRecord(secret.metadata.annotations)) {
   const { operation, wrote, expiresAt } = record?.history[0] ?? {}
   if (operation !== 'Mint' || !wrote || !expiresAt) return undefined
   const held = [wrote, declaredLocation(secret)].flatMap((location) => valuesAt(secret.data, location))
@@ -25,11 +28,11 @@ export function readDeadline(secret: Secret, record = readRecord(secret.metadata
   return held.length === 0 || held.some(({ text }) => valueId(text) === wrote.id) ? expiresAt : undefined
 }
 
-export const hasPassed = (deadline: string | undefined, now: number): boolean =>
-  (parseTimestamp(deadline ?? '') ?? Number.POSITIVE_INFINITY) <= now
+export const hasPassed = (expiresAt: string | undefined, now: number): boolean =>
+  (parseTimestamp(expiresAt ?? '') ?? Number.POSITIVE_INFINITY) <= now
 
 /** Sets or removes the label. The admission policy forbids both on a Secret that has lost its account label. */
-export function withDeadlineLabel(secret: Secret, expiresAt: string | undefined): Secret {
+export function withExpiryLabel(secret: Secret, expiresAt: string | undefined): Secret {
   if (!hasAccountLabel(secret)) return secret
   const { [EXPIRES_LABEL]: _old, ...others } = secret.metadata.labels ?? {}
   const time = parseTimestamp(expiresAt ?? '')

@@ -1,4 +1,4 @@
-/** The names of a person's account in a team. The function and the operator both derive them, and must agree. */
+/** The names of a person's account in a team. The mint service and the operator both derive them, and must agree. */
 import { shortDigest } from '../secret/value-location.ts'
 
 export interface Team {

@@ -5,7 +5,7 @@ import { type CredentialView, completeView, readCredential, type StoredCredentia
 import type { CredentialEvent } from '../view/watch.ts'
 import type { Member } from './member.ts'
 
-interface Readers {
+interface ReadServices {
   readonly kube: Pick<Kube, 'getSecret' | 'serverNow'>
   readonly engines: Engines
 }
@@ -30,7 +30,7 @@ function underTeamsName({ teamSecret, username, person }: Member, own: Credentia
  * when that Secret comes or goes.
  */
 export async function* watchOwnCredential(
-  readers: Readers,
+  services: ReadServices,
   member: Member,
   events: AsyncGenerator<CredentialEvent>,
   { sendsInitialEvents, signal }: { readonly sendsInitialEvents: boolean; readonly signal: AbortSignal },
@@ -45,7 +45,7 @@ export async function* watchOwnCredential(
   for await (const event of events) {
     if (event.type === 'BOOKMARK' || event.type === 'ERROR') {
       const lacksAccount = event.type === 'BOOKMARK' && !isKnown
-      const view = lacksAccount ? await viewWithoutAccount(readers, member) : undefined
+      const view = lacksAccount ? await viewWithoutAccount(services, member) : undefined
       if (view) yield announce(view)
       yield event
       continue
@@ -57,9 +57,9 @@ export async function* watchOwnCredential(
     }
 
     const { namespace = '', name } = member.teamSecret.metadata
-    const team = await readers.kube.getSecret(namespace, name, { signal })
+    const team = await services.kube.getSecret(namespace, name, { signal })
     if (!team.ok) return yield { type: 'ERROR', failure: team.failure }
-    const view = team.value && (await viewWithoutAccount(readers, { ...member, teamSecret: team.value }))
+    const view = team.value && (await viewWithoutAccount(services, { ...member, teamSecret: team.value }))
     if (!view) return yield { type: 'DELETED', view: underTeamsName(member, event.view) }
     yield announce(view)
     // The team's version is old, so this restores the caller's position.
@@ -68,7 +68,7 @@ export async function* watchOwnCredential(
 }
 
 async function viewWithoutAccount(
-  { kube, engines }: Readers,
+  { kube, engines }: ReadServices,
   member: Member,
 ): Promise<CredentialView | undefined> {
   const credential = readOwnCredential({ ...member, secret: undefined })

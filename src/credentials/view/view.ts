@@ -11,7 +11,7 @@ import { ACCOUNT_LABEL, hasAccountLabel, readUsername } from '../secret/account-
 import { findAddressProblem, readAddress, warnOfPasswordOption } from '../secret/address.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from '../secret/application.ts'
 import { readDeliverTo } from '../secret/consent.ts'
-import { describeLimit, hasPassed, readDeadline, readMaxTtl } from '../secret/expiry-time.ts'
+import { describeLimit, hasPassed, readExpiryTime, readMaxTtl } from '../secret/expiry-time.ts'
 import { declaredLocation, describeRename, examineSecret, lastWrite } from '../secret/origin.ts'
 import { identifyDeclarer } from '../secret/ownership.ts'
 import { requiresReason } from '../secret/reason.ts'
@@ -94,7 +94,7 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
   const rename = describeRename(record, user)
   const history = record?.history.map(({ wrote: _wrote, isRetirement: _kind, ...entry }) => entry) ?? []
   const newest = isIntact ? history[0] : undefined
-  const expiresAt = readDeadline(secret, record)
+  const expiresAt = readExpiryTime(secret, record)
   const limit = describeLimit(secret, origin, record?.history[0]?.at, expiresAt)
   const { tls, problems: tlsProblems } = readTls(secret)
   const remarks = [
@@ -176,7 +176,7 @@ function describeSpec(
 const OVERDUE =
   'the password is overdue: if this lasts, revoke it, and see "Overdue passwords" in docs/expiry.md'
 
-/** Adds what the Secret alone cannot tell: the engine's condition, and whether the deadline has passed. */
+/** Adds what the Secret alone cannot tell: the engine's condition, and whether the password has expired. */
 export function completeView(
   {
     view,

@@ -39,7 +39,7 @@ interface WatchServices {
 }
 
 /** `applied` is what the caller was told. It is missing while the Secret's own event is still to come. */
-type Known = StoredCredential & { readonly bytes: number; readonly applied?: Applied }
+type TrackedCredential = StoredCredential & { readonly bytes: number; readonly applied?: Applied }
 
 type SecretEvent = WatchEvent<StoredSecret>
 
@@ -47,7 +47,10 @@ const TICK_MS = 1000
 /** Settled credentials are checked too, now and then: a Cluster can start to read a Secret at any time. */
 const TICKS_FOR_ALL = 15
 const SHARED_MS = 500
-/** A quiet watch accepts older and older shared reads. That saves calls where mintonce has no right to watch an operator. */
+/**
+ * A quiet watch accepts increasingly old shared reads. That saves calls where the mint service is not permitted to
+ * watch an operator.
+ */
 const OLDER_EACH_TICK_MS = 250
 const RECENT_MS = 10_000
 
@@ -59,15 +62,15 @@ export async function watchCredentials(
   const { namespace, after, sendsInitialEvents, isQuiet, allowsBookmarks, reserve } = options
   const { selectors, signal } = options
   const selection = { ...selectors, signal }
-  const known = createKnown(reserve)
+  const tracker = createTracker(reserve)
   let listedAt = ''
   const list = async (page: KubeListOptions): ReturnType<Kube['listSecrets']> => {
-    const listed = known.isFull() ? fail(FULL) : await kube.listSecrets(namespace, page)
+    const listed = tracker.isFull() ? fail(FULL) : await kube.listSecrets(namespace, page)
     if (listed.ok) listedAt = listed.value.resourceVersion
     return listed
   }
   const listed = await listAll(list, selection, (secret) =>
-    known.set(secret.metadata, readCredential(secret)),
+    tracker.set(secret.metadata, readCredential(secret)),
   )
   if (!listed.ok) return listed
   let seen = after ?? listedAt
@@ -75,25 +78,25 @@ export async function watchCredentials(
   if (!changes.ok) return changes
 
   const inbox = createInbox<SecretEvent>(signal)
-  engines.follow(namespace, inbox.announceNews, signal)
+  engines.follow(namespace, inbox.announceEngineChange, signal)
 
   /** Sends the Credentials with a new condition. Their versions are old, so a bookmark then restores the caller's position. */
   async function* recheck(
-    credentials: readonly Known[],
+    credentials: readonly TrackedCredential[],
     type: 'ADDED' | 'MODIFIED',
-    isNews: (now: Required<Known>) => boolean,
+    shouldSend: (now: Required<TrackedCredential>) => boolean,
     maxAgeMs = SHARED_MS,
   ): AsyncGenerator<CredentialEvent> {
     const checked = await engines.check(credentials, maxAgeMs)
-    const news = checked.filter(isNews)
-    for (const each of checked) known.told(each)
-    for (const each of news) yield { type, view: completeView(each, kube.serverNow()) }
+    const changed = checked.filter(shouldSend)
+    for (const each of checked) tracker.markSent(each)
+    for (const each of changed) yield { type, view: completeView(each, kube.serverNow()) }
     if (type === 'ADDED') yield { type: 'BOOKMARK', resourceVersion: seen, endsInitialEvents: true }
-    else if (news.length > 0) yield { type: 'BOOKMARK', resourceVersion: seen }
+    else if (changed.length > 0) yield { type: 'BOOKMARK', resourceVersion: seen }
   }
 
   /** The engine may have answered between the caller's list and this watch, and no version records that. */
-  function mayBeMissed({ applied, stored }: Required<Known>): boolean {
+  function mayBeMissed({ applied, stored }: Required<TrackedCredential>): boolean {
     if (after === undefined || (applied.status === 'Unknown' && !allowsBookmarks)) return false
     return !isQuiet || kube.serverNow() - (parseTimestamp(stored.at) ?? 0) < RECENT_MS
   }
@@ -103,9 +106,9 @@ export async function watchCredentials(
   function recheckDue(cause: 'tick' | 'news'): AsyncGenerator<CredentialEvent> {
     if (cause === 'tick') ticks += 1
     const isAllDue = cause === 'tick' && ticks % TICKS_FOR_ALL === 0
-    const due = known.all().filter(({ applied }) => applied && (isAllDue || isUnsettled(applied)))
+    const due = tracker.all().filter(({ applied }) => applied && (isAllDue || isUnsettled(applied)))
     const olderMs = isAllDue ? 0 : (ticks - changedAtTick) * OLDER_EACH_TICK_MS
-    return recheck(due, 'MODIFIED', known.differs, SHARED_MS + olderMs)
+    return recheck(due, 'MODIFIED', tracker.differs, SHARED_MS + olderMs)
   }
 
   async function translate(change: SecretEvent): Promise<CredentialEvent | undefined> {
@@ -114,14 +117,14 @@ export async function watchCredentials(
     seen = metadata.resourceVersion
     if (change.type === 'BOOKMARK') return { type: 'BOOKMARK', resourceVersion: seen }
     changedAtTick = ticks
-    const before = known.get(metadata)
+    const before = tracker.get(metadata)
     const current = sharedCredentialIn(change.object)
     const isReplayed = BigInt(seen) <= BigInt(listedAt)
-    known.set(metadata, change.type === 'DELETED' ? undefined : current)
-    const updated = known.get(metadata)
+    tracker.set(metadata, change.type === 'DELETED' ? undefined : current)
+    const updated = tracker.get(metadata)
     const [checked] = await engines.check(updated ? [updated] : [], SHARED_MS)
     if (checked) {
-      known.told(checked)
+      tracker.markSent(checked)
       return {
         type: before || isReplayed ? change.type : 'ADDED',
         view: completeView(checked, kube.serverNow()),
@@ -137,10 +140,10 @@ export async function watchCredentials(
   }
 
   async function* events(secrets: AsyncIterator<SecretEvent>): AsyncGenerator<CredentialEvent> {
-    const isCurrent = ({ stored }: Known) => BigInt(stored.resourceVersion) <= BigInt(seen)
+    const isCurrent = ({ stored }: TrackedCredential) => BigInt(stored.resourceVersion) <= BigInt(seen)
     yield* sendsInitialEvents
-      ? recheck(known.all(), 'ADDED', () => true)
-      : recheck(known.all().filter(isCurrent), 'MODIFIED', mayBeMissed)
+      ? recheck(tracker.all(), 'ADDED', () => true)
+      : recheck(tracker.all().filter(isCurrent), 'MODIFIED', mayBeMissed)
     for await (const next of inbox.merge(secrets)) {
       if (next === 'tick' || next === 'news') {
         yield* recheckDue(next)
@@ -149,10 +152,10 @@ export async function watchCredentials(
         if (event) yield event
         if (event?.type === 'ERROR') return
       }
-      if (known.isFull()) return yield { type: 'ERROR', failure: FULL }
+      if (tracker.isFull()) return yield { type: 'ERROR', failure: FULL }
     }
   }
-  return known.isFull() ? fail(FULL) : ok(events(changes.value))
+  return tracker.isFull() ? fail(FULL) : ok(events(changes.value))
 }
 
 /** Watches get the same object for the same event, so they can hold one Credential between them. */
@@ -166,10 +169,11 @@ function sharedCredentialIn(secret: StoredSecret): StoredCredential | undefined 
 const FULL = { reason: 'overloaded' } as const
 
 /** The Credentials in one watch. */
-function createKnown(reserve: WatchOptions['reserve']) {
-  const entries = new Map<string, Known>()
+function createTracker(reserve: WatchOptions['reserve']) {
+  const entries = new Map<string, TrackedCredential>()
   const keyOf = ({ namespace, name }: ObjectMeta) => `${namespace}/${name}`
-  const keyIn = ({ stored }: Known) => keyOf({ namespace: stored.namespace, name: stored.secretName })
+  const keyIn = ({ stored }: TrackedCredential) =>
+    keyOf({ namespace: stored.namespace, name: stored.secretName })
   let isFull = false
   return {
     isFull: () => isFull,
@@ -183,8 +187,8 @@ function createKnown(reserve: WatchOptions['reserve']) {
       if (credential) entries.set(key, { ...credential, bytes })
       else entries.delete(key)
     },
-    told: (credential: Known) => entries.set(keyIn(credential), credential),
-    differs: (credential: Known) =>
+    markSent: (credential: TrackedCredential) => entries.set(keyIn(credential), credential),
+    differs: (credential: TrackedCredential) =>
       entries.get(keyIn(credential))?.applied?.message !== credential.applied?.message,
   }
 }
@@ -218,5 +222,5 @@ function createInbox<T>(signal: AbortSignal) {
       void items.return?.()
     }
   }
-  return { merge, announceNews: () => push('news') }
+  return { merge, announceEngineChange: () => push('news') }
 }

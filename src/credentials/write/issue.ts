@@ -11,7 +11,7 @@ import { SECRET_SUFFIX } from '../naming.ts'
 import { generatePassword } from '../password.ts'
 import { type ExistingSecret, isKnown } from '../secret/account-secret.ts'
 import { type Consent, checkConsent } from '../secret/consent.ts'
-import { withDeadlineLabel } from '../secret/expiry-time.ts'
+import { withExpiryLabel } from '../secret/expiry-time.ts'
 import { passwordId } from '../secret/origin.ts'
 import { requiresReason } from '../secret/reason.ts'
 import {
@@ -37,7 +37,7 @@ export interface Order extends Consent {
   readonly preconditions: CallerPreconditions
   readonly dryRun: boolean
   /** How long a minted password lives. */
-  readonly lifetimeSeconds?: number | undefined
+  readonly ttlSeconds?: number | undefined
   /** The caller's name, for the record. */
   readonly by: string
   readonly impersonator?: string
@@ -118,7 +118,7 @@ async function writePassword(
   const entry = newEntry(order, kube.serverNow(), describeWrite(account, format, stored.value))
   const { at: issuedAt, expiresAt } = entry
   const fitted = fitRecord(name, buildRecord(existing, entry), (record) =>
-    withDeadlineLabel(account.secretWith(stored.value, record), expiresAt),
+    withExpiryLabel(account.secretWith(stored.value, record), expiresAt),
   )
   if (!fitted.ok) return fitted
   const cleaned = await endOldValues(fitted.value.secret, account, order.operation, deps)
@@ -170,7 +170,7 @@ function askForReason(name: string): Result<never> {
   return fail({ reason: 'request_invalid', name, causes })
 }
 
-/** The right to create a person's Secret comes with other manifests than the function's. */
+/** The permission to create a person's Secret comes from other manifests than those of the mint service. */
 function explainFirstMint({ failure }: Failed): Failed {
   if (failure.reason !== 'write_refused' || failure.cause.reason !== 'kube_forbidden') return fail(failure)
   return fail({ ...failure, cause: { ...failure.cause, isForPerson: true } })
@@ -241,7 +241,7 @@ function checkPreconditions(
 }
 
 const newEntry = (
-  { operation, by, impersonator, lifetimeSeconds, reason, deliverTo }: Order,
+  { operation, by, impersonator, ttlSeconds, reason, deliverTo }: Order,
   now: number,
   wrote: Written,
 ): HistoryEntry => ({
@@ -249,7 +249,7 @@ const newEntry = (
   at: toTimestamp(now),
   by,
   ...(impersonator === undefined ? {} : { impersonator }),
-  ...(lifetimeSeconds && { expiresAt: toTimestamp(now + lifetimeSeconds * 1000) }),
+  ...(ttlSeconds && { expiresAt: toTimestamp(now + ttlSeconds * 1000) }),
   ...(reason && { reason }),
   ...(operation === 'Revoke' && deliverTo !== undefined && { isRetirement: true }),
   wrote,

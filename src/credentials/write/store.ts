@@ -3,7 +3,7 @@ import { textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { Kube, WriteOptions } from '../../k8s/kube.ts'
 import type { Secret, StoredSecret } from '../../k8s/objects.ts'
-import { EXPIRES_LABEL, readDeadline } from '../secret/expiry-time.ts'
+import { EXPIRES_LABEL, readExpiryTime } from '../secret/expiry-time.ts'
 import { readRecord } from '../secret/record.ts'
 
 /** One conditional write, with what is needed to determine its outcome. */
@@ -47,7 +47,7 @@ export async function store(
   const stored = written.ok ? written : await settle(kube, intent, written.failure, options)
   if (!stored.ok) return stored
   // An admission plug-in could leave the caller with a password that opens nothing, or that never ends.
-  const isIntact = holdsOurValue(intent, stored.value) && holdsOurDeadline(write.secret, stored.value)
+  const isIntact = holdsOurValue(intent, stored.value) && holdsOurExpiryTime(write.secret, stored.value)
   return isIntact ? stored : altered(intent, options)
 }
 
@@ -69,7 +69,7 @@ async function clearLeftover(
   if (deleted.failure.reason === 'kube_conflict') {
     return changed(intent, await kube.getSecret(intent.namespace, intent.secretName))
   }
-  if (options.dryRun || isCertain(deleted.failure)) return refused(intent, deleted.failure, false)
+  if (options.dryRun || isCertain(deleted.failure)) return rejected(intent, deleted.failure, false)
   return fail({ reason: 'outcome_unknown', name: intent.credential, leftoverDeleted: true })
 }
 
@@ -83,7 +83,7 @@ async function settle(
   const leftoverDeleted = intent.write.kind === 'replace'
   const conflict = failure.reason === 'kube_conflict' || failure.reason === 'kube_exists'
   const storedNothing = options.dryRun || isCertain(failure)
-  if (!conflict && storedNothing) return refused(intent, failure, leftoverDeleted)
+  if (!conflict && storedNothing) return rejected(intent, failure, leftoverDeleted)
 
   // No signal: the outcome is needed even after a disconnect or a timeout.
   const now = await kube.getSecret(intent.namespace, intent.secretName)
@@ -110,10 +110,10 @@ function changed(
 const holdsOurValue = ({ key, write }: Intent, { data }: Secret): boolean =>
   textAt(data, key) === textAt(write.secret.data, key)
 
-function holdsOurDeadline(sent: Secret, stored: Secret): boolean {
+function holdsOurExpiryTime(sent: Secret, stored: Secret): boolean {
   const label = ({ metadata }: Secret) => textAt(metadata.labels, EXPIRES_LABEL)
-  const deadline = label(sent) && readDeadline(sent)
-  return !deadline || (label(stored) === label(sent) && readDeadline(stored) === deadline)
+  const expiresAt = label(sent) && readExpiryTime(sent)
+  return !expiresAt || (label(stored) === label(sent) && readExpiryTime(stored) === expiresAt)
 }
 
 const isWhatWeWrote = (intent: Intent, now: StoredSecret): boolean =>
@@ -126,7 +126,7 @@ const isCertain = (failure: Failure): boolean => {
   return failure.reason !== 'kube_error' && failure.reason !== 'kube_timeout'
 }
 
-const refused = (intent: Intent, cause: Failure, leftoverDeleted: boolean): Result<never> =>
+const rejected = (intent: Intent, cause: Failure, leftoverDeleted: boolean): Result<never> =>
   fail({ reason: 'write_refused', name: intent.credential, cause: cause as KubeFailure, leftoverDeleted })
 
 const altered = (

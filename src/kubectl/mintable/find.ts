@@ -1,4 +1,4 @@
-/** Finds what the caller can mint, from their rights and from the Credentials that they may read. */
+/** Finds what the caller can mint, from their permissions and from the Credentials that they may read. */
 import { isName } from '../../client/address.ts'
 import { send } from '../../client/call.ts'
 import type { Credential } from '../../client/client.ts'
@@ -6,7 +6,7 @@ import type { Fetch } from '../../core/deps.ts'
 import { createCalls } from '../calls.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
 import { BASE_URL, type Kubectl } from '../kubectl.ts'
-import { askForRights, type Rights } from './permissions.ts'
+import { askForPermissions, type Permissions } from './permissions.ts'
 
 export interface Cluster {
   readonly kubectl: Kubectl
@@ -23,7 +23,7 @@ export interface Account {
 
 export interface Found {
   readonly namespace: string
-  readonly rights: Rights
+  readonly permissions: Permissions
   readonly mayList: boolean
   readonly accounts: readonly Account[]
   /** A Role names these, but they do not exist. */
@@ -48,15 +48,19 @@ export async function findInNamespace(cluster: Cluster, namespace: string): Prom
   const isForbidden = !listed.ok && listed.status === 403
   if (!listed.ok && !isForbidden) throw new KubectlError(listed.code, listed.lines.join('\n'))
 
-  const rights = await askForRights(fetchOf(cluster), { verb: 'mint', group: cluster.group, namespace })
-  const found = { namespace, rights, mayList: listed.ok }
-  if (rights.to !== 'names') {
+  const permissions = await askForPermissions(fetchOf(cluster), {
+    verb: 'mint',
+    group: cluster.group,
+    namespace,
+  })
+  const found = { namespace, permissions, mayList: listed.ok }
+  if (permissions.to !== 'names') {
     const credentials = listed.ok ? listed.value : []
     const accounts = credentials.map((credential) => ({ name: credential.metadata.name, credential }))
     return { ...found, accounts, missing: [] }
   }
-  const read = await inBatches(rights.names, (name) => readAccount(cluster, namespace, name))
-  const missing = rights.names.filter((_, index) => read[index] === undefined)
+  const read = await inBatches(permissions.names, (name) => readAccount(cluster, namespace, name))
+  const missing = permissions.names.filter((_, index) => read[index] === undefined)
   return { ...found, accounts: read.filter((account) => account !== undefined), missing }
 }
 
@@ -65,7 +69,7 @@ async function readAccount(cluster: Cluster, namespace: string, name: string): P
   const calls = callsFor(cluster, namespace, name)
   const read = await calls.get(cluster.limitMs)
   if (read.ok) return { name, credential: read.value }
-  // The caller may have no right to read it, and an application's account has no Credential before its first mint.
+  // The caller may not be permitted to read it, and an application's account has no Credential before its first mint.
   const trial = await calls.issue('mint', { dryRun: true }, cluster.limitMs)
   return !trial.ok && trial.code === EXIT.notFound ? undefined : { name, credential: undefined }
 }

@@ -1,4 +1,7 @@
-/** Asks Kubernetes which Credentials the caller may mint or revoke. Every signed-in user may ask about their own rights. */
+/**
+ * Asks Kubernetes which Credentials the caller may mint or revoke. Every authenticated user may review their own
+ * permissions.
+ */
 import { isName } from '../../client/address.ts'
 import { send } from '../../client/call.ts'
 import type { Answer } from '../../client/client.ts'
@@ -13,14 +16,14 @@ export interface Question {
   readonly namespace: string
 }
 
-export type Rights =
+export type Permissions =
   | { readonly to: 'all' }
   /** `isComplete` is false if an authorizer besides RBAC may allow further names. */
   | { readonly to: 'names'; readonly names: readonly string[]; readonly isComplete: boolean }
   /** The cluster does not answer the question. */
   | { readonly to: 'unknown' }
 
-export async function askForRights(fetch: Fetch, question: Question): Promise<Rights> {
+export async function askForPermissions(fetch: Fetch, question: Question): Promise<Permissions> {
   const answer = await review(fetch, 'SelfSubjectRulesReview', { namespace: question.namespace })
   if (!answer.ok) return { to: 'unknown' }
 

@@ -48,7 +48,7 @@ async function listMintable(
   if (allNamespaces) return listEverywhere(cluster, here)
   if (hasMintable(here)) return [...toTable([here]), ...listCaveats([here]), HOW_TO_LOG_IN]
   const nothingHere = [describeNothing(here), ...listCaveats([here])]
-  if (target.namespace) return [...nothingHere, ...adviseOnNamespace(here), ...adviseOnRights(here)]
+  if (target.namespace) return [...nothingHere, ...adviseOnNamespace(here), ...adviseOnPermissions(here)]
 
   const search = await findElsewhere(cluster, namespace)
   if (!search) return [...nothingHere, ASK_FOR_NAMESPACE]
@@ -56,7 +56,7 @@ async function listMintable(
   if (elsewhere.length > 0)
     return [...toTable(elsewhere), ...listCaveats(elsewhere), ...noteGaps(search), HOW_TO_LOG_IN]
   const nothingElsewhere = 'Nothing was found in other namespaces.'
-  return [...nothingHere, nothingElsewhere, ...noteGaps(search), ...adviseOnRights(here)]
+  return [...nothingHere, nothingElsewhere, ...noteGaps(search), ...adviseOnPermissions(here)]
 }
 
 async function listEverywhere(cluster: Cluster, here: Found): Promise<readonly string[]> {
@@ -70,7 +70,7 @@ async function listEverywhere(cluster: Cluster, here: Found): Promise<readonly s
   const notes = [...listCaveats(all), ...gaps]
   return all.some(hasMintable)
     ? [...toTable(all), ...notes, HOW_TO_LOG_IN]
-    : ['Nothing that you can mint was found.', ...notes, ...adviseOnRights(here)]
+    : ['Nothing that you can mint was found.', ...notes, ...adviseOnPermissions(here)]
 }
 
 const HOW_TO_LOG_IN =
@@ -106,23 +106,23 @@ function toTable(all: readonly Found[]): string[] {
   return ['You can mint these:', ...formatColumns([['NAMESPACE', 'NAME', 'ACCOUNT'], ...rows]).split('\n')]
 }
 
-function describeNothing({ namespace, rights, mayList }: Found): string {
-  if (rights.to === 'all' && !mayList)
+function describeNothing({ namespace, permissions, mayList }: Found): string {
+  if (permissions.to === 'all' && !mayList)
     return `You may mint every account in the namespace ${namespace}, but not list them: ask an administrator for the name.`
   return `Nothing that you can mint was found in the namespace ${namespace}.`
 }
 
 /** Kubernetes answers for a namespace that does not exist as for an empty one. */
-function adviseOnNamespace({ rights, mayList, accounts, missing }: Found): string[] {
+function adviseOnNamespace({ permissions, mayList, accounts, missing }: Found): string[] {
   const isEmpty = accounts.length === 0 && missing.length === 0
-  const mayHideAccounts = rights.to === 'all' && !mayList
+  const mayHideAccounts = permissions.to === 'all' && !mayList
   return isEmpty && !mayHideAccounts
     ? ["Check the namespace's name, or leave out -n to search the others."]
     : []
 }
 
-const adviseOnRights = ({ rights, missing }: Found): string[] =>
-  rights.to === 'all' || missing.length > 0
+const adviseOnPermissions = ({ permissions, missing }: Found): string[] =>
+  permissions.to === 'all' || missing.length > 0
     ? []
     : ['If you should be in a team, send an administrator the output of "kubectl auth whoami".']
 
@@ -135,9 +135,9 @@ function listCaveats(all: readonly Found[]): string[] {
   )
   if (all.some(({ accounts }) => accounts.some(isDelivered)))
     lines.push('Accounts whose passwords go to a Login are left out.')
-  if (all.some(({ rights }) => rights.to === 'names' && !rights.isComplete))
+  if (all.some(({ permissions }) => permissions.to === 'names' && !permissions.isComplete))
     lines.push('This cluster lists only some of your rights, so a name that is missing here may still work.')
-  if (all.some(({ rights }) => rights.to === 'unknown'))
+  if (all.some(({ permissions }) => permissions.to === 'unknown'))
     lines.push('This cluster does not list your rights. To check a name, mint it with --dry-run=server.')
   return lines
 }

@@ -3,29 +3,29 @@
 import type { Credential } from '../../client/client.ts'
 import { editDistance } from '../../core/edit-distance.ts'
 import { cutBytes } from '../../core/text.ts'
-import type { Whose } from '../command-line.ts'
+import type { Subject } from '../command-line.ts'
 
 /**
  * - `live`: their password may still work.
  * - `revoked`: their password was the last one, and a revoke is stored.
- * - `overwritten`: they minted last, but somebody has since written into the Secret by hand.
- * - `delivered`: a Login holds the password, and the name is its helper's.
+ * - `overwritten`: they minted last, but somebody has since written into the Secret manually.
+ * - `delivered`: a Login holds the password, and the name is that of the Login controller.
  * - `unrelated`: none of these.
  */
-export type Standing = 'live' | 'revoked' | 'overwritten' | 'delivered' | 'unrelated'
+export type PasswordState = 'live' | 'revoked' | 'overwritten' | 'delivered' | 'unrelated'
 
 /** The history cuts longer names. */
 const MAX_RECORDED_BYTES = 256
 
-export function standingOf(credential: Credential, whose: Whose): Standing {
+export function passwordStateOf(credential: Credential, subject: Subject): PasswordState {
   const { spec, status } = credential
   const isRevoked = status.password.origin === 'Revoked'
-  if (isOwnAccount(credential, whose)) return isRevoked ? 'revoked' : 'live'
-  if (!('person' in whose) || !mintedLast(credential, whose.person)) return 'unrelated'
+  if (isOwnAccount(credential, subject)) return isRevoked ? 'revoked' : 'live'
+  if (!('person' in subject) || !mintedLast(credential, subject.person)) return 'unrelated'
   if (isRevoked) return 'revoked'
   if (status.password.origin === 'Migrated') return 'overwritten'
   // A person who forced a mint of a Login's account has the password like any other.
-  if (spec.deliverTo && whose.person.startsWith('system:serviceaccount:')) return 'delivered'
+  if (spec.deliverTo && subject.person.startsWith('system:serviceaccount:')) return 'delivered'
   // Also NotIssued: if somebody has only removed the value from the Secret, a database still has it.
   return 'live'
 }
@@ -34,12 +34,12 @@ export function standingOf(credential: Credential, whose: Whose): Standing {
  * Whether `--wait` revokes this account again. `Applied` may predate a manual unlock, and only a new revoke makes the
  * operator check. A Login's account is exempt: it can share its user with the application, whose sessions would end.
  */
-export const needsRepeat = (credential: Credential, whose: Whose): boolean =>
-  standingOf(credential, whose) === 'revoked' && credential.spec.deliverTo === undefined
+export const needsRepeat = (credential: Credential, subject: Subject): boolean =>
+  passwordStateOf(credential, subject) === 'revoked' && credential.spec.deliverTo === undefined
 
-function isOwnAccount({ spec }: Credential, whose: Whose): boolean {
-  if ('person' in whose) return spec.person === whose.person
-  return spec.team === whose.team && spec.person !== undefined
+function isOwnAccount({ spec }: Credential, subject: Subject): boolean {
+  if ('person' in subject) return spec.person === subject.person
+  return spec.team === subject.team && spec.person !== undefined
 }
 
 function mintedLast(credential: Credential, person: string): boolean {

@@ -3,7 +3,7 @@ import type { Credential } from '../../client/client.ts'
 import { shellWord } from '../../core/text.ts'
 import type { RevokeAll } from '../command-line.ts'
 import { isUnapplied } from '../wait.ts'
-import { findNearNames, isKnown, isOtherSpelling, namesIn, standingOf } from './choose.ts'
+import { findNearNames, isKnown, isOtherSpelling, namesIn, passwordStateOf } from './choose.ts'
 
 /** The command, with its defaults filled in. */
 export type Search = RevokeAll & { readonly group: string; readonly namespace: string }
@@ -12,32 +12,32 @@ const MAX_SUGGESTIONS = 5
 
 export const fullName = ({ metadata }: Credential): string => `${metadata.namespace}/${metadata.name}`
 
-export const describeWhose = ({ whose }: Search): string =>
-  'person' in whose ? shellWord(whose.person) : `the team ${whose.team}`
+export const describeSubject = ({ subject }: Search): string =>
+  'person' in subject ? shellWord(subject.person) : `the team ${subject.team}`
 
 const describePlace = ({ allNamespaces, namespace }: Search): string =>
   allNamespaces ? 'in any namespace' : `in the namespace ${namespace}`
 
 /** A typing error must not look like success. Undefined if the list knows the person or the team. */
 export function explainUnknownName(search: Search, listed: readonly Credential[]): string[] | undefined {
-  const { whose, allNamespaces } = search
-  if ('team' in whose) {
+  const { subject, allNamespaces } = search
+  if ('team' in subject) {
     const teams = [...new Set(listed.flatMap(({ spec }) => spec.team ?? []))]
-    if (teams.includes(whose.team)) return undefined
-    const isAccount = listed.some(({ metadata }) => metadata.name === whose.team)
-    if (isAccount) return [`error: ${whose.team} is not a team: leave out --everyone. Nothing was revoked`]
+    if (teams.includes(subject.team)) return undefined
+    const isAccount = listed.some(({ metadata }) => metadata.name === subject.team)
+    if (isAccount) return [`error: ${subject.team} is not a team: leave out --everyone. Nothing was revoked`]
     return [
-      `error: there is no team ${whose.team} ${describePlace(search)}. Nothing was revoked`,
-      ...suggest(findNearNames(whose.team, teams)),
+      `error: there is no team ${subject.team} ${describePlace(search)}. Nothing was revoked`,
+      ...suggest(findNearNames(subject.team, teams)),
     ]
   }
   const names = namesIn(listed)
-  if (isKnown(whose.person, names)) return undefined
+  if (isKnown(subject.person, names)) return undefined
   // A database's log has only the name of the person's user.
-  const holders = listed.flatMap(({ spec }) => (spec.user === whose.person ? (spec.person ?? []) : []))
+  const holders = listed.flatMap(({ spec }) => (spec.user === subject.person ? (spec.person ?? []) : []))
   return [
-    `error: no credential ${describePlace(search)} names ${describeWhose(search)}. Nothing was revoked`,
-    ...suggest([...new Set([...holders, ...findNearNames(whose.person, names)])]),
+    `error: no credential ${describePlace(search)} names ${describeSubject(search)}. Nothing was revoked`,
+    ...suggest([...new Set([...holders, ...findNearNames(subject.person, names)])]),
     `Give the whole name in Kubernetes, as a Credential's spec.person or status.history shows it.${allNamespaces ? '' : ' -A searches all namespaces.'}`,
   ]
 }
@@ -47,11 +47,13 @@ const suggest = (names: readonly string[]): string[] =>
 
 /** Warns of passwords that may be the person's too. */
 export function warnOfDoubts(search: Search, listed: readonly Credential[]): string[] {
-  const { whose } = search
-  if (!('person' in whose)) return []
-  const hasPassword = (person: string) => listed.some((each) => standingOf(each, { person }) === 'live')
-  const spellings = namesIn(listed).filter((name) => isOtherSpelling(name, whose.person) && hasPassword(name))
-  const overwritten = listed.filter((each) => standingOf(each, whose) === 'overwritten')
+  const { subject } = search
+  if (!('person' in subject)) return []
+  const hasPassword = (person: string) => listed.some((each) => passwordStateOf(each, { person }) === 'live')
+  const spellings = namesIn(listed).filter(
+    (name) => isOtherSpelling(name, subject.person) && hasPassword(name),
+  )
+  const overwritten = listed.filter((each) => passwordStateOf(each, subject) === 'overwritten')
   return [
     ...spellings.map(
       (name) =>
@@ -59,7 +61,7 @@ export function warnOfDoubts(search: Search, listed: readonly Credential[]): str
     ),
     ...overwritten.map(
       (each) =>
-        `warning: ${fullName(each)} is left alone: its Secret was changed outside mintonce after ${describeWhose(search)} minted. If they may know its password, revoke it by name`,
+        `warning: ${fullName(each)} is left alone: its Secret was changed outside mintonce after ${describeSubject(search)} minted. If they may know its password, revoke it by name`,
     ),
   ]
 }
@@ -102,15 +104,15 @@ function summarizePasswords(
   search: Search,
   { revoked, repeated, failed, doubtful, hasWarned }: Counts,
 ): string {
-  const [whose, place] = [describeWhose(search), describePlace(search)]
+  const [subject, place] = [describeSubject(search), describePlace(search)]
   if (revoked + failed === 0)
     return hasWarned
-      ? `Nothing new to revoke for ${whose} ${place}, but a way in may be left: see above.`
-      : `Nothing ${repeated > 0 ? 'new ' : ''}to revoke: ${whose} has no live password ${place}.`
+      ? `Nothing new to revoke for ${subject} ${place}, but a way in may be left: see above.`
+      : `Nothing ${repeated > 0 ? 'new ' : ''}to revoke: ${subject} has no live password ${place}.`
   const verb = search.dryRun ? 'Would revoke' : 'Revoked'
   const count = failed === 0 ? `${revoked}` : `only ${revoked} of ${revoked + failed}`
   const noun = revoked + failed === 1 ? 'password' : 'passwords'
-  const done = `${verb} ${count} ${noun} of ${whose}${search.allNamespaces ? '' : ` ${place}`}`
+  const done = `${verb} ${count} ${noun} of ${subject}${search.allNamespaces ? '' : ` ${place}`}`
   if (doubtful > 0) return `${done}, but ${doubtful} may still work: the engine has not confirmed the revoke.`
   return hasWarned ? `${done}, but a way in may be left: see above.` : `${done}.`
 }

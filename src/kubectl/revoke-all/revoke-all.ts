@@ -10,7 +10,7 @@ import type { Kubectl } from '../kubectl.ts'
 import { adviseOnOpenSessions, adviseOnPoolers, SESSIONS_STAY } from '../open-sessions.ts'
 import { WHAT_NEXT } from '../output.ts'
 import { isApplied, isUnapplied, judgeApplied } from '../wait.ts'
-import { needsRepeat, standingOf } from './choose.ts'
+import { needsRepeat, passwordStateOf } from './choose.ts'
 import {
   type Counts,
   explainDelivered,
@@ -54,7 +54,7 @@ interface Progress {
 
 /** Returns the exit code. After several failures, that is the lowest of theirs. */
 export async function revokeAll(search: Search, kubectl: Kubectl, io: Io): Promise<number> {
-  const { whose, dryRun, waitMs } = search
+  const { subject, dryRun, waitMs } = search
   const codes: ExitCode[] = []
   const context = createContext(search, kubectl, io, () => codes.push(dryRun ? EXIT.failed : EXIT.unknown))
   const { say } = context
@@ -79,14 +79,14 @@ export async function revokeAll(search: Search, kubectl: Kubectl, io: Io): Promi
   for (const line of doubts) say(line)
   if (!dryRun) for (const line of adviceAfter(progress, context)) say(line)
   const earlier = listed.value
-    .filter((each) => standingOf(each, whose) === 'revoked')
+    .filter((each) => passwordStateOf(each, subject) === 'revoked')
     .filter((each) => !revoked.has(fullName(each)) && !failed.has(fullName(each)))
   const unconfirmed = earlier.filter((each) => repeated.has(fullName(each)) || isUnfinished(each))
   const { exits, doubtful, hasWarned } =
     waitMs && !dryRun
       ? await awaitEngines([...revoked.values()], unconfirmed, waitMs, context)
       : judgeWithoutWait([...revoked.values()], unconfirmed, context)
-  if (!waitMs && earlier.some((each) => needsRepeat(each, whose) && !isUnfinished(each))) say(SUGGEST_WAIT)
+  if (!waitMs && earlier.some((each) => needsRepeat(each, subject) && !isUnfinished(each))) say(SUGGEST_WAIT)
   codes.push(...exits)
   cancelWarning?.()
 
@@ -146,8 +146,8 @@ async function revokeInRounds(
   context: Context,
 ): Promise<Progress & { readonly latest: readonly Credential[] }> {
   let latest = first
-  const { whose, waitMs, dryRun } = context.search
-  const repeats = waitMs && !dryRun ? first.filter((each) => needsRepeat(each, whose)) : []
+  const { subject, waitMs, dryRun } = context.search
+  const repeats = waitMs && !dryRun ? first.filter((each) => needsRepeat(each, subject)) : []
   const progress: Progress = {
     revoked: new Map(),
     repeated: new Set(),
@@ -156,9 +156,9 @@ async function revokeInRounds(
   }
   await revokeListed(first, progress, context)
   for (let round = 1; round < ROUNDS; round += 1) {
-    const passing = [...progress.failed.values()].filter(mayPass)
-    if (passing.length === 0) break
-    if (passing.some(({ code }) => code === EXIT.unavailable)) await sleep(RETRY_PAUSE_MS * round)
+    const transient = [...progress.failed.values()].filter(mayBeTransient)
+    if (transient.length === 0) break
+    if (transient.some(({ code }) => code === EXIT.unavailable)) await sleep(RETRY_PAUSE_MS * round)
     const listed = await context.list()
     if (!listed.ok) continue
     latest = listed.value
@@ -169,7 +169,7 @@ async function revokeInRounds(
 }
 
 /** After a 404, the next list shows whether the account is gone. */
-const mayPass = ({ code }: Exit): boolean => WORTH_RETRYING.includes(code) || code === EXIT.notFound
+const mayBeTransient = ({ code }: Exit): boolean => WORTH_RETRYING.includes(code) || code === EXIT.notFound
 
 async function revokeListed(
   listed: readonly Credential[],
@@ -178,12 +178,12 @@ async function revokeListed(
 ): Promise<void> {
   await forEachLimited(listed, AT_ONCE, async (credential) => {
     const name = fullName(credential)
-    const standing = standingOf(credential, search.whose)
-    if (standing === 'delivered')
+    const passwordState = passwordStateOf(credential, search.subject)
+    if (passwordState === 'delivered')
       failed.set(name, { code: EXIT.failed, lines: [explainDelivered(credential)] })
     const isSettled = failed.has(name) || (search.dryRun && revoked.has(name))
-    const isRepeat = toRepeat.has(name) && needsRepeat(credential, search.whose)
-    if (isSettled || !(standing === 'live' || isRepeat)) return
+    const isRepeat = toRepeat.has(name) && needsRepeat(credential, search.subject)
+    if (isSettled || !(passwordState === 'live' || isRepeat)) return
     revoked.delete(name)
     repeated.delete(name)
     const answer = await revoke(credential)
@@ -203,7 +203,7 @@ async function settleFailures(
 ): Promise<void> {
   const byName = new Map(listed.map((each) => [fullName(each), each]))
   for (const [name, failure] of failed) {
-    if (!mayPass(failure)) continue
+    if (!mayBeTransient(failure)) continue
     const now = byName.get(name)
     if (!now) {
       failed.set(name, { code: EXIT.failed, lines: [GONE] })
@@ -211,12 +211,12 @@ async function settleFailures(
     }
     failed.delete(name)
     // The account was revoked all along, so its state does not show whether the failed request was stored.
-    if (toRepeat.has(name) && needsRepeat(now, search.whose)) continue
-    const standing = standingOf(now, search.whose)
-    if (standing === 'revoked') {
+    if (toRepeat.has(name) && needsRepeat(now, search.subject)) continue
+    const passwordState = passwordStateOf(now, search.subject)
+    if (passwordState === 'revoked') {
       revoked.set(name, now)
       await report(now)
-    } else if (standing !== 'live') {
+    } else if (passwordState !== 'live') {
       say(`${name} is left alone: ${now.status.password.by ?? 'somebody'} has replaced the password since.`)
     }
   }

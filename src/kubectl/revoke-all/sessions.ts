@@ -3,8 +3,8 @@ import type { Credential } from '../../client/client.ts'
 import { adviseOnOpenSessions, adviseOnPoolers } from '../open-sessions.ts'
 import { revokeCommand } from '../revoke-command.ts'
 import { isUnapplied } from '../wait.ts'
-import { isMintBy, standingOf } from './choose.ts'
-import { describeWhose, fullName, type Search } from './messages.ts'
+import { isMintBy, passwordStateOf } from './choose.ts'
+import { describeSubject, fullName, type Search } from './messages.ts'
 
 /** The server keeps this many entries. */
 const FULL_HISTORY = 10
@@ -13,11 +13,11 @@ type History = Credential['status']['history']
 
 /** Names each account that the person has minted since its last revoke, and says how to end their session. */
 export function warnOfSessions(search: Search, listed: readonly Credential[]): string[] {
-  const { whose } = search
-  if (!('person' in whose)) return []
-  const others = listed.filter((each) => standingOf(each, whose) === 'unrelated')
+  const { subject } = search
+  if (!('person' in subject)) return []
+  const others = listed.filter((each) => passwordStateOf(each, subject) === 'unrelated')
   const hasMinted = (credential: Credential) =>
-    sinceLastRevoke(credential).some((entry) => isMintBy(whose.person, entry, credential))
+    sinceLastRevoke(credential).some((entry) => isMintBy(subject.person, entry, credential))
   const unknown = others.filter((each) => !hasMinted(each) && hasLostMints(each))
   return [
     ...others.filter(hasMinted).flatMap((each) => [warnOfSession(search, each), ...howToEnd(search, each)]),
@@ -46,7 +46,7 @@ function warnOfSession(search: Search, credential: Credential): string {
   const left = isUnapplied(credential)
     ? 'The engine has not applied the last change, so their password may still work, and they may still have a session'
     : 'They may still have a session, which can set a new password'
-  return `warning: ${describeWhose(search)} has minted ${fullName(credential)}, and somebody has replaced that password since. ${left}.`
+  return `warning: ${describeSubject(search)} has minted ${fullName(credential)}, and somebody has replaced that password since. ${left}.`
 }
 
 function howToEnd(search: Search, credential: Credential): string[] {
@@ -64,11 +64,12 @@ function howToEnd(search: Search, credential: Credential): string[] {
   return [
     `To stop new logins to ${fullName(credential)}, also those of ${loser}, run:`,
     command,
-    ...(spec.accountSet ? [END_BY_HAND] : adviseOnOpenSessions([spec])),
+    ...(spec.accountSet ? [TERMINATE_MANUALLY] : adviseOnOpenSessions([spec])),
   ]
 }
 
-const END_BY_HAND = 'With allowOpenSessions, a revoke ends no session: end them on the database server.'
+const TERMINATE_MANUALLY =
+  'With allowOpenSessions, a revoke ends no session: end them on the database server.'
 
 const warnOfCutHistories = (search: Search, credentials: readonly Credential[]): string =>
-  `warning: mintonce cannot tell whether ${describeWhose(search)} has a session of ${credentials.map(fullName).join(', ')}: the history keeps only ${FULL_HISTORY} entries, and none is a revoke. If the audit log shows a mint of theirs, revoke that account by name`
+  `warning: mintonce cannot tell whether ${describeSubject(search)} has a session of ${credentials.map(fullName).join(', ')}: the history keeps only ${FULL_HISTORY} entries, and none is a revoke. If the audit log shows a mint of theirs, revoke that account by name`

@@ -5,7 +5,7 @@
 import { connect, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { visible } from '../../core/text.ts'
-import { startOnLeash } from '../background-kubectl.ts'
+import { startBackgroundKubectl } from '../background-kubectl.ts'
 import type { Forward } from '../command-line.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
 
@@ -27,7 +27,7 @@ export function startPortForward(
   signal: AbortSignal,
 ): Promise<number> {
   signal.throwIfAborted()
-  const child = startOnLeash(['port-forward', `--address=${HOST}`, ...flags, resource, `:${port}`])
+  const child = startBackgroundKubectl(['port-forward', `--address=${HOST}`, ...flags, resource, `:${port}`])
   signal.addEventListener('abort', () => child.stdin.destroy())
   return new Promise((resolve, reject) => {
     let stderr = ''

@@ -1,15 +1,15 @@
-/** The connection that has proved the tunnel serves the first client, which saves that client five round trips. */
+/** The connection that tested the tunnel is reused for the first client, which saves that client five round trips. */
 import type { Duplex } from 'node:stream'
 
 /** Opens one connection to the pod. The signal ends it, and releases all that it holds. */
 export type Connect = (signal: AbortSignal) => Promise<Duplex>
 
 /** A server waits only so long for a login: MySQL for ten seconds. */
-const SPARE_MS = 2000
+const REUSE_WITHIN_MS = 2000
 
 /** Like `connect`, but the first call gets `spare` if it comes in time. Aborting `trial` ends the spare. */
-export function withSpare(connect: Connect, spare: Duplex, trial: AbortController): Connect {
-  const expiry = setTimeout(() => trial.abort(), SPARE_MS).unref()
+export function reuseConnection(connect: Connect, spare: Duplex, trial: AbortController): Connect {
+  const expiry = setTimeout(() => trial.abort(), REUSE_WITHIN_MS).unref()
   let isTaken = false
   return async (signal) => {
     if (isTaken || trial.signal.aborted) return connect(signal)

@@ -9,7 +9,7 @@ import { EXIT, KubectlError } from '../exit-codes.ts'
 import type { Kubectl } from '../kubectl.ts'
 import { findPod } from './find-pod.ts'
 import { connectThroughKubectl, HOST, SOCKET, startPortForward } from './port-forward.ts'
-import { type Connect, withSpare } from './reuse-connection.ts'
+import { type Connect, reuseConnection } from './reuse-connection.ts'
 import { connectOverWebSocket } from './websocket.ts'
 
 export interface Tunnel {
@@ -97,7 +97,7 @@ async function chooseRoute(forward: Forward, cluster: Cluster, trial: AbortContr
   const throughEither: Connect = async (signal) => (await throughProxy(signal)) ?? throughKubectl(signal)
 
   const opened = await throughProxy(trial.signal)
-  if (opened) return withSpare(throughEither, opened, trial)
+  if (opened) return reuseConnection(throughEither, opened, trial)
   await startPortForward(forward, flags, trial.signal).finally(() => trial.abort())
   return throughKubectl
 }

@@ -1,28 +1,28 @@
-/** The pods and workloads that read a login Secret, reduced to what the helper needs to know about them. */
+/** Consumers are the pods and workloads that use a Login's Secret. Only the fields that the controller needs are kept. */
 import { at, type Json, textAt } from '../../core/json.ts'
 import { read } from '../../engines/shape.ts'
 import type { Login } from '../login.ts'
-import { findLiterals, findUses, type Uses } from './uses.ts'
+import { findLiterals, findUses, type SecretUsage } from './uses.ts'
 
-/** The kinds that the helper restarts. */
+/** The kinds that the Login controller restarts. */
 const WORKLOADS = ['deployment', 'statefulset', 'daemonset'] as const
 
 /**
- * Why a restart by the helper does not replace a workload's pods. `undone`: its controller has removed the annotation.
- * `foreign`: the helper does not restart this kind.
+ * Why a restart does not replace the pods of a workload. `undone`: another controller has removed the restart
+ * annotation. `foreign`: the Login controller does not restart this kind.
  */
-export type Hindrance = 'paused' | 'OnDelete' | 'partition' | 'Knative' | 'undone' | 'foreign'
+export type RestartBlocker = 'paused' | 'OnDelete' | 'partition' | 'Knative' | 'undone' | 'foreign'
 
-export interface Reader {
+export interface Consumer {
   /** As kubectl names it, such as `pod`, `deployment` or `cronjob`. */
   readonly kind: string
   readonly name: string
   /** By the API server's clock. */
   readonly createdAt: number
-  /** The helper's annotations on a pod, or on a workload's pod template. */
+  /** The restart annotations on a pod, or on the pod template of a workload. */
   readonly annotations: Readonly<Record<string, string>>
-  readonly uses: Uses
-  /** The variables that may hold a fixed user name. A pod has none here if its workload is listed too. */
+  readonly uses: SecretUsage
+  /** The variables that may hold a fixed username. A pod has none here if its workload is listed too. */
   readonly literals?: ReturnType<typeof findLiterals> | undefined
   /** It, or its pod template, has an annotation for Stakater's Reloader. */
   readonly hasReloader?: boolean
@@ -33,9 +33,9 @@ export interface Reader {
   readonly isRollingOut?: boolean
   /** A Deployment whose new pods have not become ready within its deadline. */
   readonly hasFailedRollout?: boolean
-  readonly hindrance?: Hindrance | undefined
-  /** Why the API server refuses the helper's restart. */
-  readonly refusal?: string | undefined
+  readonly restartBlocker?: RestartBlocker | undefined
+  /** Why the API server rejects the restart. */
+  readonly restartRejection?: string | undefined
   /** A StatefulSet with a readiness probe, which replaces no pod while one is unready. */
   readonly waitsForReadyPods?: boolean
   /** When a CronJob last ran with success. */
@@ -52,26 +52,26 @@ export interface Reader {
   readonly unreadySince?: number | undefined
 }
 
-export const kubectlName = ({ kind, name }: Pick<Reader, 'kind' | 'name'>): string => `${kind}/${name}`
+export const kubectlName = ({ kind, name }: Pick<Consumer, 'kind' | 'name'>): string => `${kind}/${name}`
 
-export const isPod = ({ kind }: Reader): boolean => kind === 'pod'
+export const isPod = ({ kind }: Consumer): boolean => kind === 'pod'
 
-export const isReadyPod = ({ hasStarted, unreadySince }: Reader): boolean =>
+export const isReadyPod = ({ hasStarted, unreadySince }: Consumer): boolean =>
   hasStarted === true && unreadySince === undefined
 
 /** Each run of a Job starts with the current password, and ends by itself. */
-export const isBatch = ({ kind, controller }: Reader): boolean =>
+export const isBatch = ({ kind, controller }: Consumer): boolean =>
   kind === 'job' || kind === 'cronjob' || controller?.startsWith('job/') === true
 
 const isWorkloadKind = (kind: string): boolean => WORKLOADS.some((workload) => workload === kind)
 
-/** Whether the helper lists this controller beside its pods. */
+/** Whether workloads of this kind are listed in addition to their pods. */
 export const isListedController = (controller: string | undefined): boolean =>
   isWorkloadKind(controller?.split('/')[0] ?? '')
 
 /** Knative would undo a restart of its Deployments at once. */
-export const isRestartable = ({ kind, hindrance }: Reader): boolean =>
-  isWorkloadKind(kind) && hindrance !== 'Knative'
+export const isRestartable = ({ kind, restartBlocker }: Consumer): boolean =>
+  isWorkloadKind(kind) && restartBlocker !== 'Knative'
 
 const RESTART_PREFIX = 'login.credentials.cozystack.io/'
 /** A password's id is much shorter. */
@@ -111,10 +111,10 @@ const POD_STATUS = {
 }
 
 /**
- * The object as a reader of each Secret that it names, by the Secret's name. `kind` is the object's, such as Deployment,
- * because the items of a list have none. The object is plain JSON, from a manifest or from the API server.
+ * The object as a consumer of each Secret that it references, by Secret name. `kind`, such as Deployment, is a
+ * parameter because list items have none. The object is plain JSON, from a manifest or from the API server.
  */
-export function toReaders(kind: string, object: Json): ReadonlyMap<string, Reader> {
+export function toConsumers(kind: string, object: Json): ReadonlyMap<string, Consumer> {
   const template = findTemplate(kind, object)
   const uses = findUses(at(template, 'spec'))
   if (uses.size === 0) return new Map()
@@ -166,7 +166,7 @@ function describeWorkload(kind: string, object: Json) {
     isRollingOut: isRollingOut(kind, object),
     hasFailedRollout: status.conditions.some(({ reason }) => reason === 'ProgressDeadlineExceeded'),
     isScaledToZero: replicas === 0,
-    hindrance: findHindrance(kind, object),
+    restartBlocker: findRestartBlocker(kind, object),
     waitsForReadyPods: kind === 'statefulset' && podManagementPolicy !== 'Parallel' && hasProbe,
     succeededAt: Date.parse(status.lastSuccessfulTime) || undefined,
   }
@@ -182,7 +182,7 @@ function isRollingOut(kind: string, object: Json): boolean {
   return (status.replicas ?? 0) > (status.updatedReplicas ?? 0)
 }
 
-function findHindrance(kind: string, object: Json): Hindrance | undefined {
+function findRestartBlocker(kind: string, object: Json): RestartBlocker | undefined {
   if (kind === 'job' || kind === 'cronjob') return undefined
   if (kind === 'ksvc' || findOwner(object)?.kind === 'Revision') return 'Knative'
   if (!isWorkloadKind(kind)) return 'foreign'

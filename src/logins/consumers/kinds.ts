@@ -1,22 +1,23 @@
-/** The kinds of objects that can read a login Secret, and where the API server has them. */
+/** The kinds that can consume a Login's Secret, and their API paths. */
 
-export interface ReaderKind {
+export interface ConsumerKind {
   readonly kind: string
   readonly plural: string
   readonly path: string
   readonly query: Readonly<Record<string, string>>
 }
 
-function inNamespace(namespace: string, root: string, kind: string, query = {}): ReaderKind {
+function inNamespace(namespace: string, root: string, kind: string, query = {}): ConsumerKind {
   const plural = `${kind.toLowerCase()}s`
   return { kind, plural, path: `${root}/namespaces/${namespace}/${plural}`, query }
 }
 
 const UNFINISHED = { fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' }
 
-export const podsIn = (namespace: string): ReaderKind => inNamespace(namespace, '/api/v1', 'Pod', UNFINISHED)
+export const podsIn = (namespace: string): ConsumerKind =>
+  inNamespace(namespace, '/api/v1', 'Pod', UNFINISHED)
 
-export const readerKindsIn = (namespace: string): readonly ReaderKind[] => [
+export const consumerKindsIn = (namespace: string): readonly ConsumerKind[] => [
   podsIn(namespace),
   inNamespace(namespace, '/apis/apps/v1', 'Deployment'),
   inNamespace(namespace, '/apis/apps/v1', 'StatefulSet'),

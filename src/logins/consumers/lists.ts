@@ -1,4 +1,7 @@
-/** Finds the readers of login Secrets. The Logins of a namespace share its lists, and all namespaces share one budget. */
+/**
+ * Finds the consumers of a Login's Secret. The Logins of a namespace share its lists, and all namespaces share one
+ * memory budget.
+ */
 
 import { CallError, unless } from '../../controller/call-error.ts'
 import { readList } from '../../controller/responses.ts'
@@ -7,28 +10,28 @@ import type { Fetch } from '../../core/deps.ts'
 import type { Json } from '../../core/json.ts'
 import { isFresh } from '../../core/time-limit.ts'
 import type { Name } from '../login.ts'
-import type { Reader } from './consumers.ts'
-import { readerKindsIn } from './kinds.ts'
-import { createKeptLists, type Round, type WatchedReaders } from './list-cache.ts'
+import type { Consumer } from './consumers.ts'
+import { consumerKindsIn } from './kinds.ts'
+import { createListCache, type Round, type WatchedConsumers } from './list-cache.ts'
 import { createSurvey, fitsAll, largest, MAX_MIB } from './survey.ts'
 
-export interface ReaderOptions {
-  /** The Secrets of a namespace's Logins. Their passes can then use lists that another Login has asked for. */
+export interface ConsumerListOptions {
+  /** The Secrets of all Logins in a namespace, so that one Login can reuse the lists that another has requested. */
   readonly secretsIn?: (namespace: string) => readonly string[]
   /** Ends the watches. Without it, there are none. */
   readonly signal?: AbortSignal
   readonly now?: () => number
 }
 
-export function createReaderLists(
+export function createConsumerLists(
   fetch: Fetch,
-  { secretsIn = () => [], signal, now = () => performance.now() }: ReaderOptions,
+  { secretsIn = () => [], signal, now = () => performance.now() }: ConsumerListOptions,
 ) {
   const takeTurn = createTurns()
   /** By namespace. A round is in one of these, or it has failed or been forgotten. */
   const waiting = new Map<string, Round>()
   const running = new Map<string, Round>()
-  const finished = createKeptLists(fetch, signal, makeRoom)
+  const finished = createListCache(fetch, signal, makeRoom)
 
   const surveysOf = (rounds: Iterable<Round>) => [...rounds].map(({ survey }) => survey)
   const hasRoom = () => fitsAll(surveysOf([...running.values(), ...finished.rounds()]))
@@ -43,10 +46,10 @@ export function createReaderLists(
   }
 
   async function listKinds(namespace: string, { survey, versions }: Round, onBytes: (bytes: number) => void) {
-    for (const { kind, plural, path, query } of readerKindsIn(namespace)) {
+    for (const { kind, plural, path, query } of consumerKindsIn(namespace)) {
       const onItem = (object: Json) => survey.put(kind, object, makeRoom)
       const list = readList(fetch, { what: plural, path, query, onItem, onBytes })
-      // The roles of earlier versions do not have this right, and CronJobs only matter for the checks.
+      // The roles of earlier versions lack permission to list CronJobs, which matter only for the checks.
       const version = await (kind === 'CronJob' ? list.catch(unless(403)) : list)
       if (version !== undefined) versions.set(kind, version)
     }
@@ -94,18 +97,18 @@ export function createReaderLists(
      * The unfinished pods, the workloads and the CronJobs that name the Secret. The lists are begun after this call, or at
      * most `maxAgeMs` before it. A revoke relies on that.
      */
-    async findReaders(secret: Name, maxAgeMs = 0): Promise<readonly Reader[]> {
+    async findConsumers(secret: Name, maxAgeMs = 0): Promise<readonly Consumer[]> {
       const round = findRecent(secret, maxAgeMs) ?? joinNext(secret)
       await round.done
-      const readers = await round.survey.readersOf(secret.name)
-      if (readers) return readers
+      const consumers = await round.survey.consumersOf(secret.name)
+      if (consumers) return consumers
       throw new CallError(
         `too many or too large pods and workloads name Secret ${secret.name}: the helper keeps at most ${MAX_MIB.ofSecret} MiB about them, and less while other Logins need the room. Delete those that you do not need, or divide them among several Logins`,
       )
     },
 
-    /** The same readers, as far as the watches have come. They may be behind. Undefined if the namespace has no watches. */
-    async findWatchedReaders(secret: Name): Promise<WatchedReaders | undefined> {
+    /** The same consumers according to the watches, which may lag. Undefined if the namespace is not watched. */
+    async findWatchedConsumers(secret: Name): Promise<WatchedConsumers | undefined> {
       await running.get(secret.namespace)?.done
       return finished.findWatched(secret)
     },

@@ -1,18 +1,18 @@
-/** Which readers may still hold an old password, and what the status says about them. */
+/** Finds the consumers that may still hold an old password, and describes them for the status. */
 import type { V1Secret } from '@kubernetes/client-node'
 import type { Login } from '../login.ts'
 import type { Delivery } from '../secret/secret.ts'
-import { isBatch, isPod, kubectlName, type Reader, restartAnnotation } from './consumers.ts'
-import { describeHindrance, findRestartCommand, kubectlIn } from './remedies.ts'
+import { type Consumer, isBatch, isPod, kubectlName, restartAnnotation } from './consumers.ts'
+import { describeRestartBlocker, findRestartCommand, kubectlIn } from './remedies.ts'
 
-/** Only writes of a new password use this field manager, so its entry says when the last one was. */
+/** Only writes of a new password use this field manager, so its entry records the time of the last delivery. */
 export const PASSWORD_MANAGER = 'mintonce-deliver'
 
-/** The kubelet hears of a changed Secret a moment later. */
+/** The kubelet sees a changed Secret after a short delay. */
 const KUBELET_LAG_MS = 1000
 /** The kubelet reports a started container a moment later. */
 const STATUS_LAG_MS = 15_000
-/** Only for a Secret without managedFields, where the helper's clock has to stand in for the API server's. */
+/** Only for a Secret without managedFields, where the local clock must substitute for the API server's. */
 const CLOCK_SKEW_MS = 60_000
 
 interface Rollout {
@@ -23,23 +23,23 @@ interface Rollout {
 }
 
 /** The pods that may hold an earlier password, and the workloads that have not been restarted for this one. */
-export function findOldReaders(readers: readonly Reader[], rollout: Rollout): readonly Reader[] {
+export function findOldConsumers(consumers: readonly Consumer[], rollout: Rollout): readonly Consumer[] {
   const { login, secret, last, now } = rollout
   const written = secret.metadata?.managedFields?.find(({ manager }) => manager === PASSWORD_MANAGER)?.time
   const deliveredAt = written?.getTime() ?? Date.parse(last.at) + CLOCK_SKEW_MS
   const isStatusCurrent = now > Date.parse(last.at) + STATUS_LAG_MS
-  return readers.filter((reader) => {
-    const isRestarted = reader.annotations[restartAnnotation(login)] === last.id
-    const isNewer = reader.createdAt > deliveredAt + KUBELET_LAG_MS
-    return !isRestarted && !isNewer && !hasReadNothing(reader, isStatusCurrent)
+  return consumers.filter((consumer) => {
+    const isRestarted = consumer.annotations[restartAnnotation(login)] === last.id
+    const isNewer = consumer.createdAt > deliveredAt + KUBELET_LAG_MS
+    return !isRestarted && !isNewer && !hasReadNothing(consumer, isStatusCurrent)
   })
 }
 
 /** A container gets its variables when it starts. Its volumes are filled earlier, as soon as the pod has a node. */
-function hasReadNothing(reader: Reader, isStatusCurrent: boolean): boolean {
-  if (!isPod(reader) || reader.hasStarted) return false
-  if (!reader.isScheduled) return true
-  const { files, fixedFiles } = reader.uses
+function hasReadNothing(consumer: Consumer, isStatusCurrent: boolean): boolean {
+  if (!isPod(consumer) || consumer.hasStarted) return false
+  if (!consumer.isScheduled) return true
+  const { files, fixedFiles } = consumer.uses
   return isStatusCurrent && files.length === 0 && fixedFiles.length === 0
 }
 
@@ -51,17 +51,20 @@ interface Advice {
 
 const NAMED_PODS = 3
 
-/** Names the pods, why one of them stays, and what ends the wait. `wayBack` says how to abandon the rotation. */
+/**
+ * Lists the pods, explains why one of them remains, and suggests a fix. `rollbackAdvice` is how to abandon the
+ * rotation.
+ */
 export function describeOldPods(
   namespace: string,
-  pods: readonly Reader[],
-  readers: readonly Reader[],
-  wayBack: string | undefined,
+  pods: readonly Consumer[],
+  consumers: readonly Consumer[],
+  rollbackAdvice: string | undefined,
 ): { readonly message: string; readonly waitingFor: string } {
-  const workloads = new Map(readers.map((reader) => [kubectlName(reader), reader]))
+  const workloads = new Map(consumers.map((consumer) => [kubectlName(consumer), consumer]))
   const advised = pods.map((pod) => ({
     pod,
-    ...advise(namespace, pod, workloads.get(pod.controller ?? ''), wayBack),
+    ...advise(namespace, pod, workloads.get(pod.controller ?? ''), rollbackAdvice),
   }))
   const { pod, text } = advised.reduce((chosen, other) =>
     other.needsPerson && !chosen.needsPerson ? other : chosen,
@@ -76,9 +79,9 @@ export function describeOldPods(
 
 function advise(
   namespace: string,
-  pod: Reader,
-  workload: Reader | undefined,
-  wayBack: string | undefined,
+  pod: Consumer,
+  workload: Consumer | undefined,
+  rollbackAdvice: string | undefined,
 ): Advice {
   const wait = (text: string) => ({ needsPerson: false, text })
   const act = (text: string) => ({ needsPerson: true, text })
@@ -87,8 +90,8 @@ function advise(
   const deletePod = `${kubectl} delete ${name}`
 
   // While the new pods cannot log in, the old ones are all that works.
-  const caution = wayBack
-    ? `If its new pods cannot log in, do not delete the old ones. To go back, ${wayBack}`
+  const caution = rollbackAdvice
+    ? `If its new pods cannot log in, do not delete the old ones. To go back, ${rollbackAdvice}`
     : ''
   const otherwise = caution ? `${caution}. Otherwise, delete` : 'Delete'
 
@@ -102,7 +105,7 @@ function advise(
       `The helper does not restart ${pod.controller}. Unless it is replacing its pods, run: ${deletePod}`,
     )
 
-  const cause = describeHindrance(workload)
+  const cause = describeRestartBlocker(workload)
   if (cause) {
     const command = findRestartCommand(namespace, workload)
     const remedy = command ? `Run: ${command}` : `${otherwise} its pods one at a time. Run: ${deletePod}`

@@ -1,8 +1,8 @@
 /** For each cause that keeps old pods running: what it is, and what a person can do about it. */
-import { type Hindrance, kubectlName, type Reader } from './consumers.ts'
+import { type Consumer, kubectlName, type RestartBlocker } from './consumers.ts'
 
 /** Each continues a sentence that starts with the workload's name. */
-const HINDRANCES: Readonly<Record<Hindrance, string>> = {
+const RESTART_BLOCKERS: Readonly<Record<RestartBlocker, string>> = {
   paused: 'is paused',
   OnDelete: 'has the update strategy OnDelete',
   partition: 'has a partition in its update strategy',
@@ -11,20 +11,23 @@ const HINDRANCES: Readonly<Record<Hindrance, string>> = {
   foreign: 'is not a kind that the helper restarts',
 }
 
-/** Why the helper cannot replace the workload's pods. Undefined if it can. */
-export function describeHindrance(workload: Reader): string | undefined {
-  const { hindrance, refusal } = workload
-  if (hindrance) return `${kubectlName(workload)} ${HINDRANCES[hindrance]}`
-  return refusal && `the API server refuses the helper's restart of ${kubectlName(workload)} (${refusal})`
+/** Why the Login controller cannot replace the pods of this workload. Undefined if it can. */
+export function describeRestartBlocker(workload: Consumer): string | undefined {
+  const { restartBlocker, restartRejection } = workload
+  if (restartBlocker) return `${kubectlName(workload)} ${RESTART_BLOCKERS[restartBlocker]}`
+  return (
+    restartRejection &&
+    `the API server refuses the helper's restart of ${kubectlName(workload)} (${restartRejection})`
+  )
 }
 
-/** The command that replaces the pods of a hindered workload. Undefined if they must be deleted. */
-export function findRestartCommand(namespace: string | undefined, workload: Reader): string | undefined {
-  const { hindrance, refusal } = workload
+/** The command that replaces the pods of a workload whose restart is blocked. Undefined if they must be deleted. */
+export function findRestartCommand(namespace: string | undefined, workload: Consumer): string | undefined {
+  const { restartBlocker, restartRejection } = workload
   const name = kubectlName(workload)
-  if (hindrance && hindrance !== 'paused') return undefined
-  const resume = hindrance === 'paused' ? [`${kubectlIn(namespace)} rollout resume ${name}`] : []
-  const restart = refusal ? [`${kubectlIn(namespace)} rollout restart ${name}`] : []
+  if (restartBlocker && restartBlocker !== 'paused') return undefined
+  const resume = restartBlocker === 'paused' ? [`${kubectlIn(namespace)} rollout resume ${name}`] : []
+  const restart = restartRejection ? [`${kubectlIn(namespace)} rollout restart ${name}`] : []
   return [...resume, ...restart].join(' && ')
 }
 

@@ -1,15 +1,15 @@
-/** What the helper keeps about the readers of one namespace's login Secrets, within a limit for each Secret. */
+/** Holds the consumers of the Login Secrets in one namespace, with a memory limit for each Secret. */
 import { type Json, textAt } from '../../core/json.ts'
 import { nextTurn } from '../../core/time-limit.ts'
-import { type Reader, toReaders } from './consumers.ts'
+import { type Consumer, toConsumers } from './consumers.ts'
 
 const MIB = 2 ** 20
-/** An ordinary reader takes about 350 bytes. */
+/** A typical consumer takes about 350 bytes. */
 export const MAX_MIB = { ofSecret: 4, ofAll: 16 }
 const SMALL_BYTES = 64 * 1024
 
-/** The readers of one Secret. They are kept as JSON, which is compact and has a known size. */
-interface Found {
+/** The consumers of one Secret. They are stored as JSON, which is compact and has a known size. */
+interface SecretConsumers {
   /** By kind and name. */
   readonly texts: Map<string, string>
   bytes: number
@@ -20,20 +20,20 @@ interface Found {
 export type Survey = ReturnType<typeof createSurvey>
 
 export function createSurvey() {
-  /** By the Secret's name. Readers of other Secrets are not kept. */
-  const bySecret = new Map<string, Found>()
+  /** By Secret name. Consumers of other Secrets are discarded. */
+  const bySecret = new Map<string, SecretConsumers>()
   /** By kind and name: where an object is kept. */
-  const places = new Map<string, readonly Found[]>()
+  const places = new Map<string, readonly SecretConsumers[]>()
   let bytes = 0
 
   const keyOf = (kind: string, object: Json) => `${kind}/${textAt(object, 'metadata', 'name')}`
 
-  function count(found: Found, moreBytes: number): void {
+  function count(found: SecretConsumers, moreBytes: number): void {
     found.bytes += moreBytes
     bytes += moreBytes
   }
 
-  function drop(found: Found): void {
+  function drop(found: SecretConsumers): void {
     for (const key of found.texts.keys()) {
       const others = places.get(key)?.filter((other) => other !== found) ?? []
       if (others.length > 0) places.set(key, others)
@@ -45,7 +45,7 @@ export function createSurvey() {
   }
 
   /** Takes the object away from every Secret but those in `kept`. */
-  function removeExcept(key: string, kept: ReadonlyMap<Found, Reader>): void {
+  function removeExcept(key: string, kept: ReadonlyMap<SecretConsumers, Consumer>): void {
     for (const found of places.get(key) ?? []) {
       if (kept.has(found)) continue
       count(found, -(found.texts.get(key)?.length ?? 0))
@@ -56,8 +56,8 @@ export function createSurvey() {
   }
 
   /** A changed object keeps its position, so that a status names the same pods each time. */
-  function keep(found: Found, key: string, reader: Reader): void {
-    const text = JSON.stringify(reader)
+  function keep(found: SecretConsumers, key: string, consumer: Consumer): void {
+    const text = JSON.stringify(consumer)
     count(found, text.length - (found.texts.get(key)?.length ?? 0))
     found.texts.set(key, text)
     if (found.bytes > MAX_MIB.ofSecret * MIB) drop(found)
@@ -72,16 +72,16 @@ export function createSurvey() {
 
     /** Adds the object, or replaces its earlier version. One object can name many Secrets, so `onKept` runs for each. */
     put(kind: string, object: Json, onKept: () => void): void {
-      const kept = new Map<Found, Reader>()
-      for (const [secret, reader] of toReaders(kind, object)) {
+      const kept = new Map<SecretConsumers, Consumer>()
+      for (const [secret, consumer] of toConsumers(kind, object)) {
         const found = bySecret.get(secret)
-        if (found && !found.isDropped) kept.set(found, reader)
+        if (found && !found.isDropped) kept.set(found, consumer)
       }
       const key = keyOf(kind, object)
       removeExcept(key, kept)
-      for (const [found, reader] of kept) {
+      for (const [found, consumer] of kept) {
         if (found.isDropped) continue
-        keep(found, key, reader)
+        keep(found, key, consumer)
         onKept()
       }
     },
@@ -89,8 +89,8 @@ export function createSurvey() {
 
     dropLargestSecret: () => drop(largest(bySecret.values(), (found) => found.bytes)),
 
-    /** Undefined if the survey has not looked for this Secret, or had no room for its readers. */
-    async readersOf(secret: string): Promise<readonly Reader[] | undefined> {
+    /** Undefined if the survey does not cover this Secret, or had no room for its consumers. */
+    async consumersOf(secret: string): Promise<readonly Consumer[] | undefined> {
       const found = bySecret.get(secret)
       // All callers wake up together. A large result waits, so that they do not all parse theirs at once.
       if (found && found.bytes > SMALL_BYTES) await nextTurn()

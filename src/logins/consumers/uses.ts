@@ -6,7 +6,7 @@ import { POD } from '../../engines/workloads.ts'
 export const ALL_KEYS = '*'
 
 /** The keys that a pod takes from one Secret. */
-export interface Uses {
+export interface SecretUsage {
   /** One list for each container that has variables from the Secret. */
   readonly variables: string[][]
   /** The kubelet keeps these files up to date. */
@@ -20,10 +20,10 @@ type Container = Pod['containers'][number]
 type Volume = Pod['volumes'][number]
 
 /** By the Secret's name. */
-export function findUses(podSpec: unknown): ReadonlyMap<string, Uses> {
+export function findUses(podSpec: unknown): ReadonlyMap<string, SecretUsage> {
   const pod = read(POD, podSpec)
-  const found = new Map<string, Uses>()
-  function usesOf(secret: string): Uses {
+  const found = new Map<string, SecretUsage>()
+  function usesOf(secret: string): SecretUsage {
     const uses = found.get(secret) ?? { variables: [], files: [], fixedFiles: [] }
     found.set(secret, uses)
     return uses
@@ -72,17 +72,17 @@ function findSources({ secret, projected }: Volume, subPathMounts: Container['vo
 }
 
 /** The keys that a container reads once, when it starts. */
-export const keysAtStart = ({ variables, fixedFiles }: Uses): readonly string[] => [
+export const keysAtStart = ({ variables, fixedFiles }: SecretUsage): readonly string[] => [
   ...variables.flat(),
   ...fixedFiles,
 ]
 
-export const allKeys = (uses: Uses): readonly string[] => [...keysAtStart(uses), ...uses.files]
+export const allKeys = (uses: SecretUsage): readonly string[] => [...keysAtStart(uses), ...uses.files]
 
-/** Short enough for a user name. Numbers and switches are left out, because the helper keeps these in memory. */
+/** Short enough for a username. Numbers and booleans are excluded, because the matches are kept in memory. */
 const MAY_BE_USERNAME = /^(?!(\d+|true|false|yes|no)$)[-.@\w]{1,80}$/
 
-/** The variables whose literal value may be a user name, as pairs of name and value. Never show a value: it may be a password. */
+/** The variables whose literal value may be a username, as pairs of name and value. Never show a value: it may be a password. */
 export function findLiterals(podSpec: unknown): readonly (readonly [string, string])[] {
   const { initContainers, containers } = read(POD, podSpec)
   const variables = [...initContainers, ...containers].flatMap(({ env }) => env)

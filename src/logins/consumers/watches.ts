@@ -5,7 +5,7 @@ import { BYTES_PER_SECOND } from '../../controller/throttle.ts'
 import { WATCH_SECONDS, type WatchEvent, watchOnce } from '../../controller/watch.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { type Json, parseJson, textAt } from '../../core/json.ts'
-import { podsIn, readerKindsIn } from './kinds.ts'
+import { consumerKindsIn, podsIn } from './kinds.ts'
 
 /** A watch cannot pause as lists do. So the five of them may only read as much as lists would in the same time. */
 const MAX_BYTES_OF_WATCH = (BYTES_PER_SECOND * WATCH_SECONDS) / 5
@@ -19,13 +19,13 @@ interface Options {
 }
 
 /**
- * Runs until `signal` fires, or one of the watches fails. The caller must then fire `signal` to end the others. It never
- * rejects, and repairs nothing: the helper goes back to lists, which report their own failures. It also does that if its
- * role is older than 0.4.0, and cannot watch.
+ * Runs until `signal` fires or one of the watches fails. The caller must then fire `signal` to stop the others. It
+ * never rejects and does not reconnect: the Login controller falls back to lists, which report their own failures. The
+ * same happens if its role is older than 0.4.0 and lacks permission to watch.
  */
-export async function watchReaders(fetch: Fetch, options: Options): Promise<void> {
+export async function watchConsumers(fetch: Fetch, options: Options): Promise<void> {
   const { namespace, versions, signal, onChange } = options
-  const listedKinds = readerKindsIn(namespace).filter(({ kind }) => versions.has(kind))
+  const listedKinds = consumerKindsIn(namespace).filter(({ kind }) => versions.has(kind))
 
   const watches = listedKinds.map(async ({ kind, path, query }) => {
     while (!signal.aborted) {

@@ -1,17 +1,17 @@
-/** A workload that does not take its user name from the Secret: where it has that name, and what its owner can do. */
+/** A workload that does not take its username from the Secret: where it has that name, and what its owner can do. */
 
-import type { Reader } from '../consumers/consumers.ts'
+import type { Consumer } from '../consumers/consumers.ts'
 import { allKeys } from '../consumers/uses.ts'
-import type { Situation } from './setup.ts'
+import type { RotationSetup } from './setup.ts'
 
 /** Such as DB_USER, PGUSER or WORDPRESS_DATABASE_USER, but not ADMIN_USER. */
 const DATABASE_USER_VARIABLE = /(DB|DATABASE|SQL|PG|POSTGRES).*USER/i
 
 /**
- * The variable whose literal value is one account's user name. People also write the name of an AccountSet's entry,
+ * The variable whose literal value is one account's username. People also write the name of an AccountSet's entry,
  * which lacks the suffix. The database often has that name too, so then the variable's own name must fit.
  */
-export function findUsernameVariable({ literals = [] }: Reader, { accounts }: Situation) {
+export function findUsernameVariable({ literals = [] }: Consumer, { accounts }: RotationSetup) {
   const isUsername = (text: string) => accounts.some(({ username }) => username === text)
   const found =
     literals.find(([, value]) => isUsername(value)) ??
@@ -22,7 +22,7 @@ export function findUsernameVariable({ literals = [] }: Reader, { accounts }: Si
 const DUAL_PASSWORD_FORMATS = ['caching_sha2_password', 'mysql-native']
 
 /** Only MySQL and MariaDB let one user have two passwords. */
-export const allowsDualPassword = (accounts: Situation['accounts']): boolean =>
+export const allowsDualPassword = (accounts: RotationSetup['accounts']): boolean =>
   accounts.every(({ format = '' }) => DUAL_PASSWORD_FORMATS.includes(format))
 
 /** The field cannot change, so it takes a new entry. */
@@ -33,18 +33,18 @@ export const adviseDualPassword = (username = 'USER'): string =>
 const KEEP_ONE_ACCOUNT =
   "use one account in spec.credentials.names, and remove the other account. In an AccountSet, set users: 1, and add the -a or -b of the account that stays to the entry's name and username. Each rotation then refuses logins until the pods are replaced"
 
-export function adviseOnUsername(reader: Reader, situation: Situation): string {
-  const { accounts } = situation
-  const useSecret = adviseOnTemplate(reader, situation) ?? adviseOnVariable(reader, situation)
+export function adviseOnUsername(consumer: Consumer, setup: RotationSetup): string {
+  const { accounts } = setup
+  const useSecret = adviseOnTemplate(consumer, setup) ?? adviseOnVariable(consumer, setup)
   if (allowsDualPassword(accounts))
-    return `${adviseDualPassword(findUsernameVariable(reader, situation)?.username)}. Or ${useSecret}`
+    return `${adviseDualPassword(findUsernameVariable(consumer, setup)?.username)}. Or ${useSecret}`
   if (accounts.some(({ isUnknown }) => isUnknown))
     return `on MySQL and MariaDB, use dualPassword: true in the AccountSet. If you do, ignore this warning. On other servers, ${useSecret}. Otherwise, ${KEEP_ONE_ACCOUNT}`
   return `${useSecret}. Otherwise, ${KEEP_ONE_ACCOUNT}`
 }
 
-function adviseOnTemplate(reader: Reader, { spec }: Situation): string | undefined {
-  const keys = allKeys(reader.uses)
+function adviseOnTemplate(consumer: Consumer, { spec }: RotationSetup): string | undefined {
+  const keys = allKeys(consumer.uses)
   const [key] =
     Object.entries(spec.secret?.data ?? {}).find(
       ([key, text]) => keys.includes(key) && lacksUsernameBesidePassword(text),
@@ -56,9 +56,9 @@ const lacksUsernameBesidePassword = (template: string): boolean =>
   template.includes('{password}') && template !== '{password}' && !template.includes('{username}')
 
 /** A variable may have only one source, so the patch removes the chart's. */
-function adviseOnVariable(reader: Reader, situation: Situation): string {
-  const secretKeyRef = { name: situation.secretName, key: 'username' }
-  const literal = findUsernameVariable(reader, situation)
+function adviseOnVariable(consumer: Consumer, setup: RotationSetup): string {
+  const secretKeyRef = { name: setup.secretName, key: 'username' }
+  const literal = findUsernameVariable(consumer, setup)
   const patch = literal
     ? { name: literal.name, value: null, valueFrom: { secretKeyRef } }
     : { name: 'VARIABLE', value: null, valueFrom: { configMapKeyRef: null, secretKeyRef } }

@@ -1,40 +1,40 @@
 /** What the last rotation has shown about the workloads. The checks see only manifests, so experience overrules them. */
 import { holds, type LoginAccount } from '../accounts.ts'
 import {
+  type Consumer,
   isReadyPod,
   isRestartable,
   kubectlName,
-  type Reader,
   restartAnnotation,
 } from '../consumers/consumers.ts'
 import { fullName, type Login } from '../login.ts'
-import type { Seen } from '../plan/step.ts'
+import type { ObservedState } from '../plan/step.ts'
 import { lastDelivery } from '../secret/record.ts'
 import { type Delivery, isUnfinished } from '../secret/secret.ts'
 
 export interface TrackRecord {
   /** The workloads that have come through the last rotation and are ready, as kubectl names them. */
   readonly workloads: ReadonlySet<string>
-  /** Otherwise that rotation says nothing about a fixed user name. */
+  /** If false, that rotation cannot have revealed a fixed username. */
   readonly hasChangedUsername: boolean
 }
 
 /** Undefined unless the Login has finished a rotation, and that password still works. */
 export function findTrackRecord(
-  { login, secret, accounts }: Seen,
-  readers: readonly Reader[],
+  { login, secret, accounts }: ObservedState,
+  consumers: readonly Consumer[],
 ): TrackRecord | undefined {
   const last = lastDelivery(login, secret)
   if (!last || last.revision < 2 || isUnfinished(last)) return undefined
   const active = accounts.get(fullName(last))
   if (!holds(active, last)) return undefined
 
-  const listed = new Map(readers.map((reader) => [kubectlName(reader), reader]))
-  const withReadyPod = readers.filter(isReadyPod).flatMap(({ controller }) => controller ?? [])
-  const withGoodRun = readers.filter(({ succeededAt = 0 }) => succeededAt > Date.parse(last.at))
+  const listed = new Map(consumers.map((consumer) => [kubectlName(consumer), consumer]))
+  const withReadyPod = consumers.filter(isReadyPod).flatMap(({ controller }) => controller ?? [])
+  const withGoodRun = consumers.filter(({ succeededAt = 0 }) => succeededAt > Date.parse(last.at))
   const workloads = [...withReadyPod, ...withGoodRun.map(kubectlName)].filter((name) => {
     const workload = listed.get(name)
-    // The helper does not list other controllers, so their ready pods are all that it can go by.
+    // Other kinds of controllers are not listed, so their ready pods are the only evidence.
     return !workload || hasTakenPart(workload, login, last)
   })
   return {
@@ -43,7 +43,7 @@ export function findTrackRecord(
   }
 }
 
-function hasTakenPart(workload: Reader, login: Login, last: Delivery): boolean {
+function hasTakenPart(workload: Consumer, login: Login, last: Delivery): boolean {
   const getsRestarts = login.spec.restart !== false && isRestartable(workload)
   if (getsRestarts) return workload.annotations[restartAnnotation(login)] === last.id
   return workload.createdAt < Date.parse(last.at)

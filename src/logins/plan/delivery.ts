@@ -2,21 +2,21 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
 import { decodeData, toTimestamp } from '../../core/text.ts'
-import { hasLivePassword, holds, isRefused, type LoginAccount, toPasswordRef } from '../accounts.ts'
+import { hasLivePassword, holds, isRejectedByEngine, type LoginAccount, toPasswordRef } from '../accounts.ts'
 import { fullName, rotationRequest, secretName } from '../login.ts'
 import type { Obstacle } from '../obstacles/obstacles.ts'
 import { describeBlock, findLoginObstacles } from '../obstacles/review.ts'
 import { findClaim, findUnrecorded, isBeforeFirstSecret } from '../secret/record.ts'
 import { type Delivery, readClaim, recordedPasswords, render, withClaim } from '../secret/secret.ts'
-import type { Pair } from '../secret/user-credentials.ts'
+import type { UserCredentials } from '../secret/user-credentials.ts'
 import { chooseIdle, chooseSameAccount } from './choose-account.ts'
 import { primeFile } from './prime.ts'
-import { isRotation, type LoginStep, type MintCause, rest, type Seen } from './step.ts'
+import { isRotation, type LoginStep, type MintCause, type ObservedState, rest } from './step.ts'
 import { awaitAccounts, awaitEngine, awaitUsers } from './waits.ts'
 
-/** Another helper gets this long for its next step, before this one takes over. */
+/** How long another controller instance has for its next step before this one takes over. */
 const GRACE_MS = 3000
-/** It gets this long to create the first Secret, because no version of the Secret can stop a late write. */
+/** The same for creating the first Secret. It is longer because there is no resourceVersion to stop a late write. */
 const CREATE_GRACE_MS = 15_000
 const DUMMY = { password: '0'.repeat(32), id: '0'.repeat(16) }
 
@@ -28,60 +28,67 @@ interface NextDelivery {
   readonly last: Delivery | undefined
 }
 
-type NewPassword = Pair & { readonly id: string }
+type NewPassword = UserCredentials & { readonly id: string }
 
-export function deliverNewPassword(seen: Seen, cause: MintCause, last: Delivery | undefined): LoginStep {
-  const waiting = awaitAccounts(seen)
+export function deliverNewPassword(
+  observed: ObservedState,
+  cause: MintCause,
+  last: Delivery | undefined,
+): LoginStep {
+  const waiting = awaitAccounts(observed)
   if (waiting) return waiting
 
-  const { accounts, held, readers } = seen
+  const { accounts, held, consumers } = observed
   const minted = held && accounts.get(fullName(held))
   if (
     held &&
     holds(minted, held) &&
     minted.isListed &&
-    !hasBetterAccount(seen, { account: minted, cause, last })
+    !hasBetterAccount(observed, { account: minted, cause, last })
   ) {
-    // With one account, the mint has ended the Secret's password, so by now every delivery looks like a repair.
+    // With one account, the mint has invalidated the password in the Secret, so by now every delivery looks like a
+    // repair.
     const next = { account: minted, cause: held.cause ?? cause, last }
-    return primeFile(seen, last) ?? awaitNewPassword(seen, next) ?? writePassword(seen, next, held)
+    return (
+      primeFile(observed, last) ?? awaitNewPassword(observed, next) ?? writePassword(observed, next, held)
+    )
   }
 
-  const unprepared = awaitUsers(seen)
+  const unprepared = awaitUsers(observed)
   if (unprepared) return unprepared
-  if (!isRotation(cause) && !readers) return { do: 'find-readers' }
-  const next = { account: chooseAccount(seen, cause, last), cause, last }
+  if (!isRotation(cause) && !consumers) return { do: 'find-consumers' }
+  const next = { account: chooseAccount(observed, cause, last), cause, last }
   return (
-    awaitUndeliveredPassword(seen, next) ??
-    awaitOtherClaim(seen) ??
-    backOff(seen, next) ??
-    refuseLockout(seen, next) ??
-    refuseBlindHandover(seen, next) ??
-    claimSecret(seen, next) ??
-    mint(seen, next)
+    awaitUndeliveredPassword(observed, next) ??
+    awaitOtherClaim(observed) ??
+    backOff(observed, next) ??
+    rejectLockout(observed, next) ??
+    rejectBlindHandover(observed, next) ??
+    claimSecret(observed, next) ??
+    mint(observed, next)
   )
 }
 
-/** A repair does not wait for an account that the engine refuses, if the other one is free. */
-const hasBetterAccount = (seen: Seen, { account, cause, last }: NextDelivery): boolean =>
-  cause === 'repair' && isRefused(account) && chooseAccount(seen, cause, last) !== account
+/** A repair does not wait for an account that the engine rejects, if the other account is free. */
+const hasBetterAccount = (observed: ObservedState, { account, cause, last }: NextDelivery): boolean =>
+  cause === 'repair' && isRejectedByEngine(account) && chooseAccount(observed, cause, last) !== account
 
 const isFixedUsername = ({ reason }: Obstacle): boolean => reason === 'FixedUsername'
 
-const findBlocks = (seen: Seen): readonly Obstacle[] =>
-  findLoginObstacles(seen, seen.readers ?? []).filter(({ blocks }) => blocks)
+const findBlocks = (observed: ObservedState): readonly Obstacle[] =>
+  findLoginObstacles(observed, observed.consumers ?? []).filter(({ blocks }) => blocks)
 
-function chooseAccount(seen: Seen, cause: MintCause, last: Delivery | undefined): LoginAccount {
-  const mustKeepUsername = !isRotation(cause) && findBlocks(seen).some(isFixedUsername)
-  return mustKeepUsername ? chooseSameAccount(seen, last) : chooseIdle(seen, last)
+function chooseAccount(observed: ObservedState, cause: MintCause, last: Delivery | undefined): LoginAccount {
+  const mustKeepUsername = !isRotation(cause) && findBlocks(observed).some(isFixedUsername)
+  return mustKeepUsername ? chooseSameAccount(observed, last) : chooseIdle(observed, last)
 }
 
 /** Leaves the working password alone if the rotation would lock the application out. */
-function refuseLockout(seen: Seen, { cause }: NextDelivery): LoginStep | undefined {
-  if (!isRotation(cause) || seen.login.spec.rotation?.skipChecks) return undefined
-  if (!seen.readers) return { do: 'find-readers', triesRestarts: true }
+function rejectLockout(observed: ObservedState, { cause }: NextDelivery): LoginStep | undefined {
+  if (!isRotation(cause) || observed.login.spec.rotation?.skipChecks) return undefined
+  if (!observed.consumers) return { do: 'find-consumers', triesRestarts: true }
   // A move to other accounts keeps the old password until its pods are gone, however they are replaced.
-  const blocks = findBlocks(seen)
+  const blocks = findBlocks(observed)
   const block = cause === 'accounts' ? blocks.find(isFixedUsername) : blocks[0]
   if (!block) return undefined
   const message = `the rotation has not started, and the password still works. ${describeBlock(block)}`
@@ -89,17 +96,20 @@ function refuseLockout(seen: Seen, { cause }: NextDelivery): LoginStep | undefin
 }
 
 /**
- * With `dualPassword`, the first delivery retires a hand-made password, and no count of sessions shows who still uses it.
- * So the Secret that was handed over must be the one that pods read, and the new password must replace the old one there.
+ * With `dualPassword`, the first delivery retires a manually set password, and session counts cannot show who still
+ * uses it. The Secret that was handed over must therefore be the one that pods read, and the new password must replace
+ * the old one in it.
  */
-function refuseBlindHandover(seen: Seen, next: NextDelivery): LoginStep | undefined {
-  const { login, secret, readers = [] } = seen
+function rejectBlindHandover(observed: ObservedState, next: NextDelivery): LoginStep | undefined {
+  const { login, secret, consumers = [] } = observed
   const { account, cause } = next
   if (cause !== 'first' || !secret || login.spec.rotation?.skipChecks) return undefined
-  const sharesUser = findReplacedAccounts(seen, next).some(({ username }) => username === account.username)
+  const sharesUser = findReplacedAccounts(observed, next).some(
+    ({ username }) => username === account.username,
+  )
   if (!sharesUser) return undefined
 
-  const delivered = secretWith(seen, next, { username: account.username, ...DUMMY }).data
+  const delivered = secretWith(observed, next, { username: account.username, ...DUMMY }).data
   const keys = Object.keys(secret.data ?? {})
   const replacesPassword = keys.some((key) => decodeData(delivered?.[key])?.includes(DUMMY.password))
   const name = secretName(login)
@@ -112,82 +122,99 @@ function refuseBlindHandover(seen: Seen, next: NextDelivery): LoginStep | undefi
     return block(
       `None of the keys in Secret ${name} would get the new password: write the application's key with spec.secret.data, such as DB_PASSWORD: "{password}"`,
     )
-  return readers.length === 0
+  return consumers.length === 0
     ? block(`No pod or workload reads Secret ${name}: make the application read it`)
     : undefined
 }
 
-/** Waits for the engine. If the engine refuses the new account while the old one works, the message offers the way back. */
+/** Waits for the engine. If it rejects the new account while the old one works, the message explains how to roll back. */
 function awaitNewPassword(
-  seen: Seen,
+  observed: ObservedState,
   next: NextDelivery,
   options?: { graceMs: number },
 ): LoginStep | undefined {
   const { account, last } = next
-  const step = awaitEngine(seen, account, last, options)
-  const isRefusal = step?.do === 'rest' && step.state.reason === 'EngineRefuses'
-  const active = last && seen.accounts.get(fullName(last))
+  const step = awaitEngine(observed, account, last, options)
+  const isRejection = step?.do === 'rest' && step.state.reason === 'EngineRefuses'
+  const active = last && observed.accounts.get(fullName(last))
   const canGoBack = last && holds(active, last) && active.isListed
-  if (!isRefusal || !canGoBack) return step
+  if (!isRejection || !canGoBack) return step
   const { reason, message, ...more } = step.state
-  const wayBack = `To give up this rotation, remove ${account.name} from spec.credentials.names`
-  return rest(reason, `${message}. ${wayBack}`, more)
+  const rollbackAdvice = `To give up this rotation, remove ${account.name} from spec.credentials.names`
+  return rest(reason, `${message}. ${rollbackAdvice}`, more)
 }
 
-/** Another helper may hold the account's password. Waiting also keeps a restarting helper from minting in a loop. */
-function awaitUndeliveredPassword(seen: Seen, next: NextDelivery): LoginStep | undefined {
+/**
+ * Another controller instance may hold the password. Waiting also keeps a crash-looping controller from minting
+ * repeatedly.
+ */
+function awaitUndeliveredPassword(observed: ObservedState, next: NextDelivery): LoginStep | undefined {
   const { account, last } = next
   const wasDelivered = recordedPasswords(last).some((password) => holds(account, password))
   if (account.origin !== 'Minted' || wasDelivered) return undefined
   const isBeingCreated =
-    isBeforeFirstSecret(seen.login, seen.secret) &&
-    findUnrecorded(seen.login, last).some((password) => holds(account, password))
-  return awaitNewPassword(seen, next, { graceMs: isBeingCreated ? CREATE_GRACE_MS : GRACE_MS })
+    isBeforeFirstSecret(observed.login, observed.secret) &&
+    findUnrecorded(observed.login, last).some((password) => holds(account, password))
+  return awaitNewPassword(observed, next, { graceMs: isBeingCreated ? CREATE_GRACE_MS : GRACE_MS })
 }
 
-/** A helper that has claimed the Secret may be about to mint. */
-function awaitOtherClaim({ login, secret, helper, now, quietMs }: Seen): LoginStep | undefined {
+/** A controller instance that has claimed the Secret may be about to mint. */
+function awaitOtherClaim({
+  login,
+  secret,
+  controllerId,
+  now,
+  quietMs,
+}: ObservedState): LoginStep | undefined {
   const claim = findClaim(login, secret)
-  const isClaimedByOther = claim !== undefined && claim.helper !== helper
+  const isClaimedByOther = claim !== undefined && claim.helper !== controllerId
   if (!isClaimedByOther || quietMs >= GRACE_MS) return undefined
   return rest('WaitingForHelper', 'another helper has begun a delivery', { until: now + GRACE_MS - quietMs })
 }
 
-function backOff({ now, mayMintAt }: Seen, { account }: NextDelivery): LoginStep | undefined {
+function backOff({ now, mayMintAt }: ObservedState, { account }: NextDelivery): LoginStep | undefined {
   if (now >= mayMintAt) return undefined
   const message = `several passwords in a row were lost or replaced: unless calls to mintonce were failing, find what else writes ${fullName(account)} or the Secret`
   return rest('BackingOff', message, { until: mayMintAt })
 }
 
-function claimSecret({ secret, helper }: Seen, { account }: NextDelivery): LoginStep | undefined {
-  const claim = { namespace: account.namespace, name: account.name, helper }
+function claimSecret(
+  { secret, controllerId }: ObservedState,
+  { account }: NextDelivery,
+): LoginStep | undefined {
+  const claim = { namespace: account.namespace, name: account.name, helper: controllerId }
   if (!secret || isDeepStrictEqual(readClaim(secret), claim)) return undefined
-  return { do: 'note', secret: withClaim(secret, claim) }
+  return { do: 'record', secret: withClaim(secret, claim) }
 }
 
-function mint(seen: Seen, next: NextDelivery): LoginStep {
+function mint(observed: ObservedState, next: NextDelivery): LoginStep {
   const { account, cause } = next
   return {
     do: 'mint',
     account,
     cause,
-    trial: secretWith(seen, next, { username: account.username, ...DUMMY }),
+    trial: secretWith(observed, next, { username: account.username, ...DUMMY }),
   }
 }
 
-function writePassword(seen: Seen, next: NextDelivery, password: NewPassword): LoginStep {
+function writePassword(observed: ObservedState, next: NextDelivery, password: NewPassword): LoginStep {
   // Before the first Secret, only the pods can show whether a restart is needed.
-  const isFirstSecret = !seen.secret && !next.last
-  if (isFirstSecret && !seen.readers) return { do: 'find-readers' }
-  return { do: 'deliver', account: next.account, secret: secretWith(seen, next, password), cause: next.cause }
+  const isFirstSecret = !observed.secret && !next.last
+  if (isFirstSecret && !observed.consumers) return { do: 'find-consumers' }
+  return {
+    do: 'deliver',
+    account: next.account,
+    secret: secretWith(observed, next, password),
+    cause: next.cause,
+  }
 }
 
 /** The Secret with the new password and its record, and without the claim. */
-function secretWith(seen: Seen, next: NextDelivery, password: NewPassword): V1Secret {
-  const { login, secret, readers, now } = seen
+function secretWith(observed: ObservedState, next: NextDelivery, password: NewPassword): V1Secret {
+  const { login, secret, consumers, now } = observed
   const { account, last } = next
   // Pods that are waiting for their first Secret need no restart.
-  const mayHaveOldPods = Boolean(secret || last || readers?.some(({ hasStarted }) => hasStarted))
+  const mayHaveOldPods = Boolean(secret || last || consumers?.some(({ hasStarted }) => hasStarted))
   const record: Delivery = {
     namespace: account.namespace,
     name: account.name,
@@ -198,14 +225,14 @@ function secretWith(seen: Seen, next: NextDelivery, password: NewPassword): V1Se
     address: account.address,
     tls: account.tls,
     isRolling: mayHaveOldPods,
-    retiring: findReplacedAccounts(seen, next).map(toPasswordRef),
+    retiring: findReplacedAccounts(observed, next).map(toPasswordRef),
   }
   return withClaim(render(login, secret, password, record), undefined)
 }
 
-/** The accounts whose passwords must end after this delivery. */
+/** The accounts whose passwords must be revoked after this delivery. */
 function findReplacedAccounts(
-  { login, accounts }: Seen,
+  { login, accounts }: ObservedState,
   { account, last }: NextDelivery,
 ): readonly LoginAccount[] {
   const delivered = [...recordedPasswords(last), ...findUnrecorded(login, last)]

@@ -1,71 +1,71 @@
 /**
- * Decides the next step for one Login. It is pure: `reconcile/reconcile.ts` reads the cluster, carries the step out, and asks again.
- * A rotation takes these steps, and rests between them whenever it has to wait:
+ * Decides the next step for one Login. It is pure: `reconcile/reconcile.ts` reads the cluster, carries out the step,
+ * and asks again. A rotation takes these steps. Whenever it has to wait, the current reconciliation ends.
  *
- *   ask for obstacles → note (the claim) → mint → deliver       delivery.ts
+ *   ask for obstacles → record (the claim) → mint → deliver     delivery.ts
  *   restart → revoke → finish                                   retirement.ts
  *
- * The claim is an annotation on the Secret. It says which helper is about to mint which account.
+ * The claim is an annotation on the Secret. It records which controller instance is about to mint which account.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
-import { holds, isRefused } from '../accounts.ts'
+import { holds, isRejectedByEngine } from '../accounts.ts'
 import { findScheduleProblem, fullName, hasNewRequest, rotationRequest, secretName } from '../login.ts'
 import { lastDelivery } from '../secret/record.ts'
-import { type Delivery, readClaim, readDelivery, readPair, render } from '../secret/secret.ts'
+import { type Delivery, readClaim, readDelivery, readUserCredentials, render } from '../secret/secret.ts'
 import { nextRotationTime } from '../status.ts'
 import { abandonRotation } from './abandon.ts'
 import { deliverNewPassword } from './delivery.ts'
 import { primeIdleAccount } from './prime.ts'
 import { finishRotation, retireStrayPasswords } from './retirement.ts'
 import { respectRevoke } from './revoked.ts'
-import { type IntactDelivery, type LoginStep, type MintCause, rest, type Seen } from './step.ts'
-import { refuseUnusableSecret } from './unusable.ts'
+import { type IntactDelivery, type LoginStep, type MintCause, type ObservedState, rest } from './step.ts'
+import { rejectUnusableSecret } from './unusable.ts'
 import { awaitAccounts, awaitReport } from './waits.ts'
 
 /** The phases run in this order. Each returns a step, or undefined if it has nothing to do. */
-export function plan(seen: Seen): LoginStep {
-  const refusal = refuseUnusableSecret(seen)
-  if (refusal) return refusal
+export function plan(observed: ObservedState): LoginStep {
+  const rejection = rejectUnusableSecret(observed)
+  if (rejection) return rejection
 
-  const last = lastDelivery(seen.login, seen.secret)
-  if (!last) return deliverNewPassword(seen, 'first', undefined)
+  const last = lastDelivery(observed.login, observed.secret)
+  if (!last) return deliverNewPassword(observed, 'first', undefined)
 
-  const revoked = respectRevoke(seen, last)
+  const revoked = respectRevoke(observed, last)
   if (revoked) return revoked
 
-  const intact = checkDelivery(seen, last)
-  if (!intact) return deliverNewPassword(seen, 'repair', last)
+  const intact = checkDelivery(observed, last)
+  if (!intact) return deliverNewPassword(observed, 'repair', last)
 
   return (
-    renderEdits(seen, intact) ??
-    forgetRemovedRequest(seen, intact) ??
-    awaitActiveAccount(seen, intact) ??
-    abandonRotation(seen, intact) ??
-    finishRotation(seen, intact) ??
-    retireStrayPasswords(seen, intact) ??
-    rotateIfDue(seen, intact) ??
-    primeIdleAccount(seen, intact) ??
-    reportHealth(seen, intact)
+    renderEdits(observed, intact) ??
+    forgetRemovedRequest(observed, intact) ??
+    awaitActiveAccount(observed, intact) ??
+    abandonRotation(observed, intact) ??
+    finishRotation(observed, intact) ??
+    retireStrayPasswords(observed, intact) ??
+    rotateIfDue(observed, intact) ??
+    primeIdleAccount(observed, intact) ??
+    reportHealth(observed, intact)
   )
 }
 
 /** Undefined if the Secret or the account has lost the password of the last delivery. */
-function checkDelivery({ secret, accounts }: Seen, last: Delivery): IntactDelivery | undefined {
+function checkDelivery({ secret, accounts }: ObservedState, last: Delivery): IntactDelivery | undefined {
   const isDeletedOrRestored = !secret || readDelivery(secret)?.id !== last.id
   if (isDeletedOrRestored) return undefined
-  const pair = readPair(secret)
+  const credentials = readUserCredentials(secret)
   const active = accounts.get(fullName(last))
-  return pair && holds(active, last) ? { last, secret, pair, active } : undefined
+  return credentials && holds(active, last) ? { last, secret, credentials, active } : undefined
 }
 
 /** An edit of `spec.secret`, or of the account's address or CA, needs no mint: the Secret is rendered again from the password that it holds. */
 function renderEdits(
-  { login, hasRendered }: Seen,
-  { last, secret, pair, active }: IntactDelivery,
+  { login, hasRendered }: ObservedState,
+  { last, secret, credentials, active }: IntactDelivery,
 ): LoginStep | undefined {
   const { address, tls } = active.consents ? active : last
-  const rendered = render(login, secret, pair, { ...last, address, tls })
+  const rendered = render(login, secret, credentials, { ...last, address, tls })
   const isUpToDate = isDeepStrictEqual(contents(rendered), contents(secret))
   return isUpToDate || hasRendered ? undefined : { do: 'render', secret: rendered }
 }
@@ -74,24 +74,26 @@ const contents = ({ data, metadata }: V1Secret) => [data, metadata?.labels, meta
 
 /** Whatever request comes next is then a new one, even if it has the earlier value. */
 function forgetRemovedRequest(
-  { login }: Seen,
-  { last, secret, pair }: IntactDelivery,
+  { login }: ObservedState,
+  { last, secret, credentials }: IntactDelivery,
 ): LoginStep | undefined {
   const isRemoved = rotationRequest(login) === '' && last.request !== ''
-  return isRemoved ? { do: 'note', secret: render(login, secret, pair, { ...last, request: '' }) } : undefined
+  return isRemoved
+    ? { do: 'record', secret: render(login, secret, credentials, { ...last, request: '' }) }
+    : undefined
 }
 
-/** Without its consent, the helper cannot see whether the active account's password still works. */
-const awaitActiveAccount = (seen: Seen, { active }: IntactDelivery): LoginStep | undefined =>
-  active.isListed && !active.consents ? awaitAccounts(seen) : undefined
+/** Without the consent of the active account, the controller cannot check whether its password still works. */
+const awaitActiveAccount = (observed: ObservedState, { active }: IntactDelivery): LoginStep | undefined =>
+  active.isListed && !active.consents ? awaitAccounts(observed) : undefined
 
-function rotateIfDue(seen: Seen, intact: IntactDelivery): LoginStep | undefined {
-  const cause = findRotationCause(seen, intact)
-  return cause && deliverNewPassword(seen, cause, intact.last)
+function rotateIfDue(observed: ObservedState, intact: IntactDelivery): LoginStep | undefined {
+  const cause = findRotationCause(observed, intact)
+  return cause && deliverNewPassword(observed, cause, intact.last)
 }
 
 function findRotationCause(
-  { login, now }: Seen,
+  { login, now }: ObservedState,
   { last, secret, active }: IntactDelivery,
 ): MintCause | undefined {
   if (!active.isListed) return 'accounts'
@@ -103,16 +105,16 @@ function findRotationCause(
   return hasBegun ? 'request' : undefined
 }
 
-/** The helper has nothing to write. The Login is ready, unless its schedule, an account or the engine has a problem. */
-function reportHealth(seen: Seen, intact: IntactDelivery): LoginStep {
-  const scheduleProblem = findScheduleProblem(seen.login.spec.rotation)
+/** There is nothing to write. The Login is ready unless its schedule, an account or the engine has a problem. */
+function reportHealth(observed: ObservedState, intact: IntactDelivery): LoginStep {
+  const scheduleProblem = findScheduleProblem(observed.login.spec.rotation)
   if (scheduleProblem) return rest('Invalid', scheduleProblem)
   const { active } = intact
-  const engineFailure = isRefused(active) ? awaitReport(active) : undefined
-  return awaitAccounts(seen) ?? engineFailure ?? reportDelivered(seen, intact)
+  const engineFailure = isRejectedByEngine(active) ? awaitReport(active) : undefined
+  return awaitAccounts(observed) ?? engineFailure ?? reportDelivered(observed, intact)
 }
 
-function reportDelivered({ login }: Seen, { last, active: { applied } }: IntactDelivery): LoginStep {
+function reportDelivered({ login }: ObservedState, { last, active: { applied } }: IntactDelivery): LoginStep {
   const isUnconfirmed = applied.reason === 'NotReported' || applied.reason === 'NotPermitted'
   const doubt = isUnconfirmed ? `, but no engine has confirmed it: ${applied.message}` : ''
   const message = `Secret ${secretName(login)} holds the password of ${fullName(last)}${doubt}`

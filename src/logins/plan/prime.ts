@@ -5,30 +5,30 @@
 import { type LoginAccount, listedAccounts } from '../accounts.ts'
 import { fullName, type Name } from '../login.ts'
 import { overlapEnd } from './retirement.ts'
-import type { IntactDelivery, LoginStep, Seen } from './step.ts'
+import type { IntactDelivery, LoginStep, ObservedState } from './step.ts'
 
-function findUnissued({ login, accounts }: Seen, except: Name | undefined): readonly LoginAccount[] {
+function findUnissued({ login, accounts }: ObservedState, except: Name | undefined): readonly LoginAccount[] {
   const unissued = listedAccounts(login, accounts).filter(({ origin }) => origin === 'NotIssued')
   return except ? unissued.filter((account) => fullName(account) !== fullName(except)) : unissued
 }
 
 /** Nobody can be using a password that the file does not have. A revoke of the active account would stop the Login. */
-export function primeFile(seen: Seen, active: Name | undefined): LoginStep | undefined {
-  const account = findUnissued(seen, active).find(({ inFile }) => inFile)
+export function primeFile(observed: ObservedState, active: Name | undefined): LoginStep | undefined {
+  const account = findUnissued(observed, active).find(({ inFile }) => inFile)
   return account && { do: 'prime', account }
 }
 
-export function primeIdleAccount(seen: Seen, intact: IntactDelivery): LoginStep | undefined {
-  return primeFile(seen, intact.active) ?? primeRabbitmq(seen, intact)
+export function primeIdleAccount(observed: ObservedState, intact: IntactDelivery): LoginStep | undefined {
+  return primeFile(observed, intact.active) ?? primeRabbitmq(observed, intact)
 }
 
 /** The broker may know an earlier password of this user. So this waits until the application has moved to the Login. */
-function primeRabbitmq(seen: Seen, { last, active }: IntactDelivery): LoginStep | undefined {
-  const { login, readers, now } = seen
-  const account = findUnissued(seen, active).find(({ format }) => format?.startsWith('rabbitmq-'))
+function primeRabbitmq(observed: ObservedState, { last, active }: IntactDelivery): LoginStep | undefined {
+  const { login, consumers, now } = observed
+  const account = findUnissued(observed, active).find(({ format }) => format?.startsWith('rabbitmq-'))
   const isOverlapping = login.spec.restart === false && now < overlapEnd(login, last)
   if (!account || isOverlapping) return undefined
-  if (!readers) return { do: 'find-readers' }
-  const hasMoved = readers.length > 0 && !readers.some(({ isRollingOut }) => isRollingOut)
+  if (!consumers) return { do: 'find-consumers' }
+  const hasMoved = consumers.length > 0 && !consumers.some(({ isRollingOut }) => isRollingOut)
   return hasMoved ? { do: 'prime', account } : undefined
 }

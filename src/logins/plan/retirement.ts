@@ -2,33 +2,33 @@
 import { toTimestamp } from '../../core/text.ts'
 import { holds, type LoginAccount, toPasswordRef } from '../accounts.ts'
 import { isPod, isRestartable } from '../consumers/consumers.ts'
-import { describeOldPods, findOldReaders } from '../consumers/old-pods.ts'
+import { describeOldPods, findOldConsumers } from '../consumers/old-pods.ts'
 import { fullName, type Login, rotationRequest } from '../login.ts'
 import { findUnrecorded } from '../secret/record.ts'
 import { type Delivery, isUnfinished, readClaim, render } from '../secret/secret.ts'
 import { awaitSessions } from './sessions.ts'
-import { type IntactDelivery, type LoginStep, rest, type Seen } from './step.ts'
+import { type IntactDelivery, type LoginStep, type ObservedState, rest } from './step.ts'
 import { awaitAccounts, awaitReport } from './waits.ts'
 
 const OVERLAP_SECONDS = 300
 
 /** While a rotation is unfinished, this always returns a step, so no other rotation can start. */
-export function finishRotation(seen: Seen, intact: IntactDelivery): LoginStep | undefined {
+export function finishRotation(observed: ObservedState, intact: IntactDelivery): LoginStep | undefined {
   if (!isUnfinished(intact.last)) return undefined
 
-  const { restart = true } = seen.login.spec
+  const { restart = true } = observed.login.spec
   return (
-    (restart ? replaceOldPods(seen, intact) : awaitOverlap(seen, intact)) ??
-    revokeOldPassword(seen, intact) ??
-    awaitRevokes(seen, intact) ??
-    recordFinish(seen, intact)
+    (restart ? replaceOldPods(observed, intact) : awaitOverlap(observed, intact)) ??
+    revokeOldPassword(observed, intact) ??
+    awaitRevokes(observed, intact) ??
+    recordFinish(observed, intact)
   )
 }
 
 /** The idle account may have a password that no delivery has minted. Pods may have it, so it is retired like an old one. */
 export function retireStrayPasswords(
-  { login, accounts }: Seen,
-  { last, secret, pair, active }: IntactDelivery,
+  { login, accounts }: ObservedState,
+  { last, secret, credentials, active }: IntactDelivery,
 ): LoginStep | undefined {
   // During a delivery, the idle account rightly has a new password.
   if (readClaim(secret)) return undefined
@@ -39,41 +39,42 @@ export function retireStrayPasswords(
   })
   if (strays.length === 0) return undefined
   const record = { ...last, isRolling: true, retiring: strays.map(toPasswordRef) }
-  return { do: 'note', secret: render(login, secret, pair, record) }
+  return { do: 'record', secret: render(login, secret, credentials, record) }
 }
 
 /** Restarts the workloads, and waits until no pod can hold an earlier password. */
-function replaceOldPods(seen: Seen, intact: IntactDelivery): LoginStep | undefined {
-  const { login, readers, now } = seen
+function replaceOldPods(observed: ObservedState, intact: IntactDelivery): LoginStep | undefined {
+  const { login, consumers, now } = observed
   const { last, secret } = intact
   if (!last.isRolling) return undefined
-  if (!readers) return { do: 'find-readers' }
-  const oldReaders = findOldReaders(readers, { login, secret, last, now })
+  if (!consumers) return { do: 'find-consumers' }
+  const oldConsumers = findOldConsumers(consumers, { login, secret, last, now })
 
-  // A workload that refuses or undoes its restart is left to a person. Only its pods hold up the rotation.
-  const workloads = oldReaders.filter(
-    (reader) => isRestartable(reader) && !reader.refusal && reader.hindrance !== 'undone',
+  // A workload whose restart is rejected or undone needs manual action. Only its pods hold up the rotation.
+  const workloads = oldConsumers.filter(
+    (consumer) =>
+      isRestartable(consumer) && !consumer.restartRejection && consumer.restartBlocker !== 'undone',
   )
   if (workloads.length > 0) return { do: 'restart', workloads, id: last.id }
 
-  const pods = oldReaders.filter(isPod)
+  const pods = oldConsumers.filter(isPod)
   if (pods.length === 0) return undefined
-  const wayBack = describeWayBack(seen, intact)
-  const { message, waitingFor } = describeOldPods(login.metadata.namespace, pods, readers, wayBack)
+  const rollbackAdvice = describeRollback(observed, intact)
+  const { message, waitingFor } = describeOldPods(login.metadata.namespace, pods, consumers, rollbackAdvice)
   return rest('WaitingForPods', message, { waitingFor })
 }
 
 /** How to give up the rotation. Undefined if no earlier password still works. */
-function describeWayBack(seen: Seen, intact: IntactDelivery): string | undefined {
+function describeRollback(observed: ObservedState, intact: IntactDelivery): string | undefined {
   const { last } = intact
-  const old = findUnrevoked(seen, intact).find(({ consents }) => consents)
+  const old = findUnrevoked(observed, intact).find(({ consents }) => consents)
   if (!old) return undefined
   if (old.isListed) return `remove ${last.name} from spec.credentials.names`
   return `name ${old.name} in spec.credentials again, in place of ${last.name}`
 }
 
 /** With `restart: false`, the application gets a fixed time to read the new password. */
-function awaitOverlap({ login, now }: Seen, { last }: IntactDelivery): LoginStep | undefined {
+function awaitOverlap({ login, now }: ObservedState, { last }: IntactDelivery): LoginStep | undefined {
   if (last.retiring.length === 0) return undefined
   const until = overlapEnd(login, last)
   if (now >= until) return undefined
@@ -86,20 +87,20 @@ function awaitOverlap({ login, now }: Seen, { last }: IntactDelivery): LoginStep
 export const overlapEnd = ({ spec }: Login, last: Pick<Delivery, 'at'>): number =>
   Date.parse(last.at) + ((spec.overlapSeconds ?? OVERLAP_SECONDS) + 1) * 1000
 
-function revokeOldPassword(seen: Seen, intact: IntactDelivery): LoginStep | undefined {
-  const unrevoked = findUnrevoked(seen, intact)
+function revokeOldPassword(observed: ObservedState, intact: IntactDelivery): LoginStep | undefined {
+  const unrevoked = findUnrevoked(observed, intact)
   const account = unrevoked.find(({ consents }) => consents)
   if (account) {
     // The old password stays while the engine has a problem with the new one.
-    const waiting = awaitReport(intact.active) ?? awaitSessions(seen, account, intact.active)
+    const waiting = awaitReport(intact.active) ?? awaitSessions(observed, account, intact.active)
     return waiting ?? { do: 'revoke', account }
   }
-  // The remaining accounts do not name this Login. The helper waits for those in the spec, and spares the others.
-  return unrevoked.some(({ isListed }) => isListed) ? awaitAccounts(seen) : undefined
+  // The remaining accounts do not name this Login. Wait for those in the spec, and leave the others unrevoked.
+  return unrevoked.some(({ isListed }) => isListed) ? awaitAccounts(observed) : undefined
 }
 
 /** Waits until the engine has applied each revoke. */
-function awaitRevokes({ accounts }: Seen, { last }: IntactDelivery): LoginStep | undefined {
+function awaitRevokes({ accounts }: ObservedState, { last }: IntactDelivery): LoginStep | undefined {
   for (const password of last.retiring) {
     const account = accounts.get(fullName(password))
     const isRevoked = account?.origin === 'Revoked' && account.consents
@@ -109,14 +110,14 @@ function awaitRevokes({ accounts }: Seen, { last }: IntactDelivery): LoginStep |
   return undefined
 }
 
-function recordFinish(seen: Seen, intact: IntactDelivery): LoginStep {
-  const { last, secret, pair } = intact
-  const finished = render(seen.login, secret, pair, { ...last, isRolling: false, retiring: [] })
-  return { do: 'finish', secret: finished, spared: findUnrevoked(seen, intact) }
+function recordFinish(observed: ObservedState, intact: IntactDelivery): LoginStep {
+  const { last, secret, credentials } = intact
+  const finished = render(observed.login, secret, credentials, { ...last, isRolling: false, retiring: [] })
+  return { do: 'finish', secret: finished, spared: findUnrevoked(observed, intact) }
 }
 
 /** The accounts that still have exactly the password that the delivery has replaced. A newer one may be in use. */
-function findUnrevoked({ accounts }: Seen, { last }: IntactDelivery): readonly LoginAccount[] {
+function findUnrevoked({ accounts }: ObservedState, { last }: IntactDelivery): readonly LoginAccount[] {
   return last.retiring.flatMap((password) => {
     const account = accounts.get(fullName(password))
     return holds(account, password) ? [account] : []

@@ -3,16 +3,16 @@ import { hasLivePassword, holds, type LoginAccount } from '../accounts.ts'
 import { fullName, hasNewRequest, type Login } from '../login.ts'
 import { findUnrecorded } from '../secret/record.ts'
 import { type Delivery, readClaim } from '../secret/secret.ts'
-import { type LoginStep, rest, type Seen } from './step.ts'
+import { type LoginStep, type ObservedState, rest } from './step.ts'
 
-export function respectRevoke(seen: Seen, last: Delivery): LoginStep | undefined {
-  const { login, accounts } = seen
+export function respectRevoke(observed: ObservedState, last: Delivery): LoginStep | undefined {
+  const { login, accounts } = observed
   const active = accounts.get(fullName(last))
   const isRevoked = active?.origin === 'Revoked' && active.consents
   if (!isRevoked) return undefined
   const isRequested = hasNewRequest(login, requestBeforeRevoke(login, last))
-  if (isRequested || isHelpersOwnRevoke(seen, last, active)) return undefined
-  return rest('Revoked', describeRevoke(seen, active))
+  if (isRequested || isControllersOwnRevoke(observed, last, active)) return undefined
+  return rest('Revoked', describeRevoke(observed, active))
 }
 
 /** The request that was in force while the active password still worked. Only a later change ends a revoke. */
@@ -22,13 +22,13 @@ export function requestBeforeRevoke({ status }: Login, last: Delivery): string {
 }
 
 /**
- * A restored Secret and status can name an account that the helper itself has retired since the backup. That is not an
- * administrator's revoke. The sign is that one user did all three: minted the account, revoked it, and minted another
- * account that the backup does not know about. If the status shows that a helper was delivering that other password, it
- * does not matter who minted the revoked one.
+ * A restored Secret and status can name an account that the Login controller itself has retired since the backup. That
+ * must not be mistaken for a revocation by an administrator. The evidence is that the same user minted the account,
+ * revoked it, and minted another account that the backup does not know about. If the status shows that the controller
+ * was delivering that other password, it does not matter who minted the revoked one.
  */
-function isHelpersOwnRevoke(
-  { login, secret, accounts }: Seen,
+function isControllersOwnRevoke(
+  { login, secret, accounts }: ObservedState,
   last: Delivery,
   active: LoginAccount,
 ): boolean {
@@ -43,7 +43,7 @@ function isHelpersOwnRevoke(
   })
 }
 
-function describeRevoke({ accounts }: Seen, active: LoginAccount): string {
+function describeRevoke({ accounts }: ObservedState, active: LoginAccount): string {
   const { by = 'somebody', at = '' } = active.history[0] ?? {}
   const other = [...accounts.values()].find((account) => account.consents && hasLivePassword(account))
   const warning = other ? `. ${fullName(other)} still has a password` : ''

@@ -4,14 +4,14 @@
  */
 import type { LoginAccount } from '../accounts.ts'
 import { fullName } from '../login.ts'
-import { type LoginStep, rest, type Seen } from './step.ts'
+import { type LoginStep, type ObservedState, rest } from './step.ts'
 
-/** The first two checks that the helper sees may have begun before the last old pod ended. */
+/** The first two checks that the Login controller sees may have started before the last old pod terminated. */
 export const CHECKS_NEEDED = 3
 
 /** Waits until a check that began after the last old pod had ended finds no session of the old account. */
 export function awaitSessions(
-  { sessionChecks }: Seen,
+  { sessionChecks }: ObservedState,
   old: LoginAccount,
   active: LoginAccount,
 ): LoginStep | undefined {

@@ -1,29 +1,35 @@
 /** What the planner is given, and what it returns. */
 import type { V1Secret } from '@kubernetes/client-node'
 import type { Accounts, LoginAccount } from '../accounts.ts'
-import type { Reader } from '../consumers/consumers.ts'
+import type { Consumer } from '../consumers/consumers.ts'
 import type { Login } from '../login.ts'
 import type { Delivery, PasswordRef } from '../secret/secret.ts'
-import type { Pair } from '../secret/user-credentials.ts'
+import type { UserCredentials } from '../secret/user-credentials.ts'
 import { type State, state } from '../status.ts'
 
-/** What a pass has read from the cluster, and what its process remembers. */
-export interface Seen {
+/** What a reconciliation has read from the cluster, and what the process remembers from earlier ones. */
+export interface ObservedState {
   readonly login: Login
   readonly secret: V1Secret | undefined
   readonly accounts: Accounts
   /** Read only when a step asks for them. */
-  readonly readers?: readonly Reader[]
-  /** A password that this helper has minted and not delivered yet. Its account still has it. */
-  readonly held: (PasswordRef & Pair & { readonly cause?: MintCause }) | undefined
+  readonly consumers?: readonly Consumer[]
+  /** A password that this process has minted but not yet delivered. It is still the current password of its account. */
+  readonly held: (PasswordRef & UserCredentials & { readonly cause?: MintCause }) | undefined
   /** Identifies this process. */
-  readonly helper: string
+  readonly controllerId: string
   readonly now: number
   /** For how long the claim, the accounts' passwords and their condition Applied have stayed the same. */
   readonly quietMs: number
-  /** This pass has rendered the Secret already. If it still differs, a webhook changes it, and more writes would not help. */
+  /**
+   * This reconciliation has already rendered the Secret. If it still differs, a webhook is mutating it, and more writes
+   * would not help.
+   */
   readonly hasRendered?: boolean
-  /** By account: when the operator has counted its sessions, as far as this helper has seen since the last old pod ended. */
+  /**
+   * By account: the times of the operator's session counts that this process has seen since the last old pod
+   * terminated.
+   */
   readonly sessionChecks?: ReadonlyMap<string, ReadonlySet<string>> | undefined
   /** Later than now after several mints in a row. */
   readonly mayMintAt: number
@@ -33,7 +39,7 @@ export interface Seen {
 export interface IntactDelivery {
   readonly last: Delivery
   readonly secret: V1Secret
-  readonly pair: Pair
+  readonly credentials: UserCredentials
   readonly active: LoginAccount
 }
 
@@ -43,12 +49,12 @@ export type MintCause = 'first' | 'request' | 'schedule' | 'accounts' | 'repair'
 export const isRotation = (cause: MintCause): boolean => cause !== 'first' && cause !== 'repair'
 
 export type LoginStep =
-  /** Ends the pass, and writes this state to the status. */
+  /** Ends the reconciliation and writes this state to the status. */
   | { readonly do: 'rest'; readonly state: State }
   /** Lists the pods and workloads that name the Secret, and asks the planner again. It can try each restart as a dry run. */
-  | { readonly do: 'find-readers'; readonly triesRestarts?: true }
-  /** Writes the Secret with the same password. `note` and `abandon` change only the record or the claim. */
-  | { readonly do: 'note' | 'render' | 'abandon'; readonly secret: V1Secret }
+  | { readonly do: 'find-consumers'; readonly triesRestarts?: true }
+  /** Writes the Secret with the same password. `record` and `abandon` change only the record or the claim. */
+  | { readonly do: 'record' | 'render' | 'abandon'; readonly secret: V1Secret }
   /** Writes `trial`, which has a dummy password, as a dry run. Mints if that succeeds. */
   | {
       readonly do: 'mint'
@@ -63,10 +69,10 @@ export type LoginStep =
       readonly secret: V1Secret
       readonly cause: MintCause
     }
-  | { readonly do: 'restart'; readonly workloads: readonly Reader[]; readonly id: string }
+  | { readonly do: 'restart'; readonly workloads: readonly Consumer[]; readonly id: string }
   /** Both store a value that nobody knows. `prime` does it for an account that has never had one. */
   | { readonly do: 'revoke' | 'prime'; readonly account: LoginAccount }
-  /** Records that the rotation is complete. `spared` lists old accounts that the helper may not revoke. */
+  /** Records that the rotation is complete. `spared` lists the old accounts that the controller may not revoke. */
   | { readonly do: 'finish'; readonly secret: V1Secret; readonly spared: readonly LoginAccount[] }
 
 export const rest = (...args: Parameters<typeof state>): LoginStep => ({ do: 'rest', state: state(...args) })

@@ -1,13 +1,13 @@
-/** A phase of the planner: it stops before any mint if the helper must not write the Secret, or cannot. */
+/** A phase of the planner: stops before minting if the controller cannot or must not write the Secret. */
 import type { V1OwnerReference, V1Secret } from '@kubernetes/client-node'
 import { type Login, secretName } from '../login.ts'
 import { LOGIN_LABEL, readDelivery } from '../secret/secret.ts'
-import { type LoginStep, rest, type Seen } from './step.ts'
+import { type LoginStep, type ObservedState, rest } from './step.ts'
 
 const RENAME = 'choose another spec.secret.name'
 const DELETE = 'delete it, and a new password is delivered'
 
-export function refuseUnusableSecret({ login, secret }: Seen): LoginStep | undefined {
+export function rejectUnusableSecret({ login, secret }: ObservedState): LoginStep | undefined {
   if (!secret) return undefined
   const problem = findOtherOwner(login, secret) ?? findWriteProblem(login, secret)
   if (!problem) return undefined
@@ -28,9 +28,11 @@ function findOtherOwner(login: Login, secret: V1Secret): string | undefined {
   const owner = controller ?? owners[0]
   if (owner) return belongsTo(owner)
 
-  const whose = labelled ? `belongs to the Login ${labelled}` : 'exists, and does not belong to this Login'
+  const ownership = labelled
+    ? `belongs to the Login ${labelled}`
+    : 'exists, and does not belong to this Login'
   const handOver = `kubectl -n ${namespace} label --overwrite secret ${secretName(login)} ${LOGIN_LABEL}=${name}`
-  return `${whose}: ${RENAME}. Or, if only the application uses it, hand it over: ${handOver}`
+  return `${ownership}: ${RENAME}. Or, if only the application uses it, hand it over: ${handOver}`
 }
 
 const belongsTo = ({ kind, name }: V1OwnerReference): string => `belongs to ${kind} ${name}: ${RENAME}`

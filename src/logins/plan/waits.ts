@@ -2,36 +2,40 @@
 import { findAccountProblem, type LoginAccount, listedAccounts } from '../accounts.ts'
 import { fullName } from '../login.ts'
 import type { Delivery } from '../secret/secret.ts'
-import { type LoginStep, rest, type Seen } from './step.ts'
+import { type LoginStep, type ObservedState, rest } from './step.ts'
 
 export const SETTLE_SECONDS = 10
 
 /** Waits until every account in the spec exists, names this Login, and has the address that the Secret needs. */
-export function awaitAccounts({ login, accounts }: Seen): LoginStep | undefined {
+export function awaitAccounts({ login, accounts }: ObservedState): LoginStep | undefined {
   const problem = findAccountProblem(login, accounts)
   return problem && { do: 'rest', state: problem }
 }
 
 /** An AccountSet must check each new user first. It may find one that is in use, which must not be minted yet. */
-export function awaitUsers({ login, accounts }: Seen): LoginStep | undefined {
+export function awaitUsers({ login, accounts }: ObservedState): LoginStep | undefined {
   const unissued = listedAccounts(login, accounts).filter(({ origin }) => origin === 'NotIssued')
   return unissued.map(awaitReport).find(Boolean)
 }
 
 /**
- * Waits until the account's password works: the engine has reported it, or has had time to apply it. Then waits another
- * `graceMs`, in which a helper that holds the password can deliver it.
+ * Waits until the password of the account works: the engine has confirmed it, or has had time to apply it. Then waits
+ * another `graceMs`, so that a controller instance that holds the password can deliver it.
  */
 export function awaitEngine(
-  seen: Seen,
+  observed: ObservedState,
   account: LoginAccount,
   last: Delivery | undefined,
   { graceMs = 0 } = {},
 ): LoginStep | undefined {
-  return awaitReport(account) ?? awaitMissingRole(seen, account, last) ?? awaitQuiet(seen, account, graceMs)
+  return (
+    awaitReport(account) ??
+    awaitMissingRole(observed, account, last) ??
+    awaitQuiet(observed, account, graceMs)
+  )
 }
 
-/** Waits while the engine has yet to apply what the account stores, has refused it, or cannot be asked. */
+/** Waits while the engine has not yet applied what the account stores, has rejected it, or cannot be queried. */
 export function awaitReport(account: LoginAccount): LoginStep | undefined {
   const { status, reason, message } = account.applied
   const isOutstanding = status === 'False' || reason === 'Unreadable'
@@ -42,7 +46,7 @@ export function awaitReport(account: LoginAccount): LoginStep | undefined {
 
 /** If the engine reports on the active account and not on the new one, it probably has no role for the new one. */
 function awaitMissingRole(
-  { login, accounts }: Seen,
+  { login, accounts }: ObservedState,
   account: LoginAccount,
   last: Delivery | undefined,
 ): LoginStep | undefined {
@@ -60,7 +64,7 @@ function awaitMissingRole(
 }
 
 function awaitQuiet(
-  { login, now, quietMs }: Seen,
+  { login, now, quietMs }: ObservedState,
   account: LoginAccount,
   graceMs: number,
 ): LoginStep | undefined {

@@ -4,28 +4,28 @@ import type { V1Secret } from '@kubernetes/client-node'
 import { CallError } from '../../controller/call-error.ts'
 import { type LoginAccount, toPasswordRef } from '../accounts.ts'
 import { fullName, type LoginStatus, secretName } from '../login.ts'
-import { isRotation, type LoginStep, type MintCause, type Seen } from '../plan/step.ts'
+import { isRotation, type LoginStep, type MintCause, type ObservedState } from '../plan/step.ts'
 import { isBeforeFirstSecret, keepDelivering, lastDelivery } from '../secret/record.ts'
 import { type State, state } from '../status.ts'
-import type { Known } from './observe.ts'
+import type { PartialObservation } from './observe.ts'
 import { announce } from './report.ts'
 import { type LoginServices, type Memory, unwrap, within } from './services.ts'
-import type { Readers } from './workloads.ts'
+import type { ConsumerView } from './workloads.ts'
 
 interface Context {
   readonly services: LoginServices
-  readonly seen: Seen
-  readonly known: Known
+  readonly observed: ObservedState
+  readonly partial: PartialObservation
   readonly memory: Memory
-  readonly readers: Readers
+  readonly consumerView: ConsumerView
 }
 
 type Step<Name> = Extract<LoginStep, { do: Name }>
 
 export async function carryOut(context: Context, step: LoginStep): Promise<void> {
-  const { seen, readers } = context
+  const { observed, consumerView } = context
   switch (step.do) {
-    case 'note':
+    case 'record':
       return writeSecret(context, step.secret)
     case 'mint':
       return mint(context, step)
@@ -33,12 +33,12 @@ export async function carryOut(context: Context, step: LoginStep): Promise<void>
       return deliver(context, step)
     case 'render':
       await writeSecret(context, step.secret)
-      return say(context, 'Rendered', `updated Secret ${secretName(seen.login)}, and kept its password`)
+      return say(context, 'Rendered', `updated Secret ${secretName(observed.login)}, and kept its password`)
     case 'abandon':
       await writeSecret(context, step.secret)
       return say(context, 'Abandoned', 'gave up the rotation, and kept the password')
     case 'restart':
-      for (const name of await readers.restart(seen.login, step.workloads, step.id))
+      for (const name of await consumerView.restart(observed.login, step.workloads, step.id))
         await say(context, 'Restarted', `restarted ${name}`)
       return
     case 'revoke':
@@ -52,16 +52,16 @@ export async function carryOut(context: Context, step: LoginStep): Promise<void>
   }
 }
 
-const say = ({ services, seen }: Context, reason: string, note: string) =>
-  announce(services, seen.login, { reason, note, isWarning: false })
-const warn = ({ services, seen }: Context, reason: string, note: string) =>
-  announce(services, seen.login, { reason, note, isWarning: true })
+const say = ({ services, observed }: Context, reason: string, note: string) =>
+  announce(services, observed.login, { reason, note, isWarning: false })
+const warn = ({ services, observed }: Context, reason: string, note: string) =>
+  announce(services, observed.login, { reason, note, isWarning: true })
 
 async function mint(context: Context, { account, trial, cause }: Step<'mint'>): Promise<void> {
-  const { services, seen, memory } = context
-  if (isBeforeFirstSecret(seen.login, seen.secret)) {
-    const claim = { namespace: account.namespace, name: account.name, helper: services.helper }
-    await noteInStatus(context, { claim })
+  const { services, observed, memory } = context
+  if (isBeforeFirstSecret(observed.login, observed.secret)) {
+    const claim = { namespace: account.namespace, name: account.name, helper: services.controllerId }
+    await recordInStatus(context, { claim })
   }
   // Never mint what cannot be delivered.
   await writeSecret(context, trial, { isDryRun: true })
@@ -85,24 +85,28 @@ const CAUSES: Readonly<Record<MintCause, string>> = {
 }
 
 async function deliver(context: Context, { account, secret, cause }: Step<'deliver'>): Promise<void> {
-  const { services, seen, memory } = context
+  const { services, observed, memory } = context
   // An entry that only the Secret's record covers must stay until the status repeats that record.
-  const noted = keepDelivering(seen.login, lastDelivery(seen.login, undefined), seen.accounts)
-  const others = noted.filter(({ id }) => id !== account.id)
-  await noteInStatus(context, { delivering: [...others, toPasswordRef(account)] })
+  const recorded = keepDelivering(observed.login, lastDelivery(observed.login, undefined), observed.accounts)
+  const others = recorded.filter(({ id }) => id !== account.id)
+  await recordInStatus(context, { delivering: [...others, toPasswordRef(account)] })
   await writeSecret(context, secret, { hasNewPassword: true })
   memory.held = undefined
   if (isRotation(cause)) memory.mints = undefined
   services.onDelivery(cause)
-  const note = `wrote the password of ${fullName(account)} to Secret ${secretName(seen.login)}`
+  const note = `wrote the password of ${fullName(account)} to Secret ${secretName(observed.login)}`
   await say(context, 'Delivered', `${note}: ${CAUSES[cause]}`)
 }
 
 /** The write fails if the Login has changed since the plan. */
-async function noteInStatus({ services, seen, known }: Context, note: Partial<LoginStatus>): Promise<void> {
-  const { login } = seen
-  const status = { observedGeneration: -1, ...login.status, ...note }
-  if (!isDeepStrictEqual(status, login.status)) known.login = await services.cluster.setStatus(login, status)
+async function recordInStatus(
+  { services, observed, partial }: Context,
+  fields: Partial<LoginStatus>,
+): Promise<void> {
+  const { login } = observed
+  const status = { observedGeneration: -1, ...login.status, ...fields }
+  if (!isDeepStrictEqual(status, login.status))
+    partial.login = await services.cluster.setStatus(login, status)
 }
 
 async function revoke({ services }: Context, account: LoginAccount): Promise<void> {
@@ -119,11 +123,11 @@ async function finish(context: Context, { secret, spared }: Step<'finish'>): Pro
   await say(context, 'Finished', 'the rotation is complete')
 }
 
-/** mintonce checks `deliverTo` again when it writes. It is empty only with `--consent rbac`. */
+/** The mint service checks `deliverTo` again when it writes. It is empty only with `--consent rbac`. */
 const guards = ({ preconditions, deliverTo }: LoginAccount) => ({ preconditions, deliverTo })
 
 /** The API server finds the Secret invalid or too large, so another try would fail too. */
-export class SecretRefused extends Error {
+export class SecretRejected extends Error {
   readonly state: State
 
   constructor(name: string, { message }: CallError) {
@@ -136,12 +140,12 @@ export class SecretRefused extends Error {
 }
 
 async function writeSecret(
-  { services, seen }: Context,
+  { services, observed }: Context,
   secret: V1Secret,
   options?: { isDryRun?: boolean; hasNewPassword?: boolean },
 ): Promise<void> {
-  await services.cluster.writeSecret(secret, seen.secret, options).catch((error) => {
+  await services.cluster.writeSecret(secret, observed.secret, options).catch((error) => {
     const isInvalid = error instanceof CallError && (error.status === 422 || error.status === 413)
-    throw isInvalid ? new SecretRefused(secretName(seen.login), error) : error
+    throw isInvalid ? new SecretRejected(secretName(observed.login), error) : error
   })
 }

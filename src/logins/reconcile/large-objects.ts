@@ -1,22 +1,22 @@
 /**
- * A pass holds several copies of its Login and its Secret, and each can have a megabyte. So only a few passes hold
- * large objects at a time, and only one for each namespace. Ordinary passes never wait here.
+ * A reconciliation holds several copies of its Login and its Secret, and each can be a megabyte. To limit memory, only
+ * a few reconciliations hold large objects at a time, and only one per namespace. The others never wait here.
  */
 
-import { createGate, createTurns } from '../../controller/throttle.ts'
+import { createSemaphore, createTurns } from '../../controller/throttle.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Name } from '../login.ts'
 
-const LARGE_PASSES = 2
+const MAX_LARGE_RECONCILIATIONS = 2
 const LARGE_OBJECT_BYTES = 64 * 1024
 /** About 1,000 pods or workloads. */
-const LARGE_READERS_BYTES = 384 * 1024
+const LARGE_CONSUMERS_BYTES = 384 * 1024
 
 const TOO_LARGE = Symbol('too large')
 
 const sizeOf = (value: unknown): number => JSON.stringify(value)?.length ?? 0
 
-/** A function apart, so that the caller does not hold the value while it waits for its turn. */
+/** A separate function, so that the caller does not hold the value while it waits for its turn. */
 async function ifSmall<T>(read: Promise<T>, maxBytes: number): Promise<T | typeof TOO_LARGE> {
   const value = await read
   return sizeOf(value) > maxBytes ? TOO_LARGE : value
@@ -25,28 +25,28 @@ async function ifSmall<T>(read: Promise<T>, maxBytes: number): Promise<T | typeo
 /** Ends a turn, with the number of bytes that it has read. */
 type EndTurn = (bytesRead: number) => void
 
-export function createLargePasses(cluster: Cluster) {
+export function createLargeObjectLimiter(cluster: Cluster) {
   const takeNamespaceTurn = createTurns()
-  const gate = createGate(LARGE_PASSES)
+  const semaphore = createSemaphore(MAX_LARGE_RECONCILIATIONS)
 
-  /** Waits for the other large passes of the namespace, and then for a place among all namespaces. */
+  /** Waits for the other large reconciliations in the namespace, and then for a slot among all namespaces. */
   async function takeTurn(namespace: string): Promise<EndTurn> {
     const endNamespaceTurn = await takeNamespaceTurn(namespace)
-    await gate.enter()
+    await semaphore.acquire()
     return (bytesRead) => {
-      gate.leave()
+      semaphore.release()
       endNamespaceTurn(bytesRead)
     }
   }
 
-  /** Runs `pass` with a cluster whose reads wait for a turn once they meet something large. */
+  /** Runs `reconcile` with a cluster whose reads wait for a turn once one of them returns a large value. */
   return async function whenThereIsRoom<T>(
     namespace: string,
-    pass: (cluster: Cluster) => Promise<T>,
+    reconcile: (cluster: Cluster) => Promise<T>,
   ): Promise<T> {
     const reads = createReads(() => takeTurn(namespace))
     try {
-      return await pass(withLimits(cluster, reads))
+      return await reconcile(withLimits(cluster, reads))
     } finally {
       await reads.end()
     }
@@ -55,9 +55,9 @@ export function createLargePasses(cluster: Cluster) {
 
 type Reads = ReturnType<typeof createReads>
 
-/** The reads of one pass. The first large value is dropped, and read again when the pass has its turn. */
+/** The reads of one reconciliation. The first large value is dropped, and read again when its turn has come. */
 function createReads(takeTurn: () => Promise<EndTurn>) {
-  /** The pass keeps its turn until it ends. */
+  /** The turn is held until the reconciliation ends. */
   let turn: Promise<EndTurn> | undefined
   let bytesRead = 0
 
@@ -84,18 +84,18 @@ function createReads(takeTurn: () => Promise<EndTurn>) {
 }
 
 function withLimits(cluster: Cluster, { limited }: Reads): Cluster {
-  function findReaders(secret: Name, maxAgeMs = 0) {
+  function findConsumers(secret: Name, maxAgeMs = 0) {
     // The age counts from this call, so the second read can use the lists of the first.
     const askedAt = performance.now()
-    const read = () => cluster.findReaders(secret, maxAgeMs + performance.now() - askedAt)
-    return limited(LARGE_READERS_BYTES, read)
+    const read = () => cluster.findConsumers(secret, maxAgeMs + performance.now() - askedAt)
+    return limited(LARGE_CONSUMERS_BYTES, read)
   }
 
   return {
     ...cluster,
     getLogin: (name) => limited(LARGE_OBJECT_BYTES, () => cluster.getLogin(name)),
     getSecret: (name) => limited(LARGE_OBJECT_BYTES, () => cluster.getSecret(name)),
-    findReaders,
-    findWatchedReaders: (name) => limited(LARGE_READERS_BYTES, () => cluster.findWatchedReaders(name)),
+    findConsumers,
+    findWatchedConsumers: (name) => limited(LARGE_CONSUMERS_BYTES, () => cluster.findWatchedConsumers(name)),
   }
 }

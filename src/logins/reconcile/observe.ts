@@ -1,16 +1,16 @@
-/** The reads that come before each step of a pass. */
+/** The reads that precede each step of a reconciliation. */
 import type { V1Secret } from '@kubernetes/client-node'
 import { unless } from '../../controller/call-error.ts'
 import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from '../accounts.ts'
 import { accountNames, fullName, type Login, type Name, secretName } from '../login.ts'
 import { CHECKS_NEEDED } from '../plan/sessions.ts'
-import type { Seen } from '../plan/step.ts'
+import type { ObservedState } from '../plan/step.ts'
 import { findClaim, findUnrecorded, lastDelivery } from '../secret/record.ts'
 import { type MintClaim, readDelivery, recordedPasswords } from '../secret/secret.ts'
 import { type LoginServices, type Memory, unwrap, within } from './services.ts'
 
-/** What the pass has read so far. If it fails, its status is based on this. */
-export interface Known {
+/** What the reconciliation has read so far. If it fails, the status is based on this. */
+export interface PartialObservation {
   login: Login
   secret?: V1Secret | undefined
   accounts?: Accounts | undefined
@@ -25,29 +25,29 @@ const MINTS = { free: 3, longestPauseMs: 300_000, forgottenAfterMs: 900_000 }
  */
 export async function observe(
   services: LoginServices,
-  known: Known,
+  partial: PartialObservation,
   memory: Memory,
   remembered?: Accounts,
-): Promise<Seen | undefined> {
-  const { cluster, helper } = services
-  const { metadata } = known.login
-  const name = secretName(known.login)
+): Promise<ObservedState | undefined> {
+  const { cluster, controllerId } = services
+  const { metadata } = partial.login
+  const name = secretName(partial.login)
   const secret = await cluster.getSecret({ namespace: metadata.namespace, name })
   const login = await cluster.getLogin(metadata)
   if (login?.metadata.uid !== metadata.uid) return undefined
-  known.login = login
+  partial.login = login
   const hasNewSecretName = secretName(login) !== name
   if (hasNewSecretName) {
-    known.secret = undefined
-    return observe(services, known, memory)
+    partial.secret = undefined
+    return observe(services, partial, memory)
   }
-  known.secret = secret
-  known.accounts = undefined
+  partial.secret = secret
+  partial.accounts = undefined
   const accounts = remembered ?? (await readAccounts(services, login, secret))
-  known.accounts = accounts
+  partial.accounts = accounts
 
   const claim = findClaim(login, secret)
-  const isOvertaken = claim !== undefined && claim.helper !== helper
+  const isOvertaken = claim !== undefined && claim.helper !== controllerId
   if (isOvertaken || !isUndelivered(memory.held, secret, accounts)) memory.held = undefined
   const now = services.now()
   const quietMs = now - findQuietSince(memory, now, claim, accounts)
@@ -56,10 +56,10 @@ export async function observe(
     secret,
     accounts,
     held: memory.held,
-    helper,
+    controllerId,
     now,
     quietMs,
-    sessionChecks: noteSessionChecks(memory, secret, accounts),
+    sessionChecks: recordSessionChecks(memory, secret, accounts),
     mayMintAt: findNextMint(memory, now),
   }
 }
@@ -80,12 +80,12 @@ function findQuietSince(
   return memory.quiet.since
 }
 
-/** Counting needs no clock, so the operator's may differ from the helper's. */
-function noteSessionChecks(
+/** Counts the checks instead of comparing times, so clock skew between the two controllers does not matter. */
+function recordSessionChecks(
   memory: Memory,
   secret: V1Secret | undefined,
   accounts: Accounts,
-): Seen['sessionChecks'] {
+): ObservedState['sessionChecks'] {
   const isOtherDelivery = memory.sessions?.id !== readDelivery(secret)?.id
   if (isOtherDelivery) memory.sessions = undefined
   if (!memory.sessions) return undefined
@@ -122,7 +122,7 @@ async function readAccounts(
   async function read(name: Name): Promise<LoginAccount | undefined> {
     const isInSpec = isListed(login, name)
     const reading = readAccount(services, login, name)
-    // The helper may have lost its rights in the namespace of a former account.
+    // The controller may have lost its permissions in the namespace of a former account.
     const account = await (isInSpec ? reading : reading.catch(unless(403)))
     if (account?.consents) return account
     const password = recorded.find((each) => fullName(each) === fullName(name))

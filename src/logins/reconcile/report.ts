@@ -1,7 +1,7 @@
-/** How a pass ends: the status, Events and log lines. */
+/** Reports the result of a reconciliation in the status, in Events and in the log. */
 import { isDeepStrictEqual } from 'node:util'
 import { describeError, isConflict } from '../../controller/call-error.ts'
-import { type News, sendEvent } from '../../controller/report.ts'
+import { type EventContent, sendEvent } from '../../controller/report.ts'
 import {
   findCondition,
   fullName,
@@ -13,15 +13,15 @@ import {
 } from '../login.ts'
 import { findEndOfOldPassword, review } from '../obstacles/review.ts'
 import { requestBeforeRevoke } from '../plan/revoked.ts'
-import type { Seen } from '../plan/step.ts'
+import type { ObservedState } from '../plan/step.ts'
 import { keepDelivering, lastDelivery } from '../secret/record.ts'
 import type { Delivery } from '../secret/secret.ts'
 import { type Finding, nextStatus, REASONS, type State, state } from '../status.ts'
-import type { Known } from './observe.ts'
+import type { PartialObservation } from './observe.ts'
 import type { LoginServices } from './services.ts'
-import type { Readers } from './workloads.ts'
+import type { ConsumerView } from './workloads.ts'
 
-/** In these states the Secret has a working password, so the pass reviews whether the next rotation would work. */
+/** In these states the Secret has a working password, so the controller checks whether the next rotation would work. */
 const REVIEWED: readonly State['reason'][] = [
   'Delivered',
   'RotationBlocked',
@@ -33,25 +33,25 @@ const FIRST_REVIEW_MS = 5000
 /** An application that has saved its password fails soon after a rotation, and its owner is probably watching. */
 const AFTER_ROTATION = { forMs: 300_000, longestPauseMs: 30_000 }
 
-/** Writes the status of a pass that has nothing more to do. Returns the state, with the time of the next pass. */
+/** Writes the status when there is nothing more to do. Returns the state, with the time of the next reconciliation. */
 export async function reportRest(
   services: LoginServices,
-  seen: Seen,
+  observed: ObservedState,
   rest: State,
-  readers: Readers,
+  consumerView: ConsumerView,
 ): Promise<State> {
-  const last = lastDelivery(seen.login, seen.secret)
+  const last = lastDelivery(observed.login, observed.secret)
   if (!last || !REVIEWED.includes(rest.reason)) {
-    await report(services, seen, rest)
+    await report(services, observed, rest)
     return rest
   }
-  const findings = await readers.forReview(seen).then(
-    (found) => review(seen, last, found),
-    (error) => describeFailedReview(seen.login, error),
+  const findings = await consumerView.forReview(observed).then(
+    (found) => review(observed, last, found),
+    (error) => describeFailedReview(observed.login, error),
   )
-  const status = await report(services, seen, rest, findings)
+  const status = await report(services, observed, rest, findings)
   if (rest.reason !== 'Delivered') return rest
-  const nextReview = findNextReview(seen, last, status)
+  const nextReview = findNextReview(observed, last, status)
   return { ...rest, until: Math.min(rest.until ?? nextReview, nextReview) }
 }
 
@@ -62,20 +62,23 @@ function describeFailedReview(login: Login, error: unknown): readonly Finding[] 
   return [{ type: 'Rotatable', status: 'Unknown', reason: 'NotChecked', message: describeError(error) }]
 }
 
-/** A change of a workload starts no pass. So the helper reviews them soon after a change, and then at growing intervals. */
-function findNextReview(seen: Seen, last: Delivery, { conditions = [] }: LoginStatus): number {
+/**
+ * Workload changes do not trigger a reconciliation, so the consumers are reviewed soon after the status changes and
+ * then at growing intervals.
+ */
+function findNextReview(observed: ObservedState, last: Delivery, { conditions = [] }: LoginStatus): number {
   const transitions = conditions.map(({ lastTransitionTime }) => Date.parse(lastTransitionTime))
-  const endedAt = findEndOfOldPassword(seen, last)
+  const endedAt = findEndOfOldPassword(observed, last)
   const changedAt = Math.max(endedAt, ...transitions)
-  const pauseMs = Math.max(Math.abs(seen.now - changedAt), FIRST_REVIEW_MS)
-  const hasJustRotated = last.revision > 1 && seen.now - endedAt < AFTER_ROTATION.forMs
-  return seen.now + (hasJustRotated ? Math.min(pauseMs, AFTER_ROTATION.longestPauseMs) : pauseMs)
+  const pauseMs = Math.max(Math.abs(observed.now - changedAt), FIRST_REVIEW_MS)
+  const hasJustRotated = last.revision > 1 && observed.now - endedAt < AFTER_ROTATION.forMs
+  return observed.now + (hasJustRotated ? Math.min(pauseMs, AFTER_ROTATION.longestPauseMs) : pauseMs)
 }
 
 /** Writes the status, if it has changed. */
 export async function report(
   services: LoginServices,
-  { login, secret, accounts }: Known,
+  { login, secret, accounts }: PartialObservation,
   current: State,
   findings?: readonly Finding[],
 ): Promise<LoginStatus> {
@@ -89,26 +92,30 @@ export async function report(
   if (isDeepStrictEqual(JSON.parse(JSON.stringify(status)), login.status)) return status
 
   await services.cluster.setStatus(login, status)
-  for (const news of findNews(login, current, status)) await announce(services, login, news)
+  for (const content of findEvents(login, current, status)) await announce(services, login, content)
   return status
 }
 
 /** A reason gets an Event when it appears, unless it needs nobody's attention. */
-function findNews(before: Login, current: State, { conditions = [] }: LoginStatus): readonly News[] {
-  const news: News[] = []
+function findEvents(
+  before: Login,
+  current: State,
+  { conditions = [] }: LoginStatus,
+): readonly EventContent[] {
+  const events: EventContent[] = []
   for (const { type, status, reason, message } of conditions) {
     const isWarning = type === 'Degraded' || (type === 'Rotatable' && status !== 'True')
     const earlier = findCondition(before, type)
     const hasChanged = earlier?.reason !== reason || earlier.status !== status
-    if (isWarning && hasChanged) news.push({ reason, note: message, isWarning })
+    if (isWarning && hasChanged) events.push({ reason, note: message, isWarning })
   }
 
   const { reason, message } = current
   const needsHelp = REASONS[reason] === 'blocked' || REASONS[reason] === 'stalled'
   const isNotable = needsHelp || reason === 'WaitingForPods'
   const isNew = readyCondition(before)?.reason !== reason
-  if (isNotable && isNew) news.push({ reason, note: message, isWarning: needsHelp })
-  return news
+  if (isNotable && isNew) events.push({ reason, note: message, isWarning: needsHelp })
+  return events
 }
 
 /** After this many failures in a row, the status shows even a conflict, or the failure of a Login that was ready. */
@@ -116,11 +123,11 @@ const QUIET_FAILURES = 5
 
 export async function reportFailure(
   services: LoginServices,
-  known: Known,
+  partial: PartialObservation,
   failures: number,
   error: unknown,
 ): Promise<State> {
-  const { login } = known
+  const { login } = partial
   const failed = state('CallFailed', describeError(error))
   services.log(isConflict(error) ? 'debug' : 'warn', 'pass_failed', {
     login: fullName(login.metadata),
@@ -129,18 +136,18 @@ export async function reportFailure(
   const ready = readyCondition(login)
   const isReady = ready?.status === 'True' && ready.observedGeneration === login.metadata.generation
   const mayStayQuiet = (isReady || isConflict(error)) && failures < QUIET_FAILURES
-  if (!mayStayQuiet) await report(services, known, failed).catch(() => undefined)
+  if (!mayStayQuiet) await report(services, partial, failed).catch(() => undefined)
   return failed
 }
 
 /** Logs a step, and makes its Event. */
-export async function announce(services: LoginServices, login: Login, news: News): Promise<void> {
+export async function announce(services: LoginServices, login: Login, content: EventContent): Promise<void> {
   const { namespace, name, uid } = login.metadata
-  services.log(news.isWarning ? 'warn' : 'info', 'login', {
+  services.log(content.isWarning ? 'warn' : 'info', 'login', {
     login: fullName(login.metadata),
-    reason: news.reason,
-    message: news.note,
+    reason: content.reason,
+    message: content.note,
   })
   const regarding = { apiVersion: LOGIN_API_VERSION, kind: 'Login', namespace, name, uid }
-  await sendEvent(services, services.helper, { action: 'Deliver', regarding }, news)
+  await sendEvent(services, services.controllerId, { action: 'Deliver', regarding }, content)
 }

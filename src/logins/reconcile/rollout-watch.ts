@@ -4,28 +4,28 @@
  */
 import { sleep } from '../../core/time-limit.ts'
 import type { Cluster } from '../cluster.ts'
-import { isPod, kubectlName, type Reader, restartAnnotation } from '../consumers/consumers.ts'
-import type { WatchedReaders } from '../consumers/list-cache.ts'
-import { findOldReaders } from '../consumers/old-pods.ts'
+import { type Consumer, isPod, kubectlName, restartAnnotation } from '../consumers/consumers.ts'
+import type { WatchedConsumers } from '../consumers/list-cache.ts'
+import { findOldConsumers } from '../consumers/old-pods.ts'
 import { hasReached } from '../consumers/watches.ts'
 import { type Login, secretOf } from '../login.ts'
-import type { Seen } from '../plan/step.ts'
+import type { ObservedState } from '../plan/step.ts'
 import { lastDelivery } from '../secret/record.ts'
 import type { Memory } from './services.ts'
 
-/** How long a watch gets to show the helper's own restarts. */
+/** How long to wait for a watch to show the restarts that this process has made. */
 const CATCH_UP = { tries: 20, pauseMs: 50 }
 
 /** Undefined if only new lists can tell. */
-export async function findRolloutReaders(
+export async function findRolloutConsumers(
   cluster: Cluster,
-  seen: Seen,
+  observed: ObservedState,
   memory: Memory,
-): Promise<readonly Reader[] | undefined> {
-  const { login, secret, now } = seen
+): Promise<readonly Consumer[] | undefined> {
+  const { login, secret, now } = observed
   const last = lastDelivery(login, secret)
   if (!secret || !last?.isRolling) return undefined
-  const watched = await awaitOwnRestarts(cluster, seen, memory)
+  const watched = await awaitOwnRestarts(cluster, observed, memory)
   if (!watched) return undefined
 
   // This comes before the restarts, so the end of an old pod takes the watch past this version.
@@ -35,31 +35,31 @@ export async function findRolloutReaders(
       version: await cluster.readPodsVersion(login.metadata.namespace),
     }
 
-  const { readers, podsVersion } = watched
-  const showsOldPod = findOldReaders(readers, { login, secret, last, now }).some(isPod)
+  const { consumers, podsVersion } = watched
+  const showsOldPod = findOldConsumers(consumers, { login, secret, last, now }).some(isPod)
   const showsEveryOldPod =
-    hasReached(podsVersion, memory.podsAfterDelivery.version) && !readers.some(isStarting)
-  return showsOldPod || showsEveryOldPod ? readers : undefined
+    hasReached(podsVersion, memory.podsAfterDelivery.version) && !consumers.some(isStarting)
+  return showsOldPod || showsEveryOldPod ? consumers : undefined
 }
 
 /** It may have read the old password, which only a later status would show. */
-const isStarting = ({ isScheduled, hasStarted }: Reader): boolean => isScheduled === true && !hasStarted
+const isStarting = ({ isScheduled, hasStarted }: Consumer): boolean => isScheduled === true && !hasStarted
 
 /** This process has restarted the workload, but the workload does not show it. */
-export function lacksRestart(reader: Reader, login: Login, { restarted }: Memory): boolean {
-  if (!restarted?.names.has(kubectlName(reader))) return false
-  return reader.annotations[restartAnnotation(login)] !== restarted.id
+export function lacksRestart(consumer: Consumer, login: Login, { restarted }: Memory): boolean {
+  if (!restarted?.names.has(kubectlName(consumer))) return false
+  return consumer.annotations[restartAnnotation(login)] !== restarted.id
 }
 
 /** A restart that the watch has not shown yet would look like one that a controller has undone. */
 async function awaitOwnRestarts(
   cluster: Cluster,
-  { login }: Seen,
+  { login }: ObservedState,
   memory: Memory,
-): Promise<WatchedReaders | undefined> {
+): Promise<WatchedConsumers | undefined> {
   for (let tries = 0; tries < CATCH_UP.tries; tries += 1) {
-    const watched = await cluster.findWatchedReaders(secretOf(login))
-    if (!watched?.readers.some((reader) => lacksRestart(reader, login, memory))) return watched
+    const watched = await cluster.findWatchedConsumers(secretOf(login))
+    if (!watched?.consumers.some((consumer) => lacksRestart(consumer, login, memory))) return watched
     await sleep(CATCH_UP.pauseMs)
   }
   return undefined

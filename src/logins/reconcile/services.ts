@@ -1,24 +1,24 @@
-/** What a pass works with. */
+/** The dependencies of a reconciliation, and the state that is kept between reconciliations. */
 import type { Answer, Client } from '../../client/client.ts'
 import { CallError } from '../../controller/call-error.ts'
 import type { Deps } from '../../core/deps.ts'
 import { timeLimit } from '../../core/time-limit.ts'
 import type { Accounts, ConsentProof } from '../accounts.ts'
 import type { Cluster } from '../cluster.ts'
-import type { MintCause, Seen } from '../plan/step.ts'
+import type { MintCause, ObservedState } from '../plan/step.ts'
 
 export interface LoginServices extends Pick<Deps, 'now' | 'log'> {
   readonly cluster: Cluster
   readonly mintonce: Pick<Client, 'get' | 'mint' | 'revoke'>
   readonly consent: ConsentProof
-  /** Differs in each process. */
-  readonly helper: string
+  /** Identifies this process in claims and Events. */
+  readonly controllerId: string
   readonly onDelivery: (cause: MintCause) => void
 }
 
-/** What a process remembers about a Login between passes. Losing it costs time and one mint, at most. */
+/** What a process remembers about a Login between reconciliations. Losing it costs time and at most one mint. */
 export interface Memory {
-  held?: Seen['held']
+  held?: ObservedState['held']
   /** What `quietMs` is about, and since when it has been so. */
   quiet?: { readonly fingerprint: string; readonly since: number }
   /** Mints since the last rotation that was asked for. */
@@ -29,23 +29,23 @@ export interface Memory {
   podsAfterDelivery?: { readonly id: string; readonly version: string }
   /** The workloads whose restart has passed a dry run. Each rotation tries them again. */
   restartable?: ReadonlySet<string>
-  /** `Seen.sessionChecks`, and the delivery that they are for. It starts when a pass first waits for sessions. */
+  /** `ObservedState.sessionChecks` and the id of their delivery. Set when a reconciliation first waits for sessions. */
   sessions?: { readonly id: string; readonly checks: Map<string, Set<string>> } | undefined
-  /** The accounts of a Login whose last pass ended with `Delivered`. */
+  /** The accounts of a Login whose last reconciliation ended with `Delivered`. */
   accountsAtRest?: Accounts | undefined
-  /** Passes in a row that have failed. */
+  /** The number of consecutive failed reconciliations. */
   failures?: number
 }
 
 const MINTONCE_TIMEOUT_MS = 60_000
 
-/** Gives a call to mintonce its time limit. */
+/** Applies the time limit to a call to the mint service. */
 export function within<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const { signal, release } = timeLimit(MINTONCE_TIMEOUT_MS)
   return work(signal).finally(release)
 }
 
-/** The value of mintonce's answer. A failure becomes a `CallError`. */
+/** The value of a response from the mint service. A failure becomes a `CallError`. */
 export function unwrap<T>(what: string, answer: Answer<T>): T {
   if (answer.ok) return answer.value
   const { failure } = answer

@@ -1,52 +1,55 @@
-/** A pass's view of the pods and workloads that read the Secret: it lists them, tries their restarts, and restarts them. */
+/**
+ * One reconciliation's view of the consumers of the Secret: lists them, tries their restarts as dry runs, and restarts
+ * them.
+ */
 
 import { CallError, unless } from '../../controller/call-error.ts'
 import { forEachLimited } from '../../core/concurrency.ts'
-import { isRestartable, kubectlName, type Reader, restartAnnotation } from '../consumers/consumers.ts'
+import { type Consumer, isRestartable, kubectlName, restartAnnotation } from '../consumers/consumers.ts'
 import { type Login, secretOf } from '../login.ts'
-import type { Seen } from '../plan/step.ts'
+import type { ObservedState } from '../plan/step.ts'
 import { lastDelivery } from '../secret/record.ts'
-import { findRolloutReaders, lacksRestart } from './rollout-watch.ts'
+import { findRolloutConsumers, lacksRestart } from './rollout-watch.ts'
 import type { LoginServices, Memory } from './services.ts'
 
-/** For the conditions of a Login at rest, a list that another Login has just asked for is recent enough. */
+/** For the conditions of an idle Login, a list that another Login has just requested is recent enough. */
 const RECENT_MS = 3000
 const PATCHES_AT_ONCE = 4
 const TRIAL_ID = '0'.repeat(16)
-/** How admission policies and webhooks say no. */
-const REFUSALS: readonly (number | undefined)[] = [400, 403, 422]
+/** The status codes with which admission policies and webhooks reject a request. */
+const REJECTION_STATUSES: readonly (number | undefined)[] = [400, 403, 422]
 
-export type Readers = ReturnType<typeof createReaders>
+export type ConsumerView = ReturnType<typeof createConsumerView>
 
-/** Lives for one pass, so a refused restart is tried again in the next. */
-export function createReaders({ cluster }: LoginServices, memory: Memory) {
-  /** A list that was begun after the pass had seen this delivery. */
-  let listed: { readonly id: string | undefined; readonly readers: readonly Reader[] } | undefined
+/** Lives for one reconciliation, so a rejected restart is retried in the next one. */
+export function createConsumerView({ cluster }: LoginServices, memory: Memory) {
+  /** A list that was started after this reconciliation had observed the delivery with this id. */
+  let listed: { readonly id: string | undefined; readonly consumers: readonly Consumer[] } | undefined
   /** By workload: why its restart has failed, or has failed as a dry run. */
   const failed = new Map<string, string>()
-  const refused = new Map<string, string>()
+  const rejected = new Map<string, string>()
   let hasTriedAll = false
 
-  const list = (login: Login, maxAgeMs: number) => cluster.findReaders(secretOf(login), maxAgeMs)
+  const list = (login: Login, maxAgeMs: number) => cluster.findConsumers(secretOf(login), maxAgeMs)
   /** For the checks, a watch is recent enough: a workload may also change just after a list. */
-  const watched = async (login: Login) => (await cluster.findWatchedReaders(secretOf(login)))?.readers
+  const watched = async (login: Login) => (await cluster.findWatchedConsumers(secretOf(login)))?.consumers
 
-  async function listOnce({ login, secret }: Seen): Promise<readonly Reader[]> {
+  async function listOnce({ login, secret }: ObservedState): Promise<readonly Consumer[]> {
     const id = lastDelivery(login, secret)?.id
-    if (!listed || listed.id !== id) listed = { id, readers: await list(login, 0) }
-    return listed.readers
+    if (!listed || listed.id !== id) listed = { id, consumers: await list(login, 0) }
+    return listed.consumers
   }
 
   /** Adds the outcome of this process's restarts: failed, or undone by a controller. */
-  function withRestarts({ login }: Seen, readers: readonly Reader[]) {
-    return readers.map((reader): Reader => {
-      const hindrance = lacksRestart(reader, login, memory) ? 'undone' : reader.hindrance
-      return { ...reader, refusal: failed.get(kubectlName(reader)), hindrance }
+  function withRestarts({ login }: ObservedState, consumers: readonly Consumer[]) {
+    return consumers.map((consumer): Consumer => {
+      const restartBlocker = lacksRestart(consumer, login, memory) ? 'undone' : consumer.restartBlocker
+      return { ...consumer, restartRejection: failed.get(kubectlName(consumer)), restartBlocker }
     })
   }
 
   /** Annotates each workload's pod template. One that fails does not hold up the others. Returns the errors. */
-  async function annotate(login: Login, workloads: readonly Reader[], id: string, isDryRun: boolean) {
+  async function annotate(login: Login, workloads: readonly Consumer[], id: string, isDryRun: boolean) {
     const errors = new Map<string, unknown>()
     await forEachLimited(workloads, PATCHES_AT_ONCE, (workload) =>
       cluster
@@ -56,58 +59,65 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
     return errors
   }
 
-  /** Tries the restarts that have not been tried yet, and adds the refusals. */
-  async function withTrials({ login }: Seen, readers: readonly Reader[]): Promise<readonly Reader[]> {
-    if (login.spec.restart === false || login.spec.rotation?.skipChecks) return readers
-    const workloads = readers.filter(isRestartable)
-    const isUntried = (name: string) => !memory.restartable?.has(name) && !refused.has(name)
+  /** Tries the restarts that have not been tried yet as dry runs, and adds the rejections to the consumers. */
+  async function withTrials(
+    { login }: ObservedState,
+    consumers: readonly Consumer[],
+  ): Promise<readonly Consumer[]> {
+    if (login.spec.restart === false || login.spec.rotation?.skipChecks) return consumers
+    const workloads = consumers.filter(isRestartable)
+    const isUntried = (name: string) => !memory.restartable?.has(name) && !rejected.has(name)
     const untried = workloads.filter((workload) => isUntried(kubectlName(workload)))
     for (const [name, error] of await annotate(login, untried, TRIAL_ID, true)) {
-      const isRefusal = error instanceof CallError && REFUSALS.includes(error.status)
-      if (!isRefusal) throw error
-      refused.set(name, describeRefusal(error))
+      const isRejection = error instanceof CallError && REJECTION_STATUSES.includes(error.status)
+      if (!isRejection) throw error
+      rejected.set(name, describeRejection(error))
     }
-    memory.restartable = new Set(workloads.map(kubectlName).filter((name) => !refused.has(name)))
-    return readers.map((reader) => ({ ...reader, refusal: refused.get(kubectlName(reader)) }))
+    memory.restartable = new Set(workloads.map(kubectlName).filter((name) => !rejected.has(name)))
+    return consumers.map((consumer) => ({
+      ...consumer,
+      restartRejection: rejected.get(kubectlName(consumer)),
+    }))
   }
 
   return {
-    async current(seen: Seen): Promise<readonly Reader[]> {
-      const id = lastDelivery(seen.login, seen.secret)?.id
-      // What was done for an earlier password says nothing about this one.
+    async current(observed: ObservedState): Promise<readonly Consumer[]> {
+      const id = lastDelivery(observed.login, observed.secret)?.id
+      // Restarts for an earlier password do not count for this one.
       if (memory.restarted?.id !== id) {
         delete memory.restarted
         failed.clear()
       }
       const hasListed = listed !== undefined && listed.id === id
-      const fromWatches = hasListed ? undefined : await findRolloutReaders(cluster, seen, memory)
-      return withRestarts(seen, fromWatches ?? (await listOnce(seen)))
+      const fromWatches = hasListed ? undefined : await findRolloutConsumers(cluster, observed, memory)
+      return withRestarts(observed, fromWatches ?? (await listOnce(observed)))
     },
 
-    async beforeRotation(seen: Seen): Promise<readonly Reader[]> {
-      const listing = watched(seen.login).then((found) => found ?? listOnce(seen))
-      // Without restarts, only the check needs the right to list workloads.
-      const mayBeForbidden = seen.login.spec.restart === false
-      const readers = await (mayBeForbidden ? listing.catch(unless(403)) : listing)
+    async beforeRotation(observed: ObservedState): Promise<readonly Consumer[]> {
+      const listing = watched(observed.login).then((found) => found ?? listOnce(observed))
+      // Without restarts, only the check needs permission to list workloads.
+      const mayBeForbidden = observed.login.spec.restart === false
+      const consumers = await (mayBeForbidden ? listing.catch(unless(403)) : listing)
       if (!hasTriedAll) memory.restartable = new Set()
       hasTriedAll = true
-      return withTrials(seen, readers ?? [])
+      return withTrials(observed, consumers ?? [])
     },
 
-    async forReview(seen: Seen): Promise<readonly Reader[]> {
-      const readers = (await watched(seen.login)) ?? listed?.readers ?? (await list(seen.login, RECENT_MS))
-      return withTrials(seen, readers)
+    async forReview(observed: ObservedState): Promise<readonly Consumer[]> {
+      const consumers =
+        (await watched(observed.login)) ?? listed?.consumers ?? (await list(observed.login, RECENT_MS))
+      return withTrials(observed, consumers)
     },
 
-    /** Returns the workloads that were restarted. The API server's refusals show in the next list. */
-    async restart(login: Login, workloads: readonly Reader[], id: string): Promise<readonly string[]> {
+    /** Returns the workloads that were restarted. Rejected restarts appear in the next result of `current`. */
+    async restart(login: Login, workloads: readonly Consumer[], id: string): Promise<readonly string[]> {
       const errors = await annotate(login, workloads, id, false)
       const done = workloads.map(kubectlName).filter((name) => !errors.has(name))
       memory.restarted = { id, names: new Set([...(memory.restarted?.names ?? []), ...done]) }
       if (done.length > 0) listed = undefined
       for (const [name, error] of errors) {
         if (!(error instanceof CallError) || error.status === undefined) throw error
-        failed.set(name, describeRefusal(error))
+        failed.set(name, describeRejection(error))
         memory.restartable = new Set()
       }
       return done
@@ -116,10 +126,10 @@ export function createReaders({ cluster }: LoginServices, memory: Memory) {
 }
 
 /** The remedy must still fit into the message. */
-const MAX_REFUSAL_LENGTH = 400
+const MAX_REJECTION_LENGTH = 400
 
-function describeRefusal({ message }: CallError): string {
-  const reason = message.replace(/^could not restart \S+ \((\d+)\)/, '$1').slice(0, MAX_REFUSAL_LENGTH)
+function describeRejection({ message }: CallError): string {
+  const reason = message.replace(/^could not restart \S+ \((\d+)\)/, '$1').slice(0, MAX_REJECTION_LENGTH)
   const isOwnPolicy = message.includes('mintonce-logins-workloads')
   return isOwnPolicy
     ? 'a mutating webhook or policy changes it too, which the policy mintonce-logins-workloads forbids'

@@ -1,16 +1,16 @@
 /** The placeholders in a Login's `spec.secret.data`. */
 import { parseServerAddress } from '../../core/server-address.ts'
 import { percentEncode } from '../../core/template.ts'
-import type { Pair } from './user-credentials.ts'
+import type { UserCredentials } from './user-credentials.ts'
 
 const PLACEHOLDER = /\{(username|password|host|port|dbname)\}/g
 
 type Values = Readonly<Record<string, string | undefined>>
 
 /** A part that the address lacks is undefined. */
-function valuesOf(pair: Pair, address: string | undefined): Values {
+function valuesOf(credentials: UserCredentials, address: string | undefined): Values {
   const { host, port, database } = parseServerAddress(address) ?? {}
-  const { username, password } = pair
+  const { username, password } = credentials
   return { username, password, host, port: port?.toString(), dbname: database || undefined }
 }
 
@@ -18,8 +18,12 @@ const namesIn = (template: string): readonly string[] =>
   [...template.matchAll(PLACEHOLDER)].map(([, name = '']) => name)
 
 /** Undefined if the address lacks a part that the template uses. */
-export function fill(template: string, pair: Pair, address: string | undefined): string | undefined {
-  const values = valuesOf(pair, address)
+export function fill(
+  template: string,
+  credentials: UserCredentials,
+  address: string | undefined,
+): string | undefined {
+  const values = valuesOf(credentials, address)
   const names = namesIn(template)
   if (names.some((name) => values[name] === undefined)) return undefined
   // A whole value has no structure to protect, and `PGUSER` must not be percent-encoded.
@@ -34,7 +38,7 @@ function encode(name: string, value: string): string {
   return isIpv6 ? `[${value}]` : percentEncode(value)
 }
 
-/** Says which placeholder this account's address cannot fill, and what to do. */
+/** Describes the placeholder that the address of this account cannot fill, and how to fix it. */
 export function findAddressProblem(
   data: Readonly<Record<string, string>>,
   credential: string,

@@ -37,8 +37,8 @@ export const findClaim = (login: Login, secret: V1Secret | undefined): MintClaim
   isBeforeFirstSecret(login, secret) ? login.status?.claim : readClaim(secret)
 
 /**
- * The passwords that a helper was about to deliver, and that the record does not name. They may have reached pods before
- * the Secret was lost.
+ * The passwords that the controller was about to deliver and that are missing from the record. They may have reached
+ * pods before the Secret was lost.
  */
 export function findUnrecorded({ status }: Login, last: Delivery | undefined): readonly PasswordRef[] {
   const isRecorded = ({ id }: PasswordRef) => recordedPasswords(last).some((password) => password.id === id)

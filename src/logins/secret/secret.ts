@@ -1,4 +1,7 @@
-/** The login Secret: what the application reads, and the record from which the next pass continues. */
+/**
+ * The Secret of a Login: the data that the application reads, and the record from which the next reconciliation
+ * continues.
+ */
 import { hash } from 'node:crypto'
 import type { V1Secret } from '@kubernetes/client-node'
 import { CA_KEY, type ClientTls, toClientTls } from '../../core/client-tls.ts'
@@ -9,14 +12,14 @@ import { read } from '../../engines/shape.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
 import { GROUP, type Login, type Name, secretName } from '../login.ts'
 import { fill } from './placeholders.ts'
-import type { Pair } from './user-credentials.ts'
+import type { UserCredentials } from './user-credentials.ts'
 
 /** Names the Login that may write the Secret. */
 export const LOGIN_LABEL = `${GROUP}/login`
 const RECORD = `${GROUP}/record`
 const CLAIM = `${GROUP}/claim`
 
-/** A Credential, and the `status.password.id` of one of its passwords. A password set by hand has an empty id. */
+/** A Credential and the `status.password.id` of one of its passwords. A manually set password has an empty id. */
 export interface PasswordRef extends Name {
   readonly id: string
 }
@@ -47,10 +50,11 @@ export const recordedPasswords = (delivery: Delivery | undefined): readonly Pass
   delivery ? [delivery, ...delivery.retiring] : []
 
 /**
- * A helper writes this before it mints, and delivers only while no other helper has replaced it. So a helper that has
- * fallen behind can neither replace a delivered password nor deliver a replaced one.
+ * A controller instance writes this before it mints, and delivers only if no other instance has replaced it. As a
+ * result, an instance that has fallen behind can neither replace a delivered password nor deliver a replaced one.
  */
 export interface MintClaim extends Name {
+  /** The `controllerId` of the process. The name of this field is part of the stored format. */
   readonly helper: string
 }
 
@@ -96,7 +100,7 @@ export function readDelivery(secret: V1Secret | undefined): Delivery | undefined
 }
 
 /** The username and password. Undefined unless they are the ones that were delivered. */
-export function readPair(secret: V1Secret | undefined): Pair | undefined {
+export function readUserCredentials(secret: V1Secret | undefined): UserCredentials | undefined {
   const { id, digest } = read(STORED, annotation(secret, RECORD))
   const [username = '', password = ''] = ['username', 'password'].map((key) =>
     decodeData(secret?.data?.[key]),
@@ -106,16 +110,16 @@ export function readPair(secret: V1Secret | undefined): Pair | undefined {
 
 /** The keys that others have put into the Secret, and that contain its password. */
 export function findStaleKeys(secret: V1Secret | undefined): readonly string[] {
-  const pair = readPair(secret)
-  if (!pair) return []
+  const credentials = readUserCredentials(secret)
+  if (!credentials) return []
   const ours = read(STORED, annotation(secret, RECORD)).keys.data
   return Object.entries(secret?.data ?? {})
-    .filter(([key, value]) => !ours.includes(key) && decodeData(value)?.includes(pair.password))
+    .filter(([key, value]) => !ours.includes(key) && decodeData(value)?.includes(credentials.password))
     .map(([key]) => key)
 }
 
 /** Shows an edit of the password. Its 190 random bits cannot be found from this. */
-const digestOf = (id: string, { username, password }: Pair): string =>
+const digestOf = (id: string, { username, password }: UserCredentials): string =>
   hash('sha256', JSON.stringify([id, username, password])).slice(0, 16)
 
 export function readClaim(secret: V1Secret | undefined): MintClaim | undefined {
@@ -136,7 +140,7 @@ export function withClaim(secret: V1Secret, claim: MintClaim | undefined): V1Sec
 export function render(
   login: Login,
   current: V1Secret | undefined,
-  pair: Pair,
+  credentials: UserCredentials,
   delivery: Delivery,
 ): V1Secret {
   const {
@@ -158,7 +162,7 @@ export function render(
     password: '{password}',
   }
   const values = Object.entries(templates).flatMap(([key, template]) => {
-    const text = fill(template, pair, delivery.address)
+    const text = fill(template, credentials, delivery.address)
     // While the address lacks a part, the key stays as it is. No new password is delivered meanwhile.
     const value = text === undefined ? current?.data?.[key] : encodeData(text)
     return value === undefined ? [] : [[key, value]]
@@ -171,7 +175,7 @@ export function render(
     annotations: sortedKeys(annotations),
   }
   const { namespace, name, id, revision, at, request, isRolling, retiring, abandonedAt, address } = delivery
-  const digest = digestOf(id, pair)
+  const digest = digestOf(id, credentials)
   const record = {
     namespace,
     name,

@@ -1,5 +1,5 @@
 /** The username and password that a Login delivers. */
-export interface Pair {
+export interface UserCredentials {
   readonly username: string
   readonly password: string
 }

@@ -13,7 +13,7 @@ import {
 } from '../../credentials/secret/account-secret.ts'
 import { ADDRESS } from '../../credentials/secret/address.ts'
 import { DELIVER_TO } from '../../credentials/secret/consent.ts'
-import { MAX_TTL, readDeadline } from '../../credentials/secret/expiry-time.ts'
+import { MAX_TTL, readExpiryTime } from '../../credentials/secret/expiry-time.ts'
 import { examineSecret } from '../../credentials/secret/origin.ts'
 import { FORMAT } from '../../credentials/secret/ownership.ts'
 import { REQUIRE_REASON } from '../../credentials/secret/reason.ts'
@@ -123,7 +123,7 @@ function readPassword(secret: Secret): Pick<AccountSecret, 'password' | 'fullRev
       endsAt: revokes[0]?.at,
     }
   }
-  const expiresAt = readDeadline(secret, record)
+  const expiresAt = readExpiryTime(secret, record)
   const verifier = cutBytes(value, MAX_BYTES)
   return {
     password: { is: 'live', id: valueId(value), verifier, expiresAt, lastRevokeId },

@@ -1,6 +1,6 @@
 /** How a pass ends: the status, Events and log lines. */
 import { isDeepStrictEqual } from 'node:util'
-import { type News, sendEvent } from '../../controller/report.ts'
+import { type EventContent, sendEvent } from '../../controller/report.ts'
 import { ACCOUNT_SET_API_VERSION, type AccountSet, type AccountSetStatus } from '../account-set.ts'
 import { fitMessage } from './message-size.ts'
 import type { OperatorServices } from './services.ts'
@@ -22,14 +22,17 @@ export async function report(
   return written
 }
 
-function findSecondWriter(before: AccountSetStatus | undefined, status: AccountSetStatus): readonly News[] {
+function findSecondWriter(
+  before: AccountSetStatus | undefined,
+  status: AccountSetStatus,
+): readonly EventContent[] {
   const condition = repeatedRepairsCondition(status)
   if (condition === undefined || repeatedRepairsCondition(before) !== undefined) return []
   return [{ reason: 'RepeatedRepairs', note: condition.message, isWarning: true }]
 }
 
 /** A reason, a failure or a warning gets an Event when it appears. */
-function findNews(before: AccountSetStatus | undefined, status: AccountSetStatus): readonly News[] {
+function findNews(before: AccountSetStatus | undefined, status: AccountSetStatus): readonly EventContent[] {
   const known = new Map(allRowsOf(before).map((row) => [row.credential, row]))
   const ofUsers = allRowsOf(status).flatMap((user) => findUserNews(known.get(user.credential), user))
   const ready = readyCondition(status)
@@ -44,8 +47,8 @@ function allRowsOf(status: AccountSetStatus | undefined): readonly Row[] {
   return [...rowsOf(status ?? {}), ...people]
 }
 
-function findUserNews(before: Row | undefined, user: Row): readonly News[] {
-  const warn = (reason: string, text = ''): News => ({
+function findUserNews(before: Row | undefined, user: Row): readonly EventContent[] {
+  const warn = (reason: string, text = ''): EventContent => ({
     reason,
     note: `${user.credential}: ${text}`,
     isWarning: true,
@@ -60,7 +63,11 @@ function findUserNews(before: Row | undefined, user: Row): readonly News[] {
 }
 
 /** Logs the news, and makes its Event. */
-export async function announce(services: OperatorServices, set: AccountSet, news: News): Promise<void> {
+export async function announce(
+  services: OperatorServices,
+  set: AccountSet,
+  news: EventContent,
+): Promise<void> {
   const { namespace, name, uid } = set.metadata
   services.log(news.isWarning ? 'warn' : 'info', 'account_set', {
     accountSet: `${namespace}/${name}`,

@@ -2,7 +2,7 @@
 import type { Cause } from '../../core/failure.ts'
 import { filledAt, isObject, own } from '../../core/json.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'
-import { refusedByEngine } from '../../engines/index.ts'
+import { rejectedByEngine } from '../../engines/index.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import type { NameProblem } from './release-accounts.ts'
 
@@ -29,11 +29,11 @@ export function findChartNameProblems(
   const usesReleaseName = rules.valuesPath === undefined && !rules.chartNamesSecrets
   const byName = usesReleaseName ? [...findPlacementProblems(release), ...misspelled(usernames)] : []
   const doubts = [...byName, ...repeated(rules, release, usernames)]
-  const refused = [...usernames].flatMap((username) => {
-    const problem = refusedByEngine(username, rules.format, rules.secretLabels)
+  const rejected = [...usernames].flatMap((username) => {
+    const problem = rejectedByEngine(username, rules.format, rules.secretLabels)
     return problem ? { usernames: [username], cause: invalid('spec.values', problem) } : []
   })
-  return [...dotted(release), ...refused, ...doubts.map((doubt) => ({ ...doubt, dependsOnChart: true }))]
+  return [...dotted(release), ...rejected, ...doubts.map((doubt) => ({ ...doubt, dependsOnChart: true }))]
 }
 
 /** Most charts look for `<.Release.Name>.<account>.account` where they are installed. The Secret follows the HelmRelease. */

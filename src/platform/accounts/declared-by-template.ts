@@ -34,7 +34,7 @@ export function declaredByTemplate(
 ): Result<Account> {
   const { metadata, spec } = template
   const { name, namespace = '', uid } = metadata
-  const refuse = (problem: string) =>
+  const reject = (problem: string) =>
     fail({
       reason: 'account_invalid',
       name,
@@ -43,9 +43,9 @@ export function declaredByTemplate(
   const username = textAt(spec, 'username') ?? ''
   const format = formats.get(textAt(spec, 'format', 'name') ?? '')
   if (own(spec, 'bucketAccess'))
-    return refuse("spec.bucketAccess: an object store issues these keys; use the platform's own API")
-  if (!format) return refuse("spec.format.name is not a built-in format; use the platform's own API")
-  if (usernameProblem(username)) return refuse(`spec.username ${usernameProblem(username)}`)
+    return reject("spec.bucketAccess: an object store issues these keys; use the platform's own API")
+  if (!format) return reject("spec.format.name is not a built-in format; use the platform's own API")
+  if (usernameProblem(username)) return reject(`spec.username ${usernameProblem(username)}`)
   if (metadata.deletionTimestamp)
     return fail({ reason: 'credential_not_found', name, why: 'its CredentialTemplate is being deleted' })
 

@@ -10,19 +10,19 @@ import type { HelmRelease } from '../../k8s/objects.ts'
 import { type CredentialInRelease, declaredByDefinition } from './declared-by-definition.ts'
 import { declaredByTemplate } from './declared-by-template.ts'
 
-interface Readers {
+interface ReadServices {
   readonly kube: Pick<Kube, 'getCredentialTemplate' | 'getHelmRelease' | 'getSecret'>
   readonly definitions: DefinitionLookup
 }
 
 export const createPlatformAccounts =
-  (readers: Readers): AccountSource =>
+  (services: ReadServices): AccountSource =>
   async (target, options) => {
-    const loading = readers.definitions.load(options)
+    const loading = services.definitions.load(options)
     const [release, definitions, template] = await Promise.all([
-      readRelease(readers, target, loading, options),
+      readRelease(services, target, loading, options),
       loading,
-      readers.kube.getCredentialTemplate(target.namespace, target.name, options),
+      services.kube.getCredentialTemplate(target.namespace, target.name, options),
     ])
     return async (secret, isRevoke) => {
       if (!template.ok) return { account: template, isClaimed: false }
@@ -34,14 +34,16 @@ export const createPlatformAccounts =
       const served = findServed(target.name, release, definitions.value)
       if (!served.ok) return { account: served, isClaimed: false }
       if (!('rules' in served.value)) return served.value
-      const account = await declaredByDefinition(readers.kube, served.value, secret, isRevoke)
+      const account = await declaredByDefinition(services.kube, served.value, secret, isRevoke)
       return { account, isClaimed: true }
     }
   }
 
-/** A cluster without definitions gives the function no right to read HelmReleases, so it does not keep asking. */
+/**
+ * In a cluster without definitions the mint service is not permitted to read HelmReleases, so it does not keep asking.
+ */
 async function readRelease(
-  { kube, definitions }: Readers,
+  { kube, definitions }: ReadServices,
   { namespace, name }: Target,
   loading: Promise<Result<Definitions>>,
   options: KubeCallOptions,

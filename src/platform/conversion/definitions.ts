@@ -1,6 +1,6 @@
 import { isSameJson, type Json, own, textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
-import { ROOT, readBlock, type Wrong } from '../../definitions/block.ts'
+import { type ReportProblem, ROOT, readBlock } from '../../definitions/block.ts'
 import { parseRules } from '../../definitions/parse.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'
 import type { Webhooks } from '../../definitions/webhook.ts'
@@ -51,7 +51,7 @@ const fromCluster = (definition: ApplicationDefinition): FileDefinition => ({
 })
 
 const wrongIn =
-  (file: FileDefinition): Wrong =>
+  (file: FileDefinition): ReportProblem =>
   (field, problem) =>
     fail({ reason: 'definition_wrong', definition: nameOf(file), field, problem })
 

@@ -135,16 +135,16 @@ async function recordVersions(
   // One invalid key would make the whole write fail.
   const todo = targets.filter(({ key, recorded }) => isRecordKey(key) && !recorded?.chartVersion)
   const onNewChart = new Set<string>()
-  let refused: Failed | undefined
+  let rejection: Failed | undefined
   const check = async (target: HookTarget) => {
-    if (refused !== undefined || target.recorded !== undefined) return
+    if (rejection !== undefined || target.recorded !== undefined) return
     // A release that cannot be read is recorded, to be safe.
     const isNew = await usesNewChart(services, target, signal)
     if (isNew.ok && isNew.value) onNewChart.add(target.key)
-    if (!isNew.ok && isNew.failure.reason === 'kube_unauthenticated') refused = isNew
+    if (!isNew.ok && isNew.failure.reason === 'kube_unauthenticated') rejection = isNew
   }
   await forEachLimited(todo, concurrency, check, signal)
-  if (refused !== undefined) return refused
+  if (rejection !== undefined) return rejection
 
   const changes = new Map<string, EntryChange>()
   for (const { key, release, kind } of todo) {
@@ -189,7 +189,7 @@ async function usesNewChart(
 /** `fatal` is a failure that would repeat for every release. */
 async function convertAll(services: ConvertServices, targets: readonly HookTarget[], options: HookOptions) {
   const { concurrency, signal, onProgress, dryRun } = options
-  const { kube, blanketRefusal } = watchRefusals(services.kube)
+  const { kube, blanketDenial } = watchDenials(services.kube)
   const reports = new Map<HookTarget, HookReport>()
   let fatal: Failure | undefined
   const convert = async (target: HookTarget) => {
@@ -218,13 +218,13 @@ async function convertAll(services: ConvertServices, targets: readonly HookTarge
     onProgress?.(reports.size, targets.length)
   }
   await forEachLimited(targets, concurrency, convert, signal)
-  return { reports, fatal: fatal ?? blanketRefusal() }
+  return { reports, fatal: fatal ?? blanketDenial() }
 }
 
 const UNTOUCHED: Converted = { accounts: [], skips: [], notes: [] }
 const FIRST_WAIT_MS = 500
 
-/** Fails only if our credentials are refused, or an admission plug-in alters what we write. */
+/** Fails only if our credentials are rejected, or an admission plug-in alters what we write. */
 async function convertWithRetries(services: ConvertServices, target: HookTarget): Promise<Result<Converted>> {
   for (let attempt = 1; ; attempt += 1) {
     const conversion = await convertRelease(services, target)
@@ -241,10 +241,10 @@ async function convertWithRetries(services: ConvertServices, target: HookTarget)
 }
 
 /**
- * Wraps the Secret calls. `blanketRefusal` returns a failure if every read, or every write, was forbidden.
+ * Wraps the Secret calls. `blanketDenial` returns a failure if every read, or every write, was forbidden.
  * That points to our RBAC or a platform policy, not to one tenant.
  */
-function watchRefusals(inner: Kube) {
+function watchDenials(inner: Kube) {
   const seen: { read?: Failure | 'allowed'; write?: Failure | 'allowed' } = {}
   const watch = <T>(verb: keyof typeof seen, result: Result<T>): Result<T> => {
     const isForbidden = !result.ok && result.failure.reason === 'kube_forbidden'
@@ -257,7 +257,7 @@ function watchRefusals(inner: Kube) {
     createSecret: async (...args) => watch('write', await inner.createSecret(...args)),
     updateSecret: async (...args) => watch('write', await inner.updateSecret(...args)),
   }
-  return { kube, blanketRefusal: () => Object.values(seen).find((each) => each !== 'allowed') }
+  return { kube, blanketDenial: () => Object.values(seen).find((each) => each !== 'allowed') }
 }
 
 /** Replaces the hook's skips and keeps the job's. Ignores the signal, so that an interrupted run saves them. */

@@ -138,7 +138,7 @@ async function write(
     return fail({ reason: 'value_altered', name, secret: account.secretName, dryRun })
   }
   if (!isRace(written.failure) || attempt === MAX_RACES) {
-    const why = describeRefusal(written.failure)
+    const why = describeRejection(written.failure)
     return why === undefined ? written : ok(skipped('WriteRefused', account, why))
   }
   const read = await readExistingSecret(services, target, account, {})
@@ -152,7 +152,7 @@ async function write(
 }
 
 /** Undefined unless the failure affects only this account. */
-function describeRefusal(failure: Failure): string | undefined {
+function describeRejection(failure: Failure): string | undefined {
   switch (failure.reason) {
     case 'kube_quota_exceeded':
       return `resource quota ${quoteName(failure.quota)} has no room`

@@ -71,7 +71,14 @@ export async function sendEvents(
 ): Promise<void> {
   const regarding = regardingRelease(release)
   const warn = async (reason: string, note: string) => {
-    const event = { type: 'Warning', reason, action: 'Convert', note, isStanding: true, regarding } as const
+    const event = {
+      type: 'Warning',
+      reason,
+      action: 'Convert',
+      note,
+      isDeduplicated: true,
+      regarding,
+    } as const
     const sent = await kube.createEvent(event, deps.now())
     if (!sent.ok) deps.log('warn', 'event_lost', { reason, failure: sent.failure.reason })
   }

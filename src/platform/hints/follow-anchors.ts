@@ -19,14 +19,14 @@ const ALIVE_MS = 60_000
 
 /**
  * Reconciles the hinted TenantProjections, and then every declaration that they or the hinted Secrets affect. A burst
- * of hints for one declaration or namespace costs at most two passes.
+ * of hints for one declaration or namespace costs at most two reconciliations.
  */
 export function createFollowAnchorHints(services: PlatformServices): FollowAnchorHints {
   const { now } = services.deps
   const oncePerDeclaration = createOnceAtATime<Result<AnchorOutcome>>({ now, aliveMs: ALIVE_MS })
   const oncePerNamespace = createOnceAtATime<Hinted>({ now, aliveMs: ALIVE_MS })
   const withTimeout = () => ({ signal: AbortSignal.timeout(services.deadlineMs) })
-  /** Each pass over a namespace takes all of its pending changes. */
+  /** Each reconciliation of a namespace takes all of its pending changes. */
   const pending = new Map<string, Changes>()
 
   async function reconcileAll(anchors: AnchorServices, declarations: readonly AnchorDeclaration[]) {
@@ -49,7 +49,7 @@ export function createFollowAnchorHints(services: PlatformServices): FollowAncho
     return { isStillRunning, failures, namespacesWithDeletions }
   }
 
-  async function passOver(anchors: AnchorServices, namespace: string): Promise<Hinted> {
+  async function reconcileNamespace(anchors: AnchorServices, namespace: string): Promise<Hinted> {
     const changes = pending.get(namespace) ?? { secrets: new Set() }
     pending.delete(namespace)
     const { affectedBy } = await import('../trust-anchor/find.ts')
@@ -76,14 +76,14 @@ export function createFollowAnchorHints(services: PlatformServices): FollowAncho
       pending.set(namespace, changes)
       namespaces.add(namespace)
     }
-    const passes: Hinted[] = [first]
+    const results: Hinted[] = [first]
     await forEachLimited([...namespaces], CONCURRENCY, async (namespace) => {
-      const pass = await oncePerNamespace(namespace, () => passOver(anchors, namespace))
-      passes.push(pass ?? { isStillRunning: true, failures: [] })
+      const result = await oncePerNamespace(namespace, () => reconcileNamespace(anchors, namespace))
+      results.push(result ?? { isStillRunning: true, failures: [] })
     })
     return {
-      isStillRunning: passes.some((pass) => pass.isStillRunning),
-      failures: passes.flatMap((pass) => pass.failures),
+      isStillRunning: results.some((result) => result.isStillRunning),
+      failures: results.flatMap((result) => result.failures),
     }
   }
 }

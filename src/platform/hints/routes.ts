@@ -122,7 +122,7 @@ function credentialsOf(headers: Headers) {
   const key = headerAttribute(headers, KEY)
   return {
     sent: { ...presented, keys: key === undefined ? [] : [key] },
-    isPresent: presented.token !== undefined || presented.refused !== undefined || key !== undefined,
+    isPresent: presented.token !== undefined || presented.rejection !== undefined || key !== undefined,
   }
 }
 

@@ -26,18 +26,18 @@ import { isAbandonedSeed, isTerminating, needsAdoption } from './existing-secret
 import { hasLanded, isNewSince, takesUnreadValues, takesValuesFrom, wasDeployed } from './release-state.ts'
 import type { ServedRelease } from './served.ts'
 
-type Held<Is extends ExistingSecret['is']> = Extract<ExistingSecret, { readonly is: Is }>
+type Existing<Is extends ExistingSecret['is']> = Extract<ExistingSecret, { readonly is: Is }>
 
 /** One action or warning for a release. */
 export type Step =
   /** The Secret is missing: create it with a password that nobody knows. */
   | { readonly do: 'seed'; readonly account: NamedAccount }
   /** Replace a leftover whose password nobody knows. */
-  | { readonly do: 'replace'; readonly account: NamedAccount; readonly existing: Held<'leftover'> }
+  | { readonly do: 'replace'; readonly account: NamedAccount; readonly existing: Existing<'leftover'> }
   /** Its value is empty, which some engines take for "no password". */
-  | { readonly do: 'refill'; readonly account: NamedAccount; readonly existing: Held<'ours'> }
+  | { readonly do: 'refill'; readonly account: NamedAccount; readonly existing: Existing<'ours'> }
   /** Complete the owner and annotations, and remove the undeclared mark. */
-  | { readonly do: 'adopt'; readonly account: NamedAccount; readonly existing: Held<'ours' | 'leftover'> }
+  | { readonly do: 'adopt'; readonly account: NamedAccount; readonly existing: Existing<'ours' | 'leftover'> }
   /** The account is no longer declared: start the grace period. */
   | { readonly do: 'mark'; readonly name: CredentialName; readonly secret: StoredSecret }
   /** The grace period is over. */
@@ -51,7 +51,7 @@ export type Warning =
   | { readonly is: 'kept'; readonly secretName: string; readonly why: string }
   /** The chart does not get the stored values: `spec.valuesFrom` lacks them, and only admission writes that. */
   | { readonly is: 'unwired' }
-  | { readonly is: 'refused'; readonly message: string }
+  | { readonly is: 'rejected'; readonly message: string }
 
 export interface PlanInput extends ServedRelease {
   readonly declared: Declarations
@@ -72,10 +72,10 @@ export interface PlanInput extends ServedRelease {
 export async function planOf(input: PlanInput): Promise<readonly Step[]> {
   const { release, declared } = input
   if (isTerminating(release)) return []
-  if (declared.causes.length > 0) return declared.causes.map(refused)
+  if (declared.causes.length > 0) return declared.causes.map(rejected)
   const { accounts, problems } = nameAccounts(declared, release.metadata.name)
   return [
-    ...problems.map(({ cause }) => refused(cause)),
+    ...problems.map(({ cause }) => rejected(cause)),
     ...accounts.flatMap((account) => stepsFor(account, input)),
     ...undeclaredSteps(input),
     ...(await wiringSteps(accounts, input)),
@@ -84,8 +84,8 @@ export async function planOf(input: PlanInput): Promise<readonly Step[]> {
 
 export const warn = (about: Warning): Step => ({ do: 'warn', about })
 
-const refused = ({ field = 'spec.values', message }: Cause): Step =>
-  warn({ is: 'refused', message: `${field}: ${message}` })
+const rejected = ({ field = 'spec.values', message }: Cause): Step =>
+  warn({ is: 'rejected', message: `${field}: ${message}` })
 
 /** mintonce may not update HelmReleases. Only admission sets `valuesFrom`, so a sync can only warn. */
 async function wiringSteps(accounts: readonly NamedAccount[], { release, rules }: ServedRelease) {
@@ -133,7 +133,11 @@ function isNew({ release, secrets, now, graceMs }: PlanInput): boolean {
     .every(({ at }) => (parseTimestamp(at) ?? since) > since)
 }
 
-function stepsForOurs(account: NamedAccount, existing: Held<'ours'>, served: ServedRelease): readonly Step[] {
+function stepsForOurs(
+  account: NamedAccount,
+  existing: Existing<'ours'>,
+  served: ServedRelease,
+): readonly Step[] {
   const { secret } = existing
   if (isTerminating(secret)) return []
   // A value that is not UTF-8 still counts, and must not be replaced.

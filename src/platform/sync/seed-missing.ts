@@ -54,7 +54,7 @@ async function seedRelease(
     )
   }
   for (const { about } of steps.filter((step) => step.do === 'warn')) {
-    if (about.is === 'refused') rows.push(row('', 'failed', about.message))
+    if (about.is === 'rejected') rows.push(row('', 'failed', about.message))
     if (about.is === 'missing') rows.push(row(about.account.secretName, 'skipped', HAS_PASSWORD))
   }
   return rows

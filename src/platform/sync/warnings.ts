@@ -14,8 +14,8 @@ export function warningEvents(release: HelmRelease, warnings: readonly Warning[]
   return [...Map.groupBy(warnings, ({ is }) => is).values()].flatMap(([first, ...others]) => {
     if (first === undefined) return []
     const { note, ...event } = describe(release, first)
-    const standing = { type: 'Warning', action: 'Sync', isStanding: true, ...event } as const
-    return [{ ...standing, regarding: regardingRelease(release), note: note + likewise(others) }]
+    const common = { type: 'Warning', action: 'Sync', isDeduplicated: true, ...event } as const
+    return [{ ...common, regarding: regardingRelease(release), note: note + likewise(others) }]
   })
 }
 
@@ -27,7 +27,7 @@ function likewise(others: readonly Warning[]): string {
 
 function subjectOf(warning: Warning): string {
   if (warning.is === 'unwired') return 'spec.valuesFrom'
-  if (warning.is === 'refused') return warning.message
+  if (warning.is === 'rejected') return warning.message
   return warning.is === 'kept' ? warning.secretName : warning.account.secretName
 }
 
@@ -60,7 +60,7 @@ function describe(release: HelmRelease, warning: Warning): Pick<KubeEvent, 'reas
         reason: 'ValuesNotWired',
         note: 'spec.valuesFrom does not name the account Secrets of this release: the chart does not get them until the release is written through the admission webhook again',
       }
-    case 'refused':
+    case 'rejected':
       return { reason: 'AccountRefused', note: warning.message }
   }
 }
@@ -71,6 +71,6 @@ export const orphanEvent = ({ metadata }: StoredSecret): KubeEvent => ({
   reason: 'AccountSecretOrphaned',
   action: 'Sweep',
   note: `Secret ${metadata.name} belongs to a deleted release and is kept, because somebody may know its password: adopt it for the next release of that name, or delete it`,
-  isStanding: true,
+  isDeduplicated: true,
   regarding: regardingSecret(metadata),
 })

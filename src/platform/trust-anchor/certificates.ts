@@ -9,7 +9,7 @@ interface Publishable {
   readonly certificates: readonly CertificateFacts[]
 }
 
-export type Refused =
+export type Rejection =
   /** The value contains something that looks like a private key. */
   | { readonly is: 'private-key' }
   /** The value is empty or only white space. */
@@ -19,15 +19,15 @@ export type Refused =
 
 export type Published =
   | { readonly ok: true; readonly value: Publishable }
-  | { readonly ok: false; readonly failure: Refused }
+  | { readonly ok: false; readonly failure: Rejection }
 
 /** `MaxSecretSize` in `k8s.io/api/core/v1`. The output is checked too: wrapping lines can make it longer. */
 const MAX_BYTES = 1024 * 1024
 const TOO_LONG =
   'it is longer than the 1 MiB that a Secret holds: leave only the authorities that sign for this release'
 
-const refuse = (failure: Refused): Published => ({ ok: false, failure })
-const invalid = (why: string): Published => refuse({ is: 'invalid', why })
+const reject = (failure: Rejection): Published => ({ ok: false, failure })
+const invalid = (why: string): Published => reject({ is: 'invalid', why })
 
 /**
  * Turns a source value into the PEM to publish. The output is encoded from the parsed certificates, so
@@ -36,15 +36,15 @@ const invalid = (why: string): Published => refuse({ is: 'invalid', why })
  */
 export async function publishable(value: Uint8Array): Promise<Published> {
   const text = byteText(value)
-  if (hasKeyMarker(value)) return refuse({ is: 'private-key' })
+  if (hasKeyMarker(value)) return reject({ is: 'private-key' })
   if (value.length > MAX_BYTES) return invalid(TOO_LONG)
-  if (/^(?:\u00ef\u00bb\u00bf)?[ \t\r\n\v\f]*$/.test(text)) return refuse({ is: 'blank' })
+  if (/^(?:\u00ef\u00bb\u00bf)?[ \t\r\n\v\f]*$/.test(text)) return reject({ is: 'blank' })
   const blocks = blocksIn(text)
   if (!blocks.ok) return invalid(blocks.why)
   const { ders } = blocks
-  if (ders.length === 0) return containsKey(value) ? refuse({ is: 'private-key' }) : invalid(whyNoPem(text))
+  if (ders.length === 0) return containsKey(value) ? reject({ is: 'private-key' }) : invalid(whyNoPem(text))
   // A certificate is published whole, and an extension or a signature has room for a key.
-  if (ders.some((der) => containsKey(der))) return refuse({ is: 'private-key' })
+  if (ders.some((der) => containsKey(der))) return reject({ is: 'private-key' })
   const certificates: CertificateFacts[] = []
   for (const der of ders) {
     const facts = await readCertificate(der)

@@ -11,7 +11,7 @@ export const secretEvent = ({ metadata }: StoredSecret, reason: string, note: st
   reason,
   action: 'Publish',
   note,
-  isStanding: true,
+  isDeduplicated: true,
   regarding: regardingSecret(metadata),
 })
 
@@ -58,7 +58,7 @@ export function releaseEvent(
   // These need no action. A source from the table of names may be missing because not every release uses TLS.
   if (reason === 'Superseded' || reason === 'ProjectionTerminating') return undefined
   if (reason === 'SourceNotFound' && method === 'name') return undefined
-  return { ...event, type: 'Warning', reason: `CACert${reason}`, isStanding: true }
+  return { ...event, type: 'Warning', reason: `CACert${reason}`, isDeduplicated: true }
 }
 
 /** Lists are shortened because an Event's note is limited to 1024 bytes. */

@@ -52,12 +52,12 @@ export function verdict(
 /** Turns a failed write into a verdict if an administrator must act. Transient failures are passed on. */
 export function judgeFailedWrite(failed: Failed): Result<AnchorVerdict> {
   const { failure } = failed
-  const why = whyRefused(failure)
+  const why = whyRejected(failure)
   if (why === undefined) return failed
   return ok({ ...verdict('WriteRefused', `${why}; any published CA is unchanged`), failure })
 }
 
-function whyRefused(failure: Failure): string | undefined {
+function whyRejected(failure: Failure): string | undefined {
   switch (failure.reason) {
     case 'kube_quota_exceeded':
       return `resource quota ${failure.quota} has no room for another Secret`

@@ -3,7 +3,7 @@ import { fail, ok, type Result } from '../../core/result.ts'
 import { fromBase64 } from '../../core/text.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
 import type { StoredSecret, TenantProjection } from '../../k8s/objects.ts'
-import { publishable, type Refused } from './certificates.ts'
+import { publishable, type Rejection } from './certificates.ts'
 import { isNotDeleting, type Source } from './declaration.ts'
 import { certificateEvents, secretEvent } from './events.ts'
 import { isSecretKey, targetName } from './names.ts'
@@ -72,13 +72,14 @@ export async function publish(scope: Scope, wanted: Wanted): Promise<Result<Anch
 const bytesAt = ({ data }: StoredSecret, key: string) =>
   fromBase64(textAt(data, key) ?? '') ?? new Uint8Array()
 
-function rejected(source: StoredSecret, key: string, refusal: Refused): AnchorVerdict {
+function rejected(source: StoredSecret, key: string, rejection: Rejection): AnchorVerdict {
   const value = `key ${key} of Secret ${source.metadata.name}`
   // No Event: the operator has yet to fill it.
-  if (refusal.is === 'blank') return verdict('SourceNotReady', `${value} is empty`)
+  if (rejection.is === 'blank') return verdict('SourceNotReady', `${value} is empty`)
   const reject = (reason: string, note: string) =>
     verdict('SourceRejected', `${note}; any published CA is unchanged`, [secretEvent(source, reason, note)])
-  if (refusal.is === 'invalid') return reject('CACertInvalid', `${value} is not published: ${refusal.why}`)
+  if (rejection.is === 'invalid')
+    return reject('CACertInvalid', `${value} is not published: ${rejection.why}`)
   const note = `${value} holds a private key and is not published: name a key that holds only the CA certificate`
   return reject('CACertPrivateKeyRefused', note)
 }

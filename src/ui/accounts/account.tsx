@@ -2,9 +2,9 @@
 import { useState } from 'hono/jsx/dom'
 import type { Address, Credential } from '../../client/client.ts'
 import { capitalize, visible } from '../../core/text.ts'
-import { usePage } from '../context.ts'
+import { useWebUi } from '../context.ts'
 import { IssueDialog } from '../issue/dialog.tsx'
-import type { Request } from '../issue/request.ts'
+import type { IssueRequest } from '../issue/request.ts'
 import { useLive } from '../live.ts'
 import { CopyButton } from '../parts/copy.tsx'
 import { DeliveryLink, Link } from '../parts/link.tsx'
@@ -22,9 +22,9 @@ import { describeState, describeWorks, findApplied, hasPassword, isPlaintext } f
 const PAUSE_MS = 2000
 
 export function Account({ namespace, name }: Address) {
-  const { api, settings } = usePage()
+  const { api, settings } = useWebUi()
   const live = useLive(() => api.credentials.get({ namespace, name }), PAUSE_MS)
-  const [request, setRequest] = useState<Request | undefined>(undefined)
+  const [request, setRequest] = useState<IssueRequest | undefined>(undefined)
   const { value: credential } = live
   const offers = credential ? chooseOffers(credential) : {}
   return (

@@ -1,6 +1,6 @@
 import { useMemo } from 'hono/jsx/dom'
 import type { Credential } from '../../client/client.ts'
-import { usePage } from '../context.ts'
+import { useWebUi } from '../context.ts'
 import { FILTERS, type FilterName, type Selection } from './select.ts'
 
 interface FiltersProps {
@@ -14,7 +14,7 @@ const NAMES = Object.keys(FILTERS) as readonly FilterName[]
 const typed = ({ target }: Event): string => (target as HTMLInputElement).value
 
 export function Filters({ credentials, selection, onSelect }: FiltersProps) {
-  const { api } = usePage()
+  const { api } = useWebUi()
   const { search, filters, oldAfterDays } = selection
   const counts = useMemo(() => {
     const limits = { oldAfterDays, now: api.now() }

@@ -1,6 +1,6 @@
 import { useMemo } from 'hono/jsx/dom'
 import type { Credential } from '../../client/client.ts'
-import { usePage } from '../context.ts'
+import { useWebUi } from '../context.ts'
 import { isForbidden } from '../failures.ts'
 import { useLive } from '../live.ts'
 import { Empty, ReadState } from '../parts/states.tsx'
@@ -24,7 +24,7 @@ export function AccountList({
   selection,
   onSelect,
 }: SelectionProps & { readonly namespace: string }) {
-  const { api } = usePage()
+  const { api } = useWebUi()
   const live = useLive(() => api.credentials.list(namespace), PAUSE_MS)
   const { value: credentials, failure } = live
   return (
@@ -61,7 +61,7 @@ interface SelectedProps extends SelectionProps {
 }
 
 function Selected({ credentials, showsNamespace, selection, onSelect }: SelectedProps) {
-  const { api } = usePage()
+  const { api } = useWebUi()
   const rows = useMemo(
     () => sortRows(credentials, selection),
     [credentials, selection.sortBy, selection.isDescending],
@@ -101,7 +101,7 @@ function Selected({ credentials, showsNamespace, selection, onSelect }: Selected
 
 /** For a person whose Role names single accounts or teams, and who therefore cannot list. */
 function OpenByName({ namespace }: { readonly namespace: string }) {
-  const { navigate } = usePage()
+  const { navigate } = useWebUi()
   const open = (event: Event) =>
     navigate({
       section: 'accounts',

@@ -1,4 +1,4 @@
-/** What the page says about an account, in the table and in its own view. */
+/** What the web UI shows about an account, in the table and in its own view. */
 import type { Credential } from '../../client/client.ts'
 import { isWholeTeam } from '../teams/people.ts'
 import type { Labelled } from '../tone.ts'

@@ -1,6 +1,6 @@
 import type { Credential } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'
-import { usePage } from '../context.ts'
+import { useWebUi } from '../context.ts'
 import { DeliveryLink, Link } from '../parts/link.tsx'
 import { Badge, Mark, None, When } from '../parts/marks.tsx'
 import { Sheet } from '../parts/sheet.tsx'
@@ -111,7 +111,7 @@ function Name({ credential, showsNamespace }: RowProps) {
 }
 
 function Age({ credential }: { readonly credential: Credential }) {
-  const { api } = usePage()
+  const { api } = useWebUi()
   const birth = findBirth(credential)
   if (birth) return <time dateTime={birth}>{roughly(-secondsUntil(birth, api.now()))}</time>
   return hasPassword(credential) ? <span class="muted">unknown</span> : <None />

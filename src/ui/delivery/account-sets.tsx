@@ -1,6 +1,6 @@
 import type { Address } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'
-import { usePage } from '../context.ts'
+import { useWebUi } from '../context.ts'
 import { useLive } from '../live.ts'
 import { Link } from '../parts/link.tsx'
 import { Card, Fact, Mark, None } from '../parts/marks.tsx'
@@ -31,7 +31,7 @@ export const AccountSetList = ({ namespace }: { readonly namespace: string }) =>
     about="An AccountSet keeps the users of one database server."
     section="account-sets"
     namespace={namespace}
-    list={usePage().api.accountSets.list}
+    list={useWebUi().api.accountSets.list}
     columns={{
       Engine: ({ spec }) => spec.server.engine,
       Users: ({ status }) => String(status?.users?.length ?? 0),
@@ -42,7 +42,7 @@ export const AccountSetList = ({ namespace }: { readonly namespace: string }) =>
 )
 
 export function AccountSetDetails({ namespace, name }: Address) {
-  const { api } = usePage()
+  const { api } = useWebUi()
   const live = useLive(() => api.accountSets.get({ namespace, name }), PAUSE_MS)
   const { value: set } = live
   const { users = [], teams = [], strayUsers = [] } = set?.status ?? {}

@@ -1,5 +1,5 @@
 import type { Address } from '../../client/client.ts'
-import { usePage } from '../context.ts'
+import { useWebUi } from '../context.ts'
 import { useLive } from '../live.ts'
 import { Link } from '../parts/link.tsx'
 import { Badge, Card, Fact, Mark, None, When } from '../parts/marks.tsx'
@@ -21,7 +21,7 @@ export const LoginList = ({ namespace }: { readonly namespace: string }) => (
     about="A Login gives an application its password, and rotates it."
     section="logins"
     namespace={namespace}
-    list={usePage().api.logins.list}
+    list={useWebUi().api.logins.list}
     columns={{
       Account: ({ status }) => (status?.active ? <AccountLink {...status.active} /> : <None />),
       'Last rotation': ({ status }) => <When at={status?.lastRotationTime} />,
@@ -32,7 +32,7 @@ export const LoginList = ({ namespace }: { readonly namespace: string }) => (
 )
 
 export function LoginDetails({ namespace, name }: Address) {
-  const { api } = usePage()
+  const { api } = useWebUi()
   const live = useLive(() => api.logins.get({ namespace, name }), PAUSE_MS)
   const { value: login } = live
   return (

@@ -1,4 +1,7 @@
-/** The fields of Logins and AccountSets that the page reads. Their definitions are in `deploy/logins` and `deploy/operator`. */
+/**
+ * The fields of Logins and AccountSets that the web UI reads. Their definitions are in `deploy/logins` and
+ * `deploy/operator`.
+ */
 import type { Address, Condition } from '../../client/client.ts'
 import type { Labelled } from '../tone.ts'
 

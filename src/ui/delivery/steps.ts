@@ -1,4 +1,7 @@
-/** Where a Login stands in its rotation. The helper reports only what it waits for, so the step follows from that. */
+/**
+ * The current step of a rotation. The Login controller reports only what it is waiting for, so the step is derived from
+ * that.
+ */
 import { findCondition, type Login } from './resources.ts'
 
 const TITLES = {

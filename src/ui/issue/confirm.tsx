@@ -4,22 +4,22 @@ import { useRef, useState } from 'hono/jsx/dom'
 import { adviseOnPooler } from '../../core/pooler.ts'
 import { visible } from '../../core/text.ts'
 import { hasPassword, isPlaintext } from '../accounts/summary.ts'
-import { usePage } from '../context.ts'
+import { useWebUi } from '../context.ts'
 import { describeLoss, titleBefore } from './messages.ts'
 import { checkReason, needsReason } from './reason.ts'
-import type { Request } from './request.ts'
-import { offerLifetimes } from './ttl.ts'
+import type { IssueRequest } from './request.ts'
+import { offerTtls } from './ttl.ts'
 
 interface ConfirmProps {
-  readonly request: Request
+  readonly request: IssueRequest
   readonly isSent: boolean
-  readonly onConfirm: (lifetime: number | undefined, reason: string) => void
+  readonly onConfirm: (ttl: number | undefined, reason: string) => void
   readonly onCancel: () => void
 }
 
 export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel }: ConfirmProps) {
-  const { api } = usePage()
-  const lifetimes = offerLifetimes(shown.spec.maxExpirationSeconds)
+  const { api } = useWebUi()
+  const ttlOptions = offerTtls(shown.spec.maxExpirationSeconds)
   const [chosen, setChosen] = useState(0)
   const isMint = verb === 'mint'
   const { deliverTo, accountSet } = shown.spec
@@ -33,7 +33,7 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
     const problem = checkReason(reason, isReasonRequired)
     setReasonProblem(problem)
     if (problem) reasonField.current?.focus()
-    else onConfirm(lifetimes[chosen]?.seconds, reason)
+    else onConfirm(ttlOptions[chosen]?.seconds, reason)
   }
 
   return (
@@ -49,7 +49,7 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
             disabled={isSent}
             onChange={({ target }) => setChosen((target as HTMLSelectElement).selectedIndex)}
           >
-            {lifetimes.map(({ label }) => (
+            {ttlOptions.map(({ label }) => (
               <option key={label}>{label}</option>
             ))}
           </select>

@@ -50,7 +50,7 @@ const COMMANDS = new Map([
   ['rediss', redis],
 ])
 
-interface Login {
+interface ConnectionDetails {
   readonly username: string
   readonly password: string
   readonly address?: string | undefined
@@ -58,7 +58,7 @@ interface Login {
 }
 
 /** Undefined if the account has no address. */
-export function describeConnection({ username, password, address: text, tls: given }: Login) {
+export function describeConnection({ username, password, address: text, tls: given }: ConnectionDetails) {
   const address = parseServerAddress(text)
   if (!address) return undefined
   const tls = toClientTls(given)

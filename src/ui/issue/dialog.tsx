@@ -1,25 +1,25 @@
 /** The dialog of a mint or revoke. The password lives only in its state, and leaves the page with it. */
 import { flushSync, useEffect, useLayoutEffect, useRef, useState } from 'hono/jsx/dom'
 import type { Answer, Credential, Failure, Issued } from '../../client/client.ts'
-import { usePage } from '../context.ts'
+import { useWebUi } from '../context.ts'
 import { explainWrite } from '../failures.ts'
 import type { Live } from '../live.ts'
 import { SignInButton } from '../parts/states.tsx'
 import { Confirm } from './confirm.tsx'
 import { titleAfter } from './messages.ts'
 import { describeProgress } from './progress.ts'
-import type { Request } from './request.ts'
+import type { IssueRequest } from './request.ts'
 import { Result } from './result.tsx'
 
 interface DialogProps {
-  readonly request: Request
+  readonly request: IssueRequest
   readonly live: Live<Credential>
   readonly onAnswer: () => void
   readonly onClose: () => void
 }
 
 export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
-  const { api } = usePage()
+  const { api } = useWebUi()
   const dialog = useRef<HTMLDialogElement>(null)
   // Not state, because a second click can come before the next render.
   const stage = useRef<'asking' | 'sending' | 'answered'>('asking')
@@ -36,11 +36,11 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
   }, [])
   useLayoutEffect(() => dialog.current?.querySelector('h2')?.focus(), [answer])
 
-  async function send(lifetime: number | undefined, reason: string): Promise<void> {
+  async function send(ttl: number | undefined, reason: string): Promise<void> {
     if (stage.current !== 'asking') return
     stage.current = 'sending'
     setSent(true)
-    setAnswer(await (verb === 'mint' ? api.mint(shown, lifetime, reason) : api.revoke(shown, reason)))
+    setAnswer(await (verb === 'mint' ? api.mint(shown, ttl, reason) : api.revoke(shown, reason)))
     stage.current = 'answered'
     onAnswer()
   }
@@ -54,7 +54,7 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
       {answer === undefined && (
         <Confirm request={request} isSent={isSent} onConfirm={send} onCancel={close} />
       )}
-      {answer?.ok === false && <Refused verb={verb} failure={answer.failure} onClose={close} />}
+      {answer?.ok === false && <Rejected verb={verb} failure={answer.failure} onClose={close} />}
       {answer?.ok && (
         <Result
           title={titleAfter(verb, shown)}
@@ -76,15 +76,15 @@ function ignoreDoubleClick(event: MouseEvent): void {
   event.stopPropagation()
 }
 
-interface RefusedProps {
-  readonly verb: Request['verb']
+interface RejectedProps {
+  readonly verb: IssueRequest['verb']
   readonly failure: Failure
   readonly onClose: () => void
 }
 
 /** It offers no retry. Another try starts from the account as it is now. */
-function Refused({ verb, failure, onClose }: RefusedProps) {
-  const { title, advice, detail, needsSignIn } = explainWrite(failure, verb, usePage().settings.caller.from)
+function Rejected({ verb, failure, onClose }: RejectedProps) {
+  const { title, advice, detail, needsSignIn } = explainWrite(failure, verb, useWebUi().settings.caller.from)
   return (
     <div class="view">
       <h2 id="dialog-title" tabIndex={-1}>

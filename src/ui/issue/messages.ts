@@ -1,4 +1,4 @@
-/** The dialog's words for whose password changes. Under a team's name, it is only the caller's own. */
+/** The dialog's messages about whose password changes. Under a team's name, it is only the caller's own. */
 import type { Credential } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'
 import { findMinter, hasPassword, isPlaintext, mayHaveAccess } from '../accounts/summary.ts'

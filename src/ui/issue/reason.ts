@@ -5,7 +5,7 @@ import { findReasonProblem } from '../../core/reason.ts'
 export const needsReason = (verb: 'mint' | 'revoke', { spec }: Credential): boolean =>
   verb === 'mint' && spec.requireReason === true
 
-/** Says why the dialog does not send this reason. The server would refuse it too. */
+/** Explains why the dialog does not send this reason. The server would reject it too. */
 export function checkReason(reason: string, isRequired: boolean): string | undefined {
   if (reason === '') return isRequired ? 'This account needs a reason for each mint.' : undefined
   const problem = findReasonProblem(reason)

@@ -1,7 +1,7 @@
 import type { Credential } from '../../client/client.ts'
 
 /** The mint or revoke that the dialog asks the user to confirm. */
-export interface Request {
+export interface IssueRequest {
   readonly verb: 'mint' | 'revoke'
   /** The account as it was when the dialog opened. The request holds only for this version. */
   readonly shown: Credential

@@ -31,7 +31,7 @@ export function Result({ title, issued: { status }, warnings, progress, isStale,
       </h2>
       {password && <p>Copy it now. Once you close this dialog, it is not shown again.</p>}
       <Warnings texts={warnings} />
-      {password && <Secrets login={{ ...status, password }} />}
+      {password && <Secrets credentials={{ ...status, password }} />}
       <div class="progress">
         <div role="status">
           <Mark {...progress} />
@@ -51,11 +51,15 @@ export function Result({ title, issued: { status }, warnings, progress, isStale,
 }
 
 /** The password is not in the document until the user asks to see it. */
-function Secrets({ login }: { readonly login: Issued['status'] & { readonly password: string } }) {
+function Secrets({
+  credentials,
+}: {
+  readonly credentials: Issued['status'] & { readonly password: string }
+}) {
   const [isShown, setShown] = useState(false)
-  const { username, password } = login
-  const ca = login.tls?.ca
-  const { uri, maskedUri, command, isInCluster } = describeConnection(login) ?? {}
+  const { username, password } = credentials
+  const ca = credentials.tls?.ca
+  const { uri, maskedUri, command, isInCluster } = describeConnection(credentials) ?? {}
   const show = () => setShown(true)
   return (
     <dl class="secrets">

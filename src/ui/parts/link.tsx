@@ -1,5 +1,5 @@
 import type { Child } from 'hono/jsx/dom'
-import { usePage } from '../context.ts'
+import { useWebUi } from '../context.ts'
 import { formatRoute, type Route } from '../route.ts'
 
 interface LinkProps {
@@ -8,9 +8,9 @@ interface LinkProps {
   readonly children: Child
 }
 
-/** The page's only kind of link. It takes a route and not a URL, so no text from a server can become a link's target. */
+/** The web UI's only kind of link. It takes a route and not a URL, so no text from a server can become a link's target. */
 export function Link({ to, isCurrent, children }: LinkProps) {
-  const { navigate } = usePage()
+  const { navigate } = useWebUi()
   function follow(event: MouseEvent): void {
     const wantsNewTab = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey
     if (wantsNewTab) return
@@ -24,7 +24,7 @@ export function Link({ to, isCurrent, children }: LinkProps) {
   )
 }
 
-/** Names a Login or an AccountSet, with a link where the page can show it. */
+/** Names a Login or an AccountSet, with a link where the web UI can show it. */
 export function DeliveryLink({ to, children }: Omit<LinkProps, 'isCurrent'>) {
-  return usePage().showsDelivery ? <Link to={to}>{children}</Link> : <span>{children}</span>
+  return useWebUi().showsDelivery ? <Link to={to}>{children}</Link> : <span>{children}</span>
 }

@@ -1,6 +1,6 @@
 /** Small pieces that every view uses. */
 import type { Child } from 'hono/jsx/dom'
-import { usePage } from '../context.ts'
+import { useWebUi } from '../context.ts'
 import { absolute, relative } from '../time.ts'
 import type { Labelled } from '../tone.ts'
 
@@ -12,7 +12,7 @@ export const Badge = ({ tone, label }: Labelled) => <span class={`badge ${tone}`
 export const None = () => <span class="muted none">–</span>
 
 export function When({ at }: { readonly at: string | undefined }) {
-  const { api } = usePage()
+  const { api } = useWebUi()
   if (!at) return <None />
   return (
     <time dateTime={at} title={absolute(at)}>

@@ -1,7 +1,7 @@
 /** What a view shows when it is empty, loading, forbidden or out of reach. */
 import type { Child } from 'hono/jsx/dom'
-import { usePage } from '../context.ts'
-import { explainRead, type Words } from '../failures.ts'
+import { useWebUi } from '../context.ts'
+import { type Explanation, explainRead } from '../failures.ts'
 import type { Live } from '../live.ts'
 
 interface EmptyProps {
@@ -27,32 +27,32 @@ export const Warnings = ({ texts }: { readonly texts: readonly string[] }) => (
   </div>
 )
 
-/** A reload never repeats a mint: the page sends one only from its dialog. */
+/** A reload never repeats a mint: the web UI sends one only from its dialog. */
 export const SignInButton = () => (
   <button type="button" class="primary" onClick={() => location.reload()}>
     Sign in again
   </button>
 )
 
-function Trouble({ words, isStale }: { readonly words: Words; readonly isStale: boolean }) {
+function Trouble({ explanation, isStale }: { readonly explanation: Explanation; readonly isStale: boolean }) {
   return (
     <div class={isStale ? 'notice bad' : 'empty'} role="alert">
-      <h2>{words.title}</h2>
+      <h2>{explanation.title}</h2>
       <p>
-        {words.advice} {isStale && 'What you see below may be out of date.'}
+        {explanation.advice} {isStale && 'What you see below may be out of date.'}
       </p>
-      {words.detail && <p class="detail">{words.detail}</p>}
-      {words.needsSignIn && <SignInButton />}
+      {explanation.detail && <p class="detail">{explanation.detail}</p>}
+      {explanation.needsSignIn && <SignInButton />}
     </div>
   )
 }
 
 /** Says why there is no value, or why it is old. `what` is such as "the account orders.jane". */
 export function ReadState({ live, what }: { readonly live: Live<unknown>; readonly what: string }) {
-  const { caller } = usePage().settings
+  const { caller } = useWebUi().settings
   const { value, failure, warnings } = live
   if (failure)
-    return <Trouble words={explainRead(failure, what, caller.from)} isStale={value !== undefined} />
+    return <Trouble explanation={explainRead(failure, what, caller.from)} isStale={value !== undefined} />
   if (value !== undefined) return <Warnings texts={warnings} />
   return (
     <div class="empty" role="status">

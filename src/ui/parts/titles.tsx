@@ -1,6 +1,6 @@
 /** The top of a list, and of one object's view. */
 import type { Child } from 'hono/jsx/dom'
-import { usePage } from '../context.ts'
+import { useWebUi } from '../context.ts'
 import type { Section } from '../route.ts'
 import { Link } from './link.tsx'
 
@@ -22,7 +22,7 @@ interface ListTitleProps {
 
 /** The namespace is typed and not chosen, because few users may list namespaces. */
 export function ListTitle({ title, about, section, namespace }: ListTitleProps) {
-  const { navigate } = usePage()
+  const { navigate } = useWebUi()
   return (
     <div class="title">
       <div>

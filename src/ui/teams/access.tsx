@@ -4,7 +4,7 @@ import type { Credential } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'
 import { toCsv } from '../accounts/csv.ts'
 import { describeState, describeWorks, findReason, mayHaveAccess } from '../accounts/summary.ts'
-import { usePage } from '../context.ts'
+import { useWebUi } from '../context.ts'
 import { isForbidden } from '../failures.ts'
 import { useLive } from '../live.ts'
 import { Link } from '../parts/link.tsx'
@@ -17,7 +17,7 @@ import { findPeople } from './people.ts'
 const PAUSE_MS = 5000
 const HEADINGS = ['Person', 'User', 'State', 'Password', 'Changed', 'Ends', 'Reason']
 
-/** After a refusal it stops asking, because mintonce logs each one. */
+/** Stops polling after a denial, because the mint service logs each one. */
 export function TeamAccess({ team }: { readonly team: Credential }) {
   const [mayList, setMayList] = useState(true)
   const { namespace, resourceVersion } = team.metadata
@@ -38,16 +38,16 @@ export function TeamAccess({ team }: { readonly team: Credential }) {
 }
 
 function People({ team, onForbidden }: { readonly team: Credential; readonly onForbidden: () => void }) {
-  const { api } = usePage()
+  const { api } = useWebUi()
   const { namespace, name } = team.metadata
   const live = useLive(() => api.credentials.list(namespace), PAUSE_MS)
-  const isRefused = isForbidden(live.failure)
+  const isDenied = isForbidden(live.failure)
   useEffect(() => {
-    if (isRefused) onForbidden()
-  }, [isRefused])
+    if (isDenied) onForbidden()
+  }, [isDenied])
   return (
     <div class="view">
-      {!isRefused && <ReadState live={live} what={`the people of ${name}`} />}
+      {!isDenied && <ReadState live={live} what={`the people of ${name}`} />}
       {live.value && <PeopleTable team={name} people={findPeople(live.value, name)} />}
     </div>
   )

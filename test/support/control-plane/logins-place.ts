@@ -10,7 +10,7 @@ import { createLog } from '../../../src/core/log.ts'
 import { openKubeconfig } from '../../../src/k8s/node-kubeconfig.ts'
 import { KUBE_ORIGIN } from '../../../src/k8s/send.ts'
 import { createCluster } from '../../../src/logins/cluster.ts'
-import { type Memory, runPass } from '../../../src/logins/reconcile/reconcile.ts'
+import { type Memory, reconcileLogin } from '../../../src/logins/reconcile/reconcile.ts'
 import type { State } from '../../../src/logins/status.ts'
 import { type Anything, adminOf, decode } from '../kube.ts'
 import { crdWithoutSchema } from '../node/platform.ts'
@@ -307,10 +307,10 @@ export function createHelper(
     cluster: createCluster(fetch, signal && { signal }),
     mintonce: createClient({ baseUrl: KUBE_ORIGIN, fetch, group: GROUP }),
     consent: 'annotation',
-    helper: `helper-${++count}`,
+    controllerId: `helper-${++count}`,
     onDelivery: () => undefined,
   } as const
-  const pass = async () => (await runPass(services, await shop.login(), memory)) as State
+  const pass = async () => (await reconcileLogin(services, await shop.login(), memory)) as State
 
   /** Makes passes until one ends with one of these reasons. Throws if none does. */
   async function until(reason: State['reason'] = 'Delivered', or = reason): Promise<State> {

@@ -1,10 +1,10 @@
-import { exampleFunction, exampleTenant } from '../../../src/sandbox/example.ts'
+import { exampleMintService, exampleTenant } from '../../../src/sandbox/example.ts'
 import { stockDefinitions, tenantAccess } from './cozystack.ts'
 import { applyForeignCrds } from './crds.ts'
 import type { ControlPlane } from './start.ts'
 
 /** Of the function itself, which is not installed yet. */
-const [, , FUNCTION] = exampleFunction.username.split(':')
+const [, , FUNCTION] = exampleMintService.username.split(':')
 
 /**
  * A platform before anything of ours: Knative's and cert-manager's resources, the example tenant with its applications

@@ -95,7 +95,7 @@ export function scriptedApp(
     load: async () => ok(definitions),
     read: async () => ok(definitions),
     wereNone: () => false,
-    atHand: () => definitions,
+    ifCached: () => definitions,
   }
   const log: Deps['log'] = (level, event, fields) => logged.push({ level, event, fields })
   const engines = createEngines({ kube, now: () => 0, metrics: noMetrics, timeoutMs: 5000 })

@@ -74,16 +74,16 @@ export const deleteOf = (
 /** What a refusal says; undefined for what is allowed. */
 export function refusalIn(verdict: AdmissionVerdict): readonly string[] | undefined {
   if (verdict.is === 'allowed') return undefined
-  const { refusal } = verdict
-  switch (refusal.is) {
+  const { rejection } = verdict
+  switch (rejection.is) {
     case 'invalid':
-      return refusal.causes.map(({ field, message }) => `${field}: ${message}`)
+      return rejection.causes.map(({ field, message }) => `${field}: ${message}`)
     case 'raced':
-      return [refusal.message]
+      return [rejection.message]
     case 'forbidden':
-      return refusal.messages
+      return rejection.messages
     case 'failed':
-      return [`${refusal.what}: ${refusal.failure.reason}`]
+      return [`${rejection.what}: ${rejection.failure.reason}`]
   }
 }
 

@@ -55,7 +55,7 @@ export const OVER_QUOTA = {
 
 export function warning(reason: string, name: string) {
   const regarding = { kind: name === RELEASE ? 'HelmRelease' : 'Secret', namespace: TENANT, name }
-  return { type: 'Warning', reason, isStanding: true, regarding }
+  return { type: 'Warning', reason, isDeduplicated: true, regarding }
 }
 
 type Data = Readonly<Record<string, string>>

@@ -53,7 +53,7 @@ describe('a malformed Authorization header', () => {
 
   test('stops the chain', async () => {
     const authenticate = createAuthenticate([authorizationHeader, mustNotBeAsked])
-    expect(await authenticate(unreadable)).toEqual(unreadable.refused)
+    expect(await authenticate(unreadable)).toEqual(unreadable.rejection)
   })
 
   test('does not matter if an earlier authenticator knows the caller', async () => {
@@ -77,7 +77,7 @@ describe('presentedBy', () => {
   test('refuses a token with a comma, which may be two that were joined', () => {
     expect(read('Bearer one,two')).toMatchObject({
       token: undefined,
-      refused: { failure: { reason: 'unauthenticated' } },
+      rejection: { failure: { reason: 'unauthenticated' } },
     })
   })
 
@@ -86,7 +86,7 @@ describe('presentedBy', () => {
     (authorization) => {
       expect(read(authorization)).toEqual({
         token: undefined,
-        refused: {
+        rejection: {
           ok: false,
           failure: {
             reason: 'unauthenticated',

@@ -41,7 +41,10 @@ test.each<[what: string, sent: Partial<SentWith>]>([
   ['a batch of which one event has another key', { keys: [KEYS[0] ?? '', 'other'] }],
   ['a batch of which one event has none', { keys: [KEYS[0] ?? '', ''] }],
   ['both keys as one', { token: KEYS.join(' ') }],
-  ['a malformed header', { token: KEYS[0], refused: fail({ reason: 'unauthenticated', why: 'malformed' }) }],
+  [
+    'a malformed header',
+    { token: KEYS[0], rejection: fail({ reason: 'unauthenticated', why: 'malformed' }) },
+  ],
   ['the token of a source', { token: TOKEN }],
 ])('with only keys configured, %s is 401 without a TokenReview', async (_, sent) => {
   const { ask, asked } = asking({ keys: KEYS })

@@ -54,7 +54,7 @@ test('every setting is read in the unit that its name says', async () => {
     kubeTimeoutMs: 7000,
     definitionsMaxAgeMs: 0,
     maxWaits: 7,
-    hasPage: true,
+    hasWebUi: true,
     drainMs: 60_000,
     graceMs: 60_000,
     expiry: 'tick',

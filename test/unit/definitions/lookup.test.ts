@@ -138,14 +138,14 @@ test('two definitions of one kind are ambiguous, even if only one has a block', 
 
 test('read bypasses the cache, and refreshes it unless it fails', async () => {
   const answers: Listed[] = [ok(shipped), unavailable, ok([])]
-  const { read, atHand, clock } = cluster(() => answers.shift() ?? unavailable)
+  const { read, ifCached, clock } = cluster(() => answers.shift() ?? unavailable)
   await read()
   expect(await read()).toEqual(unavailable)
-  const held = atHand()
+  const held = ifCached()
   await read()
-  expect([held?.kinds, atHand()?.kinds]).toEqual([['Postgres', 'Bucket', 'MariaDB', 'Redis'], []])
+  expect([held?.kinds, ifCached()?.kinds]).toEqual([['Postgres', 'Bucket', 'MariaDB', 'Redis'], []])
   clock.now += MAX_AGE_MS
-  expect(atHand()).toBeUndefined()
+  expect(ifCached()).toBeUndefined()
 })
 
 test('read is never shared, and passes on its signal', async () => {

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import { createApp } from '../../../src/app.ts'
 import { readConfig } from '../../../src/config/config.ts'
 import { noMetrics } from '../../../src/core/deps.ts'
-import type { PageSettings } from '../../../src/core/web-ui.ts'
-import { withPageIfOn } from '../../../src/handlers/hosted-web-ui.ts'
-import { withPage } from '../../../src/handlers/web-ui.ts'
+import type { WebUiSettings } from '../../../src/core/web-ui.ts'
+import { withWebUiIfOn } from '../../../src/handlers/hosted-web-ui.ts'
+import { withWebUi } from '../../../src/handlers/web-ui.ts'
 import { sendOver } from '../../../src/k8s/send.ts'
 import { createServices } from '../../../src/services.ts'
 
@@ -12,10 +12,10 @@ const ORIGIN = 'https://passwords.example.org'
 const MINT = '/apis/core.cozystack.io/v1alpha1/namespaces/db/credentials/orders.web/mint'
 const FROM_API = 418
 
-function openPage(caller: PageSettings['caller'] = { from: 'proxy' }) {
+function openPage(caller: WebUiSettings['caller'] = { from: 'proxy' }) {
   const logged: unknown[] = []
   const api = { fetch: () => new Response(null, { status: FROM_API }) }
-  const page = withPage(api, { group: 'example.org', caller }, (...line) => void logged.push(line))
+  const page = withWebUi(api, { group: 'example.org', caller }, (...line) => void logged.push(line))
   const call = async (path: string, init?: RequestInit) =>
     page.fetch(new Request(`${ORIGIN}${path}`, init), {})
   return { call, logged }
@@ -120,7 +120,7 @@ test.each([
       getFor: () => unused,
       instance: 'test',
     })
-    const app = await withPageIfOn(createApp(services), config, deps.log)
+    const app = await withWebUiIfOn(createApp(services), config, deps.log)
     const script = await app.fetch(new Request(`${ORIGIN}/ui/page.js`), {})
     const headers = { 'Sec-Fetch-Site': 'cross-site' }
     const mint = await app.fetch(new Request(`${ORIGIN}${MINT}`, { method: 'POST', headers }), {})

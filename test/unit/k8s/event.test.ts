@@ -30,10 +30,10 @@ test.each(['.', '-'])('long fields are cut, and a name does not end in %j', (mar
 test('a standing Event is named after its whole content, but not its time', () => {
   const note = 'x'.repeat(2000)
   const standing = (change: object, at = 0) =>
-    toEventObject({ ...event, note, isStanding: true, ...change }, at, '')
+    toEventObject({ ...event, note, isDeduplicated: true, ...change }, at, '')
   const { metadata, ...fields } = standing({})
   expect(metadata).toEqual({ namespace: 'a', name: expect.stringMatching(/^orders-[0-9a-f]{16}$/) })
-  expect(fields).not.toHaveProperty('isStanding')
+  expect(fields).not.toHaveProperty('isDeduplicated')
   expect(standing({}, 86_400_000).metadata).toEqual(metadata)
   for (const change of [
     { note: `${note}y` },

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { Credential, Issued } from '../../../src/client/client.ts'
-import { holdLogin } from '../../../src/kubectl/hold.ts'
+import { holdCredentials } from '../../../src/kubectl/hold.ts'
 
 const TUNNEL = { host: '127.0.0.1', port: 15432 }
 const LOGIN = { username: 'web', password: 'hunter2', issuedAt: '2026-01-01T00:00:00Z' }
@@ -10,7 +10,7 @@ const LOGIN = { username: 'web', password: 'hunter2', issuedAt: '2026-01-01T00:0
 interface More {
   readonly tunnel?: typeof TUNNEL
   readonly revokes?: boolean
-  readonly read?: Parameters<typeof holdLogin>[1]['read']
+  readonly read?: Parameters<typeof holdCredentials>[1]['read']
 }
 
 function hold(status: Partial<Issued['status']>, more: More = {}) {
@@ -21,7 +21,7 @@ function hold(status: Partial<Issued['status']>, more: More = {}) {
   const interruption = new AbortController()
   const output = { stdout: '', said: [] as string[] }
   const minted = { metadata: { name: 'web', namespace: 'db' }, status: { ...LOGIN, ...status } }
-  const ended = holdLogin(minted, {
+  const ended = holdCredentials(minted, {
     tunnel: more.tunnel && { ...more.tunnel, onConnection },
     read: more.read ?? expect.unreachable,
     revokes: more.revokes ?? true,

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { withSpare } from '../../../src/kubectl/tunnel/reuse-connection.ts'
+import { reuseConnection } from '../../../src/kubectl/tunnel/reuse-connection.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -8,7 +8,7 @@ afterEach(() => void vi.useRealTimers())
 function tunnel() {
   const [spare, fresh] = [new PassThrough(), new PassThrough()]
   const [trial, client] = [new AbortController(), new AbortController()]
-  const connect = withSpare(async () => fresh, spare, trial)
+  const connect = reuseConnection(async () => fresh, spare, trial)
   return { spare, fresh, trial, client, connect: () => connect(client.signal) }
 }
 

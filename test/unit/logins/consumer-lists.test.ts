@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { CallError } from '../../../src/controller/call-error.ts'
-import { toReaders } from '../../../src/logins/consumers/consumers.ts'
-import { createReaderLists } from '../../../src/logins/consumers/lists.ts'
+import { toConsumers } from '../../../src/logins/consumers/consumers.ts'
+import { createConsumerLists } from '../../../src/logins/consumers/lists.ts'
 import { createPagedApi, times } from './paged-api.ts'
 
 beforeEach(() => void vi.useFakeTimers())
@@ -23,10 +23,10 @@ function heavyPod(name: string, ...secrets: readonly string[]) {
 
 function start(lists: Parameters<typeof createPagedApi>[0], secrets: readonly string[] = []) {
   const api = createPagedApi(lists)
-  const { findReaders } = createReaderLists(api.fetch, { secretsIn: () => secrets })
+  const { findConsumers } = createConsumerLists(api.fetch, { secretsIn: () => secrets })
   const find = (name: string, maxAgeMs = 0, namespace = 'shop') =>
-    findReaders({ namespace, name }, maxAgeMs).then(
-      (readers) => readers.map((reader) => reader.name),
+    findConsumers({ namespace, name }, maxAgeMs).then(
+      (consumers) => consumers.map((consumer) => consumer.name),
       (error: Error) => error,
     )
   /** Holds back the responses until the result is called. */
@@ -37,28 +37,28 @@ function start(lists: Parameters<typeof createPagedApi>[0], secrets: readonly st
   }
   const rounds = (namespace = 'shop') =>
     api.calls.filter(({ list }) => list === `${namespace}/cronjobs`).length
-  return { ...api, findReaders, find, hold, rounds }
+  return { ...api, findConsumers, find, hold, rounds }
 }
 
 /** Lets a second pass. */
 const soon = <T>(work: Promise<T>) => vi.advanceTimersByTimeAsync(1000).then(() => work)
 
-test('it returns what toReaders gives for each kind, and only for that Secret', async () => {
+test('it returns what toConsumers gives for each kind, and only for that Secret', async () => {
   const cronJob = { metadata: { name: 'c' }, spec: { jobTemplate: workload('', 'a') } }
-  const readers = {
+  const consumers = {
     Pod: pod('p', 'a', 'b'),
     Deployment: workload('d', 'a'),
     StatefulSet: workload('s', 'a'),
     DaemonSet: workload('n', 'a'),
     CronJob: cronJob,
   }
-  const lists = Object.entries(readers).map(([kind, object]) => [
+  const lists = Object.entries(consumers).map(([kind, object]) => [
     `shop/${kind.toLowerCase()}s`,
     [object, pod('other', 'b')],
   ])
-  const { findReaders } = start(Object.fromEntries(lists))
-  expect(await findReaders({ namespace: 'shop', name: 'a' })).toEqual(
-    Object.entries(readers).map(([kind, object]) => toReaders(kind, object).get('a')),
+  const { findConsumers } = start(Object.fromEntries(lists))
+  expect(await findConsumers({ namespace: 'shop', name: 'a' })).toEqual(
+    Object.entries(consumers).map(([kind, object]) => toConsumers(kind, object).get('a')),
   )
 })
 
@@ -181,12 +181,12 @@ describe('watches', () => {
     api.controls.refusesWatches = refusesWatches
     const stop = new AbortController()
     onTestFinished(() => stop.abort())
-    const lists = createReaderLists(api.fetch, { secretsIn: () => ['a', 'b'], signal: stop.signal })
-    await soon(lists.findReaders({ namespace: 'shop', name: 'a' }))
+    const lists = createConsumerLists(api.fetch, { secretsIn: () => ['a', 'b'], signal: stop.signal })
+    await soon(lists.findConsumers({ namespace: 'shop', name: 'a' }))
     async function watched(name = 'a', namespace = 'shop') {
       await vi.advanceTimersByTimeAsync(10)
-      const found = await soon(lists.findWatchedReaders({ namespace, name }))
-      return found && [found.podsVersion, ...found.readers.map((reader) => reader.name)]
+      const found = await soon(lists.findWatchedConsumers({ namespace, name }))
+      return found && [found.podsVersion, ...found.consumers.map((consumer) => consumer.name)]
     }
     return { ...api, ...lists, watched, stop, pods: () => api.watches.get('shop/pods') }
   }
@@ -221,14 +221,14 @@ describe('watches', () => {
   })
 
   test('a caller who comes during the lists waits for them, and starts no others', async () => {
-    const { findReaders, findWatchedReaders, controls, calls } = await startLarge()
+    const { findConsumers, findWatchedConsumers, controls, calls } = await startLarge()
     const listed = calls.length
     const { promise, resolve } = Promise.withResolvers<void>()
     controls.delay = promise
-    await soon(Promise.resolve(void findReaders({ namespace: 'shop', name: 'a' })))
-    const late = findWatchedReaders({ namespace: 'shop', name: 'a' })
+    await soon(Promise.resolve(void findConsumers({ namespace: 'shop', name: 'a' })))
+    const late = findWatchedConsumers({ namespace: 'shop', name: 'a' })
     resolve()
-    expect((await soon(late))?.readers).toHaveLength(2)
+    expect((await soon(late))?.consumers).toHaveLength(2)
     expect(calls).toHaveLength(2 * listed)
   })
 
@@ -270,9 +270,9 @@ describe('watches', () => {
   })
 
   test('with the role of 0.3.0, which cannot watch, lists still work', async () => {
-    const { watched, findReaders } = await startLarge({}, { refusesWatches: true })
+    const { watched, findConsumers } = await startLarge({}, { refusesWatches: true })
     expect(await watched()).toBeUndefined()
-    expect(await soon(findReaders({ namespace: 'shop', name: 'a' }))).toHaveLength(2)
+    expect(await soon(findConsumers({ namespace: 'shop', name: 'a' }))).toHaveLength(2)
   })
 
   test('they say nothing of a Secret that the lists did not look for, or whose readers outgrow its limit', async () => {
@@ -287,10 +287,10 @@ describe('watches', () => {
 
   test('at most eight namespaces have them', async () => {
     const namespaces = times(10, (index) => `large-${index}`)
-    const { findReaders, watches } = await startLarge(
+    const { findConsumers, watches } = await startLarge(
       Object.fromEntries(namespaces.map((namespace) => [`${namespace}/pods`, [filler]])),
     )
-    await soon(Promise.all(namespaces.map((namespace) => findReaders({ namespace, name: 'a' }))))
+    await soon(Promise.all(namespaces.map((namespace) => findConsumers({ namespace, name: 'a' }))))
     expect(watches.size).toBe(8 * 5)
   })
 })

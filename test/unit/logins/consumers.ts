@@ -1,5 +1,5 @@
-/** Manifests for the tests of readers. They go through `toReaders`, as the API server's objects do. */
-import { type Reader, toReaders } from '../../../src/logins/consumers/consumers.ts'
+/** Manifests for the tests of readers. They go through `toConsumers`, as the API server's objects do. */
+import { type Consumer, toConsumers } from '../../../src/logins/consumers/consumers.ts'
 import type { Anything } from '../../support/kube.ts'
 
 export const variable = (key: string) => ({ name: key, valueFrom: { secretKeyRef: { name: 'orders', key } } })
@@ -10,7 +10,7 @@ export const ownedBy = (kind: string, name: string) => ({
 })
 
 /** `pod` is the pod's spec. The other fields are merged into the object. */
-export function reader(kind: string, pod: object, { metadata, spec, status }: Anything = {}): Reader {
+export function consumer(kind: string, pod: object, { metadata, spec, status }: Anything = {}): Consumer {
   const template = { spec: pod }
   const specs: Anything = { Pod: pod, CronJob: { jobTemplate: { spec: { template } } } }
   const object = {
@@ -18,7 +18,7 @@ export function reader(kind: string, pod: object, { metadata, spec, status }: An
     spec: { ...(specs[kind] ?? { template }), ...spec },
     status,
   }
-  const found = toReaders(kind, object).get('orders')
+  const found = toConsumers(kind, object).get('orders')
   if (!found) throw new Error('it does not read the Secret')
   return found
 }

@@ -1,12 +1,17 @@
 /** When the helper makes passes, and what they cost. A stand-in plays the pass. */
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { sleep } from '../../../src/core/time-limit.ts'
-import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../../../src/logins/controller.ts'
-import { type Memory, runPass } from '../../../src/logins/reconcile/reconcile.ts'
+import {
+  isLoginReady,
+  type LoginControllerOptions,
+  runOnce,
+  startLoginController,
+} from '../../../src/logins/controller.ts'
+import { type Memory, reconcileLogin } from '../../../src/logins/reconcile/reconcile.ts'
 import type { State } from '../../../src/logins/status.ts'
 import { createPagedApi, times } from './paged-api.ts'
 
-vi.mock('../../../src/logins/reconcile/reconcile.ts', () => ({ runPass: vi.fn() }))
+vi.mock('../../../src/logins/reconcile/reconcile.ts', () => ({ reconcileLogin: vi.fn() }))
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
@@ -23,8 +28,8 @@ const login = (index: number, more = {}) => ({
   spec: { credentials: { names: ['a'] } },
 })
 
-function setUp(logins: readonly object[], pass: typeof runPass) {
-  vi.mocked(runPass).mockReset().mockImplementation(pass)
+function setUp(logins: readonly object[], pass: typeof reconcileLogin) {
+  vi.mocked(reconcileLogin).mockReset().mockImplementation(pass)
   const api = createPagedApi({ 'shop/logins': logins })
   const stop = new AbortController()
   onTestFinished(() => stop.abort())
@@ -40,20 +45,20 @@ function setUp(logins: readonly object[], pass: typeof runPass) {
     signal: stop.signal,
     now: Date.now,
     log: (...line: unknown[]) => logged.push(line),
-  } as unknown as HelperOptions
+  } as unknown as LoginControllerOptions
   return { options, calls: api.calls, logged }
 }
 
-const WAYS = { 'the helper': startHelper, '--once': runOnce }
+const WAYS = { 'the helper': startLoginController, '--once': runOnce }
 
 test.each(Object.entries(WAYS))('%s: 30 Logins at rest need one round of lists', async (_way, run) => {
   const { options, calls } = setUp(times(30, login), async ({ cluster }, { metadata }) => {
     await sleep(10)
-    return cluster.findReaders(metadata, 3000).then(() => DELIVERED)
+    return cluster.findConsumers(metadata, 3000).then(() => DELIVERED)
   })
   void run(options)
   await vi.advanceTimersByTimeAsync(2000)
-  expect(runPass).toHaveBeenCalledTimes(30)
+  expect(reconcileLogin).toHaveBeenCalledTimes(30)
   expect(calls.filter(({ list }) => list === 'shop/pods')).toHaveLength(1)
 })
 
@@ -80,9 +85,9 @@ test.each(Object.entries(WAYS))(
 
 test('it serves 2,000 Logins in one namespace, and says so once', async () => {
   const { options, logged } = setUp(times(2005, login), async () => DELIVERED)
-  const helper = startHelper(options)
+  const controller = startLoginController(options)
   await vi.advanceTimersByTimeAsync(100)
-  expect(helper.logins()).toHaveLength(2000)
+  expect(controller.logins()).toHaveLength(2000)
   expect(logged).toEqual([
     ['warn', 'pass_failed', { login: 'shop/app-2000', error: expect.stringContaining('only 2000 Logins') }],
   ])
@@ -104,9 +109,9 @@ test.each([true, false])(
 
 test.each(['SecretUnusable', 'RotationBlocked'])('a Login with the reason %s is polled', async (reason) => {
   const { options } = setUp([login(0)], async () => ({ reason, message: '' }) as State)
-  startHelper(options)
+  startLoginController(options)
   await vi.advanceTimersByTimeAsync(3500)
-  expect(runPass).toHaveBeenCalledTimes(4)
+  expect(reconcileLogin).toHaveBeenCalledTimes(4)
 })
 
 test('between passes, a namespace keeps a limited number of workloads in memory', async () => {
@@ -117,7 +122,7 @@ test('between passes, a namespace keeps a limited number of workloads in memory'
     memories.push(Object.assign(memory, { restartable: names, restarted: { id: 'id', names } }))
     return DELIVERED
   })
-  startHelper(options)
+  startLoginController(options)
   await vi.advanceTimersByTimeAsync(1000)
   expect(memories.filter(({ restartable }) => restartable)).toHaveLength(2)
   expect(memories.filter(({ restarted }) => restarted)).toEqual([])

@@ -3,7 +3,7 @@
  * `test/control-plane/logins-interrupted.test.ts` has the same scenarios on a real API server.
  */
 import { expect, test } from 'vitest'
-import { Helper, isWrite } from './simulation/controller.ts'
+import { isWrite, SimulatedController } from './simulation/controller.ts'
 import { checkReady, checkSecrecy } from './simulation/promises.ts'
 import { World } from './simulation/world.ts'
 
@@ -14,29 +14,33 @@ interface Scenario {
   /** The calls after which to stop. The default is all. */
   readonly counts?: (call: string, hasDelivered: boolean) => boolean
   /** What the second helper does before the first one goes on. Without it, the first is dead. */
-  readonly takeover?: (second: Helper, world: World) => Promise<unknown>
+  readonly takeover?: (second: SimulatedController, world: World) => Promise<unknown>
   readonly rotations?: number
 }
 
 /** Stops when the last of these calls has had its effect, before its response. False if the helper finishes earlier. */
-async function stopAfter(helper: Helper, calls: number, { counts = () => true }: Scenario): Promise<boolean> {
+async function stopAfter(
+  controller: SimulatedController,
+  calls: number,
+  { counts = () => true }: Scenario,
+): Promise<boolean> {
   let [count, hasDelivered] = [0, false]
-  while (helper.calls.length < 500) {
-    await helper.step('late')
-    const call = helper.calls.at(-1) ?? ''
+  while (controller.calls.length < 500) {
+    await controller.step('late')
+    const call = controller.calls.at(-1) ?? ''
     if (counts(call, hasDelivered) && ++count === calls) return true
     hasDelivered ||= call === 'deliver'
-    await helper.step()
-    if (helper.isInPass) continue
-    if (helper.state?.reason === 'Delivered') return false
-    helper.letWorldMove()
+    await controller.step()
+    if (controller.isReconciling) continue
+    if (controller.state?.reason === 'Delivered') return false
+    controller.letWorldMove()
   }
   throw new Error('the helper never finishes')
 }
 
-async function finishTogether(first: Helper, second: Helper): Promise<void> {
+async function finishTogether(first: SimulatedController, second: SimulatedController): Promise<void> {
   for (let passes = 0; passes < 30; passes += 1) {
-    const states = [await first.pass(), await second.pass()]
+    const states = [await first.reconcile(), await second.reconcile()]
     if (states.every((state) => state?.reason === 'Delivered')) return
     second.letWorldMove()
   }
@@ -49,7 +53,7 @@ async function interrupt(world: World, scenario: Scenario, calls: number): Promi
   const [old, mintsBefore] = [world.pair, world.minted.length]
   trigger?.(world)
 
-  const [first, second] = [new Helper(world), new Helper(world)]
+  const [first, second] = [new SimulatedController(world), new SimulatedController(world)]
   const wasStopped = await stopAfter(first, calls, scenario)
   if (wasStopped && takeover) {
     await takeover(second, world)
@@ -120,7 +124,7 @@ test.each<[string, number, Scenario]>([
     {
       trigger: rotate,
       // The first and the last read of each step.
-      counts: (call, hasDelivered) => hasDelivered && (call === 'getSecret' || call === 'findReaders'),
+      counts: (call, hasDelivered) => hasDelivered && (call === 'getSecret' || call === 'findConsumers'),
       rotations: 2,
       async takeover(second, world) {
         await second.until('Delivered')

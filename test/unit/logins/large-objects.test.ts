@@ -1,17 +1,17 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { sleep } from '../../../src/core/time-limit.ts'
 import type { Cluster } from '../../../src/logins/cluster.ts'
-import { createLargePasses } from '../../../src/logins/reconcile/large-objects.ts'
+import { createLargeObjectLimiter } from '../../../src/logins/reconcile/large-objects.ts'
 import { times } from './paged-api.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-const READS = ['getLogin', 'getSecret', 'findReaders'] as const
+const READS = ['getLogin', 'getSecret', 'findConsumers'] as const
 
 /** Each pass reads something of the given size, and holds it for a second. */
 function start(read: (typeof READS)[number]) {
-  const whenThereIsRoom = createLargePasses({
+  const whenThereIsRoom = createLargeObjectLimiter({
     [read]: async ({ name }: { name: string }) => ['x'.repeat(Number(name))],
   } as unknown as Cluster)
   const holding: string[] = []
@@ -54,15 +54,15 @@ test('a namespace pauses after a large pass, and a pass that throws ends its tur
 
 test('a pass that has waited for its turn accepts only lists that its first call would have accepted', async () => {
   const oldestAccepted: number[] = []
-  const whenThereIsRoom = createLargePasses({
-    async findReaders(_secret: unknown, maxAgeMs: number) {
+  const whenThereIsRoom = createLargeObjectLimiter({
+    async findConsumers(_secret: unknown, maxAgeMs: number) {
       oldestAccepted.push(performance.now() - maxAgeMs)
       await sleep(700)
       return ['x'.repeat(500_000)]
     },
   } as unknown as Cluster)
   const askedAt = performance.now()
-  void whenThereIsRoom('a', (cluster) => cluster.findReaders({ namespace: 'a', name: 'b' }))
+  void whenThereIsRoom('a', (cluster) => cluster.findConsumers({ namespace: 'a', name: 'b' }))
   await vi.runAllTimersAsync()
   expect(oldestAccepted).toEqual([askedAt, askedAt])
 })

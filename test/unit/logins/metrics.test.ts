@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Login, LoginCondition, LoginSpec } from '../../../src/logins/login.ts'
 import { summarize } from '../../../src/logins/login-summary.ts'
-import { createMonitor } from '../../../src/logins/metrics.ts'
+import { createLoginMetrics } from '../../../src/logins/metrics.ts'
 import { times } from './paged-api.ts'
 
 const MINUTE = 60_000
@@ -19,7 +19,7 @@ const loginWith = (conditions: readonly LoginCondition[], spec: Partial<LoginSpe
 })
 
 const source = { minute: 0, logins: [] as Login[], isReady: true }
-const app = createMonitor(() => Date.parse(START) + source.minute * MINUTE).createApp({
+const app = createLoginMetrics(() => Date.parse(START) + source.minute * MINUTE).createApp({
   logins: () => source.logins,
   isReady: () => source.isReady,
 })

@@ -1,10 +1,10 @@
 /** What keeps a rotation from finishing. Unless a row says otherwise, two PostgreSQL accounts take turns. */
 import { describe, expect, test } from 'vitest'
-import { toReaders } from '../../../src/logins/consumers/consumers.ts'
+import { toConsumers } from '../../../src/logins/consumers/consumers.ts'
 import { findObstacles, OBSTACLE_REASONS } from '../../../src/logins/obstacles/obstacles.ts'
-import type { Situation } from '../../../src/logins/obstacles/setup.ts'
+import type { RotationSetup } from '../../../src/logins/obstacles/setup.ts'
 import { SERVERS } from '../../../src/operator/servers/index.ts'
-import { ownedBy, reader, TAKES_ALL, takes, variable } from './consumers.ts'
+import { consumer, ownedBy, TAKES_ALL, takes, variable } from './consumers.ts'
 
 const accountsOf = (format: string | undefined, ...names: string[]) => ({
   accounts: names.map((username) => ({ username, format })),
@@ -18,17 +18,17 @@ const data = {
   HOST: 'db',
 }
 
-const find = (more: Partial<Situation>) =>
+const find = (more: Partial<RotationSetup>) =>
   findObstacles({
     namespace: 'shop',
     secretName: 'orders',
     spec: { secret: { data } },
-    readers: [],
+    consumers: [],
     ...accountsOf('scram-sha-256', 'web-a', 'web-b'),
     ...more,
   })
 
-const a = (...args: Parameters<typeof reader>) => ({ readers: [reader(...args)] })
+const a = (...args: Parameters<typeof consumer>) => ({ consumers: [consumer(...args)] })
 const deployment = (pod: object, spec?: object) => a('Deployment', pod, { spec })
 const FIXED = deployment(takes('password'))
 const mounted = (secret: object, ...volumeMounts: object[]) => ({
@@ -41,20 +41,20 @@ const withLiteral = (value: string, pod: { containers: object[] } = mounted({}, 
 })
 const ON_DELETE = { spec: { updateStrategy: { type: 'OnDelete' } } }
 const PROBED = { containers: [{ ...TAKES_ALL.containers[0], readinessProbe: { exec: {} } }] }
-const REFUSING = { readers: [{ ...reader('Deployment', TAKES_ALL), refusal: '422: no' }] }
-const FAILED = reader('Deployment', TAKES_ALL, {
+const REFUSING = { consumers: [{ ...consumer('Deployment', TAKES_ALL), restartRejection: '422: no' }] }
+const FAILED = consumer('Deployment', TAKES_ALL, {
   status: { conditions: [{ reason: 'ProgressDeadlineExceeded' }] },
 })
 const NO_RESTART = { spec: { restart: false } }
 const OF_DEPLOYMENT = { ...ownedBy('ReplicaSet', 'web-5d4'), labels: { 'pod-template-hash': '5d4' } }
 
-const RUNNING = reader('Pod', TAKES_ALL, {
+const RUNNING = consumer('Pod', TAKES_ALL, {
   metadata: OF_DEPLOYMENT,
   status: { containerStatuses: [{ state: { running: {} } }] },
 })
 
 /** The situation, what is found in it, and a part of the message. */
-type Row = readonly [string, Partial<Situation>, string, string?]
+type Row = readonly [string, Partial<RotationSetup>, string, string?]
 
 // biome-ignore format: one row on each line
 const TABLE: Readonly<Record<string, readonly Row[]>> = {
@@ -89,7 +89,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['is fixed in one container only', deployment({ initContainers: [{ env: [variable('URL')] }], ...takes('password') }), 'FixedUsername warns', 'a container of'],
     ['is fixed in a template', { ...deployment(TAKES_ALL), spec: { secret: { data: { URL: 'x://web-a:{password}@db' } } } }, 'FixedUsername warns', 'use {username}'],
     ['is fixed in the URI that it takes', { ...deployment(takes('URL')), spec: { secret: { data: { URL: 'x://web:{password}@db' } } } }, 'FixedUsername blocks', 'add {username} to spec.secret.data["URL"]'],
-    ['was fixed in the pods that a rollout is replacing', { readers: [reader('Deployment', TAKES_ALL), reader('Pod', takes('password'), { metadata: OF_DEPLOYMENT })] }, ''],
+    ['was fixed in the pods that a rollout is replacing', { consumers: [consumer('Deployment', TAKES_ALL), consumer('Pod', takes('password'), { metadata: OF_DEPLOYMENT })] }, ''],
     ['is the same for both accounts', { ...FIXED, ...accountsOf('redis-acl', 'web', 'web') }, ''],
     ['is fixed, and one user has both passwords', { ...FIXED, ...ONE_USER }, ''],
     ['is a literal, and one user has both passwords', { ...deployment(withLiteral('web')), ...ONE_USER }, ''],
@@ -110,7 +110,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['are paused', deployment(TAKES_ALL, { paused: true }), 'ManualRestart warns', 'kubectl -n shop rollout resume deployment/web'],
     ["belong to Knative's Service", a('Service', TAKES_ALL), 'ManualRestart warns', 'ksvc/web belongs to Knative'],
     ["belong to Knative's Deployment", a('Deployment', TAKES_ALL, { metadata: ownedBy('Revision', 'web-1') }), 'ManualRestart warns', 'Knative'],
-    ['outlast a failed rollout', { readers: [FAILED, RUNNING] }, 'FailedRollout warns'],
+    ['outlast a failed rollout', { consumers: [FAILED, RUNNING] }, 'FailedRollout warns'],
     ['belong to a Rollout', a('Rollout', TAKES_ALL), 'ManualRestart warns'],
     ['cannot be restarted', REFUSING, 'RestartRefused warns', 'rollout restart deployment/web'],
     ['are replaced in order', a('StatefulSet', PROBED), ''],
@@ -120,8 +120,8 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['wait for OnDelete', { ...a('DaemonSet', TAKES_ALL, ON_DELETE), ...ONE }, 'ManualRestart blocks', 'add a second account'],
     ['wait for OnDelete, and may reread their file', { ...a('DaemonSet', mounted({}, {}), ON_DELETE), ...ONE }, 'ManualRestart warns'],
     ['are paused', { ...deployment(TAKES_ALL, { paused: true }), ...ONE }, 'ManualRestart blocks', 'rollout resume deployment/web" now'],
-    ['are all that works after a failed rollout', { readers: [FAILED, RUNNING], ...ONE }, 'FailedRollout blocks'],
-    ['are down too after a failed rollout', { readers: [FAILED, { ...RUNNING, unreadySince: 1 }], ...ONE }, 'FailedRollout warns'],
+    ['are all that works after a failed rollout', { consumers: [FAILED, RUNNING], ...ONE }, 'FailedRollout blocks'],
+    ['are down too after a failed rollout', { consumers: [FAILED, { ...RUNNING, unreadySince: 1 }], ...ONE }, 'FailedRollout warns'],
     ['do not exist', { ...deployment(TAKES_ALL, { paused: true, replicas: 0 }), ...ONE }, 'ManualRestart warns'],
     ['cannot be restarted', { ...REFUSING, ...ONE }, 'RestartRefused blocks'],
     ['may be ended by Knative', { ...a('Service', TAKES_ALL), ...ONE }, 'ManualRestart warns'],
@@ -139,8 +139,8 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
 }
 
 describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
-  test.for(rows)('%s', ([, situation, expected, message]) => {
-    const found = find(situation)
+  test.for(rows)('%s', ([, setup, expected, message]) => {
+    const found = find(setup)
     expect(found.map(({ reason, blocks }) => `${reason} ${blocks ? 'blocks' : 'warns'}`).join(', ')).toBe(
       expected,
     )
@@ -149,7 +149,7 @@ describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
 })
 
 describe('the advice for a fixed user name', () => {
-  const adviceFor = (accounts: Pick<Situation, 'accounts'>) =>
+  const adviceFor = (accounts: Pick<RotationSetup, 'accounts'>) =>
     find({ ...deployment(withLiteral('web-a', takes('password'))), ...accounts })[0]?.message.split(
       "other's password: ",
     )[1]
@@ -173,7 +173,7 @@ describe('the advice for a fixed user name', () => {
 })
 
 test('the table has every reason', () => {
-  const found = Object.values(TABLE).flatMap((rows) => rows.flatMap(([, situation]) => find(situation)))
+  const found = Object.values(TABLE).flatMap((rows) => rows.flatMap(([, setup]) => find(setup)))
   expect(new Set(found.map(({ reason }) => reason))).toEqual(new Set(OBSTACLE_REASONS))
 })
 
@@ -185,25 +185,25 @@ test.each([
   ['Deployment', { replicas: 3, updatedReplicas: 3, observedGeneration: 2 }, false],
   ['Deployment', { replicas: 3, updatedReplicas: 3, observedGeneration: 1 }, true],
 ])('a %s of generation 2 with the status %j is rolling out: %s', (kind, status, expected) => {
-  expect(reader(kind, TAKES_ALL, { metadata: { generation: 2 }, status }).isRollingOut).toBe(expected)
+  expect(consumer(kind, TAKES_ALL, { metadata: { generation: 2 }, status }).isRollingOut).toBe(expected)
 })
 
 test("a CronJob's last success is read from its status", () => {
   const lastSuccessfulTime = '2030-01-10T12:00:00Z'
-  expect(reader('CronJob', TAKES_ALL, { status: { lastSuccessfulTime } }).succeededAt).toBe(
+  expect(consumer('CronJob', TAKES_ALL, { status: { lastSuccessfulTime } }).succeededAt).toBe(
     Date.parse(lastSuccessfulTime),
   )
 })
 
 test('an obstacle that blocks comes before the warnings', () => {
-  const readers = [reader('StatefulSet', TAKES_ALL, ON_DELETE), ...FIXED.readers]
-  expect(find({ readers }).map(({ object }) => object)).toEqual(['deployment/web', 'statefulset/web'])
+  const consumers = [consumer('StatefulSet', TAKES_ALL, ON_DELETE), ...FIXED.consumers]
+  expect(find({ consumers }).map(({ object }) => object)).toEqual(['deployment/web', 'statefulset/web'])
 })
 
 test.each([null, 1, 'text', [], [null], { containers: 1 }, { containers: [{ env: [{ valueFrom: [] }] }] }])(
   'a manifest with the spec %j reads nothing',
   (spec) => {
     for (const kind of ['Pod', 'Deployment', 'CronJob'])
-      expect(toReaders(kind, { metadata: spec, spec, status: spec }).size).toBe(0)
+      expect(toConsumers(kind, { metadata: spec, spec, status: spec }).size).toBe(0)
   },
 )

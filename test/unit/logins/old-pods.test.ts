@@ -1,30 +1,30 @@
 /** Each cause of a wait has its own remedy. The node's tests follow them. */
 import { expect, test } from 'vitest'
-import type { Reader } from '../../../src/logins/consumers/consumers.ts'
+import type { Consumer } from '../../../src/logins/consumers/consumers.ts'
 import { describeOldPods } from '../../../src/logins/consumers/old-pods.ts'
-import { ownedBy, reader, TAKES_ALL } from './consumers.ts'
+import { consumer, ownedBy, TAKES_ALL } from './consumers.ts'
 
 const pod = (metadata: object, status?: object) =>
-  reader('Pod', TAKES_ALL, { metadata: { name: 'web-0', ...metadata }, status })
+  consumer('Pod', TAKES_ALL, { metadata: { name: 'web-0', ...metadata }, status })
 const OF_DEPLOYMENT = { ...ownedBy('ReplicaSet', 'web-5d4'), labels: { 'pod-template-hash': '5d4' } }
 const OF_STATEFUL_SET = ownedBy('StatefulSet', 'web')
 const UNREADY = { conditions: [{ type: 'Ready', status: 'False' }] }
-const deployment = (more: Partial<Reader>) => ({ ...reader('Deployment', TAKES_ALL), ...more })
-const ordered = { ...reader('StatefulSet', TAKES_ALL), waitsForReadyPods: true }
+const deployment = (more: Partial<Consumer>) => ({ ...consumer('Deployment', TAKES_ALL), ...more })
+const ordered = { ...consumer('StatefulSet', TAKES_ALL), waitsForReadyPods: true }
 const DELETE = 'kubectl -n shop delete pod/web-0'
 
 // biome-ignore format: one row on each line
-test.for<[string, Reader, Reader | undefined, string]>([
+test.for<[string, Consumer, Consumer | undefined, string]>([
   ['a rollout', pod(OF_DEPLOYMENT), deployment({}), 'do not delete the old ones. To go back, remove b from spec.credentials.names'],
   ['a pod that is stopping', pod({ deletionTimestamp: '2030-01-01T00:00:00Z' }), undefined, 'check its node and its finalizers'],
   ['a bare pod', pod({}), undefined, DELETE],
   ['a Job', pod(ownedBy('Job', 'migrate')), undefined, 'kubectl -n shop delete job/migrate'],
   ['another controller', pod(ownedBy('ReplicaSet', 'web-5d4')), undefined, DELETE],
-  ['a pause', pod(OF_DEPLOYMENT), deployment({ hindrance: 'paused' }), 'Run: kubectl -n shop rollout resume deployment/web'],
-  ['a refused restart', pod(OF_DEPLOYMENT), deployment({ refusal: '422' }), 'Run: kubectl -n shop rollout restart deployment/web'],
-  ['both', pod(OF_DEPLOYMENT), deployment({ hindrance: 'paused', refusal: '422' }), 'resume deployment/web && kubectl -n shop rollout restart deployment/web'],
-  ['an undone restart', pod(OF_DEPLOYMENT), deployment({ hindrance: 'undone' }), `do not delete the old ones. To go back, remove b from spec.credentials.names. Otherwise, delete its pods one at a time. Run: ${DELETE}`],
-  ['OnDelete and a refused restart', pod(OF_STATEFUL_SET), { ...ordered, hindrance: 'OnDelete', refusal: '422' }, DELETE],
+  ['a pause', pod(OF_DEPLOYMENT), deployment({ restartBlocker: 'paused' }), 'Run: kubectl -n shop rollout resume deployment/web'],
+  ['a refused restart', pod(OF_DEPLOYMENT), deployment({ restartRejection: '422' }), 'Run: kubectl -n shop rollout restart deployment/web'],
+  ['both', pod(OF_DEPLOYMENT), deployment({ restartBlocker: 'paused', restartRejection: '422' }), 'resume deployment/web && kubectl -n shop rollout restart deployment/web'],
+  ['an undone restart', pod(OF_DEPLOYMENT), deployment({ restartBlocker: 'undone' }), `do not delete the old ones. To go back, remove b from spec.credentials.names. Otherwise, delete its pods one at a time. Run: ${DELETE}`],
+  ['OnDelete and a refused restart', pod(OF_STATEFUL_SET), { ...ordered, restartBlocker: 'OnDelete', restartRejection: '422' }, DELETE],
   ['an unready pod of a StatefulSet', pod(OF_STATEFUL_SET, UNREADY), ordered, DELETE],
   ['a ready pod of a StatefulSet', pod(OF_STATEFUL_SET), ordered, 'remove b from spec.credentials.names'],
 ])('%s', ([, old, workload, ending]) => {

@@ -3,16 +3,16 @@ import type { V1Secret } from '@kubernetes/client-node'
 import { describe, expect, test } from 'vitest'
 import { encodeData, toTimestamp } from '../../../src/core/text.ts'
 import { type LoginAccount, outOfReach } from '../../../src/logins/accounts.ts'
-import { kubectlName, type Reader, restartAnnotation } from '../../../src/logins/consumers/consumers.ts'
+import { type Consumer, kubectlName, restartAnnotation } from '../../../src/logins/consumers/consumers.ts'
 import { fullName, type Login, type LoginSpec, type LoginStatus } from '../../../src/logins/login.ts'
 import { plan } from '../../../src/logins/plan/plan.ts'
-import type { LoginStep, Seen } from '../../../src/logins/plan/step.ts'
+import type { LoginStep, ObservedState } from '../../../src/logins/plan/step.ts'
 import {
   type Delivery,
   LOGIN_LABEL,
   readClaim,
   readDelivery,
-  readPair,
+  readUserCredentials,
   render,
   withClaim,
 } from '../../../src/logins/secret/secret.ts'
@@ -69,7 +69,7 @@ const statusOf = (id: string, revision: number, more: Partial<LoginStatus> = {})
   ...more,
 })
 
-const reader = (kind: Reader['kind'], id: string, more: Partial<Reader> = {}): Reader => ({
+const consumer = (kind: Consumer['kind'], id: string, more: Partial<Consumer> = {}): Consumer => ({
   kind,
   name: 'web',
   createdAt: NOW - 2 * HOUR_MS,
@@ -79,9 +79,9 @@ const reader = (kind: Reader['kind'], id: string, more: Partial<Reader> = {}): R
   ...more,
 })
 
-interface Given extends Partial<Omit<Seen, 'login' | 'accounts' | 'readers'>> {
+interface Given extends Partial<Omit<ObservedState, 'login' | 'accounts' | 'consumers'>> {
   /** By default, one ordinary Deployment. */
-  readonly readers?: readonly Reader[] | 'unknown'
+  readonly consumers?: readonly Consumer[] | 'unknown'
   readonly spec?: Partial<LoginSpec>
   readonly status?: LoginStatus
   readonly accounts?: readonly LoginAccount[]
@@ -91,7 +91,7 @@ function planFor({
   spec,
   status,
   accounts = [minted('a1'), unused('b')],
-  readers = [reader('deployment', 'a1')],
+  consumers = [consumer('deployment', 'a1')],
   ...more
 }: Given): LoginStep {
   return plan({
@@ -99,11 +99,11 @@ function planFor({
     secret: SECRET,
     accounts: new Map(accounts.map((account) => [fullName(account), account])),
     held: undefined,
-    helper: 'me',
+    controllerId: 'me',
     now: NOW,
     quietMs: 0,
     mayMintAt: 0,
-    ...(readers !== 'unknown' && { readers }),
+    ...(consumers !== 'unknown' && { consumers }),
     ...more,
   })
 }
@@ -119,11 +119,13 @@ function summarize(step: LoginStep): string {
       return step.state.until
         ? `${step.state.reason} for ${(step.state.until - NOW) / 1000} s`
         : step.state.reason
-    case 'find-readers':
-      return step.triesRestarts ? 'find-readers and try the restarts' : step.do
-    case 'note': {
+    case 'find-consumers':
+      return step.triesRestarts ? 'find-consumers and try the restarts' : step.do
+    case 'record': {
       const claim = readClaim(step.secret)
-      return claim ? `note that ${claim.helper} claims ${claim.name}` : `note ${describeRecord(step.secret)}`
+      return claim
+        ? `record that ${claim.helper} claims ${claim.name}`
+        : `record ${describeRecord(step.secret)}`
     }
     case 'mint':
     case 'revoke':
@@ -154,15 +156,15 @@ const ROLLING: Given = {
   secret: secretOf('b1', { revision: 2, isRolling: true, retiring: [ref('a1')] }),
   accounts: [minted('a1'), minted('b1')],
 }
-const ROLLED: Given = { ...ROLLING, readers: [reader('deployment', 'b1'), reader('pod', 'b1')] }
+const ROLLED: Given = { ...ROLLING, consumers: [consumer('deployment', 'b1'), consumer('pod', 'b1')] }
 const REVOKED: Given = { accounts: [revoked('a', 'jane'), unused('b')] }
 const only = (...names: string[]) => ({ credentials: { namespace: 'db', names } })
 const takes = (...keys: string[]) => ({ uses: { variables: [keys], files: [], fixedFiles: [] } })
-const FIXED: Given = { readers: [reader('deployment', 'a1', takes('password'))] }
-const ON_DELETE: Given = { readers: [reader('statefulset', 'a1', { hindrance: 'OnDelete' })] }
-const REFUSING = reader('deployment', 'a1', { refusal: '422: no' })
+const FIXED: Given = { consumers: [consumer('deployment', 'a1', takes('password'))] }
+const ON_DELETE: Given = { consumers: [consumer('statefulset', 'a1', { restartBlocker: 'OnDelete' })] }
+const REFUSING = consumer('deployment', 'a1', { restartRejection: '422: no' })
 const ONE_REQUESTED: Given = { spec: { ...only('a'), ...REQUESTED.spec }, accounts: [minted('a1')] }
-const OLD_POD = reader('pod', 'a1', { controller: 'deployment/web' })
+const OLD_POD = consumer('pod', 'a1', { controller: 'deployment/web' })
 const NOT_STARTED = { hasStarted: false, isScheduled: true }
 const RABBITMQ: Given = { accounts: [minted('a1'), unused('b', { format: 'rabbitmq-sha512' })] }
 const FIRST_CLAIM = { namespace: 'db', name: 'a', helper: 'other' }
@@ -215,12 +217,12 @@ const AGAIN: Given = {
   accounts: [RETIRED, minted('b1')],
 }
 const ONE_AGAIN: Given = { ...ONE_REQUESTED, secret: secretOf('a1', { revision: 2 }) }
-const running = (kind: string, id: string, more: Partial<Reader>, ofPod: Partial<Reader> = {}) => ({
-  readers: [reader(kind, id, more), reader('pod', id, { controller: `${kind}/web`, ...ofPod })],
+const running = (kind: string, id: string, more: Partial<Consumer>, ofPod: Partial<Consumer> = {}) => ({
+  consumers: [consumer(kind, id, more), consumer('pod', id, { controller: `${kind}/web`, ...ofPod })],
 })
 const TOKEN = running('deployment', 'b1', takes('password'))
 const cronJob = (succeededAt: number) => ({
-  readers: [reader('cronjob', '', { ...takes('password'), succeededAt })],
+  consumers: [consumer('cronjob', '', { ...takes('password'), succeededAt })],
 })
 const withCopy = (secret: V1Secret) => ({
   ...secret,
@@ -235,8 +237,8 @@ const BLOCKED_MINT: Given = {
   secret: withClaim(ROLLING.secret ?? {}, { namespace: 'db', name: 'a', helper: 'me' }),
   accounts: [minted('a2', FAILED), revoked('b', 'jane')],
 }
-const CLAIMS_A = 'note that me claims a'
-const CLAIMS_B = 'note that me claims b'
+const CLAIMS_A = 'record that me claims a'
+const CLAIMS_B = 'record that me claims b'
 
 /** The situation, what the planner sees, its step, and a part of its message. */
 type Row = readonly [string, Given, string, string?]
@@ -271,18 +273,18 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['it has that in a key that the Login does not write', byHandIn('DB_PASS'), 'RotationBlocked', 'spec.secret.data'],
     ['it has that in a key with a template', { ...byHandIn('DB_PASS'), spec: { secret: { data: { DB_PASS: '{password}' } } } }, CLAIMS_B],
     ['it has that, and the checks are off', { ...byHandIn('DB_PASS'), spec: { rotation: { skipChecks: true } } }, CLAIMS_B],
-    ['it has that, and nothing reads it', { ...byHandIn('password'), readers: [] }, 'RotationBlocked', 'No pod or workload'],
+    ['it has that, and nothing reads it', { ...byHandIn('password'), consumers: [] }, 'RotationBlocked', 'No pod or workload'],
     ['it uses b, and the user name is fixed', { ...NEW, ...FIXED, secret: handedOver('b') }, CLAIMS_B],
-    ['the readers are unknown', { ...NEW, readers: 'unknown' }, 'find-readers'],
+    ['the readers are unknown', { ...NEW, consumers: 'unknown' }, 'find-consumers'],
     ['the helper crashed after it minted a', CRASHED, 'mint a'],
     ['another helper has just claimed a', { ...CRASHED, ...NEW, quietMs: 0 }, 'WaitingForHelper for 3 s'],
     ['another helper may be creating the Secret', { ...CRASHED, status: { observedGeneration: -1, claim: FIRST_CLAIM, delivering: [ref('a1')] } }, 'WaitingForHelper for 12 s'],
-    ['a pod has started since, so a may be in use', { ...CRASHED, readers: [OLD_POD] }, 'mint b'],
+    ['a pod has started since, so a may be in use', { ...CRASHED, consumers: [OLD_POD] }, 'mint b'],
     ['somebody else minted a', { secret: undefined }, 'mint b'],
     ['somebody else minted a, and the user name is fixed', { ...FIXED, secret: undefined, quietMs: 3000 }, 'mint a'],
-    ['the engine has the password', { ...FIRST_MINT, readers: 'unknown' }, 'find-readers'],
-    ['the pods are waiting for the Secret', { ...FIRST_MINT, readers: [reader('pod', '', { hasStarted: false })] }, 'deliver a1 (first)'],
-    ['a pod is running already', { ...FIRST_MINT, readers: [reader('pod', '', { hasStarted: true })] }, 'deliver a1, rolling (first)'],
+    ['the engine has the password', { ...FIRST_MINT, consumers: 'unknown' }, 'find-consumers'],
+    ['the pods are waiting for the Secret', { ...FIRST_MINT, consumers: [consumer('pod', '', { hasStarted: false })] }, 'deliver a1 (first)'],
+    ['a pod is running already', { ...FIRST_MINT, consumers: [consumer('pod', '', { hasStarted: true })] }, 'deliver a1, rolling (first)'],
   ],
   'nothing is due': [
     ['the password works', {}, 'Delivered', 'holds the password of db/a'],
@@ -294,10 +296,10 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the schedule never fires', { spec: { rotation: { schedule: '0 0 31 2 *' } } }, 'Invalid', 'never fires'],
     ['the data was edited', { spec: { secret: { data: { URL: '{password}' } } } }, 'render a1'],
     ['a webhook undoes that edit', { spec: { secret: { data: { URL: '{password}' } } }, hasRendered: true }, 'Delivered'],
-    ['somebody forced a mint of the idle account', { accounts: [minted('a1'), minted('b1')] }, 'note a1, rolling, retiring b1'],
-    ['a backup has replaced the delivery of c1, and c has left the spec', { status: statusOf('a1', 1, { delivering: [ref('c1')] }), accounts: [minted('a1'), unused('b'), minted('c1', { isListed: false })] }, 'note a1, rolling, retiring c1'],
+    ['somebody forced a mint of the idle account', { accounts: [minted('a1'), minted('b1')] }, 'record a1, rolling, retiring b1'],
+    ['a backup has replaced the delivery of c1, and c has left the spec', { status: statusOf('a1', 1, { delivering: [ref('c1')] }), accounts: [minted('a1'), unused('b'), minted('c1', { isListed: false })] }, 'record a1, rolling, retiring c1'],
     ['the user name is fixed', FIXED, 'Delivered'],
-    ['the request has disappeared', { secret: secretOf('a1', { request: '1' }) }, 'note a1'],
+    ['the request has disappeared', { secret: secretOf('a1', { request: '1' }) }, 'record a1'],
     ['an account outside the spec has a password', { accounts: [minted('a1'), unused('b'), minted('c1', { isListed: false })] }, 'Delivered'],
   ],
   'a rotation begins': [
@@ -312,7 +314,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['there were too many mints', { ...CLAIMED, mayMintAt: NOW + 8000 }, 'BackingOff for 8 s', 'db/b'],
   ],
   'a rotation is due, and might lock the application out': [
-    ['the readers are unknown', { ...REQUESTED, readers: 'unknown' }, 'find-readers and try the restarts'],
+    ['the readers are unknown', { ...REQUESTED, consumers: 'unknown' }, 'find-consumers and try the restarts'],
     ['the user name is fixed', { ...REQUESTED, ...FIXED }, 'RotationBlocked', 'use one account'],
     ['the schedule asked for it', { ...FIXED, spec: { rotation: { schedule: '@hourly' } } }, 'RotationBlocked'],
     ['the chart arrived after the claim', { ...CLAIMED, ...FIXED }, 'RotationBlocked'],
@@ -321,37 +323,37 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the user name is fixed, and the Login moves to two other accounts', { ...FIXED, spec: only('b', 'c'), accounts: [minted('a1', { isListed: false }), unused('b'), unused('c')] }, 'RotationBlocked'],
     ['the user name is fixed, and both accounts have it', { ...REQUESTED, ...FIXED, accounts: [minted('a1'), unused('b', { username: 'a' })] }, CLAIMS_B],
     ['the user name is fixed, and the Login moves to two accounts that have it', { ...FIXED, spec: only('b', 'c'), accounts: [minted('a1', { isListed: false }), unused('b', { username: 'a' }), unused('c', { username: 'a' })] }, CLAIMS_B],
-    ['nothing reads the Secret', { ...REQUESTED, readers: [] }, CLAIMS_B],
+    ['nothing reads the Secret', { ...REQUESTED, consumers: [] }, CLAIMS_B],
     ['nothing replaces the pods, with two accounts', { ...REQUESTED, ...ON_DELETE }, CLAIMS_B],
     ['nothing replaces the pods, with one account', { ...ONE_REQUESTED, ...ON_DELETE }, 'RotationBlocked', 'OnDelete'],
-    ['the restart is refused, with one account', { ...ONE_REQUESTED, readers: [REFUSING] }, 'RotationBlocked', '422: no'],
+    ['the restart is refused, with one account', { ...ONE_REQUESTED, consumers: [REFUSING] }, 'RotationBlocked', '422: no'],
     ['nothing replaces the pods, and the Login moves to another account', { ...ON_DELETE, spec: only('b'), accounts: [minted('a1', { isListed: false }), unused('b')] }, CLAIMS_B],
-    ['the application reads a copy under another key', { ...REQUESTED, secret: { ...SECRET, data: { ...SECRET.data, URL: encodeData('x://a:password-a1@db') } }, readers: [reader('deployment', 'a1', takes('URL'))] }, 'RotationBlocked', 'the key URL'],
+    ['the application reads a copy under another key', { ...REQUESTED, secret: { ...SECRET, data: { ...SECRET.data, URL: encodeData('x://a:password-a1@db') } }, consumers: [consumer('deployment', 'a1', takes('URL'))] }, 'RotationBlocked', 'the key URL'],
   ],
   'a workload with an obstacle has come through the last rotation': [
     ['it takes no user name', { ...AGAIN, ...TOKEN }, CLAIMS_A],
     ['the helper has minted, and then crashed', { ...AGAIN, ...TOKEN, accounts: [minted('a2', history('Mint 12', 'Revoke 11', 'Mint 09')), minted('b1')], quietMs: 3000, secret: withClaim(secretOf('b1', { revision: 2 }), { namespace: 'db', name: 'a', helper: 'me' }) }, 'mint a'],
-    ['it has OnDelete, with one account', { ...ONE_AGAIN, ...running('statefulset', 'a1', { hindrance: 'OnDelete' }) }, CLAIMS_A],
+    ['it has OnDelete, with one account', { ...ONE_AGAIN, ...running('statefulset', 'a1', { restartBlocker: 'OnDelete' }) }, CLAIMS_A],
     ['something keeps its copy of the password up to date', { ...AGAIN, secret: withCopy(secretOf('b1', { revision: 2 })), ...running('deployment', 'b1', takes('URL')) }, CLAIMS_A],
     ['restarts are off', { ...AGAIN, spec: { ...REQUESTED.spec, restart: false }, ...running('deployment', '', takes('password')) }, CLAIMS_A],
-    ['it has another controller', { ...AGAIN, readers: [reader('pod', '', { ...takes('password'), controller: 'cloneset/web' })] }, CLAIMS_A],
+    ['it has another controller', { ...AGAIN, consumers: [consumer('pod', '', { ...takes('password'), controller: 'cloneset/web' })] }, CLAIMS_A],
     ['it is a CronJob that has succeeded since', { ...AGAIN, ...cronJob(NOW) }, CLAIMS_A],
     ['but the CronJob has not succeeded since', { ...AGAIN, ...cronJob(NOW - 2 * HOUR_MS) }, 'RotationBlocked'],
     ['but it is not ready', { ...AGAIN, ...running('deployment', 'b1', takes('password'), { unreadySince: NOW }) }, 'RotationBlocked'],
-    ['but another workload has not', { ...AGAIN, readers: [...TOKEN.readers, reader('statefulset', '', takes('password')), reader('pod', '', { controller: 'statefulset/web' })] }, 'RotationBlocked', 'statefulset/web'],
+    ['but another workload has not', { ...AGAIN, consumers: [...TOKEN.consumers, consumer('statefulset', '', takes('password')), consumer('pod', '', { controller: 'statefulset/web' })] }, 'RotationBlocked', 'statefulset/web'],
     ['but restarts are off, and it is newer', { ...AGAIN, spec: { ...REQUESTED.spec, restart: false }, ...running('deployment', '', { ...takes('password'), createdAt: NOW }) }, 'RotationBlocked'],
-    ['but that was the first delivery', { ...ONE_REQUESTED, ...running('statefulset', 'a1', { hindrance: 'OnDelete' }) }, 'RotationBlocked'],
+    ['but that was the first delivery', { ...ONE_REQUESTED, ...running('statefulset', 'a1', { restartBlocker: 'OnDelete' }) }, 'RotationBlocked'],
     ['but the Login had one account then', { ...AGAIN, ...TOKEN, accounts: [unused('a'), minted('b1')] }, 'RotationBlocked'],
     ['but the other account was revoked long before', { ...AGAIN, ...TOKEN, accounts: [revoked('a', 'helper', history('Revoke 10', 'Mint 09')), minted('b1')] }, 'RotationBlocked'],
     ['but that was the way back from a stuck rotation', { ...AGAIN, ...TOKEN, accounts: [RETIRED, minted('b1', history('Mint 11', 'Mint 08'))] }, 'RotationBlocked'],
-    ['but it is paused now', { ...ONE_AGAIN, ...running('deployment', 'a1', { hindrance: 'paused' }) }, 'RotationBlocked', 'paused'],
+    ['but it is paused now', { ...ONE_AGAIN, ...running('deployment', 'a1', { restartBlocker: 'paused' }) }, 'RotationBlocked', 'paused'],
     ['but its rollout has failed since', { ...ONE_AGAIN, ...running('deployment', 'a1', { hasFailedRollout: true }) }, 'RotationBlocked', 'deadline'],
   ],
   'the new account leaves the spec': [
     ['before the delivery', { ...ONE_REQUESTED, secret: claimed('b') }, 'abandon a1'],
-    ['another takes its place', { spec: only('a', 'c'), secret: claimed('b'), accounts: [minted('a1'), unused('c')] }, 'note that me claims c'],
+    ['another takes its place', { spec: only('a', 'c'), secret: claimed('b'), accounts: [minted('a1'), unused('c')] }, 'record that me claims c'],
     ['the schedule had asked for the abandoned rotation', { spec: { ...only('a'), rotation: { schedule: '@hourly' } }, secret: secretOf('a1', { abandonedAt: toTimestamp(NOW) }) }, 'Delivered for 3600 s'],
-    ['after the delivery, while an old pod is left', { ...ROLLING, spec: only('a'), accounts: [minted('a1'), minted('b1', { isListed: false })], readers: [OLD_POD] }, CLAIMS_A],
+    ['after the delivery, while an old pod is left', { ...ROLLING, spec: only('a'), accounts: [minted('a1'), minted('b1', { isListed: false })], consumers: [OLD_POD] }, CLAIMS_A],
     ['a has its new password', { ...ROLLING, spec: only('a'), accounts: [minted('a2'), minted('b1', { isListed: false })], held: held('a2') }, 'deliver a2, rolling, retiring b1 (accounts)'],
   ],
   'the idle account has never had a value': [
@@ -360,9 +362,9 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['its file needs one before the first delivery', { ...FIRST_MINT, accounts: [minted('a1', SILENT), unused('b', { inFile: true })] }, 'prime b'],
     ['RabbitMQ needs one', RABBITMQ, 'prime b'],
     ['RabbitMQ has one from elsewhere', { accounts: [minted('a1'), unused('b', { format: 'rabbitmq-sha512', origin: 'Migrated' })] }, 'Delivered'],
-    ['the application still reads another Secret', { ...RABBITMQ, readers: [] }, 'Delivered'],
-    ['it is moving to this one', { ...RABBITMQ, readers: [reader('deployment', 'a1', { isRollingOut: true })] }, 'Delivered'],
-    ['pods from before the first delivery are left', { ...RABBITMQ, secret: secretOf('a1', { isRolling: true }), readers: [reader('pod', '')] }, 'WaitingForPods'],
+    ['the application still reads another Secret', { ...RABBITMQ, consumers: [] }, 'Delivered'],
+    ['it is moving to this one', { ...RABBITMQ, consumers: [consumer('deployment', 'a1', { isRollingOut: true })] }, 'Delivered'],
+    ['pods from before the first delivery are left', { ...RABBITMQ, secret: secretOf('a1', { isRolling: true }), consumers: [consumer('pod', '')] }, 'WaitingForPods'],
     ['they may still be rereading the Secret', { ...RABBITMQ, spec: { restart: false, overlapSeconds: 7200 } }, 'Delivered'],
   ],
   'a password is minted and not delivered': [
@@ -384,22 +386,22 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['nobody delivers it', { ...LOST, quietMs: 3000 }, 'mint b'],
   ],
   'the pods move to b1': [
-    ['the readers are unknown', { ...ROLLING, readers: 'unknown' }, 'find-readers'],
-    ['a workload has the old password', { ...ROLLING, readers: [reader('deployment', 'a1'), reader('daemonset', 'b1'), reader('pod', 'a1')] }, 'restart deployment/web for b1'],
-    ['an old pod is left', { ...ROLLING, readers: [reader('pod', 'a1')] }, 'WaitingForPods', 'pod/web'],
-    ['another rotation is requested meanwhile', { ...ROLLING, ...REQUESTED, readers: [reader('pod', 'a1')] }, 'WaitingForPods'],
-    ['a bare pod started after the delivery', { ...ROLLING, readers: [reader('pod', '', { createdAt: NOW })] }, 'revoke a'],
-    ['a rollout is under way', { ...ROLLING, readers: [reader('deployment', 'b1'), OLD_POD] }, 'WaitingForPods', 'To go back, remove b from'],
-    ['the rollout has failed', { ...ROLLING, readers: [reader('deployment', 'b1', { hasFailedRollout: true }), OLD_POD] }, 'WaitingForPods', 'has passed its deadline'],
-    ['the old account has left the spec', { ...ROLLING, spec: only('b'), accounts: [minted('a1', { isListed: false }), minted('b1')], readers: [reader('deployment', 'b1'), OLD_POD] }, 'WaitingForPods', 'name a in spec.credentials again, in place of b'],
-    ['the restart is refused', { ...ROLLING, readers: [REFUSING, OLD_POD] }, 'WaitingForPods', 'rollout restart deployment/web'],
-    ['a person has restarted that workload', { ...ROLLING, readers: [REFUSING] }, 'revoke a'],
-    ['Knative would undo a restart', { ...ROLLING, readers: [reader('deployment', 'a1', { hindrance: 'Knative' }), OLD_POD] }, 'WaitingForPods', 'delete pod/web'],
-    ['a CronJob reads the Secret', { ...ROLLING, readers: [reader('cronjob', '')] }, 'revoke a'],
-    ['a pod has no node', { ...ROLLING, readers: [reader('pod', '', { hasStarted: false })] }, 'revoke a'],
-    ['a pod cannot pull its image', { ...ROLLING, readers: [reader('pod', '', NOT_STARTED)] }, 'revoke a'],
-    ['the kubelet may be about to report its start', { ...ROLLING, now: NOW - HOUR_MS + 5000, readers: [reader('pod', '', NOT_STARTED)] }, 'WaitingForPods'],
-    ['its volume has the old password already', { ...ROLLING, readers: [reader('pod', '', { ...NOT_STARTED, uses: { variables: [], files: ['*'], fixedFiles: [] } })] }, 'WaitingForPods'],
+    ['the readers are unknown', { ...ROLLING, consumers: 'unknown' }, 'find-consumers'],
+    ['a workload has the old password', { ...ROLLING, consumers: [consumer('deployment', 'a1'), consumer('daemonset', 'b1'), consumer('pod', 'a1')] }, 'restart deployment/web for b1'],
+    ['an old pod is left', { ...ROLLING, consumers: [consumer('pod', 'a1')] }, 'WaitingForPods', 'pod/web'],
+    ['another rotation is requested meanwhile', { ...ROLLING, ...REQUESTED, consumers: [consumer('pod', 'a1')] }, 'WaitingForPods'],
+    ['a bare pod started after the delivery', { ...ROLLING, consumers: [consumer('pod', '', { createdAt: NOW })] }, 'revoke a'],
+    ['a rollout is under way', { ...ROLLING, consumers: [consumer('deployment', 'b1'), OLD_POD] }, 'WaitingForPods', 'To go back, remove b from'],
+    ['the rollout has failed', { ...ROLLING, consumers: [consumer('deployment', 'b1', { hasFailedRollout: true }), OLD_POD] }, 'WaitingForPods', 'has passed its deadline'],
+    ['the old account has left the spec', { ...ROLLING, spec: only('b'), accounts: [minted('a1', { isListed: false }), minted('b1')], consumers: [consumer('deployment', 'b1'), OLD_POD] }, 'WaitingForPods', 'name a in spec.credentials again, in place of b'],
+    ['the restart is refused', { ...ROLLING, consumers: [REFUSING, OLD_POD] }, 'WaitingForPods', 'rollout restart deployment/web'],
+    ['a person has restarted that workload', { ...ROLLING, consumers: [REFUSING] }, 'revoke a'],
+    ['Knative would undo a restart', { ...ROLLING, consumers: [consumer('deployment', 'a1', { restartBlocker: 'Knative' }), OLD_POD] }, 'WaitingForPods', 'delete pod/web'],
+    ['a CronJob reads the Secret', { ...ROLLING, consumers: [consumer('cronjob', '')] }, 'revoke a'],
+    ['a pod has no node', { ...ROLLING, consumers: [consumer('pod', '', { hasStarted: false })] }, 'revoke a'],
+    ['a pod cannot pull its image', { ...ROLLING, consumers: [consumer('pod', '', NOT_STARTED)] }, 'revoke a'],
+    ['the kubelet may be about to report its start', { ...ROLLING, now: NOW - HOUR_MS + 5000, consumers: [consumer('pod', '', NOT_STARTED)] }, 'WaitingForPods'],
+    ['its volume has the old password already', { ...ROLLING, consumers: [consumer('pod', '', { ...NOT_STARTED, uses: { variables: [], files: ['*'], fixedFiles: [] } })] }, 'WaitingForPods'],
     ['restarts are off', { ...ROLLING, spec: { restart: false, overlapSeconds: 3600 } }, 'Overlapping for 1 s'],
     ['the overlap is over', { ...ROLLING, spec: { restart: false } }, 'revoke a'],
     ['there is nothing to overlap with', { secret: secretOf('a1', { isRolling: true }), spec: { restart: false, overlapSeconds: 7200 } }, 'finish a1'],
@@ -419,7 +421,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['it has adopted a', { ...NEW, accounts: [unused('a', { origin: 'Migrated' }), unused('b')] }, 'mint b'],
     ['the account has got an address', { accounts: [minted('a1', ADDRESS), unused('b')] }, 'render a1'],
     ['the address cannot be read', { secret: secretOf('a1', ADDRESS), accounts: [{ ...outOfReach(ref('a1')), isListed: true }, unused('b')] }, 'WaitingForAccount'],
-    ['the application takes the password and the URI', { ...REQUESTED, secret: secretOf('a1', ADDRESS), accounts: [minted('a1', ADDRESS), unused('b')], readers: [reader('deployment', 'a1', takes('password', 'uri'))] }, CLAIMS_B],
+    ['the application takes the password and the URI', { ...REQUESTED, secret: secretOf('a1', ADDRESS), accounts: [minted('a1', ADDRESS), unused('b')], consumers: [consumer('deployment', 'a1', takes('password', 'uri'))] }, CLAIMS_B],
     ['a client still uses a1', withSessions(2), 'WaitingForSessions', 'from 10.0.0.7'],
     ['the database does not answer', withSessions(undefined), 'WaitingForSessions', 'kubectl revoke -n db a'],
     ['the look may be older than the end of the last pod', { ...withSessions(0), ...seenTimes(2) }, 'WaitingForSessions'],
@@ -482,8 +484,8 @@ describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
 
 test('the table has every step, and every reason except CallFailed, which only a pass gives', () => {
   const steps = [
-    'find-readers',
-    'note',
+    'find-consumers',
+    'record',
     'render',
     'mint',
     'deliver',
@@ -500,7 +502,7 @@ test('the table has every step, and every reason except CallFailed, which only a
 
 test('a delivery writes the password, the next revision and the request, and drops the claim', () => {
   const { secret } = planFor(HOLDING) as { secret: V1Secret }
-  expect(readPair(secret)).toEqual(pair('b1'))
+  expect(readUserCredentials(secret)).toEqual(pair('b1'))
   expect(readDelivery(secret)).toMatchObject({ revision: 2, request: '1', at: toTimestamp(NOW) })
   expect(readClaim(secret)).toBeUndefined()
 })

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { readyCondition } from '../../../src/logins/login.ts'
 import { LOGIN_LABEL } from '../../../src/logins/secret/secret.ts'
 import { sized } from '../../support/soak.ts'
-import { Helper, isWrite } from './simulation/controller.ts'
+import { isWrite, SimulatedController } from './simulation/controller.ts'
 import { ACCOUNT_ACCIDENTS, ROUTINE, SECRET_ACCIDENTS } from './simulation/edits.ts'
 import { promise } from './simulation/promises.ts'
 import { forSeeds, Run } from './simulation/run.ts'
@@ -83,14 +83,14 @@ test('a bare pod holds up the revoke and the next rotation, and the status names
   forSeeds(
     FEW,
     async (run) => {
-      const { world, helpers } = run
+      const { world, controllers } = run
       await run.becomeReady()
       world.startPod({ name: 'debug' })
       for (const _rotation of [1, 2]) {
         world.requestRotation()
         await run.storm(15)
-        await run.finishPasses()
-        await helpers[0].until('WaitingForPods')
+        await run.finishReconciliations()
+        await controllers[0].until('WaitingForPods')
       }
       promise('no rotation starts while an old pod is left', world.delivered.length === 2)
       promise('the status names the pod', world.login.status?.waitingFor === 'pod/debug')
@@ -109,10 +109,10 @@ test('a stopped engine causes one mint, however often the helpers restart', () =
       world.requestRotation()
       await run.storm(20)
       for (const _restart of [1, 2]) {
-        const restarted = new Helper(world)
+        const restarted = new SimulatedController(world)
         await restarted.until('WaitingForEngine')
         world.wait(60_000)
-        await restarted.pass()
+        await restarted.reconcile()
       }
       promise('the helper does not mint in a loop', world.minted.length <= 2)
       await run.becomeReady()
@@ -138,8 +138,8 @@ test('an edit of the data causes no mint, and a restart causes no write', () =>
     await run.storm(10)
     await run.becomeReady()
     promise('the data is rendered from the stored password', world.minted.length === 1)
-    const restarted = new Helper(world)
-    await restarted.pass()
+    const restarted = new SimulatedController(world)
+    await restarted.reconcile()
     promise(
       'a restart writes nothing',
       !restarted.calls.some((call) => isWrite(call) || call === 'setStatus'),
@@ -162,7 +162,7 @@ test('a seed always gives the same run', async () => {
   async function play() {
     const run = new Run(7)
     await run.storm(50, EVERYTHING)
-    await run.finishPasses()
+    await run.finishReconciliations()
     return [run.world.history, run.world.secret]
   }
   expect(await play()).toEqual(await play())
@@ -172,16 +172,16 @@ test("the helper's own revoke of a forced password does not stop a Login whose S
   const run = new Run(1, {})
   const {
     world,
-    helpers: [helper],
+    controllers: [controller],
   } = run
   await run.becomeReady()
   world.pods = []
   world.isRolloutStuck = true
   await world.database.asAdministrator.mint({ namespace: 'db', name: 'a' }, { force: true })
-  await helper.until('WaitingForEngine')
+  await controller.until('WaitingForEngine')
   world.runEngine()
-  for (let steps = 0; steps < 100 && helper.calls.at(-1) !== 'revoke'; steps += 1) await helper.step()
-  expect(helper.calls.at(-1)).toBe('revoke')
+  for (let steps = 0; steps < 100 && controller.calls.at(-1) !== 'revoke'; steps += 1) await controller.step()
+  expect(controller.calls.at(-1)).toBe('revoke')
   expect(world.login.status?.active?.name).toBe('a')
   world.secret = undefined
   world.mayLockOut = true

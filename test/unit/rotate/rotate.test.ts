@@ -5,7 +5,7 @@ import { CallError } from '../../../src/controller/call-error.ts'
 import { type RotateOptions, rotate } from '../../../src/rotate/rotate.ts'
 import type { RotateServices } from '../../../src/rotate/services.ts'
 import type { Anything } from '../../support/kube.ts'
-import { Helper } from '../logins/simulation/controller.ts'
+import { SimulatedController } from '../logins/simulation/controller.ts'
 import { checkReady } from '../logins/simulation/promises.ts'
 import { type Setup, World } from '../logins/simulation/world.ts'
 
@@ -16,13 +16,13 @@ const LEAKED = { isLeaked: true, force: false, timeoutMs: 30_000 }
 /** A running application, and a terminal. A test changes `hooks` and `services`. */
 async function start(setup?: Setup) {
   const world = new World(setup)
-  const helper = new Helper(world)
+  const helper = new SimulatedController(world)
   await helper.until('Delivered')
   helper.letWorldMove()
 
   const hooks = {
     beforeCall: async (): Promise<unknown> => undefined,
-    duringPause: async (): Promise<unknown> => helper.pass(),
+    duringPause: async (): Promise<unknown> => helper.reconcile(),
     /** Changes what a read of a Credential shows. */
     editCredential: (_credential: Anything): unknown => undefined,
   }
@@ -104,7 +104,7 @@ describe('--wait', () => {
     const { world, helper, hooks, run } = await start()
     hooks.duringPause = async () => {
       world.requestRotation()
-      hooks.duringPause = () => helper.pass()
+      hooks.duringPause = () => helper.reconcile()
     }
     expect([(await run(WAIT)).code, revision(world)]).toEqual([0, 2])
   })
@@ -124,7 +124,7 @@ describe('--wait', () => {
     Object.assign(world.login.metadata, { managedFields: [{ manager: 'kustomize-controller', fieldsV1 }] })
     hooks.duringPause = async () => {
       world.edit({ rotation: { request: 1 } })
-      await helper.pass()
+      await helper.reconcile()
     }
     expect(await run(WAIT)).toMatchObject(fails(/kustomize-controller has set .*commit a new value/s))
   })
@@ -132,9 +132,9 @@ describe('--wait', () => {
   test('fails if the rotation is given up', async () => {
     const { world, helper, hooks, run } = await start()
     hooks.duringPause = async () => {
-      await helper.pass()
+      await helper.reconcile()
       world.edit({ credentials: { namespace: 'db', names: ['a'] } })
-      await helper.pass()
+      await helper.reconcile()
     }
     expect(await run(WAIT)).toMatchObject(fails(/given up/))
   })
@@ -167,7 +167,7 @@ describe('--wait', () => {
     let pauses = 0
     hooks.duringPause = () => {
       services.logins.get = ++pauses === 1 ? refuse(status) : get
-      return helper.pass()
+      return helper.reconcile()
     }
     expect((await run(WAIT)).code).toBe(code)
   })
@@ -195,8 +195,8 @@ describe('--leaked', () => {
         world.requestRotation()
         for (let made = 1; made < calls && isRotating; made += 1) {
           await helper.step()
-          if (!helper.isInPass) helper.letWorldMove()
-          isRotating = helper.isInPass || helper.state?.reason !== 'WaitingForPods'
+          if (!helper.isReconciling) helper.letWorldMove()
+          isRotating = helper.isReconciling || helper.state?.reason !== 'WaitingForPods'
         }
         // This call has its effect, and the helper learns of it only later.
         await helper.step('late')

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { exampleFunction, exampleTenant, exampleUsers, TENANT } from '../../../src/sandbox/example.ts'
+import { exampleMintService, exampleTenant, exampleUsers, TENANT } from '../../../src/sandbox/example.ts'
 import { createSandbox } from '../../../src/sandbox/sandbox.ts'
 import { shippedRoles } from '../../support/backends/manifests.ts'
 import { clientOf, release, secret } from '../../support/kube-api/client.ts'
@@ -33,9 +33,9 @@ test('manifests are copied with their status, and an invalid one throws', async 
 
 test('in the example tenant, only the function can read Secrets', async () => {
   const { sandbox } = start(...(await shippedRoles()), ...exampleTenant())
-  for (const user of [exampleFunction, ...exampleUsers]) {
+  for (const user of [exampleMintService, ...exampleUsers]) {
     const { code } = await clientOf(sandbox.fetchAs(user)).send('GET', `/api/v1/namespaces/${TENANT}/secrets`)
-    expect(code).toBe(user === exampleFunction ? 200 : 403)
+    expect(code).toBe(user === exampleMintService ? 200 : 403)
   }
 })
 

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest'
 import { noMetrics } from '../../../src/core/deps.ts'
 import { createExpiry } from '../../../src/credentials/expiry/expiry.ts'
 import { accountNames, findScheduleProblem, nextScheduled, secretName } from '../../../src/logins/login.ts'
-import { readClaim, readDelivery, readPair, render } from '../../../src/logins/secret/secret.ts'
+import { readClaim, readDelivery, readUserCredentials, render } from '../../../src/logins/secret/secret.ts'
 import { findRefusals } from '../../../src/manifests/crd/validate.ts'
 import { createPlatformAccounts } from '../../../src/platform/accounts/platform-accounts.ts'
 import { sweep } from '../../../src/platform/sync/sweep.ts'
@@ -167,7 +167,7 @@ describe.each(samples)('the Login $name', ({ objects }) => {
   })
 
   test('has a record and a claim that are read whole, and a Secret that renders to the same bytes', () => {
-    const [delivery, pair] = [readDelivery(secret), readPair(secret)]
+    const [delivery, pair] = [readDelivery(secret), readUserCredentials(secret)]
     expect(readClaim(secret)).toEqual(claim)
     if (!record) return expect([delivery, pair]).toEqual([undefined, undefined])
     const { digest: _digest, keys: _keys, ...fields } = record

@@ -1,7 +1,7 @@
 /** test/released-builds/checks/format-4.ts runs the operator and the helper on the same samples, with real servers. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { findClaim, findUnrecorded, lastDelivery } from '../../../src/logins/secret/record.ts'
-import { readDelivery, readPair, render } from '../../../src/logins/secret/secret.ts'
+import { readDelivery, readUserCredentials, render } from '../../../src/logins/secret/secret.ts'
 import { nextRotationTime } from '../../../src/logins/status.ts'
 import { findRefusals } from '../../../src/manifests/crd/validate.ts'
 import { summarizeSecret } from '../../../src/operator/kubernetes/account-secret.ts'
@@ -88,7 +88,7 @@ describe.each<Anything>(fixture('logins', 4).items)('the Login $name', ({ object
     test('has a record that is read whole, and a Secret that renders to the same bytes', () => {
       const text = secret.metadata.annotations['delivery.credentials.cozystack.io/record']
       const { digest: _digest, keys: _keys, ...fields } = JSON.parse(text)
-      const [delivery, pair] = [readDelivery(secret), readPair(secret)]
+      const [delivery, pair] = [readDelivery(secret), readUserCredentials(secret)]
       expect(delivery).toMatchObject(fields)
       expect(delivery && pair && render(login, secret, pair, delivery)).toEqual(secret)
     })

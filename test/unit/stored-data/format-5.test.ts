@@ -1,7 +1,7 @@
 /** test/released-builds/checks/format-5.ts runs the operator and the helper on the same samples, with real servers. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { namePerson } from '../../../src/credentials/team/names.ts'
-import { readDelivery, readPair, render } from '../../../src/logins/secret/secret.ts'
+import { readDelivery, readUserCredentials, render } from '../../../src/logins/secret/secret.ts'
 import { findRefusals } from '../../../src/manifests/crd/validate.ts'
 import { collectionOf } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
@@ -65,7 +65,7 @@ describe.each(storedTeams)('on $engine', (stored) => {
   })
 
   test("the Login's Secret renders to the same bytes", () => {
-    const [delivery, pair] = [readDelivery(loginSecret), readPair(loginSecret)]
+    const [delivery, pair] = [readDelivery(loginSecret), readUserCredentials(loginSecret)]
     expect(delivery).toMatchObject({ tls: { mode: 'verify-full' } })
     expect(delivery && pair && render(login, loginSecret, pair, delivery)).toEqual(loginSecret)
   })

@@ -1,6 +1,6 @@
 /** test/released-builds/checks/format-6.ts runs the operator and the Login controller on the same samples, with real servers. */
 import { describe, expect, test } from 'vitest'
-import { readDelivery, readPair, render } from '../../../src/logins/secret/secret.ts'
+import { readDelivery, readUserCredentials, render } from '../../../src/logins/secret/secret.ts'
 import { findRefusals } from '../../../src/manifests/crd/validate.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { syncPlace } from '../../support/in-memory/sync-place.ts'
@@ -31,7 +31,7 @@ describe.each(storedGrants)('on $engine', (stored) => {
   })
 
   test("the Login's Secret renders to the same bytes", () => {
-    const [delivery, pair] = [readDelivery(loginSecret), readPair(loginSecret)]
+    const [delivery, pair] = [readDelivery(loginSecret), readUserCredentials(loginSecret)]
     expect(delivery).toMatchObject({ tls: { mode: 'disable' } })
     expect(delivery && pair && render(login, loginSecret, pair, delivery)).toEqual(loginSecret)
   })

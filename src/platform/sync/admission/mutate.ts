@@ -102,7 +102,7 @@ async function wireSecrets(
   const { accounts } = nameAccounts(declared, name)
   const value = wired(current, await referencesTo(accounts, valuesPath), name)
   const op = own(release.spec, 'valuesFrom') === undefined ? 'add' : 'replace'
-  const handWritten = current.filter(
+  const manuallyAdded = current.filter(
     (entry) => !value.includes(entry) && !isGeneratedReference(entry, valuesPath),
   )
 
@@ -117,7 +117,7 @@ async function wireSecrets(
     .map(({ account }) => account)
   return {
     patch: value === current ? [] : [{ op, path: '/spec/valuesFrom', value }],
-    warnings: [...handWritten.map(droppedWarning), ...missing.map(missingWarning)],
+    warnings: [...manuallyAdded.map(droppedWarning), ...missing.map(missingWarning)],
   }
 }
 

@@ -62,7 +62,7 @@ export async function readAhead(
   options: KubeCallOptions,
 ): Promise<KnownSecrets> {
   const application = liveApplication(object)
-  const known = application && definitions.atHand()?.rulesFor(application.kind)
+  const known = application && definitions.ifCached()?.rulesFor(application.kind)
   const rules = known?.ok ? known.value : undefined
   if (object === undefined || oldObject === undefined || rules === undefined || !wanted(rules)) {
     return new Map()

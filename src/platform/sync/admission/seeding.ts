@@ -43,7 +43,7 @@ type Decision =
   /** It belongs to this release: complete its owner and annotations. */
   | { readonly do: 'adopt'; readonly secret: StoredSecret }
   /** Another Secret has the name. `why` says what to do. */
-  | { readonly do: 'refuse'; readonly why: string }
+  | { readonly do: 'reject'; readonly why: string }
 
 interface PlannedAccount {
   readonly account: NamedAccount
@@ -54,21 +54,21 @@ interface PlannedAccount {
 export function decide(existing: ExistingSecret, account: NamedAccount, seeding: Seeding): Decision {
   if (existing.is === 'absent') return { do: 'create' }
   const { secret } = existing
-  const refuse = (why: string): Decision => ({
-    do: 'refuse',
+  const reject = (why: string): Decision => ({
+    do: 'reject',
     why: `Secret ${JSON.stringify(secret.metadata.name)} has the name needed for user ${JSON.stringify(account.username)}: ${why}`,
   })
   if (existing.is === 'foreign') {
     const { why, advice = 'delete it or rename the user, then try again' } = existing
-    return refuse(`${why}; it is left alone: ${advice}`)
+    return reject(`${why}; it is left alone: ${advice}`)
   }
-  if (isTerminating(secret)) return refuse('it is being deleted: try again when it is gone')
+  if (isTerminating(secret)) return reject('it is being deleted: try again when it is gone')
   const { release, isStored, rules } = seeding
   const adopted = () => adoptedSecret(secret, release, rules.declaredBy)
   if (existing.is === 'ours') {
     return isStored && needsAdoption(secret, seeding) ? { do: 'adopt', secret: adopted() } : { do: 'nothing' }
   }
-  if (!isAbandonedSeed(existing, account, seeding)) return refuse(whyLeftover(existing, account.username))
+  if (!isAbandonedSeed(existing, account, seeding)) return reject(whyLeftover(existing, account.username))
   return { do: 'take', secret: isStored ? adopted() : reassignedSeed(secret, release.metadata.uid) }
 }
 
@@ -113,12 +113,12 @@ export async function seedAccounts(
   function plan(account: NamedAccount, existing: Result<ExistingSecret>): Result<Decision> {
     if (!existing.ok) return existing
     const decision = decide(existing.value, account, seeding)
-    if (decision.do === 'refuse') conflicts.push(decision.why)
+    if (decision.do === 'reject') conflicts.push(decision.why)
     return ok(decision)
   }
 
   async function write(account: NamedAccount, planned: Result<Decision>): Promise<Result<unknown>> {
-    if (!planned.ok || planned.value.do === 'nothing' || planned.value.do === 'refuse') return planned
+    if (!planned.ok || planned.value.do === 'nothing' || planned.value.do === 'reject') return planned
     const decision = planned.value
     const legacy = decision.do === 'adopt' ? ok(false) : await hasLegacyPassword(account.username)
     if (!legacy.ok) return legacy
@@ -143,9 +143,9 @@ export async function seedAccounts(
     return write(account, plan(account, await readExistingSecret(services, seeding, account, options)))
   }
 
-  function refusalAfter(results: readonly Result<unknown>[]): AdmissionVerdict | undefined {
+  function rejectionAfter(results: readonly Result<unknown>[]): AdmissionVerdict | undefined {
     const failures = results.flatMap((result) => (result.ok ? [] : result.failure))
-    // A refusal, such as a full quota, tells the tenant more than a timeout does.
+    // A rejection, such as a full quota, tells the tenant more than a timeout does.
     const failure = failures.find(({ reason }) => reason !== 'kube_timeout') ?? failures[0]
     if (failure !== undefined) return seedingFailed(failure)
     return conflicts.length > 0 ? denyAsForbidden(conflicts.toSorted()) : undefined
@@ -156,20 +156,20 @@ export async function seedAccounts(
     account,
     planned: plan(account, await findExisting(account)),
   }))
-  const refusal = refusalAfter(plans.map(({ planned }) => planned))
-  if (refusal !== undefined) return refusal
+  const rejection = rejectionAfter(plans.map(({ planned }) => planned))
+  if (rejection !== undefined) return rejection
 
   const canWait = ({ planned }: PlannedAccount) =>
     !seeding.isStored && planned.ok && planned.value.do === 'take'
   const required = plans.filter((each) => !canWait(each))
-  const failure = refusalAfter(await mapConcurrently(required, writeOrRetry))
+  const failure = rejectionAfter(await mapConcurrently(required, writeOrRetry))
   if (failure !== undefined) return failure
 
   const stopAt = services.deps.now() + REASSIGN_MS
   const reassigned = await mapConcurrently(plans.filter(canWait), async (each) =>
     services.deps.now() < stopAt ? writeOrRetry(each) : ok(undefined),
   )
-  return refusalAfter(reassigned) ?? allowed({ warnings: warnings.toSorted() })
+  return rejectionAfter(reassigned) ?? allowed({ warnings: warnings.toSorted() })
 }
 
 /**

@@ -139,7 +139,7 @@ async function admitUpdate(services: AdmissionServices, review: AdmissionRequest
   const added = without(addedByReview, await resolveDeclared(rules, stored.value))
   const seeding = { ...served.value, release: stored.value, isStored: true }
   const seeded = await seedAccounts(services, seeding, added, options)
-  if (seeded.is === 'refused') return deny(seeded.refusal, warnings)
+  if (seeded.is === 'rejected') return deny(seeded.rejection, warnings)
 
   const oldAccounts = accounts.filter((account) => !added.includes(account))
   // The Secrets carry the stored release's labels, even if this update changes them.
@@ -154,7 +154,7 @@ async function admitUpdate(services: AdmissionServices, review: AdmissionRequest
   const decisions = existingSecrets.map(
     ({ account, existing }) => existing && decide(existing, account, seeding),
   )
-  const conflicts = decisions.filter((decision) => decision?.do === 'refuse').map(({ why }) => why)
+  const conflicts = decisions.filter((decision) => decision?.do === 'reject').map(({ why }) => why)
   const adopts = !review.dryRun && decisions.some((decision) => decision?.do === 'adopt')
   return allowed({ warnings: [...warnings, ...seeded.warnings, ...conflicts], adopts })
 }

@@ -21,7 +21,7 @@ export type PatchOperation =
   | { readonly op: 'add' | 'replace'; readonly path: string; readonly value: unknown }
   | { readonly op: 'remove'; readonly path: string }
 
-export type AdmissionRefusal =
+export type AdmissionRejection =
   /** The object is invalid. Each cause names a field of the application. */
   | { readonly is: 'invalid'; readonly application: Application; readonly causes: readonly Cause[] }
   /** Something else blocks the write. The messages say what to do. */
@@ -39,7 +39,7 @@ export type AdmissionVerdict =
       /** Adopt the release's account Secrets after responding. */
       readonly adopts: boolean
     }
-  | { readonly is: 'refused'; readonly refusal: AdmissionRefusal; readonly warnings: readonly string[] }
+  | { readonly is: 'rejected'; readonly rejection: AdmissionRejection; readonly warnings: readonly string[] }
 
 export const ALLOWED: AdmissionVerdict = { is: 'allowed', warnings: [], patch: [], adopts: false }
 
@@ -49,9 +49,9 @@ export const allowed = (more: Partial<Extract<AdmissionVerdict, { is: 'allowed' 
   is: 'allowed',
 })
 
-export const deny = (refusal: AdmissionRefusal, warnings: readonly string[] = []): AdmissionVerdict => ({
-  is: 'refused',
-  refusal,
+export const deny = (rejection: AdmissionRejection, warnings: readonly string[] = []): AdmissionVerdict => ({
+  is: 'rejected',
+  rejection,
   warnings,
 })
 

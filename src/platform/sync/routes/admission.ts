@@ -1,7 +1,7 @@
 import type { Handler } from 'hono'
 import { cutBytes, encodeData } from '../../../core/text.ts'
 import { sleep, timeLimit } from '../../../core/time-limit.ts'
-import { json, refuse } from '../../../handlers/answer.ts'
+import { json, reject } from '../../../handlers/answer.ts'
 import { readBody } from '../../../handlers/body.ts'
 import { afterResponse, type Env } from '../../../handlers/context.ts'
 import { timeout } from '../../../handlers/middleware.ts'
@@ -13,7 +13,7 @@ import { mutate } from '../admission/mutate.ts'
 import { adoptSecrets } from '../admission/seeding.ts'
 import { validate } from '../admission/validate.ts'
 import {
-  type AdmissionRefusal,
+  type AdmissionRejection,
   type AdmissionRequest,
   type AdmissionVerdict,
   ALLOWED,
@@ -46,9 +46,9 @@ const webhook =
   async (c) => {
     const startedAt = services.deps.now()
     const body = await readBody(c, MAX_REVIEW_BYTES)
-    if (!body.ok) return refuse(c, body.failure)
+    if (!body.ok) return reject(c, body.failure)
     const parsed = parseReview(body.value, { isNamed, reserve: c.env.reserve ?? (() => true) })
-    if (!parsed.ok) return refuse(c, parsed.failure)
+    if (!parsed.ok) return reject(c, parsed.failure)
     const { uid, review } = parsed.value
     if (review === undefined) return answerReview(uid, ALLOWED, services.group)
     const verdict = await admit(services, review, { signal: c.get('signal') })
@@ -65,7 +65,7 @@ function logVerdict(
   durationMs: number,
 ): void {
   const { operation, namespace, name, dryRun, by } = review
-  const status = verdict.is === 'refused' ? statusOfRefusal(verdict.refusal, group) : undefined
+  const status = verdict.is === 'rejected' ? statusOfRejection(verdict.rejection, group) : undefined
   const level = status === undefined ? 'debug' : status.code < 500 ? 'info' : 'error'
   deps.log(level, 'admission', {
     operation,
@@ -75,7 +75,7 @@ function logVerdict(
     dryRun,
     code: status?.code ?? 200,
     failure:
-      verdict.is === 'refused' && verdict.refusal.is === 'failed' ? verdict.refusal.failure : undefined,
+      verdict.is === 'rejected' && verdict.rejection.is === 'failed' ? verdict.rejection.failure : undefined,
     durationMs: Math.round(durationMs),
   })
 }
@@ -96,20 +96,20 @@ const MAX_CAUSES = 16
 const MAX_MESSAGE_BYTES = 2048
 
 /** `metav1.Status`, as far as a webhook fills it in. */
-interface RefusedStatus {
+interface RejectionStatus {
   readonly code: number
   readonly reason: string
   readonly message: string
   readonly details?: Details
 }
 
-/** The HTTP status is 200 even for a refusal. */
+/** The HTTP status is 200 even for a rejection. */
 function answerReview(uid: string, verdict: AdmissionVerdict, group: string): Response {
   const warnings = warningsOf(verdict.warnings)
   const response = {
     uid,
     allowed: verdict.is === 'allowed',
-    ...(verdict.is === 'refused' ? { status: statusOfRefusal(verdict.refusal, group) } : {}),
+    ...(verdict.is === 'rejected' ? { status: statusOfRejection(verdict.rejection, group) } : {}),
     ...(verdict.is === 'allowed' && verdict.patch.length > 0
       ? { patchType: 'JSONPatch', patch: encodeData(JSON.stringify(verdict.patch)) }
       : {}),
@@ -126,11 +126,11 @@ function warningsOf(warnings: readonly string[]): readonly string[] {
   return [...shown.map((each) => cutBytes(each, MAX_WARNING_BYTES)), ...rest]
 }
 
-function statusOfRefusal(refusal: AdmissionRefusal, ownGroup: string): RefusedStatus {
-  switch (refusal.is) {
+function statusOfRejection(rejection: AdmissionRejection, ownGroup: string): RejectionStatus {
+  switch (rejection.is) {
     case 'invalid': {
-      const { group, kind, name } = refusal.application
-      const causes = refusal.causes.slice(0, MAX_CAUSES)
+      const { group, kind, name } = rejection.application
+      const causes = rejection.causes.slice(0, MAX_CAUSES)
       return {
         code: 422,
         reason: 'Invalid',
@@ -142,13 +142,13 @@ function statusOfRefusal(refusal: AdmissionRefusal, ownGroup: string): RefusedSt
       }
     }
     case 'raced':
-      return { code: 409, reason: 'Conflict', message: cut(refusal.message) }
+      return { code: 409, reason: 'Conflict', message: cut(rejection.message) }
     // Not 409, because clients retry a conflict automatically.
     case 'forbidden':
-      return { code: 403, reason: 'Forbidden', message: cut(refusal.messages.join('; ')) }
+      return { code: 403, reason: 'Forbidden', message: cut(rejection.messages.join('; ')) }
     case 'failed': {
-      const { code, reason, message } = toStatus(refusal.failure, ownGroup)
-      return { code, reason, message: cut(`${refusal.what}: ${message}`) }
+      const { code, reason, message } = toStatus(rejection.failure, ownGroup)
+      return { code, reason, message: cut(`${rejection.what}: ${message}`) }
     }
   }
 }

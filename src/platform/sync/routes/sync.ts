@@ -3,7 +3,7 @@ import type { Access, Failure, KubeFailure } from '../../../core/failure.ts'
 import { isObject, parseJson } from '../../../core/json.ts'
 import { fail, ok, type Result } from '../../../core/result.ts'
 import { capitalize, fromUtf8 } from '../../../core/text.ts'
-import { json, refuse } from '../../../handlers/answer.ts'
+import { json, reject } from '../../../handlers/answer.ts'
 import { readBody } from '../../../handlers/body.ts'
 import { afterResponse, type Env, readSearchParams } from '../../../handlers/context.ts'
 import { authorize, toAuthor } from '../../../handlers/identity.ts'
@@ -19,7 +19,7 @@ export const syncRelease =
   (services: PlatformServices): Handler<Env> =>
   async (c) => {
     const target = parsePath(c, 'release', 'HelmRelease')
-    if (!target.ok) return refuse(c, target.failure)
+    if (!target.ok) return reject(c, target.failure)
     const { namespace, name: release } = target.value
     const { caller, signal } = c.var
     const request = await readRequest(c)
@@ -27,23 +27,23 @@ export const syncRelease =
       authorize(services, c, { ...SYNC, resource: 'helmreleases', ...target.value }),
       request.ok ? updateAccess(services, namespace, release, signal) : request,
     ])
-    if (!allowed.ok) return refuse(c, allowed.failure)
-    if (!needed.ok) return refuse(c, needed.failure)
+    if (!allowed.ok) return reject(c, allowed.failure)
+    if (!needed.ok) return reject(c, needed.failure)
     // kube-apiserver has not checked this permission.
     const mayUpdate = await services.authorize(caller, needed.value.access, { signal })
-    if (!mayUpdate.ok) return refuse(c, mayUpdate.failure)
+    if (!mayUpdate.ok) return reject(c, mayUpdate.failure)
     c.set('kind', needed.value.kind)
 
     const options = { ...toAuthor(caller), signal }
     const done = await sync(syncServicesWith(services, afterResponse(c)), { namespace, release }, options)
     if (!done.ok) {
       const cause = done.failure
-      return refuse(c, isConflict(cause) ? { reason: 'sync_refused', release, cause } : cause)
+      return reject(c, isConflict(cause) ? { reason: 'sync_refused', release, cause } : cause)
     }
     const outcome = done.value
-    if (outcome.is === 'absent') return refuse(c, { reason: 'release_not_found', release })
+    if (outcome.is === 'absent') return reject(c, { reason: 'release_not_found', release })
     if (outcome.is === 'unserved')
-      return refuse(c, { reason: 'release_not_found', release, why: outcome.why })
+      return reject(c, { reason: 'release_not_found', release, why: outcome.why })
     const counts = countsOf(outcome.report)
     c.set('logFields', counts)
     const entries = Object.entries(counts)
@@ -60,16 +60,16 @@ export const syncProjection =
   (services: PlatformServices): Handler<Env> =>
   async (c) => {
     const target = parsePath(c, 'projection', 'TenantProjection')
-    if (!target.ok) return refuse(c, target.failure)
+    if (!target.ok) return reject(c, target.failure)
     const { namespace, name } = target.value
     const request = await readRequest(c)
     // Only the platform may call this, so no second permission is needed.
     const allowed = await authorize(services, c, { ...SYNC, resource: 'tenantprojections', namespace, name })
-    if (!allowed.ok) return refuse(c, allowed.failure)
-    if (!request.ok) return refuse(c, request.failure)
+    if (!allowed.ok) return reject(c, allowed.failure)
+    if (!request.ok) return reject(c, request.failure)
 
     const anchors = anchorServicesWith(services, afterResponse(c))
-    if (anchors === undefined) return refuse(c, { reason: 'route_unknown' })
+    if (anchors === undefined) return reject(c, { reason: 'route_unknown' })
     const { reconcile } = await import('../../trust-anchor/reconcile.ts')
     const done = await reconcile(
       anchors,
@@ -78,9 +78,9 @@ export const syncProjection =
     )
     if (!done.ok) {
       const cause = done.failure
-      return refuse(c, isConflict(cause) ? { reason: 'anchor_refused', name, cause } : cause)
+      return reject(c, isConflict(cause) ? { reason: 'anchor_refused', name, cause } : cause)
     }
-    if (done.value.is === 'absent') return refuse(c, { reason: 'projection_not_found', name })
+    if (done.value.is === 'absent') return reject(c, { reason: 'projection_not_found', name })
     const { reason, message, ready, wrote } = done.value
     c.set('logFields', { reason, ready, wrote })
     const details = { name, group: services.group, kind: 'tenantprojections', causes: [{ reason, message }] }
@@ -111,7 +111,7 @@ async function readRequest(c: Context<Env>): Promise<Result<undefined>> {
 const success = (message: string, details: object): Response =>
   json({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', message, details, code: 200 })
 
-/** A sync requires the right to update the application. Returns that right, and the application's kind. */
+/** A sync requires permission to update the application. Returns that permission and the kind of the application. */
 async function updateAccess(
   { kube, definitions }: PlatformServices,
   namespace: string,

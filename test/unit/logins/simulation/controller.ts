@@ -2,7 +2,11 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Answer, Minted } from '../../../../src/client/client.ts'
 import { CallError } from '../../../../src/controller/call-error.ts'
-import { type LoginServices, type Memory, runPass } from '../../../../src/logins/reconcile/reconcile.ts'
+import {
+  type LoginServices,
+  type Memory,
+  reconcileLogin,
+} from '../../../../src/logins/reconcile/reconcile.ts'
 import type { State } from '../../../../src/logins/status.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { promise, watchWrite } from './promises.ts'
@@ -11,7 +15,7 @@ import type { World } from './world.ts'
 /** `refused`: the call has no effect. `lost`: it has its effect, but fails. `late`: its response waits for the next step. */
 export type Fate = 'answered' | 'refused' | 'lost' | 'late'
 
-type PassOptions = Parameters<typeof runPass>[3]
+type PassOptions = Parameters<typeof reconcileLogin>[3]
 
 interface Call {
   readonly name: string
@@ -25,7 +29,7 @@ const WRITES = ['writeSecret', 'deliver', 'annotatePods', 'mint', 'revoke']
 export const isWrite = (call: string): boolean => WRITES.includes(call)
 const broken = () => Promise.reject(new CallError('the connection broke'))
 
-export class Helper {
+export class SimulatedController {
   /** How the last pass ended. */
   state: State | undefined
   /** The names of the calls that have reached a server. */
@@ -53,12 +57,12 @@ export class Helper {
       cluster: gated(world.cluster),
       mintonce: gated(world.database.asHelper),
       consent: 'annotation',
-      helper: `helper-${world.unique()}`,
+      controllerId: `helper-${world.unique()}`,
       onDelivery: () => undefined,
     }
   }
 
-  get isInPass(): boolean {
+  get isReconciling(): boolean {
     return this.#waiting.length > 0
   }
 
@@ -69,8 +73,8 @@ export class Helper {
 
   /** Lets one call through, and starts a pass if none is running. */
   async step(fate: Fate = 'answered', options?: PassOptions): Promise<void> {
-    if (!this.isInPass) {
-      void runPass(this.#services, this.#world.login, this.#memory, options).then((state) => {
+    if (!this.isReconciling) {
+      void reconcileLogin(this.#services, this.#world.login, this.#memory, options).then((state) => {
         this.state = state
       })
     }
@@ -83,7 +87,7 @@ export class Helper {
     call.respond(fate === 'answered' && call.response ? call.response : broken())
     // The pass runs until its next call, or until it ends.
     await setImmediate()
-    if (!this.isInPass) this.#record(`${this.state?.reason}: ${this.state?.message}`)
+    if (!this.isReconciling) this.#record(`${this.state?.reason}: ${this.state?.message}`)
   }
 
   async #perform(call: Call): Promise<void> {
@@ -102,7 +106,7 @@ export class Helper {
   }
 
   #record(what: string): void {
-    if (what !== this.#lastRecord) this.#world.history.push(`  ${this.#services.helper}: ${what}`)
+    if (what !== this.#lastRecord) this.#world.history.push(`  ${this.#services.controllerId}: ${what}`)
     this.#lastRecord = what
   }
 
@@ -114,16 +118,16 @@ export class Helper {
   }
 
   /** Finishes the running pass, or else makes a whole one. */
-  async pass(options?: PassOptions): Promise<State | undefined> {
+  async reconcile(options?: PassOptions): Promise<State | undefined> {
     do await this.step('answered', options)
-    while (this.isInPass)
+    while (this.isReconciling)
     return this.state
   }
 
   /** Makes passes until one ends with one of these reasons. The world moves on between them. */
   async until(...reasons: readonly State['reason'][]): Promise<void> {
     for (let passes = 0; passes < 30; passes += 1) {
-      const state = await this.pass()
+      const state = await this.reconcile()
       if (state && reasons.includes(state.reason)) return
       this.letWorldMove()
     }

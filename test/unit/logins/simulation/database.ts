@@ -5,7 +5,7 @@ import { readConfig } from '../../../../src/config/config.ts'
 import { type Deps, noMetrics } from '../../../../src/core/deps.ts'
 import { KUBE_ORIGIN, sendOver } from '../../../../src/k8s/send.ts'
 import type { Name } from '../../../../src/logins/login.ts'
-import type { Pair } from '../../../../src/logins/secret/user-credentials.ts'
+import type { UserCredentials } from '../../../../src/logins/secret/user-credentials.ts'
 import { createSandbox } from '../../../../src/sandbox/sandbox.ts'
 import { createServices } from '../../../../src/services.ts'
 import { type Anything, decode } from '../../../support/kube.ts'
@@ -82,7 +82,7 @@ export function createDatabase(deps: Omit<Deps, 'metrics'>, isEngineSilent: bool
     return { ...answer, value: { ...answer.value, status: { ...answer.value.status, conditions } } }
   }
 
-  const acceptedBy = (verifiers: ReadonlyMap<string, string>) => (pair: Pair | undefined) =>
+  const acceptedBy = (verifiers: ReadonlyMap<string, string>) => (pair: UserCredentials | undefined) =>
     pair !== undefined && accepts(verifiers.get(pair.username) ?? 'no verifier', pair.password)
   return {
     asHelper: { ...asHelper, get },

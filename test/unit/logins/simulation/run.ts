@@ -1,6 +1,6 @@
 /** One run of the simulation: two helpers, and the random choices of one seed. */
 import { type Random, seeded } from '../../../support/fuzz/http.ts'
-import { type Fate, Helper } from './controller.ts'
+import { type Fate, SimulatedController } from './controller.ts'
 import { type Edit, oneOf } from './edits.ts'
 import { checkReady, checkSecrecy } from './promises.ts'
 import { type Setup, World } from './world.ts'
@@ -18,14 +18,14 @@ const FATES: readonly Fate[] = ['refused', 'lost', 'late', 'late']
 export class Run {
   readonly random: Random
   readonly world: World
-  readonly helpers: [Helper, Helper]
+  readonly controllers: [SimulatedController, SimulatedController]
 
   constructor(seed: number, setup?: Setup) {
     this.random = seeded(seed)
     const chosen = setup ?? oneOf(this.random, SETUPS)
     this.world = new World(chosen)
     this.world.history.push(`the setup is ${JSON.stringify(chosen)}`)
-    this.helpers = [new Helper(this.world), new Helper(this.world)]
+    this.controllers = [new SimulatedController(this.world), new SimulatedController(this.world)]
   }
 
   async edit(edits: Readonly<Record<string, Edit>>): Promise<void> {
@@ -48,23 +48,23 @@ export class Run {
   }
 
   async #takeTurn(index: 0 | 1): Promise<void> {
-    const { random, helpers } = this
-    const helper = helpers[index]
-    for (let calls = oneOf(random, [1, 2, 3, 5, 8, 13]); calls > 0; calls -= 1) await helper.step()
-    if (random() < 0.2) await helper.step(oneOf(random, FATES))
+    const { random, controllers } = this
+    const controller = controllers[index]
+    for (let calls = oneOf(random, [1, 2, 3, 5, 8, 13]); calls > 0; calls -= 1) await controller.step()
+    if (random() < 0.2) await controller.step(oneOf(random, FATES))
     if (random() < 0.07) {
-      helper.kill()
-      helpers[index] = new Helper(this.world)
+      controller.kill()
+      controllers[index] = new SimulatedController(this.world)
     }
   }
 
-  async finishPasses(): Promise<void> {
-    for (const helper of this.helpers) if (helper.isInPass) await helper.pass()
+  async finishReconciliations(): Promise<void> {
+    for (const controller of this.controllers) if (controller.isReconciling) await controller.reconcile()
   }
 
   /** Removes every obstacle, and lets both helpers work until they have nothing left to do. */
   async calmDown(): Promise<void> {
-    const { world, helpers } = this
+    const { world, controllers } = this
     world.history.push('all obstacles are removed')
     Object.assign(world, {
       isRolloutStuck: false,
@@ -74,9 +74,9 @@ export class Run {
     })
     // A pod that started with a hand-made password never worked, and a later restore hides that from the helper.
     world.pods = world.pods.filter(({ controller, pair }) => controller && pair.password !== 'by hand')
-    await this.finishPasses()
-    for (const helper of helpers) await helper.until('Delivered', 'Revoked')
-    for (let steps = 0; steps < 3; steps += 1) helpers[0].letWorldMove()
+    await this.finishReconciliations()
+    for (const controller of controllers) await controller.until('Delivered', 'Revoked')
+    for (let steps = 0; steps < 3; steps += 1) controllers[0].letWorldMove()
   }
 
   async becomeReady(): Promise<void> {
@@ -102,7 +102,7 @@ export async function forSeeds(
       const replay = `replay it: MINTONCE_FUZZ_SEED=${seed} npx vitest run --project unit logins/simulation`
       throw new Error([String(cause), replay, ...run.world.history].join('\n'), { cause })
     } finally {
-      for (const helper of run.helpers) helper.kill()
+      for (const controller of run.controllers) controller.kill()
     }
   }
 }

@@ -6,10 +6,10 @@ import { CallError } from '../../../../src/controller/call-error.ts'
 import type { Log } from '../../../../src/core/deps.ts'
 import { decodeData } from '../../../../src/core/text.ts'
 import type { Cluster } from '../../../../src/logins/cluster.ts'
-import type { Reader } from '../../../../src/logins/consumers/consumers.ts'
+import type { Consumer } from '../../../../src/logins/consumers/consumers.ts'
 import { PASSWORD_MANAGER } from '../../../../src/logins/consumers/old-pods.ts'
 import type { Login, LoginSpec } from '../../../../src/logins/login.ts'
-import type { Pair } from '../../../../src/logins/secret/user-credentials.ts'
+import type { UserCredentials } from '../../../../src/logins/secret/user-credentials.ts'
 import { seeded } from '../../../support/fuzz/http.ts'
 import { createDatabase } from './database.ts'
 
@@ -22,9 +22,9 @@ export interface Setup {
   readonly isWatched?: boolean
 }
 
-interface Pod extends Reader {
+interface Pod extends Consumer {
   /** What it has read from the Secret. */
-  pair: Pair
+  pair: UserCredentials
 }
 
 const USES = { variables: [['username', 'password']], files: [], fixedFiles: [] }
@@ -51,7 +51,7 @@ export class World {
   readonly published: string[] = []
   /** The passwords that the helpers have minted, and those that they have delivered. */
   readonly minted: Minted['status'][] = []
-  readonly delivered: Pair[] = []
+  readonly delivered: UserCredentials[] = []
   readonly log: Log = (...line) => void this.published.push(JSON.stringify(line))
   readonly database: ReturnType<typeof createDatabase>
 
@@ -82,7 +82,7 @@ export class World {
   }
 
   /** The login that the Secret holds. */
-  get pair(): Pair | undefined {
+  get pair(): UserCredentials | undefined {
     const [username, password] = ['username', 'password'].map((key) => decodeData(this.secret?.data?.[key]))
     return username && password ? { username, password } : undefined
   }
@@ -128,7 +128,7 @@ export class World {
   }
 
   /** Starts a bare pod, unless `more` names a controller. No pod starts without the Secret. */
-  startPod(more: Partial<Reader> = {}): void {
+  startPod(more: Partial<Consumer> = {}): void {
     const { pair } = this
     const pod = { kind: 'pod', name: `orders-${this.unique()}`, annotations: {}, hasStarted: true } as const
     if (pair) this.pods.push({ ...pod, uses: USES, createdAt: this.#timestamp(), pair, ...more })
@@ -144,7 +144,7 @@ export class World {
     this.#changedPods = { pods: [...this.pods], version: this.unique() }
   }
 
-  #readers(pods: readonly Pod[]): readonly Reader[] {
+  #consumers(pods: readonly Pod[]): readonly Consumer[] {
     const deployment = { kind: 'deployment', name: 'orders', createdAt: this.#createdAt, uses: USES }
     return [...pods.map(({ pair: _pair, ...pod }) => pod), { ...deployment, annotations: this.#template }]
   }
@@ -181,10 +181,10 @@ export class World {
       this.backups.push(this.putSecret({ ...secret, metadata: { ...secret.metadata, managedFields } }))
       if (hasNewPassword && this.pair) this.delivered.push(this.pair)
     },
-    findReaders: async () => this.#readers(this.pods),
-    findWatchedReaders: async () => {
+    findConsumers: async () => this.#consumers(this.pods),
+    findWatchedConsumers: async () => {
       const { pods, version } = this.#watchedPods
-      return this.#isWatched ? { readers: this.#readers(pods), podsVersion: version } : undefined
+      return this.#isWatched ? { consumers: this.#consumers(pods), podsVersion: version } : undefined
     },
     readPodsVersion: async () => {
       this.#notePods()

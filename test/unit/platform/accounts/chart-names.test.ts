@@ -63,7 +63,7 @@ describe.each([
     const restore = (...names: string[]) =>
       admit(createOf(newRelease('Postgres', 'orders', users(...names), spec)))
     expect(await restore('web')).toMatchObject({ is: 'allowed', warnings: [namesField] })
-    expect(await restore('web', 'pg_web')).toMatchObject({ is: 'refused' })
+    expect(await restore('web', 'pg_web')).toMatchObject({ is: 'rejected' })
   })
 
   test('cannot be introduced by a create or an update', async () => {

@@ -153,7 +153,9 @@ describe('a Secret whose release is gone', () => {
     await putOrphan({ origin })
     expect(await runSweep()).toEqual(swept({ warnings: 1 }))
     const regarding = { kind: 'Secret', namespace: TENANT, name: `${WEB}.account` }
-    expect(cluster.events).toMatchObject([{ reason: 'AccountSecretOrphaned', isStanding: true, regarding }])
+    expect(cluster.events).toMatchObject([
+      { reason: 'AccountSecretOrphaned', isDeduplicated: true, regarding },
+    ])
     expect(cluster.writes()).toEqual([])
     expect((await cluster.services.kube.createEvent(cluster.events[0] as Anything, 0)).ok).toBe(true)
   })

@@ -53,7 +53,7 @@ async function warning(reason: string) {
   expect(await cluster.sync()).toEqual({ ...NOTHING, warnings: 1 })
   expect(cluster.writes()).toEqual([])
   const regarding = { kind: 'HelmRelease', namespace: TENANT, name: RELEASE }
-  expect(cluster.events).toMatchObject([{ type: 'Warning', reason, regarding, isStanding: true }])
+  expect(cluster.events).toMatchObject([{ type: 'Warning', reason, regarding, isDeduplicated: true }])
   return cluster.events[0]?.note
 }
 

@@ -21,7 +21,7 @@ describe.each([
     const update = updateOf(await place.orders(users()), { values: users(name) })
     for (const review of [create, update]) {
       expect(await validate(place.services, review, {})).toMatchObject({
-        refusal: { is: 'invalid', causes: [{ field, message }] },
+        rejection: { is: 'invalid', causes: [{ field, message }] },
       })
     }
   })

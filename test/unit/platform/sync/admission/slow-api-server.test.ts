@@ -59,7 +59,7 @@ test('each retry creates more seeds, and a sync adopts them all once the release
     verdicts.push((await attemptCreate(number)).is)
     counts.push((await cluster.secrets()).length)
   }
-  expect(verdicts).toEqual(['refused', 'refused', 'allowed'])
+  expect(verdicts).toEqual(['rejected', 'rejected', 'allowed'])
   expect(counts).toEqual([23, 46, COUNT])
 
   const seeds = await cluster.secrets()

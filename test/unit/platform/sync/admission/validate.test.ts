@@ -167,7 +167,7 @@ describe.each(['a create', 'an update'])('%s that adds accounts', (operation) =>
       webhooks,
     })
     expect(await validate({ kube, deps, definitions }, adding(), {})).toMatchObject({
-      refusal: { failure: { reason } },
+      rejection: { failure: { reason } },
     })
     expect(cluster.writes()).toEqual([])
   })
@@ -278,7 +278,7 @@ describe('an update', () => {
 
   test.each([
     [users('a_b', 'a-b', 'a.b'), users('a_b', 'a-b'), warns('map to one account name'), 0],
-    [users('a_b', 'a-b'), users('a_b', 'a-b', 'a.b'), { is: 'refused' }, 0],
+    [users('a_b', 'a-b'), users('a_b', 'a-b', 'a.b'), { is: 'rejected' }, 0],
     [{ users: ['web'] }, { users: ['web', 'old'] }, warns('must be a map'), 0],
     [users('-a'), users('-a', 'web'), warns('"-a"'), 1],
   ])('from %j to %j is refused only for new problems', async (before, values, verdict, seeds) => {
@@ -324,7 +324,7 @@ describe('an update', () => {
     for (const webhook of [validate, mutate]) {
       const verdict = (spec: object) => webhook(cluster.services, updateOf(stored, spec), {})
       expect(await verdict({ suspend: true })).toMatchObject(warns(warning))
-      expect(await verdict(RESIZE)).toMatchObject({ is: 'refused' })
+      expect(await verdict(RESIZE)).toMatchObject({ is: 'rejected' })
     }
   })
 
