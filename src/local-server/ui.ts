@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process'
 import { platform } from 'node:os'
 import type { Fetch } from '../core/deps.ts'
 import { visible } from '../core/text.ts'
-import { withPage } from '../handlers/web-ui.ts'
+import { withWebUi } from '../handlers/web-ui.ts'
 import { createDeps } from '../node/command-services.ts'
 import { serve } from '../node/server.ts'
 import { originOf, whyNotListening } from './address.ts'
@@ -31,7 +31,7 @@ export async function serveUi(options: UiOptions): Promise<void> {
   const { context, fetch, namespace, group, port, print, complain } = options
   const { log } = createDeps({ logLevel: 'warn' })
   const settings = { group, namespace, caller: { from: 'kubeconfig', context } } as const
-  const gate = createGate(withPage(createRelay(fetch, group), settings, log))
+  const gate = createGate(withWebUi(createRelay(fetch, group), settings, log))
   const serving = await serve({ app: gate, group, port, address: ADDRESS, drainMs: 0, log }).catch(
     (cause: unknown) => {
       throw new Error(whyNotListening(cause, `${ADDRESS}:${port}`, '--port'), { cause })

@@ -10,6 +10,6 @@ import { complain, print } from './process.ts'
 export async function runCheck({ files, release }: CheckCommand): Promise<number> {
   const read = createVariableReader(process.env)
   const hosts = readWebhookHosts(read)
-  read.throwIfRefused()
+  read.throwIfRejected()
   return runDefinitionCheck({ files, release, readDocuments, hosts, print, complain })
 }

@@ -13,8 +13,8 @@ import { readText } from '../../k8s/node-files.ts'
 import { createHttpsClient } from '../../k8s/node-https.ts'
 import { parseTokenFile } from '../../k8s/node-in-cluster.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
-import { type HelperOptions, isLoginReady, runOnce, startHelper } from '../../logins/controller.ts'
-import { createMonitor } from '../../logins/metrics.ts'
+import { type LoginControllerOptions, isLoginReady, runOnce, startLoginController } from '../../logins/controller.ts'
+import { createLoginMetrics } from '../../logins/metrics.ts'
 import type { DeliverCommand } from '../flags/controllers.ts'
 import { nameInstance, serveUntilStopped } from './controller-process.ts'
 import { listenForStop, print, readSettings } from './process.ts'
@@ -31,8 +31,8 @@ export async function runDeliver(command: DeliverCommand): Promise<number> {
 
   const access = await openCluster({ ...command.cluster, idleMs: IDLE_CONNECTION_MS })
   const fetch: Fetch = (request) => access.fetch(request)
-  const monitor = createMonitor(now)
-  const options: HelperOptions = {
+  const metrics = createLoginMetrics(now)
+  const options: LoginControllerOptions = {
     now,
     log,
     fetch: withUserAgent(fetch, 'mintonce-logins'),
@@ -41,8 +41,8 @@ export async function runDeliver(command: DeliverCommand): Promise<number> {
       ...(server ? await reachServer(server) : { baseUrl: KUBE_ORIGIN, fetch }),
     }),
     consent,
-    helper: nameInstance(),
-    onDelivery: monitor.onDelivery,
+    controllerId: nameInstance(),
+    onDelivery: metrics.onDelivery,
     namespaces,
     watchedGroup: server ? undefined : group,
     resyncMs,
@@ -50,14 +50,14 @@ export async function runDeliver(command: DeliverCommand): Promise<number> {
   }
   if (timeoutMs !== undefined) return deliverOnce(options, timeoutMs)
 
-  const helper = startHelper(options)
+  const controller = startLoginController(options)
   const probes =
-    port === undefined ? undefined : { app: monitor.createApp(helper), port, address: listenAddress }
-  await serveUntilStopped({ log, signal, namespaces, probes, finish: helper.finishRunning })
+    port === undefined ? undefined : { app: metrics.createApp(controller), port, address: listenAddress }
+  await serveUntilStopped({ log, signal, namespaces, probes, finish: controller.finishRunning })
   return 0
 }
 
-async function deliverOnce(options: HelperOptions, timeoutMs: number) {
+async function deliverOnce(options: LoginControllerOptions, timeoutMs: number) {
   const { signal, release } = timeLimit(timeoutMs, options.signal)
   const states = [...(await runOnce({ ...options, signal }).finally(release))]
   const rows = states.map(([login, state]) => [login, state?.reason ?? 'NotStarted', state?.message ?? ''])
