@@ -6,7 +6,7 @@ import type { Fetch } from '../core/deps.ts'
 import { findRefusals } from '../manifests/crd/validate.ts'
 import { ACCOUNT_SET_API_VERSION, type ServerSpec } from '../operator/account-set.ts'
 import { EndpointError } from '../operator/admin-secret/keys.ts'
-import { nameOf, Outage, Refusal } from '../operator/servers/errors.ts'
+import { nameOf, Outage, Rejection } from '../operator/servers/errors.ts'
 import { findManaged, isInstalled } from './cluster/account-sets.ts'
 import { type Clients, findClients } from './cluster/clients.ts'
 import { readSurroundings, type Surroundings } from './cluster/workloads.ts'
@@ -43,7 +43,8 @@ export async function runImport(command: ImportCommand, world: World): Promise<0
     world.print((await importDatabase(command, world)).join('\n'))
     return 0
   } catch (error) {
-    const isOperators = error instanceof EndpointError || error instanceof Outage || error instanceof Refusal
+    const isOperators =
+      error instanceof EndpointError || error instanceof Outage || error instanceof Rejection
     if (!isOperators && !(error instanceof ImportError || error instanceof Unread)) throw error
     world.complain(oneLine(isOperators ? inTermsOfFlags(error.message) : error.message))
     return 1

@@ -26,13 +26,13 @@ export interface AccountSet {
 
 export interface ServerSpec {
   readonly engine: 'postgresql' | 'mysql' | 'mariadb'
-  /** The Secret with the operator's login, in the AccountSet's namespace. */
+  /** The admin Secret, in the AccountSet's namespace. */
   readonly adminSecret: string
   /** The keys in that Secret, if they do not have the usual names. */
   readonly adminSecretKeys?: Readonly<
     Partial<Record<'username' | 'password' | 'host' | 'port' | 'database', string>>
   >
-  /** For a Secret that has no user name, as Bitnami's charts make. */
+  /** For a Secret without a username, such as those that Bitnami's charts create. */
   readonly adminUser?: string
   readonly host?: string
   readonly port?: number
@@ -48,7 +48,10 @@ export interface ServerSpec {
   readonly adminDatabase?: string
   /** HOST or HOST:PORT for the accounts' address, such as a pooler's. */
   readonly clientHost?: string
-  /** Further servers, as HOST or HOST:PORT, whose sessions count and are ended too. A name means all its addresses. */
+  /**
+   * Other servers, as HOST or HOST:PORT, whose sessions are counted and terminated too. A hostname stands for all its
+   * addresses.
+   */
   readonly replicas?: readonly string[]
   /** Tells this cluster's AccountSets from those of another cluster that uses the same server. */
   readonly clusterName?: string
@@ -56,13 +59,13 @@ export interface ServerSpec {
     readonly mode?: TlsMode
     readonly caSecret?: string
   }
-  /** If the login has no way to end sessions, a revoke only locks the user. */
+  /** If the admin user cannot terminate sessions, revoking a password only locks the user. */
   readonly allowOpenSessions?: boolean
   /** How the accounts' clients use TLS. Without `caSecret`, they get the operator's own CA. */
   readonly clientTLS?: { readonly mode: TlsMode; readonly caSecret?: string }
 }
 
-/** What an account may do in the application's database. Each level includes the one before. */
+/** What an account may do in the application's database. Each access level includes the one before. */
 export const ACCESS_LEVELS = ['read', 'write', 'owner'] as const
 export type Access = (typeof ACCESS_LEVELS)[number]
 
@@ -85,11 +88,11 @@ export interface AccountSpec {
   readonly requireReason?: boolean
 }
 
-/** The fields that say what a user may do. */
-export type Rights = Pick<AccountSpec, 'access' | 'role' | 'memberOf' | 'privileges'>
+/** The fields that define a user's privileges. */
+export type PrivilegeSpec = Pick<AccountSpec, 'access' | 'role' | 'memberOf' | 'privileges'>
 
-/** Everyone who mints the Credential SET.NAME gets a user of their own, with these rights. */
-export interface TeamSpec extends Rights {
+/** Everyone who mints the Credential SET.NAME gets a user of their own, with these privileges. */
+export interface TeamSpec extends PrivilegeSpec {
   readonly name: string
   readonly maxTTL: string
   readonly requireReason?: boolean
@@ -185,7 +188,7 @@ export interface OtherUsers {
   readonly orphaned?: readonly { readonly name: string; readonly accountSet: string }[]
 }
 
-/** `state` is about the team's Secret and its rights, and not about its people. The function reads this too. */
+/** `state` describes the team's Secret and privileges, not its members. The mint service reads this too. */
 export interface TeamStatus
   extends Pick<
     UserStatus,
@@ -200,7 +203,7 @@ export interface TeamStatus
   readonly unapplied?: readonly Pick<UserStatus, 'credential' | 'secretVersion' | 'state' | 'message'>[]
 }
 
-/** The function reads this for the Credential's condition Applied: see `src/engines/account-set.ts`. */
+/** The mint service reads this for the Credential's Applied condition: see `src/engines/account-set.ts`. */
 export interface UserStatus {
   /** The Credential's name. */
   readonly credential: string
@@ -216,16 +219,16 @@ export interface UserStatus {
   readonly missingRights?: string
   /** The Secret has no password yet, but the user can log in with one from elsewhere, as after `adopt`. */
   readonly hasOtherPassword?: true
-  /** A revoke does not end this user's sessions: see `allowOpenSessions`. */
+  /** Revoking the password does not terminate this user's sessions: see `allowOpenSessions`. */
   readonly keepsSessions?: true
   /** With `dualPassword`: the password is revoked, but the user has another one, and so is not locked. */
   readonly afterRevoke?: 'SessionsEnded' | 'SessionsKept'
-  /** Only while both users of a Login's account have a live password. Absent if the last look has failed. */
+  /** Set only while both users of a Login's account have a live password. Absent if the last session count failed. */
   readonly sessions?: {
     readonly count: number
     /** At most five. */
     readonly addresses: readonly string[]
-    /** When the look began, in RFC 3339 with milliseconds. It changes with each look. */
+    /** When the count began, in RFC 3339 with milliseconds. It changes with each count. */
     readonly checkedAt: string
   }
 }

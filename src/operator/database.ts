@@ -1,5 +1,5 @@
 /** What the operator asks of a database. Nothing behind this interface knows Kubernetes. */
-import type { AccountSpec, Drift, OtherUsers, Rights, ServerSpec, UserStatus } from './account-set.ts'
+import type { AccountSpec, Drift, OtherUsers, PrivilegeSpec, ServerSpec, UserStatus } from './account-set.ts'
 
 export interface HostAndPort {
   readonly host: string
@@ -8,14 +8,14 @@ export interface HostAndPort {
   readonly address?: string | undefined
 }
 
-/** The administrator's way to a server. Never log or show this. */
+/** The address of a server and the admin credentials for it. Never log or show this. */
 export interface Endpoint extends HostAndPort {
   readonly engine: ServerSpec['engine']
   readonly username: string
   readonly password?: string | undefined
-  /** A likely cause if the server refuses the password. It is a whole sentence, and safe to show. */
+  /** A likely cause if the server rejects the password. It is a whole sentence, and safe to show. */
   readonly passwordHint?: string | undefined
-  /** The operator tries these if the server refuses `password`. */
+  /** The operator tries these if the server rejects `password`. */
   readonly otherPasswords?: readonly string[] | undefined
   /** The application's database. */
   readonly database?: string | undefined
@@ -37,9 +37,9 @@ export interface Endpoint extends HostAndPort {
 }
 
 /** Never log or show this: it has the verifier. */
-export type WantedPassword =
+export type DesiredPassword =
   | { readonly is: 'notIssued' }
-  /** A revoke, an expiry, or an account that has left the list. */
+  /** The password was revoked or has expired, or its account has been removed from the spec. */
   | { readonly is: 'revoked'; readonly id: string }
   | {
       readonly is: 'live'
@@ -47,16 +47,19 @@ export type WantedPassword =
       readonly id: string
       readonly verifier: string
       readonly expiresAt?: string | undefined
-      /** The id of the newest revoke in the history. If the database has not seen that revoke, the earlier sessions end. */
+      /**
+       * The id of the newest revocation in the history. If the database has not seen it, the earlier sessions are
+       * terminated.
+       */
       readonly lastRevokeId?: string | undefined
     }
 
 /** One of the accounts that share a user with `dualPassword`. */
 export interface DualAccount {
   readonly credential: string
-  readonly password: WantedPassword
+  readonly password: DesiredPassword
   readonly secretVersion: string
-  /** The id of its newest revoke that must end the user's sessions. A Login's retirement does not. */
+  /** The id of its newest revocation that must terminate the user's sessions. A Login's retirement does not. */
   readonly fullRevokeId?: string | undefined
   readonly isRemoved?: boolean
 }
@@ -67,11 +70,11 @@ export interface DualPassword {
 }
 
 /** The password of each of the user's accounts. */
-export const passwordsOf = ({ password }: Pick<WantedUser, 'password'>): readonly WantedPassword[] =>
+export const passwordsOf = ({ password }: Pick<DesiredUser, 'password'>): readonly DesiredPassword[] =>
   password.is === 'dual' ? password.accounts.map((account) => account.password) : [password]
 
 /** Whether nobody may log in as the user. */
-export const isRevoked = (user: Pick<WantedUser, 'password'>): boolean =>
+export const isRevoked = (user: Pick<DesiredUser, 'password'>): boolean =>
   passwordsOf(user).every(({ is }) => is === 'revoked')
 
 /** Whose user it is. `person` is the whole name of a Kubernetes user. */
@@ -86,7 +89,7 @@ export interface OpenUser {
   /** Only for one of a team's people. */
   readonly identity?: Identity | undefined
   readonly canLogIn: boolean
-  /** These are from its note. */
+  /** The remaining fields come from its ownership marker. */
   readonly passwordId?: string | undefined
   readonly revokeId?: string | undefined
   readonly expiresAt?: string | undefined
@@ -109,24 +112,24 @@ export type Scope = 'accounts' | 'people' | 'all'
 /** People to look for in addition to a `Scope`: all members of a team, or one person in every team. */
 export type PeopleFilter = Pick<Identity, 'team'> | Pick<Identity, 'person'>
 
-/** What a level of `access` stands for on one server. */
-export interface LevelRights extends Pick<Rights, 'role' | 'memberOf' | 'privileges'> {
+/** What an access level resolves to on one server. */
+export interface LevelPrivileges extends Pick<PrivilegeSpec, 'role' | 'memberOf' | 'privileges'> {
   /** The `privileges` hold in these databases too. */
   readonly additionalDatabases?: readonly string[]
-  /** The level's role, whose settings a new user gets. Otherwise it gets those of `role`. */
+  /** The role of the access level, whose settings a new user gets. Otherwise it gets those of `role`. */
   readonly settingsOf?: string
   /** Those of `memberOf` that would open a path to an admin's privileges. A user that already has all its roles keeps them. */
   readonly withheldRoles?: readonly string[]
 }
 
-export interface WantedUser extends Rights, LevelRights, Pick<AccountSpec, 'adopt'> {
+export interface DesiredUser extends PrivilegeSpec, LevelPrivileges, Pick<AccountSpec, 'adopt'> {
   readonly username: string
   /** Only for one of a team's people. */
   readonly identity?: Identity
-  readonly password: WantedPassword | DualPassword
+  readonly password: DesiredPassword | DualPassword
   /** The version of the Secret that `password` comes from. Empty with `dualPassword`, whose accounts have their own. */
   readonly secretVersion: string
-  /** The account has left the list, so its rights are unknown and stay as they are. */
+  /** The account has been removed from the spec, so its privileges are unknown and stay as they are. */
   readonly isRemoved?: boolean
   /** How a Login rotates its password, if one does. */
   readonly rotates?: 'oneUser' | 'twoUsers' | undefined
@@ -138,18 +141,18 @@ export interface WantedUser extends Rights, LevelRights, Pick<AccountSpec, 'adop
   /** For a team member: the time to store in the ownership marker together with a new password, in milliseconds. */
   readonly requestedAt?: number
   /** Reads the Secret again, without a cache. Undefined if it is gone. Call it under the lock, before each write. */
-  readonly reread: () => Promise<Pick<WantedUser, 'password' | 'secretVersion'> | undefined>
+  readonly reread: () => Promise<Pick<DesiredUser, 'password' | 'secretVersion'> | undefined>
 }
 
 /** Identifies the state of the user's Secrets. */
 export const versionOf = ({
   password,
   secretVersion,
-}: Pick<WantedUser, 'password' | 'secretVersion'>): string =>
+}: Pick<DesiredUser, 'password' | 'secretVersion'>): string =>
   password.is === 'dual' ? password.accounts.map((account) => account.secretVersion).join() : secretVersion
 
-/** A team has no user. The database only checks whether it could give these rights to the team's people. */
-export interface WantedTeam extends Rights {
+/** A team has no user. The database only checks whether it could grant these privileges to the team's members. */
+export interface DesiredTeam extends PrivilegeSpec {
   readonly name: string
 }
 
@@ -158,12 +161,14 @@ export type AccountResult = Partial<
   Pick<UserStatus, 'secretVersion' | 'state' | 'message' | 'warnings' | 'hasOtherPassword' | 'afterRevoke'>
 >
 
-export interface UserResult extends Omit<UserStatus, 'credential'>, Pick<WantedUser, 'identity'> {
+export interface UserResult extends Omit<UserStatus, 'credential'>, Pick<DesiredUser, 'identity'> {
   /** With `dualPassword`, by Credential. */
   readonly accounts?: ReadonlyMap<string, AccountResult>
-  /** For a person who is leaving: what their removal has not ended. Their warnings go with their Secret. */
+  /**
+   * For a member who is being removed: what the removal leaves behind. Their warnings are deleted with their Secret.
+   */
   readonly leftBehind?: string
-  /** The account has left the list, and the operator has not touched its user. */
+  /** The account has been removed from the spec, and the operator has not touched its user. */
   readonly isLeftAlone?: true
 }
 
@@ -173,9 +178,9 @@ export type TeamResult = Pick<
   'state' | 'message' | 'warnings' | 'missingRights' | 'keepsSessions'
 >
 
-type Named = Pick<WantedUser, 'username' | 'identity'>
+type Named = Pick<DesiredUser, 'username' | 'identity'>
 
-/** The user name is not enough: two people, or a person and an account, can ask for the same one. Only one gets it. */
+/** The username is not enough: two people, or a person and an account, can ask for the same one. Only one gets it. */
 const fullName = ({ username, identity }: Named): string =>
   JSON.stringify([username, identity?.team, identity?.person])
 
@@ -202,11 +207,11 @@ export interface Converged {
   readonly results: readonly UserResult[]
   /** By the team's name. Absent without teams. */
   readonly teams?: ReadonlyMap<string, TeamResult> | undefined
-  /** As the server has them after the writes. Absent unless the `Occasion` asks. */
+  /** As the server has them after the writes. Absent unless `searchScope` is set. */
   readonly openUsers?: readonly OpenUser[] | undefined
-  /** Absent unless the `Occasion` asks, and the server tells the login. */
+  /** Absent unless `countsOtherUsers` is set and the admin user may read them. */
   readonly otherUsers?: OtherUsers | undefined
-  /** Every password may work, but the operator's login could not revoke one of them. It says what to do. */
+  /** Every password may work, but the admin user could not revoke one of them. The text includes the fix. */
   readonly cannotRevoke?: string | undefined
   /** Why the database of `createDatabase` is not there yet. */
   readonly lacksDatabase?: string | undefined
@@ -220,9 +225,9 @@ export interface Repair {
 
 /** The desired state that the server was last seen to hold for a user. Never log or show this. */
 export interface Baseline {
-  readonly password: WantedUser['password']
+  readonly password: DesiredUser['password']
   /** Absent until the user's privileges have been compared. They are not while it is revoked. */
-  readonly rights?: { readonly wanted: object; readonly generation: number | undefined } | undefined
+  readonly privileges?: { readonly desired: object; readonly generation: number | undefined } | undefined
 }
 
 /** Follows the sweeps of one AccountSet. It also hears of a sweep that an outage interrupts. */
@@ -238,7 +243,7 @@ export interface Observer {
 }
 
 /** What Kubernetes knows about the users that a sweep is not asked about. */
-export interface Directory {
+export interface UserDirectory {
   /** The names in `status.removed`. */
   readonly removed: readonly string[]
   /** Whether an account or a team member of this AccountSet has that username. */
@@ -247,18 +252,18 @@ export interface Directory {
   readonly managesServer: (owner: string) => boolean
 }
 
-/** Why a pass runs. This changes what it waits for and what it reports, but not what the server holds in the end. */
-export interface Occasion {
-  /** The AccountSet's. When it changes, the operator looks into the database again. */
+/** These change what a reconciliation waits for and what it reports, but not what the server holds in the end. */
+export interface ReconcileOptions {
+  /** The AccountSet's generation. When it changes, the operator checks the application's database again. */
   readonly generation?: number
-  /** Fires when a mint or a revoke may be waiting. The pass then does not wait for work within the database. */
-  readonly hurry?: AbortSignal | undefined
+  /** Fires when a mint or a revocation may be waiting. The reconciliation then stops waiting for the preparation. */
+  readonly stopWaiting?: AbortSignal | undefined
   /** The answer then has `openUsers`. */
-  readonly looksFor?: Scope
-  readonly alsoLooksFor?: readonly PeopleFilter[]
+  readonly searchScope?: Scope
+  readonly searchPeople?: readonly PeopleFilter[]
   /** The answer then has `otherUsers`. With a `directory`, `openUsers` also covers removed names and leftover sessions. */
   readonly countsOtherUsers?: boolean
-  readonly directory?: Directory
+  readonly directory?: UserDirectory
   readonly observer?: Observer
 }
 
@@ -269,9 +274,9 @@ export interface Database {
    */
   readonly converge: (
     owner: string,
-    users: readonly WantedUser[],
-    teams?: readonly WantedTeam[],
-    occasion?: Occasion,
+    users: readonly DesiredUser[],
+    teams?: readonly DesiredTeam[],
+    options?: ReconcileOptions,
   ) => Promise<Converged | { readonly problem: ServerProblem }>
   /** Among the people of this AccountSet. Undefined if the server does not answer. Never rejects. */
   readonly findOpenPeople: (owner: string) => Promise<readonly OpenPerson[] | undefined>

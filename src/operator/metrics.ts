@@ -11,7 +11,7 @@ interface Source {
   readonly isReady: () => boolean
 }
 
-export function createMonitor({ sets, countRepairs, isReady }: Source): Hono {
+export function createMetricsApp({ sets, countRepairs, isReady }: Source): Hono {
   const probes = createProbes()
   const ready = probes.gauge({
     name: 'mintonce_accountset_ready',

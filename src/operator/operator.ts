@@ -1,4 +1,4 @@
-/** The operator, `mintonce operator`: watches AccountSets and their Secrets, and decides when each one gets a pass. */
+/** The operator, `mintonce operator`: watches AccountSets and their Secrets, and schedules their reconciliations. */
 import { backOff } from '../controller/back-off.ts'
 import { startInformer } from '../controller/informer.ts'
 import { createQueue } from '../controller/queue.ts'
@@ -8,10 +8,10 @@ import { isFresh } from '../core/time-limit.ts'
 import type { AccountSet } from './account-set.ts'
 import { type AccountSecret, summarizeSecret } from './kubernetes/account-secret.ts'
 import { secretsPath, setsPath, summarizeSet } from './kubernetes/cluster.ts'
-import { createKeeper } from './reconcile/database-cache.ts'
+import { createDatabaseCache } from './reconcile/database-cache.ts'
 import { ownerOf } from './reconcile/desired-state.ts'
 import type { FindNeighbor } from './reconcile/neighbors.ts'
-import { type Memory, runPass } from './reconcile/reconcile.ts'
+import { type Memory, reconcileAccountSet } from './reconcile/reconcile.ts'
 import type { OperatorServices } from './reconcile/services.ts'
 
 export interface OperatorOptions extends OperatorServices {
@@ -24,24 +24,26 @@ export interface OperatorOptions extends OperatorServices {
 
 /** The operator keeps a summary of each object in memory, so it serves only this many in one namespace. */
 const MAX_SETS = 500
-/** An AccountSet whose Secrets are not kept lists them in each pass. */
+/** An AccountSet whose Secrets are not cached lists them in each reconciliation. */
 const MAX_SECRETS = 5000
 
 const RETRY_MS = { first: 200, longest: 10_000 }
-const FIRST_LOOK_MS = 2000
+const MIN_SESSION_POLL_MS = 2000
 
 interface Entry extends Memory {
   /** The passwords whose sessions a Login waits for, and since when. */
   overlap: { readonly name: string; readonly since: number }
-  /** Tells the running pass that another one is waiting. */
+  /** Tells the running reconciliation that another one is waiting. */
   outdated?: AbortController
 }
 
-/** How long until the next pass. The longer an overlap has lasted, the less often its sessions are counted. */
+/**
+ * The delay until the next reconciliation. The longer an overlap has lasted, the less often its sessions are counted.
+ */
 function nextDelay({ retries, overlap }: Entry, now: number, resyncMs: number): number {
   const delays = [resyncMs]
   if (retries > 0) delays.push(backOff(RETRY_MS, retries))
-  if (overlap.name) delays.push(Math.max((now - overlap.since) / 10, FIRST_LOOK_MS))
+  if (overlap.name) delays.push(Math.max((now - overlap.since) / 10, MIN_SESSION_POLL_MS))
   return Math.min(...delays)
 }
 
@@ -58,7 +60,7 @@ function findNeighbor(
   const key = owner.split('/').slice(-2).join('/')
   const set = sets.get(key)
   if (set === undefined) return isWatching ? 'missing' : 'unknown'
-  return ownerOf(set) === owner ? (entries.get(key)?.sighting ?? 'unknown') : 'missing'
+  return ownerOf(set) === owner ? (entries.get(key)?.lastServer ?? 'unknown') : 'missing'
 }
 
 /** Serves AccountSets until `signal` fires. */
@@ -68,20 +70,20 @@ export function startOperator(options: OperatorOptions) {
   const secrets = createSecretIndex()
   const entries = new Map<string, Entry>()
   /** The AccountSets that have had a person's Secret beyond `MAX_SECRETS`. */
-  const crowded = new Set<string>()
+  const overLimit = new Set<string>()
   /** The AccountSets that are about to be queued, and whether that is urgent. */
   const waking = new Map<string, boolean>()
 
   async function serve(key: string): Promise<number | undefined> {
     const set = sets.get(key)
     const entry: Entry = entries.get(key) ?? {
-      keeper: createKeeper(options),
+      databaseCache: createDatabaseCache(options),
       retries: 0,
       overlap: { name: '', since: 0 },
     }
     if (!set) {
       entries.delete(key)
-      await entry.keeper.close()
+      await entry.databaseCache.close()
       return undefined
     }
     entries.set(key, entry)
@@ -89,12 +91,12 @@ export function startOperator(options: OperatorOptions) {
     const watched = {
       set,
       secrets: isReady() ? secrets.of(key) : undefined,
-      lacksPeople: crowded.has(key),
+      lacksPeople: overLimit.has(key),
       outdated: entry.outdated.signal,
       findNeighbor: (owner: string) => findNeighbor(owner, sets, entries, isReady()),
     }
-    const outcome = await runPass(options, watched, entry)
-    // The next pass may begin before the watch reports this one's status.
+    const outcome = await reconcileAccountSet(options, watched, entry)
+    // The next reconciliation may begin before the watch reports this one's status.
     if (outcome.set && sets.get(key) === set) sets.set(key, outcome.set)
     if (outcome.overlap !== entry.overlap.name) entry.overlap = { name: outcome.overlap, since: now() }
     return Math.min(nextDelay(entry, now(), resyncMs), outcome.peopleDelay ?? resyncMs)
@@ -106,7 +108,7 @@ export function startOperator(options: OperatorOptions) {
     const before = sets.get(key)?.metadata
     if (isDeleted) sets.delete(key)
     else sets.set(key, set)
-    // A change of the status needs no pass. Two operators would otherwise keep waking each other.
+    // A status change needs no reconciliation. Two operators would otherwise keep triggering each other.
     const isSame = before?.uid === set.metadata.uid && before.generation === set.metadata.generation
     if (isDeleted || !isSame) wake(key, false)
   }
@@ -116,7 +118,7 @@ export function startOperator(options: OperatorOptions) {
     if (sets.has(setKeyOf(secret))) wake(setKeyOf(secret), true)
   }
 
-  /** The informer reports the old object just before the new one. One pass must start after both. */
+  /** The informer reports the old object just before the new one. One reconciliation must start after both. */
   function wake(key: string, isUrgent: boolean): void {
     if (!waking.has(key)) queueMicrotask(() => enqueue(key))
     waking.set(key, isUrgent || waking.get(key) === true)
@@ -130,7 +132,7 @@ export function startOperator(options: OperatorOptions) {
   }
 
   function onExcessSecret(secret: AccountSecret): void {
-    if (secret.team !== undefined) crowded.add(setKeyOf(secret))
+    if (secret.team !== undefined) overLimit.add(setKeyOf(secret))
     onSecret(secret, true)
   }
 
@@ -167,7 +169,7 @@ export function startOperator(options: OperatorOptions) {
     isReady,
     async finish(): Promise<void> {
       await queue.finishRunning()
-      await Promise.all([...entries.values()].map(({ keeper }) => keeper.close()))
+      await Promise.all([...entries.values()].map(({ databaseCache }) => databaseCache.close()))
     },
   }
 }

@@ -8,7 +8,7 @@ import { IDLE_CONNECTION_MS } from '../../controller/watch.ts'
 import { createLog } from '../../core/log.ts'
 import { openDatabase } from '../../operator/connections/open-database.ts'
 import { createCluster } from '../../operator/kubernetes/cluster.ts'
-import { createMonitor } from '../../operator/metrics.ts'
+import { createMetricsApp } from '../../operator/metrics.ts'
 import { startOperator } from '../../operator/operator.ts'
 import { findUsernameProblem } from '../../operator/servers/index.ts'
 
@@ -43,7 +43,7 @@ export async function runOperator(
     signal,
   })
   const probes =
-    port === undefined ? undefined : { app: createMonitor(operator), port, address: listenAddress }
+    port === undefined ? undefined : { app: createMetricsApp(operator), port, address: listenAddress }
   await serveUntilStopped({ log, signal, namespaces, probes, finish: operator.finish })
   return 0
 }

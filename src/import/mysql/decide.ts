@@ -1,5 +1,5 @@
 /** Chooses the entries for MySQL or MariaDB. An application keeps its user wherever the operator can adopt it. */
-import { ACCESS_LEVELS, type Rights } from '../../operator/account-set.ts'
+import { ACCESS_LEVELS, type PrivilegeSpec } from '../../operator/account-set.ts'
 import { expandPrivilege, findUsernameProblem } from '../../operator/servers/index.ts'
 import { LEVEL_PRIVILEGES } from '../../operator/servers/mysql/access.ts'
 import { identifier } from '../../operator/servers/mysql/client.ts'
@@ -66,7 +66,7 @@ function findObstacle(user: MysqlUser, { accounts }: MysqlFindings, { server }: 
 }
 
 /** A level only if the user has exactly its privileges, so that it neither gains nor loses one. */
-function toRights({ privileges, isAdministrator }: MysqlUser): Rights {
+function toRights({ privileges, isAdministrator }: MysqlUser): PrivilegeSpec {
   if (isAdministrator) return { access: 'owner' }
   const access = ACCESS_LEVELS.find((level) => {
     const wanted = LEVEL_PRIVILEGES[level].flatMap((word) => expandPrivilege(PRIVILEGES, word))

@@ -1,8 +1,8 @@
 /** Reads the users of MySQL or MariaDB, and their rights. The number of queries is fixed, and none returns a verifier's column. */
-import { Denied, Refusal } from '../../operator/servers/errors.ts'
+import { Denied, Rejection } from '../../operator/servers/errors.ts'
 import { identifier, openClient, type Query } from '../../operator/servers/mysql/client.ts'
 import { COLUMNS, PRIVILEGES } from '../../operator/servers/mysql/names.ts'
-import { readNote } from '../../operator/servers/ownership-marker.ts'
+import { readMarker } from '../../operator/servers/ownership-marker.ts'
 import type { Reached } from '../connect.ts'
 import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
 import { countOf, listOf } from '../wording.ts'
@@ -125,12 +125,12 @@ async function look(query: Query, dialect: Dialect, names: readonly string[]): P
   await requireDatabases(query, databases, account)
 
   const notes = await query<{ username: string; note: string }>(NOTES).catch((error: unknown) => {
-    if (!(error instanceof Refusal)) throw error
+    if (!(error instanceof Rejection)) throw error
   })
   const tables = await query<{ name: string; count: number }>(TABLES, [databases])
   const rights: Rights = {
     ...{ databases, hasWildcards, rows, plugin: dialect.plugin },
-    owners: new Map(notes?.map(({ username, note }) => [username, readNote(note)?.owner])),
+    owners: new Map(notes?.map(({ username, note }) => [username, readMarker(note)?.owner])),
     onDatabases: await query('SELECT * FROM mysql.db'),
     onObjects: await query(ON_OBJECTS),
     roles: await query(dialect.roles),

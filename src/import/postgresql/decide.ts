@@ -1,7 +1,7 @@
 /** Chooses the owners and the entries for a PostgreSQL database. New users act as the role that the old one was. */
-import type { Rights } from '../../operator/account-set.ts'
+import type { PrivilegeSpec } from '../../operator/account-set.ts'
 import { findUsernameProblem } from '../../operator/servers/index.ts'
-import { readDatabaseNote, readNote } from '../../operator/servers/ownership-marker.ts'
+import { readDatabaseMarker, readMarker } from '../../operator/servers/ownership-marker.ts'
 import { roleNameOf } from '../../operator/servers/postgresql/level-roles.ts'
 import type { Client } from '../cluster/clients.ts'
 import { ImportError } from '../findings.ts'
@@ -52,7 +52,9 @@ export function decideForPostgresql(found: PostgresqlFindings, request: Request)
     : present.map(({ name }) => name)
   const ownerRole = owners.find((name) => !roles.get(name)?.isAdministrator)
   // The operator keeps the role that it has once chosen for `owner`.
-  const notedRole = readDatabaseNote(roles.get(roleNameOf(request.databases[0], 'notes'))?.comment)?.ownerRole
+  const notedRole = readDatabaseMarker(
+    roles.get(roleNameOf(request.databases[0], 'notes'))?.comment,
+  )?.ownerRole
 
   /** Undefined stands for the role that the operator creates. */
   const newRoleOf = ({ name, actsAs, isAdministrator }: Role): string | undefined => {
@@ -61,7 +63,7 @@ export function decideForPostgresql(found: PostgresqlFindings, request: Request)
   }
   const toEntry = (application: Application): Entry => {
     const role = newRoleOf(roleOf(application.username))
-    const rights: Rights =
+    const rights: PrivilegeSpec =
       role === undefined || role === (notedRole ?? ownerRole) ? { access: 'owner' } : { role }
     const comment = `For ${listOf(titlesOf(application))}. Its two users act as ${role ?? 'the owner'}.`
     return {
@@ -103,7 +105,7 @@ function isMovable(
   found: PostgresqlFindings,
   { server }: Request,
 ): boolean {
-  if (readNote(role.comment)) return false
+  if (readMarker(role.comment)) return false
   const { reads = 0, writes = 0, owns = 0 } = found.reaches.find(({ name }) => name === role.name) ?? {}
   if (!role.isAdministrator) {
     // Every user may connect by default, also that of another database's application.
@@ -119,7 +121,7 @@ function isMovable(
 function findOwners(found: PostgresqlFindings, { server }: Request, roles: ReadonlyMap<string, Role>) {
   const toRoles = (names: readonly string[]) => names.flatMap((name) => roles.get(name) ?? [])
   if (server.owners) return toRoles(server.owners)
-  const isLevel = ({ comment }: Role) => ['read', 'write'].includes(readDatabaseNote(comment)?.is ?? '')
+  const isLevel = ({ comment }: Role) => ['read', 'write'].includes(readDatabaseMarker(comment)?.is ?? '')
   const ofObjects = toRoles(found.owners.map(({ name }) => name)).filter((role) => !isLevel(role))
   const ofDatabases = toRoles(distinct(found.databaseOwners)).filter(
     ({ isAdministrator }) => !isAdministrator,
@@ -142,7 +144,7 @@ function planHandover(
 
   const owner = roleNameOf(database, 'owner')
   const existing = found.roles.find(({ name }) => name === owner)
-  if (existing && readDatabaseNote(existing.comment)?.is !== 'owner')
+  if (existing && readDatabaseMarker(existing.comment)?.is !== 'owner')
     throw new ImportError(
       `the objects of ${quoteName(administrator.name)} need the new owner ${quoteName(owner)}, but a role of that name exists that the operator did not create. Rename that role, or name the owners in --owners`,
     )

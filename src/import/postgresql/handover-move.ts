@@ -1,9 +1,9 @@
 /** The part of handover.sql that moves the objects. Each round plans with one query, however many there are. */
-import { KINDS, MARK, PRIVILEGES } from '../../operator/servers/postgresql/grant-statements.ts'
+import { KINDS, MARKER_GRANT, PRIVILEGES } from '../../operator/servers/postgresql/grant-statements.ts'
 import { viewsReaching } from '../../operator/servers/postgresql/objects.ts'
 
 /** The rows of a VALUES list. */
-const LEVEL_RIGHTS = Object.entries({ ...PRIVILEGES, notes: MARK })
+const LEVEL_RIGHTS = Object.entries({ ...PRIVILEGES, notes: MARKER_GRANT })
   .map(([level, privileges]) =>
     KINDS.map((kind) => `('${kind}', '${level}', '${privileges[kind]}')`).join(', '),
   )

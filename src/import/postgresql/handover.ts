@@ -1,6 +1,6 @@
 /** The text of handover.sql. Only its first statement has names from the database, so the rest is the same for all. */
 
-import { writeDatabaseNote } from '../../operator/servers/ownership-marker.ts'
+import { writeDatabaseMarker } from '../../operator/servers/ownership-marker.ts'
 import { roleNameOf } from '../../operator/servers/postgresql/level-roles.ts'
 import { SAFE_SEARCH_PATH } from '../../operator/servers/postgresql/printed-sql.ts'
 import { DEFINER_CODE } from '../../operator/servers/postgresql/privileged-code.ts'
@@ -151,7 +151,7 @@ function declareNames({ database, administrator, login, otherOwners }: Names): s
     mark_role: roleNameOf(database, 'notes'),
     operator_login: login,
     database,
-    note: writeDatabaseNote({ database, is: 'owner' }),
+    note: writeDatabaseMarker({ database, is: 'owner' }),
   }
   const columns = Object.entries(names).map(([column, name]) => `  ${quoteText(name)}::text AS ${column},`)
   const others = `  ARRAY[${otherOwners.map(quoteText).join(', ')}]::text[] AS other_owners;`

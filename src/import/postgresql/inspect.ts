@@ -1,7 +1,7 @@
 /** Reads who owns what in PostgreSQL, and who can log in. It needs three queries, and five more for each database. */
-import { readNote } from '../../operator/servers/ownership-marker.ts'
+import { readMarker } from '../../operator/servers/ownership-marker.ts'
 import { openClient, type Query } from '../../operator/servers/postgresql/client.ts'
-import { DOORS } from '../../operator/servers/postgresql/escalations.ts'
+import { PUBLIC_PRIVILEGES } from '../../operator/servers/postgresql/escalations.ts'
 import { isAdministrative, RELATIONS, SCHEMAS } from '../../operator/servers/postgresql/objects.ts'
 import { printSql } from '../../operator/servers/postgresql/printed-sql.ts'
 import { DEFINER_CODE, openFunctionsFor } from '../../operator/servers/postgresql/privileged-code.ts'
@@ -212,7 +212,7 @@ const lookInside = async (query: Query) => ({
 })
 
 async function findDoors(query: Query): Promise<Doors> {
-  const [doors] = await query<Doors>(DOORS, ['public'])
+  const [doors] = await query<Doors>(PUBLIC_PRIVILEGES, ['public'])
   const functions = await query<{ name: string }>(OPEN_FUNCTIONS)
   return { ...(doors as Doors), openFunctions: functions.map(({ name }) => name) }
 }
@@ -260,7 +260,7 @@ function toUser(role: Role, reaches: readonly Reach[], relations: number): User 
   const reach = reaches.find((each) => each.name === name)
   const rights = actsAs ? `acts as ${actsAs}` : describeReach(reach, relations)
   const title = role.isSuperuser ? 'superuser' : 'administrator'
-  const managedBy = readNote(role.comment)?.owner
+  const managedBy = readMarker(role.comment)?.owner
   return { name, account: name, isAdministrator, rights: isAdministrator ? title : rights, managedBy }
 }
 

@@ -4,7 +4,7 @@ import type { AccountSet, ServerSpec } from '../account-set.ts'
 import type { Endpoint, HostAndPort } from '../database.ts'
 import { SERVERS } from '../servers/index.ts'
 import { readPem } from './decode.ts'
-import { EndpointError, readAdminLogin } from './keys.ts'
+import { EndpointError, readAdminCredentials } from './keys.ts'
 
 /** `ca` is the Secret that `tls.caSecret` names. Throws an `EndpointError`. */
 export function readEndpoint(
@@ -13,12 +13,13 @@ export function readEndpoint(
   ca?: Secret,
 ): Endpoint {
   const tls = readTls(server, admin, ca)
-  const login = readAdminLogin(server, admin, Boolean(tls.cert))
-  const { username, password, passwordHint, otherPasswords, host, database } = login
+  const credentials = readAdminCredentials(server, admin, Boolean(tls.cert))
+  const { username, password, passwordHint, otherPasswords, host, database } = credentials
 
   const where = `Secret "${server.adminSecret}"`
   const named = parseHost(host, metadata.namespace, server.host ? 'spec.server.host' : `the host in ${where}`)
-  const port = server.port ?? named.port ?? parsePort(login.port, where) ?? SERVERS[server.engine].defaultPort
+  const port =
+    server.port ?? named.port ?? parsePort(credentials.port, where) ?? SERVERS[server.engine].defaultPort
   const replicas = (server.replicas ?? []).map((replica) => ({
     port,
     ...parseHost(replica, metadata.namespace, 'an entry of spec.server.replicas'),

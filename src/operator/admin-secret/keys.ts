@@ -1,11 +1,11 @@
-/** Finds the operator's login and the server's address in the keys of an admin Secret. No message quotes a value. */
+/** Finds the admin credentials and the server's address in the keys of an admin Secret. No message quotes a value. */
 import { isObject, parseJson, textAt } from '../../core/json.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import type { ServerSpec } from '../account-set.ts'
 import { type KeyReader, readText, readVerbatim } from './decode.ts'
 import { readLenientUri, readUri, type UriParts } from './uri.ts'
 
-/** The AccountSet and its Secrets do not describe a login. The message is safe to show. */
+/** The AccountSet and its Secrets do not provide usable connection details. The message is safe to show. */
 export class EndpointError extends Error {}
 
 type Field = keyof UriParts
@@ -30,7 +30,7 @@ export const USUAL_KEYS: Readonly<Record<Field, readonly string[]>> = {
   database: ['dbname', 'database'],
 }
 
-/** Read only if the usual keys are not enough, so that they never change a login that works. They must agree. */
+/** Read only if the usual keys are not enough, so that they never override working credentials. They must agree. */
 export const OTHER_KEYS: Readonly<Record<Field, readonly string[]>> = {
   username: ['user', 'PGUSER', 'POSTGRES_USER', 'MYSQL_USER', 'master_username'],
   password: [
@@ -59,7 +59,7 @@ export const SUPERUSERS: Readonly<Record<ServerSpec['engine'], { name: string; k
   mariadb: { name: 'root', keys: ROOT_KEYS },
 }
 
-/** What a login cannot do without, and how to supply it. */
+/** The fields that a connection requires, and how to supply each one. */
 const REQUIRED = [
   { field: 'username', what: 'user name', otherWay: 'set spec.server.adminUser' },
   { field: 'password', what: 'password', otherWay: 'add a client certificate in tls.crt and tls.key' },
@@ -70,7 +70,7 @@ type Requirement = (typeof REQUIRED)[number]
 /** CloudNativePG writes this as the database of its superuser. */
 const ANY_DATABASE = '*'
 
-export interface AdminLogin {
+export interface AdminCredentials {
   readonly username: string
   readonly password: string | undefined
   readonly passwordHint: string | undefined
@@ -83,16 +83,20 @@ export interface AdminLogin {
 }
 
 /** A field of `server` wins over the Secret. Throws an `EndpointError`. */
-export function readAdminLogin(server: ServerSpec, admin: Secret, hasCertificate: boolean): AdminLogin {
-  const login = parseLogin(server, admin, hasCertificate, readText)
-  const legacy = readLegacyLogin(server, admin)
+export function readAdminCredentials(
+  server: ServerSpec,
+  admin: Secret,
+  hasCertificate: boolean,
+): AdminCredentials {
+  const credentials = parseCredentials(server, admin, hasCertificate, readText)
+  const legacy = readLegacyCredentials(server, admin)
   // A server that was initialized from the same Secret has the byte order mark in its password.
-  const [password, ...others] = new Set([...listPasswords(legacy), ...listPasswords(login)])
-  return { ...login, password, otherPasswords: others.length > 0 ? others : undefined }
+  const [password, ...others] = new Set([...listPasswords(legacy), ...listPasswords(credentials)])
+  return { ...credentials, password, otherPasswords: others.length > 0 ? others : undefined }
 }
 
-const listPasswords = (login: AdminLogin | undefined): readonly string[] =>
-  login?.password === undefined ? [] : [login.password, ...(login.otherPasswords ?? [])]
+const listPasswords = (credentials: AdminCredentials | undefined): readonly string[] =>
+  credentials?.password === undefined ? [] : [credentials.password, ...(credentials.otherPasswords ?? [])]
 
 /** The database name as 0.5.0 read it, if that is not the name that `readAdminLogin` returns. It may exist. */
 export const findLegacyDatabaseName = (server: ServerSpec, admin: Secret): string | undefined =>
@@ -107,30 +111,34 @@ function findLegacyName(
   admin: Secret,
   field: 'database' | 'username',
 ): string | undefined {
-  const legacy = readLegacyLogin(server, admin)?.[field]
-  return legacy === tryParseLogin(server, admin, readText)?.[field] ? undefined : legacy
+  const legacy = readLegacyCredentials(server, admin)?.[field]
+  return legacy === tryParseCredentials(server, admin, readText)?.[field] ? undefined : legacy
 }
 
 /** Version 0.5.0 kept byte order marks and ignored values in UTF-16. Undefined if it rejected the Secret. */
-const readLegacyLogin = (server: ServerSpec, admin: Secret): AdminLogin | undefined =>
-  tryParseLogin(server, admin, readVerbatim)
+const readLegacyCredentials = (server: ServerSpec, admin: Secret): AdminCredentials | undefined =>
+  tryParseCredentials(server, admin, readVerbatim)
 
-function tryParseLogin(server: ServerSpec, admin: Secret, readKey: KeyReader): AdminLogin | undefined {
+function tryParseCredentials(
+  server: ServerSpec,
+  admin: Secret,
+  readKey: KeyReader,
+): AdminCredentials | undefined {
   const hasCertificate = server.tls?.mode !== 'disable' && readKey(admin, 'tls.crt') !== undefined
   try {
-    return parseLogin(server, admin, hasCertificate, readKey)
+    return parseCredentials(server, admin, hasCertificate, readKey)
   } catch (error) {
     if (error instanceof EndpointError) return undefined
     throw error
   }
 }
 
-function parseLogin(
+function parseCredentials(
   server: ServerSpec,
   admin: Secret,
   hasCertificate: boolean,
   readKey: KeyReader,
-): AdminLogin {
+): AdminCredentials {
   const isGiven: Readonly<Record<Field, unknown>> = {
     username: server.adminUser,
     password: hasCertificate,
@@ -165,7 +173,7 @@ function parseLogin(
   }
 }
 
-/** Takes the superuser's password, unless the AccountSet or the Secret says that the login is another one. */
+/** Uses the superuser's password, unless the AccountSet or the Secret names another admin user. */
 function withSuperuser(server: ServerSpec, values: Values, fields: Fields): Fields {
   const { name, keys } = SUPERUSERS[server.engine]
   const [password] = findAll(values, keys)
@@ -180,8 +188,9 @@ function withSuperuser(server: ServerSpec, values: Values, fields: Fields): Fiel
 }
 
 /**
- * `password` may be another user's, or the superuser's present one beside the one that a chart generated. So every key
- * that could be the superuser's counts, unless the AccountSet names one. `usual` is the password of any other login.
+ * `password` may be another user's, or the superuser's current one next to the one that a chart generated. Every key
+ * that could be the superuser's is therefore tried, unless the AccountSet names one. `usual` is the password that any
+ * other admin user would get.
  */
 function findOtherPasswords(
   server: ServerSpec,
@@ -289,18 +298,18 @@ function findOtherKey(server: ServerSpec, values: Values, field: Field, isGiven:
 const PASSWORD_KEYS = [...USUAL_KEYS.password, ...OTHER_KEYS.password]
 
 /** The texts and numbers in a JSON object, if a password is among them. */
-function parseJsonLogin(text: string): Values | undefined {
+function parseJsonCredentials(text: string): Values | undefined {
   const object = parseJson(text)
   if (!isObject(object) || !PASSWORD_KEYS.some((key) => textAt(object, key))) return undefined
   const entries = Object.entries(object).filter(([, value]) => ['string', 'number'].includes(typeof value))
   return new Map(entries.map(([key, value]) => [key, String(value)]))
 }
 
-/** AWS Secrets Manager keeps a whole login in one JSON value. Its fields take the place of that key. */
+/** AWS Secrets Manager stores all the credentials in one JSON value. Its fields replace that key. */
 function unpackJson({ adminSecret }: ServerSpec, values: Values): Values {
   const [first, second] = [...values].flatMap(([key, value]) => {
-    const login = parseJsonLogin(value)
-    return login ? [{ key, login }] : []
+    const credentials = parseJsonCredentials(value)
+    return credentials ? [{ key, credentials }] : []
   })
   if (!first) return values
   if (second)
@@ -308,7 +317,7 @@ function unpackJson({ adminSecret }: ServerSpec, values: Values): Values {
       `Secret "${adminSecret}" has a login as JSON in both the keys ${first.key} and ${second.key}: keep only the operator's`,
     )
   const otherKeys = [...values].filter(([key]) => key !== first.key)
-  return new Map([...first.login, ...otherKeys])
+  return new Map([...first.credentials, ...otherKeys])
 }
 
 function describeMissing(
@@ -357,7 +366,7 @@ function readName(
   return found.value.replace(/\r?\n$/, '') || undefined
 }
 
-/** Any text can be a password, so the operator sends it as it is, and explains only if the server refuses it. */
+/** Any text can be a password. The operator sends it unchanged, and shows this hint only if the server rejects it. */
 function findPasswordHint({ adminSecretKeys }: ServerSpec, found: Found): string | undefined {
   const { key, value, isFromUri } = found
   if (isFromUri) return `The password comes from the key ${key}, where it must be percent-encoded.`
@@ -365,7 +374,7 @@ function findPasswordHint({ adminSecretKeys }: ServerSpec, found: Found): string
     return `The key ${key} ends with a newline, which counts as part of the password: write it with "printf %s" in place of "echo".`
   if (value !== value.trim())
     return `The key ${key} starts or ends with white space, which counts as part of the password.`
-  if (parseJsonLogin(value)) return `The key ${key} holds JSON, and all of it counts as the password.`
+  if (parseJsonCredentials(value)) return `The key ${key} holds JSON, and all of it counts as the password.`
   const isGuess = !adminSecretKeys?.password && OTHER_KEYS.password.includes(key)
   if (isGuess)
     return `The password comes from the key ${key}: server.adminSecretKeys.password can name another.`

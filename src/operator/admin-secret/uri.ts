@@ -41,7 +41,7 @@ export function readUri(text: string, knownPassword?: string): UriReading {
 
 /** Also reads what `psql` accepts: a "#" in the password, and the options `user` and `password`. */
 export function readLenientUri(text: string, knownPassword?: string): UriReading {
-  const encoded = text.replace(/\/\/[^/?]*@/, (login) => login.replaceAll('#', '%23'))
+  const encoded = text.replace(/\/\/[^/?]*@/, (userInfo) => userInfo.replaceAll('#', '%23'))
   const reading = readUri(encoded, knownPassword)
   if (!reading.parts) return reading
   const [, query = ''] = /\?(.*)/.exec(encoded.trim()) ?? []

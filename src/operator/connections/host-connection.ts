@@ -1,11 +1,11 @@
-/** The connection to one host. It is kept between passes, so that a mint does not wait for a new one. */
+/** The connection to one host. It stays open between reconciliations, so that a mint does not wait for a new one. */
 import type { Connection } from '../servers/connection.ts'
-import { LoginLimit, Outage } from '../servers/errors.ts'
+import { ConnectionLimit, Outage } from '../servers/errors.ts'
 
-/** A host's name may lead to another server by now. With passes every 30 seconds, every second one finds out. */
+/** A hostname may resolve to another server by now. With a resync every 30 seconds, every second one reconnects. */
 export const MAX_AGE_MS = 55_000
 
-export function createLink(connect: () => Promise<Connection>) {
+export function createHostConnection(connect: () => Promise<Connection>) {
   let connection: Connection | undefined
   let openedAt = 0
 
@@ -20,7 +20,7 @@ export function createLink(connect: () => Promise<Connection>) {
     try {
       next = await connect()
     } catch (error) {
-      if (!(error instanceof LoginLimit && connection !== undefined)) throw error
+      if (!(error instanceof ConnectionLimit && connection !== undefined)) throw error
       close()
       return renew()
     }

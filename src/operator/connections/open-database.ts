@@ -4,23 +4,23 @@ import { tryEachPassword } from '../admin-secret/other-passwords.ts'
 import { type SweptWithAccess, sweepWithAccess } from '../converge/access.ts'
 import type { SweepInput } from '../converge/context.ts'
 import { createPreparation, type Timing } from '../converge/preparation.ts'
-import type { Swept, Wanted } from '../converge/sweep.ts'
+import type { DesiredState, Swept } from '../converge/sweep.ts'
 import {
   type Converged,
   type Database,
+  type DesiredPassword,
   type Endpoint,
   type HostAndPort,
   indexByUser,
   type OpenPerson,
   passwordsOf,
   type ServerProblem,
-  type WantedPassword,
 } from '../database.ts'
 import type { Driver } from '../servers/connection.ts'
-import { nameOf, notPrepared, Outage, Refusal } from '../servers/errors.ts'
+import { nameOf, notPrepared, Outage, Rejection } from '../servers/errors.ts'
 import { SERVERS } from '../servers/index.ts'
 import { listOpenUsers } from '../servers/ownership-marker.ts'
-import { createLink } from './host-connection.ts'
+import { createHostConnection } from './host-connection.ts'
 import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
 
 type Call = Omit<SweepInput, 'endpoint' | 'primary' | 'findReplicas'>
@@ -32,10 +32,13 @@ export function openDatabase(
   resolve: Resolve = resolveHost,
   timing?: Timing,
 ): Database {
-  const primary = createLink(() => connect(endpoint, endpoint))
+  const primary = createHostConnection(() => connect(endpoint, endpoint))
   const replicas = createReplicas(endpoint.replicas, (host) => connect(endpoint, host), resolve)
   const preparation = createPreparation(timing)
-  /** By user: the revokes that a sweep on a new connection has found applied. A pass has only some of a team's people. */
+  /**
+   * By username: the revocations that a sweep on a new connection has confirmed. Entries persist, because one
+   * reconciliation covers only some of a team's members.
+   */
   const confirmed = new Map<string, readonly string[]>()
   let isClosed = false
 
@@ -45,24 +48,24 @@ export function openDatabase(
     preparation.close()
   }
 
-  const sweep = (call: Call, wanted: Wanted): Promise<SweptWithAccess> =>
+  const sweep = (call: Call, desired: DesiredState): Promise<SweptWithAccess> =>
     primary.use((connection) => {
       const findReplicas = () => replicas.find(connection.serverId)
       const input = { ...call, endpoint, primary: connection, findReplicas }
-      return sweepWithAccess(input, wanted, preparation.report())
+      return sweepWithAccess(input, desired, preparation.report())
     })
 
   /**
    * A kept connection stays with the old server when the host's name moves, as in a blue/green switch. So after a revoke,
    * and from time to time, a second sweep runs on a new connection. If that leads to the same server, it writes nothing.
    */
-  async function sweepAndConfirm(call: Call, wanted: Wanted): Promise<SweptWithAccess> {
+  async function sweepAndConfirm(call: Call, desired: DesiredState): Promise<SweptWithAccess> {
     const kept = primary.current()
-    let swept = await sweep(call, wanted)
+    let swept = await sweep(call, desired)
     const usedKeptConnection = primary.current() === kept
     if (usedKeptConnection && (hasUnconfirmedRevoke(swept) || primary.isOld())) {
       await primary.renew()
-      swept = await sweep(call, { ...wanted, users: swept.users })
+      swept = await sweep(call, { ...desired, users: swept.users })
     }
     for (const { username, ids } of appliedRevokes(swept)) confirmed.set(username, ids)
     return swept
@@ -73,17 +76,18 @@ export function openDatabase(
       ids.some((id) => !confirmed.get(username)?.includes(id)),
     )
 
-  const converge: Database['converge'] = async (owner, users, teams = [], occasion = {}) => {
-    const call = { ...occasion, owner }
+  const converge: Database['converge'] = async (owner, users, teams = [], options = {}) => {
+    const call = { ...options, owner }
     try {
       const swept = await sweepAndConfirm(call, { users, teams })
       if (swept.task === undefined) return toConverged(swept)
 
-      // `access` or `createDatabase` may need work within the database. If that ends in time, the users get its rights now.
-      preparation.startIfDue(swept.task, occasion)
-      const hasEnded = await preparation.wait(occasion)
-      for (const repair of preparation.takeRepairs()) occasion.observer?.onRepair(repair)
-      return toConverged(hasEnded ? await sweepAndConfirm(call, { users: swept.users, teams }) : swept)
+      // `access` or `createDatabase` may need work inside the database. If that finishes in time, the users get their
+      // privileges in this call.
+      preparation.startIfDue(swept.task, options)
+      const hasFinished = await preparation.wait(options)
+      for (const repair of preparation.takeRepairs()) options.observer?.onRepair(repair)
+      return toConverged(hasFinished ? await sweepAndConfirm(call, { users: swept.users, teams }) : swept)
     } catch (error) {
       return { problem: toProblem(error, endpoint) }
     } finally {
@@ -93,8 +97,8 @@ export function openDatabase(
 
   const findOpenPeople: Database['findOpenPeople'] = async (owner) => {
     try {
-      const notes = await primary.use((connection) => connection.findOpenNotes(owner, 'people'))
-      return listOpenUsers(owner, notes).filter((user): user is OpenPerson => user.identity !== undefined)
+      const markers = await primary.use((connection) => connection.findOpenMarkers(owner, 'people'))
+      return listOpenUsers(owner, markers).filter((user): user is OpenPerson => user.identity !== undefined)
     } catch {
       // The call of `converge` that follows meets the same problem, and reports it.
       return undefined
@@ -109,15 +113,15 @@ export function openDatabase(
       .catch((error: unknown) => ({ problem: toProblem(error, endpoint) }))
 
   let queue: Promise<unknown> = Promise.resolve()
-  function afterTheLast<T>(work: () => Promise<T>): Promise<T> {
+  function enqueue<T>(work: () => Promise<T>): Promise<T> {
     const answer = queue.then(work)
     queue = answer
     return answer
   }
   return {
-    converge: (owner, users, teams, occasion) => afterTheLast(() => converge(owner, users, teams, occasion)),
-    findOpenPeople: (owner) => afterTheLast(() => findOpenPeople(owner)),
-    hasDatabase: (name) => afterTheLast(() => hasDatabase(name)),
+    converge: (owner, users, teams, options) => enqueue(() => converge(owner, users, teams, options)),
+    findOpenPeople: (owner) => enqueue(() => findOpenPeople(owner)),
+    hasDatabase: (name) => enqueue(() => hasDatabase(name)),
     async close() {
       await queue
       isClosed = true
@@ -151,17 +155,17 @@ function appliedRevokes({ users, results }: Swept) {
   })
 }
 
-function lastRevokeOf(password: WantedPassword): string | undefined {
+function lastRevokeOf(password: DesiredPassword): string | undefined {
   if (password.is === 'notIssued') return undefined
   return password.is === 'revoked' ? password.id : password.lastRevokeId
 }
 
 function toProblem(error: unknown, host: HostAndPort): ServerProblem {
   if (error instanceof Outage) return { reason: error.reason, message: error.message }
-  if (error instanceof Refusal && error.state === 'Pending') {
+  if (error instanceof Rejection && error.state === 'Pending') {
     return { reason: 'TimedOut', message: `The server ${nameOf(host)} is busy. ${error.message}` }
   }
-  if (error instanceof Refusal) return toProblem(notPrepared(host, error.message), host)
+  if (error instanceof Rejection) return toProblem(notPrepared(host, error.message), host)
   // The message of an unknown error could quote a secret.
   const { error: name, at } = describeCrash(error)
   const where = at[0]?.trim() ?? 'at an unknown place'

@@ -4,8 +4,8 @@ import { isIPv4 } from 'node:net'
 import type { Replica } from '../converge/sessions.ts'
 import type { HostAndPort } from '../database.ts'
 import type { Connection } from '../servers/connection.ts'
-import { connectionFailed, inTime, nameOf, notPrepared, Outage, Refusal } from '../servers/errors.ts'
-import { createLink } from './host-connection.ts'
+import { connectionFailed, nameOf, notPrepared, Outage, Rejection, withTimeout } from '../servers/errors.ts'
+import { createHostConnection } from './host-connection.ts'
 
 export type Resolve = (host: string) => Promise<readonly string[]>
 
@@ -23,7 +23,10 @@ export function createReplicas(
   connect: (host: HostAndPort) => Promise<Connection>,
   resolve: Resolve,
 ) {
-  const names = hosts.map((host) => ({ host, resolve: patiently(host, () => addressesOf(host, resolve)) }))
+  const names = hosts.map((host) => ({
+    host,
+    resolve: withBoundedWait(host, () => addressesOf(host, resolve)),
+  }))
   const servers = new Map<string, ReturnType<typeof createServer>>()
 
   async function reach(host: HostAndPort): Promise<Replica> {
@@ -69,16 +72,18 @@ async function addressesOf(host: HostAndPort, resolve: Resolve): Promise<readonl
 }
 
 function createServer(host: HostAndPort, connect: (host: HostAndPort) => Promise<Connection>) {
-  const link = createLink(() => connect(host))
+  const hostConnection = createHostConnection(() => connect(host))
   let isClosed = false
 
-  const check = patiently(host, async () => {
+  const check = withBoundedWait(host, async () => {
     try {
-      // If no new connection is to be had, the old one can still end sessions.
-      if (link.isOld()) await link.renew().catch(() => undefined)
-      return await link.use((connection) => connection.checkLogin().then(() => connection.serverId))
+      // If a new connection fails, the old one can still terminate sessions.
+      if (hostConnection.isOld()) await hostConnection.renew().catch(() => undefined)
+      return await hostConnection.use((connection) =>
+        connection.checkAdminUser().then(() => connection.serverId),
+      )
     } finally {
-      if (isClosed) link.close()
+      if (isClosed) hostConnection.close()
     }
   })
 
@@ -94,8 +99,10 @@ function createServer(host: HostAndPort, connect: (host: HostAndPort) => Promise
     const use: Replica['use'] = async (work) => {
       if (outage !== undefined) throw outage
       try {
-        // The link may have a new connection, which must learn how to end sessions.
-        return await link.use((connection) => connection.checkLogin().then(() => work(connection)))
+        // The connection may have been replaced, and a new one must first find out how to terminate sessions.
+        return await hostConnection.use((connection) =>
+          connection.checkAdminUser().then(() => work(connection)),
+        )
       } catch (error) {
         if (error instanceof Outage) outage = error
         throw error
@@ -106,19 +113,19 @@ function createServer(host: HostAndPort, connect: (host: HostAndPort) => Promise
 
   function close(): void {
     isClosed = true
-    link.close()
+    hostConnection.close()
   }
   return { reach, close }
 }
 
 function unreachable(host: HostAndPort, error: unknown): Replica {
-  const outage = error instanceof Refusal ? notPrepared(host, error.message) : error
+  const outage = error instanceof Rejection ? notPrepared(host, error.message) : error
   if (!(outage instanceof Outage)) throw error
   return { name: nameOf(host), outage, use: () => Promise.reject(outage) }
 }
 
 /** Gives up on a slow call, but lets it go on. The next call joins it, and waits only briefly if the last one failed. */
-function patiently<T>(host: HostAndPort, call: () => Promise<T>): () => Promise<T> {
+function withBoundedWait<T>(host: HostAndPort, call: () => Promise<T>): () => Promise<T> {
   let running: Promise<T> | undefined
   let failure: unknown
 
@@ -139,7 +146,7 @@ function patiently<T>(host: HostAndPort, call: () => Promise<T>): () => Promise<
     const waitMs = failure === undefined ? REPLICA_WAIT_MS.usual : REPLICA_WAIT_MS.afterOutage
     running ??= run()
     try {
-      return await inTime(host, waitMs, running)
+      return await withTimeout(host, waitMs, running)
     } catch (error) {
       failure ??= error
       throw failure

@@ -1,26 +1,26 @@
-/** Turns `access` into roles or privileges before a sweep, and adds what is known of the database to its results. */
-import { ACCESS_LEVELS, type Access, type Rights } from '../account-set.ts'
+/** Resolves `access` to roles or privileges before a sweep, and adds the state of the database to its results. */
+import { ACCESS_LEVELS, type Access, type PrivilegeSpec } from '../account-set.ts'
 import {
+  type DesiredTeam,
+  type DesiredUser,
   type Endpoint,
   indexByUser,
   isRevoked,
   type TeamResult,
   type UserResult,
-  type WantedTeam,
-  type WantedUser,
 } from '../database.ts'
-import { type FoundAccess, isOwnDatabase, type Wish } from '../servers/access.ts'
-import { Refusal } from '../servers/errors.ts'
+import { type DesiredAccess, type FoundAccess, isOwnDatabase } from '../servers/access.ts'
+import { Rejection } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
 import { listDatabases, type SweepInput } from './context.ts'
 import type { Report, Task } from './preparation.ts'
-import { type Swept, sweepUsers, type Wanted } from './sweep.ts'
+import { type DesiredState, type Swept, sweepUsers } from './sweep.ts'
 
 type Problem = NonNullable<Report['problem']>
 
-/** What is known about the database when a sweep begins. */
-interface Known {
-  readonly wish: Wish
+/** The state of the database and its access levels when a sweep begins. */
+interface AccessState {
+  readonly desiredAccess: DesiredAccess
   /** Absent if the operator must not or cannot ask. `problem` then says why. */
   readonly found?: FoundAccess
   readonly hasLevelRoles?: boolean
@@ -35,32 +35,32 @@ export interface SweptWithAccess extends Swept {
 /** Like `sweepUsers`, with the report of the last preparation. Without `access` and `createDatabase`, it sends nothing more. */
 export async function sweepWithAccess(
   input: SweepInput,
-  wanted: Wanted,
+  desired: DesiredState,
   report: Report | undefined,
 ): Promise<SweptWithAccess> {
-  const wish = wishOf(input, wanted)
-  if (wish === undefined) return sweepUsers(input, wanted)
+  const desiredAccess = toDesiredAccess(input, desired)
+  if (desiredAccess === undefined) return sweepUsers(input, desired)
 
-  const known = await ask(input, wish, report)
+  const accessState = await readAccessState(input, desiredAccess, report)
   const swept = await sweepUsers(input, {
-    users: wanted.users.map((user) => withRights(known, user)),
-    teams: wanted.teams.map((team) => withRights(known, team)),
+    users: desired.users.map((user) => withPrivileges(accessState, user)),
+    teams: desired.teams.map((team) => withPrivileges(accessState, team)),
   })
 
-  const users = withLatestPasswords(wanted.users, swept)
+  const users = withLatestPasswords(desired.users, swept)
   const findUser = indexByUser(users)
   return {
     ...swept,
     users,
-    results: swept.results.map((result) => toUserResult(known, findUser(result), result)),
-    teams: swept.teams && toTeamResults(known, wanted.teams, swept.teams),
-    task: known.found && { server: input.primary, wish, found: known.found },
-    lacksDatabase: findDatabaseProblem(known)?.message,
+    results: swept.results.map((result) => toUserResult(accessState, findUser(result), result)),
+    teams: swept.teams && toTeamResults(accessState, desired.teams, swept.teams),
+    task: accessState.found && { server: input.primary, desiredAccess, found: accessState.found },
+    lacksDatabase: findDatabaseProblem(accessState)?.message,
   }
 }
 
-/** The users keep their `access`, because its rights may be different in the next sweep. */
-function withLatestPasswords(users: readonly WantedUser[], swept: Swept): readonly WantedUser[] {
+/** The users keep their `access`, because it may resolve to other privileges in the next sweep. */
+function withLatestPasswords(users: readonly DesiredUser[], swept: Swept): readonly DesiredUser[] {
   const findLatest = indexByUser(swept.users)
   return users.map((user) => {
     const { password, secretVersion } = findLatest(user) ?? user
@@ -68,15 +68,17 @@ function withLatestPasswords(users: readonly WantedUser[], swept: Swept): readon
   })
 }
 
-function wishOf(input: SweepInput, { users, teams }: Wanted): Wish | undefined {
+function toDesiredAccess(input: SweepInput, { users, teams }: DesiredState): DesiredAccess | undefined {
   const { engine, owners = [], createDatabase = false } = input.endpoint
-  // People have their team's rights. The wish must not change with whose turn it is.
-  const rights: readonly Rights[] = [...users.filter(({ identity }) => !identity), ...teams]
-  const levels = ACCESS_LEVELS.filter((level) => rights.some(({ access }) => access === level))
+  // Team members have their team's privileges. The result must not depend on which members are in this batch.
+  const privileges: readonly PrivilegeSpec[] = [...users.filter(({ identity }) => !identity), ...teams]
+  const levels = ACCESS_LEVELS.filter((level) => privileges.some(({ access }) => access === level))
   if (levels.length === 0 && !createDatabase) return undefined
-  const roles = new Set(rights.flatMap(({ role }) => role ?? []))
+  const roles = new Set(privileges.flatMap(({ role }) => role ?? []))
   const memberOf = (level: Access) => {
-    const ofLevel = rights.filter(({ access }) => access === level).flatMap((entry) => entry.memberOf ?? [])
+    const ofLevel = privileges
+      .filter(({ access }) => access === level)
+      .flatMap((entry) => entry.memberOf ?? [])
     return [...new Set(ofLevel)].filter((role) => role.isWellFormed() && !/\p{Cc}/u.test(role))
   }
   const [database = '', ...additionalDatabases] = listDatabases(input)
@@ -116,135 +118,165 @@ function findDatabaseNameProblem(name: string, field: string): string | undefine
   return `access and createDatabase are not for ${JSON.stringify(name)}, which is one of the server's own databases. Set ${field} to the application's.`
 }
 
-async function ask(
+async function readAccessState(
   { endpoint, primary }: SweepInput,
-  wish: Wish,
+  desiredAccess: DesiredAccess,
   report: Report | undefined,
-): Promise<Known> {
+): Promise<AccessState> {
   const nameProblem = findNameProblem(endpoint)
-  if (nameProblem !== undefined) return { wish, problem: { state: 'Failed', message: nameProblem } }
+  if (nameProblem !== undefined) return { desiredAccess, problem: { state: 'Failed', message: nameProblem } }
   try {
-    return { wish, report, hasLevelRoles: primary.hasLevelRoles, found: await primary.findAccess(wish) }
+    return {
+      desiredAccess,
+      report,
+      hasLevelRoles: primary.hasLevelRoles,
+      found: await primary.findAccess(desiredAccess),
+    }
   } catch (error) {
-    // The revokes must go on.
-    if (error instanceof Refusal) return { wish, problem: error }
+    // Revocations must proceed even if the database cannot be inspected.
+    if (error instanceof Rejection) return { desiredAccess, problem: error }
     throw error
   }
 }
 
-/** The last report, unless its preparation did not know of this level. */
-const reportOn = ({ report }: Known, level: Access): Report | undefined =>
-  report?.wish.levels.includes(level) ? report : undefined
+/** The last report, unless its preparation did not include this access level. */
+const reportOn = ({ report }: AccessState, level: Access): Report | undefined =>
+  report?.desiredAccess.levels.includes(level) ? report : undefined
 
 /** A user that still has `access` afterwards keeps the rights that it has: see `plan`. */
-function withRights<T extends Rights>(known: Known, user: T): T | Omit<T, 'access'> {
+function withPrivileges<T extends PrivilegeSpec>(accessState: AccessState, user: T): T | Omit<T, 'access'> {
   const { access, ...others } = user
-  const level = access && known.found?.levels[access]
+  const level = access && accessState.found?.levels[access]
   if (!access || !level) return user
   // An account that moves to a level keeps working while that is prepared. But a preparation that fails must not let it
   // keep a higher level.
-  const hasEnded = level.refusal !== undefined || reportOn(known, access) !== undefined
-  if (!level.isReady && (access === 'owner' || !hasEnded)) return user
-  if (awaitsRoleCheck(known, user)) return user
-  const memberOf = [...(level.rights?.memberOf ?? []), ...(user.memberOf ?? [])]
-  const withheldRoles = findWithheldRoles(known, user)
-  return { ...others, ...level.rights, memberOf, ...(withheldRoles.length > 0 && { withheldRoles }) }
+  const hasFinished = level.rejection !== undefined || reportOn(accessState, access) !== undefined
+  if (!level.isReady && (access === 'owner' || !hasFinished)) return user
+  if (awaitsRoleCheck(accessState, user)) return user
+  const memberOf = [...(level.privileges?.memberOf ?? []), ...(user.memberOf ?? [])]
+  const withheldRoles = findWithheldRoles(accessState, user)
+  return { ...others, ...level.privileges, memberOf, ...(withheldRoles.length > 0 && { withheldRoles }) }
 }
 
-/** The roles in `memberOf` that are safe for `write` only if a look into the database says so. */
-function rolesToCheck({ wish, hasLevelRoles }: Known, { access, memberOf = [] }: Rights): readonly string[] {
+/** The roles in `memberOf` that may be combined with `write` only after a preparation has found that safe. */
+function rolesToCheck(
+  { desiredAccess, hasLevelRoles }: AccessState,
+  { access, memberOf = [] }: PrivilegeSpec,
+): readonly string[] {
   if (access !== 'write' || !hasLevelRoles) return []
-  return memberOf.filter((role) => wish.memberOf.write.includes(role))
+  return memberOf.filter((role) => desiredAccess.memberOf.write.includes(role))
 }
 
-function awaitsRoleCheck(known: Known, rights: Rights): boolean {
-  const checked = known.report?.wish.memberOf.write ?? []
-  return rolesToCheck(known, rights).some((role) => !checked.includes(role))
+function awaitsRoleCheck(accessState: AccessState, privileges: PrivilegeSpec): boolean {
+  const checked = accessState.report?.desiredAccess.memberOf.write ?? []
+  return rolesToCheck(accessState, privileges).some((role) => !checked.includes(role))
 }
 
-/** If the look has failed, one of `server.owners` may be an admin, and none of the roles is known to be safe. */
-function findWithheldRoles(known: Known, rights: Rights): readonly string[] {
-  const { levels, problem } = known.report ?? {}
-  const isUnknown = problem !== undefined && known.wish.owners.length > 0
-  return rolesToCheck(known, rights).filter(
+/** If the preparation failed, one of `server.owners` may be an admin, and none of the roles is known to be safe. */
+function findWithheldRoles(accessState: AccessState, privileges: PrivilegeSpec): readonly string[] {
+  const { levels, problem } = accessState.report ?? {}
+  const isUnknown = problem !== undefined && accessState.desiredAccess.owners.length > 0
+  return rolesToCheck(accessState, privileges).filter(
     (role) => isUnknown || levels?.write?.withheldRoles?.includes(role),
   )
 }
 
-const preparing = ({ database }: Wish): Problem => ({
+const preparing = ({ database }: DesiredAccess): Problem => ({
   state: 'Pending',
   message: `The operator is preparing the database ${JSON.stringify(database)}.`,
 })
 
 /** Why the database that the operator should create is not there yet. */
-function findDatabaseProblem({ wish, found, report, problem }: Known): Problem | undefined {
-  if (!wish.createsDatabase || found?.hasSeenDatabase) return undefined
-  return problem ?? report?.problem ?? preparing(wish)
+function findDatabaseProblem({ desiredAccess, found, report, problem }: AccessState): Problem | undefined {
+  if (!desiredAccess.createsDatabase || found?.hasSeenDatabase) return undefined
+  return problem ?? report?.problem ?? preparing(desiredAccess)
 }
 
-function findLevelProblem(known: Known, access: Access): Problem | undefined {
-  const level = known.found?.levels[access]
-  if (level === undefined) return known.problem
-  const report = reportOn(known, access)
-  const failure = level.refusal ?? report?.levels[access]?.failure
+function findLevelProblem(accessState: AccessState, access: Access): Problem | undefined {
+  const level = accessState.found?.levels[access]
+  if (level === undefined) return accessState.problem
+  const report = reportOn(accessState, access)
+  const failure = level.rejection ?? report?.levels[access]?.failure
   if (failure !== undefined) return { state: 'Failed', message: failure }
-  if (level.isReady) return hasGrownSince(known.report, known.wish) ? preparing(known.wish) : undefined
-  // The database has no role yet whose tables the level could get.
-  const hasNothingToGet = level.rights !== undefined && report?.levels[access] !== undefined
-  return hasNothingToGet ? undefined : (report?.problem ?? preparing(known.wish))
+  if (level.isReady)
+    return hasGrownSince(accessState.report, accessState.desiredAccess)
+      ? preparing(accessState.desiredAccess)
+      : undefined
+  // The database has no role yet whose tables could be granted to the access level.
+  const hasNothingToGet = level.privileges !== undefined && report?.levels[access] !== undefined
+  return hasNothingToGet ? undefined : (report?.problem ?? preparing(accessState.desiredAccess))
 }
 
 /** The AccountSet has got an owner or a database that the last preparation did not know. */
-function hasGrownSince(report: Report | undefined, { owners, additionalDatabases }: Wish): boolean {
+function hasGrownSince(report: Report | undefined, { owners, additionalDatabases }: DesiredAccess): boolean {
   if (report === undefined) return false
-  const hasNewOwner = owners.some((role) => !report.wish.owners.includes(role))
-  return hasNewOwner || additionalDatabases.some((name) => !report.wish.additionalDatabases.includes(name))
+  const hasNewOwner = owners.some((role) => !report.desiredAccess.owners.includes(role))
+  return (
+    hasNewOwner ||
+    additionalDatabases.some((name) => !report.desiredAccess.additionalDatabases.includes(name))
+  )
 }
 
-function findLevelWarnings(known: Known, access: Access, username = ''): readonly string[] {
-  const report = reportOn(known, access)
+function findLevelWarnings(accessState: AccessState, access: Access, username = ''): readonly string[] {
+  const report = reportOn(accessState, access)
   if (report?.problem) return [report.problem.message]
   const { warnings = [], warningsOfUsers } = report?.levels[access] ?? {}
   const ofUser = warningsOfUsers?.get(username)
   return ofUser === undefined ? warnings : [...warnings, ofUser]
 }
 
-function toUserResult(known: Known, user: WantedUser | undefined, result: UserResult): UserResult {
+function toUserResult(
+  accessState: AccessState,
+  user: DesiredUser | undefined,
+  result: UserResult,
+): UserResult {
   if (user === undefined || user.isRemoved) return result
-  const problem = findProblem(known, user)
-  // A revoke is complete without any rights.
+  const problem = findProblem(accessState, user)
+  // A revocation does not depend on any privileges.
   if (problem && isRevoked(user))
     return withWarnings(result, problem.state === 'Failed' ? [problem.message] : [])
-  return withLevel(known, user, result)
+  return withLevel(accessState, user, result)
 }
 
-function toTeamResults(known: Known, teams: readonly WantedTeam[], results: ReadonlyMap<string, TeamResult>) {
+function toTeamResults(
+  accessState: AccessState,
+  teams: readonly DesiredTeam[],
+  results: ReadonlyMap<string, TeamResult>,
+) {
   const withLevels = new Map<string, TeamResult>()
   for (const team of teams) {
     const result = results.get(team.name)
-    if (result) withLevels.set(team.name, withLevel(known, team, result))
+    if (result) withLevels.set(team.name, withLevel(accessState, team, result))
   }
   return withLevels
 }
 
-function findProblem(known: Known, rights: Rights): Problem | undefined {
-  const problem = findDatabaseProblem(known) ?? (rights.access && findLevelProblem(known, rights.access))
-  return problem ?? (awaitsRoleCheck(known, rights) ? preparing(known.wish) : undefined)
+function findProblem(accessState: AccessState, privileges: PrivilegeSpec): Problem | undefined {
+  const problem =
+    findDatabaseProblem(accessState) ??
+    (privileges.access && findLevelProblem(accessState, privileges.access))
+  return (
+    problem ?? (awaitsRoleCheck(accessState, privileges) ? preparing(accessState.desiredAccess) : undefined)
+  )
 }
 
-/** Adds what is known of the database and of the level. */
-function withLevel<T extends UserResult | TeamResult>(known: Known, rights: Rights, result: T): T {
-  const problem = findProblem(known, rights)
+/** Adds the problems and warnings of the database and of the access level. */
+function withLevel<T extends UserResult | TeamResult>(
+  accessState: AccessState,
+  privileges: PrivilegeSpec,
+  result: T,
+): T {
+  const problem = findProblem(accessState, privileges)
   const username = 'username' in result ? result.username : undefined
   if (!problem) {
-    const { access } = rights
+    const { access } = privileges
     if (!access) return result
-    const missingRights = reportOn(known, access)?.levels[access]?.missingRights?.join(' ')
-    const warned = withWarnings(result, findLevelWarnings(known, access, username))
+    const missingRights = reportOn(accessState, access)?.levels[access]?.missingRights?.join(' ')
+    const warned = withWarnings(result, findLevelWarnings(accessState, access, username))
     return missingRights ? { ...warned, missingRights } : warned
   }
   if (result.state !== 'Applied') return result
-  // The warnings would be about the database and the rights that are still to come.
+  // The warnings would be about a database and privileges that do not exist yet.
   const { warnings: _warnings, ...others } = result
   return { ...others, state: problem.state, message: problem.message } as T
 }

@@ -1,15 +1,15 @@
 /** What the steps of one sweep share. */
 
 import { timeLimit, whenAborted } from '../../core/time-limit.ts'
-import type { Endpoint, Occasion, WantedUser } from '../database.ts'
+import type { DesiredUser, Endpoint, ReconcileOptions } from '../database.ts'
 import { listDatabasesOf } from '../servers/access.ts'
 import type { Connection } from '../servers/connection.ts'
-import { Refusal } from '../servers/errors.ts'
+import { Rejection } from '../servers/errors.ts'
 import type { Target } from './privileges.ts'
 import { type RepairTracker, trackRepairs } from './repairs.ts'
 import type { Hosts } from './sessions.ts'
 
-export interface SweepInput extends Omit<Occasion, 'hurry'> {
+export interface SweepInput extends Omit<ReconcileOptions, 'hurry'> {
   readonly endpoint: Endpoint
   readonly owner: string
   readonly primary: Connection
@@ -20,7 +20,7 @@ export interface Sweep extends Hosts {
   readonly server: Target
   readonly owner: string
   /** Asks the primary at most once. */
-  readonly checkLogin: Connection['checkLogin']
+  readonly checkAdminUser: Connection['checkAdminUser']
   readonly repairs: RepairTracker
 }
 
@@ -37,7 +37,7 @@ export function beginSweep(input: SweepInput): Sweep {
     owner,
     primary,
     replicas: once(findReplicas),
-    checkLogin: once(primary.checkLogin),
+    checkAdminUser: once(primary.checkAdminUser),
     repairs: trackRepairs(input),
   }
 }
@@ -50,15 +50,18 @@ function once<T>(call: () => Promise<T>): () => Promise<T> {
   }
 }
 
-/** The user with what its Secret holds now. Rejects with a `Refusal`. */
-export async function reread(user: WantedUser, milliseconds: number): Promise<WantedUser> {
+/** The user with the current contents of its Secret. Throws a `Rejection` if the Secret cannot be read. */
+export async function reread(user: DesiredUser, milliseconds: number): Promise<DesiredUser> {
   const limit = timeLimit(milliseconds)
   const current = await Promise.race([user.reread(), whenAborted(limit.signal)])
     .catch(() => {
-      throw new Refusal('Pending', 'The operator could not read the Secret again. Check the Kubernetes API.')
+      throw new Rejection(
+        'Pending',
+        'The operator could not read the Secret again. Check the Kubernetes API.',
+      )
     })
     .finally(limit.end)
   if (current === undefined)
-    throw new Refusal('Pending', 'The Secret is gone, so the operator left the user as it is.')
+    throw new Rejection('Pending', 'The Secret is gone, so the operator left the user as it is.')
   return { ...user, password: current.password, secretVersion: current.secretVersion }
 }

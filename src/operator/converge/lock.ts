@@ -1,7 +1,7 @@
-/** The early lock of a revoke: the least statement that keeps the user out, before anything else is written. */
-import type { WantedUser } from '../database.ts'
+/** The first step of a revocation: the minimal statement that locks the user, before anything else is written. */
+import type { DesiredUser } from '../database.ts'
 import type { Change, FoundUser } from '../servers/connection.ts'
-import { Blocked, Outage, PartlyPrepared, Refusal, refusalOf } from '../servers/errors.ts'
+import { Blocked, Outage, PartlyPrepared, Rejection, rejectionOf } from '../servers/errors.ts'
 import { reread, type Sweep } from './context.ts'
 import { findNewRevoke } from './dual-password.ts'
 import { withMutexIfFree } from './mutex.ts'
@@ -13,10 +13,11 @@ const REREAD_MS = 1000
 const ATTEMPTS = 4
 
 /**
- * Locks a revoked user and signals its sessions. It waits for no replica, no other operator and no other right, and it
- * reports no refusal: the rest of the sweep tries again. Resolves to whether it has locked the user.
+ * Locks a revoked user and signals its sessions. It does not wait for replicas, other operators or the privileges
+ * that the later steps need. It ignores rejections, because the rest of the sweep retries. Resolves to whether it
+ * locked the user.
  */
-export async function lockAtOnce(sweep: Sweep, watched: WantedUser): Promise<boolean> {
+export async function lockImmediately(sweep: Sweep, watched: DesiredUser): Promise<boolean> {
   const { server, owner, primary } = sweep
   const { username } = watched
   let hasLocked = false
@@ -26,54 +27,56 @@ export async function lockAtOnce(sweep: Sweep, watched: WantedUser): Promise<boo
       reread(watched, REREAD_MS).catch(() => undefined),
     ])
     const found = users.get(username)
-    const wanted = current ?? watched
-    const next = plan({ server, owner, wanted, found, hasSessions: false })
+    const desired = current ?? watched
+    const next = plan({ server, owner, desired, found, hasSessions: false })
     const [step] = next.steps
     if (step?.do !== 'lock') return
 
     // Without the mutex or the Secret, the user may already have the password of a later mint.
     const isCertain = hasMutex && current !== undefined
-    if (!isCertain && !isNewRevoke(wanted, found)) return
+    if (!isCertain && !isNewRevoke(desired, found)) return
     await changeDespiteSessions(sweep, username, step)
     hasLocked = true
-    sweep.repairs.recordWrite({ wanted, found, plan: next }, step)
+    sweep.repairs.recordWrite({ desired, found, plan: next }, step)
     await trySignal(sweep, username)
   })
-  await refusalOf(locking)
+  await rejectionOf(locking)
   return hasLocked
 }
 
-function isNewRevoke({ password }: WantedUser, found: FoundUser | undefined): boolean {
+function isNewRevoke({ password }: DesiredUser, found: FoundUser | undefined): boolean {
   if (password.is === 'dual')
     return found !== undefined && findNewRevoke(password.accounts, found) !== undefined
-  return password.is === 'revoked' && found?.note?.revokeId !== password.id
+  return password.is === 'revoked' && found?.marker?.revokeId !== password.id
 }
 
-/** A session that has altered its user and not committed blocks the change. So each further try first ends the sessions. */
+/**
+ * A session that has altered its user without committing blocks the change. Each retry first terminates the sessions.
+ */
 export async function changeDespiteSessions(sweep: Sweep, username: string, change: Change): Promise<void> {
   for (let attempt = 1; ; attempt++) {
-    const refusal = await refusalOf(sweep.primary.change(username, change))
-    if (refusal === undefined) return
+    const rejection = await rejectionOf(sweep.primary.change(username, change))
+    if (rejection === undefined) return
     await trySignal(sweep, username)
-    const mayClear = refusal instanceof Blocked && refusal.state === 'Pending'
-    if (!mayClear || attempt === ATTEMPTS) throw change.do === 'lock' ? notLocked(refusal) : refusal
+    const mayClear = rejection instanceof Blocked && rejection.state === 'Pending'
+    if (!mayClear || attempt === ATTEMPTS) throw change.do === 'lock' ? notLocked(rejection) : rejection
   }
 }
 
-const notLocked = ({ state, message }: Refusal): Refusal =>
-  new Refusal(state, `The user is not locked, so its password still works. ${message}`)
+const notLocked = ({ state, message }: Rejection): Rejection =>
+  new Rejection(state, `The user is not locked, so its password still works. ${message}`)
 
-/** A missing right is reported later, when every revoked user is locked. */
+/** A missing privilege is reported later, once every revoked user is locked. */
 async function trySignal(sweep: Sweep, username: string): Promise<void> {
-  if (await maySignal(sweep)) await refusalOf(signalSessions(sweep.primary, username))
+  if (await maySignal(sweep)) await rejectionOf(signalSessions(sweep.primary, username))
 }
 
 async function maySignal(sweep: Sweep): Promise<boolean> {
   try {
-    return (await sweep.checkLogin()).endsSessions
+    return (await sweep.checkAdminUser()).canTerminateSessions
   } catch (error) {
-    const lacksRight = error instanceof Outage && error.reason === 'NotPrepared'
-    if (!lacksRight && !(error instanceof Refusal)) throw error
+    const lacksPrivilege = error instanceof Outage && error.reason === 'NotPrepared'
+    if (!lacksPrivilege && !(error instanceof Rejection)) throw error
     return error instanceof PartlyPrepared
   }
 }

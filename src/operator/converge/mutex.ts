@@ -1,6 +1,6 @@
 /** The lock in the database that keeps two operators from changing one user at the same time. */
 import type { Connection, MutexAnswer } from '../servers/connection.ts'
-import { Refusal } from '../servers/errors.ts'
+import { Rejection } from '../servers/errors.ts'
 import type { Sweep } from './context.ts'
 import { waitUntil } from './sessions.ts'
 
@@ -11,8 +11,8 @@ export const ABANDONED_SECONDS = 15
 type Work<T> = (hasMutex: boolean) => Promise<T>
 
 /**
- * Any session can take a named lock, so a user could hold up its own revoke with it. The operator therefore waits
- * only for its own login. While another login has the lock, no other operator has it.
+ * Any session can take a named lock, so a user could delay its own revocation with it. The operator therefore waits
+ * only for connections of the admin user. While another user holds the lock, no other operator does.
  */
 export async function withMutex<T>(sweep: Sweep, username: string, work: Work<T>): Promise<T> {
   const connection = sweep.primary
@@ -21,15 +21,15 @@ export async function withMutex<T>(sweep: Sweep, username: string, work: Work<T>
     answer = await connection.tryMutex(username)
     if (answer.is !== 'held') return true
     if (answer.by && answer.by.silentSeconds >= ABANDONED_SECONDS) {
-      // The check also finds out how this login ends a session.
-      await sweep.checkLogin()
+      // The check also finds out how the admin user can terminate a session.
+      await sweep.checkAdminUser()
       // This is safe even if the holder lives, because it writes only on the connection that has the lock.
-      await connection.endSessions([answer.by.id])
+      await connection.terminateSessions([answer.by.id])
     }
     return false
   })
   if (!isFree)
-    throw new Refusal('Pending', 'Another operator is changing this user. This one will try again.')
+    throw new Rejection('Pending', 'Another operator is changing this user. This one will try again.')
   return runAndRelease(connection, username, answer, work)
 }
 
@@ -51,7 +51,7 @@ async function runAndRelease<T>(
   if (answer.is !== 'taken') return work(false)
   // After any other error the connection is closed, which releases the lock.
   const result = await work(true).catch(async (error: unknown) => {
-    if (error instanceof Refusal) await connection.releaseMutex(username)
+    if (error instanceof Rejection) await connection.releaseMutex(username)
     throw error
   })
   await connection.releaseMutex(username)

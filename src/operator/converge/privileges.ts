@@ -1,17 +1,17 @@
-/** The rights that a user should have, and the steps that lead there. */
-import type { Endpoint, LevelRights, WantedUser } from '../database.ts'
-import type { Change, FoundUser, Note, Right } from '../servers/connection.ts'
+/** The privileges that a user should have, and the steps that apply them. */
+import type { DesiredUser, Endpoint, LevelPrivileges } from '../database.ts'
+import type { Change, FoundUser, OwnershipMarker, Privilege } from '../servers/connection.ts'
 import { expandPrivilege, findPrivilegeProblem, findUsernameProblem, SERVERS } from '../servers/index.ts'
 
 export type Target = Pick<Endpoint, 'engine' | 'database' | 'createDatabase' | 'owners' | 'warning'>
-type Spec = LevelRights & Pick<WantedUser, 'adopt'>
+type Spec = LevelPrivileges & Pick<DesiredUser, 'adopt'>
 
 export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [
   ...new Set(role === undefined ? memberOf : [role, ...memberOf]),
 ]
 
-/** Why this server cannot give the rights of the spec. */
-export function findRightsProblem({ engine, database }: Target, spec: Spec): string | undefined {
+/** Why this server cannot grant the privileges in the spec. */
+export function findPrivilegeSpecProblem({ engine, database }: Target, spec: Spec): string | undefined {
   const { roleFields, builtInRoles } = SERVERS[engine]
   if (spec.role !== undefined && !roleFields.includes('role'))
     return `${engine} does not support role. Use privileges.`
@@ -29,7 +29,7 @@ export function findRightsProblem({ engine, database }: Target, spec: Spec): str
   return undefined
 }
 
-function wantedRights({ engine, database = '' }: Target, spec: Spec): readonly Right[] {
+function desiredPrivileges({ engine, database = '' }: Target, spec: Spec): readonly Privilege[] {
   const privileges = (spec.privileges ?? []).flatMap((word) =>
     expandPrivilege(SERVERS[engine].privileges, word),
   )
@@ -41,27 +41,32 @@ function wantedRights({ engine, database = '' }: Target, spec: Spec): readonly R
   ]
 }
 
-const describe = (right: Right): string =>
-  'memberOf' in right
-    ? `the role ${JSON.stringify(right.memberOf)}`
-    : `${right.privilege} on ${right.database}`
+const describe = (grant: Privilege): string =>
+  'memberOf' in grant
+    ? `the role ${JSON.stringify(grant.memberOf)}`
+    : `${grant.privilege} on ${grant.database}`
 
-function without(rights: readonly Right[], others: readonly Right[]): readonly Right[] {
+function without(privileges: readonly Privilege[], others: readonly Privilege[]): readonly Privilege[] {
   const known = new Set(others.map(describe))
-  return rights.filter((right) => !known.has(describe(right)))
+  return privileges.filter((grant) => !known.has(describe(grant)))
 }
 
-interface RightsPlan {
+interface PrivilegesPlan {
   readonly steps: readonly Change[]
   readonly warnings: readonly string[]
 }
 
-const NAMED_RIGHTS = 3
+const NAMED_PRIVILEGES = 3
 
-export function planRights(server: Target, spec: Spec, found: FoundUser, note: Note): RightsPlan {
+export function planPrivileges(
+  server: Target,
+  spec: Spec,
+  found: FoundUser,
+  marker: OwnershipMarker,
+): PrivilegesPlan {
   const withheld = findWithheldRoles(spec, found)
   const memberOf = (spec.memberOf ?? []).filter((role) => !withheld.includes(role))
-  const { steps, warnings } = planGrants(server, { ...spec, memberOf }, found, note)
+  const { steps, warnings } = planGrants(server, { ...spec, memberOf }, found, marker)
   return { steps, warnings: [...withheld.map(warnOfWithheldRole), ...warnings] }
 }
 
@@ -71,42 +76,49 @@ function findWithheldRoles(
   found: FoundUser,
 ): readonly string[] {
   const isMemberOf = (role: string | undefined) =>
-    found.rights.some((right) => 'memberOf' in right && right.memberOf === role)
+    found.privileges.some((grant) => 'memberOf' in grant && grant.memberOf === role)
   return withheldRoles.filter((role) => !(isMemberOf(role) && isMemberOf(levelRole)))
 }
 
 const warnOfWithheldRole = (role: string): string =>
   `The operator withholds the role ${JSON.stringify(role)} from this user. It grants a role together with access: write only after checking that the user could not both create objects and modify an admin's tables. See docs/security.md#database-accounts.`
 
-/** The note lists a right before it is granted, and until the server no longer shows it. So the operator never loses track of one. */
-function planGrants(server: Target, spec: Spec, found: FoundUser, note: Note): RightsPlan {
-  const wanted = wantedRights(server, spec)
-  const noted = note.rights ?? []
-  const unwanted = without(found.rights, wanted)
-  const foreign = without(unwanted, noted)
+/**
+ * The marker lists a privilege from before it is granted until the server no longer shows it, so that the operator
+ * never loses track of one.
+ */
+function planGrants(server: Target, spec: Spec, found: FoundUser, marker: OwnershipMarker): PrivilegesPlan {
+  const desired = desiredPrivileges(server, spec)
+  const recorded = marker.rights ?? []
+  const unwanted = without(found.privileges, desired)
+  const foreign = without(unwanted, recorded)
   const obsolete = without(unwanted, foreign)
-  const active = without(found.rights, found.inactiveRights ?? [])
-  const missing = without(wanted, active)
-  const rights = [...wanted, ...obsolete]
-  const notesSameRights = without(rights, noted).length === 0 && without(noted, rights).length === 0
-  const isNoted = notesSameRights && note.role === spec.role
+  const active = without(found.privileges, found.inactivePrivileges ?? [])
+  const missing = without(desired, active)
+  const privileges = [...desired, ...obsolete]
+  const recordsSamePrivileges =
+    without(privileges, recorded).length === 0 && without(recorded, privileges).length === 0
+  const isRecorded = recordsSamePrivileges && marker.role === spec.role
 
   const steps: Change[] = []
-  if (spec.role === undefined && note.role !== undefined && found.actsAs.length > 0) {
+  if (spec.role === undefined && marker.role !== undefined && found.actsAs.length > 0) {
     steps.push(actAs(undefined, found))
   }
-  if (obsolete.length > 0) steps.push({ do: 'takeAway', rights: obsolete })
-  if (!isNoted) steps.push({ do: 'note', note: { ...note, role: spec.role, rights } })
-  if (missing.length > 0) steps.push({ do: 'grant', rights: missing })
+  if (obsolete.length > 0) steps.push({ do: 'revokePrivileges', privileges: obsolete })
+  if (!isRecorded)
+    steps.push({ do: 'writeMarker', marker: { ...marker, role: spec.role, rights: privileges } })
+  if (missing.length > 0) steps.push({ do: 'grant', privileges: missing })
   if (spec.role !== undefined && !actsOnlyAs(spec.role, found)) steps.push(actAs(spec.role, found))
 
-  // Such an entry only lets somebody revoke the user. Its rights may be those that the application's new users act with.
-  const isOnlyAdopted = spec.adopt === true && wanted.length === 0
+  // Such an entry exists only so that the user can be revoked. The application's new users may act with its
+  // privileges.
+  const isOnlyAdopted = spec.adopt === true && desired.length === 0
   if (isOnlyAdopted) return { steps, warnings: [] }
   const ofWildcards = found.wildcardWarning === undefined ? [] : [found.wildcardWarning]
   if (foreign.length === 0) return { steps, warnings: ofWildcards }
-  const more = foreign.length > NAMED_RIGHTS ? ` and ${foreign.length - NAMED_RIGHTS} more rights` : ''
-  const list = foreign.slice(0, NAMED_RIGHTS).map(describe).join(', ') + more
+  const more =
+    foreign.length > NAMED_PRIVILEGES ? ` and ${foreign.length - NAMED_PRIVILEGES} more rights` : ''
+  const list = foreign.slice(0, NAMED_PRIVILEGES).map(describe).join(', ') + more
   const warning = `The user also has ${list}, which its entry does not list. List that there, or revoke it by hand if no application needs it.`
   return { steps, warnings: [warning, ...ofWildcards] }
 }

@@ -1,84 +1,84 @@
 /** What a sweep says about each user and each team. */
 import {
+  type DesiredTeam,
+  type DesiredUser,
   type DualPassword,
   passwordsOf,
   type TeamResult,
   type UserResult,
-  type WantedTeam,
-  type WantedUser,
 } from '../database.ts'
 import type { Plan } from './plan.ts'
-import { findRightsProblem } from './privileges.ts'
-import { type Look, sessionsOf } from './sessions.ts'
-import type { Visited } from './user.ts'
+import { findPrivilegeSpecProblem } from './privileges.ts'
+import { type SessionSnapshot, sessionsOf } from './sessions.ts'
+import type { SweptUser } from './user.ts'
 import {
   findMissingRole,
   findRevokeProblem,
   findTeamWarnings,
   findWarnings,
-  type Surroundings,
+  type ServerFacts,
   warnOfStoredCode,
 } from './warnings.ts'
 
 const MAX_ADDRESSES = 5
 
-export function toUserResult(visited: Visited, around: Surroundings, look: Look): UserResult {
-  const { wanted, plan } = visited
+export function toUserResult(user: SweptUser, facts: ServerFacts, snapshot: SessionSnapshot): UserResult {
+  const { desired, plan } = user
   const leftAlone = plan?.leftAlone === undefined ? [] : [plan.leftAlone]
-  const warnings = [...leftAlone, ...(plan?.warnings ?? []), ...findWarnings(around, visited)]
-  const isLeavingPerson = wanted.identity !== undefined && wanted.isRemoved
-  const [leftBehind] = isLeavingPerson ? [...leftAlone, ...warnOfStoredCode(around, wanted)] : []
+  const warnings = [...leftAlone, ...(plan?.warnings ?? []), ...findWarnings(facts, user)]
+  const isLeavingPerson = desired.identity !== undefined && desired.isRemoved
+  const [leftBehind] = isLeavingPerson ? [...leftAlone, ...warnOfStoredCode(facts, desired)] : []
   return {
-    username: wanted.username,
-    ...(wanted.identity && { identity: wanted.identity }),
-    secretVersion: wanted.secretVersion,
-    ...stateOf(visited),
+    username: desired.username,
+    ...(desired.identity && { identity: desired.identity }),
+    secretVersion: desired.secretVersion,
+    ...stateOf(user),
     ...(warnings.length > 0 && { warnings }),
     ...(leftBehind && { leftBehind }),
     ...(leftAlone.length > 0 && { isLeftAlone: true }),
     ...(plan?.hasOtherPassword && { hasOtherPassword: true }),
-    ...(wanted.password.is === 'dual' && { accounts: toAccountResults(wanted.password, plan) }),
-    ...(!around.endsSessions && { keepsSessions: true }),
-    ...(wanted.countsSessions && look.isComplete && { sessions: summarize(look, wanted) }),
+    ...(desired.password.is === 'dual' && { accounts: toAccountResults(desired.password, plan) }),
+    ...(!facts.canTerminateSessions && { keepsSessions: true }),
+    ...(desired.countsSessions && snapshot.isComplete && { sessions: summarize(snapshot, desired) }),
   }
 }
 
-/** A user is applied if neither the plan nor the server has refused anything. */
-function stateOf(visited: Visited): Pick<UserResult, 'state' | 'message'> {
-  const { plan, refusal } = visited
-  if (plan?.refusal) return { state: 'Failed', message: plan.refusal }
-  if (refusal === undefined) return { state: 'Applied' }
-  const consequence = describeConsequence(visited)
+/** A user is applied if neither the plan nor the server has rejected anything. */
+function stateOf(user: SweptUser): Pick<UserResult, 'state' | 'message'> {
+  const { plan, rejection } = user
+  if (plan?.rejection) return { state: 'Failed', message: plan.rejection }
+  if (rejection === undefined) return { state: 'Applied' }
+  const consequence = describeConsequence(user)
   return {
-    state: refusal.state,
-    message: consequence ? `${consequence} ${refusal.message}` : refusal.message,
+    state: rejection.state,
+    message: consequence ? `${consequence} ${rejection.message}` : rejection.message,
   }
 }
 
-/** What a refusal means for the user's passwords, where the server's message would not show it. */
-function describeConsequence(visited: Visited): string | undefined {
-  if (visited.plan?.withholdsPassword)
+/** What a rejection means for the user's passwords, where the server's message would not show it. */
+function describeConsequence(user: SweptUser): string | undefined {
+  if (user.plan?.withholdsPassword)
     return 'The user keeps a right that it should have lost, so it gets no new password.'
-  if (locksOutOtherPassword(visited))
+  if (locksOutOtherPassword(user))
     return "The user's other password does not work either until this is over, so its application cannot log in."
   return undefined
 }
 
-/** With `dualPassword`, the revoke of one password locks the user until its sessions have ended on every host. */
-function locksOutOtherPassword({ wanted, found }: Visited): boolean {
-  const passwords = passwordsOf(wanted)
+/** With `dualPassword`, revoking one password locks the user until its sessions are terminated on every host. */
+function locksOutOtherPassword({ desired, found }: SweptUser): boolean {
+  const passwords = passwordsOf(desired)
   const hasOneOfEach =
     passwords.some(({ is }) => is === 'live') && passwords.some(({ is }) => is === 'revoked')
   return hasOneOfEach && found?.isLocked === true
 }
 
-export function toTeamResult(team: WantedTeam, around: Surroundings): TeamResult {
-  const message = findRightsProblem(around.server, team) ?? findMissingRole(around, team)
-  const warnings = findTeamWarnings(around, team)
+export function toTeamResult(team: DesiredTeam, facts: ServerFacts): TeamResult {
+  const message = findPrivilegeSpecProblem(facts.server, team) ?? findMissingRole(facts, team)
+  const warnings = findTeamWarnings(facts, team)
   return {
     ...(message ? { state: 'Failed', message } : { state: 'Applied' }),
     ...(warnings.length > 0 && { warnings }),
-    ...(!around.endsSessions && { keepsSessions: true }),
+    ...(!facts.canTerminateSessions && { keepsSessions: true }),
   }
 }
 
@@ -90,18 +90,22 @@ const toAccountResults = ({ accounts }: DualPassword, plan: Plan | undefined) =>
     ]),
   )
 
-function summarize(look: Look, user: WantedUser): NonNullable<UserResult['sessions']> {
-  const sessions = sessionsOf(look, user.username)
+function summarize(snapshot: SessionSnapshot, user: DesiredUser): NonNullable<UserResult['sessions']> {
+  const sessions = sessionsOf(snapshot, user.username)
   const addresses = [...new Set(sessions.map((session) => session.address))].sort()
-  return { count: sessions.length, addresses: addresses.slice(0, MAX_ADDRESSES), checkedAt: look.checkedAt }
+  return {
+    count: sessions.length,
+    addresses: addresses.slice(0, MAX_ADDRESSES),
+    checkedAt: snapshot.checkedAt,
+  }
 }
 
-export function describeRevokeProblems(users: readonly Visited[]): string | undefined {
+export function describeRevokeProblems(users: readonly SweptUser[]): string | undefined {
   // People do not decide whether the AccountSet is ready. Their team gets the warning.
-  const ofAccounts = users.filter(({ wanted }) => !wanted.identity)
+  const ofAccounts = users.filter(({ desired }) => !desired.identity)
   const [first, ...others] = ofAccounts.filter((user) => findRevokeProblem(user) !== undefined)
   if (first === undefined) return undefined
   const more = others.length > 0 ? ` (and ${others.length} more in status.users)` : ''
-  const user = JSON.stringify(first.wanted.username)
+  const user = JSON.stringify(first.desired.username)
   return `The operator's login could not revoke the user ${user}${more}. ${findRevokeProblem(first)}`
 }

@@ -1,7 +1,7 @@
-/** Counts and ends sessions, on the primary and on the replicas. */
+/** Counts and terminates sessions, on the primary and on the replicas. */
 import { sleep } from '../../core/time-limit.ts'
 import type { Connection, Peer, Session } from '../servers/connection.ts'
-import { Outage, Refusal, refusalOf } from '../servers/errors.ts'
+import { Outage, Rejection, rejectionOf } from '../servers/errors.ts'
 
 /** The connections of one sweep. */
 export interface Hosts {
@@ -20,12 +20,12 @@ export interface Replica {
 }
 
 /** How long one sweep waits for a session, a replica or another operator. Then the user is `Pending`. */
-const PATIENCE_MS = 4000
+const WAIT_TIMEOUT_MS = 4000
 const MAX_PAUSE_MS = 100
 
 /** False if the answer was still no when the time was over. */
 export async function waitUntil(isDone: () => Promise<boolean>): Promise<boolean> {
-  const end = performance.now() + PATIENCE_MS
+  const end = performance.now() + WAIT_TIMEOUT_MS
   for (let pause = 2; !(await isDone()); pause = Math.min(pause * 2, MAX_PAUSE_MS)) {
     if (performance.now() > end) return false
     await sleep(pause)
@@ -33,78 +33,78 @@ export async function waitUntil(isDone: () => Promise<boolean>): Promise<boolean
   return true
 }
 
-export interface Look {
+export interface SessionSnapshot {
   readonly sessions: readonly Session[]
   /** False if the sessions of a replica are missing. */
   readonly isComplete: boolean
-  /** When the look began. */
+  /** When the first query began. */
   readonly checkedAt: string
 }
 
-export const sessionsOf = (look: Look, username: string): readonly Session[] =>
-  look.sessions.filter((session) => session.username === username)
+export const sessionsOf = (snapshot: SessionSnapshot, username: string): readonly Session[] =>
+  snapshot.sessions.filter((session) => session.username === username)
 
-export async function lookAtSessions(hosts: Hosts, usernames: readonly string[]): Promise<Look> {
+export async function snapshotSessions(hosts: Hosts, usernames: readonly string[]): Promise<SessionSnapshot> {
   const checkedAt = new Date().toISOString()
   if (usernames.length === 0) return { sessions: [], isComplete: true, checkedAt }
   const sessions = [...(await hosts.primary.findSessions(usernames))]
   let isComplete = true
-  async function lookAt({ use }: Replica): Promise<void> {
+  async function addSessionsOf({ use }: Replica): Promise<void> {
     try {
       sessions.push(...(await use((connection) => connection.findSessions(usernames))))
     } catch (error) {
-      if (!(error instanceof Outage || error instanceof Refusal)) throw error
+      if (!(error instanceof Outage || error instanceof Rejection)) throw error
       isComplete = false
     }
   }
-  await Promise.all((await hosts.replicas()).map(lookAt))
+  await Promise.all((await hosts.replicas()).map(addSessionsOf))
   return { sessions, isComplete, checkedAt }
 }
 
 export const describeGap = ({ message }: Outage): string =>
   `The sessions on a replica are unknown. ${message} If the replica is gone, remove it from server.replicas.`
 
-/** Does not wait for their end. */
+/** Does not wait for the sessions to exit. */
 export async function signalSessions(connection: Connection, username: string): Promise<void> {
   const sessions = await connection.findSessions([username])
-  if (sessions.length > 0) await connection.endSessions(sessions.map((session) => session.id))
+  if (sessions.length > 0) await connection.terminateSessions(sessions.map((session) => session.id))
 }
 
 /** The user must be locked on the primary. Resolves when no host has a session of it, and none can appear. */
-export async function endAllSessions(hosts: Hosts, username: string): Promise<void> {
-  async function endOnEachReplica(): Promise<void> {
+export async function terminateAllSessions(hosts: Hosts, username: string): Promise<void> {
+  async function terminateOnEachReplica(): Promise<void> {
     const ending = (await hosts.replicas()).map(({ name, use }) =>
-      use((connection) => endOnReplica(connection, username, name)).catch((error: unknown) => {
+      use((connection) => terminateOnReplica(connection, username, name)).catch((error: unknown) => {
         // A replica's outage concerns only the users that need that replica.
-        throw error instanceof Outage ? new Refusal('Pending', describeGap(error)) : error
+        throw error instanceof Outage ? new Rejection('Pending', describeGap(error)) : error
       }),
     )
-    await allToTheEnd(ending)
+    await settleAll(ending)
   }
-  await allToTheEnd([endOnHost(hosts.primary, username), endOnEachReplica()])
+  await settleAll([terminateOnHost(hosts.primary, username), terminateOnEachReplica()])
 }
 
 /** Unlike `Promise.all`, it leaves no query running. It rejects with the failure that comes first in the list. */
-export async function allToTheEnd(work: readonly Promise<void>[]): Promise<void> {
+export async function settleAll(work: readonly Promise<void>[]): Promise<void> {
   const failure = (await Promise.allSettled(work)).find((outcome) => outcome.status === 'rejected')
   if (failure !== undefined) throw failure.reason
 }
 
-async function endOnReplica(connection: Connection, username: string, name: string): Promise<void> {
+async function terminateOnReplica(connection: Connection, username: string, name: string): Promise<void> {
   const hasLock = await waitUntil(async () => {
     await signalSessions(connection, username)
     return (await connection.findUsers([username])).get(username)?.isLocked !== false
   })
   if (!hasLock)
-    throw new Refusal('Pending', `The replica ${name} still lets the user in. Check its replication.`)
-  await endOnHost(connection, username)
+    throw new Rejection('Pending', `The replica ${name} still lets the user in. Check its replication.`)
+  await terminateOnHost(connection, username)
 }
 
 /**
- * A connection whose user is hidden may be this user's: one that began to log in before the lock can still get in
- * with the old password. So wait until each of them has shown its user or has ended.
+ * A connection whose user is hidden may belong to this user: one that began to log in before the lock can still
+ * succeed with the old password. Wait until each of them has shown its user or has closed.
  */
-async function endOnHost(connection: Connection, username: string): Promise<void> {
+async function terminateOnHost(connection: Connection, username: string): Promise<void> {
   /** The connections that are this user's, or may be. */
   let suspects: readonly Peer[] | undefined
   const areGone = async () => {
@@ -115,7 +115,7 @@ async function endOnHost(connection: Connection, username: string): Promise<void
     )
     const wasThereAtFirst = ({ id }: Peer) => earlier === undefined || earlier.has(id)
     const hidden = peers.filter((peer) => peer.is !== 'known' && wasThereAtFirst(peer))
-    if (own.length > 0) await connection.endSessions(own.map((peer) => peer.id))
+    if (own.length > 0) await connection.terminateSessions(own.map((peer) => peer.id))
     suspects = [...own, ...hidden]
     return suspects.length === 0
   }
@@ -123,14 +123,14 @@ async function endOnHost(connection: Connection, username: string): Promise<void
 
   // A login that takes this long has stalled. A stored program may well run longer, so it is left alone.
   for (const { id } of suspects?.filter((peer) => peer.is === 'starting') ?? []) {
-    // PostgreSQL lets only a superuser end a connection that has no user yet.
-    await refusalOf(connection.endSessions([id]))
+    // PostgreSQL lets only a superuser terminate a connection that has no user yet.
+    await rejectionOf(connection.terminateSessions([id]))
   }
   await sleep(MAX_PAUSE_MS)
   await areGone()
   const [left] = suspects ?? []
   if (left !== undefined)
-    throw new Refusal('Pending', `The user is locked, but the connection ${left.id} ${LEFT[left.is]}`)
+    throw new Rejection('Pending', `The user is locked, but the connection ${left.id} ${LEFT[left.is]}`)
 }
 
 const LEFT: Readonly<Record<Peer['is'], string>> = {

@@ -3,8 +3,8 @@
  * gets a copy. Any session can change both, so the operator only warns of a later difference.
  */
 import { shortDigest } from '../../credentials/secret/value-location.ts'
-import type { LevelRights } from '../database.ts'
-import type { Change, FoundUser, Note, Setting } from '../servers/connection.ts'
+import type { LevelPrivileges } from '../database.ts'
+import type { Change, FoundUser, OwnershipMarker, Setting } from '../servers/connection.ts'
 import { SERVERS } from '../servers/index.ts'
 import type { Target } from './privileges.ts'
 
@@ -41,7 +41,7 @@ export function canBlockLogin({ name, value }: Setting): boolean {
 }
 
 /** The role whose settings the user should have, and those settings. Any member of that role can have made them. */
-function findSource({ role, settingsOf = role }: LevelRights, found: FoundUser) {
+function findSource({ role, settingsOf = role }: LevelPrivileges, found: FoundUser) {
   const all = settingsOf === undefined ? [] : (found.settingsOfRoles?.get(settingsOf) ?? [])
   return {
     role: settingsOf,
@@ -57,31 +57,36 @@ export const listSharedSettings = (role: string, found: FoundUser) => ({
 })
 
 /** The next password stores this, so that its revoke can tell which of the shared settings have changed. */
-function withSharedSettings({ role }: LevelRights, found: FoundUser, note: Note): Note {
-  if (role === undefined || found.settingsOfRoles === undefined) return note
+function withSharedSettings(
+  { role }: LevelPrivileges,
+  found: FoundUser,
+  marker: OwnershipMarker,
+): OwnershipMarker {
+  if (role === undefined || found.settingsOfRoles === undefined) return marker
   const { ofRole, ofDatabases } = listSharedSettings(role, found)
-  return { ...note, sharedSettings: listSettingIds([...ofRole, ...ofDatabases]) ?? [] }
+  return { ...marker, sharedSettings: listSettingIds([...ofRole, ...ofDatabases]) ?? [] }
 }
 
-/** The user must have its rights. If no step is needed, the next write should store `note`. */
+/** The user must already have its privileges. If no step is needed, the next write should store `marker`. */
 export function planSettings(
-  rights: LevelRights,
+  privileges: LevelPrivileges,
   found: FoundUser,
-  note: Note,
-): { readonly steps: readonly Change[]; readonly note: Note } {
-  const source = findSource(rights, found)
-  const hasBeenUsed = note.passwordId !== undefined || note.revokeId !== undefined
-  // An entry may name its level's role in `memberOf`, in place of `access`.
-  const keepsFormerRole = source.role === undefined && found.settingsOfRoles?.has(note.settingsOf ?? '')
-  const isSettled = hasBeenUsed && (note.settingsOf === source.role || keepsFormerRole)
-  if (!note.copiesSettings || isSettled) return { steps: [], note: withSharedSettings(rights, found, note) }
+  marker: OwnershipMarker,
+): { readonly steps: readonly Change[]; readonly marker: OwnershipMarker } {
+  const source = findSource(privileges, found)
+  const hasBeenUsed = marker.passwordId !== undefined || marker.revokeId !== undefined
+  // An entry may name the role of its access level in `memberOf`, in place of `access`.
+  const keepsFormerRole = source.role === undefined && found.settingsOfRoles?.has(marker.settingsOf ?? '')
+  const isSettled = hasBeenUsed && (marker.settingsOf === source.role || keepsFormerRole)
+  if (!marker.copiesSettings || isSettled)
+    return { steps: [], marker: withSharedSettings(privileges, found, marker) }
 
-  const next = { ...note, settingsOf: source.role, settings: listSettingIds(source.settings) }
-  const copied = (found.settings ?? []).filter((setting) => note.settings?.includes(idOf(setting)))
-  const [reset, set] = [without(copied, next.settings), without(source.settings, note.settings)]
+  const next = { ...marker, settingsOf: source.role, settings: listSettingIds(source.settings) }
+  const copied = (found.settings ?? []).filter((setting) => marker.settings?.includes(idOf(setting)))
+  const [reset, set] = [without(copied, next.settings), without(source.settings, marker.settings)]
   const needsWrite = hasBeenUsed || reset.length > 0 || set.length > 0
-  const steps: readonly Change[] = needsWrite ? [{ do: 'copySettings', reset, set, note: next }] : []
-  return { steps, note: withSharedSettings(rights, found, next) }
+  const steps: readonly Change[] = needsWrite ? [{ do: 'copySettings', reset, set, marker: next }] : []
+  return { steps, marker: withSharedSettings(privileges, found, next) }
 }
 
 /** A message has room for the SQL of this many. */
@@ -97,10 +102,13 @@ export function warnOfForeignSettings(
   found: FoundUser,
 ): readonly string[] {
   const { settingSql } = SERVERS[engine]
-  const { note, settings = [], settingsOfRoles } = found
-  if (settingSql === undefined || note?.revokeId === undefined || settings.length === 0) return []
+  const { marker, settings = [], settingsOfRoles } = found
+  if (settingSql === undefined || marker?.revokeId === undefined || settings.length === 0) return []
   const ofRoles = [...(settingsOfRoles?.values() ?? [])].flat()
-  const foreign = without(settings, [...(note.settings ?? []), ...ofRoles.map(idOf)]).slice(0, NAMED_SETTINGS)
+  const foreign = without(settings, [...(marker.settings ?? []), ...ofRoles.map(idOf)]).slice(
+    0,
+    NAMED_SETTINGS,
+  )
   if (foreign.length === 0) return []
 
   const sql = settingSql.print(foreign.map((setting) => settingSql.reset(username, setting)))
@@ -118,7 +126,7 @@ const isCustom = ({ name, value }: Setting): boolean => name.includes('.') || /[
 /** The settings of the user's role that the user lacks. */
 export function warnOfMissingSettings(
   { engine }: Target,
-  user: LevelRights & { readonly username: string },
+  user: LevelPrivileges & { readonly username: string },
   found: FoundUser,
 ): readonly string[] {
   const { settingSql } = SERVERS[engine]
@@ -144,15 +152,15 @@ export function warnOfMissingSettings(
 /** The settings that can block a login: those that the operator has not copied, and those that an earlier version has. */
 export function warnOfBlockingSettings(
   { engine }: Target,
-  user: LevelRights & { readonly username: string },
+  user: LevelPrivileges & { readonly username: string },
   found: FoundUser,
 ): readonly string[] {
   const { settingSql } = SERVERS[engine]
   const { role = '', blocking } = findSource(user, found)
-  const { settings = [], note } = found
+  const { settings = [], marker } = found
   const skipped = without(blocking, listSettingIds(settings))
   const copied = settings.filter(
-    (setting) => note?.copiesSettings && canBlockLogin(setting) && note.settings?.includes(idOf(setting)),
+    (setting) => marker?.copiesSettings && canBlockLogin(setting) && marker.settings?.includes(idOf(setting)),
   )
   if (settingSql === undefined) return []
 

@@ -2,7 +2,7 @@
  * The settings that a user shares with others: those of the role that it acts as, and those of that role's databases.
  * Any of its sessions can change them, and a revoke does not undo that.
  */
-import { isRevoked, type WantedUser } from '../database.ts'
+import { type DesiredUser, isRevoked } from '../database.ts'
 import type { FoundRole, FoundUser, Setting } from '../servers/connection.ts'
 import { SERVERS } from '../servers/index.ts'
 import type { Target } from './privileges.ts'
@@ -15,15 +15,15 @@ const isReadOnly = ({ name, value }: Setting): boolean =>
 /** After a revoke: those that can stop the application, and those that have changed since the revoked password was set. */
 export function warnOfSharedSettings(
   { engine }: Target,
-  wanted: WantedUser,
+  desired: DesiredUser,
   found: FoundUser,
   actsAs: FoundRole | undefined,
 ): readonly string[] {
   const { settingSql } = SERVERS[engine]
-  const { note } = found
-  if (settingSql === undefined || actsAs === undefined || note?.revokeId === undefined) return []
+  const { marker } = found
+  if (settingSql === undefined || actsAs === undefined || marker?.revokeId === undefined) return []
 
-  const baseline = isRevoked(wanted) ? note.sharedSettings : undefined
+  const baseline = isRevoked(desired) ? marker.sharedSettings : undefined
   // A role that owns nothing may well be meant for reading.
   const isSuspect = (setting: Setting) =>
     canBlockLogin(setting) ||

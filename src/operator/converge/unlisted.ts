@@ -1,10 +1,10 @@
 /** Finds the users that the AccountSet does not list, so that everyone who can log in appears in exactly one list. */
 import type { OtherUsers } from '../account-set.ts'
-import type { Directory, OpenUser } from '../database.ts'
+import type { OpenUser, UserDirectory } from '../database.ts'
 import type { AccountRow, Connection, OtherUserRow } from '../servers/connection.ts'
-import { Outage, Refusal } from '../servers/errors.ts'
+import { Outage, Rejection } from '../servers/errors.ts'
 import { findUsernameProblem, SERVERS } from '../servers/index.ts'
-import { listOpenUsers, readNote, toOpenUser } from '../servers/ownership-marker.ts'
+import { listOpenUsers, readMarker, toOpenUser } from '../servers/ownership-marker.ts'
 import { listDatabases, type Sweep, type SweepInput } from './context.ts'
 
 const MAX_NAMES = 20
@@ -14,9 +14,9 @@ export async function findOpenUsers(
   sweep: Sweep,
   input: SweepInput,
 ): Promise<readonly OpenUser[] | undefined> {
-  const { primary, owner, looksFor, alsoLooksFor, countsOtherUsers, directory } = input
-  if (looksFor === undefined) return undefined
-  const marked = listOpenUsers(owner, await primary.findOpenNotes(owner, looksFor, alsoLooksFor))
+  const { primary, owner, searchScope, searchPeople, countsOtherUsers, directory } = input
+  if (searchScope === undefined) return undefined
+  const marked = listOpenUsers(owner, await primary.findOpenMarkers(owner, searchScope, searchPeople))
   if (!countsOtherUsers || directory === undefined) return marked
 
   const withSessions = await findUsersWithSessions(sweep)
@@ -38,11 +38,15 @@ export async function findOpenUsers(
 }
 
 /** On the primary, and on each replica that answers. Empty if the admin user cannot terminate sessions. */
-async function findUsersWithSessions({ primary, replicas, checkLogin }: Sweep): Promise<ReadonlySet<string>> {
-  if (!(await checkLogin()).endsSessions) return new Set()
+async function findUsersWithSessions({
+  primary,
+  replicas,
+  checkAdminUser,
+}: Sweep): Promise<ReadonlySet<string>> {
+  if (!(await checkAdminUser()).canTerminateSessions) return new Set()
   const findPeers = (connection: Connection) => connection.findPeers()
   const orNone = (error: unknown) => {
-    if (error instanceof Outage || error instanceof Refusal) return []
+    if (error instanceof Outage || error instanceof Rejection) return []
     throw error
   }
   const onPrimary = await findPeers(primary)
@@ -56,23 +60,25 @@ async function findUsersWithSessions({ primary, replicas, checkLogin }: Sweep): 
 function toLockedWithSessions(owner: string, rows: readonly AccountRow[]): readonly OpenUser[] {
   if (rows.some(({ canLogIn }) => canLogIn)) return []
   return rows.flatMap((row) => {
-    const note = readNote(row.note)
-    return note?.owner === owner ? { ...toOpenUser(row.username, note, false), hasOnlySessions: true } : []
+    const marker = readMarker(row.note)
+    return marker?.owner === owner
+      ? { ...toOpenUser(row.username, marker, false), hasOnlySessions: true }
+      : []
   })
 }
 
 /** A restore from before the adoption brings a removed user back without its ownership marker. */
 function toForeign(
   { owner, server }: Sweep,
-  directory: Directory,
+  directory: UserDirectory,
   username: string,
   rows: readonly AccountRow[],
 ): readonly OpenUser[] {
   const open = rows.filter((row) => {
-    const note = readNote(row.note)
+    const marker = readMarker(row.note)
     const isAccountedFor =
-      note !== undefined &&
-      (note.owner === owner || note.formerOwner === owner || directory.managesServer(note.owner))
+      marker !== undefined &&
+      (marker.owner === owner || marker.formerOwner === owner || directory.managesServer(marker.owner))
     return row.canLogIn && !isAccountedFor
   })
   if (open.length === 0) return []
@@ -80,7 +86,7 @@ function toForeign(
   return [{ username, canLogIn: true, foreign: { lockSql: SERVERS[server.engine].lockSql(username, hosts) } }]
 }
 
-/** This is only information, so a server that refuses it must not hold up a revoke. */
+/** This is only informational, so a rejected query must not delay a revocation. */
 export async function findOtherUsers(
   input: SweepInput,
   openUsers: readonly OpenUser[] = [],
@@ -93,14 +99,14 @@ export async function findOtherUsers(
       input.directory,
     )
   } catch (error) {
-    if (error instanceof Refusal) return undefined
+    if (error instanceof Rejection) return undefined
     throw error
   }
 }
 
-function summarize(rows: readonly OtherUserRow[], directory: Directory | undefined): OtherUsers {
+function summarize(rows: readonly OtherUserRow[], directory: UserDirectory | undefined): OtherUsers {
   const others = rows.flatMap(({ username, host, note }) => {
-    const accountSet = readNote(note)?.owner
+    const accountSet = readMarker(note)?.owner
     const hasEntry = (host ?? '%') === '%' && directory?.isListed(username)
     if (hasEntry || (accountSet !== undefined && directory?.managesServer(accountSet))) return []
     return { name: host === undefined ? username : `${username}@${host}`, accountSet }

@@ -1,24 +1,26 @@
-/** Puts one user right, under a mutex in the database. Apart from the early lock of a revoke, every write starts here. */
+/**
+ * Converges one user, under a mutex in the database. Every write starts here, except the first lock of a revocation.
+ */
 import { isDeepStrictEqual } from 'node:util'
-import { isRevoked, type WantedUser } from '../database.ts'
+import { type DesiredUser, isRevoked } from '../database.ts'
 import type { FoundUser } from '../servers/connection.ts'
-import { Refusal } from '../servers/errors.ts'
+import { Rejection } from '../servers/errors.ts'
 import { reread, type Sweep } from './context.ts'
 import { changeDespiteSessions } from './lock.ts'
 import { ABANDONED_SECONDS, withMutex } from './mutex.ts'
 import { type Plan, plan, type Step } from './plan.ts'
 import type { Planned } from './repairs.ts'
 import { finishRevoke } from './revoke.ts'
-import { allToTheEnd, lookAtSessions } from './sessions.ts'
+import { settleAll, snapshotSessions } from './sessions.ts'
 
-export interface Visited {
+export interface SweptUser {
   /** With the password and the version that were read last. */
-  readonly wanted: WantedUser
+  readonly desired: DesiredUser
   /** As it was read last. */
   readonly found: FoundUser | undefined
   /** The last plan, which has no steps. */
   readonly plan?: Plan
-  readonly refusal?: Refusal | undefined
+  readonly rejection?: Rejection | undefined
   /** This sweep has just locked it, so its password and sessions remain even if the marker says otherwise. */
   readonly isJustLocked?: boolean
 }
@@ -29,19 +31,19 @@ const MAX_ROUNDS = 10
 const REREAD_MS = (ABANDONED_SECONDS - 5) * 1000
 
 interface Latest {
-  wanted: WantedUser
+  desired: DesiredUser
   found: FoundUser | undefined
 }
 
 /** Rejects only if the primary cannot be used. */
-export async function convergeUser(sweep: Sweep, seen: Visited): Promise<Visited> {
-  const latest = { wanted: seen.wanted, found: seen.found }
+export async function convergeUser(sweep: Sweep, seen: SweptUser): Promise<SweptUser> {
+  const latest = { desired: seen.desired, found: seen.found }
   try {
-    return await withMutex(sweep, latest.wanted.username, (hasMutex) =>
+    return await withMutex(sweep, latest.desired.username, (hasMutex) =>
       runRounds(sweep, latest, { ...seen, hasMutex }),
     )
   } catch (error) {
-    if (error instanceof Refusal) return { ...latest, refusal: error }
+    if (error instanceof Rejection) return { ...latest, rejection: error }
     throw error
   }
 }
@@ -50,35 +52,36 @@ async function runRounds(
   sweep: Sweep,
   latest: Latest,
   { hasMutex, isJustLocked }: { readonly hasMutex: boolean; readonly isJustLocked?: boolean },
-): Promise<Visited> {
+): Promise<SweptUser> {
   const { server, owner, primary } = sweep
-  const { username } = latest.wanted
-  let rightsRefusal: Refusal | undefined
-  let rightsRounds = 0
+  const { username } = latest.desired
+  let privilegesRejection: Rejection | undefined
+  let privilegesRounds = 0
   let hasSessions = false
-  const markerAtLock = latest.found?.note
+  const markerAtLock = latest.found?.marker
 
   async function readUser(): Promise<void> {
     latest.found = (await primary.findUsers([username])).get(username)
-    // No password is set that the login could not revoke. The check costs no time here, while the Secret is read.
-    await sweep.checkLogin()
+    // Never set a password that the admin user could not revoke. The check runs while the Secret is read, and adds no
+    // latency.
+    await sweep.checkAdminUser()
   }
   async function readSecret(): Promise<void> {
-    latest.wanted = await reread(latest.wanted, REREAD_MS)
+    latest.desired = await reread(latest.desired, REREAD_MS)
   }
   async function planNext(round: number): Promise<Plan> {
     // If the marker has changed since the lock, another replica has taken the revoke over.
     const isUntouched =
-      isJustLocked === true && round === 0 && isDeepStrictEqual(latest.found?.note, markerAtLock)
-    const mustFinish = isUntouched && isRevoked(latest.wanted)
-    hasSessions = mustFinish || (await hasSessionsToEnd(sweep, latest))
-    return plan({ server, owner, ...latest, hasSessions, skipsRights: rightsRefusal !== undefined })
+      isJustLocked === true && round === 0 && isDeepStrictEqual(latest.found?.marker, markerAtLock)
+    const mustFinish = isUntouched && isRevoked(latest.desired)
+    hasSessions = mustFinish || (await hasSessionsToTerminate(sweep, latest))
+    return plan({ server, owner, ...latest, hasSessions, skipsPrivileges: privilegesRejection !== undefined })
   }
 
   for (let round = 0; round < MAX_ROUNDS; round++) {
     // The last round only checks the writes. With the mutex, that needs no call to Kubernetes.
     const needsSecret = round === 0 || !hasMutex
-    await (needsSecret ? allToTheEnd([readUser(), readSecret()]) : readUser())
+    await (needsSecret ? settleAll([readUser(), readSecret()]) : readUser())
     let next = await planNext(round)
     if (!needsSecret && dependsOnSecret(next, latest.found)) {
       await readSecret()
@@ -87,43 +90,44 @@ async function runRounds(
     const planned = { ...latest, plan: next, hasSessions }
     if (next.steps.length === 0) {
       sweep.repairs.recordState(planned)
-      return { ...latest, plan: next, refusal: rightsRefusal }
+      return { ...latest, plan: next, rejection: privilegesRejection }
     }
 
     // To a replica whose watch is behind, another replica's work for a newer spec looks like drift.
     await sweep.repairs.requireCurrentSpec(planned)
 
     try {
-      if (next.isForRights && ++rightsRounds > 2) throw new Refusal('Failed', RIGHTS_DO_NOT_STAY)
+      if (next.isForPrivileges && ++privilegesRounds > 2)
+        throw new Rejection('Failed', PRIVILEGES_DO_NOT_STAY)
       await runSteps(sweep, planned)
     } catch (error) {
-      if (!(next.isForRights && error instanceof Refusal)) throw error
-      rightsRefusal = error
+      if (!(next.isForPrivileges && error instanceof Rejection)) throw error
+      privilegesRejection = error
     }
   }
-  throw new Refusal('Pending', 'The user changes again after each write. Check what else manages it.')
+  throw new Rejection('Pending', 'The user changes again after each write. Check what else manages it.')
 }
 
-/** Rights let nobody in while the user is locked, and the step that unlocks it reads the Secret again. */
-function dependsOnSecret({ steps, isForRights }: Plan, found: FoundUser | undefined): boolean {
-  const isHarmless = isForRights === true && found?.isLocked === true
+/** Privileges are harmless while the user is locked, and the step that unlocks it reads the Secret again. */
+function dependsOnSecret({ steps, isForPrivileges }: Plan, found: FoundUser | undefined): boolean {
+  const isHarmless = isForPrivileges === true && found?.isLocked === true
   return steps.length > 0 && !isHarmless
 }
 
-async function hasSessionsToEnd(sweep: Sweep, { wanted, found }: Latest): Promise<boolean> {
-  const { password } = wanted
-  const isNoted = password.is === 'revoked' ? found?.note?.revokeId === password.id : found?.isLocked
-  const seemsDone = isRevoked(wanted) && isNoted
-  if (!seemsDone || !(await sweep.checkLogin()).endsSessions) return false
-  return (await lookAtSessions(sweep, [wanted.username])).sessions.length > 0
+async function hasSessionsToTerminate(sweep: Sweep, { desired, found }: Latest): Promise<boolean> {
+  const { password } = desired
+  const isRecorded = password.is === 'revoked' ? found?.marker?.revokeId === password.id : found?.isLocked
+  const seemsDone = isRevoked(desired) && isRecorded
+  if (!seemsDone || !(await sweep.checkAdminUser()).canTerminateSessions) return false
+  return (await snapshotSessions(sweep, [desired.username])).sessions.length > 0
 }
 
-const RIGHTS_DO_NOT_STAY =
+const PRIVILEGES_DO_NOT_STAY =
   "The server accepted the change of the user's rights, but does not show it. Check the spelling and the length of each name."
 
 async function runSteps(sweep: Sweep, planned: Planned): Promise<void> {
   for (const step of planned.plan.steps) {
-    await runStep(sweep, planned.wanted.username, step)
+    await runStep(sweep, planned.desired.username, step)
     sweep.repairs.recordWrite(planned, step)
   }
 }

@@ -1,36 +1,36 @@
 /** What may go wrong for a user although the database holds what was asked for. */
-import type { Rights } from '../account-set.ts'
-import { isRevoked, type WantedTeam, type WantedUser } from '../database.ts'
+import type { PrivilegeSpec } from '../account-set.ts'
+import { type DesiredTeam, type DesiredUser, isRevoked } from '../database.ts'
 import { isOwnDatabase, warnOfDatabaseName } from '../servers/access.ts'
 import { warnOfBroadRole } from '../servers/broad-roles.ts'
 import type { FoundRole, Survey } from '../servers/connection.ts'
 import type { Sweep } from './context.ts'
-import { findRightsProblem, rolesOf, type Target } from './privileges.ts'
+import { findPrivilegeSpecProblem, rolesOf, type Target } from './privileges.ts'
 import { describeGap, type Replica } from './sessions.ts'
 import { warnOfBlockingSettings, warnOfForeignSettings, warnOfMissingSettings } from './settings.ts'
 import { warnOfSharedSettings } from './shared-settings.ts'
-import type { Visited } from './user.ts'
+import type { SweptUser } from './user.ts'
 
-export interface Surroundings {
+export interface ServerFacts {
   readonly server: Target
   readonly survey: Survey
   readonly roles: readonly FoundRole[]
   readonly replicas: readonly Replica[]
-  readonly endsSessions: boolean
+  readonly canTerminateSessions: boolean
   readonly teamWarnings: readonly string[]
 }
 
 /** The names of `users` must be valid. */
-export async function readSurroundings(
+export async function readServerFacts(
   sweep: Sweep,
-  users: readonly WantedUser[],
-  teams: readonly WantedTeam[],
-): Promise<Surroundings> {
+  users: readonly DesiredUser[],
+  teams: readonly DesiredTeam[],
+): Promise<ServerFacts> {
   const { server, primary } = sweep
-  const withUsableRights = [...users, ...teams].filter(
-    (user) => findRightsProblem(server, user) === undefined,
+  const withUsablePrivileges = [...users, ...teams].filter(
+    (user) => findPrivilegeSpecProblem(server, user) === undefined,
   )
-  const roleNames = [...new Set(withUsableRights.flatMap(rolesOf))]
+  const roleNames = [...new Set(withUsablePrivileges.flatMap(rolesOf))]
   const usernames = users.map((user) => user.username)
   const needsDefiners = users.some((user) => user.rotates || isPersonOrRevoked(user))
   return {
@@ -38,27 +38,27 @@ export async function readSurroundings(
     roles: roleNames.length > 0 ? await primary.findRoles(roleNames) : [],
     survey: await primary.survey(server.database, usernames, needsDefiners),
     replicas: await sweep.replicas(),
-    endsSessions: (await sweep.checkLogin()).endsSessions,
+    canTerminateSessions: (await sweep.checkAdminUser()).canTerminateSessions,
     teamWarnings: teams.length > 0 ? ((await primary.warnOfTeams?.()) ?? []) : [],
   }
 }
 
-export function findWarnings(around: Surroundings, outcome: Visited): readonly string[] {
-  const { wanted } = outcome
-  const warnings = [...warnOfRevoke(around, outcome), ...warnOfRights(around, wanted)]
-  if (!wanted.isRemoved) warnings.push(...warnOfLogin(around, outcome))
-  warnings.push(...warnOfSettings(around, outcome))
-  return [...warnings, ...warnOfStoredCode(around, wanted), ...around.survey.warnings]
+export function findWarnings(facts: ServerFacts, outcome: SweptUser): readonly string[] {
+  const { desired } = outcome
+  const warnings = [...warnOfRevoke(facts, outcome), ...warnOfPrivileges(facts, desired)]
+  if (!desired.isRemoved) warnings.push(...warnOfLogin(facts, outcome))
+  warnings.push(...warnOfSettings(facts, outcome))
+  return [...warnings, ...warnOfStoredCode(facts, desired), ...facts.survey.warnings]
 }
 
 /** What may go wrong for each of the team's people. */
-export function findTeamWarnings(around: Surroundings, team: WantedTeam): readonly string[] {
-  const { survey, endsSessions } = around
+export function findTeamWarnings(facts: ServerFacts, team: DesiredTeam): readonly string[] {
+  const { survey, canTerminateSessions } = facts
   return [
-    ...(endsSessions ? [...warnOfReplicaOutage(around), ...warnOfUnlistedReplicas(around)] : []),
-    ...warnOfListedRights(around, team),
-    ...warnOfDatabase(around),
-    ...around.teamWarnings,
+    ...(canTerminateSessions ? [...warnOfReplicaOutage(facts), ...warnOfUnlistedReplicas(facts)] : []),
+    ...warnOfListedPrivileges(facts, team),
+    ...warnOfDatabase(facts),
+    ...facts.teamWarnings,
     ...survey.warnings,
   ]
 }
@@ -66,60 +66,60 @@ export function findTeamWarnings(around: Surroundings, team: WantedTeam): readon
 const quoted = (name: string): string => JSON.stringify(name)
 
 /** What to do, if the user is applied now but its revoke would fail. */
-export function findRevokeProblem({ found, plan, refusal }: Visited): string | undefined {
-  const isApplied = refusal === undefined && plan?.refusal === undefined
+export function findRevokeProblem({ found, plan, rejection }: SweptUser): string | undefined {
+  const isApplied = rejection === undefined && plan?.rejection === undefined
   return isApplied ? found?.cannotBeLocked : undefined
 }
 
-function warnOfRevoke(around: Surroundings, outcome: Visited): readonly string[] {
+function warnOfRevoke(facts: ServerFacts, outcome: SweptUser): readonly string[] {
   const warnings: string[] = []
   const remedy = findRevokeProblem(outcome)
   if (remedy !== undefined) warnings.push(`The operator's login could not revoke this user. ${remedy}`)
 
-  if (!around.endsSessions) {
+  if (!facts.canTerminateSessions) {
     const stay =
       "The user is locked, but its open sessions stay, because the operator's login cannot end them."
-    const isLocked = isRevoked(outcome.wanted) && outcome.found?.isLocked
+    const isLocked = isRevoked(outcome.desired) && outcome.found?.isLocked
     return isLocked ? [...warnings, `${stay} End them by other means, or restart the server.`] : warnings
   }
 
-  if (outcome.refusal === undefined) warnings.push(...warnOfReplicaOutage(around))
-  return [...warnings, ...warnOfUnlistedReplicas(around)]
+  if (outcome.rejection === undefined) warnings.push(...warnOfReplicaOutage(facts))
+  return [...warnings, ...warnOfUnlistedReplicas(facts)]
 }
 
-function warnOfReplicaOutage({ replicas }: Surroundings): readonly string[] {
+function warnOfReplicaOutage({ replicas }: ServerFacts): readonly string[] {
   const outage = replicas.find((replica) => replica.outage)?.outage
   return outage === undefined ? [] : [describeGap(outage)]
 }
 
-function warnOfUnlistedReplicas({ survey, replicas }: Surroundings): readonly string[] {
+function warnOfUnlistedReplicas({ survey, replicas }: ServerFacts): readonly string[] {
   if (survey.otherServers <= replicas.length) return []
   const counts = `The server knows of ${survey.otherServers} replica or cluster node${survey.otherServers === 1 ? '' : 's'}, and server.replicas leads to ${replicas.length}.`
   const advice = 'List each one, or a headless Service that has them all.'
   return [`${counts} A revoke does not end sessions on the others. ${advice}`]
 }
 
-function warnOfDatabase({ server, survey }: Surroundings): readonly string[] {
+function warnOfDatabase({ server, survey }: ServerFacts): readonly string[] {
   const ofName = warnOfDatabaseName(server.database ?? '', 'server.database')
   // Only a warning: the users belong to the whole server, and the database may still be on its way.
   const ofAbsence = survey.isDatabaseMissing ? warnOfMissingDatabase(server) : undefined
   return [server.warning, ofName, ofAbsence].filter((warning) => warning !== undefined)
 }
 
-function warnOfLogin(around: Surroundings, { wanted, found }: Visited): readonly string[] {
-  const { survey } = around
-  const warnings = [...warnOfDatabase(around)]
+function warnOfLogin(facts: ServerFacts, { desired, found }: SweptUser): readonly string[] {
+  const { survey } = facts
+  const warnings = [...warnOfDatabase(facts)]
 
   // A revoked user gets its roles only at the next mint.
-  const shutOut = isRevoked(wanted) ? undefined : survey.shutOut?.get(wanted.username)
-  if (shutOut !== undefined) warnings.push(shutOut)
+  const cannotConnect = isRevoked(desired) ? undefined : survey.cannotConnect?.get(desired.username)
+  if (cannotConnect !== undefined) warnings.push(cannotConnect)
 
-  const hasLevelRole = wanted.settingsOf !== undefined
+  const hasLevelRole = desired.settingsOf !== undefined
   if (hasLevelRole && found?.attributeWarning !== undefined) warnings.push(found.attributeWarning)
 
   if (found?.lifetimeWarning !== undefined) warnings.push(found.lifetimeWarning)
 
-  if (found?.otherPlugin !== undefined && wanted.password.is === 'notIssued') {
+  if (found?.otherPlugin !== undefined && desired.password.is === 'notIssued') {
     const replaced = `The user logs in with the plug-in ${quoted(found.otherPlugin)}, which its first mint replaces.`
     const advice =
       'Check that its clients can use the new one. On MySQL, they need TLS or the public key of the server.'
@@ -128,18 +128,18 @@ function warnOfLogin(around: Surroundings, { wanted, found }: Visited): readonly
   return warnings
 }
 
-function warnOfSettings({ server, roles }: Surroundings, { wanted, found }: Visited): readonly string[] {
-  if (wanted.isRemoved || found === undefined) return []
-  const actsAs = roles.find((role) => role.name === wanted.role)
+function warnOfSettings({ server, roles }: ServerFacts, { desired, found }: SweptUser): readonly string[] {
+  if (desired.isRemoved || found === undefined) return []
+  const actsAs = roles.find((role) => role.name === desired.role)
   const afterRevoke = [
-    ...warnOfForeignSettings(server, wanted.username, found),
-    ...warnOfSharedSettings(server, wanted, found, actsAs),
+    ...warnOfForeignSettings(server, desired.username, found),
+    ...warnOfSharedSettings(server, desired, found, actsAs),
   ]
-  if (isRevoked(wanted)) return afterRevoke
+  if (isRevoked(desired)) return afterRevoke
   return [
     ...afterRevoke,
-    ...warnOfBlockingSettings(server, wanted, found),
-    ...warnOfMissingSettings(server, wanted, found),
+    ...warnOfBlockingSettings(server, desired, found),
+    ...warnOfMissingSettings(server, desired, found),
   ]
 }
 
@@ -154,10 +154,10 @@ const warnOfOwnDatabase = (database: string): string =>
   `The user has privileges on ${quoted(database)}, which is one of the server's own databases. They may let it read every verifier, or become an administrator. Set server.database to the application's.`
 
 /** Stored code should not depend on such a user. */
-const isPersonOrRevoked = (user: WantedUser): boolean =>
+const isPersonOrRevoked = (user: DesiredUser): boolean =>
   user.identity !== undefined || (isRevoked(user) && user.rotates === undefined)
 
-export function warnOfStoredCode({ survey }: Surroundings, user: WantedUser): readonly string[] {
+export function warnOfStoredCode({ survey }: ServerFacts, user: DesiredUser): readonly string[] {
   const { username, rotates } = user
   if (rotates === undefined && !isPersonOrRevoked(user)) return []
   const own = survey.definers?.filter((definer) => definer.username === username) ?? []
@@ -177,7 +177,7 @@ export function warnOfStoredCode({ survey }: Surroundings, user: WantedUser): re
   })
 }
 
-function warnOfListedRights({ server, roles }: Surroundings, user: Rights): readonly string[] {
+function warnOfListedPrivileges({ server, roles }: ServerFacts, user: PrivilegeSpec): readonly string[] {
   const findRole = (name: string | undefined) => roles.find((role) => role.name === name)
   const warnings = rolesOf(user).flatMap((name) => {
     const role = findRole(name)
@@ -188,19 +188,20 @@ function warnOfListedRights({ server, roles }: Surroundings, user: Rights): read
   return warnings
 }
 
-function warnOfRights(around: Surroundings, user: WantedUser): readonly string[] {
-  const { server, roles } = around
-  const warnings = warnOfListedRights(around, user)
+function warnOfPrivileges(facts: ServerFacts, user: DesiredUser): readonly string[] {
+  const { server, roles } = facts
+  const warnings = warnOfListedPrivileges(facts, user)
   if (!isRevoked(user) || user.isRemoved) return warnings
 
-  // A revoked user gets its rights only at the next mint, so until then nothing else would report a mistake in them.
+  // A revoked user gets its privileges only at the next mint. Until then, nothing else would report a mistake in
+  // them.
   const missing = rolesOf(user).find((name) => !roles.some((role) => role.name === name))
-  const problem = findRightsProblem(server, user) ?? (missing && warnOfMissingRole(missing))
+  const problem = findPrivilegeSpecProblem(server, user) ?? (missing && warnOfMissingRole(missing))
   return problem ? [problem, ...warnings] : warnings
 }
 
 /** A team has no user, so no GRANT would fail before the first mint. */
-export function findMissingRole({ roles }: Surroundings, team: WantedTeam): string | undefined {
+export function findMissingRole({ roles }: ServerFacts, team: DesiredTeam): string | undefined {
   const missing = rolesOf(team).find((name) => !roles.some((role) => role.name === name))
   return missing && `The role ${quoted(missing)} does not exist. Create it, or correct the team.`
 }
@@ -209,7 +210,7 @@ const warnOfMissingRole = (role: string): string =>
   `The role ${quoted(role)} does not exist, so the next mint will fail. Create it, or correct the account.`
 
 /** `actsAs` is the account's `role`. */
-function warnOfRole(user: Rights, role: FoundRole, actsAs: FoundRole | undefined): readonly string[] {
+function warnOfRole(user: PrivilegeSpec, role: FoundRole, actsAs: FoundRole | undefined): readonly string[] {
   const name = quoted(role.name)
   const warnings: string[] = []
   if (role.canLogIn) {

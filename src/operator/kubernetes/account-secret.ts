@@ -24,7 +24,7 @@ import { MAX_PERSON_BYTES } from '../../credentials/team/names.ts'
 import { PERSON, TEAM_FORMAT, TEAM_OWNER } from '../../credentials/team/secrets.ts'
 import type { Secret, StoredSecret } from '../../k8s/objects.ts'
 import { type AccountSet, type AccountSpec, DUAL_PASSWORD } from '../account-set.ts'
-import type { WantedPassword } from '../database.ts'
+import type { DesiredPassword } from '../database.ts'
 import { SERVERS } from '../servers/index.ts'
 
 /** The annotations that follow the AccountSet. */
@@ -64,10 +64,10 @@ export interface AccountSecret {
   readonly username: string | undefined
   readonly hasAccountLabel: boolean
   readonly annotations: Annotations
-  readonly password: WantedPassword
+  readonly password: DesiredPassword
   /** The id of the newest revoke that was not a Login's retirement. */
   readonly fullRevokeId: string | undefined
-  /** When the password was revoked, or else its deadline. */
+  /** When the password was revoked, or else its expiry time. */
   readonly endsAt: string | undefined
   /** Only a finalizer still keeps it. */
   readonly isDeleted: boolean

@@ -1,22 +1,22 @@
-/** What one pass asks of the database. */
+/** Builds the request that one reconciliation makes to the database. */
 import { isFresh } from '../../core/time-limit.ts'
-import type { Directory, Observer, Occasion, Repair } from '../database.ts'
-import { byCredential, isAwaited, isServed, ownerOf, toWantedUsers } from './desired-state.ts'
+import type { Observer, ReconcileOptions, Repair, UserDirectory } from '../database.ts'
+import { byCredential, isAwaited, isServed, ownerOf, toDesiredUsers } from './desired-state.ts'
 import type { Item } from './match.ts'
-import { managesSameServer, nextSighting, type Sighting } from './neighbors.ts'
-import type { Seen, Watched } from './observe.ts'
+import { type LastServer, managesSameServer, nextLastServer } from './neighbors.ts'
+import type { Observed, Watched } from './observe.ts'
 import { listRemovedTeams } from './removed-users.ts'
 import { findRevokingAccounts } from './renamed.ts'
 import type { RepairLog } from './repair-log.ts'
 import type { OperatorServices } from './services.ts'
-import { isCurrent, type Question } from './strays.ts'
+import { type ConvergeRequest, isCurrent } from './strays.ts'
 import { NO_TEAMS, type TeamWork } from './teams/teams.ts'
 
 /** What a process remembers about an AccountSet's server. */
 export interface ServerMemory {
   /** When the database last counted its other users. */
   countedAt?: number | undefined
-  sighting?: Sighting | undefined
+  lastServer?: LastServer | undefined
 }
 
 export interface Work {
@@ -29,31 +29,31 @@ export interface Work {
   readonly onRepair: (repair: Repair) => void
 }
 
-export function prepareQuestion(
+export function prepareConvergeRequest(
   { cluster, now, resyncMs }: OperatorServices,
-  { set, server }: Seen,
+  { set, server }: Observed,
   work: Work,
-): Question {
+): ConvergeRequest {
   const { items, teamWork, memory, repairLog, onRepair, findNeighbor } = work
   const served = items.filter(isServed)
-  const known = byCredential(set.status?.users)
+  const lastStatus = byCredential(set.status?.users)
   const usernames = new Set(items.map(({ username }) => username))
   const isListed = (username: string) => usernames.has(username) || teamWork.hasUser(username)
-  const revoking = [...findRevokingAccounts(cluster, served, known), ...teamWork.revoking]
+  const revoking = [...findRevokingAccounts(cluster, served, lastStatus), ...teamWork.revoking]
 
-  const isUrgent = teamWork.isAwaited || served.some((item) => isAwaited(item, known))
+  const isUrgent = teamWork.isAwaited || served.some((item) => isAwaited(item, lastStatus))
   const hasNewSpec = set.status?.observedGeneration !== set.metadata.generation
   const hasUnlockedStray = set.status?.strayUsers?.some(({ state }) => state !== undefined) ?? false
   const isThorough =
     hasNewSpec || hasUnlockedStray || !(isUrgent || isFresh(memory.countedAt, resyncMs / 2, now()))
   const common = { isListed, revoking, isThorough, onRepair }
-  if ('problem' in server) return { ...common, ask: async () => server }
+  if ('problem' in server) return { ...common, converge: async () => server }
 
-  const directory: Directory = {
+  const directory: UserDirectory = {
     removed: (set.status?.removed?.users ?? []).map(({ username }) => username),
     isListed,
     managesServer: (owner) =>
-      managesSameServer(set, memory.sighting, owner, findNeighbor?.(owner) ?? 'missing'),
+      managesSameServer(set, memory.lastServer, owner, findNeighbor?.(owner) ?? 'missing'),
   }
   const observer: Observer = {
     baselines: repairLog.baselines,
@@ -61,15 +61,16 @@ export function prepareQuestion(
     isSpecCurrent: () => isCurrent(cluster, set).catch(() => true),
     onRepair,
     onServer(serverId) {
-      memory.sighting = nextSighting(memory.sighting, serverId, now())
+      memory.lastServer = nextLastServer(memory.lastServer, serverId, now())
     },
   }
-  const occasion: Occasion = {
+  const options: ReconcileOptions = {
     generation: set.metadata.generation,
-    hurry: isUrgent ? AbortSignal.abort() : work.outdated,
-    // While there is a team, its roster looks for the people once in each round. A mint must not read a thousand of them.
-    looksFor: teamWork === NO_TEAMS ? 'all' : 'accounts',
-    alsoLooksFor: [
+    stopWaiting: isUrgent ? AbortSignal.abort() : work.outdated,
+    // While there is a team, its scheduler searches for the members once per round. A mint must not read a thousand
+    // of them.
+    searchScope: teamWork === NO_TEAMS ? 'all' : 'accounts',
+    searchPeople: [
       ...listRemovedTeams(set).map((team) => ({ team })),
       ...revoking.flatMap(({ identity }) => (identity ? { person: identity.person } : [])),
     ],
@@ -77,10 +78,10 @@ export function prepareQuestion(
     directory,
     observer,
   }
-  const users = [...toWantedUsers(cluster, set, served), ...teamWork.people]
+  const users = [...toDesiredUsers(cluster, set, served), ...teamWork.people]
   const { database } = server
   return {
     ...common,
-    ask: (more) => database.converge(ownerOf(set), [...users, ...more], teamWork.teams, occasion),
+    converge: (more) => database.converge(ownerOf(set), [...users, ...more], teamWork.teams, options),
   }
 }

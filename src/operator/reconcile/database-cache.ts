@@ -1,4 +1,4 @@
-/** Keeps one AccountSet's database open between passes, and follows changes of its admin Secret. */
+/** Keeps one AccountSet's database open between reconciliations, and follows changes of its admin Secret. */
 import { isDeepStrictEqual } from 'node:util'
 import type { PublicCa } from '../../core/client-tls.ts'
 import { isFresh } from '../../core/time-limit.ts'
@@ -11,7 +11,7 @@ import { type LegacyNames, resolveLegacyNames } from './legacy-names.ts'
 import type { OperatorServices } from './services.ts'
 import type { Problem } from './status.ts'
 
-export type Reached =
+export type DatabaseOrProblem =
   | { readonly database: Database; readonly address: string; readonly clientCa: PublicCa }
   | { readonly problem: Problem; readonly address?: undefined; readonly clientCa?: undefined }
 
@@ -27,9 +27,9 @@ interface Open {
   readonly readAt: number
 }
 
-export type Keeper = ReturnType<typeof createKeeper>
+export type DatabaseCache = ReturnType<typeof createDatabaseCache>
 
-export function createKeeper({ cluster, openDatabase, now, resyncMs }: OperatorServices) {
+export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: OperatorServices) {
   let open: Open | undefined
 
   async function readSecret(namespace: string, name: string, field: string) {
@@ -40,7 +40,7 @@ export function createKeeper({ cluster, openDatabase, now, resyncMs }: OperatorS
     )
   }
 
-  async function reopen(set: AccountSet): Promise<Reached> {
+  async function reopen(set: AccountSet): Promise<DatabaseOrProblem> {
     const { namespace } = set.metadata
     const spec = set.spec.server
     const readAt = now()
@@ -83,7 +83,7 @@ export function createKeeper({ cluster, openDatabase, now, resyncMs }: OperatorS
   }
 
   /** Reads the Secrets only now and then, so that a mint does not wait for that. */
-  async function reach(set: AccountSet, mustRead: boolean): Promise<Reached> {
+  async function reach(set: AccountSet, mustRead: boolean): Promise<DatabaseOrProblem> {
     const isCurrent = isFresh(open?.readAt, resyncMs, now()) && isDeepStrictEqual(open?.spec, set.spec.server)
     if (open && isCurrent && !mustRead) return open
     try {

@@ -6,10 +6,10 @@ import {
   type AccountSpec,
   hasTwoUsers,
   listCredentials,
-  type Rights,
+  type PrivilegeSpec,
   type UserStatus,
 } from '../account-set.ts'
-import type { DualAccount, WantedPassword, WantedUser } from '../database.ts'
+import type { DesiredPassword, DesiredUser, DualAccount } from '../database.ts'
 import { type AccountSecret, loginOf, summarizeSecret } from '../kubernetes/account-secret.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
 import { hasDualPassword, type Item, type Listed, type Removed } from './match.ts'
@@ -17,12 +17,12 @@ import { hasDualPassword, type Item, type Listed, type Removed } from './match.t
 /** An item that has its Secret, so the database hears about it. */
 export type Served = (Listed | Removed) & { readonly secret: AccountSecret }
 
-export const isServed = (item: Item): item is Served => item.is !== 'refused' && item.secret !== undefined
+export const isServed = (item: Item): item is Served => item.is !== 'rejected' && item.secret !== undefined
 
 /** The users' last known status, by Credential. */
-export type Known = ReadonlyMap<string, UserStatus>
+export type StatusByCredential = ReadonlyMap<string, UserStatus>
 
-export const byCredential = (users: readonly UserStatus[] = []): Known =>
+export const byCredential = (users: readonly UserStatus[] = []): StatusByCredential =>
   new Map(users.map((user) => [user.credential, user]))
 
 /** It stands in the database beside each user. It has no UID, so that a restored AccountSet keeps its users. */
@@ -32,29 +32,29 @@ export function ownerOf({ metadata, spec }: AccountSet): string {
   return clusterName === undefined ? inCluster : `${clusterName}/${inCluster}`
 }
 
-function canLogIn({ credential, password }: AccountSecret, known: Known): boolean {
-  if (password.is === 'notIssued') return known.get(credential)?.hasOtherPassword === true
+function canLogIn({ credential, password }: AccountSecret, lastStatus: StatusByCredential): boolean {
+  if (password.is === 'notIssued') return lastStatus.get(credential)?.hasOtherPassword === true
   return password.is === 'live'
 }
 
 /** Somebody may be waiting for the status to report this user's mint or revoke. */
-export function isAwaited({ is, credential, secret }: Served, known: Known): boolean {
-  if (is === 'removed' && !isInUse(secret, known)) return true
-  const before = known.get(credential)
+export function isAwaited({ is, credential, secret }: Served, lastStatus: StatusByCredential): boolean {
+  if (is === 'removed' && !isInUse(secret, lastStatus)) return true
+  const before = lastStatus.get(credential)
   const isReported = before?.secretVersion === secret.version && before.state !== 'Pending'
   return secret.password.is !== 'notIssued' && !isReported
 }
 
-/** A Login's application may still use the password, so removing the account does not end it. */
-export const isInUse = (secret: AccountSecret, known: Known): boolean =>
-  loginOf(secret) !== undefined && canLogIn(secret, known)
+/** A Login's application may still use the password, so removing the account does not revoke it. */
+export const isInUse = (secret: AccountSecret, lastStatus: StatusByCredential): boolean =>
+  loginOf(secret) !== undefined && canLogIn(secret, lastStatus)
 
 /**
  * The users whose sessions a Login waits for: it has two that can log in, so it is about to revoke one. They may belong
  * to different accounts, as after a rename.
  */
-export function findOverlapping(items: readonly Served[], known: Known): readonly Served[] {
-  const inUse = items.filter(({ secret }) => isInUse(secret, known))
+export function findOverlapping(items: readonly Served[], lastStatus: StatusByCredential): readonly Served[] {
+  const inUse = items.filter(({ secret }) => isInUse(secret, lastStatus))
   const byLogin = Map.groupBy(inUse, ({ secret }) => loginOf(secret))
   const hasMinted = (users: readonly Served[]) => users.some(({ secret }) => secret.password.is === 'live')
   const areDifferent = (users: readonly Served[]) => new Set(users.map(({ username }) => username)).size > 1
@@ -62,39 +62,44 @@ export function findOverlapping(items: readonly Served[], known: Known): readonl
 }
 
 /** One for each user in the database. Only with `dualPassword` do several items have the same one. */
-export function toWantedUsers(
+export function toDesiredUsers(
   cluster: Cluster,
   set: AccountSet,
   items: readonly Served[],
-): readonly WantedUser[] {
-  const known = byCredential(set.status?.users)
+): readonly DesiredUser[] {
+  const lastStatus = byCredential(set.status?.users)
   const isStatusCurrent = set.status?.observedGeneration === set.metadata.generation
-  const overlapping = new Set(findOverlapping(items, known))
+  const overlapping = new Set(findOverlapping(items, lastStatus))
   return [...Map.groupBy(items, (item) => item.username)].map(([username, accounts]) => {
     const listed = accounts.find((item) => item.is === 'listed')
     return {
       username,
-      ...(listed ? rightsOf(listed.account) : { isRemoved: true }),
+      ...(listed ? privilegesOf(listed.account) : { isRemoved: true }),
       ...(listed?.account.deliverTo && { rotates: rotationOf(listed.account) }),
-      ...readPasswords(accounts, known),
+      ...readPasswords(accounts, lastStatus),
       countsSessions: accounts.some((item) => overlapping.has(item)),
-      ...(isStatusCurrent && findAppliedVersion(accounts, known)),
+      ...(isStatusCurrent && findAppliedVersion(accounts, lastStatus)),
       async reread() {
         const current = await Promise.all(accounts.map((item) => rereadSecret(cluster, item)))
-        return current.every((item) => item !== undefined) ? readPasswords(current, known) : undefined
+        return current.every((item) => item !== undefined) ? readPasswords(current, lastStatus) : undefined
       },
     }
   })
 }
 
-/** An account that has left the list is revoked although its Secret has not changed, so its version means nothing. */
-function findAppliedVersion(accounts: readonly Served[], known: Known): Pick<WantedUser, 'appliedVersion'> {
-  const rows = accounts.map(({ is, credential }) => (is === 'listed' ? known.get(credential) : undefined))
+/** A removed account is revoked although its Secret has not changed, so its version means nothing. */
+function findAppliedVersion(
+  accounts: readonly Served[],
+  lastStatus: StatusByCredential,
+): Pick<DesiredUser, 'appliedVersion'> {
+  const rows = accounts.map(({ is, credential }) =>
+    is === 'listed' ? lastStatus.get(credential) : undefined,
+  )
   const isApplied = rows.every((row) => row?.state === 'Applied' && row.username === accounts[0]?.username)
   return isApplied ? { appliedVersion: rows.map((row) => row?.secretVersion).join() } : {}
 }
 
-const rotationOf = (account: AccountSpec): WantedUser['rotates'] =>
+const rotationOf = (account: AccountSpec): DesiredUser['rotates'] =>
   hasTwoUsers(account) ? 'twoUsers' : 'oneUser'
 
 async function rereadSecret(cluster: Cluster, item: Served): Promise<Served | undefined> {
@@ -105,7 +110,13 @@ async function rereadSecret(cluster: Cluster, item: Served): Promise<Served | un
   return isSameAccount ? { ...item, secret } : undefined
 }
 
-export function rightsOf({ access, role, memberOf, privileges, adopt }: Rights & Pick<AccountSpec, 'adopt'>) {
+export function privilegesOf({
+  access,
+  role,
+  memberOf,
+  privileges,
+  adopt,
+}: PrivilegeSpec & Pick<AccountSpec, 'adopt'>) {
   return {
     ...(access && { access }),
     ...(role && { role }),
@@ -117,9 +128,9 @@ export function rightsOf({ access, role, memberOf, privileges, adopt }: Rights &
 
 function readPasswords(
   items: readonly Served[],
-  known: Known,
-): Pick<WantedUser, 'password' | 'secretVersion'> {
-  const accounts = items.map((item) => readAccount(item, known))
+  lastStatus: StatusByCredential,
+): Pick<DesiredUser, 'password' | 'secretVersion'> {
+  const accounts = items.map((item) => readAccount(item, lastStatus))
   const [only] = accounts
   if (only && !items.some(hasDualPassword))
     return { password: only.password, secretVersion: only.secretVersion }
@@ -136,16 +147,20 @@ function findSecretless(items: readonly Served[]): readonly DualAccount[] {
     .map(({ credential }) => ({ credential, password: { is: 'notIssued' }, secretVersion: '' }))
 }
 
-/** The id of the revoke that ends the password of an account that has left the list. */
+/** The id of the revocation for an account that has been removed from the spec. */
 export const removalIdOf = ({ password, uid }: AccountSecret): string =>
   password.is === 'revoked' ? password.id : shortDigest('removal', uid)
 
-function readAccount({ is, credential, secret }: Served, known: Known): DualAccount {
+function readAccount({ is, credential, secret }: Served, lastStatus: StatusByCredential): DualAccount {
   const { password, version: secretVersion, fullRevokeId } = secret
   const account = { credential, password, secretVersion, fullRevokeId, isRemoved: is === 'removed' }
-  const mustEnd = is === 'removed' && password.is !== 'revoked' && !isInUse(secret, known)
-  if (!mustEnd) return account
-  const removal: WantedPassword = { is: 'revoked', id: removalIdOf(secret) }
+  const mustRevoke = is === 'removed' && password.is !== 'revoked' && !isInUse(secret, lastStatus)
+  if (!mustRevoke) return account
+  const removal: DesiredPassword = { is: 'revoked', id: removalIdOf(secret) }
   // Without a password, the account has no session, and those of a shared user can stay.
-  return { ...account, password: removal, fullRevokeId: canLogIn(secret, known) ? removal.id : undefined }
+  return {
+    ...account,
+    password: removal,
+    fullRevokeId: canLogIn(secret, lastStatus) ? removal.id : undefined,
+  }
 }

@@ -29,28 +29,28 @@ export interface Listed extends Names {
   readonly secret: AccountSecret | undefined
 }
 
-/** A Secret whose account has left the list. */
+/** A Secret whose account has been removed from the spec. */
 export interface Removed extends Names {
   readonly is: 'removed'
   readonly secret: AccountSecret
 }
 
 /** A user that the database does not hear about. */
-export interface Refused extends Names {
-  readonly is: 'refused'
+export interface Rejected extends Names {
+  readonly is: 'rejected'
   readonly secret: AccountSecret | undefined
   readonly state: Exclude<UserStatus['state'], 'Applied'>
   readonly message: string
 }
 
-export type Item = Listed | Removed | Refused
+export type Item = Listed | Removed | Rejected
 
-export const refuse = (
+export const reject = (
   { credential, username, secret }: Item,
-  state: Refused['state'],
+  state: Rejected['state'],
   message: string,
-): Refused => ({
-  is: 'refused',
+): Rejected => ({
+  is: 'rejected',
   credential,
   username,
   secret,
@@ -62,7 +62,7 @@ export interface MatchInput {
   readonly set: AccountSet
   readonly secrets: readonly AccountSecret[]
   readonly forClients: ForClients
-  /** Says why the server would refuse or cut this name. The text follows the name. */
+  /** Why the server would reject or truncate this name. The text follows the name. */
   readonly findUsernameProblem: (username: string) => string | undefined
 }
 
@@ -71,21 +71,21 @@ export function match({ set, secrets, forClients, findUsernameProblem }: MatchIn
   const items = new Map<string, Item>()
   for (const { account, credential, username } of listUsers(set)) {
     const secret = unmatched.get(credential)
-    // The account came back with another user name. The earlier user must be locked before its Secret can go.
+    // The account came back with another username. The earlier user must be locked before its Secret can be deleted.
     const isForEarlierUser = secret?.username !== undefined && secret.username !== username
     if (isForEarlierUser) continue
     unmatched.delete(credential)
     const declaration = declare(set, account, username, forClients)
     const listed: Listed = { is: 'listed', credential, username, account, declaration, secret }
     const problem = secret ? undefined : findUsernameProblem(username)
-    const refusal = problem && `the user name ${JSON.stringify(username)} ${problem}: choose another`
-    items.set(credential, refusal ? refuse(listed, 'Failed', refusal) : listed)
+    const rejection = problem && `the user name ${JSON.stringify(username)} ${problem}: choose another`
+    items.set(credential, rejection ? reject(listed, 'Failed', rejection) : listed)
   }
   for (const credential of [...unmatched.keys()].sort()) {
     const secret = unmatched.get(credential)
     if (secret) items.set(credential, toRemoved(secret))
   }
-  return refuseDuplicates([...items.values()])
+  return rejectDuplicates([...items.values()])
 }
 
 function listUsers({ metadata, spec }: AccountSet) {
@@ -99,43 +99,43 @@ function toRemoved(secret: AccountSecret): Item {
   const removed: Removed = { is: 'removed', credential, username, secret }
   if (username) return removed
   const message = `Secret "${credential}${SECRET_SUFFIX}" has no key username, so its user cannot be locked: restore the key, or delete the Secret`
-  return refuse(removed, 'Failed', message)
+  return reject(removed, 'Failed', message)
 }
 
-/** Whether it belongs to an entry with `dualPassword`, or did until that entry left the list. */
+/** Whether it belongs to an entry with `dualPassword`, or did until that entry was removed. */
 export const hasDualPassword = (item: Item): boolean =>
   item.is === 'listed'
     ? item.account.dualPassword === true
     : item.secret?.annotations[DUAL_PASSWORD] === 'true'
 
-/** Accounts that have left the list can share a user with `dualPassword`. Two entries of the list cannot. */
+/** Removed accounts can share a user with `dualPassword`. Two entries in the spec cannot. */
 function canShare(items: readonly Item[]): boolean {
   const entries = new Set(items.flatMap((item) => (item.is === 'listed' ? item.account : [])))
   return items.some(hasDualPassword) && entries.size <= 1
 }
 
 /** Two Secrets for one user would overwrite each other's password. A Credential that has its Secret keeps the user. */
-function refuseDuplicates(items: readonly Item[]): readonly Item[] {
-  const served = items.filter(({ is }) => is !== 'refused')
+function rejectDuplicates(items: readonly Item[]): readonly Item[] {
+  const served = items.filter(({ is }) => is !== 'rejected')
   const secretsFirst = [...served.filter(({ secret }) => secret), ...served.filter(({ secret }) => !secret)]
   const byUser = Map.groupBy(secretsFirst, ({ username }) => username)
 
   return items.map((item) => {
     const rivals = byUser.get(item.username) ?? []
     const [holder] = rivals
-    if (item.is === 'refused' || !holder || holder === item || canShare(rivals)) return item
+    if (item.is === 'rejected' || !holder || holder === item || canShare(rivals)) return item
     const isSameEntry = item.is === 'listed' && holder.is === 'listed' && item.account === holder.account
     if (isSameEntry) return item
     const taken = `user ${JSON.stringify(item.username)} belongs to Credential "${holder.credential}"`
     if (item.is === 'removed')
-      return refuse(item, 'Failed', `${taken}: delete Secret "${item.credential}${SECRET_SUFFIX}"`)
+      return reject(item, 'Failed', `${taken}: delete Secret "${item.credential}${SECRET_SUFFIX}"`)
     return holder.is === 'removed'
-      ? refuse(
+      ? reject(
           item,
           'Pending',
           `${taken}, which has left the list: this account starts when that one is revoked`,
         )
-      : refuse(item, 'Failed', `${taken}: choose another name`)
+      : reject(item, 'Failed', `${taken}: choose another name`)
   })
 }
 

@@ -17,7 +17,10 @@ interface Row {
   readonly warnings?: readonly string[]
 }
 
-/** All users of a level share its warnings. If the rows get too large, only the first has each warning in full. */
+/**
+ * All users of an access level share its warnings. If the rows get too large, only the first has each warning in
+ * full.
+ */
 export function shortenRepeatedWarnings<T extends Row>(rows: readonly T[]): readonly T[] {
   const all = rows.flatMap(({ warnings = [] }) => warnings)
   if (all.reduce((sum, warning) => sum + warning.length, 0) <= MAX_WARNING_CHARACTERS) return rows

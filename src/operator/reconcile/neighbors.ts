@@ -1,8 +1,8 @@
 /** Decides whether another AccountSet manages the same server. Hostnames cannot show that, so it compares server ids. */
 import type { AccountSet } from '../account-set.ts'
 
-/** The server that an AccountSet has reached last. */
-export interface Sighting {
+/** The server that an AccountSet last connected to. */
+export interface LastServer {
   /** Undefined if it has never reached one. */
   readonly serverId: string | undefined
   readonly seenAt: number
@@ -11,9 +11,9 @@ export interface Sighting {
 }
 
 /** Looks up the AccountSet that an ownership marker names. It is `unknown` until the operator has reconciled it. */
-export type FindNeighbor = (owner: string) => Sighting | 'missing' | 'unknown'
+export type FindNeighbor = (owner: string) => LastServer | 'missing' | 'unknown'
 
-export function nextSighting(before: Sighting | undefined, serverId: string, now: number): Sighting {
+export function nextLastServer(before: LastServer | undefined, serverId: string, now: number): LastServer {
   const hasChanged = before !== undefined && before.serverId !== serverId
   return { serverId, seenAt: now, changedAt: hasChanged ? now : before?.changedAt }
 }
@@ -21,7 +21,7 @@ export function nextSighting(before: Sighting | undefined, serverId: string, now
 /** While the answer is open, the status keeps its last one. A restart of the operator or the server then changes nothing. */
 export function managesSameServer(
   { status }: AccountSet,
-  own: Sighting | undefined,
+  own: LastServer | undefined,
   owner: string,
   neighbor: ReturnType<FindNeighbor>,
 ): boolean {

@@ -1,11 +1,11 @@
-/** How a pass begins: it finds the AccountSet, its Secrets and its database. */
+/** The start of a reconciliation: finds the AccountSet, its Secrets and its database. */
 import type { AccountSet } from '../account-set.ts'
 import type { AccountSecret } from '../kubernetes/account-secret.ts'
-import type { Keeper } from './database-cache.ts'
+import type { DatabaseCache } from './database-cache.ts'
 import { type Item, isSettled, match } from './match.ts'
 import type { FindNeighbor } from './neighbors.ts'
 import type { OperatorServices } from './services.ts'
-import { areTeamsSettled, hasTeams, type SeenTeams } from './teams/teams.ts'
+import { areTeamsSettled, hasTeams, type ObservedTeams } from './teams/teams.ts'
 
 /** What the watches have seen. It may be out of date. */
 export interface Watched {
@@ -14,13 +14,13 @@ export interface Watched {
   readonly secrets: readonly AccountSecret[] | undefined
   /** Some of its people's Secrets are missing there, because their namespace has too many. */
   readonly lacksPeople?: boolean
-  /** Fires when the watches have seen something newer, so that another pass is waiting. */
+  /** Fires when the watches have seen something newer, so that another reconciliation is waiting. */
   readonly outdated?: AbortSignal
   /** Without it, there is no other AccountSet. */
   readonly findNeighbor?: FindNeighbor
 }
 
-export interface Seen extends SeenTeams {
+export interface Observed extends ObservedTeams {
   readonly items: readonly Item[]
 }
 
@@ -31,13 +31,13 @@ export interface Seen extends SeenTeams {
 export async function observe(
   services: OperatorServices,
   watched: Watched,
-  keeper: Keeper,
+  databaseCache: DatabaseCache,
   isRetry: boolean,
-): Promise<Seen | undefined> {
+): Promise<Observed | undefined> {
   const watchedAccounts = watched.secrets?.filter(({ team }) => team === undefined)
   const teamSecrets = await findTeamSecrets(services, watched)
-  async function look(set: AccountSet, secrets: readonly AccountSecret[]): Promise<Seen> {
-    const server = await keeper.reach(set, isRetry)
+  async function observeWith(set: AccountSet, secrets: readonly AccountSecret[]): Promise<Observed> {
+    const server = await databaseCache.reach(set, isRetry)
     const findUsernameProblem = (name: string) => services.findUsernameProblem(set.spec.server.engine, name)
     return {
       set,
@@ -48,15 +48,15 @@ export async function observe(
   }
 
   if (watchedAccounts && !isRetry) {
-    const seen = await look(watched.set, watchedAccounts)
-    if (isSettled(seen.items) && areTeamsSettled(seen)) return seen
+    const observed = await observeWith(watched.set, watchedAccounts)
+    if (isSettled(observed.items) && areTeamsSettled(observed)) return observed
   }
   // The Secrets come first. Otherwise the Secret of an account that was added in between would look removed.
   // A list scans every Secret in the namespace. A new AccountSet needs none, because each write reads its Secret first.
   const isNew = watched.secrets?.length === 0 && watched.set.status?.users === undefined && !isRetry
   const secrets = isNew ? [] : await services.cluster.listSecrets(watched.set.metadata)
   const set = await services.cluster.getSet(watched.set.metadata)
-  return set && look(set, secrets)
+  return set && observeWith(set, secrets)
 }
 
 /** A list of them all would slow each mint. So the watch must do if it can, and each write reads its Secret first. */

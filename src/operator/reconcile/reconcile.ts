@@ -1,12 +1,12 @@
-/** One pass over one AccountSet: read, write the Secrets, converge the database, delete what has left, and report. */
+/** Reconciles one AccountSet: read, write the Secrets, converge the database, delete what was removed, and report. */
 import { describeError, isConflict } from '../../controller/call-error.ts'
 import type { AccountSet, UserStatus } from '../account-set.ts'
 import type { Converged, Repair } from '../database.ts'
-import { prepareQuestion, type ServerMemory, type Work } from './converge-options.ts'
-import type { Keeper } from './database-cache.ts'
-import { findOverlapping, isServed, type Known, type Served } from './desired-state.ts'
+import { prepareConvergeRequest, type ServerMemory, type Work } from './converge-options.ts'
+import type { DatabaseCache } from './database-cache.ts'
+import { findOverlapping, isServed, type Served, type StatusByCredential } from './desired-state.ts'
 import type { Item } from './match.ts'
-import { observe, type Seen, type Watched } from './observe.ts'
+import { type Observed, observe, type Watched } from './observe.ts'
 import { finishRemoval, rememberLocked } from './removal.ts'
 import { nextRemovals } from './removed-users.ts'
 import { listRepairs, openRepairLog, type RepairLog, recordRepairs } from './repair-log.ts'
@@ -20,29 +20,29 @@ import {
   type Problem,
   type Row,
   rowsOf,
-  statusOfRefused,
+  statusOfRejected,
   statusOfServed,
 } from './status.ts'
-import { type Accounted, askAndAccount } from './strays.ts'
-import { createRoster, type Roster } from './teams/scheduler.ts'
+import { type ConvergeOutcome, convergeAndLockStrays } from './strays.ts'
+import { createScheduler, type Scheduler } from './teams/scheduler.ts'
 import { beginTeams, hasTeams, NO_TEAMS, type TeamWork } from './teams/teams.ts'
 
-/** What a process remembers about an AccountSet between passes. Losing it costs only time. */
+/** What a process remembers about an AccountSet between reconciliations. Losing it costs only time. */
 export interface Memory extends ServerMemory {
-  readonly keeper: Keeper
-  /** Passes in a row that have left something to try again. */
+  readonly databaseCache: DatabaseCache
+  /** How many reconciliations in a row have left something to retry. */
   retries: number
   /** Only while the AccountSet has teams. */
-  roster?: Roster | undefined
+  scheduler?: Scheduler | undefined
   repairLog?: RepairLog | undefined
 }
 
 export interface Outcome {
-  /** The AccountSet after the pass. Undefined if it is gone. */
+  /** The AccountSet after the reconciliation. Undefined if it is gone. */
   readonly set: AccountSet | undefined
   /** Names the passwords whose sessions a Login waits for. Empty if there are none. */
   readonly overlap: string
-  /** How soon more of its people have their turn. */
+  /** The delay until the next batch of team members is due. */
   readonly peopleDelay?: number | undefined
 }
 
@@ -50,41 +50,41 @@ export interface Outcome {
 const QUIET_RETRIES = 5
 
 /** Never rejects. */
-export async function runPass(
+export async function reconcileAccountSet(
   services: OperatorServices,
   watched: Watched,
   memory: Memory,
 ): Promise<Outcome> {
   try {
-    const seen = await observe(services, watched, memory.keeper, memory.retries > 0)
-    return seen ? await apply(services, seen, memory, watched) : { set: undefined, overlap: '' }
+    const observed = await observe(services, watched, memory.databaseCache, memory.retries > 0)
+    return observed ? await apply(services, observed, memory, watched) : { set: undefined, overlap: '' }
   } catch (error) {
     memory.retries += 1
     return { set: await reportFailure(services, watched.set, memory, error), overlap: '' }
   }
 }
 
-/** The phases run in this order: the Secrets, the database, what has left the list, and the status. */
+/** The phases run in this order: the Secrets, the database, the removals, and the status. */
 async function apply(
   services: OperatorServices,
-  seen: Seen,
+  observed: Observed,
   memory: Memory,
   { outdated, findNeighbor }: Watched,
 ): Promise<Outcome> {
-  const teamWork = await beginTeamsIfAny(services, seen, memory)
-  const { items, failures } = await writeSecrets(services.cluster, seen.set, seen.items)
+  const teamWork = await beginTeamsIfAny(services, observed, memory)
+  const { items, failures } = await writeSecrets(services.cluster, observed.set, observed.items)
   const served = items.filter(isServed)
 
-  const repairLog = openRepairLog(memory.repairLog, seen.set)
+  const repairLog = openRepairLog(memory.repairLog, observed.set)
   memory.repairLog = repairLog
   const work = { items, teamWork, memory, repairLog, outdated, findNeighbor }
-  const { answer, strayUsers } = await convergeAndReport(services, seen, work)
-  if ('problem' in answer) memory.sighting ??= { serverId: undefined, seenAt: services.now() }
+  const { answer, strayUsers } = await convergeAndReport(services, observed, work)
+  if ('problem' in answer) memory.lastServer ??= { serverId: undefined, seenAt: services.now() }
   const { results = [], openUsers = [], otherUsers }: Partial<Converged> = 'problem' in answer ? {} : answer
-  const statuses = statusOfServed(seen.set, served, answer)
+  const statuses = statusOfServed(observed.set, served, answer)
 
   const teams = await teamWork.finish(answer)
-  const set = await rememberLocked(services, seen.set, served, statuses, results)
+  const set = await rememberLocked(services, observed.set, served, statuses, results)
   const users = await finishAccounts(services, set, items, statuses)
   if (otherUsers) memory.countedAt = services.now()
   const removed = nextRemovals(set, { items, teams, openUsers }, services.now())
@@ -100,39 +100,46 @@ async function apply(
 
   const rows = rowsOf(found)
   const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
-  const problem = findProblem(seen, answer, failure, rows)
+  const problem = findProblem(observed, answer, failure, rows)
   const written = await report(services, set, nextStatus(set, found, problem, services.now()))
 
   const mustRetry = problem || failures.length > 0 || rows.some(({ state }) => state === 'Pending')
   memory.retries = mustRetry ? memory.retries + 1 : 0
   // While the server cannot be used, the people wait for the next retry.
-  const peopleDelay = 'problem' in answer ? undefined : memory.roster?.nextDelay(services.now())
+  const peopleDelay = 'problem' in answer ? undefined : memory.scheduler?.nextDelay(services.now())
   return { set: written, overlap: nameOverlap(findOverlapping(served, statuses)), peopleDelay }
 }
 
-async function beginTeamsIfAny(services: OperatorServices, seen: Seen, memory: Memory): Promise<TeamWork> {
-  const needsRoster = hasTeams(seen.set) || seen.teamSecrets.length > 0
-  memory.roster = needsRoster ? (memory.roster ?? createRoster(services.resyncMs)) : undefined
-  return memory.roster ? beginTeams(services, seen, memory.roster) : NO_TEAMS
+async function beginTeamsIfAny(
+  services: OperatorServices,
+  observed: Observed,
+  memory: Memory,
+): Promise<TeamWork> {
+  const needsScheduler = hasTeams(observed.set) || observed.teamSecrets.length > 0
+  memory.scheduler = needsScheduler ? (memory.scheduler ?? createScheduler(services.resyncMs)) : undefined
+  return memory.scheduler ? beginTeams(services, observed, memory.scheduler) : NO_TEAMS
 }
 
 /** Converges the database, and reports the repairs even if a later call fails. */
 async function convergeAndReport(
   services: OperatorServices,
-  seen: Seen,
+  observed: Observed,
   work: Omit<Work, 'onRepair'>,
-): Promise<Accounted> {
-  const { set } = seen
+): Promise<ConvergeOutcome> {
+  const { set } = observed
   const writes: Repair[] = []
-  const question = prepareQuestion(services, seen, { ...work, onRepair: (write) => void writes.push(write) })
-  let accounted: Accounted | undefined
+  const request = prepareConvergeRequest(services, observed, {
+    ...work,
+    onRepair: (write) => void writes.push(write),
+  })
+  let outcome: ConvergeOutcome | undefined
   try {
-    accounted = await askAndAccount(services, set, question)
-    return accounted
+    outcome = await convergeAndLockStrays(services, set, request)
+    return outcome
   } finally {
     const repairs = mergeWrites(writes)
     recordRepairs(set, work.repairLog, repairs, services.now())
-    await reportRepairs(services, set, repairs, accounted?.causes)
+    await reportRepairs(services, set, repairs, outcome?.causes)
   }
 }
 
@@ -141,11 +148,11 @@ async function finishAccounts(
   services: OperatorServices,
   set: AccountSet,
   items: readonly Item[],
-  statuses: Known,
+  statuses: StatusByCredential,
 ): Promise<readonly UserStatus[]> {
   const users: UserStatus[] = []
   for (const item of items) {
-    const status = item.is === 'refused' ? statusOfRefused(item) : statuses.get(item.credential)
+    const status = item.is === 'rejected' ? statusOfRejected(item) : statuses.get(item.credential)
     const user = status && item.is === 'removed' ? await finishRemoval(services, set, item, status) : status
     if (user) users.push(user)
   }
@@ -154,7 +161,7 @@ async function finishAccounts(
 
 /** The most urgent problem of the AccountSet as a whole. `failure` is that of a write to a Secret. */
 function findProblem(
-  { server }: Seen,
+  { server }: Observed,
   answer: Answer,
   failure: Error | undefined,
   rows: readonly Row[],

@@ -1,4 +1,4 @@
-/** The end of an account that has left the list: once the database has locked its user, its Secret goes. */
+/** Finishes the removal of an account from the spec: once its user is locked, its Secret is deleted. */
 import { CallError } from '../../controller/call-error.ts'
 import { tidy } from '../../controller/report.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
@@ -6,7 +6,7 @@ import type { AccountSet, UserStatus } from '../account-set.ts'
 import type { UserResult } from '../database.ts'
 import { loginOf } from '../kubernetes/account-secret.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
-import { byCredential, isInUse, type Known, removalIdOf, type Served } from './desired-state.ts'
+import { byCredential, isInUse, removalIdOf, type Served, type StatusByCredential } from './desired-state.ts'
 import type { Item } from './match.ts'
 import { addRemovedUsers } from './removed-users.ts'
 import { announce, report } from './report.ts'
@@ -20,12 +20,12 @@ export async function rememberLocked(
   services: OperatorServices,
   set: AccountSet,
   served: readonly Served[],
-  statuses: Known,
+  statuses: StatusByCredential,
   results: readonly UserResult[],
 ): Promise<AccountSet> {
-  const known = byCredential(set.status?.users)
+  const lastStatus = byCredential(set.status?.users)
   const isGoing = ({ is, credential, secret }: Served) =>
-    is === 'removed' && !isInUse(secret, known) && statuses.get(credential)?.state === 'Applied'
+    is === 'removed' && !isInUse(secret, lastStatus) && statuses.get(credential)?.state === 'Applied'
   const staying = new Set(served.filter((item) => !isGoing(item)).map(({ username }) => username))
   const locked = served
     .filter((item) => !staying.has(item.username) && !wasNeverManaged(item, results))

@@ -3,7 +3,7 @@ import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { readRecord } from '../../credentials/secret/record.ts'
 import { type Identity, indexByUser, type OpenUser, type UserResult } from '../database.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
-import { isInUse, type Known, type Served } from './desired-state.ts'
+import { isInUse, type Served, type StatusByCredential } from './desired-state.ts'
 
 /** An account or a team member whose revoke is not applied yet. */
 export interface Revoking {
@@ -17,12 +17,12 @@ export interface Revoking {
 export function findRevokingAccounts(
   cluster: Cluster,
   served: readonly Served[],
-  known: Known,
+  lastStatus: StatusByCredential,
 ): readonly Revoking[] {
   return served.flatMap(({ is, credential, username, secret }) => {
     const { password } = secret
-    const before = known.get(credential)
-    const isLeaving = is === 'removed' && !isInUse(secret, known)
+    const before = lastStatus.get(credential)
+    const isLeaving = is === 'removed' && !isInUse(secret, lastStatus)
     const hasRevoke =
       password.is === 'revoked' || (password.is === 'live' && password.lastRevokeId !== undefined)
     const isApplied = before?.state === 'Applied' && before.secretVersion === secret.version

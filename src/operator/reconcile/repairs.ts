@@ -5,14 +5,14 @@ import type { Repair } from '../database.ts'
 import { announce, MAX_EVENTS } from './report.ts'
 import type { OperatorServices } from './services.ts'
 
-const isAboutRights = ({ change }: Repair): boolean => change === 'Privileges' || change === 'Role'
+const isAboutPrivileges = ({ change }: Repair): boolean => change === 'Privileges' || change === 'Role'
 
 /** One repair can take several writes. The first says what was wrong with the user, or with its privileges. */
 export function mergeWrites(writes: readonly Repair[]): readonly Repair[] {
   return [...Map.groupBy(writes, ({ username }) => username).values()].flatMap((ofUser) => {
-    const ofLogin = ofUser.find((write) => !isAboutRights(write))
-    const ofRights = ofLogin?.change === 'Dropped' ? undefined : ofUser.find(isAboutRights)
-    return [ofLogin, ofRights].filter((repair) => repair !== undefined)
+    const ofLogin = ofUser.find((write) => !isAboutPrivileges(write))
+    const ofPrivileges = ofLogin?.change === 'Dropped' ? undefined : ofUser.find(isAboutPrivileges)
+    return [ofLogin, ofPrivileges].filter((repair) => repair !== undefined)
   })
 }
 

@@ -1,4 +1,4 @@
-/** How a pass ends: the status, Events and log lines. */
+/** The end of a reconciliation: the status, Events and log lines. */
 import { isDeepStrictEqual } from 'node:util'
 import { type News, sendEvent } from '../../controller/report.ts'
 import { ACCOUNT_SET_API_VERSION, type AccountSet, type AccountSetStatus } from '../account-set.ts'

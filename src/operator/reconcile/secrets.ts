@@ -1,4 +1,4 @@
-/** A pass's writes to account Secrets. One that fails holds up no other account. */
+/** Writes the account Secrets. A write that fails does not block the other accounts. */
 import { CallError } from '../../controller/call-error.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import type { AccountSet } from '../account-set.ts'
@@ -9,7 +9,7 @@ import {
   withDeclaration,
 } from '../kubernetes/account-secret.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
-import { type Item, type Listed, needsWrite, refuse } from './match.ts'
+import { type Item, type Listed, needsWrite, reject } from './match.ts'
 
 /** Creates and updates the Secrets of the listed accounts. */
 export async function writeSecrets(cluster: Cluster, set: AccountSet, planned: readonly Item[]) {
@@ -22,7 +22,7 @@ export async function writeSecrets(cluster: Cluster, set: AccountSet, planned: r
       if (!(error instanceof CallError)) throw error
       failures.push(error)
       // A revoke must reach the database even if the Secret's annotations cannot be updated.
-      items.push(item.secret ? item : refuse(item, 'Pending', error.message))
+      items.push(item.secret ? item : reject(item, 'Pending', error.message))
     }
   }
   return { items, failures }
@@ -39,11 +39,11 @@ async function writeSecret(cluster: Cluster, set: AccountSet, item: Listed): Pro
       ? 'another object owns it, so rename the account'
       : `rename the account, delete the Secret, or hand it over with the label ${ACCOUNT_SET_LABEL}=${set.metadata.name}`
     const message = `Secret "${name}" exists, and this AccountSet did not create it: ${advice}`
-    return refuse({ ...item, secret: undefined }, 'Failed', message)
+    return reject({ ...item, secret: undefined }, 'Failed', message)
   }
   if (found?.team !== undefined) {
     const message = `Secret "${name}" belongs to the team ${found.team}: this account starts when that Secret is gone`
-    return refuse({ ...item, secret: undefined }, 'Pending', message)
+    return reject({ ...item, secret: undefined }, 'Pending', message)
   }
   if (found?.username !== undefined && found.username !== item.username)
     throw new CallError(`Secret "${name}" has just changed`, 409)

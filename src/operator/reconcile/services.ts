@@ -1,4 +1,4 @@
-/** What a pass works with. */
+/** The dependencies of a reconciliation. */
 import type { Deps } from '../../core/deps.ts'
 import type { ServerSpec } from '../account-set.ts'
 import type { Database, Endpoint } from '../database.ts'
@@ -7,10 +7,10 @@ import type { Cluster } from '../kubernetes/cluster.ts'
 export interface OperatorServices extends Pick<Deps, 'now' | 'log'> {
   readonly cluster: Cluster
   readonly openDatabase: (endpoint: Endpoint) => Database
-  /** Says why the server would refuse or cut this name. The text follows the name. */
+  /** Why the server would reject or truncate this name. The text follows the name. */
   readonly findUsernameProblem: (engine: ServerSpec['engine'], username: string) => string | undefined
   /** Differs in each process. */
   readonly instance: string
-  /** The longest time between two passes over an AccountSet, and between two reads of its admin Secret. */
+  /** The longest time between two reconciliations of an AccountSet, and between two reads of its admin Secret. */
   readonly resyncMs: number
 }

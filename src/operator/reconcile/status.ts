@@ -1,4 +1,4 @@
-/** How an AccountSet's status says what a pass has found. */
+/** Builds an AccountSet's status from the results of a reconciliation. */
 
 import { toTimestamp, visible } from '../../core/text.ts'
 import type {
@@ -12,8 +12,8 @@ import type {
   UserStatus,
 } from '../account-set.ts'
 import { type Converged, indexByUser, type ServerProblem, type UserResult } from '../database.ts'
-import { byCredential, type Known, type Served } from './desired-state.ts'
-import type { Refused } from './match.ts'
+import { byCredential, type Served, type StatusByCredential } from './desired-state.ts'
+import type { Rejected } from './match.ts'
 import { fitMessage, shortenRepeatedWarnings } from './message-size.ts'
 import { describeRepeatedRepairs } from './repair-log.ts'
 
@@ -39,12 +39,16 @@ export const readyCondition = (status: AccountSetStatus | undefined): Condition 
 export const repeatedRepairsCondition = (status: AccountSetStatus | undefined): Condition | undefined =>
   status?.conditions?.find(({ type }) => type === 'RepeatedRepairs')
 
-export function statusOfRefused({ credential, username, secret, state, message }: Refused): UserStatus {
+export function statusOfRejected({ credential, username, secret, state, message }: Rejected): UserStatus {
   return { credential, username, ...(secret && { secretVersion: secret.version }), state, message }
 }
 
 /** The status of each account that the database was to hear about, by Credential. */
-export function statusOfServed(set: AccountSet, served: readonly Served[], answer: Answer): Known {
+export function statusOfServed(
+  set: AccountSet,
+  served: readonly Served[],
+  answer: Answer,
+): StatusByCredential {
   const before = byCredential(set.status?.users)
   if ('problem' in answer)
     return byCredential(
@@ -97,7 +101,7 @@ function statusWithoutServer(item: Served, before: UserStatus | undefined, { mes
   return statusOfResult(item, before, { username, secretVersion: secret.version, state: 'Pending', message })
 }
 
-/** What a pass has found, apart from the conditions. */
+/** The results of a reconciliation, apart from the conditions. */
 export interface Found {
   readonly users?: readonly UserStatus[]
   readonly teams?: readonly TeamStatus[]

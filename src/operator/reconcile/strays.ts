@@ -1,11 +1,12 @@
 /**
- * Accounts for the users that have this AccountSet's note, and can log in, but have no entry. The operator locks one
- * only if it knows that its password has ended. Any other may belong to an AccountSet of the same name in another cluster.
+ * Handles the users that have this AccountSet's ownership marker and can log in, but have no entry. The operator
+ * locks one only if it knows that its password was revoked or has expired. Any other may belong to an AccountSet of
+ * the same name in another cluster.
  */
 import { parseTimestamp } from '../../core/text.ts'
 import { shortDigest } from '../../credentials/secret/value-location.ts'
 import type { AccountSet, Removals, StrayUser } from '../account-set.ts'
-import { indexByUser, type OpenUser, type Repair, type UserResult, type WantedUser } from '../database.ts'
+import { type DesiredUser, indexByUser, type OpenUser, type Repair, type UserResult } from '../database.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
 import { isMintedSinceRemoval, isMintedSinceTeamLeft } from './removed-users.ts'
 import { findOriginal, type Revoking, withRenamedUsers } from './renamed.ts'
@@ -15,17 +16,17 @@ import type { Answer } from './status.ts'
 
 const MAX_STRAYS = 20
 
-/** A user whose password has ended, and why. */
-interface Ended {
-  readonly wanted: WantedUser
+/** A user whose password was revoked or has expired, and why. */
+interface StrayToLock {
+  readonly desired: DesiredUser
   readonly cause: string
   /** The account or team member that had this user before a rename. */
   readonly original?: Revoking
 }
 
-export interface Question {
-  /** Converges the database with the pass's own users, and with these. */
-  readonly ask: (more: readonly WantedUser[]) => Promise<Answer>
+export interface ConvergeRequest {
+  /** Converges the database with the reconciliation's own users, and with these. */
+  readonly converge: (more: readonly DesiredUser[]) => Promise<Answer>
   readonly isListed: (username: string) => boolean
   readonly revoking: readonly Revoking[]
   /** Whether the answer covers the names in `status.removed`. */
@@ -33,7 +34,7 @@ export interface Question {
   readonly onRepair: (repair: Repair) => void
 }
 
-export interface Accounted {
+export interface ConvergeOutcome {
   readonly answer: Answer
   /** Those of the last status, if the server cannot be used. */
   readonly strayUsers: readonly StrayUser[]
@@ -41,42 +42,45 @@ export interface Accounted {
   readonly causes: ReadonlyMap<string, string>
 }
 
-export async function askAndAccount(
+export async function convergeAndLockStrays(
   services: OperatorServices,
   set: AccountSet,
-  question: Question,
-): Promise<Accounted> {
-  const { ask, isListed, revoking } = question
+  request: ConvergeRequest,
+): Promise<ConvergeOutcome> {
+  const { converge, isListed, revoking } = request
   const findUnlisted = (answer: Answer) =>
     'problem' in answer ? [] : (answer.openUsers ?? []).filter(({ username }) => !isListed(username))
 
-  const first = await ask([])
-  const ended: Ended[] = []
+  const first = await converge([])
+  const toLock: StrayToLock[] = []
   for (const user of findUnlisted(first).filter(({ foreign }) => !foreign)) {
-    const end = (await findRename(revoking, user)) ?? findEnd(set.status?.removed, user, services.now())
-    if (end) ended.push(end)
+    const stray =
+      (await findRename(revoking, user)) ?? findReasonToLock(set.status?.removed, user, services.now())
+    if (stray) toLock.push(stray)
   }
   const locking =
-    ended.length > 0 && (await isCurrent(services.cluster, set)) ? ended.slice(0, MAX_STRAYS) : []
-  const answer = locking.length > 0 ? await ask(locking.map(({ wanted }) => wanted)) : first
+    toLock.length > 0 && (await isCurrent(services.cluster, set)) ? toLock.slice(0, MAX_STRAYS) : []
+  const answer = locking.length > 0 ? await converge(locking.map(({ desired }) => desired)) : first
   const causes = new Map(
-    ended.flatMap(({ wanted, cause }) => (wanted.wasRevoked ? [[wanted.username, cause]] : [])),
+    toLock.flatMap(({ desired, cause }) => (desired.wasRevoked ? [[desired.username, cause]] : [])),
   )
   if ('problem' in answer) return { answer, strayUsers: set.status?.strayUsers ?? [], causes }
 
   const resultOf = indexByUser(answer.results)
-  const outcomes = ended.map((end) => ({ ...end, ...toOutcome(resultOf(end.wanted)) }))
-  for (const end of outcomes.filter(({ state }) => state === 'Applied'))
-    await reportLock(services, set, question, end)
-  const unfinished = outcomes.flatMap(({ state, ...end }) => (state === 'Applied' ? [] : { ...end, state }))
+  const outcomes = toLock.map((stray) => ({ ...stray, ...toOutcome(resultOf(stray.desired)) }))
+  for (const stray of outcomes.filter(({ state }) => state === 'Applied'))
+    await reportLock(services, set, request, stray)
+  const unfinished = outcomes.flatMap(({ state, ...stray }) =>
+    state === 'Applied' ? [] : { ...stray, state },
+  )
 
   const others = findUnlisted(answer).filter(
     ({ username, canLogIn, foreign }) =>
-      foreign || (canLogIn && !ended.some(({ wanted }) => wanted.username === username)),
+      foreign || (canLogIn && !toLock.some(({ desired }) => desired.username === username)),
   )
-  const warnings = [...others.map(toWarning), ...(question.isThorough ? [] : listLastForeign(set, isListed))]
+  const warnings = [...others.map(toWarning), ...(request.isThorough ? [] : listLastForeign(set, isListed))]
   const rows = [
-    ...unfinished.map(({ wanted: { username }, cause, state, message }) => ({
+    ...unfinished.map(({ desired: { username }, cause, state, message }) => ({
       username,
       state,
       message: `It had a password again, although ${cause}. ${message}`,
@@ -86,8 +90,8 @@ export async function askAndAccount(
   const strayUsers = rows.filter(
     (row, index) => rows.findIndex(({ username }) => username === row.username) === index,
   )
-  const renamed = unfinished.flatMap(({ original, wanted, state, message }) =>
-    original ? { original, newName: wanted.username, state, message } : [],
+  const renamed = unfinished.flatMap(({ original, desired, state, message }) =>
+    original ? { original, newName: desired.username, state, message } : [],
   )
   const results = withRenamedUsers(answer.results, renamed)
   return { answer: { ...answer, results }, strayUsers: strayUsers.slice(0, MAX_STRAYS), causes }
@@ -98,17 +102,21 @@ export async function isCurrent(cluster: Cluster, { metadata }: AccountSet): Pro
   return (await cluster.getSet(metadata))?.metadata.generation === metadata.generation
 }
 
-async function findRename(revoking: readonly Revoking[], user: OpenUser): Promise<Ended | undefined> {
+async function findRename(revoking: readonly Revoking[], user: OpenUser): Promise<StrayToLock | undefined> {
   const original = await findOriginal(revoking, user)
   if (original === undefined) return undefined
   const cause = `it was revoked as ${JSON.stringify(original.username)}`
-  return { wanted: toRevoked(user), cause, original }
+  return { desired: toRevoked(user), cause, original }
 }
 
-function findEnd(removed: Removals | undefined, user: OpenUser, now: number): Ended | undefined {
+function findReasonToLock(
+  removed: Removals | undefined,
+  user: OpenUser,
+  now: number,
+): StrayToLock | undefined {
   const { username, identity, passwordId, expiresAt = '' } = user
-  const again = (cause: string, revokeId?: string): Ended => ({
-    wanted: { ...toRevoked(user, revokeId), wasRevoked: true },
+  const again = (cause: string, revokeId?: string): StrayToLock => ({
+    desired: { ...toRevoked(user, revokeId), wasRevoked: true },
     cause,
   })
   const removal = removed?.users?.find((each) => each.username === username)
@@ -120,15 +128,15 @@ function findEnd(removed: Removals | undefined, user: OpenUser, now: number): En
   if (identity && removed?.teams?.includes(identity.team) && !isMintedSinceTeamLeft(removed, user))
     return again(`its team ${identity.team} has left the list`)
 
-  const deadline = parseTimestamp(expiresAt.replace(/\.\d+Z$/, 'Z'))
-  const hasExpired = deadline !== undefined && deadline <= now
-  return hasExpired ? { wanted: toRevoked(user), cause: `its password ended at ${expiresAt}` } : undefined
+  const expiryTime = parseTimestamp(expiresAt.replace(/\.\d+Z$/, 'Z'))
+  const hasExpired = expiryTime !== undefined && expiryTime <= now
+  return hasExpired ? { desired: toRevoked(user), cause: `its password ended at ${expiresAt}` } : undefined
 }
 
 function toRevoked(
   { username, identity, passwordId = '' }: OpenUser,
   id = shortDigest('removal', passwordId),
-): WantedUser {
+): DesiredUser {
   const revoke = { password: { is: 'revoked', id }, secretVersion: '' } as const
   const user = { username, ...(identity && { identity }), isRemoved: true, countsSessions: false }
   return { ...user, ...revoke, reread: async () => revoke }
@@ -144,11 +152,11 @@ const toOutcome = (result: UserResult | undefined) => ({
 async function reportLock(
   services: OperatorServices,
   set: AccountSet,
-  { onRepair }: Question,
-  { wanted, cause, original, isLeftAlone }: Ended & Pick<ReturnType<typeof toOutcome>, 'isLeftAlone'>,
+  { onRepair }: ConvergeRequest,
+  { desired, cause, original, isLeftAlone }: StrayToLock & Pick<ReturnType<typeof toOutcome>, 'isLeftAlone'>,
 ): Promise<void> {
-  const { username } = wanted
-  if (wanted.wasRevoked || isLeftAlone) return
+  const { username } = desired
+  if (desired.wasRevoked || isLeftAlone) return
   if (original) return onRepair({ username, change: 'Renamed' })
   const note = `The user ${JSON.stringify(username)} had a password again, although ${cause}. It is locked now. Unless you have restored the database, find out who has changed it.`
   await announce(services, set, { reason: 'UserLockedAgain', note, isWarning: true })
@@ -157,7 +165,10 @@ async function reportLock(
 const FOREIGN = 'This AccountSet has removed a user of that name, but the name can log in again.'
 
 /** Only some reconciliations look for these, so that a mint does not wait for that. */
-const listLastForeign = ({ status }: AccountSet, isListed: Question['isListed']): readonly StrayUser[] =>
+const listLastForeign = (
+  { status }: AccountSet,
+  isListed: ConvergeRequest['isListed'],
+): readonly StrayUser[] =>
   (status?.strayUsers ?? []).filter(
     ({ username, message }) => message.startsWith(FOREIGN) && !isListed(username),
   )

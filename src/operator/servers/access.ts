@@ -1,9 +1,9 @@
 /** What each kind of server must be able to do for `access` and `createDatabase`. */
 import type { Access } from '../account-set.ts'
-import type { Endpoint, LevelRights, Repair } from '../database.ts'
+import type { Endpoint, LevelPrivileges, Repair } from '../database.ts'
 
 /** What an AccountSet asks of the application's database. */
-export interface Wish {
+export interface DesiredAccess {
   readonly database: string
   /** They differ from each other, and from `database`. */
   readonly additionalDatabases: readonly string[]
@@ -12,11 +12,11 @@ export interface Wish {
   readonly levels: readonly Access[]
   /** The roles that its accounts name in `role`. */
   readonly roles: readonly string[]
-  /** The roles that the entries with each level add in `memberOf`. */
+  /** The roles that the entries with each access level add in `memberOf`. */
   readonly memberOf: Readonly<Record<Exclude<Access, 'owner'>, readonly string[]>>
 }
 
-export const databasesOf = ({ database, additionalDatabases }: Wish): readonly string[] => [
+export const databasesOf = ({ database, additionalDatabases }: DesiredAccess): readonly string[] => [
   database,
   ...additionalDatabases,
 ]
@@ -30,7 +30,7 @@ export function listDatabasesOf(
   return [...new Set(names.map((name) => (lowersNames ? name.toLowerCase() : name)))]
 }
 
-/** A preparation has failed in this one of the wish's databases. `cause` says why. */
+/** A preparation has failed in this database. `cause` says why. */
 export class DatabaseFailure extends Error {
   readonly database: string
   constructor(database: string, cause: unknown) {
@@ -51,50 +51,50 @@ export async function inEachDatabase(
 }
 
 export interface FoundLevel {
-  /** What the level stands for, in the words of an account. Absent until the server has its role. */
-  readonly rights?: LevelRights | undefined
-  /** A preparation has given the level its rights, or it needs none. */
+  /** What the access level resolves to, in the fields of an account. Absent until the server has its role. */
+  readonly privileges?: LevelPrivileges | undefined
+  /** A preparation has granted the access level its privileges, or it needs no preparation. */
   readonly isReady: boolean
-  /** Why the operator must not use the level's role, and what to do. */
-  readonly refusal?: string | undefined
+  /** Why the operator must not use the role of the access level, and what to do. */
+  readonly rejection?: string | undefined
 }
 
 export interface FoundAccess {
-  /** The notes say that this server has had each database. Only `createDatabase` writes that. */
+  /** The markers record that this server has had each database. Only `createDatabase` writes that. */
   readonly hasSeenDatabase: boolean
-  /** Changes when a database is dropped or created, if the levels depend on that. */
+  /** Changes when a database is dropped or created, if the access levels depend on that. */
   readonly databaseId?: string | undefined
   readonly levels: Readonly<Record<Access, FoundLevel>>
 }
 
 /** What a preparation has found in the database. */
 export interface LevelReport {
-  /** Why the level's accounts cannot do their work, and what to do. */
+  /** Why the accounts with this access level cannot do their work, and what to do. */
   readonly failure?: string | undefined
   readonly warnings: readonly string[]
-  /** What the level cannot read or write. Unlike the warnings, its own users may see this. */
+  /** What the access level cannot read or write. Unlike the warnings, its own users may see this. */
   readonly missingRights?: readonly string[] | undefined
-  /** These concern single users of the level, by their name. */
+  /** Warnings for individual users of the access level, by username. */
   readonly warningsOfUsers?: ReadonlyMap<string, string> | undefined
-  /** The roles in `memberOf` that no further user may have together with this level. */
+  /** The roles in `memberOf` that no further user may have together with this access level. */
   readonly withheldRoles?: readonly string[] | undefined
-  /** Something was busy, so the next pass should look again. */
+  /** An object was locked, so the next reconciliation should try again. */
   readonly isUnfinished?: boolean | undefined
 }
 
 export type LevelReports = { readonly [level in Access]?: LevelReport }
 
 export interface AccessCalls {
-  /** False if a level is only a list of privileges. */
+  /** False if an access level is only a list of privileges. */
   readonly hasLevelRoles: boolean
   /** One query, which the database's owner cannot hold up. */
-  readonly findAccess: (wish: Wish) => Promise<FoundAccess>
+  readonly findAccess: (desiredAccess: DesiredAccess) => Promise<FoundAccess>
   /**
    * Creates what is missing, and writes nothing otherwise. It can take long, so it opens its own connections, one at a
    * time. They end when `signal` fires. `onRepair` hears of each write that restores one of the operator's roles.
    */
   readonly prepare: (
-    wish: Wish,
+    desiredAccess: DesiredAccess,
     signal: AbortSignal,
     onRepair: (repair: Repair) => void,
   ) => Promise<LevelReports>

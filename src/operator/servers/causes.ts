@@ -2,15 +2,15 @@
 import type { Endpoint, HostAndPort } from '../database.ts'
 import {
   Blocked,
+  ConnectionLimit,
   connectionFailed,
   Denied,
   hasNoTls,
-  LoginLimit,
   Missing,
   nameOf,
   notPrepared,
   Outage,
-  Refusal,
+  Rejection,
   readOnly,
   safeMessage,
   WrongPassword,
@@ -35,7 +35,7 @@ export interface ErrorTable {
   readonly codeOf: (error: unknown) => string | number | undefined
 }
 
-export interface Occasion {
+export interface ErrorContext {
   readonly endpoint: Endpoint
   readonly host: HostAndPort
   readonly isLogin: boolean
@@ -43,46 +43,47 @@ export interface Occasion {
   readonly secrets?: readonly (string | undefined)[]
 }
 
-interface Parts extends Occasion {
+interface Parts extends ErrorContext {
   readonly error: unknown
   /** The server's message, without secrets. */
-  readonly said: string
+  readonly serverMessage: string
   readonly remedy: string
 }
 
-const quote = ({ said, remedy }: Parts): string => `The server said: ${said}. ${remedy}`.trim()
+const quote = ({ serverMessage, remedy }: Parts): string =>
+  `The server said: ${serverMessage}. ${remedy}`.trim()
 
-const refusedLogin = ({ host, said, remedy }: Parts): string =>
-  `The server ${nameOf(host)} refused the operator's login: ${said}. ${remedy}`.trim()
+const describeRejectedLogin = ({ host, serverMessage, remedy }: Parts): string =>
+  `The server ${nameOf(host)} refused the operator's login: ${serverMessage}. ${remedy}`.trim()
 
 const ERRORS = {
   wrongPassword(parts: Parts) {
     const remedy = ['Check the Secret in server.adminSecret.', parts.endpoint.passwordHint, parts.remedy]
     return new WrongPassword(
       'LoginRefused',
-      refusedLogin({ ...parts, remedy: remedy.filter(Boolean).join(' ') }),
+      describeRejectedLogin({ ...parts, remedy: remedy.filter(Boolean).join(' ') }),
     )
   },
-  loginRefused: (parts: Parts) => new Outage('LoginRefused', refusedLogin(parts)),
-  loginLimit: (parts: Parts) => new LoginLimit('LoginRefused', refusedLogin(parts)),
-  full: (parts: Parts) => new Outage('Unreachable', refusedLogin(parts)),
-  lost: ({ host, error, said }: Parts) => connectionFailed(host, error, said),
+  loginRefused: (parts: Parts) => new Outage('LoginRefused', describeRejectedLogin(parts)),
+  connectionLimit: (parts: Parts) => new ConnectionLimit('LoginRefused', describeRejectedLogin(parts)),
+  full: (parts: Parts) => new Outage('Unreachable', describeRejectedLogin(parts)),
+  lost: ({ host, error, serverMessage }: Parts) => connectionFailed(host, error, serverMessage),
   noTls: ({ host }: Parts) => hasNoTls(host),
   readOnly: (parts: Parts) => readOnly(parts.host, quote(parts)),
   notPrepared: (parts: Parts) => notPrepared(parts.host, quote(parts)),
   blocked: (parts: Parts) => new Blocked('Pending', `${parts.remedy} ${quote({ ...parts, remedy: '' })}`),
   denied: (parts: Parts) => new Denied('Failed', quote(parts)),
   missing: (parts: Parts) => new Missing('Pending', quote(parts)),
-  refused: (parts: Parts) => new Refusal('Failed', quote(parts)),
+  rejected: (parts: Parts) => new Rejection('Failed', quote(parts)),
 }
 
 const UNKNOWN = {
   ofDriver: { is: 'lost' },
   atLogin: { is: 'loginRefused', remedy: "Look for the reason in the server's log." },
-  ofStatement: { is: 'refused', remedy: 'Correct the account or the server.' },
+  ofStatement: { is: 'rejected', remedy: 'Correct the account or the server.' },
 } as const
 
-export function explain(table: ErrorTable, error: unknown, occasion: Occasion): Outage | Refusal {
+export function explain(table: ErrorTable, error: unknown, context: ErrorContext): Outage | Rejection {
   if (error instanceof Outage) return error
   const code = table.codeOf(error)
   // The safe message will not do here, because a password can contain the words that a row looks for.
@@ -90,11 +91,11 @@ export function explain(table: ErrorTable, error: unknown, occasion: Occasion): 
 
   function fits({ codes, says, atLogin }: Cause): boolean {
     const hasCode = code === undefined ? codes === undefined : codes?.includes(code) === true
-    return hasCode && (says?.test(message) ?? true) && (occasion.isLogin || !atLogin)
+    return hasCode && (says?.test(message) ?? true) && (context.isLogin || !atLogin)
   }
-  const ofServer = occasion.isLogin ? UNKNOWN.atLogin : UNKNOWN.ofStatement
+  const ofServer = context.isLogin ? UNKNOWN.atLogin : UNKNOWN.ofStatement
   const cause: Cause = table.causes.find(fits) ?? (code === undefined ? UNKNOWN.ofDriver : ofServer)
 
-  const said = safeMessage(error, [occasion.endpoint.password, ...(occasion.secrets ?? [])])
-  return ERRORS[cause.is]({ ...occasion, error, said, remedy: cause.remedy ?? '' })
+  const serverMessage = safeMessage(error, [context.endpoint.password, ...(context.secrets ?? [])])
+  return ERRORS[cause.is]({ ...context, error, serverMessage, remedy: cause.remedy ?? '' })
 }

@@ -3,36 +3,40 @@ import type { Endpoint, HostAndPort, Identity, PeopleFilter, Scope } from '../da
 import type { AccessCalls } from './access.ts'
 
 /** A membership in a role, or a privilege on one database. */
-export type Right = { readonly memberOf: string } | { readonly privilege: string; readonly database: string }
+export type Privilege =
+  | { readonly memberOf: string }
+  | { readonly privilege: string; readonly database: string }
 
-/** What the operator stores in the database beside each user. It holds no secret. */
-export interface Note {
+/**
+ * What the operator stores in the database for each user. It holds no secret. The property names are a stored format.
+ */
+export interface OwnershipMarker {
   /** The AccountSet that has created or adopted the user. */
   readonly owner: string
-  /** Only for one of a team's people. Version 0.3.0 ignores it, and leaves it out when it writes the note. */
+  /** Only for a team member. Version 0.3.0 ignores it, and leaves it out when it writes the marker. */
   readonly identity?: Identity | undefined
   /** The AccountSet that owned the user before. */
   readonly formerOwner?: string | undefined
   /** The password that the user has. Absent while the user is locked. */
   readonly passwordId?: string | undefined
-  /** That password's deadline. With it, the operator can end a password whose Secret is lost. */
+  /** That password's expiry time. With it, the operator can revoke a password whose Secret is lost. */
   readonly expiresAt?: string | undefined
   /** For a team member: when the operator set that password, in milliseconds. */
   readonly passwordSetAt?: number | undefined
   /** PostgreSQL: the admin user could read that password's verifier, so the operator undoes a change of it. */
   readonly enforcesVerifier?: true | undefined
-  /** The last revoke whose sessions have all ended. */
+  /** The last revocation whose sessions have all been terminated. */
   readonly revokeId?: string | undefined
   /** A revoke that has begun. It must finish before an unlock, even if the Secret no longer remembers it. If it equals `revokeId`, only stored code is left. */
   readonly unfinishedRevokeId?: string | undefined
   /** With `dualPassword`, in place of `passwordId`: the Credential that each password belongs to. */
   readonly passwords?: readonly { readonly credential: string; readonly id: string }[] | undefined
-  /** With `dualPassword`: each account's last revoke whose sessions have all ended. */
+  /** With `dualPassword`: each account's last revocation whose sessions have all been terminated. */
   readonly revokeIds?: readonly string[] | undefined
   /** The role that the operator has made the user act as. */
   readonly role?: string | undefined
-  /** The rights that the operator has granted. It takes away no others. */
-  readonly rights?: readonly Right[] | undefined
+  /** The privileges that the operator has granted. It revokes no others. */
+  readonly rights?: readonly Privilege[] | undefined
   /** The ids of the settings that the operator has copied to the user, or that the user had when it was adopted. */
   readonly settings?: readonly string[] | undefined
   /** The operator has created the user, and gives it the settings of its role. Users of 0.4.0 and older lack this. */
@@ -51,8 +55,8 @@ export interface Setting {
   readonly database?: string | undefined
 }
 
-/** A note as the server stores it. */
-export interface NoteRow {
+/** An ownership marker as the server stores it. `note` is the name of the column in mintonce.users. */
+export interface MarkerRow {
   readonly username: string
   readonly note: string
   readonly canLogIn: boolean | number
@@ -75,7 +79,7 @@ export interface FoundRole {
   readonly canLogIn: boolean
   /** PostgreSQL: it owns a database or a table. */
   readonly isOwner?: boolean
-  /** PostgreSQL: those of the roles in the same answer whose rights it has. */
+  /** PostgreSQL: those of the roles in the same answer whose privileges it has. */
   readonly includes?: readonly string[]
   /** PostgreSQL: the server's own roles of which it is a member, at any depth. */
   readonly predefinedRoles?: readonly string[]
@@ -84,21 +88,21 @@ export interface FoundRole {
 }
 
 /** Stands for a way to log in that the server cannot keep beside a minted password. */
-export const UNKEEPABLE = 'unkeepable'
+export const UNRETAINABLE = 'unkeepable'
 
 /** A user as the server has it. Never log or show this: it may have the verifier. */
 export interface FoundUser {
   /** Why the operator must not adopt this user or give it a password. */
-  readonly unfit?: 'superuser' | 'ownLogin' | 'otherHost' | 'levelRole' | undefined
+  readonly ineligibility?: 'superuser' | 'adminUser' | 'otherHost' | 'levelRole' | undefined
   /** It can manage other users, so the operator must not adopt it. */
   readonly managesUsers?: boolean | undefined
-  /** What an administrator must do before the operator's login can lock this user. */
+  /** What an administrator must do before the admin user can lock this user. */
   readonly cannotBeLocked?: string | undefined
   /** On MySQL and MariaDB: at every host that has this name. */
   readonly isLocked: boolean
   /** MySQL and MariaDB: the hosts at which this name is not locked. */
   readonly openHosts?: readonly string[] | undefined
-  readonly note?: Note | undefined
+  readonly marker?: OwnershipMarker | undefined
   /** PostgreSQL: the verifier, if the admin user can read it. Unlike `verifier`, a difference causes only a warning. */
   readonly observedVerifier?: string | undefined
   /** Absent if the server does not show it. Empty if the user has any other way to log in, or an expired password. */
@@ -106,10 +110,10 @@ export interface FoundUser {
   /** MySQL and MariaDB: the verifiers of all its passwords, or only `UNKEEPABLE`. */
   readonly verifiers?: readonly string[] | undefined
   /** With `UNKEEPABLE`: the reason and a remedy, as sentences. */
-  readonly whyUnkeepable?: string | undefined
+  readonly whyUnretainable?: string | undefined
   /** MySQL and MariaDB: its password has expired, or a setting that comes with a mint is missing. */
   readonly lacksPasswordSettings?: boolean | undefined
-  /** The user's authentication plug-in, if a mint would replace it. */
+  /** The user's authentication plugin, if a mint would replace it. */
   readonly otherPlugin?: string | undefined
   /** The server's default would expire its password by age. */
   readonly hasLifetime?: boolean | undefined
@@ -117,55 +121,55 @@ export interface FoundUser {
   readonly lifetimeWarning?: string | undefined
   /** PostgreSQL: it has an attribute such as BYPASSRLS. The text is for a user with `read` or `write`, and has a remedy. */
   readonly attributeWarning?: string | undefined
-  /** In milliseconds, or infinite. Absent if the server has no deadlines. */
+  /** In milliseconds, or infinite. Absent if the server has no expiry times. */
   readonly validUntil?: number | undefined
   /** The roles that its sessions start as. The one for all databases has no `database`. */
   readonly actsAs: readonly { readonly role: string; readonly database?: string | undefined }[]
   readonly settings?: readonly Setting[] | undefined
-  /** The settings of each role in `rights`. A session does not get them. */
+  /** The settings of each role in `privileges`. A session does not get them. */
   readonly settingsOfRoles?: ReadonlyMap<string, readonly Setting[]> | undefined
   /** The settings of the databases that each of those roles owns. */
   readonly settingsOfDatabases?: ReadonlyMap<string, readonly Setting[]> | undefined
-  readonly rights: readonly Right[]
-  /** MySQL and MariaDB: it has a grant on a pattern of names, which `rights` leaves out. The text has a remedy. */
+  readonly privileges: readonly Privilege[]
+  /** MySQL and MariaDB: it has a grant on a pattern of names, which `privileges` leaves out. The text has a remedy. */
   readonly wildcardWarning?: string | undefined
-  /** Those of `rights` that a new session does not get. */
-  readonly inactiveRights?: readonly Right[] | undefined
+  /** Those of `privileges` that a new session does not get. */
+  readonly inactivePrivileges?: readonly Privilege[] | undefined
 }
 
-/** One change of a user. A step with a `note` stores that too. */
+/** One change of a user. A step with a `marker` stores that too. */
 export type Change =
   /** The new user is locked, and has no usable password. */
-  | { readonly do: 'create'; readonly note: Note }
-  /** The least statement that keeps the user out, at every host. No password policy can refuse it. */
+  | { readonly do: 'create'; readonly marker: OwnershipMarker }
+  /** The minimal statement that locks the user, at every host. No password policy can reject it. */
   | { readonly do: 'lock'; readonly sparesOtherHosts?: true }
   /** The user stays locked. */
-  | { readonly do: 'removePassword'; readonly note: Note }
+  | { readonly do: 'removePassword'; readonly marker: OwnershipMarker }
   | { readonly do: 'removeLifetime' }
-  | { readonly do: 'note'; readonly note: Note }
-  | { readonly do: 'grant' | 'takeAway'; readonly rights: readonly Right[] }
+  | { readonly do: 'writeMarker'; readonly marker: OwnershipMarker }
+  | { readonly do: 'grant' | 'revokePrivileges'; readonly privileges: readonly Privilege[] }
   /** Also removes the user's roles in these `databases`. */
   | { readonly do: 'actAs'; readonly role: string | undefined; readonly databases: readonly string[] }
-  /** The server may refuse single settings, which the user then lacks. */
+  /** The server may reject individual settings, which the user then lacks. */
   | {
       readonly do: 'copySettings'
       readonly reset: readonly Setting[]
       readonly set: readonly Setting[]
-      readonly note: Note
+      readonly marker: OwnershipMarker
     }
-  /** One statement sets the verifier and the deadline, unlocks, and removes every other password. */
+  /** One statement sets the verifier and the expiry time, unlocks the user, and removes every other password. */
   | {
       readonly do: 'setPassword'
       readonly verifier: string
       readonly validUntil: number
-      readonly note: Note
+      readonly marker: OwnershipMarker
     }
   /** With `dualPassword`: one statement leaves the user exactly these verifiers, the newest last. It can be repeated. */
   | {
       readonly do: 'setPasswords'
       readonly verifiers: readonly string[]
       readonly isLocked: boolean
-      readonly note: Note
+      readonly marker: OwnershipMarker
     }
   | { readonly do: 'unlock' }
 
@@ -194,7 +198,7 @@ export interface StoredCode {
   readonly remedy: string
 }
 
-/** A user whose rights some stored code runs with. */
+/** A user whose privileges some stored code runs with. */
 export interface Definer {
   readonly username: string
   /** One example, such as "the view `totals`". It is an event, if the user has one. */
@@ -205,26 +209,26 @@ export interface Definer {
 
 /** What the server says about itself. It leads only to warnings. */
 export interface Survey {
-  /** False also if the server does not tell the login. */
+  /** Also false if the admin user cannot find out. */
   readonly isDatabaseMissing: boolean
   /** The replicas, or the other nodes of its cluster, that are connected to it. */
   readonly otherServers: number
   /** These concern every user. */
   readonly warnings: readonly string[]
   /** The users that may not connect to the database, each with its warning. */
-  readonly shutOut?: ReadonlyMap<string, string>
+  readonly cannotConnect?: ReadonlyMap<string, string>
   /** MySQL and MariaDB, if the survey was asked for them. They may be a minute old. */
   readonly definers?: readonly Definer[]
 }
 
 export type MutexAnswer =
   | { readonly is: 'taken' }
-  /** The server has no named locks, or a login other than the operator's holds this one. */
+  /** The server has no named locks, or a user other than the admin user holds this one. */
   | { readonly is: 'unavailable' }
-  /** A connection of the operator's login holds it, or did a moment ago. */
+  /** A connection of the admin user holds it, or did a moment ago. */
   | { readonly is: 'held'; readonly by?: { readonly id: number; readonly silentSeconds: number } | undefined }
 
-/** One connection as the administrator. Its calls reject with a `Refusal` or an `Outage`. */
+/** One connection as the admin user. Its calls throw a `Rejection` or an `Outage`. */
 export interface Connection extends AccessCalls {
   /** Equal for two connections to the same running server. */
   readonly serverId: string
@@ -232,16 +236,19 @@ export interface Connection extends AccessCalls {
   readonly lowersDatabaseNames: boolean
   /** Rejects if the server is read-only. */
   readonly requireWritable: () => Promise<void>
-  /** Rejects if the login lacks a right that a revoke needs. Only with `allowOpenSessions` can `endsSessions` be false. */
-  readonly checkLogin: () => Promise<{ readonly endsSessions: boolean }>
+  /**
+   * Rejects if the admin user lacks a privilege that a revocation needs. `canTerminateSessions` can be false only with
+   * `allowOpenSessions`.
+   */
+  readonly checkAdminUser: () => Promise<{ readonly canTerminateSessions: boolean }>
   /** Needs the same few queries for any number of names. */
   readonly findUsers: (usernames: readonly string[]) => Promise<ReadonlyMap<string, FoundUser>>
-  /** The notes that match `openNotesIn`. */
-  readonly findOpenNotes: (
+  /** The markers that match `openMarkersIn`. */
+  readonly findOpenMarkers: (
     owner: string,
     scope: Scope,
     people?: readonly PeopleFilter[],
-  ) => Promise<readonly NoteRow[]>
+  ) => Promise<readonly MarkerRow[]>
   /** Much cheaper than `findUsers`. */
   readonly findAccounts: (usernames: readonly string[]) => Promise<readonly AccountRow[]>
   /** The users without this owner's marker that can log in to one of the databases. Without any database, to the server. */
@@ -266,8 +273,8 @@ export interface Connection extends AccessCalls {
   readonly findSessions: (usernames: readonly string[]) => Promise<readonly Session[]>
   /** All connections to the server, of any user. */
   readonly findPeers: () => Promise<readonly Peer[]>
-  /** Does not wait for their end. */
-  readonly endSessions: (ids: readonly number[]) => Promise<void>
+  /** Does not wait for the sessions to exit. */
+  readonly terminateSessions: (ids: readonly number[]) => Promise<void>
   /** Tries to take the named lock, which ends with the connection. */
   readonly tryMutex: (name: string) => Promise<MutexAnswer>
   readonly releaseMutex: (name: string) => Promise<void>
@@ -306,5 +313,5 @@ export const CONNECT_MS = 15_000
 export const QUERY_MS = 20_000
 /** How long a statement waits for another transaction. */
 export const LOCK_WAIT_SECONDS = 2
-/** The server ends a silent connection, so that an operator that has vanished does not keep its lock. */
+/** The server closes an idle connection, so that an operator that has vanished does not keep its lock. */
 export const IDLE_SECONDS = 120

@@ -7,23 +7,26 @@ import { visible } from '../../core/text.ts'
 import { timeLimit, whenAborted } from '../../core/time-limit.ts'
 import type { HostAndPort, ServerProblem } from '../database.ts'
 
-/** One user cannot be put right. The connection still works, and the message is safe to show. */
-export class Refusal extends Error {
+/** An operation on one user has failed. The connection still works, and the message is safe to show. */
+export class Rejection extends Error {
   readonly state: 'Pending' | 'Failed'
-  constructor(state: Refusal['state'], message: string) {
+  constructor(state: Rejection['state'], message: string) {
     super(message)
     this.state = state
   }
 }
 
 /** Another transaction is in the way of a statement. */
-export class Blocked extends Refusal {}
+export class Blocked extends Rejection {}
 
-/** The login lacks a right for a statement. The code that sent the statement knows which, and adds the remedy. */
-export class Denied extends Refusal {}
+/**
+ * The admin user lacks a privilege for a statement. The code that sent the statement knows which, and adds the
+ * remedy.
+ */
+export class Denied extends Rejection {}
 
 /** The session, the database or the procedure does not exist. */
-export class Missing extends Refusal {}
+export class Missing extends Rejection {}
 
 /** The server cannot be used. The message is safe to show. */
 export class Outage extends Error {
@@ -34,27 +37,27 @@ export class Outage extends Error {
   }
 }
 
-/** The server has refused the login's password. */
+/** The server has rejected the admin password. */
 export class WrongPassword extends Outage {}
 
-/** The login may not have another connection. */
-export class LoginLimit extends Outage {}
+/** The admin user has reached its connection limit. */
+export class ConnectionLimit extends Outage {}
 
-/** The login lacks a right that a revoke needs, but it can safely end the sessions that it sees. */
+/** The admin user lacks a privilege that a revocation needs, but it can safely terminate the sessions that it sees. */
 export class PartlyPrepared extends Outage {}
 
-/** Waits for the work, and returns its refusal if there is one. Any other error passes. */
-export async function refusalOf(work: Promise<unknown>): Promise<Refusal | undefined> {
+/** Waits for the work, and returns its `Rejection` if there is one. Any other error is rethrown. */
+export async function rejectionOf(work: Promise<unknown>): Promise<Rejection | undefined> {
   try {
     await work
     return undefined
   } catch (error) {
-    if (error instanceof Refusal) return error
+    if (error instanceof Rejection) return error
     throw error
   }
 }
 
-const LOGIN_PAGE = 'docs/account-sets-login.md'
+const ADMIN_USER_PAGE = 'docs/account-sets-login.md'
 
 export function nameOf({ host, port, address = host }: HostAndPort): string {
   const name = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
@@ -65,12 +68,14 @@ export function nameOf({ host, port, address = host }: HostAndPort): string {
 export const readOnly = (host: HostAndPort, why: string): Outage =>
   new Outage('ReadOnly', `The server ${nameOf(host)} is read-only. ${why}`)
 
-export function notPrepared(host: HostAndPort, what: string, { endsSessions = false } = {}): Outage {
-  const message = `The server ${nameOf(host)} is not prepared (see ${LOGIN_PAGE}). ${what}`
-  return endsSessions ? new PartlyPrepared('NotPrepared', message) : new Outage('NotPrepared', message)
+export function notPrepared(host: HostAndPort, what: string, { canTerminateSessions = false } = {}): Outage {
+  const message = `The server ${nameOf(host)} is not prepared (see ${ADMIN_USER_PAGE}). ${what}`
+  return canTerminateSessions
+    ? new PartlyPrepared('NotPrepared', message)
+    : new Outage('NotPrepared', message)
 }
 
-export const cannotEndSessions = (host: HostAndPort, grant: string): Outage =>
+export const cannotTerminateSessions = (host: HostAndPort, grant: string): Outage =>
   notPrepared(
     host,
     `The login cannot end sessions. Run as an administrator: ${grant} If nobody may grant that, see server.allowOpenSessions on that page.`,
@@ -82,29 +87,33 @@ export const hasNoTls = (host: HostAndPort): Outage =>
     `The server ${nameOf(host)} does not offer TLS. Turn it on there, or set server.tls.mode to disable.`,
   )
 
-/** Describes an error of the network or of TLS. `said` must be free of secrets. */
-export function connectionFailed(host: HostAndPort, error: unknown, said: string): Outage {
+/** Describes a network or TLS error. `serverMessage` must be free of secrets. */
+export function connectionFailed(host: HostAndPort, error: unknown, serverMessage: string): Outage {
   const server = nameOf(host)
   const code = codeOf(error) ?? ''
   // mysql2 gives every failure during the TLS handshake the same code, also a lost connection.
-  const isLost = (error instanceof Error && 'syscall' in error) || said.includes('socket disconnected')
-  const isAboutTls = isUntrusted(code) || /SSL|TLS/.test(code) || said.includes('certificate')
+  const isLost =
+    (error instanceof Error && 'syscall' in error) || serverMessage.includes('socket disconnected')
+  const isAboutTls = isUntrusted(code) || /SSL|TLS/.test(code) || serverMessage.includes('certificate')
   if (isAboutTls && !isLost) {
-    const hasOtherName = /does not match certificate|does not contain a DNS name/.test(said)
+    const hasOtherName = /does not match certificate|does not contain a DNS name/.test(serverMessage)
     const advice = hasOtherName
       ? 'Use a name that the certificate has. To check only its CA, set server.tls.mode to verify-ca.'
       : 'Check server.tls.caSecret, and any client certificate. To encrypt without verifying the server, set server.tls.mode to require.'
     // Node adds advice about its own flags.
-    const why = said.replace(/; if the root CA is installed locally.*/, '')
+    const why = serverMessage.replace(/; if the root CA is installed locally.*/, '')
     return new Outage('CertificateRefused', `TLS with the server ${server} failed: ${why}. ${advice}`)
   }
   const advice =
     'Check the host, the port and the engine, that the server runs, and that the operator may connect to it.'
-  return new Outage('Unreachable', `The server ${server} cannot be reached: ${said || code}. ${advice}`)
+  return new Outage(
+    'Unreachable',
+    `The server ${server} cannot be reached: ${serverMessage || code}. ${advice}`,
+  )
 }
 
 /** Rejects with an `Outage` when the time is over. The caller must then close the connection. */
-export async function inTime<T>(host: HostAndPort, milliseconds: number, work: Promise<T>): Promise<T> {
+export async function withTimeout<T>(host: HostAndPort, milliseconds: number, work: Promise<T>): Promise<T> {
   const limit = timeLimit(milliseconds)
   try {
     return await Promise.race([work, whenAborted(limit.signal)])

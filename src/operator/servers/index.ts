@@ -20,7 +20,7 @@ export const SERVERS: Readonly<Record<ServerSpec['engine'], ServerKind>> = {
   mariadb: { format: 'mysql-native', defaultPort: 3306, scheme: 'mariadb', ...mariadb },
 }
 
-/** Why the server would refuse or cut this name of a user. The text follows the name, as in `"x" is reserved`. */
+/** Why the server would reject or truncate this username. The text follows the name, as in `"x" is reserved`. */
 export function findUsernameProblem(engine: ServerSpec['engine'], username: string): string | undefined {
   if (username === '') return 'is empty'
   if (/\p{Cc}/u.test(username) || !username.isWellFormed())

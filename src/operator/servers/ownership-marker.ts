@@ -1,8 +1,8 @@
-/** The stored form of a note. */
+/** The stored form of an ownership marker. */
 import { filledAt, isObject, own, parseJson } from '../../core/json.ts'
 import { ACCESS_LEVELS, type Access } from '../account-set.ts'
 import type { Identity, OpenUser, PeopleFilter, Scope } from '../database.ts'
-import type { Note, NoteRow, Right } from './connection.ts'
+import type { MarkerRow, OwnershipMarker, Privilege } from './connection.ts'
 
 /** A person's name can have characters that the server's encoding lacks, so the text is ASCII. */
 const toAsciiJson = (value: object): string =>
@@ -11,10 +11,10 @@ const toAsciiJson = (value: object): string =>
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
 
-export const writeNote = (note: Note): string => toAsciiJson({ mintonce: note })
+export const writeMarker = (marker: OwnershipMarker): string => toAsciiJson({ mintonce: marker })
 
-export const withoutPassword = (note: Note): Note => ({
-  ...note,
+export const withoutPassword = (marker: OwnershipMarker): OwnershipMarker => ({
+  ...marker,
   passwordId: undefined,
   expiresAt: undefined,
   passwordSetAt: undefined,
@@ -28,91 +28,97 @@ const IN_SCOPE: Readonly<Record<Scope, string>> = {
 }
 
 /**
- * A condition in SQL on the column `note`. It keeps the answer short, and `listOpenUsers` decides. `isAlsoWanted` is a
- * condition that extends the scope.
+ * An SQL condition on the column `note`. It only keeps the result small: `listOpenUsers` decides. `isAlsoIncluded` is
+ * a condition that extends the scope.
  */
-export const openNotesIn = (scope: Scope, isAlsoWanted: string, canLogIn: string): string =>
-  `(${IN_SCOPE[scope]} OR ${isAlsoWanted})
+export const openMarkersIn = (scope: Scope, isAlsoIncluded: string, canLogIn: string): string =>
+  `(${IN_SCOPE[scope]} OR ${isAlsoIncluded})
     AND (note LIKE '%"passwordId":%' OR note LIKE '%"unfinishedRevokeId":%' OR ${canLogIn})`
 
-/** Each note of this AccountSet has that text. */
-export const ownerInNote = (owner: string): string => `"owner":${JSON.stringify(owner)}`
+/** Each ownership marker of this AccountSet contains this text. */
+export const ownerInMarker = (owner: string): string => `"owner":${JSON.stringify(owner)}`
 
 /** The ownership marker of each matching person has that text. */
-export const filterInNote = (filter: PeopleFilter): string => toAsciiJson(filter).slice(1, -1)
+export const filterInMarker = (filter: PeopleFilter): string => toAsciiJson(filter).slice(1, -1)
 
-export function toOpenUser(username: string, note: Note, canLogIn: boolean): OpenUser {
-  const { identity, passwordId, revokeId, expiresAt, passwordSetAt } = note
-  const passwordIds = note.passwords?.map(({ id }) => id)
+export function toOpenUser(username: string, marker: OwnershipMarker, canLogIn: boolean): OpenUser {
+  const { identity, passwordId, revokeId, expiresAt, passwordSetAt } = marker
+  const passwordIds = marker.passwords?.map(({ id }) => id)
   return { username, identity, canLogIn, passwordId, passwordIds, revokeId, expiresAt, passwordSetAt }
 }
 
-export function listOpenUsers(owner: string, rows: readonly NoteRow[]): readonly OpenUser[] {
+export function listOpenUsers(owner: string, rows: readonly MarkerRow[]): readonly OpenUser[] {
   return rows.flatMap((row) => {
-    const note = readNote(row.note)
-    if (note?.owner !== owner) return []
-    const { passwordId, revokeId, unfinishedRevokeId } = note
+    const marker = readMarker(row.note)
+    if (marker?.owner !== owner) return []
+    const { passwordId, revokeId, unfinishedRevokeId } = marker
     const canLogIn = Boolean(row.canLogIn)
     const isRevoking = unfinishedRevokeId !== undefined && unfinishedRevokeId !== revokeId
     const isOpen = canLogIn || passwordId !== undefined || isRevoking
-    return isOpen ? toOpenUser(row.username, note, canLogIn) : []
+    return isOpen ? toOpenUser(row.username, marker, canLogIn) : []
   })
 }
 
 /** Undefined for any other text, such as a person's comment. */
-export function readNote(text: string | null | undefined): Note | undefined {
-  const note = own(parseJson(text ?? ''), 'mintonce')
-  const owner = filledAt(note, 'owner')
+export function readMarker(text: string | null | undefined): OwnershipMarker | undefined {
+  const marker = own(parseJson(text ?? ''), 'mintonce')
+  const owner = filledAt(marker, 'owner')
   if (owner === undefined) return undefined
-  const rights = own(note, 'rights')
-  const passwords = own(note, 'passwords')
-  const revokeIds = own(note, 'revokeIds')
-  const settings = own(note, 'settings')
-  const sharedSettings = own(note, 'sharedSettings')
-  const passwordSetAt = own(note, 'passwordSetAt')
+  const rights = own(marker, 'rights')
+  const passwords = own(marker, 'passwords')
+  const revokeIds = own(marker, 'revokeIds')
+  const settings = own(marker, 'settings')
+  const sharedSettings = own(marker, 'sharedSettings')
+  const passwordSetAt = own(marker, 'passwordSetAt')
   return {
     owner,
-    identity: readIdentity(own(note, 'identity')),
-    formerOwner: filledAt(note, 'formerOwner'),
-    passwordId: filledAt(note, 'passwordId'),
-    expiresAt: filledAt(note, 'expiresAt'),
+    identity: readIdentity(own(marker, 'identity')),
+    formerOwner: filledAt(marker, 'formerOwner'),
+    passwordId: filledAt(marker, 'passwordId'),
+    expiresAt: filledAt(marker, 'expiresAt'),
     ...(typeof passwordSetAt === 'number' && { passwordSetAt }),
-    ...(own(note, 'enforcesVerifier') === true && { enforcesVerifier: true }),
-    revokeId: filledAt(note, 'revokeId'),
-    unfinishedRevokeId: filledAt(note, 'unfinishedRevokeId'),
+    ...(own(marker, 'enforcesVerifier') === true && { enforcesVerifier: true }),
+    revokeId: filledAt(marker, 'revokeId'),
+    unfinishedRevokeId: filledAt(marker, 'unfinishedRevokeId'),
     ...(Array.isArray(passwords) && { passwords: passwords.flatMap(readPassword) }),
     ...(Array.isArray(revokeIds) && { revokeIds: revokeIds.filter(isText) }),
-    role: filledAt(note, 'role'),
-    rights: Array.isArray(rights) ? rights.filter(isRight) : [],
+    role: filledAt(marker, 'role'),
+    rights: Array.isArray(rights) ? rights.filter(isPrivilege) : [],
     ...(Array.isArray(settings) && { settings: settings.filter(isText) }),
     ...(Array.isArray(sharedSettings) && { sharedSettings: sharedSettings.filter(isText) }),
-    ...(own(note, 'copiesSettings') === true && {
+    ...(own(marker, 'copiesSettings') === true && {
       copiesSettings: true,
-      settingsOf: filledAt(note, 'settingsOf'),
+      settingsOf: filledAt(marker, 'settingsOf'),
     }),
   }
 }
 
 const isText = (value: unknown): value is string => typeof value === 'string'
 
-/** What the operator stores about a database. It has no `owner`, so nobody takes it for the note of a user. */
-export interface DatabaseNote {
+/** What the operator stores about a database. It has no `owner`, so it is never mistaken for the marker of a user. */
+export interface DatabaseMarker {
   readonly database: string
-  /** PostgreSQL: what the role with this comment is for. Only `notes` has `creation` and `ownerRole`. */
+  /**
+   * PostgreSQL: what the role with this comment is for. `notes` is the stored name of the marker role,
+   * DATABASE_mintonce. Only that one has `creation` and `ownerRole`.
+   */
   readonly is: Access | 'notes'
   /** `seen` means that the server has had the database, so the operator must not create it. */
   readonly creation?: 'begun' | 'seen' | undefined
   /** PostgreSQL: the role that accounts with `access: owner` act as. */
   readonly ownerRole?: string | undefined
-  /** For `read` and `write`: `done` when the level has first got all its rights. A role of 0.4.0 has neither. */
+  /**
+   * For `read` and `write`: `done` once the access level has first got all its privileges. A role of 0.4.0 has
+   * neither.
+   */
   readonly grants?: 'begun' | 'done' | undefined
-  /** For `notes`: the admin that owned the database when the levels were created without `server.owners`. */
+  /** For `notes`: the admin that owned the database when the access levels were created without `server.owners`. */
   readonly adminSource?: string | undefined
   /** For `notes`: how far the grants of each source have got, by a digest of the source and its database. */
   readonly sources?: Readonly<Record<string, string>> | undefined
 }
 
-export const writeDatabaseNote = ({
+export const writeDatabaseMarker = ({
   database,
   is,
   creation,
@@ -120,24 +126,24 @@ export const writeDatabaseNote = ({
   grants,
   adminSource,
   sources,
-}: DatabaseNote): string =>
+}: DatabaseMarker): string =>
   JSON.stringify({ mintonce: { database, is, creation, ownerRole, grants, adminSource, sources } })
 
-export function readDatabaseNote(text: string | null | undefined): DatabaseNote | undefined {
-  const note = own(parseJson(text ?? ''), 'mintonce')
-  const database = filledAt(note, 'database')
-  const is = ([...ACCESS_LEVELS, 'notes'] as const).find((kind) => kind === own(note, 'is'))
+export function readDatabaseMarker(text: string | null | undefined): DatabaseMarker | undefined {
+  const marker = own(parseJson(text ?? ''), 'mintonce')
+  const database = filledAt(marker, 'database')
+  const is = ([...ACCESS_LEVELS, 'notes'] as const).find((kind) => kind === own(marker, 'is'))
   if (database === undefined || is === undefined) return undefined
-  const creation = (['begun', 'seen'] as const).find((step) => step === own(note, 'creation'))
-  const grants = (['begun', 'done'] as const).find((step) => step === own(note, 'grants'))
+  const creation = (['begun', 'seen'] as const).find((step) => step === own(marker, 'creation'))
+  const grants = (['begun', 'done'] as const).find((step) => step === own(marker, 'grants'))
   return {
     database,
     is,
     creation,
-    ownerRole: filledAt(note, 'ownerRole'),
+    ownerRole: filledAt(marker, 'ownerRole'),
     grants,
-    adminSource: filledAt(note, 'adminSource'),
-    sources: readTexts(own(note, 'sources')),
+    adminSource: filledAt(marker, 'adminSource'),
+    sources: readTexts(own(marker, 'sources')),
   }
 }
 
@@ -153,12 +159,12 @@ function readIdentity(value: unknown): Identity | undefined {
   return team && person ? { team, person } : undefined
 }
 
-function readPassword(value: unknown): NonNullable<Note['passwords']> {
+function readPassword(value: unknown): NonNullable<OwnershipMarker['passwords']> {
   const [credential, id] = [filledAt(value, 'credential'), filledAt(value, 'id')]
   return credential && id ? [{ credential, id }] : []
 }
 
-function isRight(value: unknown): value is Right {
+function isPrivilege(value: unknown): value is Privilege {
   if (!isObject(value)) return false
   if ('memberOf' in value) return typeof value.memberOf === 'string'
   return typeof value.privilege === 'string' && typeof value.database === 'string'

@@ -1,6 +1,6 @@
 /** An AccountSet with `access` or `createDatabase`, for a database that no other test uses. */
 import { expect } from 'vitest'
-import type { Converged, Database, Endpoint, Occasion } from '../../../src/operator/database.ts'
+import type { Converged, Database, Endpoint, ReconcileOptions } from '../../../src/operator/database.ts'
 import { type Client, type Login, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'
@@ -29,13 +29,13 @@ export async function allowedOf(client: Client, statements: readonly string[]): 
 
 /** As the official images create it. */
 export async function superuserOf({ asAdmin, isPostgresql }: Kit): Promise<Login> {
-  const login = { username: `superuser${++databases}`, password: newPassword() }
+  const adminUser = { username: `superuser${++databases}`, password: newPassword() }
   await asAdmin(
     isPostgresql
-      ? `CREATE USER ${login.username} SUPERUSER PASSWORD '${login.password}'`
-      : `CREATE USER ${login.username} IDENTIFIED BY '${login.password}'; GRANT ALL ON *.* TO ${login.username} WITH GRANT OPTION`,
+      ? `CREATE USER ${adminUser.username} SUPERUSER PASSWORD '${adminUser.password}'`
+      : `CREATE USER ${adminUser.username} IDENTIFIED BY '${adminUser.password}'; GRANT ALL ON *.* TO ${adminUser.username} WITH GRANT OPTION`,
   )
-  return login
+  return adminUser
 }
 
 /** A statement that changes something, in a message of either protocol. A SELECT may have such words in its texts. */
@@ -98,15 +98,15 @@ export async function createShop(kit: Kit, changes: Partial<Endpoint> = {}) {
       shop.generation++
       return account
     },
-    ask: (other = operator, occasion: Occasion = {}): ReturnType<Database['converge']> =>
+    ask: (other = operator, options: ReconcileOptions = {}): ReturnType<Database['converge']> =>
       other.converge(
         OWNER,
-        accounts.map((account) => account.wanted()),
+        accounts.map((account) => account.desired()),
         [],
-        { generation: shop.generation, ...occasion },
+        { generation: shop.generation, ...options },
       ),
-    async pass(other = operator, occasion: Occasion = {}): Promise<Converged> {
-      const answer = await shop.ask(other, occasion)
+    async reconcile(other = operator, options: ReconcileOptions = {}): Promise<Converged> {
+      const answer = await shop.ask(other, options)
       if ('problem' in answer) throw new Error(answer.problem.message)
       return answer
     },
@@ -114,7 +114,7 @@ export async function createShop(kit: Kit, changes: Partial<Endpoint> = {}) {
     async settle(other = operator): Promise<Converged['results']> {
       let results: Converged['results'] = []
       await eventually('no user is Pending', async () => {
-        results = (await shop.pass(other)).results
+        results = (await shop.reconcile(other)).results
         return results.every((result) => result.state !== 'Pending')
       })
       return results

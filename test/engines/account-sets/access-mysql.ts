@@ -46,9 +46,9 @@ export function testMysqlAccess(kit: Kit): void {
   })
 
   test("a revoked user's stored code is reported in each additional database", async () => {
-    const login = await superuserOf(kit)
-    const additionalDatabases = ['cache', 'queue'].map((name) => `${login.username}_${name}`)
-    const shop = await createShop(kit, { ...login, createDatabase: true, additionalDatabases })
+    const adminUser = await superuserOf(kit)
+    const additionalDatabases = ['cache', 'queue'].map((name) => `${adminUser.username}_${name}`)
+    const shop = await createShop(kit, { ...adminUser, createDatabase: true, additionalDatabases })
     const owner = await shop.add({ access: 'owner' })
     await shop.apply()
     const [cache, queue] = additionalDatabases
@@ -80,7 +80,7 @@ export function testMysqlAccess(kit: Kit): void {
 
   test('an adopted user keeps what a wildcard has given it', async () => {
     const shop = await createShop(kit, { database: 'cms_db', createDatabase: true })
-    await shop.pass()
+    await shop.reconcile()
     await asAdmin(`CREATE TABLE cms_db.t (a INT); CREATE USER cms IDENTIFIED BY 'earlier';
       GRANT SELECT, INSERT ON \`cms%\`.* TO cms`)
     const user = account({ username: 'cms', adopt: true, access: 'read' }, shop.operator)
@@ -109,34 +109,34 @@ export function testMysqlAccess(kit: Kit): void {
     ])
   })
 
-  const hideNotes = () =>
+  const hideMarkers = () =>
     forThisTest(
       'CREATE DATABASE aside; RENAME TABLE mintonce.users TO aside.users; DROP DATABASE mintonce',
       'DROP DATABASE IF EXISTS mintonce; CREATE DATABASE mintonce; RENAME TABLE aside.users TO mintonce.users; DROP DATABASE aside',
     )
-  const hasNotes = async () => (await asAdmin("SHOW DATABASES LIKE 'mintonce'")).length > 0
+  const hasMarkers = async () => (await asAdmin("SHOW DATABASES LIKE 'mintonce'")).length > 0
 
   test.each([
     ['no account', {}, undefined],
     ['an account', {}, {}],
     ['createDatabase', { createDatabase: true }, { access: 'owner' }],
   ] as const)('root creates the table for the notes in its first pass, with %s', async (_, changes, spec) => {
-    const login = kit.server().master ?? (await superuserOf(kit))
-    await hideNotes()
-    const shop = await createShop(kit, { ...login, ...changes })
+    const adminUser = kit.server().master ?? (await superuserOf(kit))
+    await hideMarkers()
+    const shop = await createShop(kit, { ...adminUser, ...changes })
     if (spec) await shop.add(spec)
-    expect((await shop.pass()).results.map(({ state }) => state)).toEqual(spec ? ['Applied'] : [])
+    expect((await shop.reconcile()).results.map(({ state }) => state)).toEqual(spec ? ['Applied'] : [])
     await asAdmin('SELECT username, note FROM mintonce.users')
   })
 
   test('the table is not created by a login that may not, or on a read-only server', async () => {
-    const login = await superuserOf(kit)
-    await hideNotes()
+    const adminUser = await superuserOf(kit)
+    await hideMarkers()
     expect((await problemOf())?.message).toContain('Create that table')
 
     await forThisTest('SET GLOBAL read_only = ON', 'SET GLOBAL read_only = OFF')
-    const shop = await createShop(kit, { ...login, createDatabase: true })
+    const shop = await createShop(kit, { ...adminUser, createDatabase: true })
     expect(await shop.ask()).toMatchObject({ problem: { reason: 'ReadOnly' } })
-    expect([await hasNotes(), await shop.exists()]).toEqual([false, false])
+    expect([await hasMarkers(), await shop.exists()]).toEqual([false, false])
   })
 }

@@ -1,6 +1,6 @@
 /** The roles behind `access` on PostgreSQL, in databases that the operator has not created. */
 import { expect, test } from 'vitest'
-import { LOOK_AGAIN_MS } from '../../../src/operator/converge/preparation.ts'
+import { RECHECK_INTERVAL_MS } from '../../../src/operator/converge/preparation.ts'
 import type { Endpoint } from '../../../src/operator/database.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { sized } from '../../support/soak.ts'
@@ -47,21 +47,23 @@ function testOwner(kit: Kit): void {
     expect(await actsAs(shop, user)).toBe(app)
   })
 
-  const unfit = ['LOGIN', 'IN ROLE mintonce']
-  test.each(sized({ usual: unfit, soak: [...unfit, 'SUPERUSER', 'CREATEROLE', 'IN ROLE pg_read_all_data'] }))(
-    "owner acts as DATABASE_owner if the database's owner has %s",
-    async (attributes) => {
-      const shop = await createShop(kit, await superuserOf(kit))
-      await kit.asAdmin(`CREATE ROLE ${shop.name}_app ${attributes}`)
-      await kit.asAdmin(`CREATE DATABASE ${shop.sql} OWNER ${shop.name}_app`)
-      const user = await shop.add({ access: 'owner' })
-      expect(await shop.warnings()).toEqual([])
-      expect(await actsAs(shop, user)).toBe(`${shop.name}_owner`)
-      const migrates = ['CREATE TABLE t (a INT)', 'CREATE SCHEMA more']
-      const all = [...migrates, `ALTER DATABASE ${shop.sql} CONNECTION LIMIT 0`]
-      expect(await allowedOf(await shop.enter(user), all)).toEqual(migrates)
-    },
-  )
+  const ineligibility = ['LOGIN', 'IN ROLE mintonce']
+  test.each(
+    sized({
+      usual: ineligibility,
+      soak: [...ineligibility, 'SUPERUSER', 'CREATEROLE', 'IN ROLE pg_read_all_data'],
+    }),
+  )("owner acts as DATABASE_owner if the database's owner has %s", async (attributes) => {
+    const shop = await createShop(kit, await superuserOf(kit))
+    await kit.asAdmin(`CREATE ROLE ${shop.name}_app ${attributes}`)
+    await kit.asAdmin(`CREATE DATABASE ${shop.sql} OWNER ${shop.name}_app`)
+    const user = await shop.add({ access: 'owner' })
+    expect(await shop.warnings()).toEqual([])
+    expect(await actsAs(shop, user)).toBe(`${shop.name}_owner`)
+    const migrates = ['CREATE TABLE t (a INT)', 'CREATE SCHEMA more']
+    const all = [...migrates, `ALTER DATABASE ${shop.sql} CONNECTION LIMIT 0`]
+    expect(await allowedOf(await shop.enter(user), all)).toEqual(migrates)
+  })
 
   test("the least login prints the grants that it may not make in a superuser's database", async () => {
     const shop = await createShop(kit)
@@ -96,17 +98,17 @@ function testOwner(kit: Kit): void {
       kit.asAdmin(`SELECT rolname, rolcanlogin, datallowconn, has_database_privilege('public', datname, 'CONNECT, TEMP') AS open
         FROM pg_database JOIN pg_roles r ON r.oid = datdba WHERE datname = '${name}'`)
     const created = await createShop(kit, { createDatabase: true })
-    const login = await superuserOf(kit)
-    const { shop, app } = await existingShop(kit, { ...login, createDatabase: true })
+    const adminUser = await superuserOf(kit)
+    const { shop, app } = await existingShop(kit, { ...adminUser, createDatabase: true })
     // This session would block a copy of template1.
-    await kit.connect(login.username, login.password, { database: 'template1' })
-    await created.pass()
+    await kit.connect(adminUser.username, adminUser.password, { database: 'template1' })
+    await created.reconcile()
     expect(await stateOf(created)).toEqual([
       { rolname: `${created.name}_owner`, rolcanlogin: false, datallowconn: true, open: false },
     ])
 
     await kit.asAdmin(`ALTER DATABASE ${shop.sql} ALLOW_CONNECTIONS false`)
-    expect(await shop.pass()).toEqual({ results: [] })
+    expect(await shop.reconcile()).toEqual({ results: [] })
     expect(await stateOf(shop)).toEqual([
       { rolname: app, rolcanlogin: false, datallowconn: false, open: true },
     ])
@@ -225,7 +227,7 @@ function testGrants(kit: Kit): void {
     await shop.asAdmin(`REVOKE ALL ON salaries FROM ${shop.name}_read`)
     expect(JSON.stringify(await shop.apply())).not.toContain('cannot read')
 
-    shop.clock.now += LOOK_AGAIN_MS
+    shop.clock.now += RECHECK_INTERVAL_MS
     const warning = (await shop.apply())[0]?.warnings?.at(-1)
     expect(warning).toContain('cannot read 1 table')
     await shop.apply(shop.open())
@@ -405,7 +407,7 @@ function testHostileOwner(kit: Kit): void {
     await session.query(sql.replaceAll('%', shop.name))
 
     user.spec = { access: 'read' }
-    const { results } = await shop.pass()
+    const { results } = await shop.reconcile()
     expect(results).toMatchObject([{ message: expect.stringContaining(cause) }, { state: 'Applied' }])
     expect(results[1]?.warnings).toContainEqual(expect.stringContaining(cause))
     const isOwner = ({ username }: Account) =>
@@ -425,7 +427,7 @@ function testHostileOwner(kit: Kit): void {
     await session.query('CREATE TABLE t (a INT); CREATE TABLE free (a INT)')
     await session.query('BEGIN; ALTER TABLE t ADD b INT')
     const read = await shop.add({ access: 'read' })
-    expect((await shop.pass()).results).toMatchObject([
+    expect((await shop.reconcile()).results).toMatchObject([
       { state: 'Applied' },
       { state: 'Pending', message: expect.stringContaining('Another transaction') },
     ])

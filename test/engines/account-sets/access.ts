@@ -1,6 +1,6 @@
 /** What `access` and `createDatabase` do on every kind of server. */
 import { describe, expect, test } from 'vitest'
-import { LOOK_AGAIN_MS } from '../../../src/operator/converge/preparation.ts'
+import { RECHECK_INTERVAL_MS } from '../../../src/operator/converge/preparation.ts'
 import type { Endpoint } from '../../../src/operator/database.ts'
 import { eventually } from '../../support/eventually.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, startListener, superuserOf } from './access-kit.ts'
@@ -56,14 +56,14 @@ async function expectLevels(kit: Kit, shop: Shop, levels: Awaited<ReturnType<typ
 }
 
 function testLevels(kit: Kit, isImitation: boolean): void {
-  const logins: [string, () => Promise<Partial<Endpoint>>][] = [
+  const adminUsers: [string, () => Promise<Partial<Endpoint>>][] = [
     ['the least login', async () => ({})],
     ['a superuser', () => superuserOf(kit)],
   ]
-  if (isImitation) logins.push(['the master user', async () => ({ ...kit.server().master })])
+  if (isImitation) adminUsers.push(['the master user', async () => ({ ...kit.server().master })])
 
-  test.each(logins)('with %s, an empty server gets a database and three levels', async (_, login) => {
-    const shop = await createShop(kit, { ...(await login()), createDatabase: true })
+  test.each(adminUsers)('with %s, an empty server gets a database and three levels', async (_, adminUser) => {
+    const shop = await createShop(kit, { ...(await adminUser()), createDatabase: true })
     const levels = await addLevels(shop)
     expect(await shop.warnings()).toEqual([])
     await expectLevels(kit, shop, levels)
@@ -100,8 +100,8 @@ function testLevels(kit: Kit, isImitation: boolean): void {
   test("a server's own database is refused, and the user gets nothing there", async () => {
     const database = kit.isPostgresql ? 'template1' : 'mysql'
     const listener = await startListener(kit)
-    const login = await superuserOf(kit)
-    const shop = await createShop(kit, { ...login, ...listener.endpoint, database, createDatabase: true })
+    const adminUser = await superuserOf(kit)
+    const shop = await createShop(kit, { ...adminUser, ...listener.endpoint, database, createDatabase: true })
     await shop.add({ access: 'owner' })
     expect(await shop.settle()).toMatchObject([
       { state: 'Failed', message: expect.stringContaining("one of the server's own databases") },
@@ -121,7 +121,7 @@ function testWrites(kit: Kit): void {
     expect(listener.writes.splice(0)).toContainEqual(expect.stringMatching(/^CREATE DATABASE/))
 
     await shop.apply()
-    shop.clock.now += LOOK_AGAIN_MS
+    shop.clock.now += RECHECK_INTERVAL_MS
     await shop.apply()
     await shop.apply(shop.open())
     expect(listener.writes).toEqual([])
@@ -149,7 +149,7 @@ function testCreation(kit: Kit): void {
       const shop = await createShop(kit, { createDatabase: true })
       if (how === 'found') await kit.asAdmin(`CREATE DATABASE ${shop.sql}`)
       // The note does not depend on any account.
-      expect(await shop.pass()).toEqual({ results: [] })
+      expect(await shop.reconcile()).toEqual({ results: [] })
       expect(await shop.exists()).toBe(true)
 
       await shop.drop()
@@ -163,7 +163,7 @@ function testCreation(kit: Kit): void {
   test('without createDatabase, access creates no database, and works once it is there', async () => {
     const shop = await createShop(kit, await superuserOf(kit))
     const user = await shop.add({ access: 'owner' })
-    expect(JSON.stringify(await shop.pass())).toContain('does not exist')
+    expect(JSON.stringify(await shop.reconcile())).toContain('does not exist')
     expect(await shop.exists()).toBe(false)
 
     await kit.asAdmin(`CREATE DATABASE ${shop.sql}`)
@@ -173,7 +173,7 @@ function testCreation(kit: Kit): void {
 
   test('a login that may not create the database is told what it lacks, and still revokes', async () => {
     const shop = await createShop(kit, { username: 'mintonce', createDatabase: true })
-    expect((await shop.pass()).lacksDatabase).toContain('cannot prepare the database')
+    expect((await shop.reconcile()).lacksDatabase).toContain('cannot prepare the database')
     await shop.add({ access: 'owner' })
     ;(await shop.add({ access: 'read' })).revoke()
     const [live, revoked] = await shop.settle()
@@ -221,7 +221,7 @@ function testInterruptions(kit: Kit): void {
   test('two operators that start together create one database', async () => {
     const shop = await createShop(kit, { createDatabase: true })
     const levels = await addLevels(shop)
-    await Promise.all([shop.pass(shop.open()), shop.pass(shop.open())])
+    await Promise.all([shop.reconcile(shop.open()), shop.reconcile(shop.open())])
     expect(await shop.warnings()).toEqual([])
     await expectLevels(kit, shop, levels)
   })
@@ -240,7 +240,7 @@ function testInterruptions(kit: Kit): void {
       return Buffer.alloc(0)
     }
     const outdated = new AbortController()
-    const waiting = shop.pass(shop.operator, { hurry: outdated.signal })
+    const waiting = shop.reconcile(shop.operator, { stopWaiting: outdated.signal })
     await hanging.promise
     const session = await user.connect(password)
 
@@ -248,7 +248,7 @@ function testInterruptions(kit: Kit): void {
     outdated.abort()
     expect((await waiting).results).toMatchObject([{ message: expect.stringContaining('is preparing') }])
     await eventually('the revoke is applied', async () => {
-      const { results } = await shop.pass(shop.operator, { hurry: outdated.signal })
+      const { results } = await shop.reconcile(shop.operator, { stopWaiting: outdated.signal })
       return results[0]?.state === 'Applied'
     })
     expect([await user.admits(password), await isAlive(session), await shop.exists()]).toEqual([
@@ -262,9 +262,9 @@ function testInterruptions(kit: Kit): void {
 function testAdditionalDatabases(kit: Kit): void {
   test('each level holds in the additional databases, which are created once', async () => {
     const [database, cache, queue] = ['rails', 'rails_cache', 'rails "queue"'] as const
-    const login = await superuserOf(kit)
+    const adminUser = await superuserOf(kit)
     const changes = {
-      ...login,
+      ...adminUser,
       database,
       createDatabase: true,
       additionalDatabases: [cache, queue, database],
@@ -279,7 +279,7 @@ function testAdditionalDatabases(kit: Kit): void {
     const shorter = shop.open({ additionalDatabases: [queue] })
     const warning = (await shop.apply(shorter)).at(-1)?.warnings?.find((each) => each.includes(cache))
     if (kit.isPostgresql) {
-      await (await kit.connect(login.username, login.password, { database: cache })).query(
+      await (await kit.connect(adminUser.username, adminUser.password, { database: cache })).query(
         sqlIn(warning, 'DO'),
       )
       expect(await may(await shop.enter(levels.read, cache), 'SELECT * FROM orders')).toBe(false)

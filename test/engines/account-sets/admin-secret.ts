@@ -24,7 +24,7 @@ export function testAdminSecret(kit: Kit): void {
     }
     world.edit({ server })
     await eventually('the account is applied', async () => {
-      await world.pass()
+      await world.reconcile()
       return world.user('web')?.state === 'Applied'
     })
     return {
@@ -47,10 +47,10 @@ export function testAdminSecret(kit: Kit): void {
   })
 
   test('a database and an admin user that already have the mark in their names stay in use', async () => {
-    const login = await superuserOf(kit)
-    const shop = await createShop(kit, login)
-    const misnamed = await createShop(kit, { ...login, database: MARK + shop.name, createDatabase: true })
-    await misnamed.pass()
+    const adminUser = await superuserOf(kit)
+    const shop = await createShop(kit, adminUser)
+    const misnamed = await createShop(kit, { ...adminUser, database: MARK + shop.name, createDatabase: true })
+    await misnamed.reconcile()
     const admin = { username: `${MARK}${shop.name}_admin`, password: newPassword() }
     await kit.asAdmin(
       kit.isPostgresql

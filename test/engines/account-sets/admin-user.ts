@@ -4,7 +4,7 @@ import { newPassword } from '../../support/databases/server.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { isAlive, type Kit, OWNER, sqlIn } from './kit.ts'
 
-export function testLogin(kit: Kit, isImitation: boolean): void {
+export function testAdminUser(kit: Kit, isImitation: boolean): void {
   test('of two passwords for the login, either one may be the current one', async () => {
     const { password = '' } = kit.server().endpoint
     const [old, older] = [newPassword(), newPassword()]
@@ -15,19 +15,19 @@ export function testLogin(kit: Kit, isImitation: boolean): void {
     })
   })
   testWithoutKill(kit)
-  if (kit.isPostgresql) testPostgresqlLogin(kit)
-  else testMysqlLogin(kit)
+  if (kit.isPostgresql) testPostgresqlAdminUser(kit)
+  else testMysqlAdminUser(kit)
   if (isImitation) testMaster(kit)
 }
 
 /** A login with every right but the one to end sessions. */
-async function createWeakLogin({ asAdmin, createUser, isPostgresql }: Kit, username: string) {
+async function createWeakAdminUser({ asAdmin, createUser, isPostgresql }: Kit, username: string) {
   const password = newPassword()
-  const rights = isPostgresql
+  const privileges = isPostgresql
     ? `ALTER ROLE ${username} CREATEROLE; GRANT pg_monitor TO ${username}`
     : `GRANT CREATE USER, PROCESS ON *.* TO ${username}; GRANT SELECT ON mysql.* TO ${username};
         GRANT SELECT, INSERT, UPDATE ON mintonce.users TO ${username}`
-  await asAdmin(`${createUser(username, password)}; ${rights}`)
+  await asAdmin(`${createUser(username, password)}; ${privileges}`)
   return { username, password, database: undefined }
 }
 
@@ -35,14 +35,14 @@ function testWithoutKill(kit: Kit): void {
   const { account, asAdmin, open, problemOf } = kit
 
   test('a login that cannot end sessions needs allowOpenSessions, and its revoke says that they stay', async () => {
-    const login = await createWeakLogin(kit, 'weak_login')
-    const { reason, message } = (await problemOf(login)) ?? {}
+    const adminUser = await createWeakAdminUser(kit, 'weak_login')
+    const { reason, message } = (await problemOf(adminUser)) ?? {}
     expect({ reason, message }).toEqual({
       reason: 'NotPrepared',
       message: expect.stringContaining('allowOpenSessions'),
     })
 
-    const allowed = { ...login, allowOpenSessions: true }
+    const allowed = { ...adminUser, allowOpenSessions: true }
     const user = account({}, open(allowed))
     const password = await user.live()
     const session = await user.connect(password)
@@ -55,7 +55,7 @@ function testWithoutKill(kit: Kit): void {
 
     // The field gives up nothing where the login does have the right.
     await asAdmin(sqlIn(message, 'GRANT'))
-    if (kit.engine === 'mysql') await asAdmin(sqlIn((await problemOf(login))?.message, 'CREATE ROLE'))
+    if (kit.engine === 'mysql') await asAdmin(sqlIn((await problemOf(adminUser))?.message, 'CREATE ROLE'))
     expect(await user.apply(open(allowed))).not.toHaveProperty('keepsSessions')
     expect(await isAlive(session)).toBe(false)
   })
@@ -66,22 +66,22 @@ function testWithoutKill(kit: Kit): void {
     const password = await user.live()
     if (kit.isPostgresql) {
       await kit.forThisTest('ALTER ROLE mintonce NOCREATEROLE', 'ALTER ROLE mintonce CREATEROLE')
-      expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({
+      expect(await database.converge(OWNER, [user.desired()])).toMatchObject({
         problem: { reason: 'NotPrepared' },
       })
       return
     }
     await kit.forThisTest('REVOKE PROCESS ON *.* FROM mintonce', 'GRANT PROCESS ON *.* TO mintonce')
     const problem = { reason: 'NotPrepared', message: expect.stringContaining('GRANT PROCESS') }
-    expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({ problem })
+    expect(await database.converge(OWNER, [user.desired()])).toMatchObject({ problem })
     user.revoke()
-    expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({ problem })
+    expect(await database.converge(OWNER, [user.desired()])).toMatchObject({ problem })
     expect(await user.admits(password)).toBe(false)
   })
 }
 
-function testPostgresqlLogin({ account, asAdmin, createUser, open, problemOf }: Kit): void {
-  const needsAdmin = async () =>
+function testPostgresqlAdminUser({ account, asAdmin, createUser, open, problemOf }: Kit): void {
+  const needsAdminOption = async () =>
     (await asAdmin("SELECT WHERE current_setting('server_version_num')::int >= 160000")).length > 0
 
   test('a user that the login could no longer revoke is reported while its password still works', async () => {
@@ -90,9 +90,9 @@ function testPostgresqlLogin({ account, asAdmin, createUser, open, problemOf }: 
     const password = await user.live()
     // CloudNativePG does the first to a managed role, and pg_upgrade from 15 has the same result.
     await asAdmin(
-      (await needsAdmin()) ? `REVOKE ${user.sql} FROM mintonce` : `ALTER ROLE ${user.sql} REPLICATION`,
+      (await needsAdminOption()) ? `REVOKE ${user.sql} FROM mintonce` : `ALTER ROLE ${user.sql} REPLICATION`,
     )
-    const answer = await database.converge(OWNER, [user.wanted()])
+    const answer = await database.converge(OWNER, [user.desired()])
     expect(answer).toMatchObject({
       results: [{ state: 'Applied', warnings: [expect.stringContaining('could not revoke')] }],
       cannotRevoke: expect.stringContaining(user.username),
@@ -106,7 +106,7 @@ function testPostgresqlLogin({ account, asAdmin, createUser, open, problemOf }: 
   })
 
   test("the manual's SQL for an upgrade to 16 gives the login ADMIN on all its users", async ({ skip }) => {
-    skip(!(await needsAdmin()))
+    skip(!(await needsAdminOption()))
     const users = [account(), account()]
     for (const user of users) {
       await user.live()
@@ -147,22 +147,22 @@ function testPostgresqlLogin({ account, asAdmin, createUser, open, problemOf }: 
     user.revoke()
     // The server may not have noticed the end of the old connection yet.
     await expect
-      .poll(() => database.converge(OWNER, [user.wanted()]))
+      .poll(() => database.converge(OWNER, [user.desired()]))
       .toMatchObject({ results: [{ state: 'Applied' }] })
   })
 }
 
-function testMysqlLogin(kit: Kit): void {
+function testMysqlAdminUser(kit: Kit): void {
   const { account, asAdmin, forThisTest, open, problemOf } = kit
 
   test("Azure's procedure ends sessions, and a session that it refuses leaves the user locked", async () => {
-    const login = await createWeakLogin(kit, 'azure_login')
+    const adminUser = await createWeakAdminUser(kit, 'azure_login')
     const define = (body: string) =>
       asAdmin(`DROP PROCEDURE IF EXISTS mysql.az_kill; CREATE PROCEDURE mysql.az_kill(id BIGINT) ${body};
         GRANT EXECUTE ON PROCEDURE mysql.az_kill TO azure_login`)
     onTestFinished(async () => void (await asAdmin('DROP PROCEDURE mysql.az_kill')))
     await define("SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'not this one'")
-    const user = account({}, open(login))
+    const user = account({}, open(adminUser))
     const password = await user.live()
     const session = await user.connect(password)
     user.revoke()
@@ -178,21 +178,23 @@ function testMysqlLogin(kit: Kit): void {
   })
 
   test('a login with SUPER is prepared only if the server lets it end a session', async () => {
-    const login = await createWeakLogin(kit, 'super_login')
+    const adminUser = await createWeakAdminUser(kit, 'super_login')
     await asAdmin('GRANT SUPER ON *.* TO super_login')
     const user = account()
     const [{ id } = {}] = await (await user.connect(await user.live())).query('SELECT CONNECTION_ID() AS id')
-    const mayKill = await (await kit.connect(login.username, login.password)).query(`KILL ${id}`).then(
-      () => true,
-      () => false,
-    )
+    const mayKill = await (await kit.connect(adminUser.username, adminUser.password))
+      .query(`KILL ${id}`)
+      .then(
+        () => true,
+        () => false,
+      )
 
-    const problem = await problemOf(login)
+    const problem = await problemOf(adminUser)
     expect(problem?.reason).toBe(mayKill ? undefined : 'NotPrepared')
     if (problem) await asAdmin(sqlIn(problem.message, 'GRANT'))
     const session = await user.connect(await user.live())
     user.revoke()
-    await user.apply(open(login))
+    await user.apply(open(adminUser))
     expect(await isAlive(session)).toBe(false)
   })
 
@@ -205,9 +207,9 @@ function testMysqlLogin(kit: Kit): void {
   })
 
   test('a login whose password has expired is told how to prevent that', async () => {
-    const login = await createWeakLogin(kit, 'expired_login')
+    const adminUser = await createWeakAdminUser(kit, 'expired_login')
     await asAdmin('ALTER USER expired_login PASSWORD EXPIRE')
-    expect(await problemOf(login)).toMatchObject({
+    expect(await problemOf(adminUser)).toMatchObject({
       reason: 'LoginRefused',
       message: expect.stringContaining('EXPIRE NEVER'),
     })
@@ -232,12 +234,12 @@ function testMaster({ account, isPostgresql, open, problemOf, server }: Kit): vo
     const { master = { username: '', password: '' } } = server()
     const asMaster = await server().connect(master.username, master.password)
     onTestFinished(asMaster.close)
-    const login = { username: 'new_login', password: newPassword() }
-    await asMaster.query(`CREATE USER new_login PASSWORD '${login.password}'`)
-    const { message } = (await problemOf(login)) ?? {}
+    const adminUser = { username: 'new_login', password: newPassword() }
+    await asMaster.query(`CREATE USER new_login PASSWORD '${adminUser.password}'`)
+    const { message } = (await problemOf(adminUser)) ?? {}
     expect(message).toContain('grant pg_monitor')
     await expect(asMaster.query(sqlIn(message, 'GRANT'))).rejects.toThrow('permission denied')
     await asMaster.query(sqlIn(message, 'GRANT').replace('pg_read_all_stats', 'pg_monitor'))
-    expect(await problemOf(login)).toBeUndefined()
+    expect(await problemOf(adminUser)).toBeUndefined()
   })
 }

@@ -28,15 +28,15 @@ function testTls(kit: Kit): void {
   test('verify-full checks the authority and the name, verify-ca only the authority, and require neither', async () => {
     const stranger = await createAuthority(dirname(server().authority.certFile), 'stranger')
     const ca = await readFile(stranger.certFile, 'utf8')
-    const refused = { reason: 'CertificateRefused' }
+    const rejected = { reason: 'CertificateRefused' }
     expect(await problemOf()).toBeUndefined()
-    expect(await problemOf({ tls: { mode: 'verify-full', ca } })).toMatchObject(refused)
-    expect(await problemOf({ tls: { mode: 'verify-full' } })).toMatchObject(refused)
+    expect(await problemOf({ tls: { mode: 'verify-full', ca } })).toMatchObject(rejected)
+    expect(await problemOf({ tls: { mode: 'verify-full' } })).toMatchObject(rejected)
     const otherName = await problemOf({ host: 'localhost' })
-    expect(otherName).toMatchObject({ ...refused, message: expect.stringContaining('verify-ca') })
+    expect(otherName).toMatchObject({ ...rejected, message: expect.stringContaining('verify-ca') })
     const onlyCa = { ...server().endpoint.tls, mode: 'verify-ca' } as const
     expect(await problemOf({ host: 'localhost', tls: onlyCa })).toBeUndefined()
-    expect(await problemOf({ host: 'localhost', tls: { ...onlyCa, ca } })).toMatchObject(refused)
+    expect(await problemOf({ host: 'localhost', tls: { ...onlyCa, ca } })).toMatchObject(rejected)
     expect(await problemOf({ host: 'localhost', tls: { mode: 'require', ca } })).toBeUndefined()
   })
 
@@ -60,15 +60,15 @@ function testTls(kit: Kit): void {
     await asAdmin(isPostgresql ? `CREATE USER "${username}"` : `CREATE USER '${username}'@'%' REQUIRE X509`)
     const pair = await server().authority.clientFor(username)
     const [cert, key] = [await readFile(pair.certFile, 'utf8'), await readFile(pair.keyFile, 'utf8')]
-    const login = { username, password: undefined, tls: { ...server().endpoint.tls, cert, key } }
+    const adminUser = { username, password: undefined, tls: { ...server().endpoint.tls, cert, key } }
     expect(await problemOf({ username, password: undefined })).toMatchObject({ reason: 'LoginRefused' })
 
     for (let missing = { postgresql: 1, mysql: 5, mariadb: 4 }[kit.engine]; missing > 0; missing--) {
-      const problem = await problemOf(login)
+      const problem = await problemOf(adminUser)
       expect(problem?.reason).toBe('NotPrepared')
       await asAdmin(/(CREATE ROLE|GRANT) .*;/.exec(problem?.message ?? '')?.[0] ?? '')
     }
-    const user = kit.account({}, kit.open(login))
+    const user = kit.account({}, kit.open(adminUser))
     expect(await user.admits(await user.live())).toBe(true)
   })
 }
@@ -92,7 +92,7 @@ function testOutages(kit: Kit): void {
     expect(await user.admits(await user.live())).toBe(true)
 
     proxy.cutsFrom = 0
-    expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({
+    expect(await database.converge(OWNER, [user.desired()])).toMatchObject({
       problem: { reason: 'Unreachable' },
     })
     proxy.cutsFrom = Number.POSITIVE_INFINITY
@@ -111,7 +111,7 @@ function testOutages(kit: Kit): void {
     const password = await user.mint()
     await setReadOnly(true)
     onTestFinished(async () => void (await setReadOnly(false)))
-    expect(await database.converge(OWNER, [user.wanted()])).toMatchObject({
+    expect(await database.converge(OWNER, [user.desired()])).toMatchObject({
       problem: {
         reason: 'ReadOnly',
         message: expect.stringContaining(isPostgresql ? 'default_transaction_read_only' : 'read_only'),

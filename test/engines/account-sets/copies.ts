@@ -38,7 +38,7 @@ function testReplica({ account, open, server }: Kit): void {
 
     await replica.pause()
     user.revoke()
-    expect((await user.pass()).message).toContain('still lets the user in')
+    expect((await user.reconcile()).message).toContain('still lets the user in')
     const late = await user.connect(password, { port })
     await replica.resume()
     await user.apply()
@@ -54,15 +54,15 @@ function testRestore(
   startAnother: () => Promise<DatabaseServer>,
 ): void {
   test('a new server that was restored from a dump gets every later mint, revoke and account, also when it takes over the name', async () => {
-    const rights = isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }
+    const privileges = isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }
     const [same, minted, revoked, added] = [
-      account(rights),
-      account(rights),
-      account(rights),
-      account(rights),
+      account(privileges),
+      account(privileges),
+      account(privileges),
+      account(privileges),
     ]
     const old = { same: await same.live(), minted: await minted.live(), revoked: await revoked.live() }
-    const moved = account(rights)
+    const moved = account(privileges)
     const beforeMove = await moved.live()
     const dump = await server().dump()
     const later = { minted: await minted.live(), added: await added.live() }

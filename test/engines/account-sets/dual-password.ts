@@ -1,6 +1,6 @@
 /** One user with two passwords, on MySQL and MariaDB. */
 import { describe, expect, onTestFinished, test } from 'vitest'
-import type { Database, DualAccount, WantedUser } from '../../../src/operator/database.ts'
+import type { Database, DesiredUser, DualAccount } from '../../../src/operator/database.ts'
 import { resultFor } from '../../../src/operator/reconcile/status.ts'
 import { type Client, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -37,27 +37,27 @@ function createAccount({ verifierOf }: Kit, credential: string) {
 }
 
 /** A user with the accounts `a` and `b`. Their methods change only their Secrets. */
-function createPair(kit: Kit, spec: Partial<WantedUser> = {}) {
+function createPair(kit: Kit, spec: Partial<DesiredUser> = {}) {
   const database = kit.open()
   const single = kit.account({ username: `pair-${++pairs}`, ...spec }, database)
   const [a, b] = [createAccount(kit, 'a'), createAccount(kit, 'b')]
   const accounts = [a, b]
   const read = () =>
     ({ password: { is: 'dual', accounts: accounts.map((each) => each.read()) }, secretVersion: '' }) as const
-  const wanted = (): WantedUser => ({ ...single.wanted(), ...read(), reread: async () => read() })
+  const desired = (): DesiredUser => ({ ...single.desired(), ...read(), reread: async () => read() })
 
-  async function pass(other: Database = database) {
-    const answer = await other.converge(OWNER, [wanted()])
+  async function reconcile(other: Database = database) {
+    const answer = await other.converge(OWNER, [desired()])
     if ('problem' in answer) throw new Error(answer.problem.message)
     const [result] = answer.results
     if (!result) throw new Error('no result')
     return Object.fromEntries(accounts.map(({ credential }) => [credential, resultFor(credential, result)]))
   }
   async function settle() {
-    let results = await pass()
+    let results = await reconcile()
     const isSettled = () => Object.values(results).every(({ state }) => state !== 'Pending')
     await eventually('no account is Pending', async () => {
-      if (!isSettled()) results = await pass()
+      if (!isSettled()) results = await reconcile()
       return isSettled()
     })
     return results
@@ -89,8 +89,8 @@ function createPair(kit: Kit, spec: Partial<WantedUser> = {}) {
     single,
     sql,
     connect,
-    wanted,
-    pass,
+    desired,
+    reconcile,
     settle,
     apply,
     admits,
@@ -193,7 +193,7 @@ function testRotation(kit: Kit): void {
     const idle = kit.open({ port: proxy.port, tls: { mode: 'disable' } })
     await idle.converge(OWNER, [])
     sent = ''
-    await user.pass(idle)
+    await user.reconcile(idle)
     expect(sent).toContain('SELECT')
     expect(sent).not.toMatch(/ALTER USER|GET_LOCK|(?<!EXPLAIN )INSERT INTO/)
   })
@@ -358,7 +358,7 @@ function testOtherPasswords(kit: Kit): void {
     await user.apply()
     const first = await user.a.mint()
     const third = await user.b.mint()
-    const { a } = await user.pass()
+    const { a } = await user.reconcile()
     expect(a).toMatchObject({ state: 'Pending', message: expect.stringContaining('b and earlier') })
     expect(await user.admits(password, first, second, third)).toEqual([true, false, false, true])
     earlier.retire()
@@ -421,7 +421,7 @@ function testInterruptions(kit: Kit): void {
           proxy.disconnect()
           return Buffer.alloc(0)
         }
-        await killed.converge(OWNER, [user.wanted()])
+        await killed.converge(OWNER, [user.desired()])
         await killed.close()
         wasKilled = proxy.cutsFrom === 0
         Object.assign(proxy, { cutsFrom: Number.POSITIVE_INFINITY, edit: (data: Buffer) => data })
@@ -446,7 +446,7 @@ function testSilentReplica(kit: Kit): void {
     const replica = await startProxy(kit.server().endpoint.port)
     replica.cutsFrom = 1
     user.a.revoke()
-    const { b } = await user.pass(
+    const { b } = await user.reconcile(
       kit.open({ replicas: [{ host: kit.server().endpoint.host, port: replica.port }] }),
     )
     expect(b).toMatchObject({
@@ -463,7 +463,7 @@ function testDefiners({ account, asAdmin, engine, open }: Kit): void {
   /** The operator looks once for each connection, and gives up if the server is slow. */
   const warningsOf = async (user: ReturnType<Kit['account']>) => {
     const database = open()
-    const { warnings = [] } = await user.pass(database)
+    const { warnings = [] } = await user.reconcile(database)
     await database.close()
     return warnings.join(' ')
   }

@@ -132,7 +132,7 @@ function testAdminTables(kit: Kit): void {
       createDatabase: true,
       owners: ['postgres'],
     })
-    await shop.pass()
+    await shop.reconcile()
     await shop.asAdmin(`SET ROLE postgres; ${AUDITED}`)
     const write = await shop.add({ access: 'write' })
     await shop.apply()
@@ -373,8 +373,8 @@ function testAdminFunctions(kit: Kit): void {
   test("the upgrade guide's query lists the code that can run as an admin", async () => {
     const { shop, asApp } = await existingShop(kit)
     const [setPath, query = ''] = codeOf('#upgrading-admin-code').split(/(?<=;)\n/)
-    const login = await superuserOf(kit)
-    const session = await kit.connect(login.username, login.password, { database: shop.name })
+    const adminUser = await superuserOf(kit)
+    const session = await kit.connect(adminUser.username, adminUser.password, { database: shop.name })
     await session.query(setPath ?? '')
     await asApp('CREATE FUNCTION own() RETURNS int SECURITY DEFINER RETURN 1')
     expect(await session.query(query)).toEqual([])
@@ -421,12 +421,12 @@ function testAdminFunctions(kit: Kit): void {
 
 function testOtherDatabases(kit: Kit): void {
   async function copyOfProduction(owner = 'postgres') {
-    const login = await superuserOf(kit)
-    const production = await createShop(kit, { ...login, createDatabase: true })
+    const adminUser = await superuserOf(kit)
+    const production = await createShop(kit, { ...adminUser, createDatabase: true })
     const app = await production.add({ access: 'owner' })
     await production.apply()
     await production.asAdmin(`SET ROLE ${production.name}_owner; CREATE TABLE orders AS SELECT 1 AS id`)
-    const staging = await createShop(kit, login)
+    const staging = await createShop(kit, adminUser)
     await kit.asAdmin(
       `CREATE DATABASE ${staging.sql} TEMPLATE ${production.sql} OWNER ${owner.replace('%', production.name)}`,
     )

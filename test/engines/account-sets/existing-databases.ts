@@ -21,7 +21,8 @@ const READS = ['TABLE sales.orders', 'TABLE sales.recent', 'TABLE sales.totals',
 const INSERT = 'INSERT INTO sales.orders DEFAULT VALUES'
 
 /** What each account's Credential would show. */
-const missingRightsIn = async (shop: Shop) => (await shop.apply()).map(({ missingRights }) => missingRights)
+const missingPrivilegesIn = async (shop: Shop) =>
+  (await shop.apply()).map(({ missingRights }) => missingRights)
 
 /** Runs the SQL when the operator grants a sequence, which it does after the tables. */
 const afterGrants = (sql: string): string => `
@@ -30,7 +31,7 @@ const afterGrants = (sql: string): string => `
   REVOKE ALL ON FUNCTION migrate FROM PUBLIC;
   CREATE EVENT TRIGGER migrate ON ddl_command_end WHEN TAG IN ('GRANT') EXECUTE FUNCTION migrate()`
 
-async function expectGrantedAtNextLook(shop: Shop, read: Account): Promise<void> {
+async function expectGrantedAtNextCheck(shop: Shop, read: Account): Promise<void> {
   expect((await shop.warnings()).join()).not.toContain('Unless that is intended')
   const reader = await shop.enter(read)
   await expect(reader.query('TABLE sales.meanwhile')).rejects.toThrow('permission denied')
@@ -49,7 +50,7 @@ function testOwners(kit: Kit): void {
       expect.stringMatching(/cannot write 1 table .* owners: \[/),
       expect.stringMatching(/cannot read 1 table .* owners: \[/),
     ])
-    expect(await missingRightsIn(shop)).toEqual([
+    expect(await missingPrivilegesIn(shop)).toEqual([
       undefined,
       expect.stringMatching(/^This user cannot write 1 table of "\w+", public\.scratch\.$/),
       expect.stringMatching(/^This user cannot read 1 table of "\w+", public\.scratch\.$/),
@@ -61,13 +62,11 @@ function testOwners(kit: Kit): void {
   })
 
   test("each of owners is a source, also in another role's schema, and owner acts as the first", async () => {
-    const login = await superuserOf(kit)
-    const [first, second, host] = ['first', 'second', 'host'].map((name) => `${login.username}_${name}`) as [
-      string,
-      string,
-      string,
-    ]
-    const shop = await createShop(kit, { ...login, owners: [login.username, first, second] })
+    const adminUser = await superuserOf(kit)
+    const [first, second, host] = ['first', 'second', 'host'].map(
+      (name) => `${adminUser.username}_${name}`,
+    ) as [string, string, string]
+    const shop = await createShop(kit, { ...adminUser, owners: [adminUser.username, first, second] })
     await kit.asAdmin(`CREATE DATABASE ${shop.sql}`)
     await shop.asAdmin(`CREATE ROLE ${first} LOGIN; CREATE ROLE ${second}; CREATE ROLE ${host};
       GRANT ALL ON DATABASE ${shop.sql} TO ${first}; CREATE SCHEMA jobs AUTHORIZATION ${host}; GRANT ALL ON SCHEMA jobs TO ${second};
@@ -143,7 +142,7 @@ function testOwners(kit: Kit): void {
     await shop.asAdmin(
       `CREATE TABLE sales.meanwhile (a INT); ${afterGrants(`ALTER TABLE sales.meanwhile OWNER TO ${app}`)}`,
     )
-    await expectGrantedAtNextLook(shop, await shop.add({ access: 'read' }))
+    await expectGrantedAtNextCheck(shop, await shop.add({ access: 'read' }))
   })
 
   test('a table that 0.4.0 has hidden stays hidden, although nothing has a mark', async () => {
@@ -164,7 +163,7 @@ function testOwners(kit: Kit): void {
       LANGUAGE sql AS 'SELECT count(*) FROM orders'`)
     const user = await shop.add({ access: 'read' })
     const trap = 'CREATE TEMP TABLE orders AS SELECT 1 AS id'
-    expect(await missingRightsIn(shop)).toEqual([undefined])
+    expect(await missingPrivilegesIn(shop)).toEqual([undefined])
     await shop.asAdmin(sqlIn(await warningWith(shop, 'public.total()'), 'DO'))
     expect(await may(await shop.enter(user), trap)).toBe(false)
     expect(await may(await kit.connect(app, password, { database: shop.name }), trap)).toBe(true)
@@ -183,8 +182,8 @@ function testAdministrators(kit: Kit): void {
     'TABLE sales.later_roles',
   ]
 
-  async function shopOfPostgres(login: Partial<Endpoint>) {
-    const shop = await createShop(kit, { ...login, owners: ['postgres'] })
+  async function shopOfPostgres(adminUser: Partial<Endpoint>) {
+    const shop = await createShop(kit, { ...adminUser, owners: ['postgres'] })
     await kit.asAdmin(`CREATE DATABASE ${shop.sql}`)
     const asPostgres = (sql: string) => shop.asAdmin(`SET ROLE postgres; ${sql}`)
     await asPostgres(`REVOKE CREATE ON SCHEMA public FROM PUBLIC; ${OBJECTS}; ${CATALOG_VIEWS}`)
@@ -203,7 +202,7 @@ function testAdministrators(kit: Kit): void {
     await addLaterView()
     await asPostgres(`CREATE TABLE sales.later (a INT); REVOKE ALL ON sales.secured FROM ${shop.name}_write`)
     const closing = await warningWith(shop, 'can only read')
-    expect((await missingRightsIn(shop))[1]).toMatch(
+    expect((await missingPrivilegesIn(shop))[1]).toMatch(
       /This user can only read \d+ objects of "postgres", such as sales\.later\.$/,
     )
     expect([await allowedFor(read), await allowedFor(write)]).toEqual([READS, READS])
@@ -222,7 +221,7 @@ function testAdministrators(kit: Kit): void {
   test("an administrator's table that appears during a look is not called hidden, and the next look grants it", async () => {
     const { shop, read, asPostgres } = await shopOfPostgres(await superuserOf(kit))
     await asPostgres(afterGrants('CREATE TABLE IF NOT EXISTS sales.meanwhile (a INT)'))
-    await expectGrantedAtNextLook(shop, read)
+    await expectGrantedAtNextCheck(shop, read)
   })
 
   test("a login that cannot grant on a superuser's objects prints SQL that does the same", async () => {

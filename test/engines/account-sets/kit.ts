@@ -7,10 +7,10 @@ import type { Resolve } from '../../../src/operator/connections/replicas.ts'
 import type { Timing } from '../../../src/operator/converge/preparation.ts'
 import type {
   Database,
+  DesiredPassword,
+  DesiredUser,
   Endpoint,
   UserResult,
-  WantedPassword,
-  WantedUser,
 } from '../../../src/operator/database.ts'
 import type { Driver } from '../../../src/operator/servers/connection.ts'
 import { SERVERS } from '../../../src/operator/servers/index.ts'
@@ -25,7 +25,7 @@ import { eventually } from '../../support/eventually.ts'
 export const OWNER = 'db/orders'
 export type Kit = ReturnType<typeof createKit>
 export type Account = ReturnType<Kit['account']>
-type Spec = Partial<Omit<WantedUser, 'password' | 'secretVersion'>>
+type Spec = Partial<Omit<DesiredUser, 'password' | 'secretVersion'>>
 
 interface Ways {
   readonly connect?: Driver['connect']
@@ -34,7 +34,7 @@ interface Ways {
 }
 
 /** MySQL hides that a user does not exist by picking any plug-in for it, also one that is not loaded. */
-export const REFUSED =
+export const REJECTED =
   /authentication failed|not permitted to log in|Access denied|ccount is locked|Plugin '\w+' is not loaded/
 
 /** A script that does not start by setting its search path. */
@@ -64,8 +64,8 @@ export function createKit(engine: Endpoint['engine'], server: () => DatabaseServ
     onTestFinished(others.close)
     return {
       ...others,
-      async converge(owner, users, teams, occasion) {
-        const answer = await converge(owner, users, teams, occasion)
+      async converge(owner, users, teams, options) {
+        const answer = await converge(owner, users, teams, options)
         const secrets = [
           ...verifiers.map((verifier) => verifier.slice(-24)),
           endpoint.password || 'no password',
@@ -110,7 +110,7 @@ export function createKit(engine: Endpoint['engine'], server: () => DatabaseServ
         secret.mint(await verifierOf(password), expiresAt)
         return password
       },
-      wanted: (): WantedUser => ({
+      desired: (): DesiredUser => ({
         username,
         countsSessions: false,
         ...secret.read(),
@@ -118,12 +118,12 @@ export function createKit(engine: Endpoint['engine'], server: () => DatabaseServ
         ...self.spec,
       }),
       /** One pass. */
-      pass: (other = database, owner = OWNER) => resultOf(other, owner, self.wanted()),
+      reconcile: (other = database, owner = OWNER) => resultOf(other, owner, self.desired()),
       /** Repeats the pass while it is `Pending`, as the operator does. */
       async settle(other = database, owner = OWNER): Promise<UserResult> {
         let result: UserResult | undefined
         await eventually(`${username} is not Pending`, async () => {
-          result = await self.pass(other, owner)
+          result = await self.reconcile(other, owner)
           return result.state !== 'Pending'
         })
         return result as UserResult
@@ -171,7 +171,7 @@ const statementsFor = (isPostgresql: boolean) => ({
   lock: (user: string) => `ALTER USER ${user} ${isPostgresql ? 'NOLOGIN' : 'ACCOUNT LOCK'}`,
 })
 
-async function resultOf(database: Database, owner: string, user: WantedUser): Promise<UserResult> {
+async function resultOf(database: Database, owner: string, user: DesiredUser): Promise<UserResult> {
   const answer = await database.converge(owner, [user])
   if ('problem' in answer) throw new Error(answer.problem.message)
   return answer.results[0] as UserResult
@@ -185,16 +185,16 @@ export async function admits(
     ;(await server.connect(...login)).close()
     return true
   } catch (error) {
-    if (REFUSED.test(String(error))) return false
+    if (REJECTED.test(String(error))) return false
     throw error
   }
 }
 
 export function createSecret() {
-  let password: WantedPassword = { is: 'notIssued' }
+  let password: DesiredPassword = { is: 'notIssued' }
   let version = 1
   let lastRevokeId: string | undefined
-  const write = (next: WantedPassword) => {
+  const write = (next: DesiredPassword) => {
     password = next
     version++
   }

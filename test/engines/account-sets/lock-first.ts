@@ -9,7 +9,7 @@ import { startProxy } from './proxy.ts'
 
 export function testLockFirst(kit: Kit): void {
   testChangedUsers(kit)
-  testMissingRight(kit)
+  testMissingPrivilege(kit)
   testSilence(kit)
 }
 
@@ -21,8 +21,8 @@ function testChangedUsers({ account, asAdmin, engine, isPostgresql }: Kit): void
     const password = await user.live()
     const session = await user.connect(password)
     if (isPostgresql) await asAdmin('CREATE ROLE chief SUPERUSER')
-    const right = isPostgresql ? 'chief' : 'CREATE USER ON *.*'
-    await asAdmin(`GRANT ${right} TO ${user.sql}`)
+    const privilege = isPostgresql ? 'chief' : 'CREATE USER ON *.*'
+    await asAdmin(`GRANT ${privilege} TO ${user.sql}`)
     expect(await user.settle(), 'before it matters').toMatchObject(failed('can administer the server'))
 
     user.revoke()
@@ -31,7 +31,7 @@ function testChangedUsers({ account, asAdmin, engine, isPostgresql }: Kit): void
     const next = await user.mint()
     await user.settle()
     expect(await user.admits(next)).toBe(false)
-    await asAdmin(`REVOKE ${right} FROM ${user.sql}`)
+    await asAdmin(`REVOKE ${privilege} FROM ${user.sql}`)
     await user.apply()
     expect(await user.admits(next)).toBe(true)
   })
@@ -49,7 +49,7 @@ function testChangedUsers({ account, asAdmin, engine, isPostgresql }: Kit): void
   })
 }
 
-function testMissingRight({ account, engine, forThisTest, isPostgresql, open }: Kit): void {
+function testMissingPrivilege({ account, engine, forThisTest, isPostgresql, open }: Kit): void {
   // In the imitation of RDS, the login ends sessions with a procedure, which the operator uses only after a full check.
   if (engine === 'mysql') return
   test('a login that lacks another right still ends the sessions of a revoked user', async () => {
@@ -64,7 +64,7 @@ function testMissingRight({ account, engine, forThisTest, isPostgresql, open }: 
         'REVOKE UPDATE ON mintonce.users FROM mintonce',
         'GRANT UPDATE ON mintonce.users TO mintonce',
       )
-    expect(await open().converge(OWNER, [user.wanted()])).toMatchObject({
+    expect(await open().converge(OWNER, [user.desired()])).toMatchObject({
       problem: { reason: 'NotPrepared' },
     })
     expect(await user.admits(password)).toBe(false)
@@ -81,7 +81,7 @@ function testSilence({ account, engine, isPostgresql, open, server }: Kit): void
     replica.holdsFrom = 1
     user.revoke()
     const database = open({ replicas: [{ host: server().endpoint.host, port: replica.port }] })
-    const answer = database.converge(OWNER, [user.wanted()])
+    const answer = database.converge(OWNER, [user.desired()])
 
     await eventually('the operator calls the replica', async () => replica.isHolding())
     expect(await user.admits(password)).toBe(false)
@@ -112,7 +112,7 @@ function testSilence({ account, engine, isPostgresql, open, server }: Kit): void
       proxy.holdsFrom = 0
       return user.secret.read()
     }
-    const silent = open({ port: proxy.port }).converge(OWNER, [{ ...user.wanted(), reread }])
+    const silent = open({ port: proxy.port }).converge(OWNER, [{ ...user.desired(), reread }])
     await eventually('the connection is silent', async () => proxy.isHolding())
 
     await user.apply(open({}, { connect: later }))
@@ -124,15 +124,15 @@ function testSilence({ account, engine, isPostgresql, open, server }: Kit): void
   if (isPostgresql) return
   test('a server that refuses GET_LOCK, as Percona XtraDB Cluster does, gets its mints and revokes', async () => {
     const proxy = await startProxy(server().endpoint.port)
-    let refused = 0
+    let rejected = 0
     proxy.edit = (data) => {
-      if (data.includes('GET_LOCK')) refused++
+      if (data.includes('GET_LOCK')) rejected++
       return Buffer.from(data.toString('latin1').replace('GET_LOCK', 'NO_LOCKS'), 'latin1')
     }
     const user = account({}, open({ port: proxy.port, tls: { mode: 'disable' } }))
     const session = await user.connect(await user.live())
     user.revoke()
     await user.apply()
-    expect([await isAlive(session), refused > 0]).toEqual([false, true])
+    expect([await isAlive(session), rejected > 0]).toEqual([false, true])
   })
 }

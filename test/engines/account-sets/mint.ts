@@ -17,7 +17,7 @@ export function testMint({ account, open }: Kit): void {
     }
 
     const second = await user.mint()
-    const behind = user.wanted()
+    const behind = user.desired()
     expect(await database.converge(OWNER, [behind])).toMatchObject({
       results: [{ state: 'Applied' }],
     })

@@ -9,7 +9,7 @@ import { startProxy } from './proxy.ts'
 
 export function testPostgresql(kit: Kit): void {
   testRoles(kit)
-  testDeadlinesAndSettings(kit)
+  testExpiryAndSettings(kit)
   testBlockedRevokes(kit)
   testPlans(kit)
 }
@@ -94,7 +94,7 @@ function testRoles({ account, asAdmin }: Kit): void {
   })
 }
 
-function testDeadlinesAndSettings({ account, asAdmin, open }: Kit): void {
+function testExpiryAndSettings({ account, asAdmin, open }: Kit): void {
   test('a password ends at its deadline without the operator, and the next mint has no deadline', async () => {
     const user = account()
     const lasting = await user.mint('2100-01-01T00:00:00Z')
@@ -140,7 +140,7 @@ function testBlockedRevokes({ account, asAdmin }: Kit): void {
     const session = await user.connect(await user.live())
     await session.query("BEGIN; ALTER ROLE SESSION_USER PASSWORD 'own'")
     await user.mint()
-    expect(await user.pass(), 'a mint ends no session').toMatchObject({ state: 'Pending' })
+    expect(await user.reconcile(), 'a mint ends no session').toMatchObject({ state: 'Pending' })
     user.revoke()
     await user.apply()
     expect([await isAlive(session), await user.admits('own')]).toEqual([false, false])

@@ -61,14 +61,14 @@ function testHiddenTables(kit: Kit): void {
   )
 
   test('an owner that is listed later gets all its tables granted, even one that is busy at first', async () => {
-    const login = await superuserOf(kit)
-    const { shop, app } = await existingShop(kit, login)
+    const adminUser = await superuserOf(kit)
+    const { shop, app } = await existingShop(kit, adminUser)
     const read = await shop.add({ access: 'read' })
     await shop.apply()
     await shop.asAdmin(
       `CREATE ROLE ${app}2; CREATE TABLE jobs (a INT); ALTER TABLE jobs OWNER TO ${app}2; GRANT SELECT ON jobs TO ${app}`,
     )
-    const migration = await kit.connect(login.username, login.password, { database: shop.name })
+    const migration = await kit.connect(adminUser.username, adminUser.password, { database: shop.name })
     await migration.query('BEGIN; LOCK jobs')
     await shop.apply(shop.open({ owners: [app, `${app}2`] }))
     await migration.query('COMMIT')
@@ -99,7 +99,7 @@ function testRoleRepairs(kit: Kit): void {
       const onRepair = ({ username, change }: Repair) =>
         void repairs.push(`${username.replace(shop.name, '%')} ${change}`)
       shop.generation++
-      await shop.pass(shop.operator, {
+      await shop.reconcile(shop.operator, {
         observer: {
           baselines: new Map(),
           trustsStatus: false,
@@ -239,7 +239,7 @@ function testSettings(kit: Kit): void {
     ['ROLE %_owner SET statement_timeout = 1', 'revoked'],
   ])("a leaked owner's ALTER %s is reported when the user is %s", async (sql, state) => {
     const shop = await createShop(kit, { createDatabase: true })
-    await shop.pass()
+    await shop.reconcile()
     await kit.asAdmin(`ALTER DATABASE ${shop.sql} SET timezone = 'UTC'`)
     const owner = await shop.add({ access: 'owner' })
     await shop.apply()

@@ -26,13 +26,13 @@ function testOpenUsers({ account, asAdmin, open, unlock }: Kit): void {
     await ofOther.settle(undefined, `${owner}-2`)
     await asAdmin(unlock(unlocked.sql))
 
-    const answer = await open().converge(owner, [], [], { looksFor: 'all' })
+    const answer = await open().converge(owner, [], [], { searchScope: 'all' })
     const found = 'openUsers' in answer ? answer.openUsers : []
     expect(Object.fromEntries((found ?? []).map((user) => [user.username, user]))).toEqual({
       [live.username]: expect.objectContaining({ canLogIn: true, expiresAt: '2100-01-01T00:00:00Z' }),
       [unlocked.username]: expect.objectContaining({ canLogIn: true, passwordId: undefined }),
     })
-    expect(await open().converge(owner, [], [], { looksFor: 'people' })).toMatchObject({ openUsers: [] })
+    expect(await open().converge(owner, [], [], { searchScope: 'people' })).toMatchObject({ openUsers: [] })
   })
 }
 
@@ -42,7 +42,7 @@ function testGrantors(kit: Kit): void {
     (await asAdmin("SELECT WHERE current_setting('server_version_num')::int >= 160000")).length > 0
 
   /** A superuser's operator has given a user this level. Then the least login takes over, and `access` becomes `read`. */
-  async function lowerAfterChangeOfLogin(
+  async function lowerAfterChangeOfAdminUser(
     access: 'write' | 'owner',
     handOver: (sql: string) => Promise<unknown>,
   ) {
@@ -60,21 +60,21 @@ function testGrantors(kit: Kit): void {
     user.spec = { access: 'read' }
     shop.generation++
     const { username, password } = kit.server().endpoint
-    const leastLogin = shop.open({ username, password })
+    const leastPrivileged = shop.open({ username, password })
     const mayDelete = async (password: string) =>
       may(await user.connect(password, { database: shop.name }), 'DELETE FROM orders')
-    return { shop, user, leastLogin, mayDelete }
+    return { shop, user, leastPrivileged, mayDelete }
   }
 
   test.for(['write', 'owner'] as const)(
     'a login that cannot take %s away says so, sets no password, and prints the SQL',
     async (access, { skip }) => {
       skip(!(await hasGrantors()))
-      const { shop, user, leastLogin, mayDelete } = await lowerAfterChangeOfLogin(access, asAdmin)
+      const { shop, user, leastPrivileged, mayDelete } = await lowerAfterChangeOfAdminUser(access, asAdmin)
       user.revoke()
-      await shop.settle(leastLogin)
+      await shop.settle(leastPrivileged)
       const password = await user.mint()
-      const failed = (await shop.settle(leastLogin)).find(({ username }) => username === user.username)
+      const failed = (await shop.settle(leastPrivileged)).find(({ username }) => username === user.username)
       expect(failed).toMatchObject({
         state: 'Failed',
         message: expect.stringContaining('gets no new password'),
@@ -82,7 +82,7 @@ function testGrantors(kit: Kit): void {
       expect(await user.admits(password)).toBe(false)
 
       await asAdmin(sqlIn(failed?.message, 'REVOKE'))
-      await shop.apply(leastLogin)
+      await shop.apply(leastPrivileged)
       expect(await mayDelete(password)).toBe(false)
     },
   )
@@ -92,9 +92,9 @@ function testGrantors(kit: Kit): void {
     const handOver = async () => {
       for (const _ of ['once', 'again']) await asAdmin(codeOf('#login-postgresql-upgrade'))
     }
-    const { shop, user, leastLogin, mayDelete } = await lowerAfterChangeOfLogin('write', handOver)
+    const { shop, user, leastPrivileged, mayDelete } = await lowerAfterChangeOfAdminUser('write', handOver)
     const password = await user.mint()
-    const result = (await shop.settle(leastLogin)).find(({ username }) => username === user.username)
+    const result = (await shop.settle(leastPrivileged)).find(({ username }) => username === user.username)
     expect(result).toMatchObject({ state: 'Applied' })
     expect(await mayDelete(password)).toBe(false)
   })

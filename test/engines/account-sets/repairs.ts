@@ -21,7 +21,7 @@ function testReports(kit: Kit): void {
   test('reports each change to an account once, also after a restart', async () => {
     const set = await createSet(kit)
     const user = set.username
-    const login = await set.mint()
+    const credentials = await set.mint()
     const ofEngine = isPostgresql
       ? [
           [`ALTER ROLE ${user} VALID UNTIL '2001-01-01'`, 'Expiry'],
@@ -40,30 +40,34 @@ function testReports(kit: Kit): void {
     ]) {
       await asAdmin(sql)
       expect(await set.resync(set.startTeamProcess()), sql).toEqual([`${user} ${change}`])
-      expect(await login.works(), sql).toBe(true)
+      expect(await credentials.works(), sql).toBe(true)
     }
     expect(await set.resync()).toEqual([])
   })
 
   test('reports a revoked password that was restored, and removes it again', async () => {
     const set = await createSet(kit)
-    const [login, jane] = [await set.mint(), await set.mintPerson('jane')]
+    const [credentials, jane] = [await set.mint(), await set.mintPerson('jane')]
     jane.revoke()
     await set.revoke()
     expect(set.takeRepairs()).toEqual([])
 
     set.events.length = 0
     await asAdmin(
-      `${setPassword(set.username, login.password)}; ${setPassword(jane.username, jane.password)}`,
+      `${setPassword(set.username, credentials.password)}; ${setPassword(jane.username, jane.password)}`,
     )
-    const session = await login.connect()
+    const session = await credentials.connect()
     expect(await set.resync()).toEqual([`${set.username} Unlocked`, `${jane.username} Unlocked`])
     expect(set.events.filter(({ reason }) => reason === 'UserRepaired')).toMatchObject([
       { type: 'Warning', note: expect.stringContaining(set.username) },
       { type: 'Warning', note: expect.stringContaining(jane.username) },
     ])
     await asAdmin(kit.unlock(set.username))
-    expect([await login.works(), await jane.works(), await isAlive(session)]).toEqual([false, false, false])
+    expect([await credentials.works(), await jane.works(), await isAlive(session)]).toEqual([
+      false,
+      false,
+      false,
+    ])
   })
 
   test('sets a condition when a second cluster keeps restoring a revoked password', async () => {
@@ -81,15 +85,15 @@ function testReports(kit: Kit): void {
 
   test('prints the SQL that locks a revoked user whose ownership marker was erased', async () => {
     const set = await createSet(kit)
-    const [login, jane] = [await set.mint(), await set.mintPerson('jane')]
+    const [credentials, jane] = [await set.mint(), await set.mintPerson('jane')]
     await asAdmin(`${eraseMarker(set.username)}; ${eraseMarker(jane.username)}`)
     jane.revoke()
     await set.revoke()
     const rows = [set.user('app'), set.team()?.unapplied?.[0]]
     expect(rows).toMatchObject([{ state: 'Failed' }, { state: 'Failed' }])
-    expect([await login.works(), await jane.works()]).toEqual([true, true])
+    expect([await credentials.works(), await jane.works()]).toEqual([true, true])
     for (const row of rows) await asAdmin(printedSql(row.message))
-    expect([await login.works(), await jane.works()]).toEqual([false, false])
+    expect([await credentials.works(), await jane.works()]).toEqual([false, false])
   })
 }
 
@@ -100,15 +104,18 @@ function testRenames(kit: Kit): void {
     'locks a renamed user at %s',
     async (when) => {
       const set = await createSet(kit)
-      const [login, newName] = [await set.mint(), `${set.name}_new`]
+      const [credentials, newName] = [await set.mint(), `${set.name}_new`]
       await kit.asAdmin(rename(set.username, newName))
-      const session = await login.connect(newName)
+      const session = await credentials.connect(newName)
       if (when === 'a resync and a revoke') {
         await set.resync()
-        expect([set.status().strayUsers?.[0]?.username, await login.works(newName)]).toEqual([newName, true])
+        expect([set.status().strayUsers?.[0]?.username, await credentials.works(newName)]).toEqual([
+          newName,
+          true,
+        ])
       }
       await (when === 'its removal' ? set.remove() : set.revoke())
-      expect([await login.works(newName), await isAlive(session)]).toEqual([false, false])
+      expect([await credentials.works(newName), await isAlive(session)]).toEqual([false, false])
       expect(set.takeRepairs()).toContain(`${newName} Renamed`)
       expect([set.ready().status, set.status().strayUsers]).toEqual(['True', undefined])
     },
@@ -119,7 +126,7 @@ function testRenames(kit: Kit): void {
     const [jane, newName] = [await set.mintPerson('jané_%'), `${set.name}_new`]
     await kit.asAdmin(rename(jane.username, newName))
     jane.revoke()
-    await set.pass()
+    await set.reconcile()
     expect([jane.isApplied(), await jane.works(newName)]).toEqual([true, false])
   })
 }

@@ -81,7 +81,7 @@ function testObstacles({ account, isPostgresql, open, server }: Kit): void {
     await user.mint()
 
     if (isPostgresql) {
-      expect((await user.pass()).message).toContain('is still logging in')
+      expect((await user.reconcile()).message).toContain('is still logging in')
     } else {
       await user.apply()
       await eventually('the server has ended the login', async () => !proxy.isConnected())
@@ -115,7 +115,7 @@ function testObstacles({ account, isPostgresql, open, server }: Kit): void {
 
     user.revoke()
     await eventually('the replica is named', async () => {
-      const { state, message } = await user.pass(database)
+      const { state, message } = await user.reconcile(database)
       expect(state).toBe('Pending')
       return message?.includes(`:${replica.port}`) === true
     })
@@ -136,7 +136,7 @@ function testObstacles({ account, isPostgresql, open, server }: Kit): void {
       user.revoke()
       password = await user.mint()
       proxy.cutsFrom = proxy.messages + 1 + sent
-      await killed.converge(OWNER, [user.wanted()])
+      await killed.converge(OWNER, [user.desired()])
       await killed.close()
       // The new password is the last write. All that follows only reads.
       hasFinished = await user.admits(password)

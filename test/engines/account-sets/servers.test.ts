@@ -4,7 +4,7 @@ import { FIELD_SERVERS } from '../../support/databases/field.ts'
 import type { DatabaseServer } from '../../support/databases/server.ts'
 import { testAccess } from './access.ts'
 import { testAdminSecret } from './admin-secret.ts'
-import { testLogin } from './admin-user.ts'
+import { testAdminUser } from './admin-user.ts'
 import { testConnections } from './connections.ts'
 import { testCopies } from './copies.ts'
 import { testDualPassword } from './dual-password.ts'
@@ -40,7 +40,7 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
     testReadBack(kit)
     testStoredCode(kit)
     testConnections(kit)
-    testLogin(kit, isImitation)
+    testAdminUser(kit, isImitation)
     testWarnings(kit)
     testAdminSecret(kit)
     if (engine === 'postgresql') testPostgresql(kit)

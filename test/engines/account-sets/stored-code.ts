@@ -177,7 +177,7 @@ function testHiding({ account, asAdmin, engine }: Kit): void {
     user.revoke()
     // MySQL's Performance Schema shows the true user.
     if (engine === 'mariadb') {
-      expect((await user.pass()).message).toContain('may be in a stored program')
+      expect((await user.reconcile()).message).toContain('may be in a stored program')
       await release()
     }
     await user.apply()
@@ -204,7 +204,7 @@ function testHiding({ account, asAdmin, engine }: Kit): void {
   if (engine !== 'mariadb') return
   test("a revoke waits for an event that hides in another user's procedure", async () => {
     const user = await startEvent(`CALL wait(); ${SET_PASSWORD}`)
-    expect((await user.pass()).message).toContain('is a running event')
+    expect((await user.reconcile()).message).toContain('is a running event')
     await release()
     await user.live()
     expect(await user.admits('own')).toBe(false)

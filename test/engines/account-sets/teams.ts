@@ -22,9 +22,9 @@ const ODD_NAMES = [
   '007',
 ]
 
-async function createTeam(kit: Kit, rights: Partial<TeamSpec>, openDatabase: () => Database = kit.open) {
+async function createTeam(kit: Kit, privileges: Partial<TeamSpec>, openDatabase: () => Database = kit.open) {
   const name = `team${++sets}`
-  const world = createTeamWorld({ name, engine: kit.engine, rights, openDatabase: () => openDatabase() })
+  const world = createTeamWorld({ name, engine: kit.engine, privileges, openDatabase: () => openDatabase() })
   await world.settle()
 
   /** Mints, and lets the operator apply that. */
@@ -52,7 +52,7 @@ export function testTeams(kit: Kit, isImitation: boolean): void {
 
 function testPeople(kit: Kit): void {
   const { isPostgresql } = kit
-  const rights = isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }
+  const privileges = isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }
   const WHO = `SELECT ${isPostgresql ? 'session_user' : "SUBSTRING_INDEX(CURRENT_USER(), '@', 1)"} AS name`
 
   test('gives each person its access, and a change of that reaches them all', async () => {
@@ -64,7 +64,7 @@ function testPeople(kit: Kit): void {
     expect(team.ready()).toMatchObject({ reason: 'Applied' })
     const people = [await team.mint('jane', shop.name), await team.mint('joe', shop.name)]
 
-    async function expectRights(mayWrite: boolean): Promise<void> {
+    async function expectPrivileges(mayWrite: boolean): Promise<void> {
       for (const person of people) {
         const session = await person.connect()
         expect(await session.query(WHO)).toEqual([{ name: person.username }])
@@ -72,16 +72,16 @@ function testPeople(kit: Kit): void {
         expect(found).toEqual([true, mayWrite])
       }
     }
-    await expectRights(false)
+    await expectPrivileges(false)
     for (const access of ['write', 'read'] as const) {
       team.setTeam({ access })
       await team.settle()
-      await expectRights(access === 'write')
+      await expectPrivileges(access === 'write')
     }
   })
 
   test('takes people of any name, and the note keeps each name as it is', async () => {
-    const team = await createTeam(kit, rights)
+    const team = await createTeam(kit, privileges)
     for (const name of ODD_NAMES) {
       const person = await team.mint(name)
       expect(await (await person.connect()).query(WHO)).toEqual([{ name: person.username }])
@@ -91,7 +91,7 @@ function testPeople(kit: Kit): void {
   })
 
   test('that leaves the list locks its people and ends their sessions, with or without a Secret', async () => {
-    const team = await createTeam(kit, rights)
+    const team = await createTeam(kit, privileges)
     const [jane, joe] = [await team.mint('jane'), await team.mint('joe')]
     const sessions = [await jane.connect(), await joe.connect()]
     const latePassword = newPassword()
@@ -113,7 +113,7 @@ function testPeople(kit: Kit): void {
 
   test('loses the Secret of a person after 30 days, and their next mint uses the same user', async () => {
     const listener = await startListener(kit)
-    const team = await createTeam(kit, rights, () => kit.open(listener.endpoint))
+    const team = await createTeam(kit, privileges, () => kit.open(listener.endpoint))
     const jane = await team.mint('jane')
     if (isPostgresql) await (await jane.connect()).query('SET ROLE NONE; SELECT lo_create(0)')
     jane.revoke()

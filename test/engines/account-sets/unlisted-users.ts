@@ -31,9 +31,9 @@ function testLists(kit: Kit): void {
 
   test('warns when a removed name can log in without its marker, until the printed SQL has run', async () => {
     const set = await createSet(kit, { name: 'a1' })
-    const login = await set.mint()
+    const credentials = await set.mint()
     await set.remove()
-    await asAdmin(`${eraseMarker(set.username)}; ${setPassword(set.username, login.password)}`)
+    await asAdmin(`${eraseMarker(set.username)}; ${setPassword(set.username, credentials.password)}`)
     await set.resync()
     await set.mintPerson('jane')
     const { strayUsers, otherUsers } = set.status()
@@ -42,21 +42,21 @@ function testLists(kit: Kit): void {
       'True',
     ])
     expect(otherUsers?.names).not.toContain(nameOf(set.username))
-    expect(await login.works()).toBe(true)
+    expect(await credentials.works()).toBe(true)
 
     await asAdmin(printedSql(strayUsers?.[0]?.message))
     await set.resync()
-    expect([await login.works(), set.status().strayUsers]).toEqual([false, undefined])
+    expect([await credentials.works(), set.status().strayUsers]).toEqual([false, undefined])
   })
 
   test('terminates the sessions of removed users that were locked again just before a crash', async () => {
     const set = await createSet(kit)
-    const [login, jane] = [await set.mint(), await set.mintPerson('jane')]
+    const [credentials, jane] = [await set.mint(), await set.mintPerson('jane')]
     set.edit({ teams: [] })
     await set.remove()
     const sessions = []
     for (const [user, { password, connect }] of [
-      [set.username, login],
+      [set.username, credentials],
       [jane.username, jane],
     ] as const) {
       await asAdmin(setPassword(user, password))
@@ -104,7 +104,7 @@ function testOtherHosts(kit: Kit): void {
 
   test('only warns about an account at another host that was created after the revoke', async () => {
     const set = await createSet(kit)
-    const login = await set.mint()
+    const credentials = await set.mint()
     await set.revoke()
     const local = await createLocalUser(set.username)
     expect(await set.resync(set.startTeamProcess())).toEqual([])
@@ -114,9 +114,9 @@ function testOtherHosts(kit: Kit): void {
       'True',
     ])
 
-    await asAdmin(outsideChanges(kit).setPassword(set.username, login.password))
+    await asAdmin(outsideChanges(kit).setPassword(set.username, credentials.password))
     expect(await set.resync()).toEqual([`${set.username} Unlocked`])
-    expect([await local.works(), await login.works()]).toEqual([true, false])
+    expect([await local.works(), await credentials.works()]).toEqual([true, false])
 
     await asAdmin(printedSql(set.user('app').warnings[0]))
     expect(await local.works()).toBe(false)

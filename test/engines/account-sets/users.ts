@@ -8,7 +8,7 @@ export function testUsers(kit: Kit): void {
   testPasswords(kit)
   testOwners(kit)
   testRepairs(kit)
-  testPasses(kit)
+  testReconciles(kit)
 }
 
 function testPasswords({ account, asAdmin, unlock, isPostgresql, engine, open }: Kit): void {
@@ -68,9 +68,9 @@ function testPasswords({ account, asAdmin, unlock, isPostgresql, engine, open }:
 
   test('a name that the server cannot read holds up no other user', async () => {
     const users = [account({ username: 'a\0😀' }), account({ memberOf: ['a\0😀'] }), account()]
-    const wanted = users.map((user) => user.wanted())
+    const desired = users.map((user) => user.desired())
     const results = [{ state: 'Failed' }, { state: 'Failed' }, { state: 'Applied' }]
-    expect(await open().converge(OWNER, wanted)).toMatchObject({ results })
+    expect(await open().converge(OWNER, desired)).toMatchObject({ results })
   })
 
   test('a removed account is locked and keeps its user, and is not created', async () => {
@@ -185,7 +185,7 @@ function testRepairs({ account, asAdmin, lock, unlock, open }: Kit): void {
   test('an operator with an old cache writes the current Secret', async () => {
     const user = account()
     const password = await user.live()
-    const stale = user.wanted()
+    const stale = user.desired()
     user.revoke()
     await user.apply()
     const answer = await open().converge(OWNER, [stale])
@@ -203,10 +203,10 @@ function testRepairs({ account, asAdmin, lock, unlock, open }: Kit): void {
       await mayWrite.promise
       return secret
     }
-    const first = open().converge(OWNER, [{ ...user.wanted(), reread }])
+    const first = open().converge(OWNER, [{ ...user.desired(), reread }])
     await hasRead.promise
     user.revoke()
-    expect((await user.pass()).message).toContain('Another operator')
+    expect((await user.reconcile()).message).toContain('Another operator')
     mayWrite.resolve()
     await first
     await user.apply()
@@ -214,7 +214,7 @@ function testRepairs({ account, asAdmin, lock, unlock, open }: Kit): void {
   })
 }
 
-function testPasses({ account, asAdmin, open, server, isPostgresql, verifierOf }: Kit): void {
+function testReconciles({ account, asAdmin, open, server, isPostgresql, verifierOf }: Kit): void {
   const WRITES = isPostgresql
     ? 'SELECT pg_snapshot_xmax(pg_current_snapshot())::text'
     : "SHOW GLOBAL STATUS WHERE Variable_name REGEXP '^Com_(insert|update|alter|create|grant|revoke|kill)'"
@@ -222,15 +222,15 @@ function testPasses({ account, asAdmin, open, server, isPostgresql, verifierOf }
   test('an idle pass writes nothing, and needs a few queries on one connection for 30 users', async () => {
     const proxy = await startProxy(server().endpoint.port)
     const database = open({ port: proxy.port, tls: { mode: 'disable' } })
-    const rights = isPostgresql ? { role: 'app' } : { privileges: ['ALL'] }
-    const users = Array.from({ length: 30 }, () => account({ ...rights, countsSessions: true }, database))
+    const privileges = isPostgresql ? { role: 'app' } : { privileges: ['ALL'] }
+    const users = Array.from({ length: 30 }, () => account({ ...privileges, countsSessions: true }, database))
     const verifier = await verifierOf('password')
     for (const user of users.slice(0, 10)) user.secret.mint(verifier, '2100-01-01T00:00:00Z')
     for (const user of users.slice(10, 20)) user.revoke()
     const isApplied = async (more = {}) => {
       const answer = await database.converge(
         OWNER,
-        users.map((user) => ({ ...user.wanted(), ...more })),
+        users.map((user) => ({ ...user.desired(), ...more })),
       )
       return 'results' in answer && answer.results.every((result) => result.state === 'Applied')
     }

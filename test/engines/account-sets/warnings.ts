@@ -41,13 +41,13 @@ function testPostgresqlWarnings({ account, asAdmin, forThisTest }: Kit): void {
     await asAdmin('CREATE ROLE auditors; GRANT auditors TO mintonce WITH ADMIN OPTION')
     const user = account({ role: 'app', memberOf: ['auditors'] })
     const session = await user.connect(await user.live())
-    const hasRights = async () =>
+    const hasPrivileges = async () =>
       (await session.query("SELECT WHERE pg_has_role('auditors', 'USAGE')")).length > 0
-    expect(await hasRights()).toBe(false)
+    expect(await hasPrivileges()).toBe(false)
     await warningOf(user, 'lack the rights of "auditors"')
     await forThisTest('GRANT auditors TO app', 'REVOKE auditors FROM app')
     await expectNoWarning(user)
-    expect(await hasRights()).toBe(true)
+    expect(await hasPrivileges()).toBe(true)
   })
 
   test("a person is a member of the tables' owner", async () => {

@@ -20,10 +20,15 @@ interface Options {
 
 /** It has the team `analysts`, and the account `app`, whose username starts with the AccountSet's name. */
 export async function createSet(kit: Kit, { account, endpoint, name = `aa${++sets}` }: Options = {}) {
-  const rights = kit.isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }
-  const world = createTeamWorld({ name, engine: kit.engine, rights, openDatabase: () => kit.open(endpoint) })
+  const privileges = kit.isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }
+  const world = createTeamWorld({
+    name,
+    engine: kit.engine,
+    privileges,
+    openDatabase: () => kit.open(endpoint),
+  })
   const username = `${name}_app`
-  const entry = { name: 'app', username, ...rights, ...account }
+  const entry = { name: 'app', username, ...privileges, ...account }
   world.edit({ accounts: [entry] })
   await world.settle()
 

@@ -9,18 +9,18 @@ import type { KubeEvent } from '../../../src/k8s/objects.ts'
 import type { AccountSet, AccountSpec } from '../../../src/operator/account-set.ts'
 import type {
   Database,
+  DesiredUser,
   DualPassword,
   Endpoint,
-  Occasion,
+  ReconcileOptions,
   ServerProblem,
   UserResult,
-  WantedUser,
 } from '../../../src/operator/database.ts'
 import { summarizeSecret } from '../../../src/operator/kubernetes/account-secret.ts'
 import type { Cluster } from '../../../src/operator/kubernetes/cluster.ts'
-import { createKeeper } from '../../../src/operator/reconcile/database-cache.ts'
+import { createDatabaseCache } from '../../../src/operator/reconcile/database-cache.ts'
 import type { Watched } from '../../../src/operator/reconcile/observe.ts'
-import { runPass } from '../../../src/operator/reconcile/reconcile.ts'
+import { reconcileAccountSet } from '../../../src/operator/reconcile/reconcile.ts'
 import type { OperatorServices } from '../../../src/operator/reconcile/services.ts'
 import { type Anything, decode } from '../kube.ts'
 
@@ -40,21 +40,21 @@ const versionsOf = ({ accounts }: DualPassword) =>
 
 function createServer(now: () => number) {
   const server = {
-    passwords: new Map<string, WantedUser['password']>(),
+    passwords: new Map<string, DesiredUser['password']>(),
     /** What the results say besides the state, by user. */
     remarks: new Map<string, Partial<UserResult>>(),
     problem: undefined as ServerProblem | undefined,
     cannotRevoke: undefined as string | undefined,
     opened: [] as Endpoint[],
     closed: 0,
-    asked: [] as readonly WantedUser[],
+    asked: [] as readonly DesiredUser[],
     owner: '',
     lacksDatabase: undefined as string | undefined,
-    occasion: undefined as Occasion | undefined,
+    options: undefined as ReconcileOptions | undefined,
     beforeConverge: async (_endpoint: Endpoint): Promise<unknown> => undefined,
   }
 
-  async function convergeUser(user: WantedUser): Promise<UserResult> {
+  async function convergeUser(user: DesiredUser): Promise<UserResult> {
     const { username } = user
     const isHeld = isDeepStrictEqual(server.passwords.get(username), user.password)
     const current = isHeld ? user : await user.reread().catch(() => undefined)
@@ -83,8 +83,8 @@ function createServer(now: () => number) {
   function openDatabase(endpoint: Endpoint): Database {
     server.opened.push(endpoint)
     return {
-      async converge(owner, users, teams = [], occasion) {
-        Object.assign(server, { owner, asked: users, occasion })
+      async converge(owner, users, teams = [], options) {
+        Object.assign(server, { owner, asked: users, options })
         await server.beforeConverge(endpoint)
         if (server.problem) return { problem: server.problem }
         const { cannotRevoke, lacksDatabase } = server
@@ -156,7 +156,7 @@ export function createWorld(
     hooks.onChange('MODIFIED', set)
     return set
   }
-  function note(call: string): void {
+  function recordCall(call: string): void {
     calls.push(call)
     hooks.beforeCall(call)
   }
@@ -167,40 +167,40 @@ export function createWorld(
 
   const cluster: Cluster = {
     async getSet() {
-      note('get set')
+      recordCall('get set')
       return set
     },
     async setStatus({ metadata }, status) {
-      note('write status')
+      recordCall('write status')
       expectVersion(set, metadata.resourceVersion)
       return storeSet({ status: JSON.parse(JSON.stringify(status)) }, metadata.generation)
     },
     async getSecret({ name }) {
-      note(`get ${name}`)
+      recordCall(`get ${name}`)
       return secrets.get(name)
     },
     async listSecrets() {
-      note('list')
+      recordCall('list')
       return labelled().filter(({ team }) => team === undefined)
     },
     async listTeamSecrets() {
-      note('list teams')
+      recordCall('list teams')
       return labelled().filter(({ team }) => team !== undefined)
     },
     async writeSecret(secret) {
-      note(`write ${secret.metadata.name}`)
+      recordCall(`write ${secret.metadata.name}`)
       expectVersion(secrets.get(secret.metadata.name), secret.metadata.resourceVersion)
       return store(secret)
     },
     async deleteSecret({ credential, version }) {
-      note(`delete ${credential}.account`)
+      recordCall(`delete ${credential}.account`)
       const secret = secrets.get(`${credential}.account`)
       if (!secret) return
       expectVersion(secret, version)
       remove(secret)
     },
     async createEvent(event) {
-      note('write event')
+      recordCall('write event')
       events.push(event)
     },
   }
@@ -219,10 +219,10 @@ export function createWorld(
 
   /** Each one is another process. A pass returns its calls to Kubernetes. */
   function startProcess() {
-    const memory = { keeper: createKeeper(services), retries: 0 }
+    const memory = { databaseCache: createDatabaseCache(services), retries: 0 }
     return async (seen = watched()): Promise<readonly string[]> => {
       calls.length = 0
-      await runPass(services, seen, memory)
+      await reconcileAccountSet(services, seen, memory)
       return [...calls]
     }
   }
@@ -268,7 +268,7 @@ export function createWorld(
     secret,
     watched,
     startProcess,
-    pass: startProcess(),
+    reconcile: startProcess(),
     set: (): AccountSet => set,
     mint: (account: string, more?: object, verifier?: string) => issue('Mint', account, more, verifier),
     revoke: (account: string) => issue('Revoke', account),
@@ -285,7 +285,7 @@ export function createWorld(
 /** After the first pass. */
 export async function readyWorld(accounts: readonly AccountSpec[]): Promise<World> {
   const world = createWorld(accounts)
-  await world.pass()
+  await world.reconcile()
   world.events.length = 0
   return world
 }

@@ -7,8 +7,8 @@ import { valueId } from '../../../src/credentials/secret/value-location.ts'
 import { namePerson } from '../../../src/credentials/team/names.ts'
 import type { TeamSpec } from '../../../src/operator/account-set.ts'
 import type { Endpoint } from '../../../src/operator/database.ts'
-import { createKeeper } from '../../../src/operator/reconcile/database-cache.ts'
-import { type Memory, runPass } from '../../../src/operator/reconcile/reconcile.ts'
+import { createDatabaseCache } from '../../../src/operator/reconcile/database-cache.ts'
+import { type Memory, reconcileAccountSet } from '../../../src/operator/reconcile/reconcile.ts'
 import type { OperatorServices } from '../../../src/operator/reconcile/services.ts'
 import type { Anything } from '../kube.ts'
 import { createWorld } from './operator-world.ts'
@@ -17,12 +17,12 @@ export const HOUR_MS = 3600_000
 export const DAY_MS = 24 * HOUR_MS
 /** A shorter delay until the next pass means that work is left. */
 const IDLE_MS = 5000
-const MAX_PASSES = 200
+const MAX_RECONCILES = 200
 
 interface Options {
   readonly name?: string
   readonly engine?: Endpoint['engine']
-  readonly rights: Partial<TeamSpec>
+  readonly privileges: Partial<TeamSpec>
   readonly openDatabase: OperatorServices['openDatabase']
 }
 
@@ -32,30 +32,35 @@ function someVerifier(): string {
   return `SCRAM-SHA-256$4096:${randomBytes(16).toString('base64')}$${key()}:${key()}`
 }
 
-export function createTeamWorld({ name = 'orders', engine = 'postgresql', rights, openDatabase }: Options) {
+export function createTeamWorld({
+  name = 'orders',
+  engine = 'postgresql',
+  privileges,
+  openDatabase,
+}: Options) {
   const world = createWorld([], name, openDatabase)
   const team = { set: name, name: 'analysts', owner: `db/${name}` }
   const setTeam = (fields: Partial<TeamSpec>) =>
     world.edit({ teams: [{ name: team.name, maxTTL: '8h', ...fields }] })
   world.edit({ server: { ...world.set().spec.server, engine } })
-  setTeam(rights)
+  setTeam(privileges)
 
   /** Each one is another process. */
   function startProcess() {
-    const memory: Memory = { keeper: createKeeper(world.services), retries: 0 }
+    const memory: Memory = { databaseCache: createDatabaseCache(world.services), retries: 0 }
     let delay = 0
     /** Returns its calls to Kubernetes. */
-    async function pass(seen = world.watched()): Promise<readonly string[]> {
+    async function reconcile(seen = world.watched()): Promise<readonly string[]> {
       world.calls.length = 0
-      const { peopleDelay = IDLE_MS } = await runPass(world.services, seen, memory)
+      const { peopleDelay = IDLE_MS } = await reconcileAccountSet(world.services, seen, memory)
       delay = memory.retries > 0 ? 200 : peopleDelay
       return [...world.calls]
     }
     /** Makes passes until everybody has had their turn. Returns the calls of them all. */
     async function settle(): Promise<readonly string[]> {
       const calls: string[] = []
-      for (let count = 0; count < MAX_PASSES; count++) {
-        calls.push(...(await pass()))
+      for (let count = 0; count < MAX_RECONCILES; count++) {
+        calls.push(...(await reconcile()))
         if (delay >= IDLE_MS) return calls
         world.clock.aheadMs += delay
       }
@@ -63,7 +68,7 @@ export function createTeamWorld({ name = 'orders', engine = 'postgresql', rights
         `the operator does not come to rest: ${JSON.stringify([world.set().status, world.logged])}`,
       )
     }
-    return { pass, settle }
+    return { reconcile, settle }
   }
 
   /** `person` is the name of a Kubernetes user. */

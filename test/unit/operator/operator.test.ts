@@ -1,7 +1,7 @@
 /** When the operator makes passes, and what its metrics say. The clock is not real. */
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import type { Cluster } from '../../../src/operator/kubernetes/cluster.ts'
-import { createMonitor } from '../../../src/operator/metrics.ts'
+import { createMetricsApp } from '../../../src/operator/metrics.ts'
 import { startOperator } from '../../../src/operator/operator.ts'
 import { createWorld, JANE, RESYNC_MS, WEB, type World } from '../../support/in-memory/operator-world.ts'
 import type { Anything } from '../../support/kube.ts'
@@ -42,18 +42,18 @@ async function start(world: World, { others = [] as readonly World[], canWatchSe
 
   const stop = new AbortController()
   onTestFinished(() => stop.abort())
-  const passes: number[] = []
+  const reconciles: number[] = []
   const { beforeConverge } = world.server
   world.server.beforeConverge = (endpoint) => {
-    passes.push(Date.now())
+    reconciles.push(Date.now())
     return beforeConverge(endpoint)
   }
   const operator = startOperator({ ...world.services, cluster, fetch, namespaces: [], signal: stop.signal })
   await wait()
   async function countPasses(milliseconds: number): Promise<number> {
-    passes.length = 0
+    reconciles.length = 0
     await wait(milliseconds)
-    return passes.length
+    return reconciles.length
   }
   return { operator, send, countPasses }
 }
@@ -86,9 +86,9 @@ test('a revoke hurries the running pass and its own, but no later one', async ()
   const { countPasses } = await start(world)
   const hurried: unknown[] = []
   world.server.beforeConverge = async () => {
-    const { hurry } = world.server.occasion ?? {}
-    hurried.push(hurry?.aborted)
-    if (hurried.length === 1) await new Promise((resolve) => hurry?.addEventListener('abort', resolve))
+    const { stopWaiting } = world.server.options ?? {}
+    hurried.push(stopWaiting?.aborted)
+    if (hurried.length === 1) await new Promise((resolve) => stopWaiting?.addEventListener('abort', resolve))
   }
   await countPasses(RESYNC_MS)
   world.revoke('jane')
@@ -104,7 +104,7 @@ test('the database hears of each change of the AccountSet, which is not ready wi
   world.server.lacksDatabase = 'Run this.'
   const { metadata } = world.edit({})
   await wait()
-  expect(world.server.occasion?.generation).toBe(metadata.generation)
+  expect(world.server.options?.generation).toBe(metadata.generation)
   expect(world.ready()).toMatchObject({ status: 'False', reason: 'NotPrepared', message: 'Run this.' })
 })
 
@@ -157,7 +157,7 @@ test('without its watch on Secrets it is not ready, and a revoke arrives with th
   await wait(RESYNC_MS)
   expect(world.held()).toEqual({ jane: 'revoked' })
 
-  const monitor = createMonitor(operator)
+  const monitor = createMetricsApp(operator)
   expect((await monitor.request('/readyz')).status).toBe(503)
   const metrics = await (await monitor.request('/metrics')).text()
   expect(metrics).toContain('mintonce_accountset_operator_ready 0')
@@ -172,7 +172,7 @@ test("a team's people need no resync for a mint or a change of rights, and their
   await start(world)
   const people = world.crowd(150)
   const countWith = (role: string) =>
-    people.filter((person) => person.canLogIn() && JSON.stringify(person.user()?.rights).includes(role))
+    people.filter((person) => person.canLogIn() && JSON.stringify(person.user()?.privileges).includes(role))
       .length
   await wait(2000)
   expect(countWith('readers')).toBe(150)
@@ -187,7 +187,7 @@ test("a team's people need no resync for a mint or a change of rights, and their
 test('the metrics count each repair, and show when they repeat', async () => {
   const world = createTeamPlace()
   world.edit({ accounts: [{ name: 'bob' }] })
-  const monitor = createMonitor((await start(world)).operator)
+  const monitor = createMetricsApp((await start(world)).operator)
   async function readMetrics() {
     const text = await (await monitor.request('/metrics')).text()
     return [...text.matchAll(/^mintonce_accountset_\w*repairs\w*\{.*\} (\d+)$/gm)].map(([, value]) =>
@@ -208,7 +208,7 @@ test('the metrics count each repair, and show when they repeat', async () => {
 
 test("another AccountSet's user is among the other users only while that AccountSet is gone", async () => {
   const [world, billing] = [createTeamPlace(), createWorld([{ name: 'bill' }], 'billing')]
-  const open = (owner: string) => ({ isLocked: false, note: { owner }, actsAs: [], rights: [] })
+  const open = (owner: string) => ({ isLocked: false, marker: { owner }, actsAs: [], privileges: [] })
   world.db.users.set('bill', open('db/billing'))
   world.db.users.set('remote', open('elsewhere/db/billing'))
   const { send } = await start(world, { others: [billing] })

@@ -1,22 +1,24 @@
 /** A database server in memory, behind the operator's interface for connections. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Change, Connection, FoundUser } from '../../../src/operator/servers/connection.ts'
-import { filterInNote, writeNote } from '../../../src/operator/servers/ownership-marker.ts'
+import { filterInMarker, writeMarker } from '../../../src/operator/servers/ownership-marker.ts'
 
 export const OWNER = 'db/orders'
 let servers = 0
 
-function rightsAfter(step: Change, { rights }: FoundUser): FoundUser['rights'] {
-  if (step.do === 'grant') return [...rights, ...step.rights]
-  if (step.do !== 'takeAway') return rights
-  return rights.filter((right) => !step.rights.some((taken) => isDeepStrictEqual(taken, right)))
+function privilegesAfter(step: Change, { privileges }: FoundUser): FoundUser['privileges'] {
+  if (step.do === 'grant') return [...privileges, ...step.privileges]
+  if (step.do !== 'revokePrivileges') return privileges
+  return privileges.filter(
+    (privilege) => !step.privileges.some((taken) => isDeepStrictEqual(taken, privilege)),
+  )
 }
 
 /** `live` names the users that have the password `p1`. Each of them has one session. */
 export function serverInMemory(live: readonly string[] = []) {
-  const note = { owner: OWNER, passwordId: 'p1' }
+  const marker = { owner: OWNER, passwordId: 'p1' }
   const users = new Map<string, FoundUser>(
-    live.map((name) => [name, { isLocked: false, note, actsAs: [], rights: [] }]),
+    live.map((name) => [name, { isLocked: false, marker, actsAs: [], privileges: [] }]),
   )
   const server = {
     id: `server-${++servers}`,
@@ -33,20 +35,20 @@ export function serverInMemory(live: readonly string[] = []) {
 
   const change: Connection['change'] = async (username, step) => {
     server.writes.push(`${step.do} ${username}`)
-    const before = users.get(username) ?? { isLocked: true, actsAs: [], rights: [] }
+    const before = users.get(username) ?? { isLocked: true, actsAs: [], privileges: [] }
     const isLocked = step.do === 'lock' || (before.isLocked && step.do !== 'setPassword')
     users.set(username, {
       ...before,
       isLocked,
-      rights: rightsAfter(step, before),
-      ...('note' in step && { note: step.note }),
+      privileges: privilegesAfter(step, before),
+      ...('marker' in step && { marker: step.marker }),
     })
   }
 
   const listAccounts = () =>
-    [...users].map(([username, { note, isLocked }]) => ({
+    [...users].map(([username, { marker, isLocked }]) => ({
       username,
-      note: note ? writeNote(note) : null,
+      note: marker ? writeMarker(marker) : null,
       canLogIn: !isLocked,
     }))
 
@@ -56,22 +58,24 @@ export function serverInMemory(live: readonly string[] = []) {
       serverId: server.id,
       lowersDatabaseNames: false,
       requireWritable: async () => undefined,
-      checkLogin: async () => ({ endsSessions: true }),
+      checkAdminUser: async () => ({ canTerminateSessions: true }),
       hasDatabase: async () => false,
       findUsers: async () => new Map(users),
-      findOpenNotes: async (_owner, scope, people = []) =>
-        [...users].flatMap(([username, { note, isLocked }]) => {
-          const isInScope = scope === 'all' || (scope === 'people') === (note?.identity !== undefined)
-          const isAlsoWanted = people.some((filter) => note && writeNote(note).includes(filterInNote(filter)))
-          return note && (isInScope || isAlsoWanted)
-            ? { username, note: writeNote(note), canLogIn: !isLocked }
+      findOpenMarkers: async (_owner, scope, people = []) =>
+        [...users].flatMap(([username, { marker, isLocked }]) => {
+          const isInScope = scope === 'all' || (scope === 'people') === (marker?.identity !== undefined)
+          const isAlsoIncluded = people.some(
+            (filter) => marker && writeMarker(marker).includes(filterInMarker(filter)),
+          )
+          return marker && (isInScope || isAlsoIncluded)
+            ? { username, note: writeMarker(marker), canLogIn: !isLocked }
             : []
         }),
       findAccounts: async (names) => listAccounts().filter(({ username }) => names.includes(username)),
       findOtherUsers: async (owner) => [
         { username: 'postgres', note: null },
         ...listAccounts().filter(
-          ({ username, canLogIn }) => canLogIn && users.get(username)?.note?.owner !== owner,
+          ({ username, canLogIn }) => canLogIn && users.get(username)?.marker?.owner !== owner,
         ),
       ],
       findRoles: async () => [],
@@ -79,7 +83,7 @@ export function serverInMemory(live: readonly string[] = []) {
       findStoredCode: async () => [],
       findSessions: async (names) => server.sessions.filter(({ username }) => names.includes(username)),
       findPeers: async () => server.sessions.map((session) => ({ ...session, is: 'known' })),
-      async endSessions(ids) {
+      async terminateSessions(ids) {
         server.sessions = server.sessions.filter(({ id }) => !ids.includes(id))
       },
       change,

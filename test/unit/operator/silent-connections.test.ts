@@ -119,7 +119,7 @@ const CHANGES = {
   async "a team's new rights"() {
     const { world, jane } = await withJaneAndJoe()
     const make = () => world.setTeam({ memberOf: ['writers'] })
-    return { world, make, isApplied: () => !JSON.stringify(jane.user()?.rights).includes('readers') }
+    return { world, make, isApplied: () => !JSON.stringify(jane.user()?.privileges).includes('readers') }
   },
 }
 

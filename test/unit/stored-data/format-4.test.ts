@@ -5,7 +5,7 @@ import { readDelivery, readPair, render } from '../../../src/logins/secret/secre
 import { nextRotationTime } from '../../../src/logins/status.ts'
 import { findRefusals } from '../../../src/manifests/crd/validate.ts'
 import { summarizeSecret } from '../../../src/operator/kubernetes/account-secret.ts'
-import { readNote } from '../../../src/operator/servers/ownership-marker.ts'
+import { readMarker } from '../../../src/operator/servers/ownership-marker.ts'
 import { collectionOf, fixture } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { type SyncPlace, syncPlace } from '../../support/in-memory/sync-place.ts'
@@ -34,7 +34,7 @@ describe.each(storedSets)('on $engine', (stored) => {
     const read = () => place.admin.get(`${collectionOf(object)}/${object.metadata.name}`)
 
     test('has a note that is read whole', () => {
-      expect(readNote(note)).toMatchObject(JSON.parse(note).mintonce)
+      expect(readMarker(note)).toMatchObject(JSON.parse(note).mintonce)
     })
 
     if (shown.status.conditions[0].status === 'True')

@@ -19,7 +19,7 @@ export interface Member extends Person {
 export function createMembers() {
   /** The people who have a Secret, by Credential. */
   let withSecret = new Map<string, Member>()
-  /** Those whose Secret is gone, by user name. Another Secret may have taken its name. */
+  /** Those whose Secret is gone, by username. Another Secret may have taken its name. */
   const lost = new Map<string, Member>()
 
   /** Whether the Secret with this person's name is still theirs. */

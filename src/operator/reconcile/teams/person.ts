@@ -4,10 +4,10 @@ import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
 import { namePerson, teamCredential } from '../../../credentials/team/names.ts'
 import type { AccountSet, TeamSpec } from '../../account-set.ts'
-import type { Identity, OpenPerson, WantedPassword, WantedUser } from '../../database.ts'
+import type { DesiredPassword, DesiredUser, Identity, OpenPerson } from '../../database.ts'
 import { type AccountSecret, summarizeSecret } from '../../kubernetes/account-secret.ts'
 import type { Cluster } from '../../kubernetes/cluster.ts'
-import { ownerOf, rightsOf } from '../desired-state.ts'
+import { ownerOf, privilegesOf } from '../desired-state.ts'
 import { isTeamSecret } from './team-secret.ts'
 
 /** How long a Secret outlasts its password. Until then, its history says who had access. */
@@ -20,17 +20,17 @@ export interface Person {
   readonly user: { readonly username: string; readonly identity: Identity } | undefined
   /** Undefined if somebody has deleted it while its password worked. */
   readonly secret: AccountSecret | undefined
-  /** The Secret's version, or without one the id of the revoke that ends the password. */
+  /** The Secret's version, or without a Secret the id from which the id of the revocation is derived. */
   readonly version: string
   /** When its Secret may go, in milliseconds. */
   readonly keptUntil: number
 }
 
-/** Both parts count: two people's user names can collide, and a renamed user keeps its person's note. */
+/** Both parts count: two people's usernames can collide, and a renamed user keeps its ownership marker. */
 export const haveSameUser = (a: Person | undefined, b: Person): boolean =>
   a?.user?.username === b.user?.username && a?.user?.identity.person === b.user?.identity.person
 
-/** The names are derived again, so that a Secret that somebody has made by hand cannot name another user. */
+/** The names are derived again, so that a manually created Secret cannot name another user. */
 export function readPersonIn(set: AccountSet, secret: AccountSecret): Person {
   const { credential, team = '', person, version, endsAt } = secret
   const identity = { team, person: person ?? '' }
@@ -85,26 +85,26 @@ export async function rereadPerson(
 }
 
 /** Undefined if the person has no user. */
-export function toWantedPerson(
+export function toDesiredPerson(
   cluster: Cluster,
   set: AccountSet,
   person: Person,
   now: number,
-): WantedUser | undefined {
+): DesiredUser | undefined {
   const { user, secret } = person
   if (!user) return undefined
   const team = teamOf(set, person)
-  const wanted =
+  const desired =
     team && secret && !isLeaving(set, person, now)
       ? {
-          ...rightsOf(team),
+          ...privilegesOf(team),
           password: secret.password,
           secretVersion: secret.version,
           requestedAt: now,
           reread: () => rereadMember(cluster, set, person),
         }
       : toRemoval(cluster, set, person)
-  return { ...user, ...wanted, countsSessions: false }
+  return { ...user, ...desired, countsSessions: false }
 }
 
 /**
@@ -122,7 +122,7 @@ async function rereadMember(cluster: Cluster, set: AccountSet, person: Person) {
 }
 
 function toRemoval(cluster: Cluster, set: AccountSet, person: Person) {
-  const removal = { password: endPassword(person), secretVersion: person.version }
+  const removal = { password: toRevokedPassword(person), secretVersion: person.version }
   async function reread() {
     if (teamOf(set, person) === undefined) return removal
     // In a team that is still listed, a new mint keeps the person.
@@ -132,7 +132,7 @@ function toRemoval(cluster: Cluster, set: AccountSet, person: Person) {
   return { ...removal, isRemoved: true, reread }
 }
 
-function endPassword({ secret, version }: Person): WantedPassword {
+function toRevokedPassword({ secret, version }: Person): DesiredPassword {
   if (secret?.password.is === 'revoked') return secret.password
   return { is: 'revoked', id: shortDigest('removal', secret?.uid ?? version) }
 }

@@ -1,6 +1,9 @@
 /**
- * Decides whose turn it is among the people of one AccountSet. A pass takes only a few of them, so that a mint or a revoke
- * never waits for a thousand others. In one round, everybody gets a turn. Losing this memory costs only time.
+ * Schedules the team members of one AccountSet. One reconciliation handles only a small batch, so that a mint or a
+ * revocation never waits for a thousand other members. A round covers every member once. Losing this state costs only
+ * time.
+ *
+ * A reconciliation that has a mint or a revocation to apply defers all routine work, for at most `MAX_DEFERRAL_MS`.
  */
 import { backOff } from '../../../controller/back-off.ts'
 import type { AccountSet } from '../../account-set.ts'
@@ -8,11 +11,11 @@ import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { createMembers, type Finding, type Member } from './members.ts'
 import { isLeaving, type Person } from './person.ts'
 
-/** How many people one pass takes. A routine check needs the same few queries for any number. */
+/** How many members one reconciliation handles. A routine check needs the same few queries for any number. */
 const BATCH = { writes: 20, checks: 100 }
-/** Between two passes of one round. The queue limits how many passes a namespace may start, and mints need some. */
+/** Between two reconciliations of one round. The queue limits how many a namespace may start, and mints need some. */
 const PAUSE_MS = 100
-/** After this time, the other work no longer gives way to mints and revokes. */
+/** After this time, routine work is no longer deferred in favor of mints and revocations. */
 const PATIENCE_MS = 2000
 const RETRY_MS = { first: 200, longest: 10_000 }
 
@@ -24,9 +27,9 @@ interface Round {
   readonly generation?: number
 }
 
-export type Roster = ReturnType<typeof createRoster>
+export type Scheduler = ReturnType<typeof createScheduler>
 
-export function createRoster(resyncMs: number) {
+export function createScheduler(resyncMs: number) {
   const members = createMembers()
   let round: Round = { number: 0, endsAt: 0 }
   /** When to ask the database for users that have lost their Secret. Undefined if that is done for this round. */
@@ -37,7 +40,7 @@ export function createRoster(resyncMs: number) {
   let givesWaySince: number | undefined
 
   /** `secrets` are all that have a team's label. */
-  function beginPass(set: AccountSet, secrets: readonly AccountSecret[], now: number): void {
+  function beginReconcile(set: AccountSet, secrets: readonly AccountSecret[], now: number): void {
     startRoundIfDue(set, now)
     const { hasLostSecret } = members.update(set, secrets)
     if (hasLostSecret) searchAt = now
@@ -73,7 +76,7 @@ export function createRoster(resyncMs: number) {
   }
 
   /** If no other work is waiting, none has given way. */
-  function endPass(now: number): void {
+  function endReconcile(now: number): void {
     if (nextWorkAt(now) > now) givesWaySince = undefined
   }
 
@@ -90,13 +93,13 @@ export function createRoster(resyncMs: number) {
   const hasTimeForMore = (): boolean => givesWaySince === undefined
 
   return {
-    beginPass,
+    beginReconcile,
     recordSearch,
     record,
     forget: members.forget,
-    endPass,
+    endReconcile,
     /** The teams in which a person has left something behind, such as a user that the operator could not lock. */
-    teamsWithRemains: new Set<string>(),
+    teamsWithLeftovers: new Set<string>(),
 
     // These only read.
     all: members.all,
@@ -105,7 +108,7 @@ export function createRoster(resyncMs: number) {
     findAwaited: (): readonly Member[] => findAwaited(members.all()),
     findDue: (set: AccountSet, now: number): readonly Member[] =>
       hasTimeForMore() ? findDue(set, round, members.all(), now) : [],
-    /** How long until a pass has something to do. */
+    /** The delay until a reconciliation has something to do. */
     nextDelay: (now: number): number => Math.max(nextWorkAt(now) - now, PAUSE_MS),
   }
 }
@@ -126,7 +129,7 @@ function findAwaited(members: readonly Member[]): readonly Member[] {
     .slice(0, BATCH.writes)
 }
 
-/** The people who are leaving come first, and then those whose rights may have changed. */
+/** Members who are being removed come first, and then those whose privileges may have changed. */
 function findDue(set: AccountSet, round: Round, members: readonly Member[], now: number): readonly Member[] {
   const known = members.filter((member) => !isAwaited(member))
   const unchecked = known.filter((member) => member.round === undefined)

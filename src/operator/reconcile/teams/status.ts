@@ -11,7 +11,7 @@ const MAX_UNAPPLIED = 20
 
 type OwnStatus = Omit<TeamStatus, 'name' | 'credential' | 'people'>
 
-/** `found` is the database's answer about the team's rights, or why there is none. */
+/** `found` is the database's result for the team's privileges, or why there is none. */
 export function statusOfListed(
   set: AccountSet,
   team: ListedTeam,
@@ -58,7 +58,9 @@ export function findApplied(
   return status.teams?.find(({ name, state }) => name === spec.name && state === 'Applied')
 }
 
-/** A change of the AccountSet may have lowered the team's rights. It is applied when each person has had their turn. */
+/**
+ * A change of the AccountSet may have reduced the team's privileges. It is applied once each member has been checked.
+ */
 function awaitPeople(set: AccountSet, team: ListedTeam, found: TeamResult, members: readonly Member[]) {
   const hasUnchecked = members.some(({ finding, round }) => finding !== undefined && round === undefined)
   if (found.state !== 'Applied' || !hasUnchecked || findApplied(set, team)) return found
@@ -72,7 +74,7 @@ function withoutServer(set: AccountSet, team: ListedTeam, { message }: Problem):
   return before && before.secretVersion === team.secret?.version ? before : { state: 'Pending', message }
 }
 
-/** A team that has left the list. `obstacle` says what keeps its Secret, or the server. */
+/** A team that has been removed from the spec. `obstacle` is what keeps its Secret, or the server's problem. */
 export function statusOfRemoved(
   set: AccountSet,
   name: string,
@@ -95,7 +97,7 @@ export function statusOfRemoved(
 const byCredential = (a: { credential: string }, b: { credential: string }): number =>
   a.credential < b.credential ? -1 : 1
 
-/** While the server has a `problem`, a new mint or revoke waits for it. Otherwise its turn comes within moments. */
+/** While the server has a `problem`, a new mint or revocation waits for it. Otherwise it is applied within moments. */
 function describePeople(
   members: readonly Member[],
   problem?: Problem,
@@ -106,8 +108,8 @@ function describePeople(
     const { state, message = '' } = finding
     return { credential, ...(secret && { secretVersion: secret.version }), state, message }
   })
-  const failedFirst = (['Failed', 'Pending'] as const).flatMap((wanted) =>
-    rows.filter(({ state }) => state === wanted).sort(byCredential),
+  const failedFirst = (['Failed', 'Pending'] as const).flatMap((desired) =>
+    rows.filter(({ state }) => state === desired).sort(byCredential),
   )
   const unapplied = failedFirst.slice(0, MAX_UNAPPLIED).map((row) => ({ ...row, message: tidy(row.message) }))
   return { people: members.filter(({ secret }) => secret).length, ...(unapplied.length > 0 && { unapplied }) }

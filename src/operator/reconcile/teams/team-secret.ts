@@ -1,4 +1,4 @@
-/** A team's own Secret. It tells the function that the team exists, and how to mint for its people. */
+/** A team's own Secret. It tells the mint service that the team exists, and how to mint for its members. */
 import { CallError } from '../../../controller/call-error.ts'
 import { TEAM_LABEL } from '../../../core/labels.ts'
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
@@ -38,14 +38,14 @@ export const isTeamSecret = ({ set = '', team, credential }: AccountSecret): boo
   team !== undefined && credential === teamCredential({ set, name: team })
 
 /**
- * After a rollback, version 0.3.0 takes a team's Secret for that of a removed account, and deletes it only if it names
- * a user. Every server refuses this name for its length, so that operator touches no user.
+ * After a rollback, version 0.3.0 takes a team's Secret for that of a removed account, and deletes it only if it
+ * names a user. Every server rejects this name as too long, so that version does not touch any user.
  */
-const nobodyIn = (team: string): string =>
+const placeholderUsername = (team: string): string =>
   `(The team ${team} has no user, because each of its people has their own. This text is too long to be the name of a user on any server.)`
 
 const declareTeam = (set: AccountSet, team: TeamSpec, forClients: ForClients): Declaration => ({
-  username: nobodyIn(team.name),
+  username: placeholderUsername(team.name),
   annotations: {
     [FORMAT]: undefined,
     [TEAM_FORMAT]: SERVERS[set.spec.server.engine].format,

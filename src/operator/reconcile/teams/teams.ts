@@ -1,4 +1,7 @@
-/** The teams' part of a pass: their Secrets before the database is asked, and their people and their status after it. */
+/**
+ * The teams' part of a reconciliation: their Secrets before the database converges, and their members and status
+ * after.
+ */
 import { CallError } from '../../../controller/call-error.ts'
 import { tidy } from '../../../controller/report.ts'
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
@@ -7,40 +10,40 @@ import type { AccountSet, TeamStatus } from '../../account-set.ts'
 import {
   type Converged,
   type Database,
+  type DesiredTeam,
+  type DesiredUser,
   indexByUser,
   type TeamResult,
   type UserResult,
-  type WantedTeam,
-  type WantedUser,
 } from '../../database.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import type { Cluster } from '../../kubernetes/cluster.ts'
-import type { Reached } from '../database-cache.ts'
-import { ownerOf, rightsOf } from '../desired-state.ts'
+import type { DatabaseOrProblem } from '../database-cache.ts'
+import { ownerOf, privilegesOf } from '../desired-state.ts'
 import { listRemovedTeams } from '../removed-users.ts'
 import { type Revoking, toRevokingPerson } from '../renamed.ts'
 import { announce } from '../report.ts'
 import type { OperatorServices } from '../services.ts'
 import type { Answer, Problem } from '../status.ts'
 import type { Finding, Member } from './members.ts'
-import { isLeaving, type Person, personOfUser, rereadPerson, toWantedPerson } from './person.ts'
-import type { Roster } from './scheduler.ts'
+import { isLeaving, type Person, personOfUser, rereadPerson, toDesiredPerson } from './person.ts'
+import type { Scheduler } from './scheduler.ts'
 import { findApplied, statusOfListed, statusOfRemoved } from './status.ts'
 import { hasItsSecret, isTeamSecret, type ListedTeam, listTeams, writeTeamSecret } from './team-secret.ts'
 
-export interface SeenTeams {
+export interface ObservedTeams {
   readonly set: AccountSet
-  readonly server: Reached
+  readonly server: DatabaseOrProblem
   /** The Secrets of the teams and of their people. */
   readonly teamSecrets: readonly AccountSecret[]
 }
 
-/** A team that has left the list stays in the status until its last person is locked. */
+/** A removed team stays in the status until its last person is locked. */
 export const hasTeams = ({ spec, status }: AccountSet): boolean =>
   Boolean(spec.teams?.length || status?.teams?.length)
 
 /** Whether no team's Secret needs a write, and no team has left. */
-export function areTeamsSettled({ set, server, teamSecrets }: SeenTeams): boolean {
+export function areTeamsSettled({ set, server, teamSecrets }: ObservedTeams): boolean {
   const listed = new Set(set.spec.teams?.map(({ name }) => name))
   return (
     teamSecrets.every(({ team = '' }) => listed.has(team)) &&
@@ -50,14 +53,14 @@ export function areTeamsSettled({ set, server, teamSecrets }: SeenTeams): boolea
 }
 
 export interface TeamWork {
-  readonly teams: readonly WantedTeam[]
-  /** The people whose turn it is. */
-  readonly people: readonly WantedUser[]
+  readonly teams: readonly DesiredTeam[]
+  /** The members in this reconciliation's batch. */
+  readonly people: readonly DesiredUser[]
   /** Somebody may be waiting for a person's mint or revoke. */
   readonly isAwaited: boolean
   /** The people whose revoke is not applied yet. */
   readonly revoking: readonly Revoking[]
-  /** Whether one of the people has that username, whether or not it is their turn. */
+  /** Whether any member has that username, even one outside this batch. */
   readonly hasUser: (username: string) => boolean
   readonly finish: (answer: Answer) => Promise<readonly TeamStatus[]>
 }
@@ -71,53 +74,53 @@ export const NO_TEAMS: TeamWork = {
   finish: async () => [],
 }
 
-/** One person's part in this pass. */
+/** One member's part in this reconciliation. */
 interface Turn {
   readonly member: Member
   /** Undefined if the person has no user. */
-  readonly wanted: WantedUser | undefined
+  readonly desired: DesiredUser | undefined
   readonly isLeaving: boolean
 }
 
 interface Context extends OperatorServices {
   readonly set: AccountSet
-  readonly roster: Roster
+  readonly scheduler: Scheduler
 }
 
 export async function beginTeams(
   services: OperatorServices,
-  { set, server, teamSecrets }: SeenTeams,
-  roster: Roster,
+  { set, server, teamSecrets }: ObservedTeams,
+  scheduler: Scheduler,
 ): Promise<TeamWork> {
   const { cluster } = services
-  const context = { ...services, set, roster }
+  const context = { ...services, set, scheduler }
   const obstacles = await deleteRemovedTeams(context, teamSecrets)
   const teams: ListedTeam[] = []
   for (const team of listTeams(set, teamSecrets, server))
     teams.push(await writeTeamSecret(cluster, set, team))
 
   const now = services.now()
-  roster.beginPass(set, teamSecrets, now)
-  if (roster.isSearchDue(now) && 'database' in server)
-    roster.recordSearch(await findLost(context, server.database), now)
-  const awaited = roster.findAwaited()
-  const turns = [...awaited, ...roster.findDue(set, now)].map((member) => ({
+  scheduler.beginReconcile(set, teamSecrets, now)
+  if (scheduler.isSearchDue(now) && 'database' in server)
+    scheduler.recordSearch(await findLost(context, server.database), now)
+  const awaited = scheduler.findAwaited()
+  const turns = [...awaited, ...scheduler.findDue(set, now)].map((member) => ({
     member,
-    wanted: withAppliedVersion(set, member, toWantedPerson(cluster, set, member, now)),
+    desired: withAppliedVersion(set, member, toDesiredPerson(cluster, set, member, now)),
     isLeaving: isLeaving(set, member, now),
   }))
   let usernames: ReadonlySet<string | undefined> | undefined
 
   return {
-    teams: teams.map(({ spec }) => ({ name: spec.name, ...rightsOf(spec) })),
-    people: turns.flatMap(({ wanted }) => wanted ?? []),
+    teams: teams.map(({ spec }) => ({ name: spec.name, ...privilegesOf(spec) })),
+    people: turns.flatMap(({ desired }) => desired ?? []),
     isAwaited: awaited.length > 0,
     revoking: turns.flatMap(({ member: { user, secret, finding } }) => {
       const isRevoking = secret?.password.is === 'revoked' && finding?.state !== 'Applied'
       return user && isRevoking ? toRevokingPerson(user.username, user.identity) : []
     }),
     hasUser(username) {
-      usernames ??= new Set(roster.all().map(({ user }) => user?.username))
+      usernames ??= new Set(scheduler.all().map(({ user }) => user?.username))
       return usernames.has(username)
     },
     async finish(answer) {
@@ -127,16 +130,16 @@ export async function beginTeams(
   }
 }
 
-function withAppliedVersion(set: AccountSet, member: Member, wanted: WantedUser | undefined) {
-  if (wanted === undefined) return undefined
+function withAppliedVersion(set: AccountSet, member: Member, desired: DesiredUser | undefined) {
+  if (desired === undefined) return undefined
   const spec = set.spec.teams?.find(({ name }) => name === member.team)
   // The status lists a person as applied even before they have been checked against a changed team.
   const isApplied = member.finding?.state === 'Applied' && spec !== undefined && findApplied(set, { spec })
-  const wasInSync = wanted.isRemoved ? member.hasReturned : isApplied
-  return wasInSync ? { ...wanted, appliedVersion: member.version } : wanted
+  const wasInSync = desired.isRemoved ? member.hasReturned : isApplied
+  return wasInSync ? { ...desired, appliedVersion: member.version } : desired
 }
 
-/** By the name of each team whose Secret this pass has tried to delete: why that Secret is still there, if it is. */
+/** By the name of each team whose Secret this reconciliation has tried to delete: why it is still there, if it is. */
 type Obstacles = ReadonlyMap<string, string | undefined>
 
 /** This comes first, so that no further mint begins while the people are locked. */
@@ -162,17 +165,20 @@ async function tryDelete(cluster: Cluster, secret: AccountSecret): Promise<strin
   }
 }
 
-/** The people whose password works although their Secret is gone, or is for another user name. Nothing else would ever end it. */
+/**
+ * The members whose password works although their Secret is gone, or is for another username. Nothing else would
+ * revoke it.
+ */
 async function findLost(
-  { cluster, set, roster }: Context,
+  { cluster, set, scheduler }: Context,
   database: Database,
 ): Promise<readonly Person[] | undefined> {
   const open = await database.findOpenPeople(ownerOf(set))
   if (!open) return undefined
-  // Two people's user names can collide, and a renamed user keeps its person's note.
+  // Two people's usernames can collide, and a renamed user keeps its ownership marker.
   const keyOf = ({ username, identity }: NonNullable<Person['user']>) =>
     JSON.stringify([username, identity.team, identity.person])
-  const known = new Set(roster.all().map(({ user }) => user && keyOf(user)))
+  const known = new Set(scheduler.all().map(({ user }) => user && keyOf(user)))
   const lost: Person[] = []
   // The people of a team that has left are stray users, because another cluster may have taken the team over.
   const removedTeams = listRemovedTeams(set)
@@ -199,36 +205,36 @@ async function finishTurns(
 ): Promise<void> {
   const resultOf = indexByUser(results)
   for (const turn of turns)
-    await finishTurn(context, turn, turn.wanted && resultOf(turn.wanted), teams?.get(turn.member.team))
-  context.roster.endPass(context.now())
+    await finishTurn(context, turn, turn.desired && resultOf(turn.desired), teams?.get(turn.member.team))
+  context.scheduler.endReconcile(context.now())
 }
 
-/** `result` is undefined for a person without a user, and `ofTeam` if the team has left the list. */
+/** `result` is undefined for a person without a user, and `ofTeam` if the team has been removed. */
 async function finishTurn(
   context: Context,
   { member, isLeaving }: Turn,
   result: UserResult | undefined,
   ofTeam: TeamResult | undefined,
 ): Promise<void> {
-  const { cluster, roster, now } = context
+  const { cluster, scheduler, now } = context
   const isLocked = isLeaving && (result === undefined || result.state === 'Applied')
   if (!isLocked) {
-    roster.record(member, result ? toFinding(member, result, ofTeam) : NOT_GENUINE, now())
+    scheduler.record(member, result ? toFinding(member, result, ofTeam) : NOT_GENUINE, now())
     return
   }
   const obstacle = member.secret && (await tryDelete(cluster, member.secret))
   if (obstacle) {
     const message = `the database needs no further change, but ${obstacle}`
-    roster.record(member, { state: 'Pending', message }, now())
+    scheduler.record(member, { state: 'Pending', message }, now())
     return
   }
-  roster.forget(member)
+  scheduler.forget(member)
   if (result?.leftBehind) await announceLeftBehind(context, member, result)
 }
 
 /** The person has no Secret and no row any more, so only an Event can say this. */
 async function announceLeftBehind(context: Context, member: Member, { username, leftBehind }: UserResult) {
-  context.roster.teamsWithRemains.add(member.team)
+  context.scheduler.teamsWithLeftovers.add(member.team)
   const note = tidy(
     `${member.credential}, with the user ${JSON.stringify(username)}, has left. ${leftBehind}`,
   )
@@ -257,9 +263,9 @@ async function report(
   answer: Answer,
   obstacles: Obstacles,
 ): Promise<readonly TeamStatus[]> {
-  const { set, roster } = context
+  const { set, scheduler } = context
   const serverProblem = 'problem' in answer ? answer.problem.message : undefined
-  const byTeam = Map.groupBy(roster.all(), ({ team }) => team)
+  const byTeam = Map.groupBy(scheduler.all(), ({ team }) => team)
   const rows = teams.map((team) =>
     statusOfListed(set, team, findResult(answer, team.spec.name), byTeam.get(team.spec.name) ?? []),
   )
@@ -270,7 +276,7 @@ async function report(
   for (const name of [...removed].sort()) {
     const members = byTeam.get(name) ?? []
     const obstacle = obstacles.get(name) ?? serverProblem
-    const isGone = members.length === 0 && obstacle === undefined && roster.hasSearched()
+    const isGone = members.length === 0 && obstacle === undefined && scheduler.hasSearched()
     if (!isGone) rows.push(statusOfRemoved(set, name, members, obstacle))
     else if (reported.includes(name)) await announceRemoval(context, name)
   }
@@ -278,9 +284,9 @@ async function report(
 }
 
 async function announceRemoval(context: Context, name: string): Promise<void> {
-  const { set, roster } = context
-  const hasRemains = roster.teamsWithRemains.delete(name)
-  const outcome = hasRemains
+  const { set, scheduler } = context
+  const hasLeftovers = scheduler.teamsWithLeftovers.delete(name)
+  const outcome = hasLeftovers
     ? "Its people's Secrets are deleted, but see the warnings about some of their users."
     : 'Its people are locked, and their Secrets are deleted.'
   const note = `${teamCredential({ set: set.metadata.name, name })} has left the list. ${outcome}`

@@ -1,10 +1,16 @@
-/** `access` and `createDatabase` on MySQL and MariaDB, where a level is a list of privileges. */
-import { type AccessCalls, databasesOf, type FoundAccess, inEachDatabase, type Wish } from '../access.ts'
-import { Denied, Refusal, refusalOf } from '../errors.ts'
-import { writeDatabaseNote } from '../ownership-marker.ts'
-import { WRITE_NOTE } from './alter-user.ts'
+/** `access` and `createDatabase` on MySQL and MariaDB, where an access level is a list of privileges. */
+import {
+  type AccessCalls,
+  type DesiredAccess,
+  databasesOf,
+  type FoundAccess,
+  inEachDatabase,
+} from '../access.ts'
+import { Denied, Rejection, rejectionOf } from '../errors.ts'
+import { writeDatabaseMarker } from '../ownership-marker.ts'
+import { WRITE_MARKER } from './alter-user.ts'
 import { identifier } from './client.ts'
-import { withNotesTable } from './marker-table.ts'
+import { withMarkerTable } from './marker-table.ts'
 import { patternOf } from './names.ts'
 import type { Server } from './server.ts'
 
@@ -13,10 +19,10 @@ const WRITE = [...READ, 'INSERT', 'UPDATE', 'DELETE', 'EXECUTE', 'CREATE TEMPORA
 
 export const LEVEL_PRIVILEGES = { read: READ, write: WRITE, owner: ['ALL'] } as const
 
-function toLevels({ additionalDatabases }: Wish): FoundAccess['levels'] {
+function toLevels({ additionalDatabases }: DesiredAccess): FoundAccess['levels'] {
   const withPrivileges = (privileges: readonly string[]) => ({
     isReady: true,
-    rights: { privileges, additionalDatabases },
+    privileges: { privileges, additionalDatabases },
   })
   const { read, write, owner } = LEVEL_PRIVILEGES
   return { read: withPrivileges(read), write: withPrivileges(write), owner: withPrivileges(owner) }
@@ -28,7 +34,7 @@ const keyOf = (database: string): string => ` database ${database}`
 async function hasSeen(server: Server, databases: readonly string[]): Promise<boolean> {
   const read = () =>
     server.query('SELECT 1 FROM mintonce.users WHERE username IN (?)', [databases.map(keyOf)])
-  return (await withNotesTable(server, read)).length === databases.length
+  return (await withMarkerTable(server, read)).length === databases.length
 }
 
 export function accessCalls(
@@ -37,13 +43,14 @@ export function accessCalls(
 ): AccessCalls {
   return {
     hasLevelRoles: false,
-    async findAccess(wish) {
-      const hasSeenDatabase = wish.createsDatabase && (await hasSeen(server, databasesOf(wish)))
-      return { levels: toLevels(wish), hasSeenDatabase }
+    async findAccess(desiredAccess) {
+      const hasSeenDatabase =
+        desiredAccess.createsDatabase && (await hasSeen(server, databasesOf(desiredAccess)))
+      return { levels: toLevels(desiredAccess), hasSeenDatabase }
     },
-    async prepare(wish, signal) {
+    async prepare(desiredAccess, signal) {
       await onSecondConnection(signal, (second) =>
-        inEachDatabase(databasesOf(wish), (database) => createDatabase(second, database)),
+        inEachDatabase(databasesOf(desiredAccess), (database) => createDatabase(second, database)),
       )
       return {}
     },
@@ -51,16 +58,16 @@ export function accessCalls(
 }
 
 async function createDatabase(server: Server, database: string): Promise<void> {
-  const { query, login } = server
+  const { query, adminUser } = server
   if (await hasSeen(server, [database])) return
   const name = identifier(database)
-  const exists = (await refusalOf(query(`SHOW CREATE DATABASE ${name}`))) === undefined
-  const refusal = exists ? undefined : await refusalOf(query(`CREATE DATABASE IF NOT EXISTS ${name}`))
-  if (refusal instanceof Denied) {
-    const grant = `GRANT ALL ON ${identifier(patternOf(server, database))}.* TO ${login.account} WITH GRANT OPTION;`
-    throw new Refusal('Failed', `${refusal.message} Run as an administrator: ${grant}`)
+  const exists = (await rejectionOf(query(`SHOW CREATE DATABASE ${name}`))) === undefined
+  const rejection = exists ? undefined : await rejectionOf(query(`CREATE DATABASE IF NOT EXISTS ${name}`))
+  if (rejection instanceof Denied) {
+    const grant = `GRANT ALL ON ${identifier(patternOf(server, database))}.* TO ${adminUser.account} WITH GRANT OPTION;`
+    throw new Rejection('Failed', `${rejection.message} Run as an administrator: ${grant}`)
   }
-  if (refusal !== undefined) throw refusal
-  const note = writeDatabaseNote({ database, is: 'notes', creation: 'seen' })
-  await query(WRITE_NOTE, [keyOf(database), note, note])
+  if (rejection !== undefined) throw rejection
+  const marker = writeDatabaseMarker({ database, is: 'notes', creation: 'seen' })
+  await query(WRITE_MARKER, [keyOf(database), marker, marker])
 }

@@ -1,28 +1,30 @@
 /** The SQL for each change of a user. */
-import type { Change, Right } from '../connection.ts'
-import { Denied, Refusal } from '../errors.ts'
-import { writeNote } from '../ownership-marker.ts'
+import type { Change, Privilege } from '../connection.ts'
+import { Denied, Rejection } from '../errors.ts'
+import { writeMarker } from '../ownership-marker.ts'
 import { identifier } from './client.ts'
 import { accountOf, PRIVILEGES, patternOf } from './names.ts'
 import { findHosts, findPrivilegesByWildcard } from './read-users.ts'
 import type { Dialect, Server } from './server.ts'
 
-export const WRITE_NOTE =
+export const WRITE_MARKER =
   'INSERT INTO mintonce.users (username, note) VALUES (?, ?) ON DUPLICATE KEY UPDATE note = ?'
 
 export async function applyChange(server: Server, username: string, change: Change): Promise<void> {
-  if ('note' in change) {
-    // The note comes first, so a crash never leaves a user without its owner. The next pass sees what is missing.
-    const note = writeNote(change.note)
-    await server.query(WRITE_NOTE, [username, note, note])
+  if ('marker' in change) {
+    // The marker comes first, so that a crash never leaves a user without an owner. The next reconciliation completes
+    // the change.
+    const marker = writeMarker(change.marker)
+    await server.query(WRITE_MARKER, [username, marker, marker])
   }
-  if ('rights' in change) return changeRights(server, username, change.do === 'grant', change.rights)
+  if ('privileges' in change)
+    return changePrivileges(server, username, change.do === 'grant', change.privileges)
 
   for (const sql of await statementsOf(server, username, change)) {
     await server.query(sql, [], verifiersIn(change)).catch((error: unknown) => {
       if (!(error instanceof Denied)) throw error
-      const grant = `GRANT CREATE USER ON *.* TO ${server.login.account};`
-      throw new Refusal(
+      const grant = `GRANT CREATE USER ON *.* TO ${server.adminUser.account};`
+      throw new Rejection(
         'Failed',
         `${error.message} If the user is an administrator, lock it by hand. Otherwise run: ${grant}`,
       )
@@ -75,26 +77,31 @@ function statementOf(dialect: Dialect, account: string, change: Change): string 
   }
 }
 
-async function changeRights(server: Server, username: string, isGrant: boolean, rights: readonly Right[]) {
+async function changePrivileges(
+  server: Server,
+  username: string,
+  isGrant: boolean,
+  privileges: readonly Privilege[],
+) {
   const account = accountOf(username)
   const change = (what: string, option: string) =>
     server
       .query(isGrant ? `GRANT ${what} TO ${account}` : `REVOKE ${what} FROM ${account}`)
       .catch((error: unknown) => {
         if (!(error instanceof Denied)) throw error
-        const grant = `GRANT ${what} TO ${server.login.account} WITH ${option} OPTION;`
-        throw new Refusal('Failed', `${error.message} Run as an administrator: ${grant}`)
+        const grant = `GRANT ${what} TO ${server.adminUser.account} WITH ${option} OPTION;`
+        throw new Rejection('Failed', `${error.message} Run as an administrator: ${grant}`)
       })
 
-  const privileges = rights.filter((right) => 'privilege' in right)
-  for (const [database, group] of Map.groupBy(privileges, (right) => right.database)) {
+  const onDatabases = privileges.filter((grant) => 'privilege' in grant)
+  for (const [database, group] of Map.groupBy(onDatabases, (grant) => grant.database)) {
     const kept = isGrant ? await findPrivilegesByWildcard(server, username, database) : []
     const names = PRIVILEGES.filter(
-      (name) => kept.includes(name) || group.some((right) => right.privilege === name),
+      (name) => kept.includes(name) || group.some((grant) => grant.privilege === name),
     )
     await change(`${names.join(', ')} ON ${identifier(patternOf(server, database))}.*`, 'GRANT')
   }
-  const roles = rights.filter((right) => 'memberOf' in right)
+  const roles = privileges.filter((grant) => 'memberOf' in grant)
   for (const role of roles) await change(accountOf(role.memberOf), 'ADMIN')
   // A session gets only the default roles.
   if (isGrant && roles.length > 0) await server.query(`ALTER USER ${account} DEFAULT ROLE ALL`)

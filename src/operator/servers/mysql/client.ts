@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import type { Endpoint, HostAndPort } from '../../database.ts'
 import { explain } from '../causes.ts'
 import { CONNECT_MS, QUERY_MS } from '../connection.ts'
-import { inTime } from '../errors.ts'
+import { withTimeout } from '../errors.ts'
 import { MYSQL_ERRORS } from './errors.ts'
 
 export const identifier = (name: string): string => `\`${name.replaceAll('`', '``')}\``
@@ -46,7 +46,7 @@ export async function openClient(
     flags: ['-LOCAL_FILES'],
     ...tlsOf(endpoint),
   })
-  const client = await inTime(host, CONNECT_MS, connecting).catch((error: unknown) => {
+  const client = await withTimeout(host, CONNECT_MS, connecting).catch((error: unknown) => {
     socket.destroy()
     throw explain(MYSQL_ERRORS, error, { endpoint, host, isLogin: true })
   })
@@ -58,7 +58,7 @@ export async function openClient(
       try {
         // Without values, a question mark in a quoted name stays text.
         const running = values.length === 0 ? client.query(sql) : client.query(sql, [...values])
-        const [rows] = await inTime(host, QUERY_MS, running)
+        const [rows] = await withTimeout(host, QUERY_MS, running)
         return rows as unknown as readonly Row[]
       } catch (error) {
         const secrets = [...verifiers, ...verifiers.map(asText)]

@@ -1,13 +1,15 @@
-/** What MySQL and MariaDB share. Each user is NAME@'%', and its note is a row of the table mintonce.users. */
+/**
+ * What MySQL and MariaDB share. Each user is NAME@'%', and its ownership marker is a row of the table mintonce.users.
+ */
 import type { Endpoint, HostAndPort } from '../../database.ts'
 import { withClient } from '../access.ts'
 import { type Connection, IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../connection.ts'
-import { nameOf, notPrepared, Outage, Refusal } from '../errors.ts'
+import { nameOf, notPrepared, Outage, Rejection } from '../errors.ts'
 import { accessCalls } from './access.ts'
-import { createLoginCheck, type Powers, requireWritable } from './admin-user.ts'
+import { type AdminCapabilities, createAdminUserCheck, requireWritable } from './admin-user.ts'
 import { applyChange } from './alter-user.ts'
 import { identifier, openClient, type Query } from './client.ts'
-import { findOpenNotes, withNotesTable } from './marker-table.ts'
+import { findOpenMarkers, withMarkerTable } from './marker-table.ts'
 import { findAccounts, findOtherUsers } from './other-users.ts'
 import { findRoles, findUsers } from './read-users.ts'
 import { followRenames } from './renames.ts'
@@ -32,8 +34,8 @@ export async function connectWith(
     await query(`SET SESSION sql_mode = '${dialect.sqlMode}'`)
     const server: Server = {
       ...{ query, dialect, endpoint, host },
-      login: await readLogin(query),
-      superEndsSessions: superEndsSessions(dialect, settings.version),
+      adminUser: await readAdminUser(query),
+      superTerminatesSessions: superTerminatesSessions(dialect, settings.version),
       hasWildcards: settings.partial_revokes !== 'ON',
       lowersDatabaseNames: Number(settings.lower_case_table_names) > 0,
       isGalera: settings.wsrep_on === 'ON',
@@ -42,7 +44,7 @@ export async function connectWith(
     return { serverId, ...operations(server), close }
   } catch (error) {
     close()
-    throw error instanceof Refusal ? notPrepared(host, error.message) : error
+    throw error instanceof Rejection ? notPrepared(host, error.message) : error
   }
 }
 
@@ -69,42 +71,43 @@ async function readSettings(query: Query): Promise<Settings> {
 /** Both kinds speak one protocol, so the wrong one would connect, and then get advice that it cannot run. */
 function checkVersion({ engine, versions }: Dialect, host: HostAndPort, version: string | undefined): void {
   if (version === undefined) return
-  const unfit = (why: string) => new Outage('NotPrepared', `The server ${nameOf(host)} ${why}.`)
+  const unsupported = (why: string) => new Outage('NotPrepared', `The server ${nameOf(host)} ${why}.`)
   const found = version.includes('MariaDB') ? 'mariadb' : 'mysql'
-  if (found !== engine) throw unfit(`is not ${engine}: create the AccountSet again with the engine ${found}`)
+  if (found !== engine)
+    throw unsupported(`is not ${engine}: create the AccountSet again with the engine ${found}`)
   if (isOlder(version, versions.usable))
-    throw unfit(`is too old. The operator needs ${versions.supported} or newer`)
+    throw unsupported(`is too old. The operator needs ${versions.supported} or newer`)
 }
 
 const isOlder = (version: string, other: string): boolean =>
   version.localeCompare(other, 'en', { numeric: true }) < 0
 
 /** A server that hides its version counts as a new one. */
-function superEndsSessions({ superIsSplitFrom }: Dialect, version: string | undefined): boolean {
+function superTerminatesSessions({ superIsSplitFrom }: Dialect, version: string | undefined): boolean {
   if (superIsSplitFrom === undefined) return true
   return version !== undefined && isOlder(version, superIsSplitFrom)
 }
 
-async function readLogin(query: Query): Promise<Server['login']> {
-  const [{ login = '' } = {}] = await query<{ login?: string }>('SELECT CURRENT_USER() AS login')
-  const at = login.lastIndexOf('@')
-  const [name, host] = [login.slice(0, at), login.slice(at + 1)]
+async function readAdminUser(query: Query): Promise<Server['adminUser']> {
+  const [{ adminUser = '' } = {}] = await query<{ adminUser?: string }>('SELECT CURRENT_USER() AS adminUser')
+  const at = adminUser.lastIndexOf('@')
+  const [name, host] = [adminUser.slice(0, at), adminUser.slice(at + 1)]
   return { name, host, account: `${identifier(name)}@${identifier(host)}` }
 }
 
 function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
   const { query, dialect, lowersDatabaseNames } = server
-  const checkLogin = createLoginCheck(server)
-  let powers: Powers | undefined
+  const checkAdminUser = createAdminUserCheck(server)
+  let capabilities: AdminCapabilities | undefined
   return {
     lowersDatabaseNames,
     requireWritable: () => requireWritable(server),
-    async checkLogin() {
-      powers = await checkLogin()
-      return powers
+    async checkAdminUser() {
+      capabilities = await checkAdminUser()
+      return capabilities
     },
-    findUsers: (usernames) => withNotesTable(server, () => findUsers(server, usernames)),
-    findOpenNotes: (owner, scope, people) => findOpenNotes(server, owner, scope, people),
+    findUsers: (usernames) => withMarkerTable(server, () => findUsers(server, usernames)),
+    findOpenMarkers: (owner, scope, people) => findOpenMarkers(server, owner, scope, people),
     findAccounts: (usernames) => findAccounts(server, usernames),
     followRenames: (owner, usernames) => followRenames(server, owner, usernames),
     findOtherUsers: (owner, databases) => findOtherUsers(server, owner, databases),
@@ -113,7 +116,7 @@ function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
     survey: createSurvey(server),
     findStoredCode: async (username) => (await dialect.findStoredCode?.(query, username)) ?? [],
     change: (username, change) => applyChange(server, username, change),
-    ...sessionCalls(server, () => powers?.killProcedure),
+    ...sessionCalls(server, () => capabilities?.killProcedure),
     ...accessCalls(server, (signal, work) => onSecondConnection(server, signal, work)),
   }
 }

@@ -1,4 +1,4 @@
-/** Whose rights the database's stored code runs with. It keeps its definer when the operator locks that user. */
+/** Finds the definers of the database's stored code. The code keeps its definer when the operator locks that user. */
 import type { Definer } from '../connection.ts'
 import { identifier } from './client.ts'
 import { bytes } from './names.ts'
@@ -18,7 +18,7 @@ const select = (kind: string, name: string, canSetPassword: 0 | 1, database = "'
   SELECT ${bytes('definer')} AS definer, ${canSetPassword} AS canSetPassword,
     ${bytes(`CONCAT(${kind}, ':', ${name})`)} AS example, ${bytes(database)} AS place`
 
-/** The login sees only the code on which it has a privilege. The server opens fewer tables for = than for IN. */
+/** The admin user sees only the code on which it has a privilege. The server opens fewer tables for = than for IN. */
 const IN_DATABASE = [
   `${select("'VIEW'", 'TABLE_NAME', 0, 'TABLE_SCHEMA')} FROM information_schema.VIEWS WHERE TABLE_SCHEMA = ?`,
   `${select("'TRIGGER'", 'TRIGGER_NAME', 0, 'EVENT_OBJECT_SCHEMA')} FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = ?`,

@@ -15,20 +15,20 @@ const CAUSES: readonly Cause[] = [
   { codes: [3118, 3955, 4150, 4151], atLogin: true, is: 'loginRefused', remedy: 'Unlock the login with ALTER USER … ACCOUNT UNLOCK.' },
   { codes: [1820, 1862], is: 'loginRefused', remedy: 'The password of the login has expired, as default_password_lifetime can cause. Set it again with ALTER USER … IDENTIFIED BY … PASSWORD EXPIRE NEVER.' },
 
-  { codes: [1203, 1226], is: 'loginLimit', remedy: 'Raise that limit for the login.' },
+  { codes: [1203, 1226], is: 'connectionLimit', remedy: 'Raise that limit for the login.' },
   { codes: [1040], is: 'full', remedy: 'End some sessions. To keep a connection free for the operator, see max_user_connections in docs/account-sets-login.md.' },
   { codes: [1047, 1053, 1317, 1927, 4031], is: 'lost' },
 
-  { codes: [1290], says: /strict.password.validation/, is: 'refused', remedy: 'A password plug-in refuses verifiers, which are all that the operator sends. Set strict_password_validation = OFF on the server.' },
-  { codes: [1396], says: /ALTER USER/, is: 'refused', remedy: 'MariaDB says this if a password plug-in refuses verifiers. In that case, set strict_password_validation = OFF on the server.' },
+  { codes: [1290], says: /strict.password.validation/, is: 'rejected', remedy: 'A password plug-in refuses verifiers, which are all that the operator sends. Set strict_password_validation = OFF on the server.' },
+  { codes: [1396], says: /ALTER USER/, is: 'rejected', remedy: 'MariaDB says this if a password plug-in refuses verifiers. In that case, set strict_password_validation = OFF on the server.' },
   { codes: [1290], says: /read.only/, is: 'readOnly', remedy: 'Set server.host to the primary, or turn that option off.' },
-  { codes: [1290], is: 'refused', remedy: 'Turn that option off.' },
+  { codes: [1290], is: 'rejected', remedy: 'Turn that option off.' },
   { codes: [1792, 1836], is: 'readOnly', remedy: 'Turn off transaction_read_only and innodb_read_only.' },
-  { codes: [1819], is: 'refused', remedy: 'The operator sends only verifiers. The server must accept them, so turn off any check that needs the password itself.' },
+  { codes: [1819], is: 'rejected', remedy: 'The operator sends only verifiers. The server must accept them, so turn off any check that needs the password itself.' },
   { codes: [1044, 1045, 1095, 1142, 1143, 1227, 1370, 1410], is: 'denied' },
   { codes: [1049, 1094, 1305], is: 'missing' },
   { codes: [1205, 1213], is: 'blocked', remedy: 'Another session holds a lock that this change needs.' },
-  { codes: [1021, 1114], is: 'refused', remedy: 'Give the server more disk space.' },
+  { codes: [1021, 1114], is: 'rejected', remedy: 'Give the server more disk space.' },
 ]
 
 export const MYSQL_ERRORS: ErrorTable = {

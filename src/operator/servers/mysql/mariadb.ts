@@ -1,4 +1,4 @@
-/** MariaDB 10.6 and newer. It has no `memberOf`: a view does not work if its definer has its rights from a role. */
+/** MariaDB 10.6 and newer. It has no `memberOf`: a view does not work if its definer's privileges come from a role. */
 import { mysqlNative } from '../../../formats/mysql-native.ts'
 import type { Driver, StoredCode } from '../connection.ts'
 import { identifier, type Query } from './client.ts'
@@ -79,8 +79,8 @@ const DIALECT: Dialect = {
   // The server tries them in this order.
   setBoth: (account, newer, older) =>
     `${account} IDENTIFIED VIA ${via(newer)}${older ? ` OR ${via(older)}` : ''}`,
-  keepable: /^\*[0-9A-F]{40}$/i,
-  identifiedByHand: 'IDENTIFIED BY',
+  retainable: /^\*[0-9A-F]{40}$/i,
+  manualPasswordClause: 'IDENTIFIED BY',
   limitTime: (select, seconds) => `SET STATEMENT max_statement_time = ${seconds} FOR ${select}`,
   storedCode: STORED_CODE,
   findStoredCode,

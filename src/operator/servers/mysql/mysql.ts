@@ -19,8 +19,8 @@ const DIALECT: Dialect = {
   versions: { usable: '8.0.14', supported: 'MySQL 8.0.22' },
   sqlMode: 'STRICT_ALL_TABLES',
   connectionAdmin: 'CONNECTION_ADMIN',
-  // Without an active role, KILL reads the login's rights under a lock that the session's SET PASSWORD may hold.
-  // The two then deadlock, and nobody can log in.
+  // Without an active role, KILL reads the admin user's privileges under a lock that the session's SET PASSWORD may
+  // hold. The two then deadlock, and nobody can log in.
   async findMissingSetup(query, account) {
     if ((await query("SELECT 1 WHERE CURRENT_ROLE() <> 'NONE'")).length > 0) return undefined
     const sql = `CREATE ROLE IF NOT EXISTS mintonce_role; GRANT mintonce_role TO ${account}; SET DEFAULT ROLE mintonce_role TO ${account};`
@@ -52,8 +52,8 @@ const DIALECT: Dialect = {
   // The grammar allows only one of IDENTIFIED and DISCARD for each mention of a user. With REQUIRE CURRENT, an event or
   // a procedure that an earlier session has left cannot change the password, because it does not know the new one.
   discardOthers,
-  // RETAIN alone would destroy the older password when it is repeated, so the statement sets that one first. A history
-  // of passwords would refuse that.
+  // RETAIN alone would destroy the older password when it is repeated, so the statement sets that one first. A
+  // password history would reject that.
   setBoth(account, newer, older) {
     const passwords =
       older === undefined
@@ -61,8 +61,8 @@ const DIALECT: Dialect = {
         : `${identified(older)}, ${account} ${identified(newer)} RETAIN CURRENT PASSWORD PASSWORD REQUIRE CURRENT`
     return `${account} ${passwords} PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY`
   },
-  keepable: /^0x[0-9A-F]+$/,
-  identifiedByHand: 'IDENTIFIED WITH caching_sha2_password BY',
+  retainable: /^0x[0-9A-F]+$/,
+  manualPasswordClause: 'IDENTIFIED WITH caching_sha2_password BY',
   limitTime: (select, seconds) =>
     select.replace('SELECT', `SELECT /*+ MAX_EXECUTION_TIME(${seconds * 1000}) */`),
   // It needs no grant, and is empty while the Performance Schema is off.

@@ -1,6 +1,6 @@
 /** Who else can get in: the accounts that are not locked, and have some privilege on the application's data. */
 import type { AccountRow, OtherUserRow } from '../connection.ts'
-import { ownerInNote } from '../ownership-marker.ts'
+import { ownerInMarker } from '../ownership-marker.ts'
 import { bytes } from './names.ts'
 import type { Server } from './server.ts'
 
@@ -51,7 +51,7 @@ function findGrantees(
   ])
 }
 
-const NOTE = `(SELECT note FROM mintonce.users
+const MARKER = `(SELECT note FROM mintonce.users
   WHERE username = ${bytes('account.User')} AND ${bytes('account.Host')} = '%')`
 
 /** The server could not use an index to join the system tables, and would need seconds for a thousand accounts. */
@@ -61,9 +61,9 @@ export async function findOtherUsers(
   databases: readonly string[],
 ): Promise<readonly OtherUserRow[]> {
   const sql = `
-    SELECT account.User AS username, account.Host AS host, ${NOTE} AS note
-    FROM (SELECT User, Host FROM ${server.dialect.unlocked}) account WHERE COALESCE(LOCATE(?, ${NOTE}), 0) = 0`
-  const accounts = await server.query<OtherUserRow>(sql, [ownerInNote(owner)])
+    SELECT account.User AS username, account.Host AS host, ${MARKER} AS note
+    FROM (SELECT User, Host FROM ${server.dialect.unlocked}) account WHERE COALESCE(LOCATE(?, ${MARKER}), 0) = 0`
+  const accounts = await server.query<OtherUserRow>(sql, [ownerInMarker(owner)])
   if (databases.length === 0) return accounts
 
   const grantees = await findGrantees(
@@ -80,7 +80,7 @@ export async function findOtherUsers(
 
 export function findAccounts({ query, dialect }: Server, usernames: readonly string[]) {
   const sql = `
-    SELECT account.User AS username, account.Host AS host, ${NOTE} AS note,
+    SELECT account.User AS username, account.Host AS host, ${MARKER} AS note,
       (account.User, account.Host) IN (SELECT User, Host FROM ${dialect.unlocked} AND User IN (?)) AS canLogIn
     FROM (SELECT User, Host FROM ${dialect.accounts} AND User IN (?)) account`
   return query<AccountRow>(sql, [usernames, usernames])

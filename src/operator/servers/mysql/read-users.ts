@@ -1,6 +1,12 @@
-/** Reads users, their notes and their rights from the server's own tables. */
-import { type FoundRole, type FoundUser, type Note, type Right, UNKEEPABLE } from '../connection.ts'
-import { readNote } from '../ownership-marker.ts'
+/** Reads users, their ownership markers and their privileges from the server's own tables. */
+import {
+  type FoundRole,
+  type FoundUser,
+  type OwnershipMarker,
+  type Privilege,
+  UNRETAINABLE,
+} from '../connection.ts'
+import { readMarker } from '../ownership-marker.ts'
 import { identifier } from './client.ts'
 import { accountOf, COLUMNS, patternOf } from './names.ts'
 import type { Server } from './server.ts'
@@ -18,7 +24,7 @@ interface UserRow {
   /** The password has not expired, and the user has the settings that come with a mint. */
   readonly hasSettings: number
   readonly firstVerifier: string | null
-  /** Null if the user has only one way to log in. Empty if the other way is not a password of the usual plug-in. */
+  /** Null if the user has only one way to log in. Empty if the other way is not a password of the usual plugin. */
   readonly secondVerifier: string | null
   readonly note: string | null
 }
@@ -29,7 +35,7 @@ interface RoleRow {
   readonly isDefault: number
 }
 
-const withNotes = (users: string): string => `
+const withMarkers = (users: string): string => `
   SELECT found.*, note FROM (${users}) found
   LEFT JOIN mintonce.users ON username = CAST(CONVERT(found.name USING utf8mb4) AS BINARY)`
 
@@ -43,7 +49,7 @@ export async function findUsers(
   const { query, dialect } = server
   const byName = async <Row extends { name: string }>(sql: string | undefined) =>
     Map.groupBy(sql === undefined ? [] : await query<Row>(sql, [usernames]), (row) => row.name)
-  const users = await byName<UserRow>(withNotes(dialect.users))
+  const users = await byName<UserRow>(withMarkers(dialect.users))
   const roles = await byName<RoleRow>(dialect.roles)
   const grants = Map.groupBy(await query<GrantRow>(GRANTS, [usernames]), (row) => row.User)
 
@@ -52,20 +58,22 @@ export async function findUsers(
     const own = rows.find((row) => row.host === '%')
     const memberships = roles.get(name) ?? []
     const ownGrants = grants.get(name) ?? []
-    const privileges = ownGrants.filter((row) => isExact(server, row)).flatMap((row) => rightsIn(server, row))
-    const toRight = (row: RoleRow): Right => ({ memberOf: row.role })
+    const privileges = ownGrants
+      .filter((row) => isExact(server, row))
+      .flatMap((row) => privilegesIn(server, row))
+    const toPrivilege = (row: RoleRow): Privilege => ({ memberOf: row.role })
     found.set(name, {
-      unfit: whyUnfit(server, rows),
+      ineligibility: findIneligibility(server, rows),
       isLocked: rows.every((row) => row.isLocked),
       openHosts: rows.filter((row) => !row.isLocked).map(({ host }) => host),
       ...readPasswords(server, own),
       otherPlugin: own?.plugin === dialect.plugin ? undefined : own?.plugin,
       ...readLifetime(own),
-      note: withStoredNames(server, readNote(rows[0]?.note)),
+      marker: withStoredNames(server, readMarker(rows[0]?.note)),
       actsAs: [],
-      rights: [...memberships.map(toRight), ...privileges],
+      privileges: [...memberships.map(toPrivilege), ...privileges],
       wildcardWarning: warnOfWildcard(server, name, ownGrants),
-      inactiveRights: memberships.filter((row) => !row.isDefault).map(toRight),
+      inactivePrivileges: memberships.filter((row) => !row.isDefault).map(toPrivilege),
     })
   }
   return found
@@ -82,17 +90,17 @@ function readLifetime(row: UserRow | undefined): Pick<FoundUser, 'hasLifetime' |
   }
 }
 
-type Passwords = Pick<FoundUser, 'verifier' | 'verifiers' | 'whyUnkeepable' | 'lacksPasswordSettings'>
+type Passwords = Pick<FoundUser, 'verifier' | 'verifiers' | 'whyUnretainable' | 'lacksPasswordSettings'>
 
 function readPasswords({ dialect }: Server, row: UserRow | undefined): Passwords {
   if (row === undefined) return { verifier: '' }
   const { name, plugin, hasSettings, firstVerifier, secondVerifier } = row
   const first = firstVerifier ?? ''
   const all = secondVerifier === null ? [first] : [first, secondVerifier]
-  if (plugin !== dialect.plugin || !all.every((each) => dialect.keepable.test(each))) {
-    const sql = `ALTER USER ${accountOf(name)} ${dialect.identifiedByHand} 'ITS PRESENT PASSWORD';`
-    const whyUnkeepable = `The server can keep the user's present password beside a new one only if it uses the plug-in ${dialect.plugin} alone. Run as an administrator: ${sql}`
-    return { verifier: '', verifiers: [UNKEEPABLE], whyUnkeepable }
+  if (plugin !== dialect.plugin || !all.every((each) => dialect.retainable.test(each))) {
+    const sql = `ALTER USER ${accountOf(name)} ${dialect.manualPasswordClause} 'ITS PRESENT PASSWORD';`
+    const whyUnretainable = `The server can keep the user's present password beside a new one only if it uses the plug-in ${dialect.plugin} alone. Run as an administrator: ${sql}`
+    return { verifier: '', verifiers: [UNRETAINABLE], whyUnretainable }
   }
   return {
     verifier: hasSettings && secondVerifier === null ? first : '',
@@ -135,24 +143,27 @@ export async function findPrivilegesByWildcard(server: Server, username: string,
   if (rows.some((row) => row.Db === patternOf(server, database))) return []
   const firstWildcard = ({ Db }: GrantRow) => Db.replace(/\\./g, 'x').search(/[_%]|$/)
   const [inUse] = rows.toSorted((a, b) => firstWildcard(b) - firstWildcard(a))
-  return inUse ? privilegesIn(inUse) : []
+  return inUse ? privilegeNamesIn(inUse) : []
 }
 
-function whyUnfit(server: Server, rows: readonly UserRow[]): FoundUser['unfit'] {
-  if (rows.some((row) => row.name === server.login.name)) return 'ownLogin'
+function findIneligibility(server: Server, rows: readonly UserRow[]): FoundUser['ineligibility'] {
+  if (rows.some((row) => row.name === server.adminUser.name)) return 'adminUser'
   if (rows.some((row) => row.isSuperuser)) return 'superuser'
   return rows.some((row) => row.host !== '%') ? 'otherHost' : undefined
 }
 
-/** A note may spell a database as the AccountSet does, and not as the server stores it. */
-function withStoredNames({ lowersDatabaseNames }: Server, note: Note | undefined): Note | undefined {
-  if (note === undefined || !lowersDatabaseNames) return note
-  const lower = (right: Right) =>
-    'database' in right ? { ...right, database: right.database.toLowerCase() } : right
-  return { ...note, rights: note.rights?.map(lower) }
+/** A marker may spell a database as the AccountSet does, and not as the server stores it. */
+function withStoredNames(
+  { lowersDatabaseNames }: Server,
+  marker: OwnershipMarker | undefined,
+): OwnershipMarker | undefined {
+  if (marker === undefined || !lowersDatabaseNames) return marker
+  const lower = (grant: Privilege) =>
+    'database' in grant ? { ...grant, database: grant.database.toLowerCase() } : grant
+  return { ...marker, rights: marker.rights?.map(lower) }
 }
 
-const privilegesIn = (row: GrantRow): readonly string[] =>
+const privilegeNamesIn = (row: GrantRow): readonly string[] =>
   Object.entries(COLUMNS).flatMap(([privilege, column]) => (row[column] === 'Y' ? privilege : []))
 
 const databaseOf = ({ hasWildcards }: Server, { Db }: GrantRow): string =>
@@ -162,8 +173,8 @@ const databaseOf = ({ hasWildcards }: Server, { Db }: GrantRow): string =>
 const isExact = (server: Server, row: GrantRow): boolean =>
   patternOf(server, databaseOf(server, row)) === row.Db
 
-const rightsIn = (server: Server, row: GrantRow): readonly Right[] =>
-  privilegesIn(row).map((privilege) => ({ privilege, database: databaseOf(server, row) }))
+const privilegesIn = (server: Server, row: GrantRow): readonly Privilege[] =>
+  privilegeNamesIn(row).map((privilege) => ({ privilege, database: databaseOf(server, row) }))
 
 /** Most of these come from a GRANT on a name such as my_app, whose author did not know that _ is a wildcard. */
 function warnOfWildcard(server: Server, username: string, grants: readonly GrantRow[]): string | undefined {

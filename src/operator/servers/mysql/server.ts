@@ -10,13 +10,13 @@ export interface Dialect {
   readonly versions: { readonly usable: string; readonly supported: string }
   /** It must not contain NO_BACKSLASH_ESCAPES or ANSI_QUOTES. */
   readonly sqlMode: string
-  /** The name of the privilege to end the sessions of other users. */
+  /** The name of the privilege to terminate the sessions of other users. */
   readonly connectionAdmin: string
   /** The first version in which SUPER does not include that privilege. */
   readonly superIsSplitFrom?: string
-  /** What else a login without SUPER must do before it can end sessions safely. */
+  /** What else an admin user without SUPER needs before it can terminate sessions safely. */
   readonly findMissingSetup?: (query: Query, account: string) => Promise<string | undefined>
-  /** A query for the `UserRow`s of the names in `?`, without their notes. */
+  /** A query for the `UserRow`s of the names in `?`, without their markers. */
   readonly users: string
   /** A table with the columns `User` and `Host`, and a WHERE that leaves all accounts. */
   readonly accounts: string
@@ -26,7 +26,7 @@ export interface Dialect {
   readonly memberships: Readonly<Record<'table' | 'user' | 'host', string>>
   /** A query for the `RoleRow`s of the names in `?`. */
   readonly roles?: string
-  /** The authentication plug-in that a mint gives a user. */
+  /** The authentication plugin that a mint gives a user. */
   readonly plugin: string
   /** A verifier that no password matches. A user without any would admit everybody once it is unlocked. */
   readonly noPassword: string
@@ -37,9 +37,9 @@ export interface Dialect {
   /** What follows ALTER USER, so that the user has exactly these one or two verifiers, whatever it has now. */
   readonly setBoth: (account: string, newer: string, older: string | undefined) => string
   /** Matches a verifier of `plugin` that can be written back, as the query `users` shows it. */
-  readonly keepable: RegExp
+  readonly retainable: RegExp
   /** The clause that gives a user a password for `plugin`, for a person to complete. */
-  readonly identifiedByHand: string
+  readonly manualPasswordClause: string
   /** A query for the `id` and the true `username` of sessions, also of those that run a stored program. */
   readonly trueUsers?: string
   /** Makes the server give up on a query. */
@@ -55,16 +55,16 @@ export interface Server {
   readonly dialect: Dialect
   readonly endpoint: Endpoint
   readonly host: HostAndPort
-  readonly login: { readonly name: string; readonly host: string; readonly account: string }
-  /** SUPER includes the privilege to end the sessions of other users. */
-  readonly superEndsSessions: boolean
+  readonly adminUser: { readonly name: string; readonly host: string; readonly account: string }
+  /** SUPER includes the privilege to terminate the sessions of other users. */
+  readonly superTerminatesSessions: boolean
   /** In a GRANT, `_` and `%` in a database's name match other names, unless MySQL's `partial_revokes` is on. */
   readonly hasWildcards: boolean
   readonly lowersDatabaseNames: boolean
   readonly isGalera: boolean
 }
 
-/** The server would not refuse a write: the right to end sessions also allows writes to a read-only server. */
+/** A write would not fail: the privilege to terminate sessions also allows writes to a read-only server. */
 export async function isReadOnly({ query }: Server): Promise<boolean> {
   const flags = await query<{ flag: number | string }>('SELECT @@global.read_only AS flag')
   return flags.some(({ flag }) => flag !== 0 && flag !== 'OFF')

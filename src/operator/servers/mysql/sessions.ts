@@ -1,7 +1,7 @@
 /** The sessions of MySQL and MariaDB, and the locks that they hold for the operator. */
 import { fingerprint } from '../../../core/text.ts'
 import type { Connection, MutexAnswer, Peer, Session } from '../connection.ts'
-import { Denied, Missing, Refusal } from '../errors.ts'
+import { Denied, Missing, Rejection } from '../errors.ts'
 import type { Server } from './server.ts'
 
 /** `HOST` is the client's address and port, unless the session runs a stored program of another user. */
@@ -38,49 +38,49 @@ async function findPeers({ query, dialect }: Server): Promise<readonly Peer[]> {
   })
 }
 
-/** `procedure` ends a session in place of KILL. One refusal does not spare the other sessions. */
-async function endSessions(
+/** `procedure` terminates a session in place of KILL. If one attempt fails, the other sessions are still terminated. */
+async function terminateSessions(
   server: Server,
   procedure: string | undefined,
   ids: readonly number[],
 ): Promise<void> {
   const kill = procedure === undefined ? 'KILL CONNECTION ?' : `CALL ${procedure}(?)`
-  let refusal: Refusal | undefined
+  let rejection: Rejection | undefined
   for (const id of ids) {
     await server.query(kill, [id]).catch((error: unknown) => {
-      if (!(error instanceof Refusal)) throw error
+      if (!(error instanceof Rejection)) throw error
       if (error instanceof Missing) return
       const remedy = error instanceof Denied ? ` Run as an administrator: KILL ${id};` : ''
-      refusal ??= new Refusal(
+      rejection ??= new Rejection(
         error.state,
         `The connection ${id} could not be ended. ${error.message}${remedy}`,
       )
     })
   }
-  if (refusal !== undefined) throw refusal
+  if (rejection !== undefined) throw rejection
 }
 
 const MUTEX_HOLDER = `
   SELECT ID AS id, USER AS name, TIME AS silentSeconds FROM information_schema.PROCESSLIST WHERE ID = IS_USED_LOCK(?)`
 const mutexKey = (name: string) => `mintonce.${fingerprint(name)}`
 
-async function tryMutex({ query, login }: Server, name: string): Promise<MutexAnswer> {
+async function tryMutex({ query, adminUser }: Server, name: string): Promise<MutexAnswer> {
   try {
     const [row] = await query<{ isTaken: number }>('SELECT GET_LOCK(?, 0) AS isTaken', [mutexKey(name)])
     if (row?.isTaken === 1) return { is: 'taken' }
   } catch (error) {
-    // Percona XtraDB Cluster refuses GET_LOCK by default.
-    if (error instanceof Refusal) return { is: 'unavailable' }
+    // Percona XtraDB Cluster rejects GET_LOCK by default.
+    if (error instanceof Rejection) return { is: 'unavailable' }
     throw error
   }
   const [holder] = await query<{ id: number; name: string; silentSeconds: number }>(MUTEX_HOLDER, [
     mutexKey(name),
   ])
-  const isOfOtherLogin = holder !== undefined && holder.name !== login.name
-  return isOfOtherLogin ? { is: 'unavailable' } : { is: 'held', by: holder }
+  const isOfOtherUser = holder !== undefined && holder.name !== adminUser.name
+  return isOfOtherUser ? { is: 'unavailable' } : { is: 'held', by: holder }
 }
 
-/** `killProcedure` gives the procedure that the last check of the login has chosen. */
+/** `killProcedure` returns the procedure that the last check of the admin user chose. */
 export function sessionCalls(server: Server, killProcedure: () => string | undefined) {
   const { query } = server
   return {
@@ -92,7 +92,7 @@ export function sessionCalls(server: Server, killProcedure: () => string | undef
         .map((row) => ({ ...row, address: row.address.replace(/:\d+$/, '') }))
     },
     findPeers: () => findPeers(server),
-    endSessions: (ids) => endSessions(server, killProcedure(), ids),
+    terminateSessions: (ids) => terminateSessions(server, killProcedure(), ids),
     tryMutex: (name) => tryMutex(server, name),
     async releaseMutex(name) {
       await query('DO RELEASE_LOCK(?)', [mutexKey(name)])

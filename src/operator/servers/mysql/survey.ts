@@ -1,7 +1,7 @@
 /** Asks MySQL or MariaDB for everything that leads to a warning. */
 import { listDatabasesOf } from '../access.ts'
 import type { Connection, Definer, Survey } from '../connection.ts'
-import { Missing, Refusal } from '../errors.ts'
+import { Missing, Rejection } from '../errors.ts'
 import { identifier } from './client.ts'
 import { type DefinerRow, queryDefiners, readDefiners } from './definers.ts'
 import { bytes } from './names.ts'
@@ -10,7 +10,7 @@ import type { Server } from './server.ts'
 interface Row {
   readonly replicas: number
   readonly anonymousHost: string | null
-  readonly loginHasLifetime: number | null
+  readonly adminHasLifetime: number | null
   /** A pattern of database names. */
   readonly writableByPublic: string | null
 }
@@ -28,48 +28,50 @@ const writableByPublic = (databases: readonly string[]): string => `
 const surveyWith = (users: string, databases: readonly string[]): string => `
   SELECT (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%') AS replicas,
     (SELECT MIN(Host) FROM mysql.user WHERE LENGTH(User) = 0 AND CAST(Host AS BINARY) NOT IN ('%', '')) AS anonymousHost,
-    (SELECT hasLifetime FROM (${users}) found WHERE CAST(host AS BINARY) = ?) AS loginHasLifetime,
+    (SELECT hasLifetime FROM (${users}) found WHERE CAST(host AS BINARY) = ?) AS adminHasLifetime,
     (${writableByPublic(databases)}) AS writableByPublic`
 
-/** The look at stored code opens each table of the database. It must not hold up the status of a revoke for long. */
+/**
+ * The query for stored code opens each table of the database. It must not delay the status of a revocation for long.
+ */
 const DEFINERS_SECONDS = 2
 
 /** For one connection. It looks for definers only once, and adds no statement for that. */
 export function createSurvey(server: Server): Connection['survey'] {
-  const { query, dialect, login } = server
+  const { query, dialect, adminUser } = server
   const databases = listDatabasesOf(server.endpoint, server.lowersDatabaseNames)
   const sql = surveyWith(dialect.users, databases)
-  const values = [[login.name], login.host, ...databases]
+  const values = [[adminUser.name], adminUser.host, ...databases]
   let known: readonly Definer[] | undefined
 
-  async function lookWithDefiners() {
+  async function queryWithDefiners() {
     const definers = queryDefiners(server, databases)
     const both = `SELECT * FROM (${sql}) survey LEFT JOIN (${definers.sql}) definers ON TRUE`
     const limited = dialect.limitTime(both, DEFINERS_SECONDS)
     return query<Row & DefinerRow>(limited, [...values, ...definers.values]).catch((error: unknown) => {
-      if (error instanceof Refusal) return []
+      if (error instanceof Rejection) return []
       throw error
     })
   }
 
   return async (database, _usernames, needsDefiners) => {
-    const mustLook = needsDefiners && known === undefined && database !== undefined
-    const rows = mustLook ? await lookWithDefiners() : []
-    if (mustLook) known = readDefiners(rows, database)
+    const mustQueryDefiners = needsDefiners && known === undefined && database !== undefined
+    const rows = mustQueryDefiners ? await queryWithDefiners() : []
+    if (mustQueryDefiners) known = readDefiners(rows, database)
     const [row] = rows.length > 0 ? rows : await query<Row>(sql, values)
     return { ...(await toSurvey(server, database, row as Row)), definers: known ?? [] }
   }
 }
 
 async function toSurvey(server: Server, database: string | undefined, row: Row): Promise<Survey> {
-  const { replicas, anonymousHost, loginHasLifetime } = row
+  const { replicas, anonymousHost, adminHasLifetime } = row
   const warnings: string[] = []
   if (anonymousHost !== null) warnings.push(warnOfAnonymousUser(anonymousHost))
   if (row.writableByPublic !== null)
     warnings.push(
       `PUBLIC can change data in the databases that match ${identifier(row.writableByPublic)}, and so can this user, whatever its entry says. Grant those privileges to the users that need them, and revoke them from PUBLIC.`,
     )
-  if (loginHasLifetime) warnings.push(warnOfLifetime(server.login.account))
+  if (adminHasLifetime) warnings.push(warnOfLifetime(server.adminUser.account))
   for (const name of server.endpoint.additionalDatabases ?? []) {
     if (await isDatabaseMissing(server, name))
       warnings.push(
@@ -100,7 +102,7 @@ async function isDatabaseMissing({ query }: Server, database: string): Promise<b
     await query(`SHOW CREATE DATABASE ${identifier(database)}`)
     return false
   } catch (error) {
-    if (error instanceof Refusal) return error instanceof Missing
+    if (error instanceof Rejection) return error instanceof Missing
     throw error
   }
 }

@@ -1,18 +1,18 @@
 /** The SQL for each change of a user. */
 
 import { toTimestamp } from '../../../core/text.ts'
-import type { Change, Right } from '../connection.ts'
-import { Blocked, Denied, Refusal, refusalOf } from '../errors.ts'
-import { writeNote } from '../ownership-marker.ts'
-import { adviseAdmin, type Login } from './admin-user.ts'
+import type { Change, Privilege } from '../connection.ts'
+import { Blocked, Denied, Rejection, rejectionOf } from '../errors.ts'
+import { writeMarker } from '../ownership-marker.ts'
+import { type AdminUser, adviseAdminOption } from './admin-user.ts'
 import { identifier, literal, type Query } from './client.ts'
 import { requireOrdinaryRoles } from './grant-policy.ts'
 import { printSql } from './printed-sql.ts'
 import { locksOutCurrentUser } from './rds-iam.ts'
 import { resetSetting, setSetting } from './settings.ts'
 
-const rolesIn = (rights: readonly Right[]): readonly string[] =>
-  rights.flatMap((right) => ('memberOf' in right ? [right.memberOf] : []))
+const rolesIn = (privileges: readonly Privilege[]): readonly string[] =>
+  privileges.flatMap((grant) => ('memberOf' in grant ? [grant.memberOf] : []))
 
 function statementsOf(user: string, change: Change): readonly string[] {
   switch (change.do) {
@@ -22,17 +22,17 @@ function statementsOf(user: string, change: Change): readonly string[] {
       return [`ALTER ROLE ${user} NOLOGIN`]
     case 'removePassword':
       return [`ALTER ROLE ${user} NOLOGIN PASSWORD NULL`]
-    case 'note':
+    case 'writeMarker':
     case 'copySettings':
     case 'removeLifetime':
       return []
     case 'setPasswords':
     case 'unlock':
-      throw new Refusal('Failed', 'PostgreSQL has only one password for each user. Remove dualPassword.')
+      throw new Rejection('Failed', 'PostgreSQL has only one password for each user. Remove dualPassword.')
     case 'grant':
-      return rolesIn(change.rights).map((role) => `GRANT ${identifier(role)} TO ${user}`)
-    case 'takeAway':
-      return rolesIn(change.rights).map((role) => `REVOKE ${identifier(role)} FROM ${user}`)
+      return rolesIn(change.privileges).map((role) => `GRANT ${identifier(role)} TO ${user}`)
+    case 'revokePrivileges':
+      return rolesIn(change.privileges).map((role) => `REVOKE ${identifier(role)} FROM ${user}`)
     case 'actAs':
       return [
         `ALTER ROLE ${user} ${change.role === undefined ? 'RESET role' : `SET role = ${literal(change.role)}`}`,
@@ -47,17 +47,18 @@ function statementsOf(user: string, change: Change): readonly string[] {
 
 export async function applyChange(
   query: Query,
-  login: Login,
+  adminUser: AdminUser,
   username: string,
   change: Change,
 ): Promise<void> {
   // Before version 16, a REVOKE removes the membership no matter who has granted it.
-  if (change.do === 'takeAway' && login.needsAdmin)
-    return revokeGrants(query, username, rolesIn(change.rights))
-  if (change.do === 'grant') await requireOrdinaryRoles(query, rolesIn(change.rights))
+  if (change.do === 'revokePrivileges' && adminUser.needsAdminOption)
+    return revokeGrants(query, username, rolesIn(change.privileges))
+  if (change.do === 'grant') await requireOrdinaryRoles(query, rolesIn(change.privileges))
   if (change.do === 'copySettings') await copySettings(query, username, change)
   const user = identifier(username)
-  const comment = 'note' in change ? [`COMMENT ON ROLE ${user} IS ${literal(writeNote(change.note))}`] : []
+  const comment =
+    'marker' in change ? [`COMMENT ON ROLE ${user} IS ${literal(writeMarker(change.marker))}`] : []
   try {
     // The statements of one query are one transaction.
     const sql = [...statementsOf(user, change), ...comment].join('; ')
@@ -65,8 +66,8 @@ export async function applyChange(
   } catch (error) {
     if (error instanceof Blocked) throw (await findPreparedTransactions(query)) ?? error
     if (!(error instanceof Denied)) throw error
-    const roles = 'rights' in change ? rolesIn(change.rights) : [username]
-    throw new Refusal('Failed', `${error.message} ${await adviseGrant(query, login, roles)}`)
+    const roles = 'privileges' in change ? rolesIn(change.privileges) : [username]
+    throw new Rejection('Failed', `${error.message} ${await adviseGrant(query, adminUser, roles)}`)
   }
 }
 
@@ -78,8 +79,8 @@ async function copySettings(
 ) {
   const resets = reset.map((setting) => resetSetting(username, setting))
   for (const sql of [...resets, ...set.map((setting) => setSetting(username, setting))]) {
-    const refusal = await refusalOf(query(sql))
-    if (refusal instanceof Blocked) throw refusal
+    const rejection = await rejectionOf(query(sql))
+    if (rejection instanceof Blocked) throw rejection
   }
 }
 
@@ -91,11 +92,14 @@ const GRANTS = `
 interface Grant {
   readonly role: string
   readonly grantor: string
-  /** The login has the grantor's rights, as a superuser always does. */
+  /** The admin user has the grantor's privileges, as a superuser always does. */
   readonly mayRevoke: boolean
 }
 
-/** A user can have one role from several grantors. A plain REVOKE removes only the login's grant, and still succeeds. */
+/**
+ * A user can have one role from several grantors. A plain REVOKE removes only the admin user's grant, and still
+ * succeeds.
+ */
 async function revokeGrants(query: Query, username: string, roles: readonly string[]): Promise<void> {
   const toRevoke = ({ role, grantor }: Grant) =>
     `REVOKE ${identifier(role)} FROM ${identifier(username)} GRANTED BY ${identifier(grantor)};`
@@ -107,22 +111,22 @@ async function revokeGrants(query: Query, username: string, roles: readonly stri
   const [first] = others
   if (first === undefined) return
   const cause = `The user still has the role ${identifier(first.role)}, because the operator's login cannot revoke what ${identifier(first.grantor)} has granted.`
-  throw new Refusal('Failed', `${cause} Run as a superuser: ${printSql(others.map(toRevoke))}`)
+  throw new Rejection('Failed', `${cause} Run as a superuser: ${printSql(others.map(toRevoke))}`)
 }
 
 const WITHOUT_ADMIN = `
-  SELECT rolname AS name, pg_has_role(oid, 'MEMBER') AS "isMember", ${locksOutCurrentUser('r.oid')} AS "locksOutLogin" FROM pg_roles r
+  SELECT rolname AS name, pg_has_role(oid, 'MEMBER') AS "isMember", ${locksOutCurrentUser('r.oid')} AS "locksOutAdmin" FROM pg_roles r
   WHERE rolname = ANY($1::text[]) AND NOT rolsuper AND NOT pg_has_role(oid, 'USAGE WITH ADMIN OPTION')`
 
-async function adviseGrant(query: Query, login: Login, roles: readonly string[]): Promise<string> {
-  const missing = await query<{ name: string; isMember: boolean; locksOutLogin: boolean }>(WITHOUT_ADMIN, [
+async function adviseGrant(query: Query, adminUser: AdminUser, roles: readonly string[]): Promise<string> {
+  const missing = await query<{ name: string; isMember: boolean; locksOutAdmin: boolean }>(WITHOUT_ADMIN, [
     roles,
   ])
   // Before version 16, CREATEROLE is enough for every role that a GRANT could help with.
-  const wouldHelp = login.needsAdmin && missing.length > 0
+  const wouldHelp = adminUser.needsAdminOption && missing.length > 0
   return wouldHelp
-    ? adviseAdmin(
-        login,
+    ? adviseAdminOption(
+        adminUser,
         missing,
         missing.every((row) => row.isMember),
       )
@@ -138,7 +142,7 @@ const PREPARED = `
     AND other.mode = 'RowExclusiveLock'
   LIMIT 3`
 
-async function findPreparedTransactions(query: Query): Promise<Refusal | undefined> {
+async function findPreparedTransactions(query: Query): Promise<Rejection | undefined> {
   const rows = await query<{ gid: string; database: string }>(PREPARED)
   if (rows.length === 0) return undefined
   const commands = rows.map(

@@ -2,10 +2,10 @@
  * Grants on many objects without disturbing the application. One transaction for all of them would fill the server's lock
  * table. And while a GRANT is open, a TRUNCATE or an ALTER of the same object fails, unless a lock makes it wait.
  */
-import { type Refusal, refusalOf } from '../errors.ts'
+import { type Rejection, rejectionOf } from '../errors.ts'
 import { literal, type Query } from './client.ts'
 import type { Grant } from './grant-statements.ts'
-import { runTogether } from './level-roles.ts'
+import { runInTransaction } from './level-roles.ts'
 import { type Actor, runAs } from './set-role.ts'
 
 const BATCH_SIZE = 250
@@ -32,7 +32,7 @@ function toLock(objects: readonly DatabaseObject[]): readonly string[] {
   const statements: string[] = []
   // This mode lets queries, writes and VACUUM go on.
   if (tables) statements.push(`LOCK ONLY ${namesOf(tables).join(', ONLY ')} IN ROW EXCLUSIVE MODE NOWAIT`)
-  // LOCK refuses a sequence. This function takes the same lock, and changes nothing.
+  // LOCK does not accept a sequence. This function takes the same lock, and changes nothing.
   if (sequences)
     statements.push(
       `SELECT count(pg_sequence_last_value(id)) FROM unnest(ARRAY[${namesOf(sequences).map(literal)}]::regclass[]) id`,
@@ -53,7 +53,7 @@ function lockKindOf({ relkind, isLockable }: DatabaseObject) {
 export interface Ungranted {
   readonly name: string
   /** It is `Blocked` if another transaction has held the object. */
-  readonly refusal: Refusal
+  readonly rejection: Rejection
 }
 
 /** Makes the grants as `owner`. Resolves to the objects whose grants have failed. */
@@ -71,17 +71,17 @@ export async function grantInBatches(
     if (failuresInARow >= MAX_FAILURES) return
     const names = batch.map(({ name }) => name).join(', ')
     const statements = [...toLock(batch), ...grants.map(([before, after]) => `${before} ${names} ${after}`)]
-    const refusal = await refusalOf(
-      runTogether(query, [`SET LOCAL lock_timeout = '${LOCK_TIMEOUT}'`, ...runAs(owner, statements)]),
+    const rejection = await rejectionOf(
+      runInTransaction(query, [`SET LOCAL lock_timeout = '${LOCK_TIMEOUT}'`, ...runAs(owner, statements)]),
     )
-    if (refusal === undefined) {
+    if (rejection === undefined) {
       failuresInARow = 0
     } else if (batch.length > 1) {
       await run(batch.slice(0, batch.length / 2))
       await run(batch.slice(batch.length / 2))
     } else {
       failuresInARow++
-      ungranted.push({ name: names, refusal })
+      ungranted.push({ name: names, rejection })
     }
   }
 

@@ -4,7 +4,7 @@ import type { ClientConfig } from 'pg'
 import type { Endpoint, HostAndPort } from '../../database.ts'
 import { explain } from '../causes.ts'
 import { CONNECT_MS, IDLE_SECONDS, LOCK_WAIT_SECONDS, QUERY_MS } from '../connection.ts'
-import { inTime } from '../errors.ts'
+import { withTimeout } from '../errors.ts'
 import { POSTGRESQL_ERRORS } from './errors.ts'
 
 export const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
@@ -22,7 +22,9 @@ export interface Client {
   readonly close: () => void
 }
 
-/** These win over `ALTER DATABASE … SET`, with which a database's owner could run code as this login or stop it. */
+/**
+ * These override `ALTER DATABASE … SET`, with which a database's owner could run code as the admin user or block it.
+ */
 const SETTINGS = {
   search_path: 'pg_catalog,pg_temp',
   role: 'none',
@@ -94,14 +96,14 @@ export async function openClient(
     const isPrepared = options.keepsPlans && values.length > 0
     const statement = { text: sql, values: [...values], ...(isPrepared && { name: nameOf(sql) }) }
     try {
-      return (await inTime(host, QUERY_MS, client.query(statement))).rows
+      return (await withTimeout(host, QUERY_MS, client.query(statement))).rows
     } catch (error) {
       throw explain(POSTGRESQL_ERRORS, error, { endpoint, host, isLogin: false, secrets: [verifier] })
     }
   }
 
   try {
-    await inTime(host, CONNECT_MS, client.connect())
+    await withTimeout(host, CONNECT_MS, client.connect())
     return { query, close }
   } catch (error) {
     close()

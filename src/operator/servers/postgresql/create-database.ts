@@ -1,59 +1,70 @@
-/** Creates a database that the server has never had, and notes that it has seen it. */
+/** Creates a database that the server has never had, and records that in a marker. */
 
-import type { Wish } from '../access.ts'
-import { Denied, Refusal, refusalOf } from '../errors.ts'
-import type { Login } from './admin-user.ts'
+import type { DesiredAccess } from '../access.ts'
+import { Denied, Rejection, rejectionOf } from '../errors.ts'
+import type { AdminUser } from './admin-user.ts'
 import { identifier, type Query } from './client.ts'
-import { type Catalog, readCatalog, roleNameOf, runTogether, toKeepRole } from './level-roles.ts'
+import { type Catalog, readCatalog, roleNameOf, runInTransaction, toEnsureRole } from './level-roles.ts'
 import { printSql } from './printed-sql.ts'
 import { type Actor, adviseSet, findActors, runAs, toJoin } from './set-role.ts'
 
 /**
- * CREATE DATABASE cannot be part of a transaction. So the new database admits nobody, until one transaction closes it to
- * PUBLIC, opens it and notes it. A later call finishes that. Resolves to true if this call has opened the database.
+ * CREATE DATABASE cannot be part of a transaction. The new database therefore allows no connections until one
+ * transaction revokes PUBLIC's privileges, allows connections and updates the marker. A later call finishes an
+ * interrupted one. Resolves to true if this call has opened the database.
  */
-export async function createDatabase(query: Query, login: Login, wish: Wish, name: string): Promise<boolean> {
+export async function createDatabase(
+  query: Query,
+  adminUser: AdminUser,
+  desiredAccess: DesiredAccess,
+  name: string,
+): Promise<boolean> {
   let catalog = await readCatalog(query, name)
-  const { note, refusal } = catalog.roles.notes
-  if (refusal !== undefined) throw new Refusal('Failed', refusal)
-  if (note?.creation === 'seen') return false
-  // Each database has its own notes, but they all belong to the owner role of the first.
-  const first = await readCatalog(query, wish.database)
+  const { marker, rejection } = catalog.roles.notes
+  if (rejection !== undefined) throw new Rejection('Failed', rejection)
+  if (marker?.creation === 'seen') return false
+  // Each database has its own marker role, but they all belong to the owner role of the first.
+  const first = await readCatalog(query, desiredAccess.database)
   const owner = first.roles.owner.name
   if (catalog.database === null) {
-    await begin(query, login, first, catalog)
+    await begin(query, adminUser, first, catalog)
     catalog = await readCatalog(query, name)
   }
-  const opening = isUnfinished(catalog, owner) ? await toOpen(query, login, name, owner) : []
-  await runTogether(query, [...opening, ...toKeepRole(catalog, 'notes', { creation: 'seen' })])
+  const opening = isUnfinished(catalog, owner) ? await toOpen(query, adminUser, name, owner) : []
+  await runInTransaction(query, [...opening, ...toEnsureRole(catalog, 'notes', { creation: 'seen' })])
   return opening.length > 0
 }
 
 const isUnfinished = ({ database, roles }: Catalog, owner: string): boolean =>
-  roles.notes.note?.creation === 'begun' && database?.owner === owner && !database.allowsConnections
+  roles.notes.marker?.creation === 'begun' && database?.owner === owner && !database.allowsConnections
 
 const MAY_CREATE = 'SELECT FROM pg_roles WHERE rolname = session_user AND (rolcreatedb OR rolsuper)'
 
-async function begin(query: Query, login: Login, first: Catalog, catalog: Catalog): Promise<void> {
+async function begin(query: Query, adminUser: AdminUser, first: Catalog, catalog: Catalog): Promise<void> {
   const { owner } = first.roles
-  if (owner.refusal !== undefined) throw new Refusal('Failed', owner.refusal)
+  if (owner.rejection !== undefined) throw new Rejection('Failed', owner.rejection)
   if ((await query(MAY_CREATE)).length === 0) {
-    const advice = `Create the database yourself, or run as an administrator: ${printSql([`ALTER ROLE ${identifier(login.name)} CREATEDB`])}`
-    throw new Refusal('Failed', `The operator's login may not create databases. ${advice}`)
+    const advice = `Create the database yourself, or run as an administrator: ${printSql([`ALTER ROLE ${identifier(adminUser.name)} CREATEDB`])}`
+    throw new Rejection('Failed', `The operator's login may not create databases. ${advice}`)
   }
-  await runTogether(query, [
-    ...toKeepRole(first, 'owner'),
-    ...toKeepRole(catalog, 'notes', { creation: 'begun' }),
+  await runInTransaction(query, [
+    ...toEnsureRole(first, 'owner'),
+    ...toEnsureRole(catalog, 'notes', { creation: 'begun' }),
   ])
-  await joinOwnRole(query, login, owner.name)
+  await joinOwnRole(query, adminUser, owner.name)
   // Any session in template1 would block a copy of it.
   await query(`CREATE DATABASE ${identifier(catalog.name)} OWNER ${identifier(owner.name)}
     TEMPLATE template0 ALLOW_CONNECTIONS false`)
 }
 
-async function toOpen(query: Query, login: Login, name: string, owner: string): Promise<readonly string[]> {
+async function toOpen(
+  query: Query,
+  adminUser: AdminUser,
+  name: string,
+  owner: string,
+): Promise<readonly string[]> {
   const database = identifier(name)
-  return runAs(await joinOwnRole(query, login, owner), [
+  return runAs(await joinOwnRole(query, adminUser, owner), [
     `REVOKE ALL ON DATABASE ${database} FROM PUBLIC`,
     `GRANT CONNECT ON DATABASE ${database} TO SESSION_USER`,
     `ALTER DATABASE ${database} ALLOW_CONNECTIONS true`,
@@ -65,21 +76,22 @@ const MAY_CLOSE_PUBLIC = `
     AND current_setting('is_superuser')::boolean`
 
 /** PostgreSQL 14 lets everybody create objects in `public`. In a new database, nothing depends on that yet. */
-export async function closePublicSchema(inDatabase: Query, { database }: Wish): Promise<void> {
+export async function closePublicSchema(inDatabase: Query, { database }: DesiredAccess): Promise<void> {
   if ((await inDatabase(MAY_CLOSE_PUBLIC)).length === 0) return
   const owner = identifier(roleNameOf(database, 'owner'))
   await inDatabase(`GRANT ALL ON SCHEMA public TO ${owner}; REVOKE CREATE ON SCHEMA public FROM PUBLIC`)
 }
 
-/** Lets the login act as the role DATABASE_owner, which must exist. */
-export async function joinOwnRole(query: Query, login: Login, role: string): Promise<Actor> {
-  const [actor] = await findActors(query, login, [role])
-  if (actor === undefined) throw new Refusal('Pending', `The role ${identifier(role)} has just been dropped.`)
-  if (actor.loginMaySet) return actor
-  const refusal = await refusalOf(query(toJoin(login, role)))
-  // Another login has created the role.
-  if (refusal instanceof Denied && login.needsAdmin)
-    throw new Refusal('Failed', `${refusal.message} ${adviseSet(login, actor, true)}`)
-  if (refusal !== undefined) throw refusal
-  return { ...actor, loginMaySet: true }
+/** Lets the admin user act as the role DATABASE_owner, which must exist. */
+export async function joinOwnRole(query: Query, adminUser: AdminUser, role: string): Promise<Actor> {
+  const [actor] = await findActors(query, adminUser, [role])
+  if (actor === undefined)
+    throw new Rejection('Pending', `The role ${identifier(role)} has just been dropped.`)
+  if (actor.adminMaySet) return actor
+  const rejection = await rejectionOf(query(toJoin(adminUser, role)))
+  // Another admin user has created the role.
+  if (rejection instanceof Denied && adminUser.needsAdminOption)
+    throw new Rejection('Failed', `${rejection.message} ${adviseSet(adminUser, actor, true)}`)
+  if (rejection !== undefined) throw rejection
+  return { ...actor, adminMaySet: true }
 }

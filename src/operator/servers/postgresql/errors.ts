@@ -20,7 +20,7 @@ const CAUSES: readonly Cause[] = [
   { codes: ['42704'], says: /idle_session_timeout/, is: 'notPrepared', remedy: 'The operator needs PostgreSQL 14 or newer.' },
   { codes: ['08P01'], says: /startup parameter/, is: 'loginRefused', remedy: 'This looks like a pooler. Set server.host to the server itself, and server.clientHost to the pooler.' },
 
-  { codes: ['53300'], says: /too many connections for role/, is: 'loginLimit', remedy: 'Raise the CONNECTION LIMIT of the login.' },
+  { codes: ['53300'], says: /too many connections for role/, is: 'connectionLimit', remedy: 'Raise the CONNECTION LIMIT of the login.' },
   { codes: ['53300'], says: /too many connections for database/, is: 'full', remedy: `Raise its CONNECTION LIMIT, or ${SET_ADMIN_DATABASE}.` },
   { codes: ['53300'], is: 'full', remedy: 'End some sessions. To keep a connection free for the operator, see reserved_connections in docs/account-sets-login.md.' },
   { codes: ['08000', '08003', '08004', '08006', '08P01', '57P01', '57P02', '57P03', '57P04', '57P05'], is: 'lost' },
@@ -30,8 +30,8 @@ const CAUSES: readonly Cause[] = [
   { codes: ['55P03', '40P01', '57014'], is: 'blocked', remedy: 'Another transaction is changing this user.' },
   { codes: ['XX000'], says: /concurrently/, is: 'blocked', remedy: 'Another transaction is changing this user.' },
   { codes: ['42710', '42P04', '23505'], is: 'blocked', remedy: 'Another transaction has just created the same name.' },
-  { codes: ['53100'], is: 'refused', remedy: 'Give the server more disk space.' },
-  { codes: ['22023', 'XX000'], says: /password/i, is: 'refused', remedy: 'The operator sends only verifiers. The server must accept them, so turn off any check that needs the password itself.' },
+  { codes: ['53100'], is: 'rejected', remedy: 'Give the server more disk space.' },
+  { codes: ['22023', 'XX000'], says: /password/i, is: 'rejected', remedy: 'The operator sends only verifiers. The server must accept them, so turn off any check that needs the password itself.' },
 ]
 
 export const POSTGRESQL_ERRORS: ErrorTable = {

@@ -1,7 +1,7 @@
 /** Warns of the paths to a more privileged role that exist now, and explains what `grant-policy.ts` has withheld. */
 
 import { identifier } from './client.ts'
-import { type Level, levelsOf, runThere, type Site, whereIs } from './database-context.ts'
+import { type DatabaseContext, type Level, levelsOf, whereIs, whereToRun } from './database-context.ts'
 import { countObjects, findObjects, ownedBy, RECOMMEND_HANDOVER } from './findings.ts'
 import {
   type Creator,
@@ -16,97 +16,114 @@ import { type Granted, jobForWithheld } from './level-grants.ts'
 import { isGranted, roleId } from './objects.ts'
 import { printSql } from './printed-sql.ts'
 import { openFunctionsFor } from './privileged-code.ts'
-import { toClose, toJobScript, toRevokeOnRelations } from './scripts.ts'
+import { toJobScript, toRevokeFromPublic, toRevokeOnRelations } from './scripts.ts'
 import { mayActAs } from './set-role.ts'
 
 const DATABASE_OWNER = 'SELECT datdba FROM pg_database WHERE datname = current_database()'
 const PUBLIC_OWNER = `SELECT CASE nspowner WHEN 'pg_database_owner'::regrole THEN (${DATABASE_OWNER}) ELSE nspowner END FROM pg_namespace WHERE nspname = 'public'`
 
-function closeTemp(site: Site): string {
-  const sql = toClose(site, `TEMP ON DATABASE ${identifier(site.catalog.databaseName)}`, DATABASE_OWNER)
-  return `run this ${runThere(site)}. It takes temporary tables away from read, write and later roles only: ${sql}`
+function closeTemp(context: DatabaseContext): string {
+  const sql = toRevokeFromPublic(
+    context,
+    `TEMP ON DATABASE ${identifier(context.catalog.databaseName)}`,
+    DATABASE_OWNER,
+  )
+  return `run this ${whereToRun(context)}. It takes temporary tables away from read, write and later roles only: ${sql}`
 }
 
-/** What the role $1 may do in this database, and whether every user may create objects in `public`. */
-export const DOORS = `
+/**
+ * Whether the role $1 may create temporary tables in this database, and whether PUBLIC may create objects in
+ * `public`.
+ */
+export const PUBLIC_PRIVILEGES = `
   SELECT has_database_privilege($1, current_database(), 'TEMP') AS "hasTemp",
     EXISTS (SELECT FROM pg_namespace WHERE nspname = 'public' AND has_schema_privilege('public', oid, 'CREATE')) AS "isPublicOpen"`
 
 export async function warnOfEscalations(
-  site: Site,
+  context: DatabaseContext,
   level: Level,
   granted: Granted,
 ): Promise<readonly string[]> {
-  const [doors] = await site.query<{ isPublicOpen: boolean }>(DOORS, [site.catalog.roles[level].name])
+  const [publicPrivileges] = await context.query<{ isPublicOpen: boolean }>(PUBLIC_PRIVILEGES, [
+    context.catalog.roles[level].name,
+  ])
   return [
-    ...(doors?.isPublicOpen ? [warnOfPublicSchema(site)] : []),
-    ...(level === 'write' ? await warnOfWritableAdminTables(site, granted) : []),
-    ...(level === 'write' ? await warnOfWithheldTables(site, granted) : []),
-    ...(await warnOfAdminViews(site, level)),
-    ...(await warnOfPrivilegedFunctions(site, level, granted)),
-    ...(await warnOfSearchPath(site, level)),
+    ...(publicPrivileges?.isPublicOpen ? [warnOfPublicSchema(context)] : []),
+    ...(level === 'write' ? await warnOfWritableAdminTables(context, granted) : []),
+    ...(level === 'write' ? await warnOfWithheldTables(context, granted) : []),
+    ...(await warnOfAdminViews(context, level)),
+    ...(await warnOfPrivilegedFunctions(context, level, granted)),
+    ...(await warnOfSearchPath(context, level)),
   ]
 }
 
-function warnOfPublicSchema(site: Site): string {
-  const danger = `Every user may create objects in the schema public${whereIs(site)}, so this one can leave a function there that a user with more rights will run.`
-  const sql = toClose(site, 'CREATE ON SCHEMA public', PUBLIC_OWNER)
-  return `${danger} Run this ${runThere(site, 'a superuser')}. It takes that right away from read, write and later roles only: ${sql}`
+function warnOfPublicSchema(context: DatabaseContext): string {
+  const danger = `Every user may create objects in the schema public${whereIs(context)}, so this one can leave a function there that a user with more rights will run.`
+  const sql = toRevokeFromPublic(context, 'CREATE ON SCHEMA public', PUBLIC_OWNER)
+  return `${danger} Run this ${whereToRun(context, 'a superuser')}. It takes that right away from read, write and later roles only: ${sql}`
 }
 
 /** The next migration can add a trigger, and anybody can grant TEMP again. The operator would notice only afterwards. */
-async function warnOfWritableAdminTables(site: Site, { policy }: Granted): Promise<readonly string[]> {
-  const writable = await findWritableAdminTables(site)
+async function warnOfWritableAdminTables(
+  context: DatabaseContext,
+  { policy }: Granted,
+): Promise<readonly string[]> {
+  const writable = await findWritableAdminTables(context)
   if (writable.length === 0) return []
-  const role = identifier(site.catalog.roles.write.name)
-  const fact = `The role ${role} can modify ${countObjects(writable)}${whereIs(site)}. A write to an admin's table can run triggers as that admin, and the operator cannot guarantee that this is safe. ${RECOMMEND_HANDOVER}`
+  const role = identifier(context.catalog.roles.write.name)
+  const fact = `The role ${role} can modify ${countObjects(writable)}${whereIs(context)}. A write to an admin's table can run triggers as that admin, and the operator cannot guarantee that this is safe. ${RECOMMEND_HANDOVER}`
   if (policy.writeRisks.length === 0) return [fact]
-  const remedy = describeRemedies(site, policy.writeRisks)
+  const remedy = describeRemedies(context, policy.writeRisks)
   return [`${fact} A session may already be able to run its own code that way. To prevent that, ${remedy}`]
 }
 
-async function warnOfWithheldTables(site: Site, { sources, policy }: Granted): Promise<readonly string[]> {
+async function warnOfWithheldTables(
+  context: DatabaseContext,
+  { sources, policy }: Granted,
+): Promise<readonly string[]> {
   const admins = sources.filter((source) => source.isAdministrative)
   if (admins.length === 0) return []
   const withheld = await findObjects(
-    site,
-    `${ownedBy(admins.map(({ name }) => name))} AND ${isWithheld(site)}`,
+    context,
+    `${ownedBy(admins.map(({ name }) => name))} AND ${isWithheld(context)}`,
   )
   if (withheld.length === 0) return []
-  const role = identifier(site.catalog.roles.write.name)
-  const harm = `The role ${role} can only read ${countObjects(withheld)}${whereIs(site)}.`
+  const role = identifier(context.catalog.roles.write.name)
+  const harm = `The role ${role} can only read ${countObjects(withheld)}${whereIs(context)}.`
 
   if (policy.writeRisks.length > 0) {
     const danger = "Otherwise a session could make an admin's trigger run its own code."
-    return [`${harm} ${danger} To let it write, ${describeRemedies(site, policy.writeRisks)}`]
+    return [`${harm} ${danger} To let it write, ${describeRemedies(context, policy.writeRisks)}`]
   }
   return admins
-    .filter((source) => !mayActAs(site.login, source) && withheld.some(({ owner }) => owner === source.name))
+    .filter(
+      (source) => !mayActAs(context.adminUser, source) && withheld.some(({ owner }) => owner === source.name),
+    )
     .map((source) => {
-      const sql = toJobScript(site, jobForWithheld(site, source))
-      return `${harm} The operator's login cannot grant on them. Run ${runThere(site, identifier(source.name))}: ${sql}`
+      const sql = toJobScript(context, jobForWithheld(context, source))
+      return `${harm} The operator's login cannot grant on them. Run ${whereToRun(context, identifier(source.name))}: ${sql}`
     })
 }
 
 /** The end of a sentence. Only the last risk can have SQL. */
-const describeRemedies = (site: Site, risks: readonly WriteRisk[]): string =>
-  risks.map((risk) => describeRemedy(site, risk)).join(' Also, ')
+const describeRemedies = (context: DatabaseContext, risks: readonly WriteRisk[]): string =>
+  risks.map((risk) => describeRemedy(context, risk)).join(' Also, ')
 
-function describeRemedy(site: Site, risk: WriteRisk): string {
+function describeRemedy(context: DatabaseContext, risk: WriteRisk): string {
   switch (risk.is) {
     case 'functions':
       return `give the function${risk.names.length > 1 ? 's' : ''} ${risk.names.join(', ')} a search_path that ends with pg_temp and lists only schemas in which nobody but an admin can create objects.`
     case 'creator':
-      return describeClosing(site, 'write', risk.creator)
+      return describeClosing(context, 'write', risk.creator)
     case 'temporaryObjects':
       return `terminate the sessions of ${identifier(risk.owner)} that still have temporary objects.`
   }
 }
 
-/** How to keep the level's sessions from creating objects, as the end of a sentence. */
-function describeClosing(site: Site, level: Level, { name, hasTemp, schema }: Creator): string {
-  const isLevelRole = name === site.catalog.roles[level].name
-  if (isLevelRole && hasTemp) return closeTemp(site)
+/** How to keep the sessions of the access level from creating objects, as the end of a sentence. */
+function describeClosing(context: DatabaseContext, level: Level, { name, hasTemp, schema }: Creator): string {
+  const isLevelRole = name === context.catalog.roles[level].name
+  if (isLevelRole && hasTemp) return closeTemp(context)
   const onDatabase = hasTemp ? 'TEMP on the database' : 'CREATE on the database'
   const privilege = schema !== null && !hasTemp ? `CREATE on the schema ${schema}` : onDatabase
   const alternative = isLevelRole ? '' : `, or stop combining that role with access: ${level}`
@@ -114,17 +131,17 @@ function describeClosing(site: Site, level: Level, { name, hasTemp, schema }: Cr
 }
 
 /** An earlier version or an admin's default privileges may have granted such a view, or it was replaced after its grant. */
-async function warnOfAdminViews(site: Site, level: Level): Promise<readonly string[]> {
-  const { name } = site.catalog.roles[level]
+async function warnOfAdminViews(context: DatabaseContext, level: Level): Promise<readonly string[]> {
+  const { name } = context.catalog.roles[level]
   const isGrantedView = `(relkind IN ('v', 'm', 'f') OR relhassubclass) AND ${isGranted('relacl', name)}`
-  const admins = (await findObjects(site, isGrantedView)).filter((group) => group.isAdministrative)
+  const admins = (await findObjects(context, isGrantedView)).filter((group) => group.isAdministrative)
   if (admins.length === 0) return []
   const condition = `${ownedBy(admins.map(({ owner }) => owner))} AND ${isGrantedView} AND NOT (${IS_HARMLESS})`
-  const unsafe = await findObjects(site, condition)
+  const unsafe = await findObjects(context, condition)
   if (unsafe.length === 0) return []
-  const danger = `The role ${identifier(name)} can use ${countObjects(unsafe)}${whereIs(site)}. ${WHY_UNSAFE}`
+  const danger = `The role ${identifier(name)} can use ${countObjects(unsafe)}${whereIs(context)}. ${WHY_UNSAFE}`
   return [
-    `${danger} Unless that is intended, run ${runThere(site)}: ${toRevokeOnRelations(name, "'ALL'", condition)}`,
+    `${danger} Unless that is intended, run ${whereToRun(context)}: ${toRevokeOnRelations(name, "'ALL'", condition)}`,
   ]
 }
 
@@ -137,7 +154,7 @@ interface PrivilegedFunctions {
   readonly names: readonly string[]
   readonly count: number
   readonly hasUsage: boolean
-  /** The levels need the schema for its relations, or would keep USAGE through PUBLIC. */
+  /** The access levels need the schema for its relations, or would keep USAGE through PUBLIC. */
   readonly isSchemaNeeded: boolean
 }
 
@@ -145,14 +162,14 @@ const NAMED_FUNCTIONS = 10
 const NAMED_SCHEMAS = 3
 
 async function warnOfPrivilegedFunctions(
-  site: Site,
+  context: DatabaseContext,
   level: Level,
   { sources }: Granted,
 ): Promise<readonly string[]> {
-  const { name } = site.catalog.roles[level]
+  const { name } = context.catalog.roles[level]
   const ofSources = sources.length > 0 ? ownedBy(sources.map((source) => source.name)) : 'FALSE'
   const isForLevel = `${isGranted('relacl', name)} OR (${ofSources} AND relkind IN ('r', 'p', 'v', 'm', 'S'))`
-  const found = await site.query<PrivilegedFunctions>(`
+  const found = await context.query<PrivilegedFunctions>(`
     SELECT * FROM (
       SELECT quote_ident(nspname) AS schema, pg_get_userbyid(proowner) AS owner, names[1:${NAMED_FUNCTIONS}] AS names,
         cardinality(names) AS count, has_schema_privilege(${roleId(name)}, n.oid, 'USAGE') AS "hasUsage",
@@ -163,32 +180,36 @@ async function warnOfPrivilegedFunctions(
         FROM ${callableBy([name])} GROUP BY 1, 2) callable ON pronamespace = n.oid
       WHERE nspname !~ '^pg_temp_') found
     WHERE "hasUsage" OR "isSchemaNeeded" ORDER BY NOT "hasUsage", schema, owner LIMIT ${NAMED_SCHEMAS}`)
-  return found.map((functions) => describePrivilegedFunctions(site, name, functions))
+  return found.map((functions) => describePrivilegedFunctions(context, name, functions))
 }
 
-function describePrivilegedFunctions(site: Site, role: string, found: PrivilegedFunctions): string {
+function describePrivilegedFunctions(
+  context: DatabaseContext,
+  role: string,
+  found: PrivilegedFunctions,
+): string {
   const { schema, owner, names, count, hasUsage, isSchemaNeeded } = found
   const which = `${names[0]}${count > 1 ? ` (and ${count - 1} more)` : ''}, which runs with an admin's privileges`
   const danger = hasUsage
-    ? `The role ${identifier(role)} can call ${which}${whereIs(site)}. Unless that is intended,`
-    : `The operator withholds the schema ${schema}${whereIs(site)} from ${identifier(role)}, because that role could then call ${which}. To grant the schema,`
+    ? `The role ${identifier(role)} can call ${which}${whereIs(context)}. Unless that is intended,`
+    : `The operator withholds the schema ${schema}${whereIs(context)} from ${identifier(role)}, because that role could then call ${which}. To grant the schema,`
   if (!isSchemaNeeded) {
-    const levels = levelsOf(site).map((level) => identifier(site.catalog.roles[level].name))
-    return `${danger} run ${runThere(site)}: ${printSql([`REVOKE USAGE ON SCHEMA ${schema} FROM ${levels.join(', ')}`])}`
+    const levels = levelsOf(context).map((level) => identifier(context.catalog.roles[level].name))
+    return `${danger} run ${whereToRun(context)}: ${printSql([`REVOKE USAGE ON SCHEMA ${schema} FROM ${levels.join(', ')}`])}`
   }
-  const sql = toClose(site, `EXECUTE ON ROUTINE ${names.join(', ')}`, `SELECT ${roleId(owner)}`)
-  return `${danger} run this ${runThere(site)}. It revokes EXECUTE from read, write and later roles only: ${sql}`
+  const sql = toRevokeFromPublic(context, `EXECUTE ON ROUTINE ${names.join(', ')}`, `SELECT ${roleId(owner)}`)
+  return `${danger} run this ${whereToRun(context)}. It revokes EXECUTE from read, write and later roles only: ${sql}`
 }
 
-async function warnOfSearchPath(site: Site, level: Level): Promise<readonly string[]> {
-  const [found] = await site.query<{ name: string; count: number }>(`
+async function warnOfSearchPath(context: DatabaseContext, level: Level): Promise<readonly string[]> {
+  const [found] = await context.query<{ name: string; count: number }>(`
     SELECT p.oid::regprocedure::text AS name, count(*) OVER ()::int AS count FROM ${openFunctionsFor(level)} ORDER BY 1 LIMIT 1`)
   if (found === undefined) return []
-  const [creator] = await findCreators(site, level)
+  const [creator] = await findCreators(context, level)
   if (creator === undefined) return []
-  const which = `${found.name}${found.count > 1 ? ` (and ${found.count - 1} more)` : ''}${whereIs(site)}`
+  const which = `${found.name}${found.count > 1 ? ` (and ${found.count - 1} more)` : ''}${whereIs(context)}`
   const danger = `The function ${which} can run with an owner's privileges, and a user with access: ${level} can make it use that user's own table in place of the real one.`
   return [
-    `${danger} End the function's search_path with pg_temp, or ${describeClosing(site, level, creator)}`,
+    `${danger} End the function's search_path with pg_temp, or ${describeClosing(context, level, creator)}`,
   ]
 }

@@ -1,6 +1,6 @@
-/** Compares a level's role with its definition in the other direction: what it has, and should not have. */
+/** Finds the privileges that the role of an access level has beyond its definition. */
 import { identifier } from './client.ts'
-import { type Level, runThere, type Site, whereIs } from './database-context.ts'
+import { type DatabaseContext, type Level, whereIs, whereToRun } from './database-context.ts'
 import { countObjects, findObjects } from './findings.ts'
 import { KINDS, type Kind, PRIVILEGES } from './grant-statements.ts'
 import { roleId } from './objects.ts'
@@ -8,8 +8,11 @@ import { printSql } from './printed-sql.ts'
 import { toRevokeOnRelations } from './scripts.ts'
 
 /** The operator only reports them, because an admin may have granted them on purpose. */
-export async function warnOfExcessPrivileges(site: Site, level: Level): Promise<readonly string[]> {
-  return [...(await warnOfRelations(site, level)), ...(await warnOfOtherGrants(site, level))]
+export async function warnOfExcessPrivileges(
+  context: DatabaseContext,
+  level: Level,
+): Promise<readonly string[]> {
+  return [...(await warnOfRelations(context, level)), ...(await warnOfOtherGrants(context, level))]
 }
 
 const allowed = (level: Level, kind: Kind): string =>
@@ -18,32 +21,35 @@ const allowed = (level: Level, kind: Kind): string =>
     .map((privilege) => `'${privilege}'`)
     .join(', ')
 
-/** A query for the privileges of the grantee on the relation `c` or its columns that the level does not include. */
+/**
+ * A query for the privileges of the grantee on the relation `c` or its columns that the access level does not
+ * include.
+ */
 const excessOf = (grantee: string, level: Level): string => `
   SELECT privilege_type FROM (SELECT relacl UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = c.oid AND attacl IS NOT NULL) lists (acl), aclexplode(acl)
   WHERE grantee = ${grantee} AND grantee <> relowner AND privilege_type <> ALL(CASE relkind
     WHEN 'S' THEN ARRAY[${allowed(level, 'SEQUENCE')}] ELSE ARRAY[${allowed(level, 'TABLE')}] END)`
 
-async function warnOfRelations(site: Site, level: Level): Promise<readonly string[]> {
-  const { name } = site.catalog.roles[level]
+async function warnOfRelations(context: DatabaseContext, level: Level): Promise<readonly string[]> {
+  const { name } = context.catalog.roles[level]
   const warnings: string[] = []
   const harm = `The role ${identifier(name)} has more privileges than access: ${level} includes`
 
   const direct = excessOf(roleId(name), level)
-  const granted = await findObjects(site, `EXISTS (${direct})`)
+  const granted = await findObjects(context, `EXISTS (${direct})`)
   if (granted.length > 0) {
     const privileges = `(SELECT string_agg(DISTINCT privilege_type, ', ') FROM (${direct}) excess)`
     const sql = toRevokeOnRelations(name, privileges, `EXISTS (${direct})`)
     warnings.push(
-      `${harm}, on ${countObjects(granted)}${whereIs(site)}. Unless that is intended, run ${runThere(site)}: ${sql}`,
+      `${harm}, on ${countObjects(granted)}${whereIs(context)}. Unless that is intended, run ${whereToRun(context)}: ${sql}`,
     )
   }
 
   // No SQL, because other roles may depend on a grant to PUBLIC.
-  const open = await findObjects(site, `EXISTS (${excessOf('0', level)})`)
+  const open = await findObjects(context, `EXISTS (${excessOf('0', level)})`)
   if (open.length > 0)
     warnings.push(
-      `${harm}, because PUBLIC has them on ${countObjects(open)}${whereIs(site)}. Grant them to the roles that need them, and revoke them from PUBLIC.`,
+      `${harm}, because PUBLIC has them on ${countObjects(open)}${whereIs(context)}. Grant them to the roles that need them, and revoke them from PUBLIC.`,
     )
   return warnings
 }
@@ -76,14 +82,14 @@ const otherGrants = (level: Level): string => `
 const NAMED_GRANTS = 3
 const PRINTED_STATEMENTS = 20
 
-async function warnOfOtherGrants(site: Site, level: Level): Promise<readonly string[]> {
-  const { name } = site.catalog.roles[level]
-  const grants = await site.query<{ what: string; revoke: string }>(otherGrants(level), [name])
+async function warnOfOtherGrants(context: DatabaseContext, level: Level): Promise<readonly string[]> {
+  const { name } = context.catalog.roles[level]
+  const grants = await context.query<{ what: string; revoke: string }>(otherGrants(level), [name])
   if (grants.length === 0) return []
   const named = grants.slice(0, NAMED_GRANTS).map(({ what }) => what)
   const more = grants.length > NAMED_GRANTS ? ` and ${grants.length - NAMED_GRANTS} more` : ''
   const sql = printSql(grants.slice(0, PRINTED_STATEMENTS).map(({ revoke }) => revoke))
   return [
-    `The role ${identifier(name)} has more than access: ${level} includes${whereIs(site)}, namely ${named.join(', ')}${more}. Unless that is intended, run ${runThere(site)}: ${sql}`,
+    `The role ${identifier(name)} has more than access: ${level} includes${whereIs(context)}, namely ${named.join(', ')}${more}. Unless that is intended, run ${whereToRun(context)}: ${sql}`,
   ]
 }

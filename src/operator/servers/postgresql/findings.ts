@@ -1,6 +1,6 @@
-/** How a look counts the objects that it has found, and names them in a message. */
+/** Counts the objects that a check has found, and names them in a message. */
 import { identifier } from './client.ts'
-import type { Site } from './database-context.ts'
+import type { DatabaseContext } from './database-context.ts'
 import { isAdministrative, isOurUser, RELATION_NAME, RELATIONS, roleId } from './objects.ts'
 
 /** The relations of one owner. */
@@ -15,7 +15,7 @@ export interface Group {
 }
 
 /** `condition` is about a relation `c` in the schema `n`. The owner with the most comes first. */
-export const findObjects = ({ query }: Site, condition: string) =>
+export const findObjects = ({ query }: DatabaseContext, condition: string) =>
   query<Group>(`
     SELECT rolname AS owner, ${isAdministrative('r.oid')} AS "isAdministrative", ${isOurUser('r.oid')} AS "isOfOurUser",
       count, "hasOnlyTables", example

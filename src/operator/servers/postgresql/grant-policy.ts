@@ -4,9 +4,9 @@
  *
  * The policy only withholds. It never withdraws a privilege, because an application may depend on it: see `escalations.ts`.
  */
-import { Refusal } from '../errors.ts'
+import { Rejection } from '../errors.ts'
 import { identifier, type Query } from './client.ts'
-import { type Level, levelsOf, type Site } from './database-context.ts'
+import { type DatabaseContext, type Level, levelsOf } from './database-context.ts'
 import { findObjects, type Group } from './findings.ts'
 import { isAdministrative, isOurUser, roleId, viewsReaching } from './objects.ts'
 import { DEFINER_CODE, HIJACKABLE_BY_WRITES, IS_PRIVILEGED, openFunctionsFor } from './privileged-code.ts'
@@ -31,12 +31,12 @@ export interface GrantPolicy {
   readonly writeRisks: readonly WriteRisk[]
 }
 
-export async function decidePolicy(site: Site): Promise<GrantPolicy> {
-  const { query, catalog } = site
+export async function decidePolicy(context: DatabaseContext): Promise<GrantPolicy> {
+  const { query, catalog } = context
   const { write } = catalog.roles
-  if (write.note === undefined) return { writeRisks: [] }
-  const hijackable = await findFunctions(site, HIJACKABLE_BY_WRITES)
-  const [creator] = await findCreators(site, 'write')
+  if (write.marker === undefined) return { writeRisks: [] }
+  const hijackable = await findFunctions(context, HIJACKABLE_BY_WRITES)
+  const [creator] = await findCreators(context, 'write')
   const [leftOver] = await query<{ owner: string }>(TEMPORARY_OBJECTS, [write.name])
 
   const writeRisks: WriteRisk[] = []
@@ -71,14 +71,14 @@ const CREATORS = `
   WHERE "hasTemp" OR "createsSchemas" OR schema IS NOT NULL
   GROUP BY name ORDER BY name <> $1, bool_and(origin IS NULL), name`
 
-/** The level's own role comes first, then the roles in `memberOf`, and then the level's users and their other roles. */
-export const findCreators = ({ query, catalog, wish }: Site, level: Level) =>
-  query<Creator>(CREATORS, [catalog.roles[level].name, wish.memberOf[level]])
+/** The role of the access level comes first, then the roles in `memberOf`, and then its users and their other roles. */
+export const findCreators = ({ query, catalog, desiredAccess }: DatabaseContext, level: Level) =>
+  query<Creator>(CREATORS, [catalog.roles[level].name, desiredAccess.memberOf[level]])
 
 const NAMED_FUNCTIONS = 20
 
 /** The first few of the `functions`, which is a piece of SQL that lists them as `p`. */
-async function findFunctions({ query }: Site, functions: string): Promise<readonly string[]> {
+async function findFunctions({ query }: DatabaseContext, functions: string): Promise<readonly string[]> {
   const found = await query<{ name: string }>(
     `SELECT p.oid::regprocedure::text AS name FROM ${functions} ORDER BY 1 LIMIT ${NAMED_FUNCTIONS}`,
   )
@@ -86,21 +86,21 @@ async function findFunctions({ query }: Site, functions: string): Promise<readon
 }
 
 /** A condition on the relation `c`: `write` can modify it. */
-const isWritable = ({ catalog }: Site): string =>
+const isWritable = ({ catalog }: DatabaseContext): string =>
   `relkind <> 'S' AND has_table_privilege(${roleId(catalog.roles.write.name)}, c.oid, 'INSERT, UPDATE, DELETE')`
 
-export const findWritableAdminTables = async (site: Site): Promise<readonly Group[]> =>
-  (await findObjects(site, isWritable(site))).filter((group) => group.isAdministrative)
+export const findWritableAdminTables = async (context: DatabaseContext): Promise<readonly Group[]> =>
+  (await findObjects(context, isWritable(context))).filter((group) => group.isAdministrative)
 
 /** The roles in `memberOf` that would let a user with `write` create objects, while it can modify an admin's tables. */
-export async function findUnsafeMemberships(site: Site): Promise<readonly string[]> {
-  const { wish, catalog } = site
-  if (wish.memberOf.write.length === 0) return []
-  const creators = (await findCreators(site, 'write')).map(({ name }) => name)
-  // If the level itself can create objects, another role adds nothing.
+export async function findUnsafeMemberships(context: DatabaseContext): Promise<readonly string[]> {
+  const { desiredAccess, catalog } = context
+  if (desiredAccess.memberOf.write.length === 0) return []
+  const creators = (await findCreators(context, 'write')).map(({ name }) => name)
+  // If the access level itself can create objects, another role adds nothing.
   if (creators.includes(catalog.roles.write.name)) return []
-  const unsafe = wish.memberOf.write.filter((role) => creators.includes(role))
-  return unsafe.length > 0 && (await findWritableAdminTables(site)).length > 0 ? unsafe : []
+  const unsafe = desiredAccess.memberOf.write.filter((role) => creators.includes(role))
+  return unsafe.length > 0 && (await findWritableAdminTables(context)).length > 0 ? unsafe : []
 }
 
 const SUPERUSER_ROLES = `
@@ -112,13 +112,16 @@ export async function requireOrdinaryRoles(query: Query, roles: readonly string[
   const [role] = await query<{ name: string }>(SUPERUSER_ROLES, [roles])
   if (role === undefined) return
   const cause = `A member of ${identifier(role.name)} can become a superuser, so the operator does not grant that role.`
-  throw new Refusal('Failed', `${cause} Remove it from the entry.`)
+  throw new Rejection('Failed', `${cause} Remove it from the entry.`)
 }
 
 /** Why `write` must not get TEMP, as the end of a sentence. */
-export async function findTempRisk(site: Site, sources: readonly Actor[]): Promise<string | undefined> {
+export async function findTempRisk(
+  context: DatabaseContext,
+  sources: readonly Actor[],
+): Promise<string | undefined> {
   if (sources.some((source) => source.isAdministrative)) return "it gets privileges on an admin's tables"
-  const [open] = await findFunctions(site, openFunctionsFor('write'))
+  const [open] = await findFunctions(context, openFunctionsFor('write'))
   return open && `the function ${open} would use them with its owner's privileges`
 }
 
@@ -128,7 +131,7 @@ const ADMIN_CODE = `SELECT kind, name FROM (${DEFINER_CODE}) code WHERE ${isAdmi
  * Why the role behind `owner` must not be allowed to create objects, such as "the routine public.f()". This is the
  * check of handover.sql. Even a fixed search_path proves nothing, because a qualified name can be overloaded too.
  */
-export async function findCreateRisk({ query }: Site): Promise<string | undefined> {
+export async function findCreateRisk({ query }: DatabaseContext): Promise<string | undefined> {
   const [code] = await query<{ kind: string; name: string }>(ADMIN_CODE)
   return code && `the ${code.kind} ${code.name}`
 }
@@ -157,10 +160,10 @@ const UNSAFE_RELATIONS = viewsReaching(
   [CALLING_VIEWS, PARENTS_OF_FOREIGN_TABLES, OPAQUE_SNAPSHOTS].join(' UNION '),
 )
 
-/** A condition on `c`: a level may get this relation even from an admin. */
+/** A condition on `c`: an access level may get this relation even from an admin. */
 export const IS_HARMLESS = `relkind <> 'f' AND c.oid NOT IN (${UNSAFE_RELATIONS})`
 
-/** A condition on `c`: it belongs to this owner, and a level may get it. */
+/** A condition on `c`: it belongs to this owner, and an access level may get it. */
 export function isGrantableOf(owner: Actor): string {
   const isOwn = `relowner = ${roleId(owner.name)}`
   return owner.isAdministrative ? `${isOwn} AND ${IS_HARMLESS}` : isOwn
@@ -172,8 +175,8 @@ export function callableBy(roles: readonly string[]): string {
   return `pg_proc p WHERE ${IS_PRIVILEGED} AND (${mayExecute.join(' OR ')})`
 }
 
-/** A condition on the schema `n`: USAGE on it gives the levels no privileged function that they lack now. */
-export function isGrantableSchema(site: Site): string {
-  const roles = levelsOf(site).map((level) => site.catalog.roles[level].name)
+/** A condition on the schema `n`: USAGE on it gives the access levels no privileged function that they lack now. */
+export function isGrantableSchema(context: DatabaseContext): string {
+  const roles = levelsOf(context).map((level) => context.catalog.roles[level].name)
   return `(has_schema_privilege('public', n.oid, 'USAGE') OR n.oid NOT IN (SELECT pronamespace FROM ${callableBy(roles)}))`
 }

@@ -1,9 +1,12 @@
-/** Gives `read` and `write` their rights within one of the application's databases, as far as `grant-policy.ts` allows. */
+/**
+ * Grants `read` and `write` their privileges in one of the application's databases, as far as `grant-policy.ts`
+ * allows.
+ */
 import { sleep } from '../../../core/time-limit.ts'
 import { Blocked } from '../errors.ts'
 import { type DatabaseObject, grantInBatches, IS_LOCKABLE, type Ungranted } from './batches.ts'
 import { identifier } from './client.ts'
-import { levelsOf, type Site, whereIs } from './database-context.ts'
+import { type DatabaseContext, levelsOf, whereIs } from './database-context.ts'
 import {
   decidePolicy,
   findTempRisk,
@@ -13,7 +16,7 @@ import {
   mayWriteTablesOf,
 } from './grant-policy.ts'
 import { grantsForNew, grantsForWithheld, isMarked, isWithheld, type Job } from './grant-statements.ts'
-import { runTogether } from './level-roles.ts'
+import { runInTransaction } from './level-roles.ts'
 import { RELATION_NAME, RELATIONS, SCHEMAS } from './objects.ts'
 import { findActors, mayActAs, runAs } from './set-role.ts'
 import { isNew, isStripped, recordBegun, recordFinished } from './source-progress.ts'
@@ -32,57 +35,64 @@ export interface Granted {
   readonly failed: readonly Ungranted[]
   /** Why `write` has just not got TEMP, as a sentence. */
   readonly withheldTemp: string | undefined
-  /** What the login may not grant, and what to do. */
+  /** What the admin user may not grant, and what to do. */
   readonly problem?: string | undefined
 }
 
-const isBusy = ({ refusal }: Ungranted): boolean => refusal instanceof Blocked
+const isBusy = ({ rejection }: Ungranted): boolean => rejection instanceof Blocked
 
-/** Writes nothing if every object of a source has its mark. */
-export async function grantLevels(site: Site): Promise<Granted> {
-  const { login, catalog } = site
-  const sources = await findSources(site)
-  const withheldTemp = await admitLevels(site, sources)
+/** Writes nothing if every object of a source has its marker. */
+export async function grantLevels(context: DatabaseContext): Promise<Granted> {
+  const { adminUser, catalog } = context
+  const sources = await findSources(context)
+  const withheldTemp = await admitLevels(context, sources)
   // The policy depends on the privileges on the database, so it comes after them.
-  const policy = await decidePolicy(site)
+  const policy = await decidePolicy(context)
 
-  const { refusal } = catalog.roles.notes
-  if (refusal !== undefined) {
-    const needsMark = sources.some(({ kind }) => kind !== 'released')
-    return { sources, policy, withheldTemp, busy: [], failed: [], problem: needsMark ? refusal : undefined }
+  const { rejection } = catalog.roles.notes
+  if (rejection !== undefined) {
+    const needsMarkerRole = sources.some(({ kind }) => kind !== 'legacy')
+    return {
+      sources,
+      policy,
+      withheldTemp,
+      busy: [],
+      failed: [],
+      problem: needsMarkerRole ? rejection : undefined,
+    }
   }
 
-  const marking = sources.filter((source) => source.kind !== 'released' && mayActAs(login, source))
-  await recordBegun(site, marking)
+  const marking = sources.filter((source) => source.kind !== 'legacy' && mayActAs(adminUser, source))
+  await recordBegun(context, marking)
   // In the other order, a table that is created in between would get neither.
-  await setDefaults(site, sources)
-  let ungranted = await grantObjects(site, sources, policy)
+  await setDefaults(context, sources)
+  let ungranted = await grantObjects(context, sources, policy)
   for (const pause of RETRY_PAUSES_MS) {
     if (!ungranted.some(isBusy)) break
     await sleep(pause)
-    ungranted = await grantObjects(site, sources, policy)
+    ungranted = await grantObjects(context, sources, policy)
   }
-  if (ungranted.length === 0) await recordFinished(site, marking)
+  if (ungranted.length === 0) await recordFinished(context, marking)
   const busy = ungranted.filter(isBusy)
   const failed = ungranted.filter((object) => !isBusy(object))
-  return { sources, policy, withheldTemp, busy, failed, problem: findMissingSet(site, sources) }
+  return { sources, policy, withheldTemp, busy, failed, problem: findMissingSet(context, sources) }
 }
 
-async function grantObjects(site: Site, sources: readonly Source[], policy: GrantPolicy) {
+async function grantObjects(context: DatabaseContext, sources: readonly Source[], policy: GrantPolicy) {
   const ungranted: Ungranted[] = []
-  for (const source of sources.filter((each) => mayActAs(site.login, each))) {
+  for (const source of sources.filter((each) => mayActAs(context.adminUser, each))) {
     const jobs = [
-      ...(source.kind === 'released' ? [] : [jobForNew(site, source, policy)]),
+      ...(source.kind === 'legacy' ? [] : [jobForNew(context, source, policy)]),
       // Such a table may have got another owner since, so each source looks for them.
-      ...(mayWriteTablesOf(policy, source) ? [jobForWithheld(site, source)] : []),
+      ...(mayWriteTablesOf(policy, source) ? [jobForWithheld(context, source)] : []),
     ]
-    for (const job of jobs) ungranted.push(...(await runJob(site, source, job)))
+    for (const job of jobs) ungranted.push(...(await runJob(context, source, job)))
   }
   // Some schemas are granted only for the sake of a relation in them.
-  return [...ungranted, ...(await grantSchemas(site, sources))]
+  return [...ungranted, ...(await grantSchemas(context, sources))]
 }
 
-async function runJob({ query }: Site, source: Source, job: Job): Promise<readonly Ungranted[]> {
+async function runJob({ query }: DatabaseContext, source: Source, job: Job): Promise<readonly Ungranted[]> {
   const objects = await query<DatabaseObject>(
     `SELECT ${RELATION_NAME} AS name, relkind, ${IS_LOCKABLE} FROM ${RELATIONS} AND ${job.condition} ORDER BY c.oid`,
   )
@@ -97,16 +107,16 @@ async function runJob({ query }: Site, source: Source, job: Job): Promise<readon
 const isReachable = (source: Source): string =>
   `${isGrantableOf(source)} AND has_schema_privilege(relowner, n.oid, 'USAGE')`
 
-export const jobForNew = (site: Site, source: Source, policy: GrantPolicy): Job => ({
-  condition: `${isReachable(source)} AND ${isNew(site, source)}`,
-  onTables: grantsForNew(site, 'TABLE', !mayWriteTablesOf(policy, source)),
-  onSequences: grantsForNew(site, 'SEQUENCE', false),
+export const jobForNew = (context: DatabaseContext, source: Source, policy: GrantPolicy): Job => ({
+  condition: `${isReachable(source)} AND ${isNew(context, source)}`,
+  onTables: grantsForNew(context, 'TABLE', !mayWriteTablesOf(policy, source)),
+  onSequences: grantsForNew(context, 'SEQUENCE', false),
 })
 
 /** Only if the policy lets `write` modify this source's tables. */
-export const jobForWithheld = (site: Site, source: Source): Job => ({
-  condition: `${isReachable(source)} AND ${isWithheld(site)}`,
-  onTables: grantsForWithheld(site),
+export const jobForWithheld = (context: DatabaseContext, source: Source): Job => ({
+  condition: `${isReachable(source)} AND ${isWithheld(context)}`,
+  onTables: grantsForWithheld(context),
   onSequences: [],
 })
 
@@ -114,35 +124,41 @@ export const jobForWithheld = (site: Site, source: Source): Job => ({
  * The schemas of the roles $1, and those of any other owner that have a granted relation of the roles $2. `public` may
  * belong to the database's owner, $3.
  */
-const unmarkedSchemas = (site: Site): string => `
+const unmarkedSchemas = (context: DatabaseContext): string => `
   SELECT name, owner, "isStripped" FROM (
     SELECT n.oid, quote_ident(nspname) AS name, ${isStripped('nspacl', 'nspowner')} AS "isStripped",
       CASE nspowner WHEN 'pg_database_owner'::regrole THEN $3::name ELSE pg_get_userbyid(nspowner) END AS owner
-    FROM ${SCHEMAS} AND NOT ${isMarked(site, 'nspacl')} AND ${isGrantableSchema(site)}) unmarked
+    FROM ${SCHEMAS} AND NOT ${isMarked(context, 'nspacl')} AND ${isGrantableSchema(context)}) unmarked
   WHERE owner = ANY($1::name[]) OR ((owner = ANY($2::name[]) OR NOT has_schema_privilege('public', oid, 'USAGE')) AND oid IN (
     SELECT relnamespace FROM pg_class
-    WHERE relowner IN (SELECT oid FROM pg_roles WHERE rolname = ANY($2::name[])) AND ${isMarked(site, 'relacl')}))`
+    WHERE relowner IN (SELECT oid FROM pg_roles WHERE rolname = ANY($2::name[])) AND ${isMarked(context, 'relacl')}))`
 
-async function grantSchemas(site: Site, sources: readonly Source[]): Promise<readonly Ungranted[]> {
-  const { query, login, databaseOwner } = site
-  const marking = sources.filter((source) => source.kind !== 'released' && mayActAs(login, source))
+async function grantSchemas(
+  context: DatabaseContext,
+  sources: readonly Source[],
+): Promise<readonly Ungranted[]> {
+  const { query, adminUser, databaseOwner } = context
+  const marking = sources.filter((source) => source.kind !== 'legacy' && mayActAs(adminUser, source))
   if (marking.length === 0) return []
-  const schemas = await query<{ name: string; owner: string; isStripped: boolean }>(unmarkedSchemas(site), [
-    marking.filter((source) => !source.isAdministrative).map(({ name }) => name),
-    marking.map(({ name }) => name),
-    databaseOwner.name,
-  ])
-  // A released source has granted its schemas already, so one that lacks the grant is hidden.
+  const schemas = await query<{ name: string; owner: string; isStripped: boolean }>(
+    unmarkedSchemas(context),
+    [
+      marking.filter((source) => !source.isAdministrative).map(({ name }) => name),
+      marking.map(({ name }) => name),
+      databaseOwner.name,
+    ],
+  )
+  // A legacy source has granted its schemas already, so one that lacks the grant is hidden.
   const due = schemas.filter(({ owner, isStripped }) => {
     const source = sources.find(({ name }) => name === owner)
-    return source?.kind !== 'released' && !(source?.isSettled && isStripped)
+    return source?.kind !== 'legacy' && !(source?.isSettled && isStripped)
   })
 
   const byOwner = Map.groupBy(due, ({ owner }) => owner)
   const ungranted: Ungranted[] = []
-  for (const owner of byOwner.size > 0 ? await findActors(query, login, [...byOwner.keys()]) : []) {
-    const owned = mayActAs(login, owner) ? (byOwner.get(owner.name) ?? []) : []
-    ungranted.push(...(await grantInBatches(query, owner, owned, grantsForNew(site, 'SCHEMA', false))))
+  for (const owner of byOwner.size > 0 ? await findActors(query, adminUser, [...byOwner.keys()]) : []) {
+    const owned = mayActAs(adminUser, owner) ? (byOwner.get(owner.name) ?? []) : []
+    ungranted.push(...(await grantInBatches(query, owner, owned, grantsForNew(context, 'SCHEMA', false))))
   }
   return ungranted
 }
@@ -154,27 +170,31 @@ const CONNECTING = `
   WHERE datname = current_database() AND privilege_type = 'CONNECT'`
 
 /**
- * Lets new levels connect, also if the database is closed to PUBLIC. If the login may not, the status warns. In a database
- * that the operator has created, `write` gets TEMP too. Resolves to a warning if that would be unsafe.
+ * Lets new access levels connect, even if the database is closed to PUBLIC. If the admin user may not grant that, the
+ * status has a warning. In a database that the operator has created, `write` gets TEMP too. Resolves to a warning if
+ * that would be unsafe.
  */
-async function admitLevels(site: Site, sources: readonly Source[]): Promise<string | undefined> {
-  const { query, login, catalog, databaseOwner } = site
-  const newLevels = levelsOf(site).filter((level) => !catalog.roles[level].hasDefaults)
-  if (newLevels.length === 0 || !mayActAs(login, databaseOwner)) return undefined
+async function admitLevels(
+  context: DatabaseContext,
+  sources: readonly Source[],
+): Promise<string | undefined> {
+  const { query, adminUser, catalog, databaseOwner } = context
+  const newLevels = levelsOf(context).filter((level) => !catalog.roles[level].hasDefaults)
+  if (newLevels.length === 0 || !mayActAs(adminUser, databaseOwner)) return undefined
   const admitted = (await query<{ role: string }>(CONNECTING)).map((row) => row.role)
   const due = newLevels.filter((level) => !admitted.includes(catalog.roles[level].name))
   const isOperators =
-    databaseOwner.name === catalog.roles.owner.name && catalog.roles.owner.note !== undefined
+    databaseOwner.name === catalog.roles.owner.name && catalog.roles.owner.marker !== undefined
   const isTempDue = isOperators && due.includes('write')
-  const risk = isTempDue ? await findTempRisk(site, sources) : undefined
+  const risk = isTempDue ? await findTempRisk(context, sources) : undefined
 
   const statements = due.map((level) => {
     const privileges = level === 'write' && isTempDue && risk === undefined ? 'CONNECT, TEMP' : 'CONNECT'
     return `GRANT ${privileges} ON DATABASE ${identifier(catalog.databaseName)} TO ${identifier(catalog.roles[level].name)}`
   })
-  await runTogether(query, runAs(databaseOwner, statements))
+  await runInTransaction(query, runAs(databaseOwner, statements))
   const { name } = catalog.roles.write
   // After a restore, PUBLIC may have it anyway.
   if (risk === undefined || (await query(HAS_TEMP, [name])).length > 0) return undefined
-  return `The role ${identifier(name)} cannot create temporary tables${whereIs(site)}, because ${risk}.`
+  return `The role ${identifier(name)} cannot create temporary tables${whereIs(context)}, because ${risk}.`
 }

@@ -2,13 +2,16 @@
 import { cutBytes, utf8 } from '../../../core/text.ts'
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
 import type { FoundAccess, FoundLevel } from '../access.ts'
-import { type DatabaseNote, readDatabaseNote, writeDatabaseNote } from '../ownership-marker.ts'
+import { type DatabaseMarker, readDatabaseMarker, writeDatabaseMarker } from '../ownership-marker.ts'
 import { identifier, literal, type Query } from './client.ts'
 
 export const MAX_NAME_BYTES = 63
 
-/** The role of the kind `notes` has no users. Its comment outlives the database, and a grant to it marks an object. */
-type Kind = DatabaseNote['is']
+/**
+ * The marker role, of the kind `notes`, has no users. Its comment outlives the database, and a grant to it marks an
+ * object.
+ */
+type Kind = DatabaseMarker['is']
 const SUFFIXES: Readonly<Record<Kind, string>> = {
   read: '_read',
   write: '_write',
@@ -35,7 +38,7 @@ interface Row {
     readonly id: string
     readonly owner: string
     readonly allowsConnections: boolean
-    readonly admitsLogin: boolean
+    readonly adminMayConnect: boolean
     readonly connectionLimit: number
   } | null
   readonly roles: readonly RoleRow[] | null
@@ -43,7 +46,7 @@ interface Row {
 
 const CATALOG = `
   SELECT (SELECT json_build_object('id', oid::text, 'owner', pg_get_userbyid(datdba), 'allowsConnections', datallowconn,
-      'connectionLimit', datconnlimit, 'admitsLogin', has_database_privilege(oid, 'CONNECT')) FROM pg_database WHERE datname = $1) AS database,
+      'connectionLimit', datconnlimit, 'adminMayConnect', has_database_privilege(oid, 'CONNECT')) FROM pg_database WHERE datname = $1) AS database,
     (SELECT json_agg(json_build_object('name', rolname, 'comment', shobj_description(r.oid, 'pg_authid'),
       'hasDefaults', EXISTS (SELECT FROM pg_shdepend JOIN pg_database d ON d.oid = dbid
         WHERE datname = $1 AND classid = 'pg_default_acl'::regclass AND deptype = 'a'
@@ -53,9 +56,9 @@ const CATALOG = `
 interface LevelRole {
   readonly name: string
   /** Absent if the role is missing, or is not the operator's. */
-  readonly note: DatabaseNote | undefined
+  readonly marker: DatabaseMarker | undefined
   /** Why the operator must not use the role that has this name. */
-  readonly refusal: string | undefined
+  readonly rejection: string | undefined
   readonly hasDefaults: boolean
 }
 
@@ -76,12 +79,12 @@ export async function readCatalog(query: Query, name: string, databaseName = nam
   function roleOf(kind: Kind): LevelRole {
     const roleName = roleNameOf(name, kind)
     const found = roles?.find((role) => role.name === roleName)
-    const note = readDatabaseNote(found?.comment)
-    const isOurs = note?.database === name && note.is === kind
+    const marker = readDatabaseMarker(found?.comment)
+    const isOurs = marker?.database === name && marker.is === kind
     return {
       name: roleName,
-      note: isOurs ? note : undefined,
-      refusal: found && !isOurs ? describeForeign(roleName) : undefined,
+      marker: isOurs ? marker : undefined,
+      rejection: found && !isOurs ? describeForeign(roleName) : undefined,
       hasDefaults: found?.hasDefaults ?? false,
     }
   }
@@ -101,38 +104,38 @@ export function toFoundAccess(
   { database, roles }: Catalog,
   additional: readonly Catalog[] = [],
 ): FoundAccess {
-  function toLevel({ name, note, refusal, hasDefaults }: LevelRole): FoundLevel {
-    if (note === undefined) return { isReady: false, refusal }
-    const hasRights = note.grants === undefined ? hasDefaults : note.grants === 'done'
+  function toLevel({ name, marker, rejection, hasDefaults }: LevelRole): FoundLevel {
+    if (marker === undefined) return { isReady: false, rejection }
+    const hasPrivileges = marker.grants === undefined ? hasDefaults : marker.grants === 'done'
     // Nothing can be granted in a database that is gone. The survey warns of that.
-    return { rights: { memberOf: [name], settingsOf: name }, isReady: hasRights || database === null }
+    return { privileges: { memberOf: [name], settingsOf: name }, isReady: hasPrivileges || database === null }
   }
-  const { ownerRole, creation } = roles.notes.note ?? {}
+  const { ownerRole, creation } = roles.notes.marker ?? {}
   const owner: FoundLevel = ownerRole
-    ? { rights: { role: ownerRole }, isReady: true }
-    : { isReady: false, refusal: roles.notes.refusal }
+    ? { privileges: { role: ownerRole }, isReady: true }
+    : { isReady: false, rejection: roles.notes.rejection }
   return {
     hasSeenDatabase:
-      creation === 'seen' && additional.every((each) => each.roles.notes.note?.creation === 'seen'),
+      creation === 'seen' && additional.every((each) => each.roles.notes.marker?.creation === 'seen'),
     databaseId: [database, ...additional.map((each) => each.database)].map((each) => each?.id).join(),
     levels: { read: toLevel(roles.read), write: toLevel(roles.write), owner },
   }
 }
 
-/** The statements that create the role if it is missing, and store its note. They must run in one transaction. */
-export function toKeepRole(
+/** The statements that create the role if it is missing, and store its marker. They must run in one transaction. */
+export function toEnsureRole(
   catalog: Catalog,
   kind: Kind,
-  facts: Partial<DatabaseNote> = {},
+  facts: Partial<DatabaseMarker> = {},
 ): readonly string[] {
-  const { name, note } = catalog.roles[kind]
-  const text = writeDatabaseNote({ ...note, ...facts, database: catalog.name, is: kind })
+  const { name, marker } = catalog.roles[kind]
+  const text = writeDatabaseMarker({ ...marker, ...facts, database: catalog.name, is: kind })
   const comment = `COMMENT ON ROLE ${identifier(name)} IS ${literal(text)}`
-  if (note === undefined) return [`CREATE ROLE ${identifier(name)} NOLOGIN`, comment]
-  return text === writeDatabaseNote(note) ? [] : [comment]
+  if (marker === undefined) return [`CREATE ROLE ${identifier(name)} NOLOGIN`, comment]
+  return text === writeDatabaseMarker(marker) ? [] : [comment]
 }
 
 /** The statements of one query are one transaction. */
-export async function runTogether(query: Query, statements: readonly string[]): Promise<void> {
+export async function runInTransaction(query: Query, statements: readonly string[]): Promise<void> {
   if (statements.length > 0) await query(statements.join('; '))
 }

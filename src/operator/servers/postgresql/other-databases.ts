@@ -1,7 +1,7 @@
 /** Roles belong to the whole server. This finds the databases that a role reaches, but that the AccountSet does not list. */
-import { databasesOf, type Wish } from '../access.ts'
+import { type DesiredAccess, databasesOf } from '../access.ts'
 import { identifier, type Query } from './client.ts'
-import type { Level, Site } from './database-context.ts'
+import type { DatabaseContext, Level } from './database-context.ts'
 import type { Group } from './findings.ts'
 import { toRevokeAll } from './scripts.ts'
 
@@ -23,8 +23,8 @@ const OWNED_ELSEWHERE = `
   WHERE rolname = ANY($1::text[]) AND datname <> ALL($2::text[]) ORDER BY rolname, NOT "isOwner", datname`
 
 /** At most one for each role. */
-export const findOtherDatabases = (query: Query, wish: Wish, roles: readonly string[]) =>
-  query<OtherDatabase>(OWNED_ELSEWHERE, [roles, databasesOf(wish)])
+export const findOtherDatabases = (query: Query, desiredAccess: DesiredAccess, roles: readonly string[]) =>
+  query<OtherDatabase>(OWNED_ELSEWHERE, [roles, databasesOf(desiredAccess)])
 
 export const describeOtherDatabase = ({ role, name, isOwner }: OtherDatabase): string =>
   `The role ${identifier(role)} also owns ${isOwner ? '' : 'objects in '}the database ${identifier(name)}, which this AccountSet does not list.`
@@ -34,17 +34,17 @@ export const ADVISE_ON_OTHER_DATABASE =
 
 /** The line that makes these owners sources. `owner` could come to act as one, so it leaves out another database's roles. */
 export async function adviseOwners(
-  { query, wish, databaseOwner }: Site,
+  { query, desiredAccess, databaseOwner }: DatabaseContext,
   groups: readonly Group[],
 ): Promise<string> {
   const ordinary = groups.filter((group) => !group.isAdministrative).map(({ owner }) => owner)
-  const shared = (await findOtherDatabases(query, wish, ordinary)).filter(
+  const shared = (await findOtherDatabases(query, desiredAccess, ordinary)).filter(
     ({ role, isOwner }) => isOwner || role !== databaseOwner.name,
   )
   const suggested = groups
     .map(({ owner }) => owner)
     .filter((owner) => !shared.some(({ role }) => role === owner))
-  const owners = [...new Set([...wish.owners, ...suggested])].map((role) => JSON.stringify(role))
+  const owners = [...new Set([...desiredAccess.owners, ...suggested])].map((role) => JSON.stringify(role))
   const sentences = shared
     .slice(0, 1)
     .map(
@@ -56,8 +56,11 @@ export async function adviseOwners(
 }
 
 /** `role` is the one that `owner` acts as. */
-export async function warnOfOwnedDatabase({ query, wish }: Site, role: string): Promise<readonly string[]> {
-  const others = await findOtherDatabases(query, wish, [role])
+export async function warnOfOwnedDatabase(
+  { query, desiredAccess }: DatabaseContext,
+  role: string,
+): Promise<readonly string[]> {
+  const others = await findOtherDatabases(query, desiredAccess, [role])
   return others.map(
     (other) =>
       `${describeOtherDatabase(other)} This user acts as that role, and can change or delete data there. ${ADVISE_ON_OTHER_DATABASE}`,
@@ -72,12 +75,12 @@ const LEFT_DATABASES = `
 
 /** Another AccountSet may share the roles, and still list that database. So the operator takes nothing away there. */
 export async function warnOfLeftDatabase(
-  { query, wish, catalog }: Site,
+  { query, desiredAccess, catalog }: DatabaseContext,
   level: Level,
 ): Promise<readonly string[]> {
   const { name } = catalog.roles[level]
   const rows = await query<{ name: string }>(LEFT_DATABASES, [
-    databasesOf(wish),
+    databasesOf(desiredAccess),
     name,
     catalog.roles.notes.name,
   ])

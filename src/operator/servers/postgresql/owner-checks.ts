@@ -1,6 +1,6 @@
 /** Asks the server what the role behind `owner` cannot alter, and how it could reach an admin's privileges. */
 import { identifier } from './client.ts'
-import { type Site, whereIs } from './database-context.ts'
+import { type DatabaseContext, whereIs } from './database-context.ts'
 import { countObjects, findObjects, type Group, RECOMMEND_HANDOVER } from './findings.ts'
 import { callableBy } from './grant-policy.ts'
 import { RELATIONS, roleId } from './objects.ts'
@@ -16,30 +16,36 @@ const HIJACKABLE = `
   ORDER BY 1 LIMIT 1`
 
 /** The role can create objects already: an admin has added the function later, or an earlier version has made the grant. */
-export async function warnOfAdminCode(site: Site, role: string): Promise<readonly string[]> {
-  const functions = await site.query<{ name: string }>(HIJACKABLE, [role])
+export async function warnOfAdminCode(context: DatabaseContext, role: string): Promise<readonly string[]> {
+  const functions = await context.query<{ name: string }>(HIJACKABLE, [role])
   return functions.map(
     ({ name }) =>
-      `The function ${name}${whereIs(site)} runs as an admin, and ${identifier(role)} can create objects that it would use in place of its own. Make the function SECURITY INVOKER, give it another owner, or set its search_path to pg_catalog, pg_temp and qualify the names in it.`,
+      `The function ${name}${whereIs(context)} runs as an admin, and ${identifier(role)} can create objects that it would use in place of its own. Make the function SECURITY INVOKER, give it another owner, or set its search_path to pg_catalog, pg_temp and qualify the names in it.`,
   )
 }
 
 /** No SQL, because the application may be the caller that the function is for. */
-export async function warnOfCallableCode(site: Site, role: string): Promise<readonly string[]> {
-  const functions = await site.query<{ name: string }>(`
+export async function warnOfCallableCode(context: DatabaseContext, role: string): Promise<readonly string[]> {
+  const functions = await context.query<{ name: string }>(`
     SELECT p.oid::regprocedure::text AS name FROM ${callableBy([role])} AND prorettype NOT IN ('trigger'::regtype, 'event_trigger'::regtype)
       AND has_schema_privilege(${roleId(role)}, pronamespace, 'USAGE') ORDER BY 1 LIMIT 1`)
   return functions.map(
     ({ name }) =>
-      `The user acts as ${identifier(role)}, which can call ${name}${whereIs(site)}. That function runs with an admin's privileges. Unless that is intended, revoke EXECUTE on it from PUBLIC and from that role.`,
+      `The user acts as ${identifier(role)}, which can call ${name}${whereIs(context)}. That function runs with an admin's privileges. Unless that is intended, revoke EXECUTE on it from PUBLIC and from that role.`,
   )
 }
 
 const mayAlter = (role: string): string => `pg_has_role(${roleId(role)}, relowner, 'USAGE')`
 
-/** Leaves out what one of our users has left behind. With another owner, its rules would run with that owner's rights. */
-async function findForeign(site: Site, role: string, condition = 'TRUE'): Promise<readonly Group[]> {
-  const groups = await findObjects(site, `NOT ${mayAlter(role)} AND ${condition}`)
+/**
+ * Omits what one of our users has left behind. With another owner, its rules would run with that owner's privileges.
+ */
+async function findForeign(
+  context: DatabaseContext,
+  role: string,
+  condition = 'TRUE',
+): Promise<readonly Group[]> {
+  const groups = await findObjects(context, `NOT ${mayAlter(role)} AND ${condition}`)
   return groups.filter((group) => !group.isOfOurUser)
 }
 
@@ -50,26 +56,29 @@ const isUnreadable = (role: string): string =>
  * Why accounts must not start to act as this role: all the tables belong to somebody else, and the AccountSet does not
  * say that it knows. An application would find nothing that it can use.
  */
-export async function findWrongChoice(site: Site, role: string): Promise<string | undefined> {
-  if (site.wish.owners.length > 0) return undefined
-  const foreign = await findForeign(site, role)
+export async function findWrongChoice(context: DatabaseContext, role: string): Promise<string | undefined> {
+  if (context.desiredAccess.owners.length > 0) return undefined
+  const foreign = await findForeign(context, role)
   if (foreign.length === 0) return undefined
-  const ownsAny = (await site.query(`SELECT FROM ${RELATIONS} AND ${mayAlter(role)} LIMIT 1`)).length > 0
+  const ownsAny = (await context.query(`SELECT FROM ${RELATIONS} AND ${mayAlter(role)} LIMIT 1`)).length > 0
   if (ownsAny) return undefined
-  const harm = `The account would act as ${identifier(role)}, which cannot migrate ${countObjects(foreign)}${whereIs(site)}.`
-  const advice = await adviseOwners(site, foreign)
+  const harm = `The account would act as ${identifier(role)}, which cannot migrate ${countObjects(foreign)}${whereIs(context)}.`
+  const advice = await adviseOwners(context, foreign)
   return foreign.every((group) => group.isAdministrative)
     ? `${harm} ${RECOMMEND_HANDOVER} ${advice}`
     : `${harm} ${advice}`
 }
 
 /** No SQL, because a change of the owner would lock out whatever uses those tables now. */
-export async function warnOfForeignObjects(site: Site, role: string): Promise<readonly string[]> {
-  const foreign = await findForeign(site, role)
+export async function warnOfForeignObjects(
+  context: DatabaseContext,
+  role: string,
+): Promise<readonly string[]> {
+  const foreign = await findForeign(context, role)
   if (foreign.length === 0) return []
   const name = identifier(role)
-  const harm = `The user acts as ${name}, which cannot alter ${countObjects(foreign)}${whereIs(site)}.`
-  const unreadable = await findForeign(site, role, isUnreadable(role))
+  const harm = `The user acts as ${name}, which cannot alter ${countObjects(foreign)}${whereIs(context)}.`
+  const unreadable = await findForeign(context, role, isUnreadable(role))
   const relevance =
     unreadable.length > 0
       ? `It cannot even read ${countObjects(unreadable)}, so the application fails if it uses them. If the role owned them before, somebody has dropped it and the operator has created it again.`

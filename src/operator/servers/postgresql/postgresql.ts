@@ -1,17 +1,17 @@
-/** PostgreSQL 14 and newer. A user's note is the comment on its role. */
+/** PostgreSQL 14 and newer. A user's ownership marker is the comment on its role. */
 import { utf8 } from '../../../core/text.ts'
 import { scramSha256 } from '../../../formats/scram-sha-256.ts'
 import type { Endpoint, HostAndPort } from '../../database.ts'
 import type { Connection, Driver } from '../connection.ts'
 import { accessCalls } from './access.ts'
-import { checkLogin, readLogin, requireWritable } from './admin-user.ts'
+import { checkAdminUser, readAdminUser, requireWritable } from './admin-user.ts'
 import { applyChange } from './alter-user.ts'
 import { openClient } from './client.ts'
 import { MAX_NAME_BYTES, readCatalog } from './level-roles.ts'
 import {
   createUserReader,
   findAccounts,
-  findOpenNotes,
+  findOpenMarkers,
   findOtherUsers,
   findRoles,
   lockSql,
@@ -39,21 +39,22 @@ export const postgresql: Driver = {
 
 async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connection> {
   const { query, close } = await openClient(endpoint, host, { keepsPlans: true })
-  const login = await readLogin(query).catch((error: unknown) => {
+  const adminUser = await readAdminUser(query).catch((error: unknown) => {
     close()
     throw error
   })
-  const enter = (adminDatabase = endpoint.adminDatabase) => openClient({ ...endpoint, adminDatabase }, host)
+  const connectTo = (adminDatabase = endpoint.adminDatabase) =>
+    openClient({ ...endpoint, adminDatabase }, host)
   // A connection lasts about a minute, so a mint seldom waits for this.
   let trustWarnings: readonly string[] | undefined
   return {
-    serverId: login.serverId,
+    serverId: adminUser.serverId,
     lowersDatabaseNames: false,
     requireWritable: () => requireWritable(query, host),
-    checkLogin: () => checkLogin(query, login, endpoint, host),
-    findUsers: createUserReader(query, login),
+    checkAdminUser: () => checkAdminUser(query, adminUser, endpoint, host),
+    findUsers: createUserReader(query, adminUser),
     findAccounts: (usernames) => findAccounts(query, usernames),
-    findOpenNotes: (owner, scope, people) => findOpenNotes(query, owner, scope, people),
+    findOpenMarkers: (owner, scope, people) => findOpenMarkers(query, owner, scope, people),
     async warnOfTeams() {
       trustWarnings ??= await warnOfTrust(query)
       return trustWarnings
@@ -61,11 +62,11 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
     findOtherUsers: (owner, databases) => findOtherUsers(query, owner, databases),
     hasDatabase: async (name) => (await readCatalog(query, name)).database !== null,
     findRoles: (names) => findRoles(query, names),
-    survey: (database, usernames) => survey(query, login, database, usernames),
-    findStoredCode: (username) => findStoredCode(query, username, enter),
-    change: (username, change) => applyChange(query, login, username, change),
+    survey: (database, usernames) => survey(query, adminUser, database, usernames),
+    findStoredCode: (username) => findStoredCode(query, username, connectTo),
+    change: (username, change) => applyChange(query, adminUser, username, change),
     ...sessionCalls(query),
-    ...accessCalls(query, login, enter),
+    ...accessCalls(query, adminUser, connectTo),
     close,
   }
 }

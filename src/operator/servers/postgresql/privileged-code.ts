@@ -53,7 +53,10 @@ const isCalledByTable = (condition: string): string => `p.oid IN (
 const HAS_CASCADE = `t.oid IN (SELECT conrelid FROM pg_constraint
   WHERE contype = 'f' AND (confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd')))`
 
-/** The functions, as `p`, through which a level with temporary tables could run code with an owner's privileges. */
+/**
+ * The functions, as `p`, through which an access level with temporary tables could run code with an owner's
+ * privileges.
+ */
 export function openFunctionsFor(level: 'read' | 'write'): string {
   const runsAsOwner = level === 'write' ? `(prosecdef OR ${isCalledByTable(HAS_CASCADE)})` : 'prosecdef'
   return `pg_proc p WHERE p.oid >= 16384 AND ${runsAsOwner} AND ${RESOLVES_NAMES} AND NOT ${ENDS_WITH_TEMP}`

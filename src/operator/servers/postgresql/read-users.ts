@@ -5,20 +5,26 @@ import type {
   Connection,
   FoundRole,
   FoundUser,
-  NoteRow,
+  MarkerRow,
   OtherUserRow,
   Setting,
 } from '../connection.ts'
 import { Denied } from '../errors.ts'
-import { filterInNote, openNotesIn, ownerInNote, readDatabaseNote, readNote } from '../ownership-marker.ts'
-import { adviseAdmin, type Login } from './admin-user.ts'
+import {
+  filterInMarker,
+  openMarkersIn,
+  ownerInMarker,
+  readDatabaseMarker,
+  readMarker,
+} from '../ownership-marker.ts'
+import { type AdminUser, adviseAdminOption } from './admin-user.ts'
 import { identifier, literal, type Query } from './client.ts'
 import { printSql } from './printed-sql.ts'
 import { locksOutCurrentUser, usesIam } from './rds-iam.ts'
 
 interface UserRow {
   readonly name: string
-  readonly isOwnLogin: boolean
+  readonly isAdminUser: boolean
   readonly isSuperuser: boolean
   readonly managesUsers: boolean
   readonly canLogIn: boolean
@@ -26,9 +32,9 @@ interface UserRow {
   readonly bypassesRowSecurity: boolean
   readonly createsDatabases: boolean
   readonly createsRoles: boolean
-  readonly loginHasAdmin: boolean
-  readonly locksOutLogin: boolean
-  readonly loginIsSuperuser: boolean
+  readonly hasAdminOption: boolean
+  readonly locksOutAdmin: boolean
+  readonly adminIsSuperuser: boolean
   readonly validUntil: number | null
   readonly comment: string | null
   /** Null if the admin user cannot read it. */
@@ -61,12 +67,12 @@ const usersWith = (verifier: string): string => `
       WHERE setrole = ANY(ARRAY(TABLE wanted UNION SELECT roleid FROM memberships))
       UNION ALL SELECT datdba, json_build_object('role', pg_get_userbyid(datdba), 'setting', setting, 'database', datname, 'isOfDatabase', TRUE)
       FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting WHERE setrole = 0)
-  SELECT rolname AS name, rolname = session_user AS "isOwnLogin", rolcanlogin AS "canLogIn",
+  SELECT rolname AS name, rolname = session_user AS "isAdminUser", rolcanlogin AS "canLogIn",
     power."isSuperuser", power."managesUsers", rolreplication AS replicates,
     rolbypassrls AS "bypassesRowSecurity", rolcreatedb AS "createsDatabases", rolcreaterole AS "createsRoles",
-    pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "loginHasAdmin",
-    ${locksOutCurrentUser('r.oid')} AS "locksOutLogin",
-    current_setting('is_superuser')::boolean AS "loginIsSuperuser",
+    pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "hasAdminOption",
+    ${locksOutCurrentUser('r.oid')} AS "locksOutAdmin",
+    current_setting('is_superuser')::boolean AS "adminIsSuperuser",
     extract(epoch FROM rolvaliduntil)::float8 * 1000 AS "validUntil",
     shobj_description(r.oid, 'pg_authid') AS comment, ${verifier} AS verifier,
     ARRAY(SELECT pg_get_userbyid(roleid)::text FROM memberships WHERE member = r.oid ORDER BY 1) AS "memberOf",
@@ -84,7 +90,7 @@ const USERS_WITH_VERIFIERS = usersWith("(SELECT coalesce(rolpassword, '') FROM p
 const READS_VERIFIERS = "SELECT WHERE has_table_privilege('pg_authid', 'SELECT')"
 
 /** For one connection. */
-export function createUserReader(query: Query, login: Login): Connection['findUsers'] {
+export function createUserReader(query: Query, adminUser: AdminUser): Connection['findUsers'] {
   let readsVerifiers: boolean | undefined
 
   async function read(usernames: readonly string[]): Promise<readonly UserRow[]> {
@@ -98,24 +104,25 @@ export function createUserReader(query: Query, login: Login): Connection['findUs
       return read(usernames)
     }
   }
-  return async (usernames) => new Map((await read(usernames)).map((row) => [row.name, toUser(login, row)]))
+  return async (usernames) =>
+    new Map((await read(usernames)).map((row) => [row.name, toUser(adminUser, row)]))
 }
 
-function toUser(login: Login, row: UserRow): FoundUser {
-  const note = readNote(row.comment)
+function toUser(adminUser: AdminUser, row: UserRow): FoundUser {
+  const marker = readMarker(row.comment)
   const observedVerifier = row.verifier ?? undefined
   return {
-    unfit: whyUnfit(row, note),
+    ineligibility: findIneligibility(row, marker),
     managesUsers: row.managesUsers,
-    cannotBeLocked: adviseOnLocking(login, row),
+    cannotBeLocked: adviseOnLocking(adminUser, row),
     isLocked: !row.canLogIn,
     attributeWarning: warnOfAttributes(row),
-    note,
+    marker,
     observedVerifier,
-    verifier: note?.enforcesVerifier ? observedVerifier : undefined,
+    verifier: marker?.enforcesVerifier ? observedVerifier : undefined,
     validUntil: row.validUntil ?? Number.POSITIVE_INFINITY,
     ...readSettings(row),
-    rights: row.memberOf.map((memberOf) => ({ memberOf })),
+    privileges: row.memberOf.map((memberOf) => ({ memberOf })),
   }
 }
 
@@ -171,33 +178,37 @@ function toSetting({ setting, database }: SettingRow): Setting {
   return { name: setting.slice(0, end), value: setting.slice(end + 1), database: database ?? undefined }
 }
 
-function whyUnfit(row: UserRow, note: FoundUser['note']): FoundUser['unfit'] {
-  if (row.isOwnLogin) return 'ownLogin'
+function findIneligibility(row: UserRow, marker: FoundUser['marker']): FoundUser['ineligibility'] {
+  if (row.isAdminUser) return 'adminUser'
   if (row.isSuperuser) return 'superuser'
-  return note === undefined && readDatabaseNote(row.comment) ? 'levelRole' : undefined
+  return marker === undefined && readDatabaseMarker(row.comment) ? 'levelRole' : undefined
 }
 
-/** Undefined if the login may alter the user. */
-function adviseOnLocking(login: Login, row: UserRow): string | undefined {
-  if (row.loginIsSuperuser) return undefined
-  if (login.needsAdmin) return row.loginHasAdmin ? undefined : adviseAdmin(login, [row])
+/** Undefined if the admin user may alter the user. */
+function adviseOnLocking(adminUser: AdminUser, row: UserRow): string | undefined {
+  if (row.adminIsSuperuser) return undefined
+  if (adminUser.needsAdminOption) return row.hasAdminOption ? undefined : adviseAdminOption(adminUser, [row])
   return row.replicates
     ? `Run as a superuser: ${printSql([`ALTER ROLE ${identifier(row.name)} NOREPLICATION`])}`
     : undefined
 }
 
-const openNotes = (scope: Scope): string => `
+const openMarkers = (scope: Scope): string => `
   SELECT rolname::text AS username, note, rolcanlogin AS "canLogIn"
   FROM (SELECT objoid, description AS note FROM pg_shdescription WHERE classoid = 'pg_authid'::regclass) comments
   JOIN pg_roles r ON r.oid = objoid
-  WHERE strpos(note, $1) > 0 AND ${openNotesIn(scope, 'note LIKE ANY($2::text[])', 'rolcanlogin')}`
+  WHERE strpos(note, $1) > 0 AND ${openMarkersIn(scope, 'note LIKE ANY($2::text[])', 'rolcanlogin')}`
 
-export const findOpenNotes = (
+export const findOpenMarkers = (
   query: Query,
   owner: string,
   scope: Scope,
   people: readonly PeopleFilter[] = [],
-) => query<NoteRow>(openNotes(scope), [ownerInNote(owner), people.map(filterInNote).map(toContainsPattern)])
+) =>
+  query<MarkerRow>(openMarkers(scope), [
+    ownerInMarker(owner),
+    people.map(filterInMarker).map(toContainsPattern),
+  ])
 
 const toContainsPattern = (text: string): string => `%${text.replace(/[\\_%]/g, '\\$&')}%`
 
@@ -216,7 +227,7 @@ const OTHER_USERS = `
       WHERE datname = ANY($2::text[]) AND has_database_privilege(r.oid, d.oid, 'CONNECT')))`
 
 export const findOtherUsers = (query: Query, owner: string, databases: readonly string[]) =>
-  query<OtherUserRow>(OTHER_USERS, [ownerInNote(owner), databases])
+  query<OtherUserRow>(OTHER_USERS, [ownerInMarker(owner), databases])
 
 export const lockSql = (username: string): string =>
   printSql([

@@ -1,18 +1,25 @@
-/** One look into one of the application's databases: it grants what is missing, and reports on each level. */
+/** Reconciles one of the application's databases: grants what is missing, and reports on each access level. */
 
 import type { Access } from '../../account-set.ts'
 import type { LevelReport, LevelReports } from '../access.ts'
 import { Blocked } from '../errors.ts'
 import { identifier } from './client.ts'
-import { isMainDatabase, LEVELS, type Level, levelsOf, type Site, whereIs } from './database-context.ts'
+import {
+  type DatabaseContext,
+  isMainDatabase,
+  LEVELS,
+  type Level,
+  levelsOf,
+  whereIs,
+} from './database-context.ts'
 import { warnOfEscalations } from './escalations.ts'
 import { warnOfExcessPrivileges } from './excess-privileges.ts'
 import { findUnsafeMemberships } from './grant-policy.ts'
 import {
-  describeMissingRights,
+  describeMissingPrivileges,
   warnOfMissingConnect,
-  warnOfMissingRights,
-  warnOfRightsBeyondLevel,
+  warnOfMissingPrivileges,
+  warnOfPrivilegesBeyondLevel,
 } from './level-checks.ts'
 import { type Granted, grantLevels } from './level-grants.ts'
 import { type Catalog, readCatalog } from './level-roles.ts'
@@ -23,51 +30,56 @@ import { printSql } from './printed-sql.ts'
 import { mayActAs } from './set-role.ts'
 import { hasLostDefaults } from './sources.ts'
 
-/** The levels that have never had all their rights. */
+/** The access levels that have never had all their privileges. */
 export const listBegun = ({ roles }: Catalog): readonly Level[] =>
-  LEVELS.filter((level) => roles[level].note?.grants === 'begun')
+  LEVELS.filter((level) => roles[level].marker?.grants === 'begun')
 
-export async function look(site: Site, owner: Owner): Promise<LevelReports> {
-  return { owner: await lookAtOwner(site, owner), ...(await lookAtLevels(site)) }
+export async function reconcileDatabase(context: DatabaseContext, owner: Owner): Promise<LevelReports> {
+  return { owner: await reconcileOwner(context, owner), ...(await reconcileLevels(context)) }
 }
 
 /** Once `owner` has its role, a finding is only a warning. Otherwise one stray table would stop every rotation. */
-async function lookAtOwner(site: Site, { role, isNoted, failure }: Owner): Promise<LevelReport> {
-  if (role === undefined || !isNoted || !site.wish.levels.includes('owner')) return { failure, warnings: [] }
-  const { problem, withheld, hasGranted } = await grantOwner(site, role)
+async function reconcileOwner(
+  context: DatabaseContext,
+  { role, isRecorded, failure }: Owner,
+): Promise<LevelReport> {
+  if (role === undefined || !isRecorded || !context.desiredAccess.levels.includes('owner'))
+    return { failure, warnings: [] }
+  const { problem, withheld, hasGranted } = await grantOwner(context, role)
   // An additional database may be new to the list.
-  if (hasGranted && isMainDatabase(site)) site.onRepair({ username: role, change: 'Privileges' })
+  if (hasGranted && isMainDatabase(context)) context.onRepair({ username: role, change: 'Privileges' })
   const warnings = [
-    ...warnOfConnectionLimit(site),
+    ...warnOfConnectionLimit(context),
     ...[problem, withheld].filter((warning) => warning !== undefined),
-    ...(await warnOfAdminCode(site, role)),
-    ...(await warnOfCallableCode(site, role)),
-    ...(isMainDatabase(site) ? await warnOfOwnedDatabase(site, role) : []),
-    ...(await warnOfForeignObjects(site, role)),
+    ...(await warnOfAdminCode(context, role)),
+    ...(await warnOfCallableCode(context, role)),
+    ...(isMainDatabase(context) ? await warnOfOwnedDatabase(context, role) : []),
+    ...(await warnOfForeignObjects(context, role)),
   ]
   return { warnings }
 }
 
-async function lookAtLevels(site: Site): Promise<LevelReports> {
-  const { query, wish, catalog } = site
-  if (levelsOf(site).length === 0 || !(catalog.roles.notes.note || catalog.roles.notes.refusal)) return {}
-  const granted = await grantLevels(site)
+async function reconcileLevels(context: DatabaseContext): Promise<LevelReports> {
+  const { query, desiredAccess, catalog } = context
+  if (levelsOf(context).length === 0 || !(catalog.roles.notes.marker || catalog.roles.notes.rejection))
+    return {}
+  const granted = await grantLevels(context)
   const { problem, busy } = granted
-  const wanted = levelsOf(site).filter((level) => wish.levels.includes(level))
+  const desired = levelsOf(context).filter((level) => desiredAccess.levels.includes(level))
   if (busy.length > 0 && listBegun(catalog).length > 0) throw new Blocked('Pending', 'Some objects are busy.')
 
   const after = await readCatalog(query, catalog.name, catalog.databaseName)
-  const warningsOfUsers = wanted.length > 0 ? await warnOfRightsBeyondLevel(site) : undefined
+  const warningsOfUsers = desired.length > 0 ? await warnOfPrivilegesBeyondLevel(context) : undefined
   const reports: { [level in Access]?: LevelReport } = {}
-  for (const level of wanted) {
-    const warnings = await findWarnings(site, level, granted)
-    const { hasDefaults, note } = after.roles[level]
-    // With the rights of one source, the level is of some use.
-    const isOfUse = hasDefaults || note?.grants === 'done'
+  for (const level of desired) {
+    const warnings = await findWarnings(context, level, granted)
+    const { hasDefaults, marker } = after.roles[level]
+    // With privileges on the objects of one source, the access level is already usable.
+    const isOfUse = hasDefaults || marker?.grants === 'done'
     const finding = problem && isOfUse ? { warnings: [problem, ...warnings] } : { failure: problem, warnings }
     const hasFindings = problem !== undefined || warnings.length > 0
-    const missingRights = hasFindings ? await describeMissingRights(site, level, granted) : []
-    const withheldRoles = level === 'write' ? await findUnsafeMemberships(site) : []
+    const missingRights = hasFindings ? await describeMissingPrivileges(context, level, granted) : []
+    const withheldRoles = level === 'write' ? await findUnsafeMemberships(context) : []
     reports[level] = {
       ...finding,
       missingRights,
@@ -79,26 +91,30 @@ async function lookAtLevels(site: Site): Promise<LevelReports> {
   return reports
 }
 
-async function findWarnings(site: Site, level: Level, granted: Granted): Promise<readonly string[]> {
-  const { wish, actors } = site
-  const missingOwners = wish.owners.filter((name) => !actors.some((actor) => actor.name === name))
+async function findWarnings(
+  context: DatabaseContext,
+  level: Level,
+  granted: Granted,
+): Promise<readonly string[]> {
+  const { desiredAccess, actors } = context
+  const missingOwners = desiredAccess.owners.filter((name) => !actors.some((actor) => actor.name === name))
   return [
     ...missingOwners.map(describeMissingOwner),
-    ...warnOfConnectionLimit(site),
-    ...warnOfUngranted(site, granted),
-    ...(await warnOfEscalations(site, level, granted)),
+    ...warnOfConnectionLimit(context),
+    ...warnOfUngranted(context, granted),
+    ...(await warnOfEscalations(context, level, granted)),
     ...(level === 'write' && granted.withheldTemp ? [granted.withheldTemp] : []),
-    ...(await warnOfExcessPrivileges(site, level)),
-    ...warnOfLostDefaults(site, level, granted),
-    ...(await warnOfMissingRights(site, level, granted)),
-    ...(isMainDatabase(site)
-      ? await warnOfLeftDatabase(site, level)
-      : await warnOfMissingConnect(site, level)),
+    ...(await warnOfExcessPrivileges(context, level)),
+    ...warnOfLostDefaults(context, level, granted),
+    ...(await warnOfMissingPrivileges(context, level, granted)),
+    ...(isMainDatabase(context)
+      ? await warnOfLeftDatabase(context, level)
+      : await warnOfMissingConnect(context, level)),
   ]
 }
 
 /** The database's owner can set this, and a superuser as the admin user would not notice. */
-function warnOfConnectionLimit({ catalog }: Site): readonly string[] {
+function warnOfConnectionLimit({ catalog }: DatabaseContext): readonly string[] {
   if (catalog.database?.connectionLimit !== 0) return []
   const database = identifier(catalog.databaseName)
   const sql = printSql([`ALTER DATABASE ${database} CONNECTION LIMIT -1`])
@@ -108,30 +124,30 @@ function warnOfConnectionLimit({ catalog }: Site): readonly string[] {
 }
 
 function warnOfUngranted(
-  site: Site,
+  context: DatabaseContext,
   { busy: [busy], failed: [failed, ...others] }: Granted,
 ): readonly string[] {
   const warnings: string[] = []
   if (busy)
     warnings.push(
-      `Another transaction holds ${busy.name}${whereIs(site)}. The operator grants it afterwards.`,
+      `Another transaction holds ${busy.name}${whereIs(context)}. The operator grants it afterwards.`,
     )
   if (failed) {
-    const which = `${failed.name}${others.length > 0 ? ` and at least ${others.length} more` : ''}${whereIs(site)}`
+    const which = `${failed.name}${others.length > 0 ? ` and at least ${others.length} more` : ''}${whereIs(context)}`
     warnings.push(
-      `The operator could not grant privileges on ${which}, and will try again. ${failed.refusal.message}`,
+      `The operator could not grant privileges on ${which}, and will try again. ${failed.rejection.message}`,
     )
   }
   return warnings
 }
 
 /** The operator restores them only if all of them are gone. An admin may have removed those for tables on purpose. */
-function warnOfLostDefaults(site: Site, level: Level, { sources }: Granted): readonly string[] {
-  const { name } = site.catalog.roles[level]
-  const affected = sources.filter((source) => hasLostDefaults(site, source, level))
+function warnOfLostDefaults(context: DatabaseContext, level: Level, { sources }: Granted): readonly string[] {
+  const { name } = context.catalog.roles[level]
+  const affected = sources.filter((source) => hasLostDefaults(context, source, level))
   return affected.map((source) => {
-    const what = `Somebody removed the default privileges that give ${identifier(name)} the new tables of ${identifier(source.name)}${whereIs(site)}.`
-    const isRestored = !source.defaultsFor.includes(name) && mayActAs(site.login, source)
+    const what = `Somebody removed the default privileges that give ${identifier(name)} the new tables of ${identifier(source.name)}${whereIs(context)}.`
+    const isRestored = !source.defaultsFor.includes(name) && mayActAs(context.adminUser, source)
     return isRestored
       ? `${what} Any user with access: ${level} can do that with DROP OWNED. The operator has restored them, but a table that was created in between looks hidden.`
       : `${what} Each new table is hidden from that role until you restore them with ALTER DEFAULT PRIVILEGES.`

@@ -1,7 +1,7 @@
 /** The longer scripts that messages print. Each is complete for any number of objects, and keeps the application working. */
 import { visible } from '../../../core/text.ts'
 import { identifier, literal } from './client.ts'
-import { LEVELS, type Level, levelsOf, type Site } from './database-context.ts'
+import { type DatabaseContext, LEVELS, type Level, levelsOf } from './database-context.ts'
 import { isGrantableSchema } from './grant-policy.ts'
 import { type Grant, type Job, KINDS } from './grant-statements.ts'
 import { isGranted, RELATION_NAME, RELATIONS } from './objects.ts'
@@ -16,20 +16,25 @@ function toScript(body: string): string {
 
 const NAMED_OBJECTS = 5
 
-/** The SQL for a job that concerns one level and about `count` relations. Undefined if none is left. */
-export async function toShow(site: Site, level: Level, job: Job, count: number): Promise<string | undefined> {
-  if (count > NAMED_OBJECTS) return toJobScript(site, job, [level])
-  const objects = await site.query<{ name: string; schema: string; relkind: string }>(
-    `SELECT ${RELATION_NAME} AS name, quote_ident(nspname) AS schema, relkind FROM ${RELATIONS} AND ${job.condition} AND ${isGrantableSchema(site)} ORDER BY 1`,
+/** The SQL for a job that concerns one access level and about `count` relations. Undefined if none is left. */
+export async function toGrantSql(
+  context: DatabaseContext,
+  level: Level,
+  job: Job,
+  count: number,
+): Promise<string | undefined> {
+  if (count > NAMED_OBJECTS) return toJobScript(context, job, [level])
+  const objects = await context.query<{ name: string; schema: string; relkind: string }>(
+    `SELECT ${RELATION_NAME} AS name, quote_ident(nspname) AS schema, relkind FROM ${RELATIONS} AND ${job.condition} AND ${isGrantableSchema(context)} ORDER BY 1`,
   )
   if (objects.length === 0) return undefined
   // The status replaces invisible characters, so such a name would not survive.
-  if (objects.some(({ name }) => visible(name) !== name)) return toJobScript(site, job, [level])
+  if (objects.some(({ name }) => visible(name) !== name)) return toJobScript(context, job, [level])
   const schemas = [...new Set(objects.map(({ schema }) => schema))]
   const grants = objects.flatMap(({ name, relkind }) =>
     (relkind === 'S' ? job.onSequences : job.onTables).map((grant) => grant.join(` ${name} `)),
   )
-  const role = identifier(site.catalog.roles[level].name)
+  const role = identifier(context.catalog.roles[level].name)
   return printSql([`GRANT USAGE ON SCHEMA ${schemas.join(', ')} TO ${role}`, ...grants])
 }
 
@@ -43,8 +48,8 @@ const forEachRelation = (columns: string, condition: string, statement: string):
     END LOOP; END`)
 
 /** The script checks each schema when it runs, because an admin may run it again for later tables. */
-export function toJobScript(site: Site, job: Job, levels = levelsOf(site)): string {
-  const grantees = levels.map((level) => identifier(site.catalog.roles[level].name)).join(', ')
+export function toJobScript(context: DatabaseContext, job: Job, levels = levelsOf(context)): string {
+  const grantees = levels.map((level) => identifier(context.catalog.roles[level].name)).join(', ')
   const toText = (grants: readonly Grant[]) => {
     const statements = grants.map(([before, after]) => `${before} %1$s ${after.replaceAll('%', '%%')}`)
     return literal(
@@ -53,7 +58,7 @@ export function toJobScript(site: Site, job: Job, levels = levelsOf(site)): stri
   }
   return forEachRelation(
     'nspname',
-    `${job.condition} AND ${isGrantableSchema(site)}`,
+    `${job.condition} AND ${isGrantableSchema(context)}`,
     `format(CASE o.relkind WHEN 'S' THEN ${toText(job.onSequences)} ELSE ${toText(job.onTables)} END, o.name, o.nspname)`,
   )
 }
@@ -80,8 +85,8 @@ export function toRevokeAll(role: string): string {
 }
 
 /**
- * Runs the statements with the rights of the role that the query `owner` names. A cloud's master user lacks those rights,
- * and its REVOKE would do nothing but warn. A membership that it needs ends with the script.
+ * Runs the statements with the privileges of the role that the query `owner` names. A cloud's master user lacks those
+ * privileges, and its REVOKE would only warn. A membership that it needs lasts only until the end of the script.
  */
 const asOwner = (owner: string, statements: string): string => `
   DECLARE owner name := pg_get_userbyid((${owner})); acts boolean := NOT pg_has_role(owner, 'USAGE');
@@ -95,20 +100,20 @@ const asOwner = (owner: string, statements: string): string => `
   END`
 
 /**
- * Takes a right away from PUBLIC and the levels, such as `TEMP ON DATABASE shop`. Every other role that is there now gets
- * it by name first. A group of a level's user would hand it back, so only that group's other members get it.
- * `owner` is a query for the oid of the object's owner.
+ * Revokes a privilege, such as `TEMP ON DATABASE shop`, from PUBLIC and the access levels. Every other existing role
+ * is granted it by name first. A group that includes a user with an access level would give it back, so only that
+ * group's other members get it. `owner` is a query for the oid of the object's owner.
  */
-export function toClose(site: Site, right: string, owner: string): string {
-  const levelRoles = LEVELS.map((level) => site.catalog.roles[level].name)
-  const noteOf = (id: string) => `coalesce(shobj_description(${id}, 'pg_authid'), '')`
-  const closed = levelsOf(site).map((level) => identifier(site.catalog.roles[level].name))
+export function toRevokeFromPublic(context: DatabaseContext, privilege: string, owner: string): string {
+  const levelRoles = LEVELS.map((level) => context.catalog.roles[level].name)
+  const markerOf = (id: string) => `coalesce(shobj_description(${id}, 'pg_authid'), '')`
+  const closed = levelsOf(context).map((level) => identifier(context.catalog.roles[level].name))
   const close = `DECLARE keeper name; BEGIN
     FOR keeper IN SELECT rolname FROM pg_roles r WHERE NOT rolsuper AND rolname !~ '^pg_'
-      AND ${noteOf('r.oid')} !~ '"memberOf"|"identity"|"is":"(read|write|notes)"'
+      AND ${markerOf('r.oid')} !~ '"memberOf"|"identity"|"is":"(read|write|notes)"'
       AND NOT EXISTS (SELECT FROM pg_auth_members WHERE pg_get_userbyid(roleid) IN (${levelRoles.map(literal).join(', ')})
-        AND ${noteOf('member')} ~ '"memberOf"' AND pg_has_role(member, r.oid, 'USAGE'))
-    LOOP EXECUTE ${literal(`GRANT ${right} TO `)} || quote_ident(keeper); END LOOP;
-    REVOKE ${right} FROM ${['PUBLIC', ...closed].join(', ')}; END;`
+        AND ${markerOf('member')} ~ '"memberOf"' AND pg_has_role(member, r.oid, 'USAGE'))
+    LOOP EXECUTE ${literal(`GRANT ${privilege} TO `)} || quote_ident(keeper); END LOOP;
+    REVOKE ${privilege} FROM ${['PUBLIC', ...closed].join(', ')}; END;`
   return toScript(asOwner(owner, close))
 }

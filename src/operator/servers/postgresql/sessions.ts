@@ -42,7 +42,7 @@ export function sessionCalls(query: Query) {
       const starting = await query<Peer>(STARTING)
       return [...starting, ...(await query<Peer>(KNOWN))]
     },
-    async endSessions(ids) {
+    async terminateSessions(ids) {
       await query('SELECT pg_terminate_backend(pid) FROM unnest($1::int[]) pid', [ids])
     },
     async tryMutex(name) {

@@ -1,19 +1,20 @@
-/** The roles from whose objects `read` and `write` get their rights. */
+/** The roles on whose objects `read` and `write` get their privileges. */
 
-import type { Login } from './admin-user.ts'
+import type { AdminUser } from './admin-user.ts'
 import { identifier } from './client.ts'
-import { LEVELS, type Level, levelsOf, type Site } from './database-context.ts'
-import { KINDS, MARK, PRIVILEGES } from './grant-statements.ts'
-import { runTogether } from './level-roles.ts'
+import { type DatabaseContext, LEVELS, type Level, levelsOf } from './database-context.ts'
+import { KINDS, MARKER_GRANT, PRIVILEGES } from './grant-statements.ts'
+import { runInTransaction } from './level-roles.ts'
 import { type Actor, adviseSet, mayActAs, runAs } from './set-role.ts'
 import { isSettled } from './source-progress.ts'
 
 export interface Source extends Actor {
   /**
-   * `released`: version 0.4.0 has granted all its objects in one transaction, and marked none. A table that lacks a grant
-   * is hidden. `administrator`: it gets no default privileges, because they would reach a later view of the catalog.
+   * `legacy`: version 0.4.0 granted all its objects in one transaction, without markers. A table that lacks a grant
+   * is hidden. `administrator`: it gets no default privileges, because they would apply to a later view of the
+   * catalog.
    */
-  readonly kind: 'ordinary' | 'released' | 'administrator'
+  readonly kind: 'ordinary' | 'legacy' | 'administrator'
   /** Those of the operator's roles that its default privileges name. */
   readonly defaultsFor: readonly string[]
   /** Those that they name for tables. */
@@ -27,27 +28,27 @@ const DEFAULTS = `
   SELECT pg_get_userbyid(defaclrole) AS source, pg_get_userbyid(grantee) AS role, bool_or(defaclobjtype = 'r') AS "hasTables"
   FROM pg_default_acl, aclexplode(defaclacl) WHERE defaclnamespace = 0 AND defaclobjtype IN ('n', 'r', 'S') GROUP BY 1, 2`
 
-export async function findSources(site: Site): Promise<readonly Source[]> {
-  const { query, catalog } = site
+export async function findSources(context: DatabaseContext): Promise<readonly Source[]> {
+  const { query, catalog } = context
   const defaults = await query<{ source: string; role: string; hasTables: boolean }>(DEFAULTS)
   const ourRoles = [...LEVELS.map((level) => catalog.roles[level].name), catalog.roles.notes.name]
 
   const sources: Source[] = []
-  for (const actor of site.actors) {
+  for (const actor of context.actors) {
     const own = defaults.filter(({ source, role }) => source === actor.name && ourRoles.includes(role))
     const defaultsFor = own.map(({ role }) => role)
     const tableDefaultsFor = own.filter(({ hasTables }) => hasTables).map(({ role }) => role)
-    const kind = kindOf(site, actor, defaultsFor)
+    const kind = kindOf(context, actor, defaultsFor)
     if (kind === undefined) continue
     const source = { ...actor, kind, defaultsFor, tableDefaultsFor }
-    sources.push({ ...source, isSettled: await isSettled(site, source) })
+    sources.push({ ...source, isSettled: await isSettled(context, source) })
   }
   return sources
 }
 
 /** Undefined if the role is not a source. A role that leaves `server.owners` never makes another one a source. */
 function kindOf(
-  { wish, catalog }: Site,
+  { desiredAccess, catalog }: DatabaseContext,
   actor: Actor,
   defaultsFor: readonly string[],
 ): Source['kind'] | undefined {
@@ -55,54 +56,59 @@ function kindOf(
   const levelRoles = LEVELS.map((level) => catalog.roles[level].name)
   if (levelRoles.includes(actor.name) || actor.name.startsWith('pg_')) return undefined
   const hasLevel = defaultsFor.some((role) => levelRoles.includes(role))
-  // An admin that has default privileges for a level got them from an earlier version, and stays what it was.
+  // An admin that has default privileges for an access level got them from an earlier version, and keeps its kind.
   if (actor.isAdministrative && !hasLevel) {
-    const isChosen = wish.owners.includes(actor.name) || notes.note?.adminSource === actor.name
+    const isChosen = desiredAccess.owners.includes(actor.name) || notes.marker?.adminSource === actor.name
     return isChosen ? 'administrator' : undefined
   }
   if (actor.isSuperuser) return undefined
-  return hasLevel && !defaultsFor.includes(notes.name) ? 'released' : 'ordinary'
+  return hasLevel && !defaultsFor.includes(notes.name) ? 'legacy' : 'ordinary'
 }
 
-/** Anybody who can act as a level's role can remove its default privileges, with DROP OWNED. */
-export function hasLostDefaults({ catalog }: Site, source: Source, level: Level): boolean {
-  const { name, note } = catalog.roles[level]
+/** Anybody who can act as the role of an access level can remove its default privileges, with DROP OWNED. */
+export function hasLostDefaults({ catalog }: DatabaseContext, source: Source, level: Level): boolean {
+  const { name, marker } = catalog.roles[level]
   const hasHadThem =
-    note?.grants !== 'begun' && source.kind !== 'administrator' && source.defaultsFor.length > 0
+    marker?.grants !== 'begun' && source.kind !== 'administrator' && source.defaultsFor.length > 0
   return hasHadThem && !source.tableDefaultsFor.includes(name)
 }
 
-/** Makes each source's later objects start with the levels' rights, and with the mark. */
-export async function setDefaults(site: Site, sources: readonly Source[]): Promise<void> {
-  const { query, login, catalog } = site
-  for (const source of sources.filter((each) => each.kind !== 'administrator' && mayActAs(login, each))) {
-    const ofLevels = levelsOf(site).map((level) => ({
+/** Makes each source's future objects start with the privileges of the access levels, and with the marker. */
+export async function setDefaults(context: DatabaseContext, sources: readonly Source[]): Promise<void> {
+  const { query, adminUser, catalog } = context
+  for (const source of sources.filter((each) => each.kind !== 'administrator' && mayActAs(adminUser, each))) {
+    const ofLevels = levelsOf(context).map((level) => ({
       role: catalog.roles[level].name,
       privileges: PRIVILEGES[level],
     }))
-    const mark = source.kind === 'ordinary' ? [{ role: catalog.roles.notes.name, privileges: MARK }] : []
-    const missing = [...ofLevels, ...mark].filter(({ role }) => !source.defaultsFor.includes(role))
+    const markerGrant =
+      source.kind === 'ordinary' ? [{ role: catalog.roles.notes.name, privileges: MARKER_GRANT }] : []
+    const missing = [...ofLevels, ...markerGrant].filter(({ role }) => !source.defaultsFor.includes(role))
     const statements = missing.flatMap(({ role, privileges }) =>
       KINDS.map(
         (kind) => `ALTER DEFAULT PRIVILEGES GRANT ${privileges[kind]} ON ${kind}S TO ${identifier(role)}`,
       ),
     )
-    await runTogether(query, runAs(source, statements))
-    for (const level of levelsOf(site).filter((each) => hasLostDefaults(site, source, each))) {
+    await runInTransaction(query, runAs(source, statements))
+    for (const level of levelsOf(context).filter((each) => hasLostDefaults(context, source, each))) {
       const { name } = catalog.roles[level]
-      if (missing.some(({ role }) => role === name)) site.onRepair({ username: name, change: 'Privileges' })
+      if (missing.some(({ role }) => role === name))
+        context.onRepair({ username: name, change: 'Privileges' })
     }
   }
 }
 
 /** The operator has granted nothing of this source, and may not. */
-export const isOutOfReach = (login: Login, source: Source): boolean =>
-  source.kind === 'ordinary' && source.defaultsFor.length === 0 && !mayActAs(login, source)
+export const isOutOfReach = (adminUser: AdminUser, source: Source): boolean =>
+  source.kind === 'ordinary' && source.defaultsFor.length === 0 && !mayActAs(adminUser, source)
 
-/** Nobody should give the login an administrator's role, so this leaves those out. */
-export function findMissingSet({ login, handedOut }: Site, sources: readonly Source[]): string | undefined {
-  const source = sources.find((each) => isOutOfReach(login, each) && !each.isAdministrative)
+/** Nobody should grant an administrator's role to the admin user, so this leaves those out. */
+export function findMissingSet(
+  { adminUser, assignedRoles }: DatabaseContext,
+  sources: readonly Source[],
+): string | undefined {
+  const source = sources.find((each) => isOutOfReach(adminUser, each) && !each.isAdministrative)
   if (source === undefined) return undefined
-  const advice = adviseSet(login, source, handedOut.includes(source.name))
+  const advice = adviseSet(adminUser, source, assignedRoles.includes(source.name))
   return `The operator's login may not act as ${identifier(source.name)}, so it cannot give access to the tables of that role. ${advice}`
 }

@@ -17,14 +17,14 @@ const DEFINER_FUNCTIONS = `
 export async function findStoredCode(
   query: Query,
   username: string,
-  enter: (database: string) => Promise<Client>,
+  connectTo: (database: string) => Promise<Client>,
 ): Promise<readonly StoredCode[]> {
   const found: StoredCode[] = []
   for (const { database } of await query<{ database: string }>(DATABASES_WITH_FUNCTIONS, [username])) {
     const place = `in the database ${identifier(database)}`
     let client: Client | undefined
     try {
-      client = await enter(database)
+      client = await connectTo(database)
       for (const { name } of await client.query<{ name: string }>(DEFINER_FUNCTIONS, [username])) {
         const remedy = `If you trust it, give it another owner. Otherwise run there: ${printSql([`DROP ROUTINE ${name}`])}`
         found.push({ name: `the SECURITY DEFINER function ${name} ${place}`, remedy })

@@ -2,14 +2,14 @@
 
 import { toTimestamp } from '../../../core/text.ts'
 import type { Survey } from '../connection.ts'
-import type { Login } from './admin-user.ts'
+import type { AdminUser } from './admin-user.ts'
 import { identifier, type Query } from './client.ts'
 import { printSql } from './printed-sql.ts'
 
 interface Row {
   readonly hasDatabase: boolean
   readonly standbys: number
-  readonly loginEnds: number | null
+  readonly adminValidUntil: number | null
   readonly withoutConnect: readonly string[]
 }
 
@@ -19,28 +19,28 @@ const SURVEY = `
     (SELECT count(*)::int FROM pg_stat_replication JOIN pg_stat_activity USING (pid)
       WHERE replay_lsn IS NOT NULL AND datid IS NULL) AS standbys,
     (SELECT extract(epoch FROM rolvaliduntil)::float8 * 1000 FROM pg_roles
-      WHERE rolname = session_user AND isfinite(rolvaliduntil)) AS "loginEnds",
+      WHERE rolname = session_user AND isfinite(rolvaliduntil)) AS "adminValidUntil",
     ARRAY(SELECT rolname::text FROM pg_roles r, pg_database d
       WHERE rolname IN (SELECT unnest($2::text[])) AND datname = $1 AND NOT has_database_privilege(r.oid, d.oid, 'CONNECT')
     ) AS "withoutConnect"`
 
 export async function survey(
   query: Query,
-  login: Login,
+  adminUser: AdminUser,
   database: string | undefined,
   usernames: readonly string[],
 ): Promise<Survey> {
   const [row] = await query<Row>(SURVEY, [database ?? null, usernames])
-  const { hasDatabase, standbys, loginEnds, withoutConnect } = row as Row
+  const { hasDatabase, standbys, adminValidUntil, withoutConnect } = row as Row
   return {
     isDatabaseMissing: database !== undefined && !hasDatabase,
     otherServers: standbys,
-    warnings: loginEnds === null ? [] : [warnOfDeadline(login, loginEnds)],
-    shutOut: new Map(withoutConnect.map((name) => [name, warnOfConnect(name, database ?? '')])),
+    warnings: adminValidUntil === null ? [] : [warnOfExpiry(adminUser, adminValidUntil)],
+    cannotConnect: new Map(withoutConnect.map((name) => [name, warnOfConnect(name, database ?? '')])),
   }
 }
 
-const warnOfDeadline = ({ name }: Login, ends: number): string =>
+const warnOfExpiry = ({ name }: AdminUser, ends: number): string =>
   `The password of the operator's login ends at ${toTimestamp(ends)}, and no revoke will work after that. Replace it in time, or run: ${printSql([`ALTER ROLE ${identifier(name)} VALID UNTIL 'infinity'`])}`
 
 const warnOfConnect = (username: string, database: string): string =>

@@ -1,8 +1,8 @@
 /** Finds the rules in pg_hba.conf that let a client in over TCP without a password. */
-import { Refusal } from '../errors.ts'
+import { Rejection } from '../errors.ts'
 import type { Query } from './client.ts'
 
-/** Asking without these rights would put an error into the server's log. */
+/** Querying the view without these privileges would put an error into the server's log. */
 const MAY_READ = `
   SELECT has_table_privilege('pg_catalog.pg_hba_file_rules', 'SELECT')
     AND has_function_privilege('pg_catalog.pg_hba_file_rules()', 'EXECUTE') AS "mayRead"`
@@ -13,12 +13,12 @@ const RULES = `
   WHERE auth_method = 'trust' AND type <> 'local' AND database <> '{replication}' ORDER BY line_number LIMIT 1`
 
 export async function warnOfTrust(query: Query): Promise<readonly string[]> {
-  const [rights] = await query<{ readonly mayRead: boolean }>(MAY_READ)
-  if (!rights?.mayRead) return []
+  const [privileges] = await query<{ readonly mayRead: boolean }>(MAY_READ)
+  if (!privileges?.mayRead) return []
   const rules = await query<{ readonly line: number; readonly address: string }>(RULES).catch(
     (error: unknown) => {
       // The view reads the file, which may be gone. A warning must not keep a revoke from being reported.
-      if (error instanceof Refusal) return []
+      if (error instanceof Rejection) return []
       throw error
     },
   )

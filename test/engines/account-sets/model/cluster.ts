@@ -5,8 +5,8 @@ import { sleep } from '../../../../src/core/time-limit.ts'
 import type { Access, AccountSet, AccountSetStatus } from '../../../../src/operator/account-set.ts'
 import { openDatabase } from '../../../../src/operator/connections/open-database.ts'
 import type { Endpoint } from '../../../../src/operator/database.ts'
-import { createKeeper } from '../../../../src/operator/reconcile/database-cache.ts'
-import { type Memory, runPass } from '../../../../src/operator/reconcile/reconcile.ts'
+import { createDatabaseCache } from '../../../../src/operator/reconcile/database-cache.ts'
+import { type Memory, reconcileAccountSet } from '../../../../src/operator/reconcile/reconcile.ts'
 import type { Login } from '../../../support/databases/server.ts'
 import { RESYNC_MS, secretWith } from '../../../support/in-memory/operator-world.ts'
 import { createTeamWorld, HOUR_MS } from '../../../support/in-memory/team-world.ts'
@@ -17,7 +17,7 @@ export const DATABASE = 'shop'
 export const TEAM = 'analysts'
 /** Of every password. The team's world gives its people the same. */
 const LIFETIME_MS = 8 * HOUR_MS
-const MAX_PASSES = 300
+const MAX_RECONCILES = 300
 /** A busy machine can cause these. The status then keeps its earlier rows, which say nothing about the present. */
 const TRANSIENT_REASONS = ['TimedOut', 'Unreachable']
 
@@ -28,7 +28,7 @@ export function createCluster({ engine, host, port }: Endpoint) {
   const timing = { now: () => world.services.now(), waitMs: HOUR_MS }
   const world = createTeamWorld({
     engine,
-    rights: {},
+    privileges: {},
     openDatabase: (endpoint) => openDatabase(endpoint, undefined, undefined, timing),
   })
   const server = { engine, host, port, database: DATABASE, createDatabase: true, tls: { mode: 'disable' } }
@@ -41,7 +41,7 @@ export function createCluster({ engine, host, port }: Endpoint) {
     ...createMintService(world),
     ...createBackup(world),
     ...createOperator(world),
-    setAdminUser: (login: Login) => void world.store(secretWith('admin', { ...login })),
+    setAdminUser: (adminUser: Login) => void world.store(secretWith('admin', { ...adminUser })),
   }
 }
 
@@ -129,21 +129,21 @@ function createBackup(world: World) {
 }
 
 function createOperator(world: World) {
-  const start = (): Memory => ({ keeper: createKeeper(world.services), retries: 0 })
+  const start = (): Memory => ({ databaseCache: createDatabaseCache(world.services), retries: 0 })
   let memory = start()
 
   async function restart(): Promise<void> {
-    await memory.keeper.close()
+    await memory.databaseCache.close()
     memory = start()
   }
 
   /** Makes passes, from the next resync on, until one of them leaves the status alone and nothing is on its way. */
-  async function settle(afterPass: () => Promise<void>): Promise<void> {
+  async function settle(afterReconcile: () => Promise<void>): Promise<void> {
     world.clock.aheadMs += RESYNC_MS
-    for (let count = 0; count < MAX_PASSES; count++) {
+    for (let count = 0; count < MAX_RECONCILES; count++) {
       const before = world.set().status
-      const { peopleDelay = RESYNC_MS } = await runPass(world.services, world.watched(), memory)
-      await afterPass()
+      const { peopleDelay = RESYNC_MS } = await reconcileAccountSet(world.services, world.watched(), memory)
+      await afterReconcile()
       const { status } = world.set()
       const isWorking =
         JSON.stringify(status).includes('"Pending"') ||
@@ -156,5 +156,5 @@ function createOperator(world: World) {
     }
     throw new Error(`the status does not settle: ${JSON.stringify(world.logged.slice(-3))}`)
   }
-  return { restart, settle, stop: () => memory.keeper.close() }
+  return { restart, settle, stop: () => memory.databaseCache.close() }
 }

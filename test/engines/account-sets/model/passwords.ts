@@ -1,6 +1,6 @@
 /** Remembers every password of a history, and holds a session open for each one that has worked. */
 import type { Client, DatabaseServer } from '../../../support/databases/server.ts'
-import { REFUSED } from '../kit.ts'
+import { REJECTED } from '../kit.ts'
 import type { Administrator } from './administrator.ts'
 import { DATABASE } from './cluster.ts'
 import type { Holder } from './history.ts'
@@ -45,7 +45,7 @@ export function createPasswords(server: DatabaseServer, { selectSessionUser }: A
       const client = await server.connect(username, password.text, { database: DATABASE })
       return { password, client, username }
     } catch (error) {
-      if (REFUSED.test(String(error)) || LACKS_CONNECT.test(String(error))) return undefined
+      if (REJECTED.test(String(error)) || LACKS_CONNECT.test(String(error))) return undefined
       throw error
     }
   }

@@ -19,7 +19,7 @@ export async function openPlay(kit: Kit) {
     passwords,
     outside,
     /** A `settle` calls `afterPass` after each reconciliation. */
-    take: (step: Step, afterPass: AfterPass) => take(stage, step, afterPass),
+    take: (step: Step, afterReconcile: AfterReconcile) => take(stage, step, afterReconcile),
     readState: () => readState(stage),
     tryPasswords: (holder: Holder) => tryPasswords(stage, holder),
     async close(): Promise<void> {
@@ -30,7 +30,7 @@ export async function openPlay(kit: Kit) {
   }
 }
 
-type AfterPass = () => Promise<void>
+type AfterReconcile = () => Promise<void>
 type Stage = Awaited<ReturnType<typeof createStage>>
 
 async function createStage(kit: Kit) {
@@ -88,7 +88,7 @@ async function tryPasswords(stage: Stage, holder: Holder): Promise<readonly Sess
   return sessions
 }
 
-async function take(stage: Stage, step: Step, afterPass: AfterPass): Promise<unknown> {
+async function take(stage: Stage, step: Step, afterReconcile: AfterReconcile): Promise<unknown> {
   const { cluster, passwords, server } = stage
   switch (step.do) {
     case 'mint':
@@ -136,7 +136,7 @@ async function take(stage: Stage, step: Step, afterPass: AfterPass): Promise<unk
     case 'restart the operator':
       return cluster.restart()
     case 'settle':
-      return settle(stage, afterPass)
+      return settle(stage, afterReconcile)
   }
 }
 
@@ -215,10 +215,10 @@ async function changeAdminUser(stage: Stage, to: AdminUser): Promise<void> {
 }
 
 /** The first time, the operator creates the database, and an owner its table. */
-async function settle(stage: Stage, afterPass: AfterPass): Promise<void> {
+async function settle(stage: Stage, afterReconcile: AfterReconcile): Promise<void> {
   // A restore may have brought back the Secret of an expired password.
   revokeExpired(stage)
-  await stage.cluster.settle(afterPass)
+  await stage.cluster.settle(afterReconcile)
   if (!stage.hasTable) await stage.administrator.createTable(stage.superuser)
   stage.hasTable = true
 }

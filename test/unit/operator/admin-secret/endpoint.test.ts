@@ -6,8 +6,8 @@ import type { Anything } from '../../../support/kube.ts'
 
 type Values = Readonly<Record<string, string>>
 
-const LOGIN = { username: 'admin', password: 'hunter2' }
-const PG = { ...LOGIN, host: 'pg.test' }
+const CREDENTIALS = { username: 'admin', password: 'hunter2' }
+const PG = { ...CREDENTIALS, host: 'pg.test' }
 const setOf = (server: object): Anything => ({
   metadata: { namespace: 'db', name: 'orders' },
   spec: { server: { engine: 'postgresql', adminSecret: 'admin', ...server } },
@@ -19,14 +19,20 @@ test.each<[string, Values, object, object]>([
   [
     "CloudNativePG's superuser",
     {
-      ...LOGIN,
+      ...CREDENTIALS,
       host: 'orders-rw',
       port: '5432',
       dbname: '*',
       uri: 'postgresql://admin:hunter2@orders-rw.db:5432/*',
     },
     {},
-    { ...LOGIN, host: 'orders-rw.db.svc', port: 5432, database: undefined, tls: { mode: 'verify-full' } },
+    {
+      ...CREDENTIALS,
+      host: 'orders-rw.db.svc',
+      port: 5432,
+      database: undefined,
+      tls: { mode: 'verify-full' },
+    },
   ],
   [
     "a superuser's two keys",
@@ -36,13 +42,13 @@ test.each<[string, Values, object, object]>([
   ],
   [
     'Crossplane',
-    { ...LOGIN, endpoint: 'rds.test', port: '3307' },
+    { ...CREDENTIALS, endpoint: 'rds.test', port: '3307' },
     { engine: 'mysql' },
     { host: 'rds.test', port: 3307 },
   ],
   [
     'an endpoint with a port',
-    { ...LOGIN, endpoint: 'rds.test:3307\n', database: 'app' },
+    { ...CREDENTIALS, endpoint: 'rds.test:3307\n', database: 'app' },
     {},
     { host: 'rds.test', port: 3307, database: 'app' },
   ],
@@ -112,9 +118,13 @@ test('the CA of caSecret wins, and its private key stays out', () => {
 test.each<[Values, object, string, Values?]>([
   [{ password: 'hunter2', host: 'pg.test' }, {}, 'has no user name'],
   [{ username: 'admin', host: 'pg.test' }, {}, 'has no password'],
-  [{ ...LOGIN, uri: 'hunter2' }, {}, 'has no host'],
-  [{ ...LOGIN, host: 'postgres://admin:hunter2@pg.test' }, {}, 'the host in Secret "admin" is not valid'],
-  [{ ...LOGIN, host: '/run/postgresql' }, {}, 'is not valid'],
+  [{ ...CREDENTIALS, uri: 'hunter2' }, {}, 'has no host'],
+  [
+    { ...CREDENTIALS, host: 'postgres://admin:hunter2@pg.test' },
+    {},
+    'the host in Secret "admin" is not valid',
+  ],
+  [{ ...CREDENTIALS, host: '/run/postgresql' }, {}, 'is not valid'],
   [{ ...PG, port: 'hunter2' }, {}, 'must be a number from 1 to 65535'],
   [PG, { replicas: ['ro:99999'] }, 'spec.server.replicas must be a number'],
   [PG, { adminSecretKeys: { password: 'typo' } }, 'has no key typo'],

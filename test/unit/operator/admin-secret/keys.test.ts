@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import {
   EndpointError,
   OTHER_KEYS,
-  readAdminLogin,
+  readAdminCredentials,
   SUPERUSERS,
   USUAL_KEYS,
 } from '../../../../src/operator/admin-secret/keys.ts'
@@ -11,13 +11,13 @@ import { readText } from '../../../support/pages/page.ts'
 
 type Values = Readonly<Record<string, string>>
 
-const LOGIN = { username: 'admin', password: 'hunter2', host: 'pg.test' }
-const ALL = { ...LOGIN, port: '6000', database: 'app' }
-const AS_JSON = JSON.stringify({ ...LOGIN, engine: 'postgres', port: 6000, dbname: 'app' })
+const CREDENTIALS = { username: 'admin', password: 'hunter2', host: 'pg.test' }
+const ALL = { ...CREDENTIALS, port: '6000', database: 'app' }
+const AS_JSON = JSON.stringify({ ...CREDENTIALS, engine: 'postgres', port: 6000, dbname: 'app' })
 const uriWith = (password: string, rest = '/app') => `postgresql://admin:${password}@pg.test:6000${rest}`
 
 const read = (values: Values, server = {}) =>
-  readAdminLogin(
+  readAdminCredentials(
     { engine: 'postgresql', adminSecret: 'admin', ...server },
     secretWith('admin', values),
     false,
@@ -52,7 +52,7 @@ describe('a URI', () => {
     'admin:Zk29@tcp(pg.test)/app',
     'host=pg.test password=Zk29',
   ])('is ignored beside other keys: %s', (uri) => {
-    expect(read({ ...LOGIN, uri })).toEqual(LOGIN)
+    expect(read({ ...CREDENTIALS, uri })).toEqual(CREDENTIALS)
   })
 
   test.each<[Values, object]>([
@@ -64,11 +64,11 @@ describe('a URI', () => {
     [{ uri: `${uriWith('hunter2')}\n` }, ALL],
     [{ uri: uriWith('hunter2', '/my%40app') }, { database: 'my@app' }],
     [{ uri: uriWith('hunter2', '/my@app'), password: 'hunter2' }, { database: 'my@app' }],
-    [{ ...LOGIN, uri: 'postgresql://pg.test/my@app' }, { database: 'my@app' }],
-    [{ ...LOGIN, uri: 'postgresql:///app' }, { database: 'app' }],
+    [{ ...CREDENTIALS, uri: 'postgresql://pg.test/my@app' }, { database: 'my@app' }],
+    [{ ...CREDENTIALS, uri: 'postgresql:///app' }, { database: 'app' }],
     [{ DATABASE_URL: uriWith('hunter2') }, ALL],
   ])('is read from %j', (values, expected) => {
-    expect(read(values)).toMatchObject({ ...LOGIN, ...expected })
+    expect(read(values)).toMatchObject({ ...CREDENTIALS, ...expected })
   })
 
   test.each(['12?ab=Zk29', 'a@b/c?d=Zk29'])(
@@ -127,8 +127,8 @@ describe("a superuser's Secret", () => {
     ['mariadb', { 'mariadb-password': 'other', 'mariadb-root-password': 'hunter2' }, 'root'],
     ['mariadb', { password: 'hunter2' }, 'root', { adminUser: 'root' }],
   ])('for %s, %j is the login of %s', (engine, values, username, server?) => {
-    const login = read(values, { engine, host: 'db', ...server })
-    expect(login).toMatchObject({ username, password: 'hunter2', database: undefined })
+    const credentials = read(values, { engine, host: 'db', ...server })
+    expect(credentials).toMatchObject({ username, password: 'hunter2', database: undefined })
   })
 
   test.each<[string, Values, string, object?]>([
@@ -183,12 +183,12 @@ describe("a superuser's Secret", () => {
 
 test('other keys do not change a login that the usual keys give', () => {
   const others = { PGPORT: '1', PGDATABASE: 'x', DATABASE_URL: uriWith('x'), a: AS_JSON, b: AS_JSON }
-  expect(read({ ...LOGIN, ...others })).toEqual(LOGIN)
+  expect(read({ ...CREDENTIALS, ...others })).toEqual(CREDENTIALS)
 })
 
 test('a field of the AccountSet settles keys that disagree', () => {
   const values = {
-    ...LOGIN,
+    ...CREDENTIALS,
     username: '',
     PGUSER: 'a',
     POSTGRES_USER: 'b',
@@ -201,18 +201,21 @@ test('a field of the AccountSet settles keys that disagree', () => {
 
 test.each<[Values, string, object?]>([
   [
-    { ...LOGIN, password: '', PGPASSWORD: 'hunter2', POSTGRES_PASSWORD: 'other' },
+    { ...CREDENTIALS, password: '', PGPASSWORD: 'hunter2', POSTGRES_PASSWORD: 'other' },
     'keys PGPASSWORD and POSTGRES_PASSWORD: name the right one in spec.server.adminSecretKeys.password',
   ],
   [{ a: AS_JSON, b: AS_JSON }, 'as JSON in both the keys a and b'],
   [{ secret: AS_JSON.slice(0, -1) }, 'its key secret is not valid JSON'],
-  [{ ...LOGIN, password: '' }, 'has no password: its key password is empty'],
-  [{ ...LOGIN, username: '\n' }, 'has no user name: its key username is empty'],
+  [{ ...CREDENTIALS, password: '' }, 'has no password: its key password is empty'],
+  [{ ...CREDENTIALS, username: '\n' }, 'has no user name: its key username is empty'],
   [{ username: 'admin', password: 'hunter2', privateIP: '10.0.0.1' }, 'spec.server.adminSecretKeys.host'],
-  [{ ...LOGIN, dbname: uriWith('hunter2') }, 'the database in the key dbname of Secret "admin" looks like'],
-  [{ ...LOGIN, uri: 'postgresql://pg.test/app&password=hunter2' }, 'the database in the key uri'],
   [
-    { ...LOGIN, secret: AS_JSON },
+    { ...CREDENTIALS, dbname: uriWith('hunter2') },
+    'the database in the key dbname of Secret "admin" looks like',
+  ],
+  [{ ...CREDENTIALS, uri: 'postgresql://pg.test/app&password=hunter2' }, 'the database in the key uri'],
+  [
+    { ...CREDENTIALS, secret: AS_JSON },
     'the username in the key secret',
     { adminSecretKeys: { username: 'secret' } },
   ],
@@ -228,14 +231,14 @@ test.each([
   [' hunter2', 'The key password starts or ends with white space'],
   [AS_JSON, 'The key password holds JSON'],
 ])('the password %j is sent as it is, and has a hint for a refused login', (password, hint) => {
-  const login = read({ ...LOGIN, password })
-  expect(login).toEqual({ ...LOGIN, password, passwordHint: expect.stringContaining(hint) })
-  expect(login.passwordHint).not.toContain('hunter2')
+  const credentials = read({ ...CREDENTIALS, password })
+  expect(credentials).toEqual({ ...CREDENTIALS, password, passwordHint: expect.stringContaining(hint) })
+  expect(credentials.passwordHint).not.toContain('hunter2')
 })
 
 test.each<[Values, string]>([
   [{ uri: uriWith('a%41') }, 'from the key uri, where it must be percent-encoded'],
-  [{ ...LOGIN, password: '', MYSQL_PASSWORD: 'x' }, 'from the key MYSQL_PASSWORD'],
+  [{ ...CREDENTIALS, password: '', MYSQL_PASSWORD: 'x' }, 'from the key MYSQL_PASSWORD'],
 ])('the hint for %j says where the password comes from', (values, hint) => {
   expect(read(values).passwordHint).toContain(hint)
 })

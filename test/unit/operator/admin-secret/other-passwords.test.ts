@@ -2,14 +2,14 @@ import { expect, test } from 'vitest'
 import { tryEachPassword } from '../../../../src/operator/admin-secret/other-passwords.ts'
 import type { Endpoint } from '../../../../src/operator/database.ts'
 import type { Connection } from '../../../../src/operator/servers/connection.ts'
-import { LoginLimit, Outage, WrongPassword } from '../../../../src/operator/servers/errors.ts'
+import { ConnectionLimit, Outage, WrongPassword } from '../../../../src/operator/servers/errors.ts'
 
 const ENDPOINT: Endpoint = {
   ...{ engine: 'postgresql', host: 'db', port: 5432, replicas: [], tls: { mode: 'require' } },
   ...{ username: 'postgres', password: 'a', otherPasswords: ['b'] },
 }
 const wrong = (message: string) => new WrongPassword('LoginRefused', message)
-const refused = (message: string) => new Outage('LoginRefused', message)
+const rejected = (message: string) => new Outage('LoginRefused', message)
 
 /** A server that accepts each password for which it has no error. */
 function createServer(errors: Record<string, Outage | undefined>) {
@@ -30,12 +30,12 @@ function createServer(errors: Record<string, Outage | undefined>) {
 test.each([
   [{}, 'accepted', ['a']],
   [{ a: wrong('old') }, 'accepted', ['a', 'b']],
-  [{ a: refused('access denied') }, 'accepted', ['a', 'b']],
+  [{ a: rejected('access denied') }, 'accepted', ['a', 'b']],
   [{ a: wrong('first'), b: wrong('second') }, 'first', ['a', 'b']],
-  [{ a: wrong('old'), b: refused('locked') }, 'locked', ['a', 'b']],
-  [{ a: refused('locked'), b: wrong('old') }, 'locked', ['a', 'b']],
+  [{ a: wrong('old'), b: rejected('locked') }, 'locked', ['a', 'b']],
+  [{ a: rejected('locked'), b: wrong('old') }, 'locked', ['a', 'b']],
   [{ a: new Outage('Unreachable', 'down') }, 'down', ['a']],
-  [{ a: new LoginLimit('LoginRefused', 'full') }, 'full', ['a']],
+  [{ a: new ConnectionLimit('LoginRefused', 'full') }, 'full', ['a']],
 ])(
   'only a refused login leads to the next password, and the most useful error wins: case %#',
   async (errors, answer, expected) => {

@@ -44,23 +44,23 @@ function makeSecret(random: Random, engine: Engine, password: string, port: numb
     `${engine}://127.0.0.1:${port}/app?user=mintonce&password=${written}`,
     `${engine}://127.0.0.1:${port}/app;password=${written}`,
   ])
-  const login = { username: 'mintonce', password, host: '127.0.0.1', port: String(port) }
+  const credentials = { username: 'mintonce', password, host: '127.0.0.1', port: String(port) }
   return pick<{ values: Record<string, string>; server?: object }>(random, [
     { values: { uri } },
     { values: { uri } },
-    { values: { ...login, uri } },
-    { values: { ...login, uri, password: 'a-newer-one' } },
+    { values: { ...credentials, uri } },
+    { values: { ...credentials, uri, password: 'a-newer-one' } },
     { values: { password, uri } },
     { values: { uri }, server: { host: '127.0.0.1', port } },
     { values: { DATABASE_URL: uri } },
-    { values: { secret: JSON.stringify({ ...login, uri }) } },
-    { values: { secret: JSON.stringify(login).slice(0, -1) } },
-    { values: { ...login, [pick(random, ['host', 'port', 'dbname', 'username'])]: usual } },
+    { values: { secret: JSON.stringify({ ...credentials, uri }) } },
+    { values: { secret: JSON.stringify(credentials).slice(0, -1) } },
+    { values: { ...credentials, [pick(random, ['host', 'port', 'dbname', 'username'])]: usual } },
   ])
 }
 
 /** Reads the user's name from a client's first message, and quotes it in the refusal, as the real servers do. */
-const REFUSALS: Readonly<Record<Engine, (socket: Socket) => void>> = {
+const REJECTIONS: Readonly<Record<Engine, (socket: Socket) => void>> = {
   postgresql(socket) {
     socket.once('data', (startup) => {
       const [, user] = startup.subarray(8).toString().split('\0')
@@ -87,8 +87,8 @@ const REFUSALS: Readonly<Record<Engine, (socket: Socket) => void>> = {
   },
 }
 
-async function startRefusingServer(engine: Engine): Promise<number> {
-  const server = createServer((socket) => REFUSALS[engine](socket.on('error', () => undefined)))
+async function startRejectingServer(engine: Engine): Promise<number> {
+  const server = createServer((socket) => REJECTIONS[engine](socket.on('error', () => undefined)))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => void server.close())
   return (server.address() as AddressInfo).port
@@ -141,7 +141,7 @@ test.each<Engine>(['postgresql', 'mysql'])(
   { timeout: sized({ usual: 600_000, soak: 3_000_000 }) },
   async (engine) => {
     const random = seeded(SEED + engine.length)
-    const port = await startRefusingServer(engine)
+    const port = await startRejectingServer(engine)
     const cluster = await syncCluster()
     const leaks: string[] = []
     const everything: string[] = []
@@ -153,7 +153,7 @@ test.each<Engine>(['postgresql', 'mysql'])(
       world.store(secretWith('admin', values))
       world.edit({ server: { engine, adminSecret: 'admin', tls: { mode: 'disable' }, ...server } })
       connectTo(world, port)
-      await world.pass()
+      await world.reconcile()
 
       const linesBefore = cluster.logged.length
       const responses = await askFunction(cluster, `run-${run}`, world)

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { openDatabase } from '../../../../src/operator/connections/open-database.ts'
-import type { Endpoint, WantedUser } from '../../../../src/operator/database.ts'
+import type { DesiredUser, Endpoint } from '../../../../src/operator/database.ts'
 import type { Change, Connection } from '../../../../src/operator/servers/connection.ts'
 import { CONNECT_MS } from '../../../../src/operator/servers/connection.ts'
 import { serverInMemory } from '../server.ts'
@@ -49,7 +49,7 @@ test('a PostgreSQL without TLS gets no password', async () => {
 })
 
 describe('with a connection in memory', () => {
-  const wanted = (reread: WantedUser['reread']): WantedUser => ({
+  const desired = (reread: DesiredUser['reread']): DesiredUser => ({
     ...{ username: 'jane', password: { is: 'notIssued' }, secretVersion: '1', countsSessions: false, reread },
   })
 
@@ -73,7 +73,7 @@ describe('with a connection in memory', () => {
     ['cannot be read', () => Promise.reject(new Error(PASSWORD))],
   ])('nothing is written for a Secret that %s', async (_, reread) => {
     const { calls, database } = open()
-    const answer = await database.converge('o', [wanted(reread)])
+    const answer = await database.converge('o', [desired(reread)])
     expect(answer).toMatchObject({ results: [{ state: 'Pending', secretVersion: '1' }] })
     expect(JSON.stringify(answer)).not.toContain(PASSWORD)
     expect(calls).toEqual(['take', 'release'])
@@ -81,21 +81,21 @@ describe('with a connection in memory', () => {
 
   test('two passes do not share the lock of one connection, and close waits for them', async () => {
     const { calls, database } = open()
-    const pass = () => database.converge('o', [wanted(async () => undefined)])
-    await Promise.all([pass(), pass(), database.close()])
+    const reconcile = () => database.converge('o', [desired(async () => undefined)])
+    await Promise.all([reconcile(), reconcile(), database.close()])
     expect(calls).toEqual(['take', 'release', 'take', 'release', 'close'])
   })
 
   test('a write that has no effect is not reported as applied', async () => {
-    const user = wanted(async () => user)
+    const user = desired(async () => user)
     expect(await open().database.converge('o', [user])).toMatchObject({ results: [{ state: 'Pending' }] })
   })
 
   test('a grant that has no effect is reported', async () => {
-    const note = { owner: 'o', rights: [{ memberOf: 'app' }] }
-    const found = { isLocked: true, note, actsAs: [], rights: [] }
+    const marker = { owner: 'o', rights: [{ memberOf: 'app' }] }
+    const found = { isLocked: true, marker, actsAs: [], privileges: [] }
     const { database } = open({ findUsers: async () => new Map([['jane', found]]) })
-    const user: WantedUser = { ...wanted(async () => user), memberOf: ['app'] }
+    const user: DesiredUser = { ...desired(async () => user), memberOf: ['app'] }
     expect(await database.converge('o', [user])).toMatchObject({
       results: [{ state: 'Failed', message: expect.stringContaining('does not show it') }],
     })

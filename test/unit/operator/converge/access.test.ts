@@ -1,29 +1,34 @@
 /** When the operator prepares a database, and what a user has meanwhile. test/engines/account-sets has the SQL. */
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { openDatabase } from '../../../../src/operator/connections/open-database.ts'
-import { LOOK_AGAIN_MS } from '../../../../src/operator/converge/preparation.ts'
-import type { Converged, Endpoint, Occasion, WantedUser } from '../../../../src/operator/database.ts'
+import { RECHECK_INTERVAL_MS } from '../../../../src/operator/converge/preparation.ts'
+import type { Converged, DesiredUser, Endpoint, ReconcileOptions } from '../../../../src/operator/database.ts'
 import {
   type FoundAccess,
   type LevelReports,
   OWN_DATABASES,
 } from '../../../../src/operator/servers/access.ts'
-import { Outage, Refusal } from '../../../../src/operator/servers/errors.ts'
-import { readNote, writeDatabaseNote } from '../../../../src/operator/servers/ownership-marker.ts'
+import { Outage, Rejection } from '../../../../src/operator/servers/errors.ts'
+import { readMarker, writeDatabaseMarker } from '../../../../src/operator/servers/ownership-marker.ts'
 import { roleNameOf } from '../../../../src/operator/servers/postgresql/level-roles.ts'
 import { readText } from '../../../support/pages/page.ts'
 import { OWNER, serverInMemory } from '../server.ts'
 
 const NOT_READY = { isReady: false }
-const READ = { isReady: true, rights: { memberOf: ['shop_read'] } }
-const HURRY = { hurry: AbortSignal.abort() }
+const READ = { isReady: true, privileges: { memberOf: ['shop_read'] } }
+const STOP_WAITING = { stopWaiting: AbortSignal.abort() }
 const REVOKED = { password: { is: 'revoked', id: 'r1' } } as const
 
 /** The user jane has a session, and the role `old` from the operator. */
 function createShop(changes: Partial<Endpoint> = {}, waitMs = 600_000) {
   const server = serverInMemory(['jane'])
-  const rights = [{ memberOf: 'old' }]
-  server.users.set('jane', { isLocked: false, note: { owner: OWNER, rights }, actsAs: [], rights })
+  const privileges = [{ memberOf: 'old' }]
+  server.users.set('jane', {
+    isLocked: false,
+    marker: { owner: OWNER, rights: privileges },
+    actsAs: [],
+    privileges,
+  })
   const shop = {
     server,
     now: 0,
@@ -38,14 +43,14 @@ function createShop(changes: Partial<Endpoint> = {}, waitMs = 600_000) {
       shop.prepare = () => new Promise(() => undefined)
     },
     looks: () => shop.calls.filter((call) => call === 'prepare').length,
-    rights: () => server.users.get('jane')?.rights,
-    async pass(spec: Partial<WantedUser>, occasion?: Occasion) {
-      const user: WantedUser = {
+    privileges: () => server.users.get('jane')?.privileges,
+    async reconcile(spec: Partial<DesiredUser>, options?: ReconcileOptions) {
+      const user: DesiredUser = {
         ...{ username: 'jane', password: { is: 'notIssued' }, secretVersion: '1', countsSessions: false },
         reread: async () => user,
         ...spec,
       }
-      return ((await database.converge(OWNER, [user], [], occasion)) as Converged).results[0]
+      return ((await database.converge(OWNER, [user], [], options)) as Converged).results[0]
     },
     close: () => database.close(),
   }
@@ -64,8 +69,8 @@ function createShop(changes: Partial<Endpoint> = {}, waitMs = 600_000) {
     async change(username, step) {
       await change(username, step)
       const user = server.users.get(username)
-      if (user && 'rights' in step)
-        server.users.set(username, { ...user, rights: step.do === 'grant' ? step.rights : [] })
+      if (user && 'privileges' in step)
+        server.users.set(username, { ...user, privileges: step.do === 'grant' ? step.privileges : [] })
     },
   }
   const endpoint: Endpoint = {
@@ -82,7 +87,7 @@ function createShop(changes: Partial<Endpoint> = {}, waitMs = 600_000) {
 
 test('an AccountSet without the new fields asks nothing about them', async () => {
   const shop = createShop()
-  expect(await shop.pass({ memberOf: ['old'] })).toMatchObject({ state: 'Applied' })
+  expect(await shop.reconcile({ memberOf: ['old'] })).toMatchObject({ state: 'Applied' })
   expect(shop.calls).toEqual([])
 })
 
@@ -92,11 +97,11 @@ describe('the operator looks into the database', () => {
     shop.levels = { ...shop.levels, read: READ }
     const looksAfter = async (milliseconds: number, generation: number) => {
       shop.now += milliseconds
-      await shop.pass({ access: 'read' }, { generation })
+      await shop.reconcile({ access: 'read' }, { generation })
       return shop.looks()
     }
     expect(await looksAfter(0, 1)).toBe(1)
-    expect(await looksAfter(LOOK_AGAIN_MS - 1, 1)).toBe(1)
+    expect(await looksAfter(RECHECK_INTERVAL_MS - 1, 1)).toBe(1)
     expect(await looksAfter(1, 1)).toBe(2)
     expect(await looksAfter(0, 2)).toBe(3)
   })
@@ -104,8 +109,8 @@ describe('the operator looks into the database', () => {
   test('in each pass while something fails', async () => {
     const shop = createShop()
     shop.prepare = async () => ({ owner: { failure: 'Run this.', warnings: [] } })
-    await shop.pass({ access: 'owner' })
-    expect(await shop.pass({ access: 'owner' })).toMatchObject({ state: 'Failed', message: 'Run this.' })
+    await shop.reconcile({ access: 'owner' })
+    expect(await shop.reconcile({ access: 'owner' })).toMatchObject({ state: 'Failed', message: 'Run this.' })
     expect(shop.looks()).toBe(2)
   })
 })
@@ -114,8 +119,10 @@ describe('while a preparation hangs', () => {
   test('a revoke is applied, no second preparation starts, and close ends it', async () => {
     const shop = createShop({ createDatabase: true })
     shop.hang()
-    expect(await shop.pass({ access: 'read' }, HURRY)).toMatchObject({ state: 'Pending' })
-    expect(await shop.pass({ access: 'read', ...REVOKED }, HURRY)).toMatchObject({ state: 'Applied' })
+    expect(await shop.reconcile({ access: 'read' }, STOP_WAITING)).toMatchObject({ state: 'Pending' })
+    expect(await shop.reconcile({ access: 'read', ...REVOKED }, STOP_WAITING)).toMatchObject({
+      state: 'Applied',
+    })
     expect([shop.server.users.get('jane')?.isLocked, shop.server.sessions]).toEqual([true, []])
     await shop.close()
     expect(shop.signals.map((signal) => signal.aborted)).toEqual([true])
@@ -125,7 +132,7 @@ describe('while a preparation hangs', () => {
     const shop = createShop()
     const outdated = new AbortController()
     shop.prepare = () => new Promise(() => setTimeout(() => outdated.abort()))
-    expect(await shop.pass({ access: 'read' }, { hurry: outdated.signal })).toMatchObject({
+    expect(await shop.reconcile({ access: 'read' }, { stopWaiting: outdated.signal })).toMatchObject({
       state: 'Pending',
     })
   })
@@ -133,16 +140,18 @@ describe('while a preparation hangs', () => {
   test('a pass waits only for a while, and the user keeps its rights', async () => {
     const shop = createShop({}, 1)
     shop.hang()
-    expect(await shop.pass({ access: 'read' })).toMatchObject({ state: 'Pending' })
-    expect(shop.rights()).toEqual([{ memberOf: 'old' }])
+    expect(await shop.reconcile({ access: 'read' })).toMatchObject({ state: 'Pending' })
+    expect(shop.privileges()).toEqual([{ memberOf: 'old' }])
   })
 
   test('a level that is ready is applied, beside the roles in memberOf', async () => {
     const shop = createShop()
     shop.hang()
     shop.levels = { ...shop.levels, read: READ }
-    expect(await shop.pass({ access: 'read', memberOf: ['more'] }, HURRY)).toMatchObject({ state: 'Applied' })
-    expect(shop.rights()).toEqual([{ memberOf: 'shop_read' }, { memberOf: 'more' }])
+    expect(await shop.reconcile({ access: 'read', memberOf: ['more'] }, STOP_WAITING)).toMatchObject({
+      state: 'Applied',
+    })
+    expect(shop.privileges()).toEqual([{ memberOf: 'shop_read' }, { memberOf: 'more' }])
   })
 })
 
@@ -153,36 +162,36 @@ test('a preparation starts only after the revokes of its pass', async () => {
     sessions = [...shop.server.sessions]
     return {}
   }
-  await shop.pass({ access: 'read', ...REVOKED })
+  await shop.reconcile({ access: 'read', ...REVOKED })
   expect(sessions).toEqual([])
 })
 
 test.each([
   ['read', []],
   ['owner', [{ memberOf: 'old' }]],
-] as const)('after a preparation for %s has failed, the user has %j', async (access, rights) => {
+] as const)('after a preparation for %s has failed, the user has %j', async (access, privileges) => {
   const shop = createShop()
   shop.prepare = () => Promise.reject(new Outage('LoginRefused', 'Shut out.'))
-  expect(await shop.pass({ access })).toMatchObject({
+  expect(await shop.reconcile({ access })).toMatchObject({
     state: 'Pending',
     message: expect.stringContaining('Shut out.'),
   })
-  expect(shop.rights()).toEqual(rights)
+  expect(shop.privileges()).toEqual(privileges)
 })
 
 test('the message of an unexpected error is not shown', async () => {
   const shop = createShop()
   shop.prepare = () => Promise.reject(new TypeError('hunter2'))
-  const { message } = (await shop.pass({ access: 'read' })) ?? {}
+  const { message } = (await shop.reconcile({ access: 'read' })) ?? {}
   expect(message).toContain('TypeError')
   expect(message).not.toContain('hunter2')
 })
 
 test('a revoke goes on if the server refuses to show the levels', async () => {
   const shop = createShop()
-  const findAccess = () => Promise.reject(new Refusal('Failed', 'Not for you.'))
+  const findAccess = () => Promise.reject(new Rejection('Failed', 'Not for you.'))
   shop.server.overrides = { ...shop.server.overrides, findAccess }
-  expect(await shop.pass({ access: 'read', ...REVOKED })).toMatchObject({
+  expect(await shop.reconcile({ access: 'read', ...REVOKED })).toMatchObject({
     state: 'Applied',
     warnings: ['Not for you.'],
   })
@@ -207,7 +216,7 @@ describe("a server's own databases", () => {
         [{}, { access: 'owner' }],
       ] as const) {
         const shop = createShop({ database, ...changes })
-        expect(await shop.pass(spec)).toMatchObject({
+        expect(await shop.reconcile(spec)).toMatchObject({
           state: 'Failed',
           message: expect.stringContaining('server.database'),
         })
@@ -217,7 +226,7 @@ describe("a server's own databases", () => {
   )
 
   test.each(['postgres', 'templates', 'my_schema', 'system'])('%s is not one of them', async (database) => {
-    expect(await createShop({ database }).pass({ access: 'read' })).toMatchObject({ state: 'Applied' })
+    expect(await createShop({ database }).reconcile({ access: 'read' })).toMatchObject({ state: 'Applied' })
   })
 
   test('the CRD refuses the same names', async () => {
@@ -232,5 +241,5 @@ test("a role's name is stored data, so it never changes", () => {
 })
 
 test("a database's note is not a user's note", () => {
-  expect(readNote(writeDatabaseNote({ database: 'shop', is: 'notes', ownerRole: 'app' }))).toBeUndefined()
+  expect(readMarker(writeDatabaseMarker({ database: 'shop', is: 'notes', ownerRole: 'app' }))).toBeUndefined()
 })

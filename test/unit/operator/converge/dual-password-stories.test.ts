@@ -1,9 +1,9 @@
 /** Seeded stories of one user with two passwords: mints, revokes, lost Secrets, intruders, and an operator that dies. */
 import { expect, test } from 'vitest'
 import { plan, type Step } from '../../../../src/operator/converge/plan.ts'
-import type { DualAccount, WantedPassword } from '../../../../src/operator/database.ts'
-import type { Change, Note } from '../../../../src/operator/servers/connection.ts'
-import { readNote, writeNote } from '../../../../src/operator/servers/ownership-marker.ts'
+import type { DesiredPassword, DualAccount } from '../../../../src/operator/database.ts'
+import type { Change, OwnershipMarker } from '../../../../src/operator/servers/connection.ts'
+import { readMarker, writeMarker } from '../../../../src/operator/servers/ownership-marker.ts'
 import { seeded } from '../../../support/fuzz/http.ts'
 import { sized } from '../../../support/soak.ts'
 
@@ -22,7 +22,7 @@ function createStory(isAdopted: boolean) {
   const server = {
     verifiers: byHand ? [byHand] : [],
     isLocked: !isAdopted,
-    note: { owner } as Note,
+    marker: { owner } as OwnershipMarker,
     sessions: new Set<number>(),
   }
   const accounts = [unissued('a'), unissued('b')]
@@ -36,10 +36,10 @@ function createStory(isAdopted: boolean) {
       return [
         ...statementsOf(step.removal),
         () => server.sessions.clear(),
-        ...statementsOf({ do: 'note', note: step.finished }),
+        ...statementsOf({ do: 'writeMarker', marker: step.finished }),
       ]
     const store =
-      'note' in step ? [() => Object.assign(server, { note: readNote(writeNote(step.note)) })] : []
+      'marker' in step ? [() => Object.assign(server, { marker: readMarker(writeMarker(step.marker)) })] : []
     return [...store, () => Object.assign(server, effectOf(step))]
   }
 
@@ -49,8 +49,8 @@ function createStory(isAdopted: boolean) {
       const { steps } = plan({
         server: { engine: 'mariadb' },
         owner,
-        wanted: { username: 'blog', password: { is: 'dual', accounts } },
-        found: { ...server, verifiers: server.verifiers.toSorted(), actsAs: [], rights: [] },
+        desired: { username: 'blog', password: { is: 'dual', accounts } },
+        found: { ...server, verifiers: server.verifiers.toSorted(), actsAs: [], privileges: [] },
         hasSessions: server.sessions.size > 0,
       })
       if (steps.length === 0) return true
@@ -61,7 +61,7 @@ function createStory(isAdopted: boolean) {
     }
   }
 
-  function write(index: number, password: WantedPassword, more: Partial<DualAccount> = {}): void {
+  function write(index: number, password: DesiredPassword, more: Partial<DualAccount> = {}): void {
     accounts[index] = { ...(accounts[index] as DualAccount), password, ...more }
     working[index] = password.is === 'live' ? password.verifier : undefined
   }

@@ -1,9 +1,9 @@
 /** The calls before a mint's statement, and what must happen first. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { openDatabase } from '../../../../src/operator/connections/open-database.ts'
-import type { Endpoint, WantedPassword, WantedUser } from '../../../../src/operator/database.ts'
+import type { DesiredPassword, DesiredUser, Endpoint } from '../../../../src/operator/database.ts'
 import type { Connection, MutexAnswer } from '../../../../src/operator/servers/connection.ts'
-import { Outage, Refusal } from '../../../../src/operator/servers/errors.ts'
+import { Outage, Rejection } from '../../../../src/operator/servers/errors.ts'
 import { readyTeam } from '../reconcile/teams/place.ts'
 import { OWNER, serverInMemory } from '../server.ts'
 
@@ -15,10 +15,10 @@ const ENDPOINT: Endpoint = {
   ...{ tls: { mode: 'disable' }, replicas: [] },
 }
 
-const holding = (password: WantedPassword) => async () => ({ password, secretVersion: '2' })
+const holding = (password: DesiredPassword) => async () => ({ password, secretVersion: '2' })
 const never = () => new Promise<never>(() => undefined)
 
-function user(username: string, password: WantedPassword, more: Partial<WantedUser> = {}): WantedUser {
+function user(username: string, password: DesiredPassword, more: Partial<DesiredUser> = {}): DesiredUser {
   return { username, password, secretVersion: '1', countsSessions: false, reread: holding(password), ...more }
 }
 
@@ -37,7 +37,7 @@ function open(overrides: Partial<Connection> = {}) {
     },
   }
   const { converge } = openDatabase(ENDPOINT, async () => new Proxy(server.connect(), record))
-  const mint = (jane: Partial<WantedUser> = {}, ...others: WantedUser[]) =>
+  const mint = (jane: Partial<DesiredUser> = {}, ...others: DesiredUser[]) =>
     converge(OWNER, [user('jane', MINTED, jane), ...others])
   return { server, calls, mint }
 }
@@ -69,26 +69,29 @@ describe('the watch is behind', () => {
     const { server, mint } = open()
     const answer = await mint({ reread: holding({ ...MINTED, id: 'p3' }) })
     expect(answer).toMatchObject({ results: [{ state: 'Applied', secretVersion: '2' }] })
-    expect([server.writes, server.users.get('jane')?.note?.passwordId]).toEqual([['setPassword jane'], 'p3'])
+    expect([server.writes, server.users.get('jane')?.marker?.passwordId]).toEqual([
+      ['setPassword jane'],
+      'p3',
+    ])
   })
 
-  test.each<[string, WantedPassword, string[]]>([
+  test.each<[string, DesiredPassword, string[]]>([
     ['a revoke', REVOKED, []],
     ['a revoke and a mint', { ...MINTED, id: 'p3', lastRevokeId: 'r1' }, ['setPassword jane']],
   ])('after %s, the user is locked first', async (_, password, last) => {
     const { server, mint } = open()
     await mint({ reread: holding(password) })
-    expect(server.writes).toEqual(['lock jane', 'removePassword jane', 'note jane', ...last])
+    expect(server.writes).toEqual(['lock jane', 'removePassword jane', 'writeMarker jane', ...last])
   })
 })
 
-test.each<[string, Partial<Connection>, Partial<WantedUser>]>([
+test.each<[string, Partial<Connection>, Partial<DesiredUser>]>([
   ['the server is read-only', { requireWritable: () => Promise.reject(new Outage('ReadOnly', '')) }, {}],
-  ['the login could not revoke', { checkLogin: () => Promise.reject(new Outage('NotPrepared', '')) }, {}],
+  ['the login could not revoke', { checkAdminUser: () => Promise.reject(new Outage('NotPrepared', '')) }, {}],
   ['another operator has the mutex', { tryMutex: async () => ({ is: 'held' }) }, {}],
   [
     'the user belongs to somebody else',
-    { findUsers: async () => new Map([['jane', { isLocked: false, actsAs: [], rights: [] }]]) },
+    { findUsers: async () => new Map([['jane', { isLocked: false, actsAs: [], privileges: [] }]]) },
     {},
   ],
   ['the Secret is gone', {}, { reread: async () => undefined }],
@@ -119,11 +122,11 @@ test('where there is no mutex, the Secret is read again after the write', async 
 test('a revoked user that can log in again is locked first', async () => {
   const { server, mint } = open()
   await mint({}, user('joe', REVOKED))
-  expect(server.writes).toEqual(['lock joe', 'removePassword joe', 'note joe', 'setPassword jane'])
+  expect(server.writes).toEqual(['lock joe', 'removePassword joe', 'writeMarker joe', 'setPassword jane'])
 })
 
 test('a revoke that the mint has followed locks the user even if the login lacks another right', async () => {
-  const { server, mint } = open({ checkLogin: () => Promise.reject(new Outage('NotPrepared', '')) })
+  const { server, mint } = open({ checkAdminUser: () => Promise.reject(new Outage('NotPrepared', '')) })
   const password = { ...MINTED, lastRevokeId: 'r1' }
   await mint({ password, reread: holding(password) })
   expect(server.writes).toEqual(['lock jane'])
@@ -132,11 +135,11 @@ test('a revoke that the mint has followed locks the user even if the login lacks
 test('the rights come before the password', async () => {
   const { server, mint } = open()
   await mint({ memberOf: ['readers'] })
-  expect(server.writes).toEqual(['note jane', 'grant jane', 'setPassword jane'])
+  expect(server.writes).toEqual(['writeMarker jane', 'grant jane', 'setPassword jane'])
 })
 
 test("a refused statement is the user's failure, and not the server's", async () => {
-  const { mint } = open({ change: () => Promise.reject(new Refusal('Failed', 'too weak')) })
+  const { mint } = open({ change: () => Promise.reject(new Rejection('Failed', 'too weak')) })
   expect(await mint()).toMatchObject({ results: [{ state: 'Failed', message: 'too weak' }] })
 })
 
@@ -150,7 +153,7 @@ test("a team adds no call before an account's statement", async () => {
   const secret = world.secret('jane')
   world.store({ ...secret, data: { ...secret.data, password: btoa(verifier) } })
   world.db.calls.length = 0
-  await world.pass()
+  await world.reconcile()
   expect(world.db.calls.slice(0, 6)).toEqual([
     'requireWritable',
     'findUsers',

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { plan, type Situation } from '../../../../src/operator/converge/plan.ts'
-import type { FoundUser, Note } from '../../../../src/operator/servers/connection.ts'
+import { type PlanInput, plan } from '../../../../src/operator/converge/plan.ts'
+import type { FoundUser, OwnershipMarker } from '../../../../src/operator/servers/connection.ts'
 
 const owner = 'db/orders'
 const SCRAM = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`
@@ -13,34 +13,34 @@ const live = { is: 'live', id: 'p1', verifier: SCRAM } as const
 const MARIADB = { engine: 'mariadb', database: 'shop' } as const
 const onMariadb = { ...live, verifier: NATIVE }
 
-const user = (note: Partial<Note> | undefined, more: Partial<FoundUser> = {}): FoundUser => ({
-  ...{ isLocked: false, validUntil: NEVER, actsAs: [], rights: [], ...more },
-  note: note && { owner, ...note },
+const user = (marker: Partial<OwnershipMarker> | undefined, more: Partial<FoundUser> = {}): FoundUser => ({
+  ...{ isLocked: false, validUntil: NEVER, actsAs: [], privileges: [], ...more },
+  marker: marker && { owner, ...marker },
 })
-const locked = (note: Partial<Note> = {}) => user(note, { isLocked: true })
-const serving = (note: Partial<Note> = {}, more: Partial<FoundUser> = {}) =>
-  user({ passwordId: 'p1', ...note }, more)
+const locked = (marker: Partial<OwnershipMarker> = {}) => user(marker, { isLocked: true })
+const serving = (marker: Partial<OwnershipMarker> = {}, more: Partial<FoundUser> = {}) =>
+  user({ passwordId: 'p1', ...marker }, more)
 const foreign = user(undefined)
 const app = { memberOf: 'app' }
 const select = { privilege: 'SELECT', database: 'shop' }
-const asApp = { rights: [app], actsAs: [{ role: 'app' }] }
-const notedApp = { role: 'app', rights: [app] }
+const asApp = { privileges: [app], actsAs: [{ role: 'app' }] }
+const recordedApp = { role: 'app', rights: [app] }
 
-type Wanted = Partial<Situation['wanted']>
-const planFor = (wanted: Wanted, found: FoundUser | undefined, more: Partial<Situation> = {}) =>
+type Desired = Partial<PlanInput['desired']>
+const planFor = (desired: Desired, found: FoundUser | undefined, more: Partial<PlanInput> = {}) =>
   plan({
     ...{ server: { engine: 'postgresql' }, owner, hasSessions: false, found, ...more },
-    wanted: { username: 'jane', password: live, ...wanted },
+    desired: { username: 'jane', password: live, ...desired },
   })
 
 const FINISH = 'finishRevoke'
 const REVOKE = `lock ${FINISH}`
 type Row = [
   name: string,
-  wanted: Wanted,
+  desired: Desired,
   found: FoundUser | undefined,
   expected: string,
-  more?: Partial<Situation>,
+  more?: Partial<PlanInput>,
 ]
 
 // biome-ignore format: a table
@@ -67,7 +67,7 @@ const STEPS: readonly Row[] = [
   ['an interrupted revoke', { password: revoked }, locked(), FINISH],
   ['a second revoke', { password: revoked }, locked({ revokeId: 'r0' }), FINISH],
   ['revoked, but unlocked by hand', { password: revoked }, user({ revokeId: 'r1' }), REVOKE],
-  ['revoked, but with a session at another host', { password: revoked }, user({ revokeId: 'r1' }, { isLocked: true, unfit: 'otherHost' }), FINISH, { hasSessions: true }],
+  ['revoked, but with a session at another host', { password: revoked }, user({ revokeId: 'r1' }, { isLocked: true, ineligibility: 'otherHost' }), FINISH, { hasSessions: true }],
   ['revoked, but with a session', { password: revoked }, locked({ revokeId: 'r1' }), FINISH, { hasSessions: true }],
   ['a revoke does not wait for rights', { password: revoked, role: 'app', privileges: ['X'] }, serving(), REVOKE],
   ['a revoked user gets no rights', { password: revoked, role: 'app' }, locked({ revokeId: 'r1' }), ''],
@@ -77,49 +77,49 @@ const STEPS: readonly Row[] = [
   ['a revoke that is older than the applied password', { password: { ...live, lastRevokeId: 'r1' } }, serving(), ''],
   ['a history that has lost its revoke', {}, serving({ passwordId: 'p0', revokeId: 'r1' }), 'setPassword'],
 
-  ['a revoke of an own user that has become a superuser', { password: revoked }, serving({}, { unfit: 'superuser' }), REVOKE],
-  ['a revoke of an own user whose name is also at another host', { password: revoked }, serving({}, { unfit: 'otherHost' }), REVOKE],
-  ['a revoke and a mint of such a user', { password: { ...live, lastRevokeId: 'r1' } }, serving({ passwordId: 'p0' }, { unfit: 'superuser' }), REVOKE],
-  ['removed, but now a superuser', { isRemoved: true, password: revoked }, serving({}, { unfit: 'superuser' }), REVOKE],
+  ['a revoke of an own user that has become a superuser', { password: revoked }, serving({}, { ineligibility: 'superuser' }), REVOKE],
+  ['a revoke of an own user whose name is also at another host', { password: revoked }, serving({}, { ineligibility: 'otherHost' }), REVOKE],
+  ['a revoke and a mint of such a user', { password: { ...live, lastRevokeId: 'r1' } }, serving({ passwordId: 'p0' }, { ineligibility: 'superuser' }), REVOKE],
+  ['removed, but now a superuser', { isRemoved: true, password: revoked }, serving({}, { ineligibility: 'superuser' }), REVOKE],
   ['an own user that manages users is still served', {}, serving({ passwordId: 'p0' }, { managesUsers: true }), 'setPassword'],
   ['a password that the server would expire', {}, serving({}, { hasLifetime: true }), 'removeLifetime'],
   ["an adopted user's own lifetime", { password: notIssued }, user({}, { hasLifetime: true }), ''],
 
-  ['adopt', { adopt: true }, foreign, 'note'],
-  ['adopt from another AccountSet', { adopt: true }, user({ owner: 'db/other' }), 'note'],
+  ['adopt', { adopt: true }, foreign, 'writeMarker'],
+  ['adopt from another AccountSet', { adopt: true }, user({ owner: 'db/other' }), 'writeMarker'],
   ['removed', { isRemoved: true, password: revoked }, serving(), REVOKE],
   ['removed, and never created', { isRemoved: true, password: revoked }, undefined, ''],
   ['removed after a refusal', { isRemoved: true, adopt: true, password: revoked }, foreign, ''],
-  ['removed, but still served', { isRemoved: true }, serving(notedApp, asApp), ''],
+  ['removed, but still served', { isRemoved: true }, serving(recordedApp, asApp), ''],
 
-  ['a role comes before the password', { role: 'app' }, locked(), 'note grant actAs'],
-  ['a role that is set', { role: 'app', memberOf: ['app'] }, serving(notedApp, asApp), ''],
-  ['a role revoked by hand', { role: 'app' }, serving(notedApp, { ...asApp, rights: [] }), 'grant'],
-  ['another role in one database', { role: 'app' }, serving(notedApp, { ...asApp, actsAs: [{ role: 'app' }, { role: 'x', database: 'd' }] }), 'actAs'],
-  ['a role leaves the spec', {}, serving(notedApp, asApp), 'actAs takeAway note'],
-  ['a role that was never granted leaves the spec', {}, serving(notedApp), 'note'],
+  ['a role comes before the password', { role: 'app' }, locked(), 'writeMarker grant actAs'],
+  ['a role that is set', { role: 'app', memberOf: ['app'] }, serving(recordedApp, asApp), ''],
+  ['a role revoked by hand', { role: 'app' }, serving(recordedApp, { ...asApp, privileges: [] }), 'grant'],
+  ['another role in one database', { role: 'app' }, serving(recordedApp, { ...asApp, actsAs: [{ role: 'app' }, { role: 'x', database: 'd' }] }), 'actAs'],
+  ['a role leaves the spec', {}, serving(recordedApp, asApp), 'actAs revokePrivileges writeMarker'],
+  ['a role that was never granted leaves the spec', {}, serving(recordedApp), 'writeMarker'],
   ["an adopted user's own role", {}, serving({}, asApp), ''],
-  ['an inactive role', { memberOf: ['app'] }, serving({ rights: [app] }, { rights: [app], inactiveRights: [app] }), 'grant'],
-  ['refused rights do not hold up a mint', { role: 'app' }, locked(), 'setPassword', { skipsRights: true }],
+  ['an inactive role', { memberOf: ['app'] }, serving({ rights: [app] }, { privileges: [app], inactivePrivileges: [app] }), 'grant'],
+  ['refused rights do not hold up a mint', { role: 'app' }, locked(), 'setPassword', { skipsPrivileges: true }],
   ['an unknown privilege does not hold up a mint', { password: onMariadb, privileges: ['X'] }, locked(), 'setPassword', { server: MARIADB }],
-  ['a privilege in lower case', { password: onMariadb, privileges: ['select'] }, serving({ rights: [select] }, { rights: [select] }), '', { server: MARIADB }],
-  ['another database', { password: onMariadb, privileges: ['SELECT'] }, serving({ rights: [select] }, { rights: [select] }), 'takeAway note grant', { server: { ...MARIADB, database: 'new' } }],
+  ['a privilege in lower case', { password: onMariadb, privileges: ['select'] }, serving({ rights: [select] }, { privileges: [select] }), '', { server: MARIADB }],
+  ['another database', { password: onMariadb, privileges: ['SELECT'] }, serving({ rights: [select] }, { privileges: [select] }), 'revokePrivileges writeMarker grant', { server: { ...MARIADB, database: 'new' } }],
 ]
 
 // biome-ignore format: a table
-const REFUSALS: readonly Row[] = [
+const REJECTIONS: readonly Row[] = [
   ['an existing user', {}, foreign, 'adopt: true'],
   ['a revoke of an existing user', { password: revoked }, foreign, 'adopt: true'],
   ["another AccountSet's user is not offered for adoption", {}, user({ owner: 'db/other' }), 'would lose its login'],
   ["another AccountSet's user", {}, user({ owner: 'db/other' }), 'belongs to the AccountSet db/other'],
   ['adopting back', { adopt: true }, user({ owner: 'db/other', formerOwner: owner }), 'was adopted by'],
-  ['a superuser', { adopt: true }, user(undefined, { unfit: 'superuser' }), 'can administer'],
-  ['the own login', { adopt: true }, user(undefined, { unfit: 'ownLogin' }), 'own login'],
-  ['another host', {}, serving({}, { unfit: 'otherHost' }), 'another host'],
+  ['a superuser', { adopt: true }, user(undefined, { ineligibility: 'superuser' }), 'can administer'],
+  ['the own login', { adopt: true }, user(undefined, { ineligibility: 'adminUser' }), 'own login'],
+  ['another host', {}, serving({}, { ineligibility: 'otherHost' }), 'another host'],
   ['a user that manages users', { adopt: true }, user(undefined, { managesUsers: true }), 'never adopts'],
-  ['a revoke of the own login, also with a note', { password: revoked }, serving({}, { unfit: 'ownLogin' }), 'own login'],
-  ['a mint of an own user that has become a superuser', {}, user({}, { isLocked: true, unfit: 'superuser' }), 'gives it no password'],
-  ['a finished revoke of such a user', { password: revoked }, user({ revokeId: 'r1' }, { isLocked: true, unfit: 'superuser' }), 'is locked, but it can administer'],
+  ['a revoke of the own login, also with a note', { password: revoked }, serving({}, { ineligibility: 'adminUser' }), 'own login'],
+  ['a mint of an own user that has become a superuser', {}, user({}, { isLocked: true, ineligibility: 'superuser' }), 'gives it no password'],
+  ['a finished revoke of such a user', { password: revoked }, user({ revokeId: 'r1' }, { isLocked: true, ineligibility: 'superuser' }), 'is locked, but it can administer'],
   ['a reserved name', { username: 'pg_jane' }, undefined, 'is reserved'],
   ['a malformed verifier', { password: { ...live, verifier: `${SCRAM}'` } }, locked(), 'well-formed'],
   ["another server's verifier", { password: onMariadb }, locked(), 'well-formed'],
@@ -132,26 +132,26 @@ const REFUSALS: readonly Row[] = [
 ]
 
 describe('the plan for a user', () => {
-  test.each(STEPS)('%s', (...[, wanted, found, expected, more]) => {
-    const { steps, refusal } = planFor(wanted, found, more)
+  test.each(STEPS)('%s', (...[, desired, found, expected, more]) => {
+    const { steps, rejection } = planFor(desired, found, more)
     expect(steps.map((step) => step.do).join(' ')).toBe(expected)
-    if (expected === '') expect(refusal).toBeUndefined()
+    if (expected === '') expect(rejection).toBeUndefined()
   })
 
-  test.each(REFUSALS)('refuses %s', (...[, wanted, found, expected, more]) => {
-    expect(planFor(wanted, found, more)).toMatchObject({
+  test.each(REJECTIONS)('refuses %s', (...[, desired, found, expected, more]) => {
+    expect(planFor(desired, found, more)).toMatchObject({
       steps: [],
-      refusal: expect.stringContaining(expected),
+      rejection: expect.stringContaining(expected),
     })
   })
 
   test('names a revoke in the note only after the sessions have ended', () => {
-    expect(planFor({ password: revoked }, serving({ revokeId: 'r1', ...notedApp })).steps).toEqual([
+    expect(planFor({ password: revoked }, serving({ revokeId: 'r1', ...recordedApp })).steps).toEqual([
       { do: 'lock' },
       {
         do: 'finishRevoke',
-        removal: { do: 'removePassword', note: { owner, unfinishedRevokeId: 'r1', ...notedApp } },
-        finished: { owner, revokeId: 'r1', ...notedApp },
+        removal: { do: 'removePassword', marker: { owner, unfinishedRevokeId: 'r1', ...recordedApp } },
+        finished: { owner, revokeId: 'r1', ...recordedApp },
       },
     ])
   })

@@ -4,14 +4,14 @@ import { MAX_AGE_MS } from '../../../../src/operator/connections/host-connection
 import { openDatabase } from '../../../../src/operator/connections/open-database.ts'
 import { REPLICA_WAIT_MS } from '../../../../src/operator/connections/replicas.ts'
 import type {
+  DesiredPassword,
+  DesiredUser,
   Endpoint,
   HostAndPort,
   UserResult,
-  WantedPassword,
-  WantedUser,
 } from '../../../../src/operator/database.ts'
 import type { Connection } from '../../../../src/operator/servers/connection.ts'
-import { LoginLimit, Outage, Refusal } from '../../../../src/operator/servers/errors.ts'
+import { ConnectionLimit, Outage, Rejection } from '../../../../src/operator/servers/errors.ts'
 import { OWNER, serverInMemory } from '../server.ts'
 
 const verifier = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`
@@ -23,7 +23,7 @@ const never = () => new Promise<never>(() => undefined)
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }))
 afterEach(() => void vi.useRealTimers())
 
-function user(username: string, password: WantedPassword, more: Partial<WantedUser> = {}): WantedUser {
+function user(username: string, password: DesiredPassword, more: Partial<DesiredUser> = {}): DesiredUser {
   const secret = { password, secretVersion: '1' }
   return { username, ...secret, countsSessions: false, reread: async () => secret, ...more }
 }
@@ -41,7 +41,7 @@ function open(
   const { converge } = openDatabase(endpoint, connect, async (host) => addresses[host] ?? [])
 
   /** Moves the clock until the pass has ended. */
-  async function pass(...users: WantedUser[]) {
+  async function reconcile(...users: DesiredUser[]) {
     let answer: Awaited<ReturnType<typeof converge>> | undefined
     void converge(OWNER, users).then((ended) => (answer = ended))
     const start = performance.now()
@@ -54,19 +54,26 @@ function open(
       took: performance.now() - start,
     }
   }
-  return { pass, start: (...users: WantedUser[]) => void converge(OWNER, users) }
+  return { reconcile, start: (...users: DesiredUser[]) => void converge(OWNER, users) }
 }
 
 describe('the lock comes first', () => {
   test('every revoked user is locked before any other write, and revokes finish before mints', async () => {
     const server = serverInMemory(['web', 'jane', 'joe'])
-    await open({ primary: server.connect }).pass(
+    await open({ primary: server.connect }).reconcile(
       user('web', MINTED),
       user('jane', REVOKED),
       user('joe', REVOKED),
     )
     expect(server.writes).toEqual([
-      ...['lock jane', 'lock joe', 'removePassword jane', 'note jane', 'removePassword joe', 'note joe'],
+      ...[
+        'lock jane',
+        'lock joe',
+        'removePassword jane',
+        'writeMarker jane',
+        'removePassword joe',
+        'writeMarker joe',
+      ],
       'setPassword web',
     ])
   })
@@ -94,31 +101,31 @@ describe('the lock comes first', () => {
 
   test('a login that lacks another right still locks, and sets no password', async () => {
     const server = serverInMemory(['web', 'jane'])
-    server.overrides = { checkLogin: () => Promise.reject(new Outage('NotPrepared', 'grant it')) }
-    const { problem } = await open({ primary: server.connect }).pass(
+    server.overrides = { checkAdminUser: () => Promise.reject(new Outage('NotPrepared', 'grant it')) }
+    const { problem } = await open({ primary: server.connect }).reconcile(
       user('web', MINTED),
       user('jane', REVOKED),
     )
     expect([problem?.reason, server.writes]).toEqual(['NotPrepared', ['lock jane']])
   })
 
-  test.each<[string, Partial<Connection>, WantedUser['reread']]>([
+  test.each<[string, Partial<Connection>, DesiredUser['reread']]>([
     ['the Secret says so', {}, async () => ({ password: LIVE, secretVersion: '2' })],
     ['the Secret cannot be read', {}, () => Promise.reject(new Error('down'))],
   ])('a stale watch does not lock a user that has been minted since: %s', async (_, overrides, reread) => {
     const server = Object.assign(serverInMemory(['jane']), { overrides })
-    const note = { owner: OWNER, passwordId: 'p1', revokeId: 'r1' }
-    server.users.set('jane', { isLocked: false, note, actsAs: [], rights: [] })
-    await open({ primary: server.connect }).pass(user('jane', REVOKED, { reread }))
+    const marker = { owner: OWNER, passwordId: 'p1', revokeId: 'r1' }
+    server.users.set('jane', { isLocked: false, marker, actsAs: [], privileges: [] })
+    await open({ primary: server.connect }).reconcile(user('jane', REVOKED, { reread }))
     expect([server.writes, server.sessions.length]).toEqual([[], 1])
   })
 
   test('a session that cannot be ended leaves the user locked, and the revoke unfinished', async () => {
     const server = serverInMemory(['jane'])
-    server.overrides = { endSessions: () => Promise.reject(new Refusal('Failed', 'not yours')) }
-    const { results } = await open({ primary: server.connect }).pass(user('jane', REVOKED))
+    server.overrides = { terminateSessions: () => Promise.reject(new Rejection('Failed', 'not yours')) }
+    const { results } = await open({ primary: server.connect }).reconcile(user('jane', REVOKED))
     expect(results).toMatchObject([{ state: 'Failed', message: 'not yours' }])
-    expect(server.users.get('jane')).toMatchObject({ isLocked: true, note: { unfinishedRevokeId: 'r1' } })
+    expect(server.users.get('jane')).toMatchObject({ isLocked: true, marker: { unfinishedRevokeId: 'r1' } })
   })
 })
 
@@ -133,34 +140,34 @@ describe('a new connection confirms', () => {
     ['a revoke', REVOKED],
     ['a revoke that a mint has followed', { ...MINTED, lastRevokeId: 'r1' }],
   ])('%s, on the server that the name leads to now', async (_, password) => {
-    const { blue, green, hosts, pass } = blueAndGreen()
-    await pass(user('jane', LIVE))
+    const { blue, green, hosts, reconcile } = blueAndGreen()
+    await reconcile(user('jane', LIVE))
     hosts.primary = green.connect
-    expect((await pass(user('jane', password))).results).toMatchObject([{ state: 'Applied' }])
+    expect((await reconcile(user('jane', password))).results).toMatchObject([{ state: 'Applied' }])
     expect([blue.sessions, green.sessions, green.writes[0]]).toEqual([[], [], 'lock jane'])
 
-    await pass(user('jane', password))
-    await pass(user('jane', { ...LIVE, id: 'p3', lastRevokeId: 'r1' }))
+    await reconcile(user('jane', password))
+    await reconcile(user('jane', { ...LIVE, id: 'p3', lastRevokeId: 'r1' }))
     expect(green.connections, 'once for each revoke').toEqual({ opened: 1, closed: 0 })
   })
 
   test('also a revoke that another operator has applied to the old server', async () => {
-    const { blue, green, hosts, pass } = blueAndGreen()
-    await pass(user('jane', LIVE))
-    await open({ primary: blue.connect }).pass(user('jane', REVOKED))
+    const { blue, green, hosts, reconcile } = blueAndGreen()
+    await reconcile(user('jane', LIVE))
+    await open({ primary: blue.connect }).reconcile(user('jane', REVOKED))
     hosts.primary = green.connect
-    await pass(user('jane', REVOKED))
+    await reconcile(user('jane', REVOKED))
     expect(green.users.get('jane')?.isLocked).toBe(true)
   })
 
   test('without one, the revoke is not applied, and the old connection still locks', async () => {
     const server = serverInMemory(['jane', 'joe'])
     const hosts = { primary: (): Connection | Promise<Connection> => server.connect() }
-    const { pass } = open(hosts)
-    await pass()
+    const { reconcile } = open(hosts)
+    await reconcile()
     hosts.primary = () => Promise.reject(new Outage('Unreachable', 'too many clients'))
     for (const name of ['jane', 'joe']) {
-      expect((await pass(user(name, REVOKED))).problem?.message).toContain('too many clients')
+      expect((await reconcile(user(name, REVOKED))).problem?.message).toContain('too many clients')
       expect(server.users.get(name)?.isLocked).toBe(true)
     }
   })
@@ -168,19 +175,19 @@ describe('a new connection confirms', () => {
   test('a login that may have only one connection gives up the old one', async () => {
     const server = serverInMemory(['jane'])
     const isFull = () => server.connections.opened > server.connections.closed
-    const { pass } = open({
-      primary: () => (isFull() ? Promise.reject(new LoginLimit('LoginRefused', '')) : server.connect()),
+    const { reconcile } = open({
+      primary: () => (isFull() ? Promise.reject(new ConnectionLimit('LoginRefused', '')) : server.connect()),
     })
-    await pass()
-    expect((await pass(user('jane', REVOKED))).results).toMatchObject([{ state: 'Applied' }])
+    await reconcile()
+    expect((await reconcile(user('jane', REVOKED))).results).toMatchObject([{ state: 'Applied' }])
   })
 
   test('no connection lives long, so a mint reaches the new server too', async () => {
-    const { blue, green, hosts, pass } = blueAndGreen()
-    await pass(user('jane', LIVE))
+    const { blue, green, hosts, reconcile } = blueAndGreen()
+    await reconcile(user('jane', LIVE))
     hosts.primary = green.connect
     await vi.advanceTimersByTimeAsync(MAX_AGE_MS + 1)
-    await pass(user('jane', MINTED))
+    await reconcile(user('jane', MINTED))
     expect([green.writes, blue.connections.closed]).toEqual([['setPassword jane'], 1])
   })
 })
@@ -200,38 +207,38 @@ describe('replicas', () => {
   }
 
   test('a name means all its addresses, and each server counts once', async () => {
-    const { one, two, pass } = cluster({
+    const { one, two, reconcile } = cluster({
       headless: ['10.0.0.1', '10.0.0.2', '10.0.0.9'],
       again: ['10.0.0.1'],
     })
-    const { results } = await pass(user('jane', LIVE, { countsSessions: true }))
+    const { results } = await reconcile(user('jane', LIVE, { countsSessions: true }))
     expect([results[0]?.sessions?.count, results[0]?.warnings]).toEqual([3, undefined])
-    await pass(user('jane', REVOKED))
+    await reconcile(user('jane', REVOKED))
     expect([one.sessions, two.sessions]).toEqual([[], []])
   })
 
   test('a name that leads to fewer servers than the primary knows gets a warning', async () => {
-    const { results } = await cluster({ balanced: ['10.0.0.1'] }).pass(user('jane', LIVE))
+    const { results } = await cluster({ balanced: ['10.0.0.1'] }).reconcile(user('jane', LIVE))
     expect(results[0]?.warnings).toEqual([expect.stringMatching(/knows of 2 .* leads to 1/)])
   })
 
   test('an address that has left the name loses its connection', async () => {
     const addresses = { headless: ['10.0.0.1', '10.0.0.2'] }
-    const { two, pass } = cluster(addresses)
-    await pass()
+    const { two, reconcile } = cluster(addresses)
+    await reconcile()
     addresses.headless.pop()
-    await pass()
+    await reconcile()
     expect(two.connections).toEqual({ opened: 1, closed: 1 })
   })
 
   test('a silent one delays no mint, holds up one pass, and the next ones only briefly', async () => {
-    const { primary, pass, start } = cluster({ headless: ['10.0.0.1', 'silent'] })
+    const { primary, reconcile, start } = cluster({ headless: ['10.0.0.1', 'silent'] })
     start(user('jane', MINTED))
     await vi.advanceTimersByTimeAsync(0)
     expect(primary.writes).toEqual(['setPassword jane'])
     await vi.advanceTimersByTimeAsync(REPLICA_WAIT_MS.usual)
 
-    const { results, took } = await pass(user('jane', REVOKED))
+    const { results, took } = await reconcile(user('jane', REVOKED))
     expect(results).toMatchObject([
       { state: 'Pending', message: expect.stringContaining('headless:5432 (silent)') },
     ])
@@ -249,7 +256,7 @@ describe('the mutex', () => {
     server.overrides = {
       tryMutex: async () => (holder() ? { is: 'held', by: { id: 1, silentSeconds } } : { is: 'taken' }),
     }
-    expect((await open({ primary: server.connect }).pass(user('jane', MINTED))).results).toMatchObject([
+    expect((await open({ primary: server.connect }).reconcile(user('jane', MINTED))).results).toMatchObject([
       { state },
     ])
   })
@@ -258,7 +265,7 @@ describe('the mutex', () => {
     const server = serverInMemory(['jane'])
     server.overrides = { tryMutex: async () => ({ is: 'unavailable' }) }
     const reread = async () => ({ password: server.writes.length > 0 ? REVOKED : MINTED, secretVersion: '2' })
-    await open({ primary: server.connect }).pass(user('jane', MINTED, { reread }))
+    await open({ primary: server.connect }).reconcile(user('jane', MINTED, { reread }))
     expect(server.writes.slice(0, 2)).toEqual(['setPassword jane', 'lock jane'])
   })
 })

@@ -21,7 +21,7 @@ async function worldWith(server: object, cas: Readonly<Record<string, string>>):
   const world = createWorld([JANE])
   for (const [name, ca] of Object.entries(cas)) world.store(secretWith(name, { ...ADMIN, 'ca.crt': ca }))
   world.edit({ server: { ...world.set().spec.server, ...server } })
-  await world.pass()
+  await world.reconcile()
   return world
 }
 
@@ -40,7 +40,7 @@ test.each([
   const world = await worldWith(server, cas)
   expect([world.ready().reason, tlsOf(world)]).toEqual(['Applied', expected])
   expect(JSON.stringify(world.secret('jane'))).not.toContain('PRIVATE')
-  expect(await world.pass()).toEqual([])
+  expect(await world.reconcile()).toEqual([])
 })
 
 test('a CA that changes only at its end is written again, and the password stays', async () => {
@@ -48,7 +48,7 @@ test('a CA that changes only at its end is written again, and the password stays
   const verifier = world.mint('jane')
   world.store(secretWith('pooler', { 'ca.crt': first.repeat(5) + second }))
   world.clock.aheadMs = RESYNC_MS
-  await world.pass()
+  await world.reconcile()
   expect(tlsOf(world)?.ca).toBe(first.repeat(5) + second)
   expect(world.server.passwords.get('jane')).toMatchObject({ verifier })
 })
@@ -56,7 +56,7 @@ test('a CA that changes only at its end is written again, and the password stays
 test('without clientTLS, both annotations go', async () => {
   const world = await worldWith(VERIFY, { admin: first })
   world.edit({ server: { ...world.set().spec.server, clientTLS: undefined } })
-  await world.pass()
+  await world.reconcile()
   expect(tlsOf(world)).toBeUndefined()
 })
 
@@ -77,7 +77,7 @@ test("while the CA's Secret is gone, clients keep their CA, and a revoke works",
   world.secrets.delete('pooler')
   world.clock.aheadMs = RESYNC_MS
   world.revoke('jane')
-  await world.pass()
+  await world.reconcile()
   expect([world.ready().reason, world.held(), tlsOf(world)?.ca]).toEqual([
     'AdminSecretUnusable',
     { jane: 'revoked' },

@@ -19,7 +19,7 @@ const statesOf = (world: World) =>
 test('two Secrets name one user, whose sessions nobody counts', async () => {
   const world = await readyWorld([BLOG])
   for (const account of ['blog-a', 'blog-b']) world.mint(account)
-  await world.pass()
+  await world.reconcile()
   expect(statesOf(world)).toEqual({ 'orders.blog-a': 'live', 'orders.blog-b': 'live' })
   expect(world.server.asked[0]?.countsSessions).toBe(false)
   for (const account of ['blog-a', 'blog-b']) {
@@ -33,12 +33,12 @@ test('a retirement ends no session, and does not hide the revoke before it', asy
   const world = await readyWorld([BLOG])
   world.retire('blog-a')
   world.revoke('blog-b')
-  await world.pass()
+  await world.reconcile()
   const [retired, revoked] = accountsOf(world)
   expect(retired?.fullRevokeId).toBeUndefined()
   expect(revoked?.password).toEqual({ is: 'revoked', id: revoked?.fullRevokeId })
   world.retire('blog-b')
-  await world.pass()
+  await world.reconcile()
   expect(accountsOf(world)[1]?.fullRevokeId).toBe(revoked?.fullRevokeId)
 })
 
@@ -49,7 +49,7 @@ test('an account whose Secret cannot be made again keeps its place', async () =>
   world.hooks.beforeCall = (call) => {
     if (call.startsWith('write orders.blog-a')) throw new CallError('over quota', 403)
   }
-  await world.pass()
+  await world.reconcile()
   expect(statesOf(world)).toEqual({ 'orders.blog-a': 'notIssued', 'orders.blog-b': 'live' })
 })
 
@@ -57,7 +57,7 @@ test('a user moves here from users: 1, and back, while its password works', asyn
   const world = await readyWorld([SINGLE])
   world.mint('web')
   world.edit({ accounts: [BLOG] })
-  await world.pass()
+  await world.reconcile()
   expect(statesOf(world)).toEqual({
     'orders.web': 'live',
     'orders.blog-a': 'notIssued',
@@ -65,11 +65,11 @@ test('a user moves here from users: 1, and back, while its password works', asyn
   })
   world.mint('blog-a')
   world.retire('web')
-  await world.pass()
+  await world.reconcile()
   expect(world.secret('web')).toBeUndefined()
 
   world.edit({ accounts: [SINGLE] })
-  await world.pass()
+  await world.reconcile()
   expect(statesOf(world)).toEqual({
     'orders.web': 'notIssued',
     'orders.blog-a': 'live',
@@ -82,7 +82,7 @@ test('removing an account that no Login uses ends the sessions', async () => {
   const world = await readyWorld([{ name: 'blog', username: 'wordpress', dualPassword: true }])
   world.mint('blog-a')
   world.edit({ accounts: [] })
-  await world.pass()
+  await world.reconcile()
   expect(accountsOf(world)[0]).toMatchObject({
     password: { is: 'revoked' },
     fullRevokeId: expect.any(String),
@@ -97,7 +97,7 @@ test('two entries of the list never share a user', async () => {
       { name: 'web', users: 2 },
     ],
   })
-  await world.pass()
+  await world.reconcile()
   expect(['blog-a', 'blog-b', 'web-a'].map((account) => world.user(account).state)).toEqual([
     'Applied',
     'Applied',

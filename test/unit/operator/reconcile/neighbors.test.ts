@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { AccountSet } from '../../../../src/operator/account-set.ts'
-import { managesSameServer, nextSighting } from '../../../../src/operator/reconcile/neighbors.ts'
+import { managesSameServer, nextLastServer } from '../../../../src/operator/reconcile/neighbors.ts'
 
 const OWNER = 'db/billing'
 const setWith = (isOrphaned: boolean) =>
@@ -8,8 +8,8 @@ const setWith = (isOrphaned: boolean) =>
     status: { otherUsers: { count: 1, orphaned: isOrphaned ? [{ name: 'bill', accountSet: OWNER }] : [] } },
   }) as unknown as AccountSet
 
-const steady = nextSighting(undefined, 'a', 10)
-const restarted = nextSighting(steady, 'b', 20)
+const steady = nextLastServer(undefined, 'a', 10)
+const restarted = nextLastServer(steady, 'b', 20)
 
 test.each([
   ['the same server', steady, { serverId: 'a', seenAt: 5 }, [true, true]],

@@ -1,6 +1,6 @@
 /** `status.otherUsers`, and the Event for a warning that ends with a long script. */
 import { expect, test } from 'vitest'
-import { Refusal } from '../../../../src/operator/servers/errors.ts'
+import { Rejection } from '../../../../src/operator/servers/errors.ts'
 import { RESYNC_MS } from '../../../support/in-memory/operator-world.ts'
 import { createTeamPlace, readyTeam } from './teams/place.ts'
 
@@ -11,7 +11,7 @@ test('the other users are counted at each resync, and never for a mint', async (
 
   world.clock.aheadMs += RESYNC_MS
   world.member('jane').mint()
-  await world.pass()
+  await world.reconcile()
   expect([world.set().status?.otherUsers?.count, counts()]).toEqual([1, 1])
   await world.settle()
   expect(counts()).toBe(2)
@@ -19,7 +19,7 @@ test('the other users are counted at each resync, and never for a mint', async (
 
 test('a server that refuses to list the other users holds up nothing', async () => {
   const world = createTeamPlace()
-  world.db.overrides.findOtherUsers = () => Promise.reject(new Refusal('Failed', 'Denied.'))
+  world.db.overrides.findOtherUsers = () => Promise.reject(new Rejection('Failed', 'Denied.'))
   await world.settle()
   expect([world.ready()?.status, world.set().status?.otherUsers]).toEqual(['True', undefined])
 })

@@ -20,9 +20,9 @@ const reasonsOf = ({ events }: World) => events.map(({ reason }) => reason)
 const counted = ({ server }: World) =>
   server.asked.filter((user) => user.countsSessions).map((user) => user.username)
 
-function refuse(world: World, refused: string, status = 403): void {
+function reject(world: World, rejected: string, status = 403): void {
   world.hooks.beforeCall = (call) => {
-    if (call.startsWith(refused)) throw new CallError(`could not ${call}`, status)
+    if (call.startsWith(rejected)) throw new CallError(`could not ${call}`, status)
   }
 }
 
@@ -67,7 +67,7 @@ describe('account Secrets', () => {
     world.mint('jane')
     const before = world.secret('jane')
     world.edit({ accounts: [{ name: 'jane', users: 1, deliverTo: 'shop/jane' }] })
-    await world.pass()
+    await world.reconcile()
     const { [`${PREFIX}/max-ttl`]: _gone, ...kept } = before.metadata.annotations
     expect(world.secret('jane').metadata.annotations).toEqual({
       ...kept,
@@ -82,14 +82,14 @@ describe('account Secrets', () => {
     const foreign = secretWith('orders.jane.account', { username: 'jane', password: 'theirs' })
     const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'other', uid: '1', controller: false }
     world.store({ ...foreign, metadata: { ...foreign.metadata, ownerReferences: [owner] } })
-    await world.pass()
+    await world.reconcile()
     expect(world.user('jane').message).toMatch(/another object owns it, so rename the account$/)
   })
 
   test('a Secret of that name that is not ours stays as it is, until it gets the label', async () => {
     const world = createWorld([JANE, WEB])
     const foreign = world.store(secretWith('orders.jane.account', { username: 'jane', password: 'theirs' }))
-    await world.pass()
+    await world.reconcile()
     expect(world.secret('jane')).toBe(foreign)
     expect(world.user('jane')).toEqual({
       credential: 'orders.jane',
@@ -99,14 +99,14 @@ describe('account Secrets', () => {
     })
     expect(Object.keys(world.held())).toEqual(['web-a', 'web-b'])
     expect(world.set().status?.conditions).toMatchObject([{ reason: 'UserFailed' }, { type: 'Stalled' }])
-    expect(writesIn(await world.pass())).toEqual([])
+    expect(writesIn(await world.reconcile())).toEqual([])
     expect(reasonsOf(world)).toEqual(['UserFailed'])
 
     world.store({
       ...foreign,
       metadata: { ...foreign.metadata, labels: { [`delivery.${PREFIX}/account-set`]: 'orders' } },
     })
-    await world.pass()
+    await world.reconcile()
     expect(world.server.passwords.get('jane')).toMatchObject({ is: 'live', verifier: 'theirs' })
     expect(world.set().status?.conditions).toMatchObject([{ reason: 'Applied' }])
   })
@@ -127,9 +127,9 @@ describe('account Secrets', () => {
   test('a lost one comes back, and asks for no change of the password', async () => {
     const world = await readyWorld([JANE])
     world.mint('jane')
-    await world.pass()
+    await world.reconcile()
     world.secrets.delete('orders.jane.account')
-    await world.pass()
+    await world.reconcile()
     expect(world.server.asked).toMatchObject([{ password: { is: 'notIssued' } }])
   })
 
@@ -137,8 +137,8 @@ describe('account Secrets', () => {
     const world = await readyWorld([JANE])
     world.revoke('jane')
     world.edit({ accounts: [{ name: 'new' }, { ...JANE, maxTTL: '2h' }] })
-    refuse(world, 'write orders.')
-    await world.pass()
+    reject(world, 'write orders.')
+    await world.reconcile()
     expect(world.held()).toEqual({ jane: 'revoked' })
     expect(world.user('new')).toMatchObject({
       state: 'Pending',
@@ -152,13 +152,13 @@ describe('passwords', () => {
   test('a mint costs one read and one write, and an idle pass costs nothing', async () => {
     const world = await readyWorld([WEB, JANE])
     const verifier = world.mint('jane', { expiresAt: '2030-01-01T01:00:00Z' })
-    expect(await world.pass()).toEqual(['get orders.jane.account', 'write status'])
+    expect(await world.reconcile()).toEqual(['get orders.jane.account', 'write status'])
     expect(world.server.passwords.get('jane')).toMatchObject({
       is: 'live',
       verifier,
       expiresAt: '2030-01-01T01:00:00Z',
     })
-    expect(await world.pass()).toEqual([])
+    expect(await world.reconcile()).toEqual([])
     expect(writesIn(await world.startProcess()())).toEqual([])
     expect(JSON.stringify([world.set(), world.events, world.logged])).not.toMatch(/verifier-|admin-password/)
   })
@@ -166,15 +166,15 @@ describe('passwords', () => {
   test('a mint after a revoke names that revoke by the id that the revoke had', async () => {
     const world = await readyWorld([JANE])
     world.revoke('jane')
-    await world.pass()
+    await world.reconcile()
     const revoked: Anything = world.server.passwords.get('jane')
     world.mint('jane')
     world.mint('jane')
-    await world.pass()
+    await world.reconcile()
     expect(world.server.passwords.get('jane')).toMatchObject({ is: 'live', lastRevokeId: revoked.id })
     world.revoke('jane')
     world.mint('jane')
-    await world.pass()
+    await world.reconcile()
     expect(world.server.passwords.get('jane')).not.toMatchObject({ lastRevokeId: revoked.id })
   })
 
@@ -185,7 +185,7 @@ describe('passwords', () => {
     for (const value of ['one', 'one', 'two']) {
       const secret = world.secret('jane')
       world.store({ ...secret, data: { ...secret.data, password: encodeData(value) } })
-      await world.pass()
+      await world.reconcile()
       passwords.push(world.server.passwords.get('jane'))
     }
     expect(passwords[0]).toMatchObject({ is: 'live', verifier: 'one' })
@@ -198,12 +198,12 @@ describe('passwords', () => {
     const verifier = world.mint('jane')
     const [stale, backup] = [world.watched(), world.secret('jane')]
     world.revoke('jane')
-    await world.pass()
+    await world.reconcile()
     await world.startProcess()(stale)
     expect(world.held()).toEqual({ jane: 'revoked' })
     expect(world.user('jane').secretVersion).toBe(world.secret('jane').metadata.resourceVersion)
     world.store({ ...backup, metadata: { ...backup.metadata, uid: 'restored' } })
-    await world.pass()
+    await world.reconcile()
     expect(world.server.passwords.get('jane')).toMatchObject({ verifier })
   })
 
@@ -215,16 +215,16 @@ describe('passwords', () => {
     world.mint('jane')
     const stale = world.watched()
     world.store(change(world.secret('jane')))
-    await world.pass(stale)
+    await world.reconcile(stale)
     expect(world.held()).toEqual({ jane: 'notIssued' })
   })
 
   test('a warning gets one Event, and the AccountSet stays ready', async () => {
     const world = await readyWorld([JANE])
     world.server.remarks.set('jane', { warnings: ['role app can log in'] })
-    await world.pass()
+    await world.reconcile()
     world.mint('jane')
-    await world.pass()
+    await world.reconcile()
     expect(world.events).toMatchObject([{ type: 'Warning', note: 'orders.jane: role app can log in' }])
     expect(world.ready()).toMatchObject({
       status: 'True',
@@ -237,14 +237,14 @@ describe('an account that leaves the list', () => {
   async function withoutJane(): Promise<World> {
     const world = await readyWorld([JANE])
     world.mint('jane')
-    await world.pass()
+    await world.reconcile()
     world.edit({ accounts: [] })
     return world
   }
 
   test('is locked, and then its Secret goes', async () => {
     const world = await withoutJane()
-    await world.pass()
+    await world.reconcile()
     expect(world.server.asked).toMatchObject([{ isRemoved: true, password: { is: 'revoked' } }])
     expect([world.secret('jane'), world.user('jane')]).toEqual([undefined, undefined])
     expect(reasonsOf(world)).toEqual(['AccountRemoved'])
@@ -253,7 +253,7 @@ describe('an account that leaves the list', () => {
   test.each<[string, (world: World) => unknown]>([
     ['the server is down', ({ server }) => Object.assign(server, { problem: DOWN })],
     ['its sessions have not ended', ({ server }) => server.remarks.set('jane', { state: 'Pending' })],
-    ['the deletion is refused', (world) => refuse(world, 'delete')],
+    ['the deletion is refused', (world) => reject(world, 'delete')],
     [
       'it is minted meanwhile',
       (world) => Object.assign(world.server, { beforeConverge: async () => world.mint('jane') }),
@@ -261,7 +261,7 @@ describe('an account that leaves the list', () => {
   ])('keeps its Secret, and is not Applied, if %s', async (_why, arrange) => {
     const world = await withoutJane()
     arrange(world)
-    await world.pass()
+    await world.reconcile()
     expect(world.secret('jane')).toBeDefined()
     expect(world.user('jane').state).toBe('Pending')
   })
@@ -270,9 +270,9 @@ describe('an account that leaves the list', () => {
     const world = await readyWorld([WEB])
     world.mint('web-a')
     world.edit({ accounts: [{ ...WEB, name: 'api' }] })
-    await world.pass()
+    await world.reconcile()
     world.mint('api-a')
-    await world.pass()
+    await world.reconcile()
     expect(world.held()).toEqual({
       'web-a': 'live',
       'web-b': 'revoked',
@@ -285,18 +285,18 @@ describe('an account that leaves the list', () => {
     })
     expect(counted(world)).toEqual(['api-a', 'web-a'])
     world.revoke('web-a')
-    await world.pass()
+    await world.reconcile()
     expect([world.held()['web-a'], world.secret('web-a')]).toEqual(['revoked', undefined])
   })
 
   test("stays, if it is a Login's adopted user with a password from elsewhere", async () => {
     const world = createWorld([{ ...WEB, users: 1, adopt: true }])
     world.server.remarks.set('web', { hasOtherPassword: true })
-    await world.pass()
+    await world.reconcile()
     world.edit({ accounts: [] })
     for (const problem of [DOWN, undefined, undefined]) {
       world.server.problem = problem
-      await world.pass()
+      await world.reconcile()
     }
     expect(world.held()).toEqual({ web: 'notIssued' })
   })
@@ -307,8 +307,8 @@ describe('an account that leaves the list', () => {
   ])('is locked first, if %s', async (_how, account, held) => {
     const world = await withoutJane()
     world.edit({ accounts: [account] })
-    await world.pass()
-    await world.pass()
+    await world.reconcile()
+    await world.reconcile()
     expect(world.held()).toEqual(held)
     expect(world.secret(account.name).data).toEqual({ username: encodeData(account.username) })
     expect(world.set().status?.users).toMatchObject([{ state: 'Applied' }])
@@ -318,7 +318,7 @@ describe('an account that leaves the list', () => {
     const world = await readyWorld([JANE])
     const { set } = world.watched()
     world.edit({ accounts: [{ name: 'new' }] })
-    await world.pass()
+    await world.reconcile()
     expect(writesIn(await world.startProcess()({ ...world.watched(), set }))).toEqual([])
     expect(world.held()).toEqual({ jane: 'revoked', new: 'notIssued' })
   })
@@ -328,23 +328,23 @@ describe('sessions', () => {
   test('are counted only while both users of a Login can log in', async () => {
     const world = await readyWorld([WEB, { name: 'pair', users: 2 }])
     for (const account of ['web-a', 'pair-a', 'pair-b']) world.mint(account)
-    await world.pass()
+    await world.reconcile()
     expect(counted(world)).toEqual([])
     world.mint('web-b')
-    await world.pass()
+    await world.reconcile()
     expect(counted(world)).toEqual(['web-a', 'web-b'])
     expect(world.user('web-a').sessions).toMatchObject({ count: 0 })
     world.revoke('web-a')
-    await world.pass()
+    await world.reconcile()
     expect(world.user('web-b').sessions).toBeUndefined()
   })
 
   test('a password from elsewhere counts as live', async () => {
     const world = createWorld([{ ...WEB, adopt: true }])
     world.server.remarks.set('web-a', { hasOtherPassword: true })
-    await world.pass()
+    await world.reconcile()
     world.mint('web-b')
-    await world.pass()
+    await world.reconcile()
     expect(counted(world)).toEqual(['web-a', 'web-b'])
   })
 })
@@ -354,17 +354,17 @@ describe('trouble', () => {
     const world = await readyWorld([WEB, JANE])
     world.mint('web-a')
     world.mint('web-b')
-    await world.pass()
+    await world.reconcile()
     world.server.problem = DOWN
     world.revoke('jane')
-    await world.pass()
+    await world.reconcile()
     expect(world.user('jane')).toMatchObject({ state: 'Pending', message: DOWN.message })
     expect(world.user('web-a').state).toBe('Applied')
     expect(world.user('web-a').sessions).toBeUndefined()
     expect(world.ready()).toMatchObject({ status: 'False', ...DOWN })
-    expect(writesIn(await world.pass())).toEqual([])
+    expect(writesIn(await world.reconcile())).toEqual([])
     world.server.problem = undefined
-    await world.pass()
+    await world.reconcile()
     expect(world.user('jane').state).toBe('Applied')
     expect(reasonsOf(world)).toEqual(['Unreachable', 'Applied'])
   })
@@ -372,11 +372,11 @@ describe('trouble', () => {
   test('a missing right to revoke ends Ready before anybody revokes', async () => {
     const world = await readyWorld([JANE])
     world.server.cannotRevoke = 'The login cannot lock jane.'
-    await world.pass()
+    await world.reconcile()
     expect(world.user('jane').state).toBe('Applied')
     expect(world.ready()).toMatchObject({ status: 'False', message: 'The login cannot lock jane.' })
     world.server.cannotRevoke = undefined
-    await world.pass()
+    await world.reconcile()
     expect(reasonsOf(world)).toEqual(['NotPrepared', 'Applied'])
   })
 
@@ -386,7 +386,7 @@ describe('trouble', () => {
     world.secrets.delete('admin')
     world.edit({ accounts: [JANE, { name: 'new' }] })
     world.clock.aheadMs += RESYNC_MS
-    await world.pass()
+    await world.reconcile()
     expect(world.ready().reason).toBe('AdminSecretUnusable')
     expect(world.user('new')).toMatchObject({
       state: 'Pending',
@@ -400,14 +400,14 @@ describe('trouble', () => {
   test('the connection stays until the admin Secret changes, which a refused login finds at once', async () => {
     const world = await readyWorld([JANE])
     world.clock.aheadMs += RESYNC_MS
-    expect(await world.pass()).toEqual(['get admin'])
+    expect(await world.reconcile()).toEqual(['get admin'])
     world.store(secretWith('admin', { username: 'admin', password: 'second' }))
     world.clock.aheadMs += RESYNC_MS
-    await world.pass()
+    await world.reconcile()
     world.store(secretWith('admin', { username: 'admin', password: 'third' }))
     world.server.problem = { reason: 'LoginRefused', message: 'no' }
-    await world.pass()
-    await world.pass()
+    await world.reconcile()
+    await world.reconcile()
     expect(world.server.opened.map(({ password }) => password)).toEqual(['admin-password', 'second', 'third'])
     expect(world.server.closed).toBe(2)
   })
@@ -415,10 +415,10 @@ describe('trouble', () => {
   test('a failed call shows in the status only if it lasts', async () => {
     const world = await readyWorld([JANE])
     world.clock.aheadMs += RESYNC_MS
-    refuse(world, 'get admin', 500)
-    await world.pass()
+    reject(world, 'get admin', 500)
+    await world.reconcile()
     expect(world.ready().reason).toBe('Applied')
-    for (let pass = 0; pass < 4; pass += 1) await world.pass()
+    for (let reconcile = 0; reconcile < 4; reconcile += 1) await world.reconcile()
     expect(world.ready()).toMatchObject({ reason: 'CallFailed', message: 'could not get admin' })
   })
 
@@ -426,19 +426,19 @@ describe('trouble', () => {
     async function change(): Promise<World> {
       const world = await readyWorld([JANE, { name: 'old' }])
       world.mint('old')
-      await world.pass()
+      await world.reconcile()
       world.mint('jane')
       world.edit({ accounts: [{ ...JANE, maxTTL: '2h' }, WEB] })
       return world
     }
-    const { length } = await (await change()).pass()
+    const { length } = await (await change()).reconcile()
     expect(length).toBeGreaterThan(10)
     for (let allowed = 0; allowed < length; allowed += 1) {
       const world = await change()
       world.hooks.beforeCall = () => {
         if (world.calls.length > allowed) throw new Error('killed')
       }
-      await world.pass()
+      await world.reconcile()
       if (!world.secret('old')) expect(world.held().old).toBe('revoked')
       world.hooks.beforeCall = () => undefined
       await world.startProcess()()

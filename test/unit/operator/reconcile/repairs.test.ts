@@ -1,7 +1,7 @@
 /** Which writes count as repairs, and how they are reported. The real planner works on a server in memory. */
 import { describe, expect, test } from 'vitest'
 import type { FoundUser } from '../../../../src/operator/servers/connection.ts'
-import { Refusal } from '../../../../src/operator/servers/errors.ts'
+import { Rejection } from '../../../../src/operator/servers/errors.ts'
 import { RESYNC_MS } from '../../../support/in-memory/operator-world.ts'
 import { HOUR_MS } from '../../../support/in-memory/team-world.ts'
 import type { Anything } from '../../../support/kube.ts'
@@ -60,7 +60,7 @@ describe('ordinary work is not a repair', () => {
     for (const step of STEPS) {
       step(world)
       const operator = who === 'a new process for each step' ? world.startTeamProcess() : world
-      await operator.pass()
+      await operator.reconcile()
       if (who === 'two replicas') await resync(world, second)
       await resync(world, operator)
     }
@@ -79,9 +79,9 @@ describe('ordinary work is not a repair', () => {
     world.hooks.beforeCall = (call) => {
       if (call.startsWith('delete')) throw new Error('the Secret is still there')
     }
-    await world.pass()
+    await world.reconcile()
     world.db.writes.length = 0
-    await behind.pass(stale)
+    await behind.reconcile(stale)
     expect([world.db.writes, repairsIn(world)]).toEqual([[], []])
   })
 
@@ -90,7 +90,7 @@ describe('ordinary work is not a repair', () => {
     world.edit({ server: { ...world.set().spec.server, host: 'new.db.svc' } })
     world.db.users.clear()
     world.db.isDown = true
-    await world.pass()
+    await world.reconcile()
     world.db.isDown = false
     await resync(world)
     expect([world.db.users.has('bob'), repairsIn(world)]).toEqual([true, []])
@@ -112,7 +112,7 @@ describe('a repair is reported', () => {
     const world = await withBob()
     change(world, 'bob', { isLocked: true })
     world.db.beforeCall = (call) => {
-      if (call === 'change') throw new Refusal('Failed', 'Denied.')
+      if (call === 'change') throw new Rejection('Failed', 'Denied.')
     }
     await resync(world)
     expect(repairsIn(world)).toEqual([])
@@ -129,7 +129,7 @@ describe('a repair is reported', () => {
     world.db.beforeCall = () => {
       world.db.isDown = world.db.users.get('bob')?.isLocked === true
     }
-    await world.pass()
+    await world.reconcile()
     expect([world.ready().reason, repairsIn(world)]).toEqual(['Unreachable', ['bob Unlocked']])
   })
 
@@ -201,7 +201,7 @@ describe('a renamed user', () => {
     rename()
     const { change: apply } = world.db.connect()
     world.db.overrides.change = (username, step) =>
-      username === 'robert' ? Promise.reject(new Refusal('Failed', 'Denied.')) : apply(username, step)
+      username === 'robert' ? Promise.reject(new Rejection('Failed', 'Denied.')) : apply(username, step)
     world.revoke('bob')
     await world.startTeamProcess().settle()
     expect(world.user('bob')).toMatchObject({

@@ -1,9 +1,9 @@
 /** Users that have the AccountSet's note and no entry, with the real planner on a server in memory. */
 import { describe, expect, test } from 'vitest'
 import { toTimestamp } from '../../../../src/core/text.ts'
-import { createMonitor } from '../../../../src/operator/metrics.ts'
-import type { FoundUser, Note } from '../../../../src/operator/servers/connection.ts'
-import { Refusal } from '../../../../src/operator/servers/errors.ts'
+import { createMetricsApp } from '../../../../src/operator/metrics.ts'
+import type { FoundUser, OwnershipMarker } from '../../../../src/operator/servers/connection.ts'
+import { Rejection } from '../../../../src/operator/servers/errors.ts'
 import { RESYNC_MS } from '../../../support/in-memory/operator-world.ts'
 import { DAY_MS } from '../../../support/in-memory/team-world.ts'
 import { OWNER } from '../server.ts'
@@ -18,11 +18,11 @@ import {
   writesIn,
 } from './teams/place.ts'
 
-const openUser = (note: Partial<Note>): FoundUser => ({
+const openUser = (marker: Partial<OwnershipMarker>): FoundUser => ({
   isLocked: false,
-  note: { owner: OWNER, passwordId: 'p1', ...note },
+  marker: { owner: OWNER, passwordId: 'p1', ...marker },
   actsAs: [],
-  rights: [],
+  privileges: [],
 })
 
 /** Returns a function that restores the server's users as they are now. */
@@ -61,7 +61,7 @@ describe('a removed account', () => {
       restore()
       world.db.sessions.push({ id: 1, username: 'bob', address: '10.0.0.7' })
       world.events.length = 0
-      await operator.pass()
+      await operator.reconcile()
       expect([canLogIn(), world.db.sessions, reasonsOf(world)]).toEqual([false, [], ['UserLockedAgain']])
       expect(world.set().status).not.toHaveProperty('strayUsers')
     }
@@ -71,7 +71,7 @@ describe('a removed account', () => {
   test('is locked again after somebody has unlocked it', async () => {
     const { world, canLogIn } = await afterBobHasLeft()
     world.db.users.set('bob', { ...(world.db.users.get('bob') as FoundUser), isLocked: false })
-    await world.pass()
+    await world.reconcile()
     expect(canLogIn()).toBe(false)
   })
 
@@ -83,15 +83,15 @@ describe('a removed account', () => {
     world.hooks.beforeCall = (call) => {
       if (call === 'write status') throw new Error('the operator is killed')
     }
-    await world.pass()
+    await world.reconcile()
     expect(world.secret('bob')).toBeDefined()
   })
 
   test('makes the AccountSet unready while the operator cannot lock it again', async () => {
     const { world, restore } = await afterBobHasLeft()
     restore()
-    world.db.overrides.change = () => Promise.reject(new Refusal('Failed', 'Permission denied.'))
-    await world.startTeamProcess().pass()
+    world.db.overrides.change = () => Promise.reject(new Rejection('Failed', 'Permission denied.'))
+    await world.startTeamProcess().reconcile()
     expect(world.ready()).toMatchObject({
       reason: 'UserFailed',
       message: expect.stringMatching(/^user "bob": .* its password still works. Permission denied.$/),
@@ -108,11 +108,11 @@ describe('a removed account', () => {
 
   test('is left to another cluster that has minted it since', async () => {
     const { world, canLogIn } = await afterBobHasLeft()
-    const { note } = world.db.users.get('bob') as FoundUser
-    world.db.users.set('bob', openUser({ ...note, passwordId: 'of the other cluster' }))
-    await world.pass()
+    const { marker } = world.db.users.get('bob') as FoundUser
+    world.db.users.set('bob', openUser({ ...marker, passwordId: 'of the other cluster' }))
+    await world.reconcile()
     world.db.users.set('bob', openUser({ revokeId: 'of the other cluster' }))
-    await world.pass()
+    await world.reconcile()
     expect([canLogIn(), world.set().status?.strayUsers?.length]).toEqual([true, 1])
   })
 
@@ -121,7 +121,7 @@ describe('a removed account', () => {
     const stale = world.watched()
     world.edit({ accounts: [{ name: 'bob' }] })
     restore()
-    await world.startTeamProcess().pass(stale)
+    await world.startTeamProcess().reconcile(stale)
     expect(canLogIn()).toBe(true)
   })
 })
@@ -139,7 +139,7 @@ test('the people of the last team are locked again after a restore', async () =>
 
 test("a removed entry that named somebody else's user causes no warning", async () => {
   const world = await readyTeam()
-  world.db.users.set('app', { ...openUser({}), note: undefined })
+  world.db.users.set('app', { ...openUser({}), marker: undefined })
   for (const accounts of [[{ name: 'app' }], []]) {
     world.edit({ accounts })
     await world.settle()
@@ -171,7 +171,7 @@ describe('a user that the AccountSet does not remember', () => {
       { username: 'bob', message: expect.stringContaining('add an entry with username: "bob"') },
     ])
     expect(world.ready()).toMatchObject({ status: 'True', message: expect.stringContaining('user "bob"') })
-    const monitor = createMonitor({ sets: () => [world.set()], isReady: () => true })
+    const monitor = createMetricsApp({ sets: () => [world.set()], isReady: () => true })
     expect(await (await monitor.request('/metrics')).text()).toContain(
       'mintonce_accountset_stray_users{namespace="db",accountset="orders"} 1',
     )
@@ -187,32 +187,32 @@ describe('a user that the AccountSet does not remember', () => {
   test('stays in the status while the server is down', async () => {
     const world = await readyTeam()
     world.db.users.set('bob', openUser({}))
-    await world.pass()
+    await world.reconcile()
     world.db.isDown = true
-    await world.pass()
+    await world.reconcile()
     expect(world.set().status?.strayUsers).toHaveLength(1)
   })
 
   test('is locked when the deadline in its note has passed', async () => {
     const world = await readyTeam()
     world.db.users.set('bob', openUser({ expiresAt: toTimestamp(Date.now() + DAY_MS) }))
-    await world.pass()
+    await world.reconcile()
     expect(world.db.users.get('bob')?.isLocked).toBe(false)
     world.clock.aheadMs += 2 * DAY_MS
-    await world.pass()
+    await world.reconcile()
     expect(world.db.users.get('bob')?.isLocked).toBe(true)
   })
 
   test("is named with its team if it is a person's, and listing that team ends it", async () => {
     const { world, jane } = await withJaneAndJoe()
     const [user, { teams }] = [jane.user() as FoundUser, world.set().spec]
-    expect(user.note?.expiresAt).toBeDefined()
+    expect(user.marker?.expiresAt).toBeDefined()
     const empty = await readyTeam()
     empty.edit({ teams: [] })
     await empty.settle()
     await empty.services.cluster.setStatus(empty.set(), { observedGeneration: -1 })
     empty.db.users.set(jane.username, user)
-    await empty.pass()
+    await empty.reconcile()
     expect(empty.set().status?.strayUsers?.[0]?.message).toContain('list its team analysts again')
     empty.edit({ teams })
     await empty.settle()
@@ -222,7 +222,7 @@ describe('a user that the AccountSet does not remember', () => {
 
 test('no Event says that a team is locked while one of its users is not', async () => {
   const { world, jane } = await withJaneAndJoe()
-  world.db.users.set(jane.username, { ...(jane.user() as FoundUser), note: undefined })
+  world.db.users.set(jane.username, { ...(jane.user() as FoundUser), marker: undefined })
   removeTeam(world)
   await world.settle()
   expect(jane.canLogIn()).toBe(true)
@@ -239,7 +239,7 @@ test("a person's revoke has a row while the server is down", async () => {
   const { world, jane } = await withJaneAndJoe()
   world.db.isDown = true
   jane.revoke()
-  await world.pass()
+  await world.reconcile()
   expect(world.team()?.unapplied).toMatchObject([
     { credential: jane.credential, state: 'Pending', message: 'The server is down.' },
   ])

@@ -17,7 +17,7 @@ function answer(sql: string, fields: object): readonly object[] {
     const message = `refused near ${sql.slice(0, sql.indexOf(VERIFIER) + 12)} for ${PASSWORD}`
     throw Object.assign(new Error(message), { sql, ...fields })
   }
-  return [{ name: 'mintonce', login: 'mintonce@%', rolname: 'jane', gid: 'g', database: 'd' }]
+  return [{ name: 'mintonce', adminUser: 'mintonce@%', rolname: 'jane', gid: 'g', database: 'd' }]
 }
 
 function fakeDrivers(fields: object): void {
@@ -47,19 +47,19 @@ test.each([
 ] as const)('%s, %j: the error keeps the reason, and has no secret', async (engine, fields) => {
   fakeDrivers(fields)
   const { port } = await serve(() => undefined)
-  const login = { username: 'mintonce', password: PASSWORD }
+  const credentials = { username: 'mintonce', password: PASSWORD }
   const endpoint: Endpoint = {
     engine,
     host: '127.0.0.1',
     port,
-    ...login,
+    ...credentials,
     replicas: [],
     tls: { mode: 'disable' },
   }
   const connection = await SERVERS[engine].connect(endpoint, endpoint)
   onTestFinished(connection.close)
 
-  const change = { do: 'setPassword', verifier: VERIFIER, validUntil: 0, note: { owner: 'o' } } as const
+  const change = { do: 'setPassword', verifier: VERIFIER, validUntil: 0, marker: { owner: 'o' } } as const
   const error = inspect(await connection.change('jane', change).catch((caught: unknown) => caught), {
     depth: 9,
   })

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import type { Site } from '../../../../src/operator/servers/postgresql/database-context.ts'
-import { toShow } from '../../../../src/operator/servers/postgresql/scripts.ts'
+import type { DatabaseContext } from '../../../../src/operator/servers/postgresql/database-context.ts'
+import { toGrantSql } from '../../../../src/operator/servers/postgresql/scripts.ts'
 
-const roles = { read: { name: 'shop_read', note: {} }, write: { name: 'shop_write', note: {} } }
-const siteWith = (objects: readonly object[]) =>
-  ({ query: async () => objects, catalog: { roles } }) as unknown as Site
+const roles = { read: { name: 'shop_read', marker: {} }, write: { name: 'shop_write', marker: {} } }
+const contextWith = (objects: readonly object[]) =>
+  ({ query: async () => objects, catalog: { roles } }) as unknown as DatabaseContext
 
 test('no SQL is printed for objects that were dropped after they had been counted', async () => {
   const job = {
@@ -13,6 +13,6 @@ test('no SQL is printed for objects that were dropped after they had been counte
     onSequences: [],
   }
   const orders = { name: 'sales.orders', schema: 'sales', relkind: 'r' }
-  expect(await toShow(siteWith([orders]), 'read', job, 1)).toContain('ON TABLE sales.orders TO')
-  expect(await toShow(siteWith([]), 'read', job, 1)).toBeUndefined()
+  expect(await toGrantSql(contextWith([orders]), 'read', job, 1)).toContain('ON TABLE sales.orders TO')
+  expect(await toGrantSql(contextWith([]), 'read', job, 1)).toBeUndefined()
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { safeMessage } from '../../../../src/operator/servers/errors.ts'
 import { findPrivilegeProblem, findUsernameProblem } from '../../../../src/operator/servers/index.ts'
-import { readNote, writeNote } from '../../../../src/operator/servers/ownership-marker.ts'
+import { readMarker, writeMarker } from '../../../../src/operator/servers/ownership-marker.ts'
 
 const problem = (text: string | undefined) => (text === undefined ? undefined : expect.stringContaining(text))
 
@@ -45,18 +45,18 @@ test.each([
 })
 
 test('a note is read back, and other comments are not notes', () => {
-  const note = {
+  const marker = {
     owner: 'db/orders',
     passwordId: 'p',
     revokeId: 'r',
     role: 'app',
-    rights: [{ memberOf: 'app' }],
+    privileges: [{ memberOf: 'app' }],
   }
-  expect(readNote(writeNote(note))).toEqual(note)
+  expect(readMarker(writeMarker(marker))).toEqual(marker)
   for (const text of [null, 'for Jane', '[]', '{"mintonce":{"owner":1}}'])
-    expect(readNote(text)).toBeUndefined()
-  expect(readNote('{"mintonce":{"owner":"o","rights":[1,{"memberOf":2}]}}')).toEqual({
+    expect(readMarker(text)).toBeUndefined()
+  expect(readMarker('{"mintonce":{"owner":"o","rights":[1,{"memberOf":2}]}}')).toEqual({
     owner: 'o',
-    rights: [],
+    privileges: [],
   })
 })

@@ -1,7 +1,7 @@
 /** How a team and a person's Secret go. The clock moves only when a test moves it. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { CallError } from '../../../../../src/controller/call-error.ts'
-import { Refusal } from '../../../../../src/operator/servers/errors.ts'
+import { Rejection } from '../../../../../src/operator/servers/errors.ts'
 import { RESYNC_MS } from '../../../../support/in-memory/operator-world.ts'
 import { DAY_MS, HOUR_MS } from '../../../../support/in-memory/team-world.ts'
 import {
@@ -63,7 +63,7 @@ describe('when the team leaves the list', () => {
     const { world, jane, joe } = await withJaneAndJoe()
     world.db.isDown = true
     removeTeam(world)
-    await world.pass()
+    await world.reconcile()
     expect([world.secret('analysts'), jane.secret()]).toEqual([undefined, expect.anything()])
     expect(world.team()).toMatchObject({ state: 'Pending', people: 2 })
     world.db.isDown = false
@@ -76,7 +76,7 @@ describe('when the team leaves the list', () => {
   test('a person whom the server refuses to lock keeps their Secret, and the team says so', async () => {
     const { world, jane, joe } = await withJaneAndJoe()
     world.db.beforeCall = (call) => {
-      if (call === `change ${jane.username}`) throw new Refusal('Failed', 'The server refuses.')
+      if (call === `change ${jane.username}`) throw new Rejection('Failed', 'The server refuses.')
     }
     removeTeam(world)
     await world.settle()
@@ -95,7 +95,7 @@ describe('when the team leaves the list', () => {
     const { world, jane, joe } = await withJaneAndJoe()
     failCalls(world, `delete ${whose === 'team' ? TEAM_SECRET : jane.secretName}`)
     removeTeam(world)
-    await world.pass()
+    await world.reconcile()
     expect([accessOf(jane), accessOf(joe)]).toEqual([OUT, OUT])
     expect(world.team()).toMatchObject({
       state: 'Pending',
@@ -144,7 +144,7 @@ describe('when the team leaves the list', () => {
       ({ credential, version }) =>
         credential !== jane.credential || version === jane.secret().metadata.resourceVersion,
     )
-    await world.startTeamProcess().pass({ ...before, secrets })
+    await world.startTeamProcess().reconcile({ ...before, secrets })
     expect(accessOf(jane)).toEqual(OUT)
     await world.settle()
     expectGone(world, [jane, joe])
@@ -158,7 +158,7 @@ describe('when the team leaves the list', () => {
     const jane = world.member('jane')
     jane.mint()
     await world.settle()
-    const calls = await world.startTeamProcess().pass({ ...world.watched(), set: withoutTeam })
+    const calls = await world.startTeamProcess().reconcile({ ...world.watched(), set: withoutTeam })
     expect([writesIn(calls), jane.canLogIn()]).toEqual([[], true])
   })
 
@@ -170,7 +170,7 @@ describe('when the team leaves the list', () => {
     await world.settle()
     jane.mint()
     await world.settle()
-    expect(jane.user()).toMatchObject({ isLocked: false, rights: [{ memberOf: 'writers' }] })
+    expect(jane.user()).toMatchObject({ isLocked: false, privileges: [{ memberOf: 'writers' }] })
     expect(joe.canLogIn()).toBe(false)
   })
 })

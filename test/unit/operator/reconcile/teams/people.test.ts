@@ -89,7 +89,7 @@ describe("a team's Secret", () => {
     await world.settle()
     expect(world.db.users.get('analysts')).toMatchObject({
       isLocked: true,
-      note: { revokeId: expect.anything() },
+      marker: { revokeId: expect.anything() },
     })
     expect(readTeam(world.secret('analysts'))).toBeDefined()
 
@@ -112,8 +112,8 @@ describe('a person', () => {
     const { world, jane } = await withJaneAndJoe()
     expect(jane.user()).toMatchObject({
       isLocked: false,
-      rights: [{ memberOf: 'readers' }],
-      note: { owner: OWNER, identity: { team: 'analysts', person: 'jane@example.org' } },
+      privileges: [{ memberOf: 'readers' }],
+      marker: { owner: OWNER, identity: { team: 'analysts', person: 'jane@example.org' } },
     })
     expect([jane.isApplied(), world.team()?.people, world.set().status?.users]).toEqual([true, 2, []])
     const shown = JSON.stringify([world.set(), world.events, world.logged])
@@ -124,7 +124,7 @@ describe('a person', () => {
     const { world, jane, joe } = await withJaneAndJoe()
     jane.revoke()
     expect(jane.isApplied()).toBe(false)
-    await world.pass()
+    await world.reconcile()
     expect([accessOf(jane), jane.isApplied(), accessOf(joe)]).toEqual([OUT, true, IN])
   })
 
@@ -147,7 +147,7 @@ describe('a person', () => {
     const jane = world.member('jane')
     jane.mint()
     await world.settle()
-    await world.startTeamProcess().pass(before)
+    await world.startTeamProcess().reconcile(before)
     expect(jane.canLogIn()).toBe(true)
   })
 
@@ -155,7 +155,7 @@ describe('a person', () => {
     const { world, jane, joe } = await withJaneAndJoe()
     world.db.isDown = true
     jane.revoke()
-    await world.pass()
+    await world.reconcile()
     expect([world.ready().reason, jane.isApplied(), joe.isApplied()]).toEqual(['Unreachable', false, true])
     world.db.isDown = false
     await world.settle()
@@ -209,7 +209,7 @@ describe('a Secret that is made by hand', () => {
 })
 
 describe('a user is never shared', () => {
-  const expectRefused = (world: TeamPlace, { credential }: Member) =>
+  const expectRejected = (world: TeamPlace, { credential }: Member) =>
     expect(world.team()?.unapplied).toMatchObject([
       { credential, state: 'Failed', message: expect.stringContaining('did not create it for this person') },
     ])
@@ -231,8 +231,8 @@ describe('a user is never shared', () => {
     await world.settle()
     second.mint()
     await world.settle()
-    expectRefused(world, second)
-    expect(first.user()).toMatchObject({ isLocked: true, note: { identity: { person: first.person } } })
+    expectRejected(world, second)
+    expect(first.user()).toMatchObject({ isLocked: true, marker: { identity: { person: first.person } } })
   })
 
   test("and a namesake's Secret does not keep the first person's password alive", async () => {
@@ -243,20 +243,20 @@ describe('a user is never shared', () => {
     world.clock.aheadMs += RESYNC_MS
     await world.settle()
     expect(accessOf(first)).toEqual(OUT)
-    expectRefused(world, second)
+    expectRejected(world, second)
   })
 
   test.each([
     ['was made by hand', undefined],
     ["is another AccountSet's", { owner: 'db/other' }],
     ["is an account's", { owner: OWNER, passwordId: 'p1' }],
-  ])('with a user that %s, and the team can still leave', async (_, note) => {
+  ])('with a user that %s, and the team can still leave', async (_, marker) => {
     const world = await readyTeam()
     const jane = world.member('jane')
-    world.db.users.set(jane.username, { isLocked: false, note, actsAs: [], rights: [] })
+    world.db.users.set(jane.username, { isLocked: false, marker, actsAs: [], privileges: [] })
     jane.mint()
     await world.settle()
-    expectRefused(world, jane)
+    expectRejected(world, jane)
     removeTeam(world)
     await world.settle()
     expect([world.db.writes, jane.secret(), world.team()]).toEqual([[], undefined, undefined])
@@ -285,7 +285,7 @@ describe("a change of the team's rights", () => {
       await world.settle()
       world.setTeam({ memberOf: ['writers'] })
       await (who === 'the next operator' ? world.startTeamProcess() : world).settle()
-      expect(people.map((person) => person.user()?.rights)).toEqual(people.map(() => WRITERS))
+      expect(people.map((person) => person.user()?.privileges)).toEqual(people.map(() => WRITERS))
     },
   )
 
@@ -295,7 +295,7 @@ describe("a change of the team's rights", () => {
     await world.settle()
     world.setTeam({ memberOf: ['writers'] })
     world.db.writes.length = 0
-    await world.pass()
+    await world.reconcile()
     expect(world.db.writes.filter((step) => step.startsWith('grant'))).toHaveLength(20)
   })
 
@@ -306,13 +306,13 @@ describe("a change of the team's rights", () => {
       const people = world.crowd(45)
       await world.settle()
       world.setTeam({ memberOf: ['writers'] })
-      await world.pass()
+      await world.reconcile()
       const operator = which === 'next' ? world.startTeamProcess() : world
-      await operator.pass()
+      await operator.reconcile()
       expect([world.team()?.state, world.ready()?.status]).toEqual(['Pending', 'False'])
       await operator.settle()
       expect([world.team()?.state, world.ready()?.status]).toEqual(['Applied', 'True'])
-      for (const person of people) expect(person.user()?.rights).toEqual(WRITERS)
+      for (const person of people) expect(person.user()?.privileges).toEqual(WRITERS)
     },
   )
 
@@ -324,7 +324,7 @@ describe("a change of the team's rights", () => {
     await world.settle()
     jane.mint()
     await world.settle()
-    expect(jane.user()).toMatchObject({ isLocked: false, rights: WRITERS })
+    expect(jane.user()).toMatchObject({ isLocked: false, privileges: WRITERS })
     expect(world.db.writes.at(-1)).toBe(`setPassword ${jane.username}`)
   })
 
@@ -335,16 +335,16 @@ describe("a change of the team's rights", () => {
     world.setTeam({ memberOf: ['writers'] })
     world.db.writes.length = 0
     first.revoke()
-    await world.pass()
+    await world.reconcile()
     expect(world.db.writes).toEqual(
-      ['lock', 'removePassword', 'note'].map((step) => `${step} ${first.username}`),
+      ['lock', 'removePassword', 'writeMarker'].map((step) => `${step} ${first.username}`),
     )
     for (let second = 0; second < 15; second++) {
       world.clock.aheadMs += 1000
       first.mint()
-      await world.pass()
+      await world.reconcile()
     }
-    expect(others.map((person) => person.user()?.rights)).toEqual(others.map(() => WRITERS))
+    expect(others.map((person) => person.user()?.privileges)).toEqual(others.map(() => WRITERS))
   })
 
   test('to a role that does not exist fails the team before anybody mints', async () => {

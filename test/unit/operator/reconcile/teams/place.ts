@@ -11,7 +11,7 @@ const ROLES = ['readers', 'writers']
 export type TeamPlace = ReturnType<typeof createTeamPlace>
 export type Member = ReturnType<TeamPlace['member']>
 
-export function createTeamPlace(rights: Partial<TeamSpec> = { memberOf: ['readers'] }) {
+export function createTeamPlace(privileges: Partial<TeamSpec> = { memberOf: ['readers'] }) {
   const db = Object.assign(serverInMemory(), {
     /** Every call of a connection, with the users that it names. */
     calls: [] as string[],
@@ -25,19 +25,19 @@ export function createTeamPlace(rights: Partial<TeamSpec> = { memberOf: ['reader
   async function connect(): Promise<Connection> {
     const entries = Object.entries(db.connect()).map(([name, value]) => {
       if (typeof value !== 'function' || name === 'close') return [name, value]
-      async function noted(...args: unknown[]) {
+      async function recorded(...args: unknown[]) {
         const call = `${name} ${JSON.stringify(args).match(/\w+_analysts_\w+/g) ?? ''}`.trim()
         db.calls.push(call)
         await db.beforeCall(call)
         if (db.isDown) throw new Outage('Unreachable', 'The server is down.')
         return Reflect.apply(value, undefined, args)
       }
-      return [name, noted]
+      return [name, recorded]
     })
     return Object.fromEntries(entries)
   }
 
-  const world = createTeamWorld({ rights, openDatabase: (endpoint) => openDatabase(endpoint, connect) })
+  const world = createTeamWorld({ privileges, openDatabase: (endpoint) => openDatabase(endpoint, connect) })
 
   function member(person: string) {
     const self = world.member(person)

@@ -1,7 +1,7 @@
 /** What the status says about a team, and what its people cost. The clock moves only when a test moves it. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { createMonitor } from '../../../../../src/operator/metrics.ts'
-import { Refusal } from '../../../../../src/operator/servers/errors.ts'
+import { createMetricsApp } from '../../../../../src/operator/metrics.ts'
+import { Rejection } from '../../../../../src/operator/servers/errors.ts'
 import { RESYNC_MS } from '../../../../support/in-memory/operator-world.ts'
 import { accessOf, createTeamPlace, OUT, readyTeam, reasonsOf, withJaneAndJoe } from './place.ts'
 
@@ -11,7 +11,7 @@ afterEach(() => void vi.useRealTimers())
 describe('the status', () => {
   test('stays ready when people fail, and lists and counts only 20 of them', async () => {
     const world = createTeamPlace()
-    world.db.overrides.change = () => Promise.reject(new Refusal('Failed', 'The server refuses.'))
+    world.db.overrides.change = () => Promise.reject(new Rejection('Failed', 'The server refuses.'))
     await world.settle()
     const { lastTransitionTime } = world.ready()
     world.crowd(30)
@@ -21,7 +21,7 @@ describe('the status', () => {
     expect(world.team()?.unapplied?.map(({ message }) => message)).toEqual(
       Array(20).fill('The server refuses.'),
     )
-    const monitor = createMonitor({ sets: () => [world.set()], isReady: () => true })
+    const monitor = createMetricsApp({ sets: () => [world.set()], isReady: () => true })
     expect(await (await monitor.request('/metrics')).text()).toContain(
       'mintonce_accountset_unapplied_people{namespace="db",accountset="orders",team="analysts"} 20',
     )
@@ -47,7 +47,7 @@ describe('the status', () => {
     world.crowd(50)
     await world.settle()
     for (const [name, user] of world.db.users)
-      world.db.users.set(name, { ...user, rights: [...user.rights, { memberOf: 'admins' }] })
+      world.db.users.set(name, { ...user, privileges: [...user.privileges, { memberOf: 'admins' }] })
     world.clock.aheadMs += RESYNC_MS
     await world.settle()
     return world
@@ -90,7 +90,7 @@ describe('the cost', () => {
       world.clock.aheadMs += RESYNC_MS
       world.db.calls.length = 0
       act()
-      costs.push([...(await world.pass()), ...world.db.calls])
+      costs.push([...(await world.reconcile()), ...world.db.calls])
       expect(jane.isApplied()).toBe(true)
       await world.settle()
     }
@@ -124,7 +124,7 @@ describe('the cost', () => {
   ])('of a watch that %s is a list, and a revoke still arrives', async (_, watched) => {
     const { world, jane } = await withJaneAndJoe()
     jane.revoke()
-    expect(await world.pass({ set: world.set(), ...watched })).toContain('list teams')
+    expect(await world.reconcile({ set: world.set(), ...watched })).toContain('list teams')
     expect(accessOf(jane)).toEqual(OUT)
   })
 })
