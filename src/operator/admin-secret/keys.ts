@@ -98,7 +98,7 @@ export function readAdminCredentials(
 const listPasswords = (credentials: AdminCredentials | undefined): readonly string[] =>
   credentials?.password === undefined ? [] : [credentials.password, ...(credentials.otherPasswords ?? [])]
 
-/** The database name as 0.5.0 read it, if that is not the name that `readAdminLogin` returns. It may exist. */
+/** The database name as 0.5.0 read it, if that is not the name that `readAdminCredentials` returns. It may exist. */
 export const findLegacyDatabaseName = (server: ServerSpec, admin: Secret): string | undefined =>
   findLegacyName(server, admin, 'database')
 

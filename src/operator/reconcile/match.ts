@@ -45,7 +45,7 @@ export interface Rejected extends Names {
 
 export type Item = Listed | Removed | Rejected
 
-export const reject = (
+export const toRejected = (
   { credential, username, secret }: Item,
   state: Rejected['state'],
   message: string,
@@ -79,7 +79,7 @@ export function match({ set, secrets, forClients, findUsernameProblem }: MatchIn
     const listed: Listed = { is: 'listed', credential, username, account, declaration, secret }
     const problem = secret ? undefined : findUsernameProblem(username)
     const rejection = problem && `the user name ${JSON.stringify(username)} ${problem}: choose another`
-    items.set(credential, rejection ? reject(listed, 'Failed', rejection) : listed)
+    items.set(credential, rejection ? toRejected(listed, 'Failed', rejection) : listed)
   }
   for (const credential of [...unmatched.keys()].sort()) {
     const secret = unmatched.get(credential)
@@ -99,7 +99,7 @@ function toRemoved(secret: AccountSecret): Item {
   const removed: Removed = { is: 'removed', credential, username, secret }
   if (username) return removed
   const message = `Secret "${credential}${SECRET_SUFFIX}" has no key username, so its user cannot be locked: restore the key, or delete the Secret`
-  return reject(removed, 'Failed', message)
+  return toRejected(removed, 'Failed', message)
 }
 
 /** Whether it belongs to an entry with `dualPassword`, or did until that entry was removed. */
@@ -128,14 +128,14 @@ function rejectDuplicates(items: readonly Item[]): readonly Item[] {
     if (isSameEntry) return item
     const taken = `user ${JSON.stringify(item.username)} belongs to Credential "${holder.credential}"`
     if (item.is === 'removed')
-      return reject(item, 'Failed', `${taken}: delete Secret "${item.credential}${SECRET_SUFFIX}"`)
+      return toRejected(item, 'Failed', `${taken}: delete Secret "${item.credential}${SECRET_SUFFIX}"`)
     return holder.is === 'removed'
-      ? reject(
+      ? toRejected(
           item,
           'Pending',
           `${taken}, which has left the list: this account starts when that one is revoked`,
         )
-      : reject(item, 'Failed', `${taken}: choose another name`)
+      : toRejected(item, 'Failed', `${taken}: choose another name`)
   })
 }
 

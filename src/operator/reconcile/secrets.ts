@@ -9,7 +9,7 @@ import {
   withDeclaration,
 } from '../kubernetes/account-secret.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
-import { type Item, type Listed, needsWrite, reject } from './match.ts'
+import { type Item, type Listed, needsWrite, toRejected } from './match.ts'
 
 /** Creates and updates the Secrets of the listed accounts. */
 export async function writeSecrets(cluster: Cluster, set: AccountSet, planned: readonly Item[]) {
@@ -22,7 +22,7 @@ export async function writeSecrets(cluster: Cluster, set: AccountSet, planned: r
       if (!(error instanceof CallError)) throw error
       failures.push(error)
       // A revoke must reach the database even if the Secret's annotations cannot be updated.
-      items.push(item.secret ? item : reject(item, 'Pending', error.message))
+      items.push(item.secret ? item : toRejected(item, 'Pending', error.message))
     }
   }
   return { items, failures }
@@ -39,11 +39,11 @@ async function writeSecret(cluster: Cluster, set: AccountSet, item: Listed): Pro
       ? 'another object owns it, so rename the account'
       : `rename the account, delete the Secret, or hand it over with the label ${ACCOUNT_SET_LABEL}=${set.metadata.name}`
     const message = `Secret "${name}" exists, and this AccountSet did not create it: ${advice}`
-    return reject({ ...item, secret: undefined }, 'Failed', message)
+    return toRejected({ ...item, secret: undefined }, 'Failed', message)
   }
   if (found?.team !== undefined) {
     const message = `Secret "${name}" belongs to the team ${found.team}: this account starts when that Secret is gone`
-    return reject({ ...item, secret: undefined }, 'Pending', message)
+    return toRejected({ ...item, secret: undefined }, 'Pending', message)
   }
   if (found?.username !== undefined && found.username !== item.username)
     throw new CallError(`Secret "${name}" has just changed`, 409)

@@ -107,9 +107,9 @@ export interface FoundUser {
   readonly observedVerifier?: string | undefined
   /** Absent if the server does not show it. Empty if the user has any other way to log in, or an expired password. */
   readonly verifier?: string | undefined
-  /** MySQL and MariaDB: the verifiers of all its passwords, or only `UNKEEPABLE`. */
+  /** MySQL and MariaDB: the verifiers of all its passwords, or only `UNRETAINABLE`. */
   readonly verifiers?: readonly string[] | undefined
-  /** With `UNKEEPABLE`: the reason and a remedy, as sentences. */
+  /** With `UNRETAINABLE`: the reason and a remedy, as sentences. */
   readonly whyUnretainable?: string | undefined
   /** MySQL and MariaDB: its password has expired, or a setting that comes with a mint is missing. */
   readonly lacksPasswordSettings?: boolean | undefined

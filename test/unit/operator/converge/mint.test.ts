@@ -49,18 +49,18 @@ test('under the mutex, the server is checked while the Secret is read, and the w
     calls.push('reread')
     return answer.promise.then(holding(MINTED))
   }
-  const passing = mint({ reread })
-  await expect.poll(() => calls).toContain('checkLogin')
+  const reconciling = mint({ reread })
+  await expect.poll(() => calls).toContain('checkAdminUser')
   expect(calls.splice(0)).toEqual([
     'requireWritable',
     'findUsers',
     'tryMutex',
     'findUsers',
     'reread',
-    'checkLogin',
+    'checkAdminUser',
   ])
   answer.resolve()
-  expect(await passing).toMatchObject({ results: [{ state: 'Applied' }] })
+  expect(await reconciling).toMatchObject({ results: [{ state: 'Applied' }] })
   expect(calls).toEqual(['change', 'findUsers', 'releaseMutex', 'survey'])
 })
 
@@ -100,9 +100,9 @@ test.each<[string, Partial<Connection>, Partial<DesiredUser>]>([
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
   onTestFinished(() => void vi.useRealTimers())
   const { server, mint } = open(overrides)
-  const passing = mint(jane)
+  const reconciling = mint(jane)
   await vi.advanceTimersByTimeAsync(20_000)
-  expect(await passing).not.toMatchObject({ results: [{ state: 'Applied' }] })
+  expect(await reconciling).not.toMatchObject({ results: [{ state: 'Applied' }] })
   expect(server.writes).toEqual([])
 })
 
@@ -110,7 +110,7 @@ test('the login is checked before it ends the session of an operator that has va
   const answers: MutexAnswer[] = [{ is: 'held', by: { id: 7, silentSeconds: 60 } }]
   const { calls, mint } = open({ tryMutex: async () => answers.pop() ?? { is: 'taken' } })
   expect(await mint()).toMatchObject({ results: [{ state: 'Applied' }] })
-  expect(calls.slice(2, 6)).toEqual(['tryMutex', 'checkLogin', 'endSessions', 'tryMutex'])
+  expect(calls.slice(2, 6)).toEqual(['tryMutex', 'checkAdminUser', 'terminateSessions', 'tryMutex'])
 })
 
 test('where there is no mutex, the Secret is read again after the write', async () => {
@@ -159,7 +159,7 @@ test("a team adds no call before an account's statement", async () => {
     'findUsers',
     'tryMutex',
     'findUsers',
-    'checkLogin',
+    'checkAdminUser',
     'change',
   ])
 })

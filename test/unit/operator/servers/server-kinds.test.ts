@@ -50,13 +50,13 @@ test('a note is read back, and other comments are not notes', () => {
     passwordId: 'p',
     revokeId: 'r',
     role: 'app',
-    privileges: [{ memberOf: 'app' }],
+    rights: [{ memberOf: 'app' }],
   }
   expect(readMarker(writeMarker(marker))).toEqual(marker)
   for (const text of [null, 'for Jane', '[]', '{"mintonce":{"owner":1}}'])
     expect(readMarker(text)).toBeUndefined()
   expect(readMarker('{"mintonce":{"owner":"o","rights":[1,{"memberOf":2}]}}')).toEqual({
     owner: 'o',
-    privileges: [],
+    rights: [],
   })
 })
