@@ -9,7 +9,7 @@ import {
   type TeamResult,
   type UserResult,
 } from '../database.ts'
-import { type DesiredAccess, type FoundAccess, isOwnDatabase } from '../servers/access.ts'
+import { type DesiredAccess, type FoundAccess, type FoundLevel, isOwnDatabase } from '../servers/access.ts'
 import { Rejection } from '../servers/errors.ts'
 import { findUsernameProblem } from '../servers/index.ts'
 import { listDatabases, type SweepInput } from './context.ts'
@@ -43,8 +43,8 @@ export async function sweepWithAccess(
 
   const accessState = await readAccessState(input, desiredAccess, report)
   const swept = await sweepUsers(input, {
-    users: desired.users.map((user) => withPrivileges(accessState, user)),
-    teams: desired.teams.map((team) => withPrivileges(accessState, team)),
+    users: desired.users.map((user) => resolveAccess(accessState, user)),
+    teams: desired.teams.map((team) => resolveAccess(accessState, team)),
   })
 
   const users = withLatestPasswords(desired.users, swept)
@@ -143,19 +143,33 @@ async function readAccessState(
 const reportOn = ({ report }: AccessState, level: Access): Report | undefined =>
   report?.desiredAccess.levels.includes(level) ? report : undefined
 
-/** A user that still has `access` afterwards keeps the rights that it has: see `plan`. */
-function withPrivileges<T extends PrivilegeSpec>(accessState: AccessState, user: T): T | Omit<T, 'access'> {
-  const { access, ...others } = user
-  const level = access && accessState.found?.levels[access]
-  if (!access || !level) return user
-  // An account that moves to a level keeps working while that is prepared. But a preparation that fails must not let it
-  // keep a higher level.
-  const hasFinished = level.rejection !== undefined || reportOn(accessState, access) !== undefined
-  if (!level.isReady && (access === 'owner' || !hasFinished)) return user
+/**
+ * Replaces `access` with the roles or privileges that it stands for. If that is not possible yet, the user is returned
+ * unchanged. `plan` then leaves its current privileges as they are.
+ */
+function resolveAccess<T extends PrivilegeSpec>(accessState: AccessState, user: T): T | Omit<T, 'access'> {
+  const { access, ...withoutAccess } = user
+  if (!access) return user
+
+  const level = accessState.found?.levels[access]
+  if (!level) return user
+  if (awaitsPreparation(accessState, access, level)) return user
   if (awaitsRoleCheck(accessState, user)) return user
+
   const memberOf = [...(level.privileges?.memberOf ?? []), ...(user.memberOf ?? [])]
+  const resolved = { ...withoutAccess, ...level.privileges, memberOf }
   const withheldRoles = findWithheldRoles(accessState, user)
-  return { ...others, ...level.privileges, memberOf, ...(withheldRoles.length > 0 && { withheldRoles }) }
+  return withheldRoles.length > 0 ? { ...resolved, withheldRoles } : resolved
+}
+
+/** An account that moves to another access level keeps its current privileges while that level is being prepared. */
+function awaitsPreparation(accessState: AccessState, access: Access, level: FoundLevel): boolean {
+  if (level.isReady) return false
+  // No access level is higher, so the account can keep its current one for as long as it takes.
+  if (access === 'owner') return true
+  // A preparation that has failed must not let the account keep a higher access level.
+  const hasFinished = level.rejection !== undefined || reportOn(accessState, access) !== undefined
+  return !hasFinished
 }
 
 /** The roles in `memberOf` that may be combined with `write` only after a preparation has found that safe. */
@@ -267,18 +281,22 @@ function withLevel<T extends UserResult | TeamResult>(
   result: T,
 ): T {
   const problem = findProblem(accessState, privileges)
+  if (problem) return withProblem(result, problem)
+
+  const { access } = privileges
+  if (!access) return result
   const username = 'username' in result ? result.username : undefined
-  if (!problem) {
-    const { access } = privileges
-    if (!access) return result
-    const missingRights = reportOn(accessState, access)?.levels[access]?.missingRights?.join(' ')
-    const warned = withWarnings(result, findLevelWarnings(accessState, access, username))
-    return missingRights ? { ...warned, missingRights } : warned
-  }
+  const warned = withWarnings(result, findLevelWarnings(accessState, access, username))
+  const missingRights = reportOn(accessState, access)?.levels[access]?.missingRights?.join(' ')
+  return missingRights ? { ...warned, missingRights } : warned
+}
+
+/** A result that has a problem of its own keeps that one. */
+function withProblem<T extends UserResult | TeamResult>(result: T, { state, message }: Problem): T {
   if (result.state !== 'Applied') return result
   // The warnings would be about a database and privileges that do not exist yet.
   const { warnings: _warnings, ...others } = result
-  return { ...others, state: problem.state, message: problem.message } as T
+  return { ...others, state, message } as T
 }
 
 const withWarnings = <T extends UserResult | TeamResult>(result: T, warnings: readonly string[]): T =>

@@ -1,12 +1,13 @@
 /** Builds the request that one reconciliation makes to the database. */
 import { isFresh } from '../../core/time-limit.ts'
-import type { Observer, ReconcileOptions, Repair, UserDirectory } from '../database.ts'
+import type { AccountSet } from '../account-set.ts'
+import type { Observer, PeopleFilter, ReconcileOptions, Repair, UserDirectory } from '../database.ts'
 import { byCredential, isAwaited, isServed, ownerOf, toDesiredUsers } from './desired-state.ts'
 import type { Item } from './match.ts'
 import { type LastServer, managesSameServer, nextLastServer } from './neighbors.ts'
 import type { Observed, Watched } from './observe.ts'
 import { listRemovedTeams } from './removed-users.ts'
-import { findRevokingAccounts } from './renamed.ts'
+import { findRevokingAccounts, type Revoking } from './renamed.ts'
 import type { RepairLog } from './repair-log.ts'
 import type { OperatorServices } from './services.ts'
 import { type ConvergeRequest, isCurrent } from './strays.ts'
@@ -30,11 +31,12 @@ export interface Work {
 }
 
 export function prepareConvergeRequest(
-  { cluster, now, resyncMs }: OperatorServices,
+  services: OperatorServices,
   { set, server }: Observed,
   work: Work,
 ): ConvergeRequest {
-  const { items, teamWork, memory, repairLog, onRepair, findNeighbor } = work
+  const { cluster } = services
+  const { items, teamWork, memory, onRepair } = work
   const served = items.filter(isServed)
   const lastStatus = byCredential(set.status?.users)
   const usernames = new Set(items.map(({ username }) => username))
@@ -42,20 +44,69 @@ export function prepareConvergeRequest(
   const revoking = [...findRevokingAccounts(cluster, served, lastStatus), ...teamWork.revoking]
 
   const isUrgent = teamWork.isAwaited || served.some((item) => isAwaited(item, lastStatus))
-  const hasNewSpec = set.status?.observedGeneration !== set.metadata.generation
-  const hasUnlockedStray = set.status?.strayUsers?.some(({ state }) => state !== undefined) ?? false
-  const isThorough =
-    hasNewSpec || hasUnlockedStray || !(isUrgent || isFresh(memory.countedAt, resyncMs / 2, now()))
-  const common = { isListed, revoking, isThorough, onRepair }
-  if ('problem' in server) return { ...common, converge: async () => server }
+  const isThorough = needsThoroughSearch(services, set, memory, isUrgent)
+  if ('problem' in server) return { isListed, revoking, isThorough, onRepair, converge: async () => server }
 
-  const directory: UserDirectory = {
+  const options: ReconcileOptions = {
+    generation: set.metadata.generation,
+    stopWaiting: isUrgent ? AbortSignal.abort() : work.outdated,
+    // While there is a team, its scheduler searches for the members once per round. A mint must not read a thousand
+    // of them.
+    searchScope: teamWork === NO_TEAMS ? 'all' : 'accounts',
+    searchPeople: listPeopleToSearch(set, revoking),
+    countsOtherUsers: isThorough,
+    directory: createUserDirectory(set, work, isListed),
+    observer: createObserver(services, set, work),
+  }
+  const users = [...toDesiredUsers(cluster, set, served), ...teamWork.people]
+  const converge: ConvergeRequest['converge'] = (more) =>
+    server.database.converge(ownerOf(set), [...users, ...more], teamWork.teams, options)
+  return { isListed, revoking, isThorough, onRepair, converge }
+}
+
+/** A thorough search also counts the server's other users and checks the removed names. That takes more queries. */
+function needsThoroughSearch(
+  { now, resyncMs }: OperatorServices,
+  { metadata, status }: AccountSet,
+  { countedAt }: ServerMemory,
+  isUrgent: boolean,
+): boolean {
+  const hasNewSpec = status?.observedGeneration !== metadata.generation
+  const hasUnlockedStray = status?.strayUsers?.some(({ state }) => state !== undefined)
+  if (hasNewSpec || hasUnlockedStray) return true
+  // A mint or a revocation must not wait for the periodic search.
+  if (isUrgent) return false
+  return !isFresh(countedAt, resyncMs / 2, now())
+}
+
+/** A removed team's members may have come back, and the user of a member who is being revoked may have been renamed. */
+function listPeopleToSearch(set: AccountSet, revoking: readonly Revoking[]): readonly PeopleFilter[] {
+  const removedTeams = listRemovedTeams(set).map((team) => ({ team }))
+  const revokingPeople = revoking.flatMap(({ identity }) => (identity ? { person: identity.person } : []))
+  return [...removedTeams, ...revokingPeople]
+}
+
+function createUserDirectory(
+  set: AccountSet,
+  { memory, findNeighbor }: Work,
+  isListed: UserDirectory['isListed'],
+): UserDirectory {
+  return {
     removed: (set.status?.removed?.users ?? []).map(({ username }) => username),
     isListed,
-    managesServer: (owner) =>
-      managesSameServer(set, memory.lastServer, owner, findNeighbor?.(owner) ?? 'missing'),
+    managesServer(owner) {
+      const neighbor = findNeighbor?.(owner) ?? 'missing'
+      return managesSameServer(set, memory.lastServer, owner, neighbor)
+    },
   }
-  const observer: Observer = {
+}
+
+function createObserver(
+  { cluster, now }: OperatorServices,
+  set: AccountSet,
+  { memory, repairLog, onRepair }: Work,
+): Observer {
+  return {
     baselines: repairLog.baselines,
     trustsStatus: repairLog.trustsStatus,
     isSpecCurrent: () => isCurrent(cluster, set).catch(() => true),
@@ -63,25 +114,5 @@ export function prepareConvergeRequest(
     onServer(serverId) {
       memory.lastServer = nextLastServer(memory.lastServer, serverId, now())
     },
-  }
-  const options: ReconcileOptions = {
-    generation: set.metadata.generation,
-    stopWaiting: isUrgent ? AbortSignal.abort() : work.outdated,
-    // While there is a team, its scheduler searches for the members once per round. A mint must not read a thousand
-    // of them.
-    searchScope: teamWork === NO_TEAMS ? 'all' : 'accounts',
-    searchPeople: [
-      ...listRemovedTeams(set).map((team) => ({ team })),
-      ...revoking.flatMap(({ identity }) => (identity ? { person: identity.person } : [])),
-    ],
-    countsOtherUsers: isThorough,
-    directory,
-    observer,
-  }
-  const users = [...toDesiredUsers(cluster, set, served), ...teamWork.people]
-  const { database } = server
-  return {
-    ...common,
-    converge: (more) => database.converge(ownerOf(set), [...users, ...more], teamWork.teams, options),
   }
 }

@@ -1,7 +1,7 @@
 /** Reconciles one AccountSet: read, write the Secrets, converge the database, delete what was removed, and report. */
 import { describeError, isConflict } from '../../controller/call-error.ts'
 import type { AccountSet, UserStatus } from '../account-set.ts'
-import type { Converged, Repair } from '../database.ts'
+import type { Repair } from '../database.ts'
 import { prepareConvergeRequest, type ServerMemory, type Work } from './converge-options.ts'
 import type { DatabaseCache } from './database-cache.ts'
 import { findOverlapping, isServed, type Served, type StatusByCredential } from './desired-state.ts'
@@ -79,8 +79,11 @@ async function apply(
   memory.repairLog = repairLog
   const work = { items, teamWork, memory, repairLog, outdated, findNeighbor }
   const { answer, strayUsers } = await convergeAndReport(services, observed, work)
-  if ('problem' in answer) memory.lastServer ??= { serverId: undefined, seenAt: services.now() }
-  const { results = [], openUsers = [], otherUsers }: Partial<Converged> = 'problem' in answer ? {} : answer
+  const converged = 'problem' in answer ? undefined : answer
+  if (!converged) memory.lastServer ??= { serverId: undefined, seenAt: services.now() }
+  const results = converged?.results ?? []
+  const openUsers = converged?.openUsers ?? []
+  const otherUsers = converged?.otherUsers
   const statuses = statusOfServed(observed.set, served, answer)
 
   const teams = await teamWork.finish(answer)
@@ -106,7 +109,7 @@ async function apply(
   const mustRetry = problem || failures.length > 0 || rows.some(({ state }) => state === 'Pending')
   memory.retries = mustRetry ? memory.retries + 1 : 0
   // While the server cannot be used, the people wait for the next retry.
-  const peopleDelay = 'problem' in answer ? undefined : memory.scheduler?.nextDelay(services.now())
+  const peopleDelay = converged ? memory.scheduler?.nextDelay(services.now()) : undefined
   return { set: written, overlap: nameOverlap(findOverlapping(served, statuses)), peopleDelay }
 }
 
@@ -115,9 +118,12 @@ async function beginTeamsIfAny(
   observed: Observed,
   memory: Memory,
 ): Promise<TeamWork> {
-  const needsScheduler = hasTeams(observed.set) || observed.teamSecrets.length > 0
-  memory.scheduler = needsScheduler ? (memory.scheduler ?? createScheduler(services.resyncMs)) : undefined
-  return memory.scheduler ? beginTeams(services, observed, memory.scheduler) : NO_TEAMS
+  if (!hasTeams(observed.set) && observed.teamSecrets.length === 0) {
+    memory.scheduler = undefined
+    return NO_TEAMS
+  }
+  memory.scheduler ??= createScheduler(services.resyncMs)
+  return beginTeams(services, observed, memory.scheduler)
 }
 
 /** Converges the database, and reports the repairs even if a later call fails. */

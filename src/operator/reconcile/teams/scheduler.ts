@@ -16,7 +16,7 @@ const BATCH = { writes: 20, checks: 100 }
 /** Between two reconciliations of one round. The queue limits how many a namespace may start, and mints need some. */
 const PAUSE_MS = 100
 /** After this time, routine work is no longer deferred in favor of mints and revocations. */
-const PATIENCE_MS = 2000
+const MAX_DEFERRAL_MS = 2000
 const RETRY_MS = { first: 200, longest: 10_000 }
 
 interface Round {
@@ -31,41 +31,42 @@ export type Scheduler = ReturnType<typeof createScheduler>
 
 export function createScheduler(resyncMs: number) {
   const members = createMembers()
+  const search = createSearchSchedule()
+  const deferral = createDeferral()
   let round: Round = { number: 0, endsAt: 0 }
-  /** When to ask the database for users that have lost their Secret. Undefined if that is done for this round. */
-  let searchAt: number | undefined
-  /** Whether a Secret may have been deleted since the last search. Otherwise a lost user means that the server has changed. */
-  let mayHaveLostSecret = true
-  /** Since when the passes have served only mints and revokes. */
-  let givesWaySince: number | undefined
 
   /** `secrets` are all that have a team's label. */
   function beginReconcile(set: AccountSet, secrets: readonly AccountSecret[], now: number): void {
     startRoundIfDue(set, now)
     const { hasLostSecret } = members.update(set, secrets)
-    if (hasLostSecret) searchAt = now
-    mayHaveLostSecret ||= hasLostSecret
-
-    // A pass for a mint or a revoke does nothing else, unless such passes follow each other without end.
-    const since = givesWaySince ?? now
-    const givesWay = members.all().some(isAwaited) && now - since < PATIENCE_MS
-    givesWaySince = givesWay ? since : undefined
+    if (hasLostSecret) search.onSecretLost(now)
+    deferral.update(members.all().some(isAwaited), now)
   }
 
   function startRoundIfDue({ metadata: { uid, generation } }: AccountSet, now: number): void {
-    if (uid !== round.uid) members.clear()
-    const hasNewSpec = uid !== round.uid || generation !== round.generation
-    if (hasNewSpec) for (const member of members.all()) member.round = undefined
-    if (!hasNewSpec && !isRoundOver(round, members.all(), now)) return
-    round = { number: round.number + 1, endsAt: now + resyncMs, uid, generation }
-    searchAt = now
+    const isNewAccountSet = uid !== round.uid
+    if (isNewAccountSet) members.clear()
+
+    const hasNewSpec = isNewAccountSet || generation !== round.generation
+    if (hasNewSpec) {
+      for (const member of members.all()) member.round = undefined
+    }
+    if (hasNewSpec || isRoundOver(round, members.all(), now)) {
+      round = { number: round.number + 1, endsAt: now + resyncMs, uid, generation }
+      search.request(now)
+    }
   }
 
   /** `found` is undefined if the search has failed. */
   function recordSearch(found: readonly Person[] | undefined, now: number): void {
-    searchAt = found ? undefined : now + RETRY_MS.longest
-    for (const person of found ?? []) members.addLost(person, !mayHaveLostSecret)
-    if (found) mayHaveLostSecret = false
+    if (found === undefined) {
+      search.request(now + RETRY_MS.longest)
+      return
+    }
+    // If no Secret was deleted since the last search, these users have come back on the server, as after a restore.
+    const hasReturned = !search.mayHaveLostSecret()
+    for (const person of found) members.addLost(person, hasReturned)
+    search.onSuccess()
   }
 
   function record(member: Member, finding: Finding, now: number): void {
@@ -75,22 +76,20 @@ export function createScheduler(resyncMs: number) {
     member.retry = finding.state === 'Pending' ? { count, at: now + backOff(RETRY_MS, count) } : undefined
   }
 
-  /** If no other work is waiting, none has given way. */
+  /** If no routine work is waiting, none has been deferred. */
   function endReconcile(now: number): void {
-    if (nextWorkAt(now) > now) givesWaySince = undefined
+    if (nextWorkAt(now) > now) deferral.reset()
   }
 
   function nextWorkAt(now: number): number {
-    let next = Math.min(round.endsAt, searchAt ?? round.endsAt)
+    let next = Math.min(round.endsAt, search.dueAt() ?? round.endsAt)
     for (const member of members.all()) {
-      const hasHadTurn = member.round === round.number
-      if (!hasHadTurn) next = Math.min(next, now)
+      const isCheckedInThisRound = member.round === round.number
+      if (!isCheckedInThisRound) next = Math.min(next, now)
       else if (member.retry) next = Math.min(next, member.retry.at)
     }
     return next
   }
-
-  const hasTimeForMore = (): boolean => givesWaySince === undefined
 
   return {
     beginReconcile,
@@ -98,25 +97,67 @@ export function createScheduler(resyncMs: number) {
     record,
     forget: members.forget,
     endReconcile,
-    /** The teams in which a person has left something behind, such as a user that the operator could not lock. */
+    /** The teams in which a member has left something behind, such as a user that the operator could not lock. */
     teamsWithLeftovers: new Set<string>(),
 
     // These only read.
     all: members.all,
-    isSearchDue: (now: number): boolean => hasTimeForMore() && searchAt !== undefined && searchAt <= now,
-    hasSearched: (): boolean => searchAt === undefined,
+    isSearchDue: (now: number): boolean => !deferral.isActive() && search.isDue(now),
+    hasSearched: (): boolean => search.dueAt() === undefined,
     findAwaited: (): readonly Member[] => findAwaited(members.all()),
     findDue: (set: AccountSet, now: number): readonly Member[] =>
-      hasTimeForMore() ? findDue(set, round, members.all(), now) : [],
+      deferral.isActive() ? [] : findDue(set, round, members.all(), now),
     /** The delay until a reconciliation has something to do. */
     nextDelay: (now: number): number => Math.max(nextWorkAt(now) - now, PAUSE_MS),
+  }
+}
+
+/** Tracks when to search the database for users that have lost their Secret. */
+function createSearchSchedule() {
+  /** Undefined if the search is done for this round. */
+  let dueAt: number | undefined
+  /** Whether a Secret may have been deleted since the last successful search. A new process cannot rule that out. */
+  let mayHaveLostSecret = true
+
+  return {
+    request(at: number): void {
+      dueAt = at
+    },
+    onSecretLost(now: number): void {
+      dueAt = now
+      mayHaveLostSecret = true
+    },
+    onSuccess(): void {
+      dueAt = undefined
+      mayHaveLostSecret = false
+    },
+    dueAt: (): number | undefined => dueAt,
+    isDue: (now: number): boolean => dueAt !== undefined && dueAt <= now,
+    mayHaveLostSecret: (): boolean => mayHaveLostSecret,
+  }
+}
+
+/** Defers routine work while mints and revocations are waiting, but not so long that a stream of them starves it. */
+function createDeferral() {
+  let startedAt: number | undefined
+
+  return {
+    update(hasUrgentWork: boolean, now: number): void {
+      const since = startedAt ?? now
+      const mayDefer = now - since < MAX_DEFERRAL_MS
+      startedAt = hasUrgentWork && mayDefer ? since : undefined
+    },
+    reset(): void {
+      startedAt = undefined
+    },
+    isActive: (): boolean => startedAt !== undefined,
   }
 }
 
 /** Somebody may be waiting for this person's mint or revoke. */
 const isAwaited = ({ finding }: Member): boolean => finding === undefined
 
-/** A round lasts until everybody from the round before has had their turn. */
+/** A round lasts until every member from the previous round has been checked again. */
 const isRoundOver = (round: Round, members: readonly Member[], now: number): boolean =>
   now >= round.endsAt && members.every((member) => member.round !== round.number - 1)
 
