@@ -3,7 +3,7 @@ import { valueId } from '../../credentials/secret/value-location.ts'
 import type { AccountResult, DualAccount } from '../database.ts'
 import { type Change, type FoundUser, type OwnershipMarker, UNRETAINABLE } from '../servers/connection.ts'
 import { SERVERS } from '../servers/index.ts'
-import type { Plan, PlanInput, Step } from './plan.ts'
+import type { Plan, PlanInput, Step } from './plan-types.ts'
 
 const MAX_PASSWORDS = 2
 

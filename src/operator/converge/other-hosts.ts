@@ -7,7 +7,7 @@ import type { FoundUser, OwnershipMarker } from '../servers/connection.ts'
 import { SERVERS } from '../servers/index.ts'
 import { withoutPassword } from '../servers/ownership-marker.ts'
 import { findNewRevoke } from './dual-password.ts'
-import type { Plan, PlanInput } from './plan.ts'
+import type { Plan, PlanInput } from './plan-types.ts'
 
 function isRevokeFinished({ desired }: PlanInput, found: FoundUser, marker: OwnershipMarker): boolean {
   const { password, wasRevoked } = desired

@@ -7,7 +7,7 @@ import type { Drift } from '../account-set.ts'
 import { type DesiredUser, isRevoked, type ReconcileOptions, versionOf } from '../database.ts'
 import type { FoundUser } from '../servers/connection.ts'
 import { Rejection } from '../servers/errors.ts'
-import type { Plan, Step } from './plan.ts'
+import type { Plan, Step } from './plan-types.ts'
 
 export interface Planned {
   readonly desired: DesiredUser

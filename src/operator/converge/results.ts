@@ -7,7 +7,7 @@ import {
   type TeamResult,
   type UserResult,
 } from '../database.ts'
-import type { Plan } from './plan.ts'
+import type { Plan } from './plan-types.ts'
 import { findPrivilegeSpecProblem } from './privileges.ts'
 import { type SessionSnapshot, sessionsOf } from './sessions.ts'
 import type { SweptUser } from './user.ts'

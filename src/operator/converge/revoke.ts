@@ -5,7 +5,7 @@
 import { Rejection, rejectionOf } from '../servers/errors.ts'
 import type { Sweep } from './context.ts'
 import { changeDespiteSessions } from './lock.ts'
-import type { Finish } from './plan.ts'
+import type { Finish } from './plan-types.ts'
 import { terminateAllSessions } from './sessions.ts'
 
 /** The user must be locked. Until this has succeeded, the revoke stays unfinished, and no mint unlocks the user. */

@@ -33,7 +33,10 @@ export async function connectWith(
     checkVersion(dialect, host, settings.version)
     await query(`SET SESSION sql_mode = '${dialect.sqlMode}'`)
     const server: Server = {
-      ...{ query, dialect, endpoint, host },
+      query,
+      dialect,
+      endpoint,
+      host,
       adminUser: await readAdminUser(query),
       superTerminatesSessions: superTerminatesSessions(dialect, settings.version),
       hasWildcards: settings.partial_revokes !== 'ON',

@@ -23,6 +23,22 @@ export interface DatabaseContext {
   readonly onRepair: (repair: Repair) => void
 }
 
+/** A role on whose objects `read` and `write` get their privileges: see `sources.ts`. */
+export interface Source extends Actor {
+  /**
+   * `legacy`: version 0.4.0 granted all its objects in one transaction, without markers. A table that lacks a grant
+   * is hidden. `administrator`: it gets no default privileges, because they would apply to a later view of the
+   * catalog.
+   */
+  readonly kind: 'ordinary' | 'legacy' | 'administrator'
+  /** Those of the operator's roles that its default privileges name. */
+  readonly defaultsFor: readonly string[]
+  /** Those that they name for tables. */
+  readonly tableDefaultsFor: readonly string[]
+  /** The operator has finished granting its objects: see `source-progress.ts`. */
+  readonly isSettled: boolean
+}
+
 /** Whether it is `server.database`. */
 export const isMainDatabase = ({ catalog }: DatabaseContext): boolean => catalog.databaseName === catalog.name
 

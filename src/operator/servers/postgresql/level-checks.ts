@@ -1,7 +1,7 @@
 /** Finds what an access level cannot do in one database, and suggests a fix. */
 
 import { identifier } from './client.ts'
-import { type DatabaseContext, type Level, whereIs, whereToRun } from './database-context.ts'
+import { type DatabaseContext, type Level, type Source, whereIs, whereToRun } from './database-context.ts'
 import { WHY_UNSAFE } from './escalations.ts'
 import { countObjects, findObjects, type Group, ownedBy } from './findings.ts'
 import { IS_HARMLESS, isGrantableOf, isGrantableSchema, mayWriteTablesOf } from './grant-policy.ts'
@@ -13,7 +13,7 @@ import { printSql } from './printed-sql.ts'
 import { toGrantSql, toJobScript } from './scripts.ts'
 import { mayActAs } from './set-role.ts'
 import { isNew } from './source-progress.ts'
-import { isOutOfReach, type Source } from './sources.ts'
+import { isOutOfReach } from './sources.ts'
 
 /** A condition on the relation `c`: the access level lacks a privilege on it, or on its schema. */
 function lacksPrivilege(context: DatabaseContext, level: Level): string {

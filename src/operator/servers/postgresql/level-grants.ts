@@ -6,7 +6,7 @@ import { sleep } from '../../../core/time-limit.ts'
 import { Blocked } from '../errors.ts'
 import { type DatabaseObject, grantInBatches, IS_LOCKABLE, type Ungranted } from './batches.ts'
 import { identifier } from './client.ts'
-import { type DatabaseContext, levelsOf, whereIs } from './database-context.ts'
+import { type DatabaseContext, levelsOf, type Source, whereIs } from './database-context.ts'
 import {
   decidePolicy,
   findTempRisk,
@@ -20,7 +20,7 @@ import { runInTransaction } from './level-roles.ts'
 import { RELATION_NAME, RELATIONS, SCHEMAS } from './objects.ts'
 import { findActors, mayActAs, runAs } from './set-role.ts'
 import { isNew, isStripped, recordBegun, recordFinished } from './source-progress.ts'
-import { findMissingSet, findSources, type Source, setDefaults } from './sources.ts'
+import { findMissingSet, findSources, setDefaults } from './sources.ts'
 
 /** Most migrations hold a table only for a moment. */
 const RETRY_PAUSES_MS = [50, 150, 400]
@@ -62,15 +62,16 @@ export async function grantLevels(context: DatabaseContext): Promise<Granted> {
     }
   }
 
+  // The sources whose objects get a marker grant.
   const marking = sources.filter((source) => source.kind !== 'legacy' && mayActAs(adminUser, source))
   await recordBegun(context, marking)
   // In the other order, a table that is created in between would get neither.
   await setDefaults(context, sources)
-  let ungranted = await grantObjects(context, sources, policy)
+  let ungranted = await grantObjects(context, sources, marking, policy)
   for (const pause of RETRY_PAUSES_MS) {
     if (!ungranted.some(isBusy)) break
     await sleep(pause)
-    ungranted = await grantObjects(context, sources, policy)
+    ungranted = await grantObjects(context, sources, marking, policy)
   }
   if (ungranted.length === 0) await recordFinished(context, marking)
   const busy = ungranted.filter(isBusy)
@@ -78,7 +79,12 @@ export async function grantLevels(context: DatabaseContext): Promise<Granted> {
   return { sources, policy, withheldTemp, busy, failed, problem: findMissingSet(context, sources) }
 }
 
-async function grantObjects(context: DatabaseContext, sources: readonly Source[], policy: GrantPolicy) {
+async function grantObjects(
+  context: DatabaseContext,
+  sources: readonly Source[],
+  marking: readonly Source[],
+  policy: GrantPolicy,
+) {
   const ungranted: Ungranted[] = []
   for (const source of sources.filter((each) => mayActAs(context.adminUser, each))) {
     const jobs = [
@@ -89,7 +95,7 @@ async function grantObjects(context: DatabaseContext, sources: readonly Source[]
     for (const job of jobs) ungranted.push(...(await runJob(context, source, job)))
   }
   // Some schemas are granted only for the sake of a relation in them.
-  return [...ungranted, ...(await grantSchemas(context, sources))]
+  return [...ungranted, ...(await grantSchemas(context, sources, marking))]
 }
 
 async function runJob({ query }: DatabaseContext, source: Source, job: Job): Promise<readonly Ungranted[]> {
@@ -136,9 +142,9 @@ const unmarkedSchemas = (context: DatabaseContext): string => `
 async function grantSchemas(
   context: DatabaseContext,
   sources: readonly Source[],
+  marking: readonly Source[],
 ): Promise<readonly Ungranted[]> {
   const { query, adminUser, databaseOwner } = context
-  const marking = sources.filter((source) => source.kind !== 'legacy' && mayActAs(adminUser, source))
   if (marking.length === 0) return []
   const schemas = await query<{ name: string; owner: string; isStripped: boolean }>(
     unmarkedSchemas(context),

@@ -3,12 +3,11 @@
  * a marker is due. Afterwards, such an object may have been stripped of all its grants, including the marker.
  */
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
-import { type DatabaseContext, levelsOf } from './database-context.ts'
+import { type DatabaseContext, levelsOf, type Source } from './database-context.ts'
 import { isMarked } from './grant-statements.ts'
 import { readCatalog, runInTransaction, toEnsureRole } from './level-roles.ts'
 import { roleId } from './objects.ts'
 import type { Actor } from './set-role.ts'
-import type { Source } from './sources.ts'
 
 const BEGUN = 'begun'
 

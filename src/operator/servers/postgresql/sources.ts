@@ -2,26 +2,11 @@
 
 import type { AdminUser } from './admin-user.ts'
 import { identifier } from './client.ts'
-import { type DatabaseContext, LEVELS, type Level, levelsOf } from './database-context.ts'
+import { type DatabaseContext, LEVELS, type Level, levelsOf, type Source } from './database-context.ts'
 import { KINDS, MARKER_GRANT, PRIVILEGES } from './grant-statements.ts'
 import { runInTransaction } from './level-roles.ts'
 import { type Actor, adviseSet, mayActAs, runAs } from './set-role.ts'
 import { isSettled } from './source-progress.ts'
-
-export interface Source extends Actor {
-  /**
-   * `legacy`: version 0.4.0 granted all its objects in one transaction, without markers. A table that lacks a grant
-   * is hidden. `administrator`: it gets no default privileges, because they would apply to a later view of the
-   * catalog.
-   */
-  readonly kind: 'ordinary' | 'legacy' | 'administrator'
-  /** Those of the operator's roles that its default privileges name. */
-  readonly defaultsFor: readonly string[]
-  /** Those that they name for tables. */
-  readonly tableDefaultsFor: readonly string[]
-  /** The operator has finished granting its objects: see `source-progress.ts`. */
-  readonly isSettled: boolean
-}
 
 /** The rollback to 0.4.0 adds a default privilege on types, which grants nothing: see docs/upgrading.md. */
 const DEFAULTS = `

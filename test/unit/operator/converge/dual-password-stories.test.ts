@@ -1,6 +1,7 @@
 /** Seeded stories of one user with two passwords: mints, revokes, lost Secrets, intruders, and an operator that dies. */
 import { expect, test } from 'vitest'
-import { plan, type Step } from '../../../../src/operator/converge/plan.ts'
+import { plan } from '../../../../src/operator/converge/plan.ts'
+import type { Step } from '../../../../src/operator/converge/plan-types.ts'
 import type { DesiredPassword, DualAccount } from '../../../../src/operator/database.ts'
 import type { Change, OwnershipMarker } from '../../../../src/operator/servers/connection.ts'
 import { readMarker, writeMarker } from '../../../../src/operator/servers/ownership-marker.ts'

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { type PlanInput, plan } from '../../../../src/operator/converge/plan.ts'
+import { plan } from '../../../../src/operator/converge/plan.ts'
+import type { PlanInput } from '../../../../src/operator/converge/plan-types.ts'
 import type { FoundUser, OwnershipMarker } from '../../../../src/operator/servers/connection.ts'
 
 const owner = 'db/orders'
