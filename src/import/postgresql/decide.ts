@@ -1,7 +1,7 @@
 /** Chooses the owners and the entries for a PostgreSQL database. New users act as the role that the old one was. */
-import type { Rights } from '../../operator/account-set.ts'
+import type { PrivilegeSpec } from '../../operator/account-set.ts'
 import { findUsernameProblem } from '../../operator/servers/index.ts'
-import { readDatabaseNote, readNote } from '../../operator/servers/ownership-marker.ts'
+import { readDatabaseMarker, readMarker } from '../../operator/servers/ownership-marker.ts'
 import { roleNameOf } from '../../operator/servers/postgresql/level-roles.ts'
 import type { Client } from '../cluster/clients.ts'
 import { ImportError } from '../findings.ts'
@@ -100,7 +100,7 @@ function findNewRole({ name, actsAs }: Role, roles: Roles): string | undefined {
 /** The operator keeps the role that it has once chosen for `access: owner`. */
 function findRecordedOwnerRole(roles: Roles, { databases: [database] }: Request): string | undefined {
   const markerRole = roles.get(roleNameOf(database, 'notes'))
-  return readDatabaseNote(markerRole?.comment)?.ownerRole
+  return readDatabaseMarker(markerRole?.comment)?.ownerRole
 }
 
 function toEntry(
@@ -108,7 +108,7 @@ function toEntry(
   role: string | undefined,
   ownerLevelRole: string | undefined,
 ): Entry {
-  const rights: Rights = role === undefined || role === ownerLevelRole ? { access: 'owner' } : { role }
+  const rights: PrivilegeSpec = role === undefined || role === ownerLevelRole ? { access: 'owner' } : { role }
   return {
     account: { name: application.name, ...rights, deliverTo: deliveryOf(application) },
     comments: [`For ${listOf(titlesOf(application))}. Its two users act as ${role ?? 'the owner'}.`],
@@ -133,7 +133,7 @@ function isMovable(
   found: PostgresqlFindings,
   { server }: Request,
 ): boolean {
-  if (readNote(role.comment)) return false
+  if (readMarker(role.comment)) return false
   const { reads = 0, writes = 0, owns = 0 } = found.reaches.find(({ name }) => name === role.name) ?? {}
   if (!role.isAdministrator) {
     // Every user may connect by default, also that of another database's application.
@@ -153,7 +153,7 @@ function findOwners(found: PostgresqlFindings, { server }: Request, roles: Roles
 
   const toRoles = (names: readonly string[]) => names.flatMap((name) => roles.get(name) ?? [])
   if (server.owners) return toRoles(server.owners)
-  const isLevel = ({ comment }: Role) => ['read', 'write'].includes(readDatabaseNote(comment)?.is ?? '')
+  const isLevel = ({ comment }: Role) => ['read', 'write'].includes(readDatabaseMarker(comment)?.is ?? '')
   const ofObjects = toRoles(found.owners.map(({ name }) => name)).filter((role) => !isLevel(role))
   const ofDatabases = toRoles(distinct(found.databaseOwners)).filter(
     ({ isAdministrator }) => !isAdministrator,
@@ -176,7 +176,7 @@ function planHandover(
 
   const owner = roleNameOf(database, 'owner')
   const existing = found.roles.find(({ name }) => name === owner)
-  if (existing && readDatabaseNote(existing.comment)?.is !== 'owner')
+  if (existing && readDatabaseMarker(existing.comment)?.is !== 'owner')
     throw new ImportError(
       `the objects of ${quoteName(administrator.name)} need the new owner ${quoteName(owner)}, but a role of that name exists that the operator did not create. Rename that role, or name the owners in --owners`,
     )

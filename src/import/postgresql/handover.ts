@@ -1,5 +1,5 @@
 /** Fills in the psql variables of `handover.sql`, so that the copy in an import folder is complete. */
-import { writeDatabaseNote } from '../../operator/servers/ownership-marker.ts'
+import { writeDatabaseMarker } from '../../operator/servers/ownership-marker.ts'
 import { roleNameOf } from '../../operator/servers/postgresql/level-roles.ts'
 import { HANDOVER_TEMPLATE } from './handover-template.ts'
 import { quoteText } from './quote.ts'
@@ -24,7 +24,7 @@ export function writeHandover({ database, oldOwner, operatorUser, otherOwners }:
     [":'marker_role'", quoteText(roleNameOf(database, 'notes'))],
     [":'operator_user'", quoteText(operatorUser)],
     [":'database'", quoteText(database)],
-    [":'ownership_marker'", quoteText(writeDatabaseNote({ database, is: 'owner' }))],
+    [":'ownership_marker'", quoteText(writeDatabaseMarker({ database, is: 'owner' }))],
     [':other_owners', otherOwners.map(quoteText).join(', ')],
   ])
   // One pass over the template, because a name may itself look like a variable.

@@ -1,6 +1,9 @@
 /**
- * Decides whose turn it is among the people of one AccountSet. A pass takes only a few of them, so that a mint or a revoke
- * never waits for a thousand others. In one round, everybody gets a turn. Losing this memory costs only time.
+ * Schedules the team members of one AccountSet. One reconciliation handles only a small batch, so that a mint or a
+ * revocation never waits for a thousand other members. A round covers every member once. Losing this state costs only
+ * time.
+ *
+ * A reconciliation that has a mint or a revocation to apply defers all routine work, for at most `MAX_DEFERRAL_MS`.
  */
 import { backOff } from '../../../controller/back-off.ts'
 import type { AccountSet } from '../../account-set.ts'
@@ -8,12 +11,12 @@ import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { createMembers, type Finding, type Member } from './members.ts'
 import { isLeaving, type Person } from './person.ts'
 
-/** How many people one pass takes. A routine check needs the same few queries for any number. */
+/** How many members one reconciliation handles. A routine check needs the same few queries for any number. */
 const BATCH = { writes: 20, checks: 100 }
-/** Between two passes of one round. The queue limits how many passes a namespace may start, and mints need some. */
+/** Between two reconciliations of one round. The queue limits how many a namespace may start, and mints need some. */
 const PAUSE_MS = 100
-/** After this time, the other work no longer gives way to mints and revokes. */
-const PATIENCE_MS = 2000
+/** After this time, routine work is no longer deferred in favor of mints and revocations. */
+const MAX_DEFERRAL_MS = 2000
 const RETRY_MS = { first: 200, longest: 10_000 }
 
 interface Round {
@@ -24,45 +27,46 @@ interface Round {
   readonly generation?: number
 }
 
-export type Roster = ReturnType<typeof createRoster>
+export type Scheduler = ReturnType<typeof createScheduler>
 
-export function createRoster(resyncMs: number) {
+export function createScheduler(resyncMs: number) {
   const members = createMembers()
+  const search = createSearchSchedule()
+  const deferral = createDeferral()
   let round: Round = { number: 0, endsAt: 0 }
-  /** When to ask the database for users that have lost their Secret. Undefined if that is done for this round. */
-  let searchAt: number | undefined
-  /** Whether a Secret may have been deleted since the last search. Otherwise a lost user means that the server has changed. */
-  let mayHaveLostSecret = true
-  /** Since when the passes have served only mints and revokes. */
-  let givesWaySince: number | undefined
 
   /** `secrets` are all that have a team's label. */
-  function beginPass(set: AccountSet, secrets: readonly AccountSecret[], now: number): void {
+  function beginReconcile(set: AccountSet, secrets: readonly AccountSecret[], now: number): void {
     startRoundIfDue(set, now)
     const { hasLostSecret } = members.update(set, secrets)
-    if (hasLostSecret) searchAt = now
-    mayHaveLostSecret ||= hasLostSecret
-
-    // A pass for a mint or a revoke does nothing else, unless such passes follow each other without end.
-    const since = givesWaySince ?? now
-    const givesWay = members.all().some(isAwaited) && now - since < PATIENCE_MS
-    givesWaySince = givesWay ? since : undefined
+    if (hasLostSecret) search.onSecretLost(now)
+    deferral.update(members.all().some(isAwaited), now)
   }
 
   function startRoundIfDue({ metadata: { uid, generation } }: AccountSet, now: number): void {
-    if (uid !== round.uid) members.clear()
-    const hasNewSpec = uid !== round.uid || generation !== round.generation
-    if (hasNewSpec) for (const member of members.all()) member.round = undefined
-    if (!hasNewSpec && !isRoundOver(round, members.all(), now)) return
-    round = { number: round.number + 1, endsAt: now + resyncMs, uid, generation }
-    searchAt = now
+    const isNewAccountSet = uid !== round.uid
+    if (isNewAccountSet) members.clear()
+
+    const hasNewSpec = isNewAccountSet || generation !== round.generation
+    if (hasNewSpec) {
+      for (const member of members.all()) member.round = undefined
+    }
+    if (hasNewSpec || isRoundOver(round, members.all(), now)) {
+      round = { number: round.number + 1, endsAt: now + resyncMs, uid, generation }
+      search.request(now)
+    }
   }
 
   /** `found` is undefined if the search has failed. */
   function recordSearch(found: readonly Person[] | undefined, now: number): void {
-    searchAt = found ? undefined : now + RETRY_MS.longest
-    for (const person of found ?? []) members.addLost(person, !mayHaveLostSecret)
-    if (found) mayHaveLostSecret = false
+    if (found === undefined) {
+      search.request(now + RETRY_MS.longest)
+      return
+    }
+    // If no Secret was deleted since the last search, these users have come back on the server, as after a restore.
+    const hasReturned = !search.mayHaveLostSecret()
+    for (const person of found) members.addLost(person, hasReturned)
+    search.onSuccess()
   }
 
   function record(member: Member, finding: Finding, now: number): void {
@@ -72,48 +76,88 @@ export function createRoster(resyncMs: number) {
     member.retry = finding.state === 'Pending' ? { count, at: now + backOff(RETRY_MS, count) } : undefined
   }
 
-  /** If no other work is waiting, none has given way. */
-  function endPass(now: number): void {
-    if (nextWorkAt(now) > now) givesWaySince = undefined
+  /** If no routine work is waiting, none has been deferred. */
+  function endReconcile(now: number): void {
+    if (nextWorkAt(now) > now) deferral.reset()
   }
 
   function nextWorkAt(now: number): number {
-    let next = Math.min(round.endsAt, searchAt ?? round.endsAt)
+    let next = Math.min(round.endsAt, search.dueAt() ?? round.endsAt)
     for (const member of members.all()) {
-      const hasHadTurn = member.round === round.number
-      if (!hasHadTurn) next = Math.min(next, now)
+      const isCheckedInThisRound = member.round === round.number
+      if (!isCheckedInThisRound) next = Math.min(next, now)
       else if (member.retry) next = Math.min(next, member.retry.at)
     }
     return next
   }
 
-  const hasTimeForMore = (): boolean => givesWaySince === undefined
-
   return {
-    beginPass,
+    beginReconcile,
     recordSearch,
     record,
     forget: members.forget,
-    endPass,
-    /** The teams in which a person has left something behind, such as a user that the operator could not lock. */
-    teamsWithRemains: new Set<string>(),
+    endReconcile,
+    /** The teams in which a member has left something behind, such as a user that the operator could not lock. */
+    teamsWithLeftovers: new Set<string>(),
 
     // These only read.
     all: members.all,
-    isSearchDue: (now: number): boolean => hasTimeForMore() && searchAt !== undefined && searchAt <= now,
-    hasSearched: (): boolean => searchAt === undefined,
+    isSearchDue: (now: number): boolean => !deferral.isActive() && search.isDue(now),
+    hasSearched: (): boolean => search.dueAt() === undefined,
     findAwaited: (): readonly Member[] => findAwaited(members.all()),
     findDue: (set: AccountSet, now: number): readonly Member[] =>
-      hasTimeForMore() ? findDue(set, round, members.all(), now) : [],
-    /** How long until a pass has something to do. */
+      deferral.isActive() ? [] : findDue(set, round, members.all(), now),
+    /** The delay until a reconciliation has something to do. */
     nextDelay: (now: number): number => Math.max(nextWorkAt(now) - now, PAUSE_MS),
+  }
+}
+
+/** Tracks when to search the database for users that have lost their Secret. */
+function createSearchSchedule() {
+  /** Undefined if the search is done for this round. */
+  let dueAt: number | undefined
+  /** Whether a Secret may have been deleted since the last successful search. A new process cannot rule that out. */
+  let mayHaveLostSecret = true
+
+  return {
+    request(at: number): void {
+      dueAt = at
+    },
+    onSecretLost(now: number): void {
+      dueAt = now
+      mayHaveLostSecret = true
+    },
+    onSuccess(): void {
+      dueAt = undefined
+      mayHaveLostSecret = false
+    },
+    dueAt: (): number | undefined => dueAt,
+    isDue: (now: number): boolean => dueAt !== undefined && dueAt <= now,
+    mayHaveLostSecret: (): boolean => mayHaveLostSecret,
+  }
+}
+
+/** Defers routine work while mints and revocations are waiting, but not so long that a stream of them starves it. */
+function createDeferral() {
+  let startedAt: number | undefined
+
+  return {
+    update(hasUrgentWork: boolean, now: number): void {
+      const since = startedAt ?? now
+      const mayDefer = now - since < MAX_DEFERRAL_MS
+      startedAt = hasUrgentWork && mayDefer ? since : undefined
+    },
+    reset(): void {
+      startedAt = undefined
+    },
+    isActive: (): boolean => startedAt !== undefined,
   }
 }
 
 /** Somebody may be waiting for this person's mint or revoke. */
 const isAwaited = ({ finding }: Member): boolean => finding === undefined
 
-/** A round lasts until everybody from the round before has had their turn. */
+/** A round lasts until every member from the previous round has been checked again. */
 const isRoundOver = (round: Round, members: readonly Member[], now: number): boolean =>
   now >= round.endsAt && members.every((member) => member.round !== round.number - 1)
 
@@ -126,7 +170,7 @@ function findAwaited(members: readonly Member[]): readonly Member[] {
     .slice(0, BATCH.writes)
 }
 
-/** The people who are leaving come first, and then those whose rights may have changed. */
+/** Members who are being removed come first, and then those whose privileges may have changed. */
 function findDue(set: AccountSet, round: Round, members: readonly Member[], now: number): readonly Member[] {
   const known = members.filter((member) => !isAwaited(member))
   const unchecked = known.filter((member) => member.round === undefined)
